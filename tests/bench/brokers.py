@@ -6,11 +6,15 @@ import resource
 import shutil
 import socket
 import subprocess
+import sys
 import tempfile
 import time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.dirname(os.path.dirname(HERE))
+sys.path.append(os.path.join(ROOT, "tools"))
+from chaoslib.ports import free_ports  # noqa: E402
+
 START_SECONDS = 10
 STOP_SECONDS = 15
 
@@ -20,9 +24,7 @@ class BrokerFailed(Exception):
 
 
 def free_port():
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]
+    return free_ports(1)[0]
 
 
 def raise_file_limit():

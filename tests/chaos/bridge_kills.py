@@ -24,7 +24,7 @@ import time
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "tools"))
 from chaoslib.client import Connection, Store  # noqa: E402
 from chaoslib.history import History  # noqa: E402
-from chaoslib.nodes import free_ports  # noqa: E402
+from chaoslib.ports import free_ports  # noqa: E402
 
 WINDOW = 100
 OLD_WINDOW = 20  # that Mosquitto takes from a client that it cannot tell
@@ -210,7 +210,7 @@ def judge(way, publisher, subscriber, qos):
 
 
 async def campaign(options, folder):
-    near, far = free_ports("127.0.0.1", 2)
+    near, far = free_ports(2)
     bridge = (f'[[bridge]]\nname = "far"\naddresses = ["127.0.0.1:{far}"]\nretry_max_s = 1\n'
               f'protocol = "{options.protocol}"\nmax_inflight = 20\n'
               f'topics = ["out/# out {options.qos}", "in/# in {options.qos}"]\n')

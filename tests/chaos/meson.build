@@ -15,6 +15,7 @@ test('chaos', executable('chaos_test',
 
 test('chaos_driver', find_program('python3'), args: files('driver_test.py'))
 test('chaos_report', find_program('python3'), args: files('report_test.py'))
+test('chaos_ports', find_program('python3'), args: files('ports_test.py'))
 test('chaos_relay', find_program('python3'), args: files('relay_test.py'))
 
 # What three nodes promise their clients: a few times here, thousands by ./dev chaos cluster.

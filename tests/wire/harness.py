@@ -13,7 +13,6 @@ import re
 import resource
 import shutil
 import signal
-import socket
 import subprocess
 import sys
 import tempfile
@@ -23,6 +22,9 @@ import traceback
 
 from mqtt import (PATIENCE, PINGREQ, PINGRESP, Client, WireError, connect, publish, suback,
                   subscribe)
+
+sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "tools"))
+from chaoslib.ports import free_ports  # noqa: E402
 
 NODE = None  # the program under test
 MB = 1 << 20
@@ -55,15 +57,6 @@ def elapse(seconds):
     which nothing may happen meanwhile. What does happen is waited for: by until(), or on a socket.
     """
     time.sleep(seconds)
-
-
-def free_ports(count):
-    """Not held: somebody else may take one before the node does, which fails by name."""
-    held = [socket.create_server(("127.0.0.1", 0)) for _ in range(count)]
-    ports = [one.getsockname()[1] for one in held]
-    for one in held:
-        one.close()
-    return ports
 
 
 @functools.cache
@@ -418,5 +411,5 @@ def folder():
 
 
 __all__ = ["Broker", "Bystander", "Client", "MB", "PATIENCE", "Skip", "WireError", "brokers",
-           "check", "equal", "folder", "have", "main", "memory", "preloaded", "sanitized",
-           "slack", "time_factor", "until"]
+           "check", "equal", "folder", "free_ports", "have", "main", "memory", "preloaded",
+           "sanitized", "slack", "time_factor", "until"]

@@ -3,7 +3,7 @@
 import argparse
 
 from . import brokers, faults, growth
-from .nodes import free_ports
+from .ports import free_ports
 
 MIX = ("kills", "standstills", "powerlosses", "restarts", "partitions/isolated", "partitions",
        "partitions/slow", "partitions/lossy", "outages", "transfers", "descriptors")
@@ -132,5 +132,5 @@ def parse(doc):
     elif args.command and args.port is None:
         parser.error("a command line needs the --port on which that broker listens")
     else:
-        args.ports = [args.port] if args.command else free_ports(args.host, args.nodes, args.port)
+        args.ports = [args.port] if args.command else free_ports(args.nodes, args.port)
     return args

@@ -4,7 +4,6 @@ import asyncio
 import contextlib
 import os
 import signal
-import socket
 import subprocess
 import time
 
@@ -231,13 +230,3 @@ class Cluster:
             node.end()
         if self.links:
             self.links.end()
-
-
-def free_ports(host, count, first=None):
-    """`first`: the ports from there on, if they are free."""
-    wanted = [0] * count if first is None else range(first, first + count)
-    held = [socket.create_server((host, port)) for port in wanted]
-    ports = [one.getsockname()[1] for one in held]
-    for one in held:
-        one.close()
-    return ports

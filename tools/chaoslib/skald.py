@@ -12,7 +12,8 @@ import subprocess
 import time
 
 from .links import Links
-from .nodes import Broker, RunFailed, free_ports
+from .nodes import Broker, RunFailed
+from .ports import free_ports
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 TENANT = "other/canary"
@@ -96,7 +97,7 @@ def prepare(args, folder):
         input="sesame\n", stdout=subprocess.PIPE, check=True, universal_newlines=True).stdout
     args.login = TENANT + ":sesame"
     args.checker_option.append("--strict" if args.nodes == 1 else "--weak-transients")
-    peers = free_ports(args.host, args.nodes, args.port and args.port + args.nodes)
+    peers = free_ports(args.nodes, args.port and args.port + args.nodes)
     hosts = [Links.HOSTS[number] if args.has_links else args.host for number in range(args.nodes)]
     seeds = ['"%s:%d"' % one for one in zip(hosts, peers)]
     seeds = ", ".join(seeds[:1] if args.growth else seeds)
