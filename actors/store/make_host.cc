@@ -51,16 +51,13 @@ std::vector<range::Boundary> first_boundaries(StoreKind kind) {
   return {range::Boundary{}};
 }
 
-void bootstrap(const NodeState& node, StoreKind kind, range::StoreHost& host,
-               store::DataStore& data) {
-  const range::Genesis genesis{.id = random_u64(), .stamp_us = node.clock.now_us(), .used = false};
+void bootstrap(StoreKind kind, range::StoreHost& host, store::DataStore& data) {
   for (range::Boundary& boundary : first_boundaries(kind)) {
     range::Descriptor descriptor;
     descriptor.id = RangeId{random_u64()};
     descriptor.boundary = std::move(boundary);
     descriptor.epoch = {1, 1};
     descriptor.replicas = {{host.store(), ReplicaId{1}, range::Replica::Role::kVoter}};
-    descriptor.genesis = genesis;
     const store::Space space = data.allocate_space();
     host.bootstrap(descriptor, space, data.allocate_space());
   }
@@ -85,7 +82,7 @@ Result<std::unique_ptr<range::StoreHost>> make_host(const NodeState& node, Store
   if (Status s = host->start(std::move(found)); !s) {
     return Error{std::string("store ") + store_name(kind) + ": " + s.error().message};
   }
-  if (fresh && node.founds) bootstrap(node, kind, *host, data);
+  if (fresh && node.founds) bootstrap(kind, *host, data);
   return host;
 }
 

@@ -110,9 +110,7 @@ class Restoring {
   Status write(store::DataDirectory& directory) {
     auto log = directory.open_log({});
     if (!log) return log.error();
-    std::map<StoreKind, range::Genesis> geneses;  // one for all ranges of a kind
     for (const StoreKind kind : kStoreKinds) {
-      geneses[kind] = {.id = random_u64(), .stamp_us = stamp_us_, .used = true};
       auto data = directory.open_store(store_name(kind), {});
       if (!data) return data.error();
       stores_[kind] = std::move(*data);
@@ -122,7 +120,6 @@ class Restoring {
       range.local_space = stores_[range.kind]->allocate_space();
       range.descriptor.replicas = {
           {range::StoreId{directory.node().value}, ReplicaId{1}, range::Replica::Role::kVoter}};
-      range.descriptor.genesis = geneses[range.kind];
       if (range.kind == StoreKind::inbox) range.sessions.emplace(stamp_us_);
     }
     Status written = backup_.each([this](const range::BackupBlock& block) -> Status {

@@ -4,29 +4,7 @@
 
 namespace skald::landscape {
 
-/// When two geneses meet, everything known of the losing one is forgotten.
-bool Landscape::fits(const range::Genesis& genesis) {
-  switch (range::meet(genesis_, genesis)) {
-    case range::Meeting::kSame:
-      range::learn(genesis_, genesis);
-      return true;
-    case range::Meeting::kOursYields:
-      genesis_ = genesis;
-      routes_ = {};
-      views_.clear();
-      return true;
-    case range::Meeting::kTheirsYields:
-      return false;
-    case range::Meeting::kRefused:
-      clash_ = genesis;
-      return false;
-  }
-  return false;
-}
-
-bool Landscape::learn(const range::Descriptor& descriptor) {
-  return fits(descriptor.genesis) && routes_.learn(descriptor);
-}
+bool Landscape::learn(const range::Descriptor& descriptor) { return routes_.learn(descriptor); }
 
 bool Landscape::announce(const StoreAnnouncement& announcement) {
   const auto known = stores_.find(announcement.store);

@@ -3,20 +3,17 @@
 //
 // A pure value that merges announcements of stores. Merging is idempotent, and the order does not
 // matter: for a range, the newest epoch counts (route::RouteTable); for its leader, the newest
-// term; for a store, the announcement with the highest version. Ranges of a genesis that lost
-// against another are not added. Membership tells if a store is alive; announcements do not.
+// term; for a store, the announcement with the highest version. Membership tells if a store is alive; announcements do not.
 //
 // Bounds: kStoresMax stores, route::kRangesMax ranges; further ones are not added.
 #pragma once
 
 #include <cstdint>
 #include <map>
-#include <optional>
 #include <set>
 #include <string_view>
 #include <vector>
 
-#include "kv/range/genesis.h"
 #include "kv/route/route_table.h"
 
 namespace skald::landscape {
@@ -71,18 +68,11 @@ class Landscape {
   std::vector<RangeId> ranges_on(range::StoreId store) const;
   /// The stores of a range that are alive.
   std::vector<range::StoreId> alive_of(const range::Descriptor& descriptor) const;
-  const range::Genesis& genesis() const { return genesis_; }
-  /// The last genesis that was refused because both were in use; for the operator.
-  const std::optional<range::Genesis>& clash() const { return clash_; }
 
  private:
-  bool fits(const range::Genesis& genesis);
-
   route::RouteTable routes_;
   std::map<RangeId, RangeView> views_;
   std::map<range::StoreId, StoreView> stores_;
-  range::Genesis genesis_;
-  std::optional<range::Genesis> clash_;
 };
 
 }  // namespace skald::landscape

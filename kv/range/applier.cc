@@ -119,10 +119,6 @@ Status Applier::apply_one(const raft::Entry& entry, ApplyResult& result) {
   if (auto* split = std::get_if<SplitCommand>(&decoded->body)) {
     return apply_split(entry, *split, result);
   }
-  if (auto* retire = std::get_if<RetireCommand>(&decoded->body)) {
-    apply_retire(entry, *retire, result);
-    return {};
-  }
   const std::uint32_t level = std::get<SetLevelCommand>(decoded->body).level;
   if (level > descriptor_.level) {
     descriptor_.level = level;
@@ -185,10 +181,6 @@ Status Applier::apply_user(const ApplyContext& context, const UserCommand& comma
       if (!own && lanes_.check(command.lane, command.seq).verdict == Verdict::apply) {
         lanes_.record(command.lane, command.seq, reply.bytes);
       }
-      if (!descriptor_.genesis.used) {
-        descriptor_.genesis.used = true;
-        result.descriptor_changed = true;
-      }
       break;
     case Verdict::answered:
       reply.bytes = check.reply;
@@ -242,21 +234,6 @@ Status Applier::apply_end_life(const ApplyContext& context, const EndLifeCommand
   }
   result.answers.push_back({context.index, context.term, std::move(reply)});
   return {};
-}
-
-/// A retirement is valid only before any user command of this range or a parent. After it, there
-/// will be none.
-void Applier::apply_retire(const raft::Entry& entry, const RetireCommand& command,
-                           ApplyResult& result) {
-  const bool unused = !descriptor_.genesis.used || !SKALD_GUARD(Guard::kRetireUnused);
-  Reply reply;
-  if (unused && command.genesis == descriptor_.genesis.id) {
-    descriptor_.state = Descriptor::State::kRetired;
-    result.descriptor_changed = true;
-  } else {
-    reply = stale();
-  }
-  result.answers.push_back({entry.index, entry.term, std::move(reply)});
 }
 
 /// Both halves get a new boundary_ver. The child gets replicas 1 to n on the parent's stores, all

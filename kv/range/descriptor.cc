@@ -71,6 +71,9 @@ bool overlap(const Boundary& a, const Boundary& b) {
 
 bool valid(const Boundary& boundary) { return !boundary.end || boundary.start < *boundary.end; }
 
+/// Earlier releases name the founding of the key space there, and take zeros for any founding.
+constexpr int kUnusedFields = 3;
+
 std::string encode(const Descriptor& descriptor) {
   std::string out;
   put_u8(out, kDescriptorVersion);
@@ -80,9 +83,7 @@ std::string encode(const Descriptor& descriptor) {
   if (descriptor.boundary.end) put_bytes(out, *descriptor.boundary.end);
   put_varint(out, descriptor.epoch.conf_ver);
   put_varint(out, descriptor.epoch.boundary_ver);
-  put_varint(out, descriptor.genesis.id);
-  put_varint(out, descriptor.genesis.stamp_us);
-  put_u8(out, descriptor.genesis.used ? 1 : 0);
+  for (int i = 0; i < kUnusedFields; ++i) put_varint(out, 0);
   put_varint(out, descriptor.level);
   put_u8(out, static_cast<std::uint8_t>(descriptor.state));
   put_varint(out, descriptor.replicas.size());
@@ -105,16 +106,12 @@ Result<Descriptor> decode_descriptor(std::string_view bytes) {
   if (ends == 1) d.boundary.end = std::string(in.bytes());
   d.epoch = {in.varint(), 0};
   d.epoch.boundary_ver = in.varint();
-  d.genesis.id = in.varint();
-  d.genesis.stamp_us = in.varint();
-  const std::uint8_t used = in.u8();
-  if (used > 1) in.fail();
-  d.genesis.used = used == 1;
+  for (int i = 0; i < kUnusedFields; ++i) in.varint();
   const std::uint64_t level = in.varint();
   if (level > UINT32_MAX) in.fail();
   d.level = static_cast<std::uint32_t>(level);
   d.state = static_cast<Descriptor::State>(in.u8());
-  if (d.state != Descriptor::State::kNormal && d.state != Descriptor::State::kRetired) in.fail();
+  if (d.state != Descriptor::State::kNormal) in.fail();
   std::uint64_t count = in.varint();
   if (count > 2 * raft::kMembersMax) in.fail();
   for (ReplicaId last; in.ok() && count > 0; --count) {

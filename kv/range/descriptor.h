@@ -58,31 +58,15 @@ struct Replica {
   auto operator<=>(const Replica&) const = default;
 };
 
-/// One bootstrap of a key space (design.md section 6).
-struct Genesis {
-  std::uint64_t id = 0;
-  std::uint64_t stamp_us = 0;  ///< time of the bootstrap; the oldest unused genesis wins
-  bool used = false;           ///< a user command is committed in this range or in a parent
-
-  bool operator==(const Genesis&) const = default;
-};
-
 struct Descriptor {
-  /// Ranges are not merged; two values are reserved for it (design.md, "Not now"). A retired range
-  /// takes no commands: its genesis yielded to another one, and its replicas are deleted.
-  enum class State : std::uint8_t {
-    kNormal = 0,
-    kMergeReserved1 = 1,
-    kMergeReserved2 = 2,
-    kRetired = 3
-  };
+  /// Ranges are not merged; two values are reserved for it (design.md, "Not now").
+  enum class State : std::uint8_t { kNormal = 0, kMergeReserved1 = 1, kMergeReserved2 = 2 };
 
   RangeId id;
   Boundary boundary;
   Epoch epoch;
   std::vector<Replica> replicas;  ///< by id
-  Genesis genesis;
-  std::uint32_t level = 1;  ///< commands up to this level may be proposed
+  std::uint32_t level = 1;        ///< commands up to this level may be proposed
   State state = State::kNormal;
 
   bool operator==(const Descriptor&) const = default;

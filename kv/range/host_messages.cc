@@ -141,10 +141,6 @@ void StoreHost::answer_queries(Range& range, std::vector<RangeReady::Answer>& re
 /// Its leader's term is not below the term in which the replica's id was given out, so no entry
 /// that would still add it can be in flight.
 bool StoreHost::is_proof(const Range& range, const MembershipAnswer& answer) const {
-  // Retirement is final, and only a replica that applied it reports it.
-  if (answer.descriptor.state == Descriptor::State::kRetired) {
-    return answer.descriptor.id == range.key().range;
-  }
   if (answer.descriptor.find(range.id()) != nullptr) return false;
   if (!SKALD_GUARD(Guard::kDestroyProof)) return true;
   return answer.confirmed && !config_of(answer.descriptor).joint() &&

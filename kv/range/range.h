@@ -207,10 +207,6 @@ class Range {
   /// True if an applied, committed configuration does not include this replica, but an earlier one
   /// did. (The snapshot of a new replica may be older than the entry that adds it.)
   bool removed() const;
-  /// True if the range's genesis yielded to another one: its replicas are deleted.
-  bool retired() const {
-    return initialised() && descriptor().state == Descriptor::State::kRetired;
-  }
   bool replayed() const;
   std::optional<StoreId> store_of(ReplicaId replica) const;
   /// True if this replica leads, and the one of `store` certainly has no serve lease.
@@ -264,7 +260,6 @@ class Range {
   void manage_body(std::uint64_t id, const TransferTo& transfer, std::uint64_t wall_us);
   void manage_body(std::uint64_t id, const SetLevel& level, std::uint64_t wall_us);
   void manage_body(std::uint64_t id, const EndLife& end, std::uint64_t wall_us);
-  void manage_body(std::uint64_t id, const Retire& retire, std::uint64_t wall_us);
   ReplicaId replica_for(StoreId store);
   raft::Refusal propose_members(const std::vector<ReplicaId>& voters,
                                 const std::vector<ReplicaId>& learners);

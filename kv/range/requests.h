@@ -62,16 +62,10 @@ struct EndLife {
   std::string bytes;
 };
 
-/// Retires the range together with its genesis (genesis.h), unless a user command was committed.
-/// Needs no epoch.
-struct Retire {
-  std::uint64_t genesis = 0;
-};
-
 struct ManageRequest {
   std::uint64_t id = 0;
   Epoch epoch;
-  std::variant<ChangeReplicas, SplitAt, TransferTo, SetLevel, EndLife, Retire> body;
+  std::variant<ChangeReplicas, SplitAt, TransferTo, SetLevel, EndLife> body;
 };
 
 }  // namespace skald::range

@@ -24,7 +24,7 @@ class RouteTable {
  public:
   /// Returns true if the descriptor was new.
   bool learn(const range::Descriptor& descriptor);
-  /// Forgets a range that is gone or belongs to another genesis.
+  /// Forgets a range that is gone.
   void forget(RangeId range);
 
   /// Null if no known range has the key.

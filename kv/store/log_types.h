@@ -82,7 +82,7 @@ struct ReplicaWrite {
   bool remove = false;
 };
 
-/// A small record of a store that belongs to no log: tombstones, genesis, the store's own state.
+/// A small record of a store that belongs to no log: tombstones, the store's own state.
 struct RecordWrite {
   StoreNumber store = 0;
   std::string key;

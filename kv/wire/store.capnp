@@ -189,7 +189,7 @@ struct ManageRequest {
     transferTo @4 :UInt64;  # a store
     setLevel @5 :UInt32;
     endLife @6 :EndLife;
-    retire @7 :UInt64;  # a genesis
+    unused @7 :UInt64;  # no release has sent it
   }
 }
 

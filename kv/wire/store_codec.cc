@@ -203,7 +203,6 @@ void put(schema::Request::Builder to, const range::ManageRequest& one) {
                    end.setLife(body.life.number.value);
                    end.setBytes(blob(body.bytes));
                  },
-                 [&](const range::Retire& body) { request.setRetire(body.genesis); },
              },
              one.body);
 }

@@ -191,9 +191,8 @@ class Reader {
                                       std::string(text(end.getBytes()))};
         return request;
       }
-      case schema::ManageRequest::RETIRE:
-        request.body = range::Retire{from.getRetire()};
-        return request;
+      case schema::ManageRequest::UNUSED:
+        break;
     }
     require(false, "a management command of an unknown kind");
     return request;

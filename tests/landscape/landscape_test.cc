@@ -17,7 +17,6 @@ Descriptor descriptor(std::uint64_t id, std::uint64_t conf_ver, range::Boundary 
   d.id = RangeId{id};
   d.epoch = {conf_ver, boundary_ver};
   d.boundary = std::move(boundary);
-  d.genesis = {7, 1, true};
   d.replicas = {{StoreId{1}, ReplicaId{1}, {}}, {StoreId{2}, ReplicaId{2}, {}}};
   return d;
 }
@@ -76,21 +75,6 @@ BOOST_AUTO_TEST_CASE(who_lives) {
   BOOST_CHECK_EQUAL(landscape.alive_of(*landscape.find("a")).size(), 1U);
   landscape.forget(StoreId{1});
   BOOST_CHECK(!landscape.view(RangeId{1})->leader);
-}
-
-BOOST_AUTO_TEST_CASE(one_genesis_at_a_time) {
-  Landscape landscape;
-  Descriptor unused = descriptor(1, 1);
-  unused.genesis = {5, 1, false};
-  landscape.learn(unused);
-  BOOST_CHECK(landscape.find("a")->id == RangeId{1});
-  landscape.learn(descriptor(2, 1));  // used beats unused, though it is younger
-  BOOST_CHECK(landscape.find("a")->id == RangeId{2});
-  BOOST_CHECK(!landscape.learn(unused));
-  BOOST_CHECK(!landscape.clash());
-  unused.genesis.used = true;
-  BOOST_CHECK(!landscape.learn(unused));
-  BOOST_CHECK_EQUAL(landscape.clash()->id, 5U);
 }
 
 }  // namespace

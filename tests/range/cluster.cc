@@ -169,12 +169,10 @@ void Cluster::until(const std::function<bool()>& so) {
   SKALD_ASSERT(so());
 }
 
-Descriptor first_descriptor(RangeId id, const std::vector<std::uint64_t>& stores,
-                            const Genesis& genesis) {
+Descriptor first_descriptor(RangeId id, const std::vector<std::uint64_t>& stores) {
   Descriptor first;
   first.id = id;
   first.epoch = {1, 1};
-  first.genesis = genesis;
   std::uint64_t replica = 0;
   for (const std::uint64_t store : stores) {
     first.replicas.push_back({StoreId{store}, ReplicaId{++replica}, {}});

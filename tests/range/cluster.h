@@ -98,7 +98,6 @@ class Cluster {
 };
 
 /// Of range `id`, on these stores as replicas 1, 2, ...
-Descriptor first_descriptor(RangeId id, const std::vector<std::uint64_t>& stores,
-                            const Genesis& genesis = {77, 1, false});
+Descriptor first_descriptor(RangeId id, const std::vector<std::uint64_t>& stores);
 
 }  // namespace skald::range

@@ -27,7 +27,6 @@ BOOST_AUTO_TEST_CASE(one_voter_applies_answers_and_survives) {
   BOOST_CHECK_EQUAL(c.write(kFirst, "a", 2, lane(9), 2).bytes, "1 1");
   BOOST_CHECK_EQUAL(c.write(kFirst, "a", 2, lane(9), 2).bytes, "1 1");  // again: not applied again
   BOOST_CHECK(c.write(kFirst, "a", 4, lane(9), 4).outcome == Outcome::kGap);
-  BOOST_CHECK(c.node(1).host().find(kFirst)->descriptor().genesis.used);
   const std::uint64_t stamp = c.node(1).host().find(kFirst)->applier().stamp_us();
   c.node(1).crash();  // nothing was flushed since the beginning
   c.node(1).start();

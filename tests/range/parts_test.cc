@@ -18,7 +18,6 @@ Descriptor sample() {
                 {StoreId{2}, ReplicaId{2}, Role::kOutgoing},
                 {StoreId{3}, ReplicaId{3}, Role::kDemoting},
                 {StoreId{4}, ReplicaId{9}, Role::kIncoming}};
-  d.genesis = {5, 6, true};
   return d;
 }
 

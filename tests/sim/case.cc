@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "tests/sim/genesis_world.h"
 #include "tests/sim/group_world.h"
 #include "tests/sim/lease_world.h"
 #include "tests/sim/mqtt_world.h"
@@ -59,7 +58,6 @@ Outcome run_case(const Case& one, bool loud) {
   if (is_mqtt(one.world)) return run_mqtt(mqtt_options(one), loud);
   if (one.world == World::kGroup) return GroupWorld(group_options(one), loud).run();
   if (Violation lease = run_leases(one.seed); !lease.none()) return {lease, {}, 0};
-  if (Violation genesis = run_geneses(one.seed); !genesis.none()) return {genesis, {}, 0};
   return StoreWorld(store_options(one), loud).run();
 }
 

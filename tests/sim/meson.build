@@ -1,7 +1,7 @@
 # In an order in which no six of them share a private name.
 sim_units = get_option('large_units') ? ['unity=on', 'unity_size=6'] : []
 sim_sources = files('../range/cluster.cc', 'case.cc', 'disk.cc', 'lease_world.cc',
-  'genesis_world.cc', 'group_checks.cc', 'group_nemesis.cc', 'group_node.cc', 'group_options.cc',
+  'group_checks.cc', 'group_nemesis.cc', 'group_node.cc', 'group_options.cc',
   'group_workload.cc', 'group_world.cc', 'history.cc', 'kv_machine.cc', 'faults.cc',
   'network.cc', 'outcome.cc', 'partitions.cc', 'runner.cc', 'serve_checks.cc', 'shrink.cc',
   'store_checks.cc', 'store_nemesis.cc', 'store_node.cc', 'store_rest.cc', 'store_world.cc')

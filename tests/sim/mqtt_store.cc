@@ -88,13 +88,11 @@ void MqttStore::bootstrap() {
   std::vector<range::Boundary> boundaries{range::Boundary{}};
   if (kind_ == StoreKind::inbox) boundaries = inbox::initial_boundaries(place_.inbox_ranges);
   std::uint64_t id = static_cast<std::uint64_t>(kind_) * 100;
-  const range::Genesis genesis{.id = 1, .stamp_us = 1, .used = false};
   for (range::Boundary& boundary : boundaries) {
     range::Descriptor descriptor;
     descriptor.id = RangeId{++id};
     descriptor.boundary = std::move(boundary);
     descriptor.epoch = {1, 1};
-    descriptor.genesis = genesis;
     for (std::uint32_t node = 1; node <= place_.nodes; ++node) {
       const bool votes = node <= place_.voters;
       if (!votes && kind_ == StoreKind::inbox) break;

@@ -35,7 +35,6 @@ void StoreWorld::genesis() {
   range::Descriptor first;
   first.id = RangeId{1};
   first.epoch = {1, 1};
-  first.genesis = {77, 1, false};
   for (std::uint64_t voter = 1; voter <= options_.voters; ++voter) {
     first.replicas.push_back({range::StoreId{voter}, ReplicaId{voter}, {}});
   }

@@ -112,8 +112,7 @@ BOOST_AUTO_TEST_CASE(requests_and_replies_come_back) {
       {RangeId{7}, range::ManageRequest{1, epoch, range::SplitAt{"hint", RangeId{8}}}},
       {RangeId{7}, range::ManageRequest{1, epoch, range::TransferTo{range::StoreId{2}}}},
       {RangeId{7}, range::ManageRequest{1, epoch, range::SetLevel{2}}},
-      {RangeId{7}, range::ManageRequest{1, epoch, range::EndLife{lane.life, "machine"}}},
-      {RangeId{7}, range::ManageRequest{1, epoch, range::Retire{9}}}};
+      {RangeId{7}, range::ManageRequest{1, epoch, range::EndLife{lane.life, "machine"}}}};
   const auto read = back<std::vector<wire::Request>>(requests);
   BOOST_TEST((wire::encode(read) == wire::encode(requests)));
   const auto& change =
