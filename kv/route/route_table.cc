@@ -25,10 +25,6 @@ bool RouteTable::learn(const range::Descriptor& descriptor) {
   return true;
 }
 
-void RouteTable::forget(RangeId range) {
-  if (ranges_.erase(range) > 0) paint();
-}
-
 /// Applies boundaries from oldest to newest; each covers the older ones that it overlaps.
 void RouteTable::paint() {
   ++version_;

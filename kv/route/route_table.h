@@ -24,8 +24,6 @@ class RouteTable {
  public:
   /// Returns true if the descriptor was new.
   bool learn(const range::Descriptor& descriptor);
-  /// Forgets a range that is gone.
-  void forget(RangeId range);
 
   /// Null if no known range has the key.
   const range::Descriptor* find(std::string_view key) const;
