@@ -21,6 +21,7 @@
 #include "actors/gatekeeper.h"
 #include "actors/logging.h"
 #include "actors/loop/post_office.h"
+#include "actors/loop/ticker.h"
 #include "actors/monitor/monitor.h"
 #include "actors/node_lines.h"
 #include "actors/route_keeper_actor.h"
@@ -451,7 +452,7 @@ class Node {
 /// Serves until a signal ends it (false), or until the node has to begin anew.
 bool serve(Node& node, const Reload& reload, ServiceManager& manager) {
   while (!node.must_begin_anew()) {
-    const int signal = next_signal(std::chrono::milliseconds(200));
+    const int signal = next_signal(std::chrono::milliseconds(until_beat_us(200) / 1000 + 1));
     if (signal == SIGTERM || signal == SIGINT) return false;
     if (signal == SIGHUP) {
       manager.reloading();

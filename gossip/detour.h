@@ -40,7 +40,7 @@ class Detour {
     bool is_broken = false;
   };
 
-  /// Call it about every 50 ms. `silent_us`: how long the node has not answered over its own
+  /// Call it about every 100 ms. `silent_us`: how long the node has not answered over its own
   /// connection; none: there is no connection. `neighbours`: other nodes that answer directly.
   Step tick(std::optional<std::uint64_t> silent_us, const std::vector<NodeId>& neighbours,
             std::uint64_t now_us);

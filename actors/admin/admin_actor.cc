@@ -48,9 +48,10 @@ AdminActor::AdminActor(caf::actor_config& config, NodeState& node, int fd)
       own_(node) {}
 
 caf::behavior AdminActor::make_behavior() {
-  tick_event_ = event_new(loop().base(), -1, EV_PERSIST, &AdminActor::on_tick, this);
-  const timeval period{1, 0};
-  SKALD_ASSERT(tick_event_ != nullptr && event_add(tick_event_, &period) == 0);
+  ticker_.emplace(loop().base(), 1000, [this] {
+    enter();
+    tick();
+  });
   if (fd_ >= 0) {
     socket_ = std::make_unique<admin::Socket>(
         loop().base(), fd_, node_.ctl, [this](std::uint64_t asker, const std::string& bytes) {
@@ -116,13 +117,7 @@ void AdminActor::close() {
   errands_.clear();
   askers_.clear();
   socket_.reset();
-  if (tick_event_ != nullptr) event_free(std::exchange(tick_event_, nullptr));
-}
-
-void AdminActor::on_tick(evutil_socket_t, short, void* self) noexcept {
-  auto* admin = static_cast<AdminActor*>(self);
-  admin->enter();
-  admin->tick();
+  ticker_.reset();
 }
 
 void AdminActor::tick() {

@@ -9,8 +9,6 @@
 // Bounds: those of admin::Socket and ConsoleGateway; kFromPeersMax questions of other nodes.
 #pragma once
 
-#include <event2/event.h>
-
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -28,6 +26,7 @@
 #include "actors/admin/own_parts.h"
 #include "actors/admin/socket.h"
 #include "actors/loop/pinned.h"
+#include "actors/loop/ticker.h"
 #include "actors/messages.h"
 #include "actors/node_state.h"
 #include "gossip/settings.h"
@@ -53,7 +52,6 @@ class AdminActor final : public Pinned {
     bool is_peer = false;
   };
 
-  static void on_tick(evutil_socket_t fd, short what, void* self) noexcept;
   void tick();
   void close();
   bool lend(std::uint64_t asker, const Result<admin::Question>& question);
@@ -85,7 +83,7 @@ class AdminActor final : public Pinned {
   const std::uint64_t started_us_;
   int fd_;
   std::unique_ptr<admin::Socket> socket_;
-  event* tick_event_ = nullptr;
+  std::optional<Ticker> ticker_;
   std::map<std::uint64_t, Asker> askers_;
   std::uint64_t last_asker_ = 0;
   // The picture.

@@ -17,7 +17,7 @@ namespace skald::actors {
 
 namespace {
 
-constexpr long kTickUs = 200'000;
+constexpr std::uint64_t kClusterTickMs = 200;
 constexpr std::uint64_t kIntroduceUs = 1'000'000;
 constexpr std::uint64_t kBalanceUs = 1'000'000;
 /// A node from which nothing has come for so long is not heard any more (gossip::Members).
@@ -46,9 +46,10 @@ ClusterActor::ClusterActor(caf::actor_config& config, NodeState& node, landscape
       removals_(node.removed) {}
 
 caf::behavior ClusterActor::make_behavior() {
-  tick_event_ = event_new(loop().base(), -1, EV_PERSIST, &ClusterActor::on_tick, this);
-  const timeval period{0, kTickUs};
-  SKALD_ASSERT(tick_event_ != nullptr && event_add(tick_event_, &period) == 0);
+  ticker_.emplace(loop().base(), kClusterTickMs, [this] {
+    enter();
+    tick();
+  });
   for (const Port port : {Port::cluster, Port::gossip}) {
     node_.network->listen(port, caf::actor_cast<caf::actor>(ctrl()));
   }
@@ -86,7 +87,7 @@ caf::behavior ClusterActor::make_behavior() {
 }
 
 void ClusterActor::close() {
-  if (tick_event_ != nullptr) event_free(std::exchange(tick_event_, nullptr));
+  ticker_.reset();
   for (Kind& kind : kinds_) {
     for (const Balancer& one : kind.balancers) {
       send_exit(one.actor, caf::exit_reason::user_shutdown);
@@ -95,12 +96,6 @@ void ClusterActor::close() {
   }
   main_ = nullptr;
   removing_.clear();
-}
-
-void ClusterActor::on_tick(evutil_socket_t, short, void* self) noexcept {
-  auto* cluster = static_cast<ClusterActor*>(self);
-  cluster->enter();
-  cluster->tick();
 }
 
 void ClusterActor::tick() {
@@ -186,14 +181,18 @@ void ClusterActor::log_once(const std::string& error) {
 
 /// Members, too, each time: a node that has missed it would not listen to this one's gossip.
 void ClusterActor::introduce() {
-  news_ = false;
+  const bool is_news = std::exchange(news_, false);
   introduced_us_ = Clock::monotonic_us();
   landscape::Introduction self = self_;
   if (!settled_) self.cluster = {};  // a crash could still undo it
   self.removed = removals_.all();
   const std::string frame = wire::encode(self);
   for (const NodeId node : connected_) {
-    node_.network->send(node, Channel::control, Port::cluster, frame);
+    if (is_news) {
+      node_.network->send(node, Channel::control, Port::cluster, frame);
+    } else {
+      node_.network->send_soon(node, Port::cluster, frame);
+    }
   }
 }
 

@@ -7,17 +7,17 @@
 // Bounds: kNodesMax nodes are remembered; what they say is bounded by the network's frames.
 #pragma once
 
-#include <event2/event.h>
-
 #include <array>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "actors/cluster/tenant_news.h"
 #include "actors/loop/pinned.h"
+#include "actors/loop/ticker.h"
 #include "actors/messages.h"
 #include "actors/node_state.h"
 #include "balancers/balancer.h"
@@ -58,7 +58,6 @@ class ClusterActor final : public Pinned {
     bool changed = false;
   };
 
-  static void on_tick(evutil_socket_t fd, short what, void* self) noexcept;
   void tick();
   void close();
 
@@ -130,7 +129,7 @@ class ClusterActor final : public Pinned {
   landscape::Introduction self_;
   caf::actor main_;
   const std::uint64_t started_us_;
-  event* tick_event_ = nullptr;
+  std::optional<Ticker> ticker_;
   bool decided_ = false;
   bool settled_ = false;
   std::set<NodeId> connected_;

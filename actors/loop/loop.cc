@@ -19,10 +19,6 @@ Loop::Loop(caf::actor_system& system, std::uint16_t index, std::string name)
       name_(name.empty() ? "loop " + std::to_string(index) : std::move(name)) {
   event_config* config = event_config_new();
   event_config_set_flag(config, EVENT_BASE_FLAG_NOLOCK);
-  // By default libevent goes by a clock that moves every 4 ms, and most ticks would wake it twice.
-  // To loops of clients that matters less than one more system call a round.
-  const bool has_clients = name_.starts_with("loop ");
-  if (!has_clients) event_config_set_flag(config, EVENT_BASE_FLAG_PRECISE_TIMER);
   base_ = event_base_new_with_config(config);
   event_config_free(config);
   SKALD_ASSERT(base_ != nullptr);

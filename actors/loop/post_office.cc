@@ -43,9 +43,10 @@ PostOffice::PostOffice(caf::actor_config& config, NodeState& node)
 
 caf::behavior PostOffice::make_behavior() {
   loop().set_client(this);
-  tick_event_ = event_new(loop().base(), -1, EV_PERSIST, &PostOffice::on_tick, this);
-  const timeval period{0, broker::TimingWheel::kTickMs * 1000};
-  SKALD_ASSERT(tick_event_ != nullptr && event_add(tick_event_, &period) == 0);
+  ticker_.emplace(loop().base(), broker::TimingWheel::kTickMs, [this] {
+    enter();
+    tick();
+  });
   gates_event_ = evtimer_new(loop().base(), &PostOffice::on_gates, this);
   SKALD_ASSERT(gates_event_ != nullptr);
   const std::size_t loops = node_.connections.size();
@@ -104,7 +105,7 @@ caf::behavior PostOffice::make_behavior() {
 
 void PostOffice::on_exit() {
   loop().set_client(nullptr);
-  if (tick_event_ != nullptr) event_free(std::exchange(tick_event_, nullptr));
+  ticker_.reset();
   if (gates_event_ != nullptr) event_free(std::exchange(gates_event_, nullptr));
 }
 
@@ -115,15 +116,13 @@ void PostOffice::new_burst() {
   broker_.new_burst();
 }
 
-void PostOffice::on_tick(evutil_socket_t, short, void* self) noexcept {
-  auto* office = static_cast<PostOffice*>(self);
-  office->enter();
-  office->new_burst();
-  office->broker_.set_drain(office->node_.drain_rate.load(std::memory_order_relaxed));
-  office->broker_.tick(Clock::monotonic_us());
-  if (!office->may_act()) return office->turn_away();
-  office->helpless_ticks_ = 0;
-  for (ConnectionActor* connection : std::exchange(office->paused_, {})) connection->go_on();
+void PostOffice::tick() {
+  new_burst();
+  broker_.set_drain(node_.drain_rate.load(std::memory_order_relaxed));
+  broker_.tick(Clock::monotonic_us());
+  if (!may_act()) return turn_away();
+  helpless_ticks_ = 0;
+  for (ConnectionActor* connection : std::exchange(paused_, {})) connection->go_on();
 }
 
 void PostOffice::pause(ConnectionActor& connection) {

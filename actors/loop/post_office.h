@@ -11,11 +11,13 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string_view>
 #include <vector>
 
 #include "actors/connection_log.h"
 #include "actors/loop/pinned.h"
+#include "actors/loop/ticker.h"
 #include "actors/messages.h"
 #include "actors/node_state.h"
 #include "mqtt/broker/broker.h"
@@ -58,7 +60,7 @@ class PostOffice final : public Pinned, private Loop::Client, private broker::Sh
 
  private:
   void on_round() noexcept override;
-  static void on_tick(evutil_socket_t fd, short what, void* self) noexcept;
+  void tick();
   static void on_gates(evutil_socket_t fd, short what, void* self) noexcept;
 
   std::string_view intern(std::string_view tenant) override;
@@ -95,7 +97,7 @@ class PostOffice final : public Pinned, private Loop::Client, private broker::Sh
   ConnectionLog log_;
   broker::Broker broker_;
 
-  event* tick_event_ = nullptr;
+  std::optional<Ticker> ticker_;
   event* gates_event_ = nullptr;  // pending while an inbox holds something back
   caf::strong_actor_ptr stop_asked_by_;
   std::vector<ConnectionActor*> paused_;

@@ -67,9 +67,10 @@ Monitor::Monitor(caf::actor_config& config, NodeState& node,
       failing_(std::size(kStoreKinds)) {}
 
 caf::behavior Monitor::make_behavior() {
-  tick_event_ = event_new(loop().base(), -1, EV_PERSIST, &Monitor::on_tick, this);
-  const timeval period{1, 0};
-  SKALD_ASSERT(tick_event_ != nullptr && event_add(tick_event_, &period) == 0);
+  ticker_.emplace(loop().base(), 1000, [this] {
+    enter();
+    tick();
+  });
   if (socket_) {
     http_ = std::make_unique<http::Server>(
         loop().base(), *socket_, [this](std::uint64_t number, const http::Request& request) {
@@ -107,13 +108,7 @@ caf::behavior Monitor::make_behavior() {
 void Monitor::close() {
   http_.reset();
   live_.reset();
-  if (tick_event_ != nullptr) event_free(std::exchange(tick_event_, nullptr));
-}
-
-void Monitor::on_tick(evutil_socket_t, short, void* self) noexcept {
-  auto* monitor = static_cast<Monitor*>(self);
-  monitor->enter();
-  monitor->tick();
+  ticker_.reset();
 }
 
 void Monitor::tick() {

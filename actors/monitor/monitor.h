@@ -6,8 +6,6 @@
 // has one open request, not many; NodeState::answered_us tells since when.
 #pragma once
 
-#include <event2/event.h>
-
 #include <map>
 #include <memory>
 #include <optional>
@@ -18,6 +16,7 @@
 #include "actors/api/desk.h"
 #include "actors/http/server.h"
 #include "actors/loop/pinned.h"
+#include "actors/loop/ticker.h"
 #include "actors/messages.h"
 #include "actors/monitor/events.h"
 #include "actors/monitor/figures.h"
@@ -52,7 +51,6 @@ class Monitor final : public Pinned {
     std::string headers;  // of the response
   };
 
-  static void on_tick(evutil_socket_t fd, short what, void* self) noexcept;
   void tick();
   void close();
   void complete();
@@ -81,7 +79,7 @@ class Monitor final : public Pinned {
   std::unique_ptr<LiveMessages> live_;
   api::Desk desk_;
   std::map<std::uint64_t, OpenQuestion> questions_;  // of the API
-  event* tick_event_ = nullptr;
+  std::optional<Ticker> ticker_;
   std::uint64_t round_ = 0;
   std::size_t awaited_ = 0;
   std::vector<LoopReport> loops_;

@@ -31,7 +31,7 @@ namespace skald::actors {
 
 class KjLoop final : public caf::execution_unit, private kj::TaskSet::ErrorHandler {
  public:
-  static constexpr std::uint64_t kTickMs = 50;
+  static constexpr std::uint64_t kTickMs = 100;
 
   explicit KjLoop(caf::actor_system& system);
   ~KjLoop() override;

@@ -73,14 +73,14 @@ class Network {
   /// From any thread, never blocks. False: the node is not connected, or too many bytes wait for it
   /// already (counted); then nothing was taken.
   virtual bool send(NodeId to, Channel channel, Port port, std::string frame) = 0;
-  /// The same for a small frame that may wait: up to 100 ms, until it leaves with others, and 50 ms
+  /// The same for a small frame that may wait: up to 100 ms, until it leaves with others, and as long
   /// at the other node. Each message by itself wakes threads on both.
   virtual bool send_soon(NodeId to, Port port, std::string frame) {
     return send(to, Channel::control, port, std::move(frame));
   }
   /// From now on frames for `port` go to `actor`; those that came before are dropped.
   virtual void listen(Port port, caf::actor actor) = 0;
-  /// The same for an actor that calls collect() every 50 ms, and when it gets PeerFrames or
+  /// The same for an actor that calls collect() every 100 ms, and when it gets PeerFrames or
   /// PeerChanged. It gets PeerFrames, with nothing in them, only for frames that may not wait.
   virtual void listen_lazily(Port port, caf::actor actor) { listen(port, std::move(actor)); }
   /// The frames for the lazy listener on `port` since its last collect(), in order.

@@ -192,7 +192,7 @@ void Peer::lose(std::uint64_t pair, const std::string& reason) {
   lines_->set_connected(*line_, {hello_.node, false}, hello_.name);
 }
 
-void Peer::tick(bool sends_all) {
+void Peer::tick() {
   if (pair_ == nullptr) return;
   const std::uint64_t now_us = loop().awake_us();
   if (!pair_->is_whole) {
@@ -201,10 +201,8 @@ void Peer::tick(bool sends_all) {
   }
   for (const Channel channel : kBoth) {
     Wire& one = wire(*pair_, channel);
-    if (sends_all) {
-      answer(one);
-      pump(channel);  // the pair stays: a call that fails says so in a later turn
-    }
+    answer(one);
+    pump(channel);  // the pair stays: a call that fails says so in a later turn
     const std::uint64_t silent_us = now_us - one.answered_us;
     if (silent_us > kSilenceUs) {
       lose(pair_->id, "it has not answered for " + std::to_string(silent_us / 1000) + " ms");

@@ -60,8 +60,8 @@ class Peer final : public KjPinned, private kj::TaskSet::ErrorHandler {
   /// Ends `pair` if it is the current one.
   void lose(std::uint64_t pair, const std::string& reason);
 
-  /// Each KjLoop::kTickMs. `sends_all`: also frames and answers that are not urgent.
-  void tick(bool sends_all);
+  /// Each KjLoop::kTickMs. Sends the frames and answers that are not urgent.
+  void tick();
   /// How long it has not answered over the connection for control; none: it is not connected.
   std::optional<std::uint64_t> silent_us() const;
   /// This node's own hello has changed.

@@ -330,8 +330,7 @@ void Switchboard::tick() {
   for (auto one = guests_.begin(); one != guests_.end();) {
     one = now_us - one->second.since_us > kPatienceUs ? guests_.erase(one) : std::next(one);
   }
-  sends_all_ = !sends_all_;
-  for (auto& [node, known] : peers_) known.peer->tick(sends_all_);
+  for (auto& [node, known] : peers_) known.peer->tick();
   if (is_ending_) return;
   if (hang_up_us_ != 0) {
     const bool parted = std::all_of(peers_.begin(), peers_.end(),

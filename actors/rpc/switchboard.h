@@ -99,7 +99,6 @@ class Switchboard final : public KjPinned, private Call::Caller, private kj::Tas
   std::uint64_t last_guest_ = 0;
   std::map<std::uint64_t, Guest> guests_;
   std::map<NodeId, Known> peers_;
-  bool sends_all_ = false;  // peers send what is not urgent with every second tick
   Detours detours_;
   std::set<NodeId> removed_;  // from the cluster, by an operator
   std::map<std::string, config::Endpoint> domains_;

@@ -13,8 +13,9 @@ namespace skald::actors {
 
 namespace {
 
-constexpr long kTickMs = 50;  // Raft's (design.md section 4)
-constexpr long kRestingTickMs = 250;
+constexpr std::uint64_t kTickMs = 50;  // Raft's (design.md section 4)
+constexpr std::uint64_t kRestAloneMs = 200;
+constexpr std::uint64_t kRestInClusterMs = 2 * kTickMs;  // one heartbeat
 constexpr unsigned kIdleTicks = 20;
 constexpr std::size_t kApplyBytes = 256 << 10;
 constexpr int kStepsPerRound = 8;
@@ -54,9 +55,10 @@ StoreActor::StoreActor(caf::actor_config& config, NodeState& node,
 
 caf::behavior StoreActor::make_behavior() {
   loop().set_client(this);
-  tick_event_ = event_new(loop().base(), -1, EV_PERSIST, &StoreActor::on_tick, this);
-  SKALD_ASSERT(tick_event_ != nullptr);
-  rest(false);
+  ticker_.emplace(loop().base(), kTickMs, [this] {
+    enter();
+    tick();
+  });
   peers_.listen(caf::actor_cast<caf::actor>(ctrl()));
   begin();
   return {[this](const RangeRequests& requests) { request(requests); },
@@ -114,7 +116,7 @@ caf::behavior StoreActor::make_behavior() {
 
 void StoreActor::on_exit() {
   loop().set_client(nullptr);
-  if (tick_event_ != nullptr) event_free(std::exchange(tick_event_, nullptr));
+  ticker_.reset();
   for (const auto& [range, replica] : actors_) {
     send_exit(replica, caf::exit_reason::user_shutdown);
   }
@@ -142,12 +144,6 @@ void StoreActor::begin() {
   tick();
 }
 
-void StoreActor::on_tick(evutil_socket_t, short, void* self) noexcept {
-  auto* store = static_cast<StoreActor*>(self);
-  store->enter();
-  store->tick();
-}
-
 void StoreActor::read_clocks() {
   now_ms_ = Clock::monotonic_us() / 1000;
   wall_ms_ = node_.clock.now_ms();
@@ -155,12 +151,14 @@ void StoreActor::read_clocks() {
 
 void StoreActor::tick() {
   read_clocks();
+  // Raft counts ticks: make up for the one that a resting store has slept through.
+  if (host_ && resting_ && !peers_.alone()) tick_ranges();
   collect();
   continue_hand_over();
   if (!host_) return maybe_recover();
   drive_ends();
   copies_.close_idle(Clock::monotonic_us());
-  host_->tick(Clock::monotonic_us(), node_.clock.now_us());
+  tick_ranges();
   if (!peers_.alone()) {
     poll_snapshots();
     if (!host_) return;
@@ -177,31 +175,34 @@ void StoreActor::tick() {
   maybe_flush();
   maybe_trim();
   maybe_tidy();
-  if (resting_ || (++idle_ticks_ >= kIdleTicks && may_rest())) rest(true);
+  idle_ticks_ = std::min(idle_ticks_ + 1, kIdleTicks);
+  rest(idle_ticks_ == kIdleTicks && may_rest());
 }
 
+void StoreActor::tick_ranges() { host_->tick(Clock::monotonic_us(), node_.clock.now_us()); }
+
 /// Wills and sessions that expire are not late because nothing else happens.
-long StoreActor::resting_ms() {
-  mqtt::TimeMs period = kRestingTickMs;
+void StoreActor::tick_when_due() {
   for (const auto& [id, replica] : replicas_) {
     range::Range* range = find_machine(id);
     if (range == nullptr) continue;
     const auto due = replica->next_due_ms(*range);
-    if (due) period = std::min<mqtt::TimeMs>(period, *due > wall_ms_ ? *due - wall_ms_ : kTickMs);
+    if (due && *due < wall_ms_ + kRestAloneMs)
+      ticker_->tick_within(*due > wall_ms_ ? *due - wall_ms_ : kTickMs);
   }
-  return static_cast<long>(period);
 }
 
-/// True if nothing here depends on ticks, and no other replica depends on ours.
+/// True if only signs of life depend on ticks.
 bool StoreActor::may_rest() const {
   if (!host_ || !told_ready_ || flushing_ || tidying_) return false;
-  return peers_.alone() && asks_.empty() && ends_.empty() && to_compact_.empty();
+  return asks_.empty() && ends_.empty() && to_compact_.empty();
 }
 
 void StoreActor::rest(bool resting) {
   resting_ = resting;
-  const timeval period{0, (resting ? resting_ms() : kTickMs) * 1000};
-  SKALD_ASSERT(event_add(tick_event_, &period) == 0);
+  if (!resting) return ticker_->set_period(kTickMs);
+  ticker_->set_period(peers_.alone() ? kRestAloneMs : kRestInClusterMs);
+  if (peers_.alone()) tick_when_due();
 }
 
 /// Leaves the slow idle tick before a request is handled: ranges know no time but that of ticks.
@@ -210,7 +211,7 @@ void StoreActor::awake() {
   if (!resting_) return;
   rest(false);
   read_clocks();
-  host_->tick(Clock::monotonic_us(), node_.clock.now_us());
+  if (host_) tick_ranges();
 }
 
 // -- a round --------------------------------------------------------------------------------------

@@ -14,7 +14,7 @@
 // back to its last flush, and starts again from the log: what was in flight is asked again by the
 // lanes. It tries once a second until the disk lets it.
 //
-// With nothing asked for a while and no other voter to hear from it ticks more slowly: wakeups are
+// With nothing asked for a while it ticks more slowly: wakeups are
 // most of what an idle node costs. awake() comes before whatever the ranges are asked.
 //
 // Bounds: what is asked and not answered is bounded by the lanes' windows and by Raft's limit of
@@ -22,18 +22,19 @@
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
-#include <event2/event.h>
 
 #include <caf/actor.hpp>
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "actors/loop/pinned.h"
+#include "actors/loop/ticker.h"
 #include "actors/messages.h"
 #include "actors/node_state.h"
 #include "actors/store/background.h"
@@ -122,12 +123,12 @@ class StoreActor final : public Pinned, private Loop::Client, private broker::In
   };
 
   void on_round() noexcept override;
-  static void on_tick(evutil_socket_t fd, short what, void* self) noexcept;
   void begin();
   void tick();
   bool may_rest() const;
   void rest(bool resting);
-  long resting_ms();
+  void tick_ranges();
+  void tick_when_due();
   void awake();
   void read_clocks();
   void log_read(const LogRead& read);
@@ -241,7 +242,7 @@ class StoreActor final : public Pinned, private Loop::Client, private broker::In
   Background& background_;
   caf::actor node_actor_;
   const bool in_memory_;
-  event* tick_event_ = nullptr;
+  std::optional<Ticker> ticker_;
   unsigned idle_ticks_ = 0;    // since something was asked, written or heard
   bool answers_now_ = false;   // another store waits for them
   bool resting_ = false;       // it ticks more slowly

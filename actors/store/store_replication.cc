@@ -36,7 +36,7 @@ void StoreActor::hear(const PeerFrames& frames) {
 void StoreActor::hear(NodeId from, const range::Packet& packet) {
   if (packet.from != store_of(from) || packet.to != host_->store()) return;  // meant for another
   if (!is_routine(packet)) {
-    idle_ticks_ = 0;
+    awake();
   } else if (!packet.calm) {
     answers_now_ = true;
   }
@@ -59,6 +59,7 @@ void StoreActor::peer_changed(const PeerChanged& change) {
   collect();  // what came before
   if (change.connected) return lost_parcels(change.node);
   if (!host_) return;
+  awake();
   host_->store_disconnected(store_of(change.node));
   lose_asks(change.node, now_ms_);
   with_sessions([&](auto& sessions) { sessions.lose(change.node, now_ms_); });

@@ -1,0 +1,55 @@
+// The periodic timer of an actor on a Loop.
+//
+// All tickers of a process keep one beat: those of 50, 100 and 200 ms fire together. A core that
+// has slept has cold caches, so one wake for several threads costs less than one for each. The
+// phase of the beat is random, so that nodes do not begin elections in step (Raft 5.2).
+//
+// It has a timerfd of its own. libevent's timers go by a clock that moves every 4 ms, and wake a
+// loop up to four times for one tick; its precise ones cost a system call in every round.
+//
+// Created, used and destroyed on the thread of its loop.
+#pragma once
+
+#include <event2/event.h>
+
+#include <cstdint>
+#include <functional>
+
+namespace skald::actors {
+
+/// Microseconds until the beat of `period_ms` comes next, or until `behind_ms` after it. Above 0.
+/// For threads without a Loop.
+std::uint64_t until_beat_us(std::uint64_t period_ms, std::uint64_t behind_ms = 0);
+
+class Ticker {
+ public:
+  /// Ticks that a busy loop has missed are not made up for, and the loop gets a whole period to
+  /// read its input before the next one. `tick` must not throw.
+  Ticker(event_base* base, std::uint64_t period_ms, std::function<void()> tick);
+  ~Ticker();
+  Ticker(const Ticker&) = delete;
+  Ticker& operator=(const Ticker&) = delete;
+
+  /// The next tick comes with the next beat of this period.
+  void set_period(std::uint64_t period_ms);
+  /// The next tick comes in `ms` at the latest, off the beat if need be. Requires: ms > 0.
+  void tick_within(std::uint64_t ms);
+  /// The most that a tick has been late.
+  std::uint64_t longest_delay_us() const { return longest_delay_us_; }
+
+ private:
+  static void on_timer(evutil_socket_t fd, short what, void* self) noexcept;
+  void expired();
+  void arm(std::uint64_t first_us);
+  void join_beat();
+
+  const int fd_;
+  event* const event_;
+  const std::function<void()> tick_;
+  std::uint64_t period_ms_;
+  bool is_on_beat_ = false;
+  std::uint64_t due_us_ = 0;  // of the next tick, by Clock::monotonic_us()
+  std::uint64_t longest_delay_us_ = 0;
+};
+
+}  // namespace skald::actors
