@@ -39,8 +39,9 @@ struct StoreLoad {
   std::uint64_t batches_total = 0;
   std::uint64_t writes_total = 0;
   std::uint64_t flushes_total = 0;
-  std::uint64_t garbage = 0;  // intervals to be deleted
-  std::uint64_t copies = 0;   // of ranges, for backups
+  std::uint64_t garbage = 0;        // intervals to be deleted
+  std::uint64_t copies = 0;         // of ranges, for backups
+  std::uint64_t tick_delay_us = 0;  // the longest
 };
 /// Store -> monitor.
 struct StoreReport {

@@ -251,6 +251,12 @@ void add_stores(const NodeFacts& facts, Families& out) {
     out.begin(metric.name, metric.help, metric.counter);
     for (const auto& [store, load] : facts.stores) out.value({{"store", store}}, load.*metric.of);
   }
+  out.begin("skald_store_tick_delay_max_seconds",
+            "longest time that a tick of Raft, leases and lives had to wait, since the node began",
+            false);
+  for (const auto& [store, load] : facts.stores) {
+    out.value({{"store", store}}, static_cast<double>(load.tick_delay_us) / 1e6);
+  }
   if (facts.log == nullptr) return;
   const LogFigures& log = *facts.log;
   out.latency("skald_log_sync_seconds", "duration of synced writes to the log", log);

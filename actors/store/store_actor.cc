@@ -19,6 +19,7 @@ constexpr std::uint64_t kRestInClusterMs = 2 * kTickMs;  // one heartbeat
 constexpr unsigned kIdleTicks = 20;
 constexpr std::size_t kApplyBytes = 256 << 10;
 constexpr int kStepsPerRound = 8;
+constexpr std::uint64_t kRoundUs = 10'000;  // no further step begins after it
 constexpr std::size_t kSnapshotsAtOnce = 4;
 constexpr std::uint64_t kSnapshotIdleUs = 20'000'000;
 /// Requests that another store has not answered for so long are lost. Routers ask again earlier.
@@ -122,6 +123,7 @@ void StoreActor::on_exit() {
   }
   actors_.clear();
   replicas_.clear();
+  rebuilds_.clear();
   asks_.clear();
   replies_.clear();
   serves_ = {};
@@ -218,9 +220,12 @@ void StoreActor::awake() {
 
 void StoreActor::on_round() noexcept {
   enter();
-  int steps = 0;
-  while (host_ && steps < kStepsPerRound && step()) ++steps;
-  if (steps == kStepsPerRound) send(caf::actor_cast<caf::actor>(ctrl()), Tick{});
+  const std::uint64_t end_us = Clock::monotonic_us() + kRoundUs;
+  for (int steps = 1; host_ && step(); ++steps) {
+    if (steps < kStepsPerRound && Clock::monotonic_us() < end_us) continue;
+    send(caf::actor_cast<caf::actor>(ctrl()), Tick{});
+    break;
+  }
   // A publish whose inserts are answered is with the sessions that are connected.
   send_parcels();
   for (const std::uint64_t lost : peers_.flush()) answer_lost(lost);
@@ -234,7 +239,8 @@ bool StoreActor::step() {
   const bool carried = !ready.empty();
   if (carried && !carry_out(std::move(ready))) return false;
   match_replicas();
-  return apply_some() || carried;
+  const bool rebuilt = rebuild_some();
+  return apply_some() || rebuilt || carried;
 }
 
 /// Signs of life need not hurry while nobody waits for this store, nor for its answers.
@@ -293,7 +299,6 @@ bool StoreActor::carry_out(range::HostReady ready) {
 }
 
 bool StoreActor::apply_some() {
-  for (const RangeId id : host_->to_rebuild()) rebuild(*host_->find(id));
   const std::vector<RangeId> due = host_->to_apply();
   if (!due.empty()) delay_apply();
   for (const RangeId id : due) {
@@ -306,8 +311,10 @@ bool StoreActor::apply_some() {
     range::Range* range = host_->find(id);
     if (range == nullptr) continue;  // it was told that it is removed
     if (range->halted()) {
-      spdlog::critical("store {}: range {:x} stands still here: {}", name(), id.value,
-                       range->halted()->message);
+      spdlog::critical(
+          "store {}: range {:x} stands still here: {}. Please report that. A newer release may "
+          "apply the entry; in a cluster `skald ctl skip` leaves it out",
+          name(), id.value, range->halted()->message);
       SKALD_ASSERT(!peers_.alone());  // its other replicas go on
       continue;
     }
@@ -331,34 +338,28 @@ void StoreActor::tell_applied(range::Range& range) {
   if (!peers_.alone()) host_->published(id, range.applier().applied().index);
 }
 
-/// Fills the state machine's memory from its stored records.
-void StoreActor::rebuild(range::Range& range) {
-  const store::ReplicaRecord& record = range.applier().record();
-  const auto each = [&](const store::Extents& extents, auto&& take) {
-    auto at = data_->iterate(extents);
-    if (!at) return Status(at.error());
-    for (; at->valid(); at->next()) {
-      if (Status status = take(at->key(), at->value()); !status) return status;
+/// A slice for each range that needs it. Returns false if there is none.
+bool StoreActor::rebuild_some() {
+  std::erase_if(rebuilds_, [this](const auto& one) {
+    const range::Range* range = host_->find(one.first);
+    return range == nullptr || !one.second.is_for(*range);
+  });
+  dispatch::NodeReceivers* receivers = kind_ == StoreKind::dist ? &node_.receivers : nullptr;
+  const std::vector<RangeId> due = host_->to_rebuild();
+  for (const RangeId id : due) {
+    range::Range& range = *host_->find(id);
+    Rebuild& rebuild = rebuilds_.try_emplace(id, range, *data_, receivers).first->second;
+    if (const Status status = rebuild.step(range); !status) {
+      spdlog::critical("store {}: range {:x} cannot be read: {}", name(), id.value,
+                       status.error().message);
+      SKALD_ASSERT(status.ok());
     }
-    return at->status();
-  };
-  Status status =
-      each({{{}, record.local_space}}, [&](std::string_view key, std::string_view value) {
-        return range.rebuild_local(key, value);
-      });
-  if (status) {
-    status = each(record.extents, [&](std::string_view key, std::string_view value) {
-      const range::Record one{key, value};
-      return range.rebuild_chunk({&one, 1});
-    });
+    if (range.needs_rebuild()) continue;
+    tell_applied(range);
+    rebuild.free_replaced(background_);
+    rebuilds_.erase(id);
   }
-  if (!status) {
-    spdlog::critical("store {}: range {:x} cannot be read: {}", name(), range.key().range.value,
-                     status.error().message);
-    SKALD_ASSERT(status.ok());
-  }
-  range.rebuild_finish();
-  tell_applied(range);
+  return !due.empty();
 }
 
 range::Range* StoreActor::find_machine(RangeId id) {
@@ -401,7 +402,7 @@ void StoreActor::tell_names(range::Range& range) {
 }
 
 void StoreActor::tell_ready() {
-  if (!host_ || !may_serve()) return;
+  if (!host_ || !rebuilds_.empty() || !may_serve()) return;
   StoreReady ready{.store = kind_, .ended = {}, .stamp_us = 0, .ranges = {}};
   for (const auto& [id, range] : host_->ranges()) {
     if (!range->initialised()) continue;
@@ -434,7 +435,8 @@ StoreReport StoreActor::report(const ReportWanted& wanted) {
                  .writes_total = data.writes,
                  .flushes_total = data.flushes,
                  .garbage = data.garbage_intervals,
-                 .copies = copies_.size()};
+                 .copies = copies_.size(),
+                 .tick_delay_us = ticker_->longest_delay_us()};
   for (const store::ReplicaRecord& record : data_->replicas()) {
     if (!in_memory_) report.load.disk_bytes += data_->approximate_bytes(record.extents);
   }

@@ -39,6 +39,7 @@
 #include "actors/node_state.h"
 #include "actors/store/background.h"
 #include "actors/store/log_writer.h"
+#include "actors/store/rebuild.h"
 #include "actors/store/store_peers.h"
 #include "kv/range/range_copies.h"
 #include "kv/range/snapshot_receiver.h"
@@ -163,7 +164,7 @@ class StoreActor final : public Pinned, private Loop::Client, private broker::In
   bool apply_some();
   void tell_applied(range::Range& range);
   void learn(const range::Descriptor& range);
-  void rebuild(range::Range& range);
+  bool rebuild_some();
   void match_replicas();
   void tell_names(range::Range& range);
   void tell_ready();
@@ -250,6 +251,7 @@ class StoreActor final : public Pinned, private Loop::Client, private broker::In
   std::uint64_t wall_ms_ = 0;  // the node's time
   std::map<RangeId, caf::actor> actors_;
   std::map<RangeId, ReplicaActor*> replicas_;
+  std::map<RangeId, Rebuild> rebuilds_;  // with host_
   absl::flat_hash_map<std::uint64_t, Ask> asks_;
   std::uint64_t last_ask_;  // not one of an earlier start: replies to that may still come
   std::uint64_t asks_swept_ms_ = 0;

@@ -173,6 +173,7 @@ bool StoreActor::failed(const Status& status) {
   }
   snapshots_out_.reset();  // they read the data
   snapshots_in_.reset();
+  rebuilds_.clear();
   lives_.stop_leading();
   serve_until_us_.clear();
   node_.serve_until_us[static_cast<std::size_t>(kind_)] = 0;

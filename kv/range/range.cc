@@ -91,6 +91,8 @@ void Range::step(StoreId from, const raft::Message& message) {
   const bool leads = std::holds_alternative<raft::Heartbeat>(message.body) ||
                      std::holds_alternative<raft::Append>(message.body);
   if (leads && message.term >= raft_.term()) leaderless_ticks_ = 0;
+  // As the leader it would answer nobody until it is rebuilt.
+  if (rebuilding_ && std::holds_alternative<raft::TimeoutNow>(message.body)) return;
   raft_.step(message);
 }
 
@@ -241,6 +243,7 @@ void Range::written(std::uint64_t write_number) {
     if (write.snapshot) {
       view_.reset(write.snapshot->index, write.snapshot->term);
       SKALD_ASSERT(installing_.has_value());
+      replaced_ = std::move(applier_);
       applier_ = std::make_unique<Applier>(
           std::move(next_machine_), installing_->record,
           store::Applied{write.snapshot->index, write.snapshot->term}, installing_->descriptor);
@@ -268,6 +271,7 @@ Status Range::rebuild_chunk(std::span<const Record> records) {
 void Range::rebuild_finish() {
   applier_->machine().boundary_changed(descriptor().boundary);
   applier_->machine().rebuild_finish();
+  replaced_.reset();
   rebuilding_ = false;
 }
 

@@ -174,6 +174,8 @@ class Range {
   Status rebuild_local(std::string_view key, std::string_view value);
   Status rebuild_chunk(std::span<const Record> records);
   void rebuild_finish();
+  /// The state that a snapshot has replaced; null: none. Freeing a large one takes long, so the shell may take it. Otherwise rebuild_finish() frees it.
+  std::unique_ptr<Applier> take_replaced() { return std::move(replaced_); }
 
   bool has_entries() const { return !committed_.empty() && !rebuilding_ && !installing_; }
   /// Applies committed entries, roughly `bytes_max` of them. The result's batch must go into the
@@ -280,7 +282,8 @@ class Range {
 
   std::deque<raft::Write> issued_;
   std::deque<raft::Entry> committed_;
-  std::optional<StagedSnapshot> staged_;      ///< given to Raft, which has not accepted it yet
+  std::optional<StagedSnapshot> staged_;  ///< given to Raft, which has not accepted it yet
+  std::unique_ptr<Applier> replaced_;
   std::unique_ptr<Machine> next_machine_;     ///< for the snapshot that is being installed
   std::optional<StagedSnapshot> installing_;  ///< handed out, not yet written
   std::optional<store::LogBase> truncate_;

@@ -8,12 +8,21 @@ namespace skald::dispatch {
 
 namespace {
 
-void add_filters_with_routes(const ReceiverTries& tries,
-                             std::vector<dist::RouteTable::Changed>& to) {
-  tries.for_each_tenant([&to](std::string_view tenant, const auto& trie) {
-    trie.for_each([&to, tenant](const std::string& filter, const Receivers& receivers) {
-      if (receivers.routes() != nullptr) to.push_back({std::string(tenant), filter});
-    });
+void take_filters(const dist::RouteTable& routes,
+                  const std::vector<dist::RouteTable::Changed>& changed, NodeReceivers& to) {
+  if (changed.empty()) return;
+  to.change([&](ReceiverTries& tries) {
+    bool any = false;
+    for (const auto& [tenant, filter] : changed) {
+      const topic::Ref<dist::RouteSet>* found = routes.find_set(tenant, filter);
+      const Receivers* before = tries.find(tenant, filter);
+      if (found == nullptr && (before == nullptr || before->routes() == nullptr)) continue;
+      any = true;
+      Receivers& receivers = tries.change(tenant, filter);
+      receivers.set_routes(found != nullptr ? *found : topic::Ref<dist::RouteSet>());
+      if (receivers.empty()) tries.erase(tenant, filter);
+    }
+    return any;
   });
 }
 
@@ -64,23 +73,40 @@ void Receivers::set_rest(std::vector<LoopSubscribersRef> loops, topic::Ref<dist:
 }
 
 void take_routes(dist::RouteTable& routes, NodeReceivers& to) {
-  std::vector<dist::RouteTable::Changed> changed = routes.take_changed();
-  const bool is_new = routes.take_is_new();
-  if (changed.empty() && !is_new) return;
-  to.change([&](ReceiverTries& tries) {
-    if (is_new) add_filters_with_routes(tries, changed);
-    bool any = false;
-    for (const auto& [tenant, filter] : changed) {
-      const topic::Ref<dist::RouteSet>* found = routes.find_set(tenant, filter);
-      const Receivers* before = tries.find(tenant, filter);
-      if (found == nullptr && (before == nullptr || before->routes() == nullptr)) continue;
-      any = true;
-      Receivers& receivers = tries.change(tenant, filter);
-      receivers.set_routes(found != nullptr ? *found : topic::Ref<dist::RouteSet>());
-      if (receivers.empty()) tries.erase(tenant, filter);
+  if (routes.take_is_new()) RouteSwap(routes, to).step(SIZE_MAX);
+  take_filters(routes, routes.take_changed(), to);
+}
+
+RouteSwap::RouteSwap(dist::RouteTable& routes, NodeReceivers& to)
+    : routes_(routes), to_(to), new_(routes.take_changed()) {
+  routes.take_is_new();
+  ReceiverTries now;
+  std::uint64_t version = 0;
+  to.refresh(now, version);
+  now.for_each_tenant(
+      [this](std::string_view tenant, const Trie& trie) { old_.emplace_back(tenant, trie); });
+}
+
+bool RouteSwap::step(std::size_t filters) {
+  std::vector<dist::RouteTable::Changed> some;
+  for (; filters > 0 && !new_.empty(); --filters) {
+    some.push_back(std::move(new_.back()));
+    new_.pop_back();
+  }
+  for (; filters > 0 && tenant_ < old_.size(); --filters) {
+    const auto& [tenant, trie] = old_[tenant_];
+    if (!walk_) walk_.emplace(trie);
+    const Receivers* receivers = walk_->next();
+    if (receivers == nullptr) {
+      walk_.reset();
+      ++tenant_;
+    } else if (receivers->routes() != nullptr &&
+               routes_.find_set(tenant, walk_->filter()) == nullptr) {
+      some.push_back({tenant, walk_->filter()});
     }
-    return any;
-  });
+  }
+  take_filters(routes_, some, to_);
+  return new_.empty() && tenant_ == old_.size();
 }
 
 }  // namespace skald::dispatch

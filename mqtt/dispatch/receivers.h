@@ -11,6 +11,8 @@
 #include <absl/functional/function_ref.h>
 
 #include <cstdint>
+#include <optional>
+#include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -124,5 +126,26 @@ class NodeReceivers {
 
 /// Takes over the changes of the dist range since the last call, from its replica on this node.
 void take_routes(dist::RouteTable& routes, NodeReceivers& to);
+
+/// take_routes() in pieces, for the table of a replica that was just rebuilt. Each filter goes from
+/// its old routes to its new ones in one step, so no match misses a route that both tables have.
+class RouteSwap {
+ public:
+  /// Both must exist at each step(), and `routes` must not change until the last one.
+  RouteSwap(dist::RouteTable& routes, NodeReceivers& to);
+
+  /// Looks at up to `filters` more. True: all routes are taken over.
+  bool step(std::size_t filters);
+
+ private:
+  using Trie = topic::FilterTrie<Receivers>;
+
+  dist::RouteTable& routes_;
+  NodeReceivers& to_;
+  std::vector<dist::RouteTable::Changed> new_;
+  std::vector<std::pair<std::string, Trie>> old_;  // snapshots, by tenant
+  std::size_t tenant_ = 0;                         // in old_
+  std::optional<Trie::Walk> walk_;                 // of that tenant
+};
 
 }  // namespace skald::dispatch

@@ -170,6 +170,7 @@ StateMachine::Applied StateMachine::end_life(const EndLife& command) {
 
 void StateMachine::boundary_changed(const range::Boundary& boundary) {
   boundary_ = boundary;
+  if (boundary == range::Boundary{}) return;  // all keys: no need to scan
   for (const Route& route : table_.routes()) {
     if (!boundary_.contains(route_key(route))) table_.remove(route);
   }

@@ -104,6 +104,8 @@ class FilterTrie {
 
   /// match_names in pieces. Requires: the trie does not change meanwhile; a copy does not.
   class NameWalk;
+  /// for_each in pieces and in no order. Requires the same.
+  class Walk;
 
   /// Calls visit(const std::string& filter, const V&) for all filters, sorted level by level.
   template <class F>
@@ -228,6 +230,44 @@ class FilterTrie {
   Node root_;
   SeededHash hash_;
   std::size_t size_ = 0;
+};
+
+template <class V>
+class FilterTrie<V>::Walk {
+ public:
+  explicit Walk(const FilterTrie& trie) { push(trie.root_); }
+
+  /// The value of the next filter; null at the end.
+  const V* next() {
+    while (!path_.empty()) {
+      const MapEntry<Node>* child = path_.back().children.next();
+      if (child == nullptr) {
+        path_.pop_back();
+        continue;
+      }
+      filter_.resize(path_.back().size);
+      if (path_.size() > 1) filter_ += '/';
+      filter_ += child->key();
+      push(child->value);
+      if (child->value.has_value) return &child->value.value;
+    }
+    return nullptr;
+  }
+  /// Of the last next().
+  const std::string& filter() const { return filter_; }
+
+ private:
+  struct Level {
+    typename PersistentMap<Node>::Walk children;
+    std::size_t size;  // of the filter of their parent
+  };
+
+  void push(const Node& node) {
+    path_.push_back({typename PersistentMap<Node>::Walk(node.children), filter_.size()});
+  }
+
+  std::vector<Level> path_;
+  std::string filter_;
 };
 
 template <class V>

@@ -160,6 +160,31 @@ BOOST_AUTO_TEST_CASE(limits_of_fan_out) {
   BOOST_TEST(publish_counts() == (Counts{1, 1, 1, 1}));
 }
 
+BOOST_AUTO_TEST_CASE(a_new_table_is_taken_over_in_pieces) {
+  constexpr NodeId kHere{1};
+  const dist::NodeReceiver there{Life{NodeId{2}, LifeNumber{5}}};
+  NodeReceivers receivers;
+  dist::RouteTable before(0, 0, kHere);
+  for (const char* filter : {"a", "a/stays", "a/b/c", "/", "/x", "a//", "$own/+", "#"}) {
+    for (const char* tenant : {"t", "u"}) before.put({tenant, filter, there});
+  }
+  take_routes(before, receivers);
+  dist::RouteTable now(0, 0, kHere);
+  now.put({"t", "a/stays", there});
+  now.put({"v", "new", there});
+  RouteSwap swap(now, receivers);
+  ReceiverTries seen;
+  std::uint64_t version = 0;
+  int steps = 0;
+  for (bool is_done = false; !is_done; ++steps) {
+    is_done = swap.step(1);
+    receivers.refresh(seen, version);
+    BOOST_REQUIRE(seen.find("t", "a/stays") != nullptr);
+  }
+  BOOST_TEST(steps >= 18);
+  BOOST_TEST((seen.size() == 2U && seen.find("v", "new") != nullptr));
+}
+
 /// A replica that was away gets a snapshot, and with it a table that never had the old routes.
 BOOST_AUTO_TEST_CASE(a_new_table_takes_away_the_routes_that_it_lacks) {
   constexpr NodeId kHere{1};

@@ -1,0 +1,44 @@
+// Fills the memory of one replica's state machine from its stored records: at the start, and after
+// a snapshot or a split. In slices of a few milliseconds, because Raft's ticks, leases and lives
+// need the same thread (design.md section 3).
+//
+// Owned by the store actor. It reads the data store, and must end before that is reopened.
+#pragma once
+
+#include <memory>
+#include <optional>
+
+#include "actors/store/background.h"
+#include "kv/range/range.h"
+#include "kv/store/data_store.h"
+#include "mqtt/dispatch/receivers.h"
+
+namespace skald::actors {
+
+class Rebuild {
+ public:
+  /// `receivers`: get the routes of a dist range; null for other ranges. Requires:
+  /// range.needs_rebuild().
+  Rebuild(range::Range& range, store::DataStore& data, dispatch::NodeReceivers* receivers);
+
+  /// False: a newer snapshot or replica has taken the place of the one that this was made for.
+  bool is_for(const range::Range& range) const;
+  /// One slice. The range is rebuilt when it no longer needs_rebuild(). An Error: its records
+  /// cannot be read. Requires: is_for(range).
+  Status step(range::Range& range);
+  /// Frees the state before the snapshot on that thread. Call it last.
+  void free_replaced(Background& background);
+
+ private:
+  Status begin(range::Range& range);
+  Status read_some(range::Range& range);
+
+  store::DataStore& data_;
+  dispatch::NodeReceivers* const receivers_;
+  const store::Space local_space_;  // every replica and snapshot has a fresh one
+  std::optional<store::DataCursor> records_;
+  std::shared_ptr<range::Applier> replaced_;
+  std::shared_ptr<dispatch::RouteSwap> swap_;
+};
+
+}  // namespace skald::actors
