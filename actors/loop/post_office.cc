@@ -140,6 +140,10 @@ void PostOffice::pause(ConnectionActor& connection) {
 void PostOffice::turn_away() {
   constexpr std::uint32_t kPatience = 700 / broker::TimingWheel::kTickMs;
   if (++helpless_ticks_ < kPatience) return;
+  // A node that cannot renew its life has begun anew by then. This one lacks only a serve lease.
+  constexpr std::uint32_t kKeepClients = 10'000 / broker::TimingWheel::kTickMs;
+  if (helpless_ticks_ % kKeepClients == 0)
+    broker_.send_away(SIZE_MAX, "this node has no serve lease");
   for (ConnectionActor* waiting : std::vector(paused_)) {
     broker::Connection& connection = waiting->connection();
     const bool is_new = connection.session().state() != session::Session::State::connected;

@@ -103,22 +103,22 @@ void Broker::tick(std::uint64_t now_us) {
   attachments_.tick();
   late_routes_.tick();
   deaf_.tick();
+  overdue_.tick();
   nodes_.tick(now_us);
   publishes_.pass_on(nodes_.take_orphans());
   settle_nodes();
-  drain_clients();
+  send_away(drain_.due(loop_.now_ms), "an operator drains the node");
 }
 
 /// Their persistent sessions go on elsewhere, and their wills wait for them as when the node stops.
-void Broker::drain_clients() {
-  std::size_t due = drain_.due(loop_.now_ms);
-  for (std::size_t left = connections_.size(); left > 0 && due > 0;) {
+void Broker::send_away(std::size_t count, const char* why) {
+  for (std::size_t left = connections_.size(); left > 0 && count > 0;) {
     Connection& client = connections_.at(--left);
     const bool is_own = client.peer().bridge_tenant.has_value();
     const bool is_connected = client.session().state() == Session::State::connected;
     if (is_own || !is_connected || client.has_left()) continue;
-    client.close(ReasonCode::use_another_server, End::shutting_down, "an operator drains the node");
-    --due;
+    client.close(ReasonCode::use_another_server, End::shutting_down, why);
+    --count;
   }
 }
 

@@ -26,6 +26,7 @@
 #include "mqtt/broker/late_routes.h"
 #include "mqtt/broker/loop_state.h"
 #include "mqtt/broker/node_deliveries.h"
+#include "mqtt/broker/overdue_answers.h"
 #include "mqtt/broker/persistent_sessions.h"
 #include "mqtt/broker/retained_feeds.h"
 #include "mqtt/broker/stored_limits.h"
@@ -59,6 +60,8 @@ class Broker {
   /// An operator drains the node, or not: see Drain::set(). Clients of the node itself are let in
   /// and may stay.
   void set_drain(std::uint32_t rate) { drain_.set(rate); }
+  /// Closes up to `count` clients, so that they go to other nodes. `why`: a literal.
+  void send_away(std::size_t count, const char* why);
 
   // -- for the connections of this loop -----------------------------------------------------------
 
@@ -160,7 +163,6 @@ class Broker {
   LoopLoad load();
   void send_requests();
   void settle_nodes();
-  void drain_clients();
 
   // The part that has asked an inbox, by the kind of its wait.
   Attachments& asker(const AttachWait&) { return attachments_; }
@@ -177,6 +179,7 @@ class Broker {
   LoopState loop_;
   Connections connections_;
   DeafClients deaf_;
+  OverdueAnswers overdue_{loop_, connections_};
   TenantLimits tenant_limits_;
   StoredLimits stored_limits_;
   SysFeed sys_;

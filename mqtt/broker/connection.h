@@ -19,6 +19,7 @@
 #include "mqtt/broker/timing_wheel.h"
 #include "mqtt/broker/wire.h"
 #include "mqtt/inbox/types.h"
+#include "mqtt/session/answer_watch.h"
 #include "mqtt/session/session.h"
 #include "mqtt/session/stall_watch.h"
 
@@ -101,9 +102,18 @@ class Connection {
     return exchange_ ? std::string_view(exchange_->answer) : std::string_view{};
   }
 
+  /// See OverdueAnswers.
+  struct Owed {
+    session::AnswerWatch publishes;  ///< PUBACK and PUBREC, which the session counts
+    session::AnswerWatch others;     ///< SUBACK, UNSUBACK, PUBREL and PUBCOMP, counted here:
+    std::uint32_t asked = 0;
+    std::uint32_t answered = 0;
+  };
+
   // Marks of the broker's parts.
   ConnectionTimer timer;
   session::StallWatch stall;
+  Owed owed;
   std::uint64_t session_id = 0;   // from attach on
   std::uint32_t position = 0;     // in the list of connections
   bool buried = false;            // it ends with this round

@@ -11,10 +11,7 @@ using session::StallWatch;
 
 void DeafClients::tick() {
   constexpr std::size_t kTicks = StallWatch::kPeriodMs / TimingWheel::kTickMs;
-  const std::size_t all = connections_.size();
-  const std::size_t end = all * (tick_ + 1) / kTicks;
-  for (std::size_t i = all * tick_ / kTicks; i < end; ++i) look_at(connections_.at(i));
-  tick_ = (tick_ + 1) % kTicks;
+  connections_.visit_part(ticks_++, kTicks, [this](Connection& client) { look_at(client); });
 }
 
 void DeafClients::look_at(Connection& actor) {

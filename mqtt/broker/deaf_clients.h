@@ -30,7 +30,7 @@ class DeafClients {
 
   LoopState& loop_;
   Connections& connections_;
-  std::size_t tick_ = 0;  // of a period
+  std::size_t ticks_ = 0;
   std::size_t deaf_ = 0;
 };
 

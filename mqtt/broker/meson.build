@@ -1,6 +1,7 @@
 broker_dependencies = [config, store, range, route, landscape, lives, auth, dist,
   inbox, retain, dispatch, session, tenant, trace]
 broker_sources = files('attachments.cc', 'broker.cc', 'connection.cc', 'connection_login.cc',
+  'overdue_answers.cc',
   'connections.cc', 'deaf_clients.cc', 'departures.cc', 'events.cc', 'fed_memory.cc',
   'held_publishes.cc', 'inbox_calls.cc', 'inbox_peers.cc', 'inbox_publishes.cc',
   'inbox_replica.cc', 'life_ends.cc', 'loop_authority.cc', 'loop_figures.cc', 'loop_state.cc',

@@ -143,6 +143,7 @@ void PersistentSessions::collect(Connection& actor) {
         session.received_committed(seq);
         continue;
       }
+      ++actor.owed.asked;
       inbox_.submit(inbox::Received{name, actor.incarnation, seq},
                     ReceivedWait{actor.session_id, seq});
     }
@@ -153,6 +154,7 @@ void PersistentSessions::collect(Connection& actor) {
         session.released(packet_id);
         continue;
       }
+      ++actor.owed.asked;
       inbox_.submit(inbox::Release{name, actor.incarnation, packet_id},
                     ReleaseWait{actor.session_id, packet_id});
     }
@@ -169,6 +171,7 @@ void PersistentSessions::collect(Connection& actor) {
 void PersistentSessions::completed(const ReceivedWait& wait, const inbox::Completion& completion) {
   Session* session = loop_.dispatch.find(wait.session);
   if (session == nullptr || completion.result.result != inbox::Result::done) return;
+  ++Connection::of(*session).owed.answered;
   session->received_committed(wait.seq);
   loop_.dispatch.mark_dirty(*session);
 }
@@ -186,6 +189,7 @@ void PersistentSessions::completed(const ReleaseWait& wait, const inbox::Complet
   if (wait.ticket) {
     session->acknowledge_deferred(*wait.ticket, wait.reason);
   } else {
+    ++Connection::of(*session).owed.answered;
     session->released(wait.packet_id);
   }
   loop_.dispatch.mark_dirty(*session);

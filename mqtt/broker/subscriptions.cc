@@ -115,6 +115,7 @@ void Subscriptions::finish_packet(Session& session, std::uint64_t key, PendingAc
     acknowledge(session, std::move(pending));
     return;
   }
+  ++Connection::of(session).owed.asked;
   if (!pending.unsubscribe) {
     ++Connection::of(session).subscribing;
     session.set_subscribing(true);
@@ -367,6 +368,7 @@ void Subscriptions::settle(std::uint64_t key) {
   const std::uint64_t number = complete.session;
   const bool kept = complete.durable != nullptr;
   if (Session* session = loop_.dispatch.find(number)) {
+    ++Connection::of(*session).owed.answered;
     const bool subscribed = !complete.unsubscribe;
     acknowledge(*session, std::move(complete));
     loop_.dispatch.mark_dirty(*session);

@@ -240,6 +240,11 @@ std::uint32_t Session::defer_acknowledge() {
   return pending_acks_base_ + static_cast<std::uint32_t>(pending_acks_->size()) - 1;
 }
 
+std::optional<std::uint32_t> Session::first_deferred() const {
+  if (!pending_acks_ || pending_acks_->empty()) return std::nullopt;
+  return pending_acks_base_;
+}
+
 void Session::acknowledge_deferred(std::uint32_t ticket, ReasonCode reason) {
   if (state_ != State::connected) return;
   const std::uint32_t index = ticket - pending_acks_base_;

@@ -156,6 +156,8 @@ class Session {
   /// The result of the last Event::publish will come later, through acknowledge_later's ticket.
   std::uint32_t defer_acknowledge();
   void acknowledge_deferred(std::uint32_t ticket, codec::ReasonCode reason);
+  /// The ticket that all later acks wait behind; absent: none is open.
+  std::optional<std::uint32_t> first_deferred() const;
   void subscribed(std::uint16_t packet_id, std::vector<codec::ReasonCode> reasons);
   void unsubscribed(std::uint16_t packet_id, std::vector<codec::ReasonCode> reasons);
   /// Server-side end: DISCONNECT for v5 (when it knows the reason), then closed.

@@ -1,0 +1,27 @@
+#include "mqtt/broker/overdue_answers.h"
+
+#include <algorithm>
+
+#include "mqtt/broker/connection.h"
+
+namespace skald::broker {
+
+void OverdueAnswers::tick() {
+  connections_.visit_part(ticks_++, kPeriodMs / TimingWheel::kTickMs,
+                          [this](Connection& client) { look_at(client); });
+}
+
+void OverdueAnswers::look_at(Connection& client) {
+  if (client.session().state() != session::Session::State::connected) return;
+  Connection::Owed& owed = client.owed;
+  const auto other = owed.asked == owed.answered ? std::nullopt : std::optional(owed.answered);
+  const std::uint32_t ticks =
+      std::max(owed.publishes.look(client.session().first_deferred(), ticks_),
+               owed.others.look(other, ticks_));
+  const std::uint64_t patience_ms = kPatienceMs + loop_.node.options.mqtt.slow_receiver_timeout_ms;
+  if (ticks * TimingWheel::kTickMs < patience_ms) return;
+  client.close(codec::ReasonCode::server_busy, session::End::server_busy,
+               "an ack is overdue: a range has no quorum, or its disk does not respond");
+}
+
+}  // namespace skald::broker
