@@ -95,12 +95,37 @@ std::set<StoreId> choose_learners(const Picture& picture, const std::set<StoreId
   return {others.begin(), others.end()};
 }
 
+bool is_willing(const StoreSeen& seen) { return !seen.leaves && !seen.declines; }
+
+bool are_enough(std::ptrdiff_t stores, const ReplicaCount& wanted) {
+  return stores >= std::max<std::ptrdiff_t>(3, wanted.voters);
+}
+
+/// A voter that declines keeps its seat until enough others are alive to take over.
+void spare_those_that_decline(Picture& picture, const std::vector<StoreSeen>& stores,
+                              const ReplicaCount& wanted) {
+  const auto willing = std::ranges::count_if(stores, is_willing);
+  const auto alive = std::ranges::count_if(
+      stores, [](const StoreSeen& seen) { return is_willing(seen) && seen.silent_us == 0; });
+  for (const StoreSeen& seen : stores) {
+    const bool votes = picture.now.voters.contains(seen.store);
+    if (seen.declines && are_enough(votes ? alive : willing, wanted))
+      picture.leaving.insert(seen.store);
+  }
+}
+
 }  // namespace
 
 std::size_t voters_wanted(const ReplicaCount& wanted, std::size_t nodes) {
   if (wanted.voters != 0) return wanted.voters;
   if (nodes >= 5) return 5;
   return nodes >= 3 ? 3 : 1;
+}
+
+std::size_t holders_of(const std::vector<StoreSeen>& stores, const ReplicaCount& wanted) {
+  const auto willing = std::ranges::count_if(stores, is_willing);
+  const auto stay = std::ranges::count(stores, false, &StoreSeen::leaves);
+  return static_cast<std::size_t>(are_enough(willing, wanted) ? willing : stay);
 }
 
 std::size_t voters_of(const range::Descriptor& range) { return standing_of(range).voters.size(); }
@@ -116,9 +141,10 @@ std::optional<range::ChangeReplicas> replica_cnt(const range::Descriptor& range,
   Picture picture{range.id, standing_of(range), {}, {}};
   if (picture.now.is_changing) return std::nullopt;
   for (const StoreSeen& seen : stores) {
-    picture.silent_us[seen.store] = seen.silent_us;
+    picture.silent_us[seen.store] = seen.is_replaced ? kToNewCopyUs : seen.silent_us;
     if (seen.leaves) picture.leaving.insert(seen.store);
   }
+  spare_those_that_decline(picture, stores, wanted);
   // A member that was not heard of since this node started is dead, but not for long.
   for (const range::Replica& member : range.replicas) {
     picture.silent_us.try_emplace(member.store, 1);

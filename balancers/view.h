@@ -26,6 +26,10 @@ struct StoreSeen {
   bool leaves = false;
   /// An operator drains its node: it is to lead no range.
   bool drains = false;
+  /// Its node is configured to hold no replicas of this kind: see holders_of().
+  bool declines = false;
+  /// It is dead, and a new node has its address: nobody waits for its return.
+  bool is_replaced = false;
 };
 
 struct View {

@@ -301,6 +301,9 @@ constexpr Key kKeys[] = {
    "voting copies of persistent sessions and their queues; 0 as for `store.dist`", {}},
   {"store.inbox", "learner_count", in<kInbox, &S::learner_count>, -1, 1000, "",
    "copies of persistent sessions without a vote; -1 = on all other nodes", {}},
+  {"store.inbox", "hold_replicas", in<kInbox, &S::hold_replicas>, 0, 0, "",
+   "false: this node keeps no copies of sessions, if at least three other nodes do; its clients "
+   "are served all the same", {}},
   {"store.retain", "voter_count", in<kRetain, &S::voter_count>, 0, 7, "",
    "voting copies of retained messages; 0 as for `store.dist`", {}},
   {"store.retain", "learner_count", in<kRetain, &S::learner_count>, -1, 1000, "",

@@ -233,6 +233,7 @@ struct ClusterOptions {
 struct StoreOptions {
   std::uint32_t voter_count = 0;
   std::int32_t learner_count = -1;
+  bool hold_replicas = true;  // of `[store.inbox]` only
   // Balancers that are switched on.
   bool replica_cnt = true;
   bool range_leader = true;

@@ -32,6 +32,9 @@ const config::StoreOptions& options_of(const config::Options& options, StoreKind
 /// Of the registry's entry about a store.
 std::string key_of(StoreKind store) { return std::string("store.") + store_name(store); }
 
+/// Of the entry that says whether a node holds replicas of that store: "yes" or "no".
+std::string role_key_of(StoreKind store) { return std::string("holds.") + store_name(store); }
+
 }  // namespace
 
 ClusterActor::ClusterActor(caf::actor_config& config, NodeState& node, landscape::Introduction self,
@@ -166,6 +169,8 @@ void ClusterActor::decide() {
   if (founds && !self_.cluster) self_.cluster = ClusterId{node_.seed | 1};
   if (plan.action == Action::kJoin) self_.cluster = plan.cluster;
   self_.yields = false;
+  gossip_.set(role_key_of(StoreKind::inbox),
+              node_.options.inbox_store.hold_replicas ? "yes" : "no");
   make_balancers();
   spdlog::info("cluster {:016x}: {}", self_.cluster.value,
                founds                         ? "founded by this node"
@@ -357,7 +362,7 @@ void ClusterActor::balance() {
     if (kind.shared == nullptr) continue;
     auto view = std::make_shared<balancers::View>();
     view->self = store_of(self_.node);
-    view->stores = stores_seen(kind);
+    view->stores = stores_seen(store);
     view->landscape = kind.shared;
     view->loads = kind.loads;
     view->names[view->self] = self_.name;
@@ -378,7 +383,8 @@ void ClusterActor::balance() {
 }
 
 /// Every node of the cluster, and every store with a replica.
-std::vector<balancers::StoreSeen> ClusterActor::stores_seen(const Kind& kind) const {
+std::vector<balancers::StoreSeen> ClusterActor::stores_seen(StoreKind of) const {
+  const Kind& kind = kinds_[index(of)];
   const std::uint64_t now_us = Clock::monotonic_us();
   std::map<range::StoreId, std::uint64_t> silent_us;
   for (const auto& [id, descriptor] : kind.landscape.routes().ranges()) {
@@ -392,17 +398,32 @@ std::vector<balancers::StoreSeen> ClusterActor::stores_seen(const Kind& kind) co
   }
   std::vector<balancers::StoreSeen> stores;
   for (const auto& [store, silent] : silent_us) {
-    stores.push_back({store, silent, removals_.has(node_of(store)), drains(node_of(store))});
+    const NodeId node = node_of(store);
+    const gossip::Entry* holds = gossip_.registry().find(node, role_key_of(of));
+    stores.push_back({.store = store,
+                      .silent_us = silent,
+                      .leaves = removals_.has(node),
+                      .drains = drains(node),
+                      .declines = holds != nullptr && holds->value == "no",
+                      .is_replaced = silent != 0 && has_successor(node)});
   }
   return stores;
+}
+
+/// Another member is heard at the address of `node`.
+bool ClusterActor::has_successor(NodeId node) const {
+  const auto known = peers_.find(node);
+  return known != peers_.end() && std::ranges::any_of(members_heard(), [&](NodeId other) {
+           return other != node && peers_.at(other).says.endpoint == known->second.says.endpoint;
+         });
 }
 
 void ClusterActor::count_voters(StoreKind store, const balancers::View& view,
                                 std::vector<RangeVoters>& to) const {
   const config::StoreOptions& options = options_of(node_.options, store);
-  const auto stay = std::ranges::count(view.stores, false, &balancers::StoreSeen::leaves);
+  const balancers::ReplicaCount count{options.voter_count, 0};
   const std::size_t wanted =
-      balancers::voters_wanted({options.voter_count, 0}, static_cast<std::size_t>(stay));
+      balancers::voters_wanted(count, balancers::holders_of(view.stores, count));
   for (const auto& [id, range] : view.ranges()) {
     if (view.leader_of(id) != view.self) continue;
     to.push_back({store_name(store), id, balancers::voters_of(range), wanted});

@@ -84,7 +84,8 @@ class ClusterActor final : public Pinned {
   std::vector<balancers::Balancer> balancers_for(StoreKind store);
   void make_balancers();
   void balance();
-  std::vector<balancers::StoreSeen> stores_seen(const Kind& kind) const;
+  std::vector<balancers::StoreSeen> stores_seen(StoreKind of) const;
+  bool has_successor(NodeId node) const;
   void count_voters(StoreKind store, const balancers::View& view,
                     std::vector<RangeVoters>& to) const;
 

@@ -39,7 +39,7 @@ std::string ClusterActor::why_not_removed(NodeId node) const {
     const Kind& kind = kinds_[index(store)];
     const auto& ranges = kind.landscape.routes().ranges();
     known = known || balancers::has_replicas(store_of(node), ranges);
-    std::string why = balancers::why_not_removed(store_of(node), stores_seen(kind), ranges);
+    std::string why = balancers::why_not_removed(store_of(node), stores_seen(store), ranges);
     if (!why.empty()) return why;
   }
   return known ? std::string() : "this node does not know it";
@@ -47,7 +47,7 @@ std::string ClusterActor::why_not_removed(NodeId node) const {
 
 /// The answer to `skald ctl remove`: where the ranges go, and how many nodes are left.
 std::string ClusterActor::after_removal() const {
-  const std::vector<balancers::StoreSeen> stores = stores_seen(kinds_[index(StoreKind::dist)]);
+  const std::vector<balancers::StoreSeen> stores = stores_seen(StoreKind::dist);
   const auto left =
       static_cast<std::size_t>(std::ranges::count(stores, false, &balancers::StoreSeen::leaves));
   const std::uint32_t pinned = node_.options.inbox_store.voter_count;

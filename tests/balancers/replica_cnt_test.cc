@@ -229,6 +229,35 @@ BOOST_AUTO_TEST_CASE(two_nodes_are_left) {
   }
 }
 
+/// Stores 1 to 3 vote. In `stores`: + alive, x dead for an hour, d declines.
+std::string voters_with(std::string_view stores, const ReplicaCount& wanted = kInbox) {
+  range::Descriptor range;
+  std::vector<StoreSeen> seen;
+  for (const char state : stores) {
+    const std::uint64_t store = seen.size() + 1;
+    if (store <= 3) range.replicas.push_back({StoreId{store}, ReplicaId{store}, Role::kVoter});
+    seen.push_back({.store = StoreId{store},
+                    .silent_us = state == 'x' ? 3600 * kSecond : 0,
+                    .declines = state == 'd'});
+  }
+  const auto change = replica_cnt(range, seen, wanted);
+  std::string voters;
+  for (const StoreId store : change ? change->voters : standing_of(range).voters) {
+    voters += std::to_string(store.value);
+  }
+  return voters;
+}
+
+BOOST_AUTO_TEST_CASE(a_node_that_declines_is_spared_if_that_is_safe) {
+  BOOST_TEST(voters_with("+++dd") == "123");
+  BOOST_TEST(voters_with("d+++") == "234");
+  BOOST_TEST(voters_with("ddd+++") == "456");
+  BOOST_TEST(voters_with("++xd") == "123");
+  BOOST_TEST(voters_with("++d") == "123");
+  BOOST_TEST(voters_with("++dx") == "123");
+  BOOST_TEST(voters_with("+++dd", {5, 0}) == "12345");
+}
+
 /// Eight ranges with three voters each on five stores: no store has all of them.
 BOOST_AUTO_TEST_CASE(voters_of_many_ranges_are_spread) {
   std::map<StoreId, int> votes;
