@@ -239,6 +239,7 @@ class Node {
   std::string look() {
     caf::anon_send(state_.route_keeper, Tick{});
     watch_disk();
+    membership_.watch_directory();
     rules_.look();
     state_.listeners.warn_of_ends(static_cast<std::int64_t>(state_.clock.now_ms() / 1000));
     queue_watch_.look(state_.queue_memory);
@@ -348,6 +349,7 @@ class Node {
   bool wait_for_voters() {
     const std::uint64_t give_up_us = Clock::monotonic_us() + kWaitForVotersUs;
     while (state_.network != nullptr && !state_.ranges_have_voters) {
+      membership_.watch_directory();
       if (told_to_end()) return false;
       if (Clock::monotonic_us() > give_up_us) {
         spdlog::warn(
@@ -371,6 +373,7 @@ class Node {
             each(message);
           },
           [this](const NodesRemoved& removed) { membership_.keep(removed); });
+      membership_.watch_directory();
       if (told_to_end()) return false;
     }
     return true;

@@ -27,6 +27,7 @@
 #include "actors/published.h"
 #include "actors/queue_memory.h"
 #include "actors/rpc/network.h"
+#include "actors/shared_counters.h"
 #include "actors/shared_receivers.h"
 #include "actors/shared_retained.h"
 #include "actors/shared_visitors.h"
@@ -144,6 +145,7 @@ struct NodeState {
   Published<std::vector<RangeVoters>> voters;  // by the cluster actor
   /// Nodes that operators had removed from the cluster when this one started.
   std::vector<landscape::RemovedNode> removed;
+  SharedCounters counters;
   /// To other nodes; null: there is no cluster.
   Network* network = nullptr;
   WaitsFor waits_for;  // nothing: clients are served

@@ -46,7 +46,17 @@ Verdict judge_hello(const Hello& ours, const Hello& theirs) {
                   ", and both hold data. To join one, empty the data directories of the other's "
                   "nodes; to keep both, remove each from the seeds of the other");
   }
+  if (is_outdated(theirs, ours)) {
+    return refuse(
+        "its data directory is an outdated copy; start it with its newest one, or with an empty "
+        "one");
+  }
+  if (is_outdated(ours, theirs)) return refuse("it has seen this node with a newer data directory");
   return {};
+}
+
+bool is_outdated(const Hello& node, const Hello& witness) {
+  return witness.counters.outdates(node.node, node.process, node.counters);
 }
 
 bool takes_time_of(const Hello& ours, const Hello& theirs) {

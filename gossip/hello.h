@@ -11,6 +11,7 @@
 
 #include "config/base/ids.h"
 #include "config/endpoint.h"
+#include "gossip/counters.h"
 
 namespace skald::gossip {
 
@@ -33,6 +34,7 @@ struct Hello {
   std::uint64_t accounts_digest = 0;      ///< of users, rights and tenants
   config::Endpoint address;               ///< where the node wants to be called
   std::vector<config::Endpoint> members;  ///< where others do that it knows; the network sets it
+  Counters counters;                      ///< of data directories; the network sets it
 
   bool operator==(const Hello&) const = default;
 };
@@ -49,6 +51,9 @@ struct Verdict {
 
 /// Whether nodes that say this may talk. Symmetric but for the wording.
 Verdict judge_hello(const Hello& ours, const Hello& theirs);
+
+/// `witness` has seen `node` with a newer data directory than it has now.
+bool is_outdated(const Hello& node, const Hello& witness);
 
 /// Whether the node of `ours` is to take over the time of the other one: only that one serves
 /// already, and their clocks differ by more than 500 ms.

@@ -3,12 +3,14 @@
 #include <spdlog/spdlog.h>
 
 #include <chrono>
+#include <cstdlib>
 #include <optional>
 #include <sstream>
 #include <utility>
 
 #include "actors/cluster/cluster_actor.h"
 #include "actors/entropy.h"
+#include "actors/logging.h"
 #include "actors/rpc/open_network.h"
 #include "actors/signals.h"
 #include "actors/store/holdings.h"
@@ -36,11 +38,12 @@ std::vector<landscape::RemovedNode> read_removed(const std::vector<std::string>&
 
 Status Membership::find(Loop& control, store::DataDirectory& data) {
   data_ = &data;
-  auto network = open_network(system_, node_.options, node_.life.node, node_.clock);
+  node_.removed = read_removed(data.removed());
+  if (Status opened = directory_.emplace(node_, data).open(); !opened) return opened;
+  auto network = open_network(system_, node_.options, node_.life.node, node_.clock, node_.counters);
   if (!network) return network.error();
   network_ = std::move(*network);
   node_.network = network_.get();
-  node_.removed = read_removed(data.removed());
   const auto self = introduction();
   if (!self) return self.error();
   node_.cluster = spawn_pinned<ClusterActor>(control, node_, *self, core_.address());
@@ -49,6 +52,7 @@ Status Membership::find(Loop& control, store::DataDirectory& data) {
   while (!decided) {
     core_.take_mail(std::chrono::milliseconds(200),
                     [&](const ClusterDecided& is) { decided = is; });
+    watch_directory();
     if (told_to_end()) {
       return Error{"told to end before this node served; " + node_.waits_for.get()};
     }
@@ -103,6 +107,14 @@ void Membership::keep(const NodesRemoved& removed) {
   const Status kept = data_->set_removed(std::move(lines));
   if (!kept) spdlog::error("the removed nodes cannot be stored: {}", kept.error().message);
   core_.send(node_.cluster, RemovalsKept{removed.all.size(), kept});
+}
+
+void Membership::watch_directory() {
+  const Status current = directory_ ? directory_->look() : Status{};
+  if (current) return;
+  spdlog::critical("{}", current.error().message);
+  stop_logging();
+  std::_Exit(1);  // during an orderly stop its replicas would still vote
 }
 
 void Membership::close() {

@@ -6,7 +6,9 @@
 
 #include <caf/actor_system.hpp>
 #include <memory>
+#include <optional>
 
+#include "actors/cluster/directory_watch.h"
 #include "actors/core_actors.h"
 #include "actors/loop/loop.h"
 #include "actors/node_state.h"
@@ -30,6 +32,8 @@ class Membership {
   Status settle();
   /// Keeps the nodes that operators have removed, and tells the cluster actor how that went.
   void keep(const NodesRemoved& removed);
+  /// Call it several times a second. Ends the process when its data directory is outdated.
+  void watch_directory();
   /// find() has failed, but will not when the node begins anew.
   bool left_own_cluster() const { return left_own_cluster_; }
   /// The cluster actor has ended.
@@ -43,6 +47,7 @@ class Membership {
   CoreActors& core_;
   store::DataDirectory* data_ = nullptr;
   std::unique_ptr<Network> network_;
+  std::optional<DirectoryWatch> directory_;
   ClusterId cluster_;
   bool left_own_cluster_ = false;
 };

@@ -27,6 +27,28 @@ config::Endpoint read_endpoint(schema::Endpoint::Reader from) {
   return {text(from.getHost()), from.getPort()};
 }
 
+void write_counters(const gossip::Counters& counters, schema::Hello::Builder to) {
+  to.setCountAtStart(counters.at_start);
+  to.setCount(counters.count);
+  auto list = to.initSeen(static_cast<unsigned>(counters.seen.size()));
+  unsigned i = 0;
+  for (const auto& [node, seen] : counters.seen) {
+    auto one = list[i++];
+    one.setNode(node.value);
+    one.setCount(seen.count);
+    one.setProcess(seen.process);
+  }
+}
+
+gossip::Counters read_counters(schema::Hello::Reader from) {
+  gossip::Counters counters{from.getCountAtStart(), from.getCount(), {}};
+  for (const schema::SeenCount::Reader one : from.getSeen()) {
+    if (counters.seen.size() == gossip::kCountedMax) break;
+    counters.seen[NodeId{one.getNode()}] = {one.getCount(), one.getProcess()};
+  }
+  return counters;
+}
+
 }  // namespace
 
 void write_hello(const gossip::Hello& hello, schema::Hello::Builder to) {
@@ -41,6 +63,7 @@ void write_hello(const gossip::Hello& hello, schema::Hello::Builder to) {
   to.setClockMs(hello.clock_ms);
   to.setHasLife(hello.has_life);
   to.setAccountsDigest(hello.accounts_digest);
+  write_counters(hello.counters, to);
   write_endpoint(hello.address, to.initAddress());
   const auto count = static_cast<unsigned>(std::min(hello.members.size(), kMaxMembers));
   auto members = to.initMembers(count);
@@ -60,6 +83,7 @@ gossip::Hello read_hello(schema::Hello::Reader from) {
   hello.clock_ms = from.getClockMs();
   hello.has_life = from.getHasLife();
   hello.accounts_digest = from.getAccountsDigest();
+  hello.counters = read_counters(from);
   hello.address = read_endpoint(from.getAddress());
   for (const schema::Endpoint::Reader member : from.getMembers()) {
     if (hello.members.size() == kMaxMembers) break;

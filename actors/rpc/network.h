@@ -95,6 +95,8 @@ class Network {
   /// nodes of its env; afterwards not to those that have said another cluster: connections to them
   /// end, and the log of both tells why. (Networks of tests hold one cluster.)
   virtual void set_cluster(std::uint64_t cluster) { static_cast<void>(cluster); }
+  /// The counter of this node's data directory has gone up: the other nodes are told.
+  virtual void counted() {}
   /// `node` was removed from the cluster: from now on there is no connection to it, and `endpoint`,
   /// where it was, is not called.
   virtual void forget(NodeId node, const std::string& endpoint) {

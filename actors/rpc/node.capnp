@@ -27,6 +27,15 @@ struct Hello {  # gossip/hello.h
   address @10 :Endpoint;
   members @11 :List(Endpoint);
   hasLife @12 :Bool;
+  countAtStart @13 :UInt64;  # gossip/counters.h
+  count @14 :UInt64;
+  seen @15 :List(SeenCount);
+}
+
+struct SeenCount {
+  node @0 :UInt64;
+  count @1 :UInt64;
+  process @2 :UInt64;
 }
 
 struct Frame {

@@ -6,16 +6,17 @@
 
 #include "actors/clock.h"
 #include "actors/rpc/network.h"
+#include "actors/shared_counters.h"
 #include "config/base/result.h"
 #include "config/options.h"
 
 namespace skald::actors {
 
 /// Listens, and begins to call the seeds. Fails when the port is taken, or a certificate file does
-/// not hold what it should. `clock` outlives it, and takes over the time of nodes that serve. Its
+/// not hold what it should. `clock` and `counters` outlive it; the clock takes over the time of nodes that serve. Its
 /// end says goodbye to all nodes; that takes a second at most.
 Result<std::unique_ptr<Network>> open_network(caf::actor_system& system,
                                               const config::Options& options, NodeId node,
-                                              Clock& clock);
+                                              Clock& clock, SharedCounters& counters);
 
 }  // namespace skald::actors

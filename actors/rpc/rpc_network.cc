@@ -47,6 +47,7 @@ Result<std::optional<NodeCertificate>> read_certificate(const config::ClusterOpt
 RpcNetwork::RpcNetwork(caf::actor_system& system, const RpcOptions& options)
     : system_(system),
       clock_(options.clock == nullptr ? own_clock_ : *options.clock),
+      counters_(options.counters == nullptr ? own_counters_ : *options.counters),
       lines_(std::make_shared<Lines>(options.windows)),
       loop_(system) {}
 
@@ -63,9 +64,9 @@ Result<std::unique_ptr<RpcNetwork>> RpcNetwork::open(caf::actor_system& system,
     network->port_ = static_cast<std::uint16_t>(receiver->getPort());
     if (options.hello.address.port == 0) options.hello.address.port = network->port_;
     auto tls = options.certificate ? std::make_unique<NodeTls>(*options.certificate) : nullptr;
-    network->switchboard_ =
-        spawn_kj_pinned<Switchboard>(loop, network->clock_, options.hello, network->lines_,
-                                     kj::mv(receiver), std::move(tls), random_u64());
+    network->switchboard_ = spawn_kj_pinned<Switchboard>(
+        loop, network->clock_, network->counters_, options.hello, network->lines_, kj::mv(receiver),
+        std::move(tls), random_u64());
   });
   if (!status) {
     return Error{"[cluster] port = " + std::to_string(options.port) + " on " + options.bind + ": " +
@@ -119,6 +120,8 @@ void RpcNetwork::set_cluster(std::uint64_t cluster) {
   caf::anon_send(switchboard_, HelloChanged{cluster, std::nullopt});
 }
 
+void RpcNetwork::counted() { caf::anon_send(switchboard_, HelloChanged{}); }
+
 void RpcNetwork::forget(NodeId node, const std::string& endpoint) {
   const auto address = config::parse_endpoint(endpoint, 0);
   caf::anon_send(switchboard_, ForgetNode{node, address.value_or(config::Endpoint{})});
@@ -126,10 +129,11 @@ void RpcNetwork::forget(NodeId node, const std::string& endpoint) {
 
 Result<std::unique_ptr<Network>> open_network(caf::actor_system& system,
                                               const config::Options& options, NodeId node,
-                                              Clock& clock) {
+                                              Clock& clock, SharedCounters& counters) {
   const config::ClusterOptions& cluster = options.cluster;
   RpcOptions rpc;
   rpc.clock = &clock;
+  rpc.counters = &counters;
   rpc.bind = cluster.bind.empty() ? cluster.host : cluster.bind;
   rpc.port = cluster.port;
   rpc.hello.env = cluster.env;

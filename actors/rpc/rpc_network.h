@@ -17,6 +17,7 @@
 #include "actors/rpc/lines.h"
 #include "actors/rpc/network.h"
 #include "actors/rpc/node_tls.h"
+#include "actors/shared_counters.h"
 #include "config/base/result.h"
 #include "gossip/hello.h"
 
@@ -31,6 +32,7 @@ struct RpcOptions {
   gossip::Hello hello;
   /// The node's, which outlives the network; without one the network has its own.
   Clock* clock = nullptr;
+  SharedCounters* counters = nullptr;  ///< likewise
   /// Bytes for one node that may wait or be under way, by Channel.
   std::array<std::uint64_t, kChannels> windows = {16 << 20, 64 << 20};
 };
@@ -54,6 +56,7 @@ class RpcNetwork final : public Network {
   std::vector<PeerFrames> collect(Port port) override { return lines_->collect(port); }
   std::uint64_t silent_us(NodeId node) const override;
   void set_cluster(std::uint64_t cluster) override;
+  void counted() override;
   void forget(NodeId node, const std::string& endpoint) override;
   std::string refusal() const override { return lines_->refusal(); }
   std::vector<PeerFigures> figures() const override { return lines_->figures(); }
@@ -64,6 +67,8 @@ class RpcNetwork final : public Network {
   caf::actor_system& system_;
   Clock own_clock_;
   Clock& clock_;
+  SharedCounters own_counters_;
+  SharedCounters& counters_;
   std::shared_ptr<Lines> lines_;
   KjLoop loop_;
   caf::actor switchboard_;

@@ -78,11 +78,13 @@ class Switchboard::GateServer final : public schema::Gate::Server {
   const std::uint64_t guest_;
 };
 
-Switchboard::Switchboard(caf::actor_config& config, Clock& clock, gossip::Hello hello,
-                         std::shared_ptr<Lines> lines, kj::Own<kj::ConnectionReceiver> receiver,
-                         std::unique_ptr<NodeTls> tls, std::uint64_t seed)
+Switchboard::Switchboard(caf::actor_config& config, Clock& clock, SharedCounters& counters,
+                         gossip::Hello hello, std::shared_ptr<Lines> lines,
+                         kj::Own<kj::ConnectionReceiver> receiver, std::unique_ptr<NodeTls> tls,
+                         std::uint64_t seed)
     : KjPinned(config),
       clock_(clock),
+      counters_(counters),
       hello_(std::move(hello)),
       tls_(std::move(tls)),
       lines_(std::move(lines)),
@@ -91,6 +93,7 @@ Switchboard::Switchboard(caf::actor_config& config, Clock& clock, gossip::Hello 
       book_(random_.fork()),
       detours_(lines_) {
   hello_.process = random_.next();
+  hello_.counters = counters_.get();
   tasks_ = kj::heap<kj::TaskSet>(static_cast<kj::TaskSet::ErrorHandler&>(*this));
 }
 
@@ -109,6 +112,7 @@ caf::behavior Switchboard::make_behavior() {
           [this](const HelloChanged& changed) {
             hello_.cluster = changed.cluster.value_or(hello_.cluster);
             hello_.accounts_digest = changed.accounts_digest.value_or(hello_.accounts_digest);
+            hello_.counters = counters_.get();
             hello_changed_ = true;
             for (auto& [node, known] : peers_) {
               gossip::Hello theirs = known.peer->hello();
@@ -154,8 +158,12 @@ Peer* Switchboard::meet(const gossip::Hello& theirs, const Connection& connectio
                         CallResult& result) {
   result.node = theirs.node;
   gossip::Verdict verdict = judge_hello(hello_, theirs);
-  if (verdict.kind == gossip::Verdict::Kind::accept && tls_ != nullptr &&
-      connection.common_name() != gossip::common_name(theirs.env, theirs.name)) {
+  const bool is_genuine =
+      tls_ == nullptr || connection.common_name() == gossip::common_name(theirs.env, theirs.name);
+  if (is_genuine && theirs.env == hello_.env && gossip::is_outdated(hello_, theirs)) {
+    counters_.set_outdated(describe(theirs) + " has seen this node with a newer one");
+  }
+  if (verdict.kind == gossip::Verdict::Kind::accept && !is_genuine) {
     verdict.reason = "its certificate is that of " + connection.common_name();
   }
   if (removed_.contains(theirs.node)) {
@@ -230,6 +238,10 @@ void Switchboard::learn(const gossip::Hello& theirs) {
   const std::uint64_t now_us = loop().awake_us();
   book_.add(theirs.address, true, now_us);
   for (const config::Endpoint& member : theirs.members) book_.add(member, true, now_us);
+  counters_.change([&](gossip::Counters& counters) {
+    counters.learn(theirs.node, theirs.process, theirs.counters);
+    hello_.counters = counters;
+  });
   take_time_of(theirs);
   gossip::Hello now = hello_;
   now.clock_ms = clock_.now_ms();

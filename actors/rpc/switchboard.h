@@ -21,6 +21,7 @@
 #include "actors/rpc/lines.h"
 #include "actors/rpc/node_tls.h"
 #include "actors/rpc/peer.h"
+#include "actors/shared_counters.h"
 #include "config/base/random.h"
 #include "gossip/address_book.h"
 #include "gossip/hello.h"
@@ -32,11 +33,12 @@ class Switchboard final : public KjPinned, private Call::Caller, private kj::Tas
   /// Connections that have not opened a link yet; further ones are closed.
   static constexpr std::size_t kMaxGuests = 256;
 
-  /// `clock` outlives it, and is set here before this node serves. Without `tls` anybody who
+  /// `clock` and `counters` outlive it; the clock is set here before this node serves. Without `tls` anybody who
   /// reaches the port is taken for a node.
-  Switchboard(caf::actor_config& config, Clock& clock, gossip::Hello hello,
-              std::shared_ptr<Lines> lines, kj::Own<kj::ConnectionReceiver> receiver,
-              std::unique_ptr<NodeTls> tls, std::uint64_t seed);
+  Switchboard(caf::actor_config& config, Clock& clock, SharedCounters& counters,
+              gossip::Hello hello, std::shared_ptr<Lines> lines,
+              kj::Own<kj::ConnectionReceiver> receiver, std::unique_ptr<NodeTls> tls,
+              std::uint64_t seed);
 
   ~Switchboard() noexcept override = default;
 
@@ -88,6 +90,7 @@ class Switchboard final : public KjPinned, private Call::Caller, private kj::Tas
   bool is_news(const std::string& whom, const std::string& text);
 
   Clock& clock_;
+  SharedCounters& counters_;
   bool had_life_ = false;  // in the last hello
   gossip::Hello hello_;
   std::unique_ptr<NodeTls> tls_;

@@ -291,6 +291,10 @@ bool StoreActor::carry_out(range::HostReady ready) {
   for (const range::HostReady::Event& event : ready.events) {
     if (event.event.kind == raft::Event::Kind::kDiskStalled) {
       spdlog::warn("store {}: range {:x}: the disk does not respond", name(), event.range.value);
+    } else if (event.event.kind == raft::Event::Kind::kEntriesLost) {
+      node_.counters.set_outdated(
+          fmt::format("range {:016x} of store {} lacks entry {}, which this node has acknowledged",
+                      event.range.value, name(), event.event.index));
     }
   }
   // Nobody would ever read that log.

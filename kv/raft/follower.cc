@@ -116,7 +116,7 @@ void Raft::flush_ack() {
 void Raft::on_heartbeat(const Message& message, const Heartbeat& heartbeat) {
   if (!follow(message.from)) return;
   if (heartbeat.commit > last_index()) {
-    violation(message.from);  // the message proves that this log once held more
+    event(Event::Kind::kEntriesLost, heartbeat.commit, message.from);
     return;
   }
   commit_to(heartbeat.commit);

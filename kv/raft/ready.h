@@ -16,7 +16,7 @@
 // follower, term, InstallSnapshot{meta}} into its own core, which answers with a Write that
 // installs it or ignores it. The sender's shell calls Raft::snapshot_progress() while bytes flow
 // and Raft::snapshot_finished() at the end; both may be lost. - `events` are for logs and counters
-// only.
+// only, except kToldRemoved and kEntriesLost.
 #pragma once
 
 #include <cstdint>
@@ -66,6 +66,7 @@ struct Event {
     kSnapshotRestored,   ///< at `index`
     kToldRemoved,        ///< by `peer`: verify this through a quorum, then destroy the replica
     kProtocolViolation,  ///< `peer` sent what no correct replica sends; it was ignored
+    kEntriesLost,  ///< this replica once acked `index` to `peer`, and lacks it: it must not go on
   };
 
   Kind kind;

@@ -214,6 +214,21 @@ Status DataDirectory::set_removed(std::vector<std::string> lines) {
   return {};
 }
 
+Result<std::string> DataDirectory::read_counters() {
+  const std::string file = path_ + "/COUNTERS";
+  if (!files_.exists(file)) return std::string();
+  const Result<std::string> content = read_file(files_, file);
+  if (!content) return content.error();
+  if (std::optional<std::string> text = unsealed(*content)) return std::move(*text);
+  return Error{file +
+               ": damaged. Choices: start this node with an empty data directory, and it gets "
+               "copies from the others; or stop all nodes, and delete this file on each of them"};
+}
+
+Status DataDirectory::write_counters(std::string text) {
+  return replace_file(files_, path_ + "/COUNTERS", sealed(std::move(text)));
+}
+
 Status DataDirectory::begin_founding(ClusterId cluster) {
   SKALD_ASSERT(!in_use());
   return write_cluster(kFounding, cluster);

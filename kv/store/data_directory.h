@@ -5,6 +5,7 @@
 //   NODE              who the node is
 //   CLUSTER           which cluster it belongs to; absent: to none but itself
 //   REMOVED           nodes that an operator has taken out of that cluster; absent: none
+//   COUNTERS          how far this directory and those of the other nodes have come
 //   log/              the Raft log of all ranges (disk_log_store.h), with log.synced beside it
 //   stores/<name>/    the data of one store (data_store.h)
 //
@@ -54,6 +55,9 @@ class DataDirectory {
   const std::vector<std::string>& removed() const { return removed_; }
   /// Requires: lines without line breaks.
   Status set_removed(std::vector<std::string> lines);
+  /// The text of COUNTERS (actors/cluster/directory_watch.h); empty: there is none.
+  Result<std::string> read_counters();
+  Status write_counters(std::string text);
   /// Deletes all but the lock, and gives the node another identity: replicas that it had may still
   /// be known to others. Requires: no database is open.
   Status empty(NodeId fresh);

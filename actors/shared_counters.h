@@ -1,0 +1,43 @@
+// The counters of data directories (gossip/counters.h) for the threads of a node: the RPC thread
+// tells and learns them, the main thread counts and stores them (cluster/directory_watch.h).
+#pragma once
+
+#include <mutex>
+#include <string>
+#include <utility>
+
+#include "gossip/counters.h"
+
+namespace skald::actors {
+
+class SharedCounters {
+ public:
+  gossip::Counters get() const {
+    const std::lock_guard lock(mutex_);
+    return counters_;
+  }
+  /// Calls change(gossip::Counters&).
+  template <class Change>
+  void change(Change change) {
+    const std::lock_guard lock(mutex_);
+    change(counters_);
+  }
+
+  /// This node's own directory is outdated. `proof`: for the operator.
+  void set_outdated(std::string proof) {
+    const std::lock_guard lock(mutex_);
+    proof_ = std::move(proof);
+  }
+  /// The proof; empty: there is none.
+  std::string outdated() const {
+    const std::lock_guard lock(mutex_);
+    return proof_;
+  }
+
+ private:
+  mutable std::mutex mutex_;
+  gossip::Counters counters_;
+  std::string proof_;
+};
+
+}  // namespace skald::actors
