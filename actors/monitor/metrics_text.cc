@@ -255,7 +255,7 @@ void add_stores(const NodeFacts& facts, Families& out) {
             "longest time that a tick of Raft, leases and lives had to wait, since the node began",
             false);
   for (const auto& [store, load] : facts.stores) {
-    out.value({{"store", store}}, static_cast<double>(load.tick_delay_us) / 1e6);
+    out.number({{"store", store}}, static_cast<double>(load.tick_delay_us) / 1e6);
   }
   if (facts.log == nullptr) return;
   const LogFigures& log = *facts.log;

@@ -14,14 +14,7 @@ constexpr std::size_t kSliceBytes = 1 << 20;
 }  // namespace
 
 Rebuild::Rebuild(range::Range& range, store::DataStore& data, dispatch::NodeReceivers* receivers)
-    : data_(data),
-      receivers_(receivers),
-      local_space_(range.applier().record().local_space),
-      replaced_(range.take_replaced()) {}
-
-bool Rebuild::is_for(const range::Range& range) const {
-  return range.needs_rebuild() && range.applier().record().local_space == local_space_;
-}
+    : data_(data), receivers_(receivers), replaced_(range.begin_rebuild()) {}
 
 Status Rebuild::step(range::Range& range) {
   if (!records_) {
@@ -39,7 +32,7 @@ Status Rebuild::step(range::Range& range) {
 
 /// The range's own records are few: its lanes and ended lives.
 Status Rebuild::begin(range::Range& range) {
-  auto own = data_.iterate({{{}, local_space_}});
+  auto own = data_.iterate({{{}, range.applier().record().local_space}});
   if (!own) return own.error();
   for (; own->valid(); own->next()) {
     if (Status taken = range.rebuild_local(own->key(), own->value()); !taken) return taken;

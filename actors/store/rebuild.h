@@ -21,10 +21,8 @@ class Rebuild {
   /// range.needs_rebuild().
   Rebuild(range::Range& range, store::DataStore& data, dispatch::NodeReceivers* receivers);
 
-  /// False: a newer snapshot or replica has taken the place of the one that this was made for.
-  bool is_for(const range::Range& range) const;
   /// One slice. The range is rebuilt when it no longer needs_rebuild(). An Error: its records
-  /// cannot be read. Requires: is_for(range).
+  /// cannot be read. Requires: range.rebuild_is_under_way().
   Status step(range::Range& range);
   /// Frees the state before the snapshot on that thread. Call it last.
   void free_replaced(Background& background);
@@ -35,7 +33,6 @@ class Rebuild {
 
   store::DataStore& data_;
   dispatch::NodeReceivers* const receivers_;
-  const store::Space local_space_;  // every replica and snapshot has a fresh one
   std::optional<store::DataCursor> records_;
   std::shared_ptr<range::Applier> replaced_;
   std::shared_ptr<dispatch::RouteSwap> swap_;

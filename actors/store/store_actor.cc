@@ -346,7 +346,7 @@ void StoreActor::tell_applied(range::Range& range) {
 bool StoreActor::rebuild_some() {
   std::erase_if(rebuilds_, [this](const auto& one) {
     const range::Range* range = host_->find(one.first);
-    return range == nullptr || !one.second.is_for(*range);
+    return range == nullptr || !range->rebuild_is_under_way();
   });
   dispatch::NodeReceivers* receivers = kind_ == StoreKind::dist ? &node_.receivers : nullptr;
   const std::vector<RangeId> due = host_->to_rebuild();

@@ -244,6 +244,7 @@ void Range::written(std::uint64_t write_number) {
       view_.reset(write.snapshot->index, write.snapshot->term);
       SKALD_ASSERT(installing_.has_value());
       replaced_ = std::move(applier_);
+      rebuild_begun_ = false;
       applier_ = std::make_unique<Applier>(
           std::move(next_machine_), installing_->record,
           store::Applied{write.snapshot->index, write.snapshot->term}, installing_->descriptor);
@@ -258,6 +259,11 @@ void Range::written(std::uint64_t write_number) {
     view_.append(write.entries);
   }
   raft_.written(write_number);
+}
+
+std::unique_ptr<Applier> Range::begin_rebuild() {
+  rebuild_begun_ = true;
+  return std::move(replaced_);
 }
 
 Status Range::rebuild_local(std::string_view key, std::string_view value) {

@@ -171,11 +171,14 @@ class Range {
   /// The machine's memory must be rebuilt from the data store before it can apply: first from all
   /// records of the local space, then from all records of the extents, in order.
   bool needs_rebuild() const { return rebuilding_; }
+  /// For a shell that rebuilds in slices. Returns the state that a snapshot has replaced, or null:
+  /// freeing a large one takes long. Without this call, rebuild_finish() frees it.
+  std::unique_ptr<Applier> begin_rebuild();
+  /// From begin_rebuild() until the rebuild is finished, or void because of a newer snapshot.
+  bool rebuild_is_under_way() const { return rebuilding_ && rebuild_begun_; }
   Status rebuild_local(std::string_view key, std::string_view value);
   Status rebuild_chunk(std::span<const Record> records);
   void rebuild_finish();
-  /// The state that a snapshot has replaced; null: none. Freeing a large one takes long, so the shell may take it. Otherwise rebuild_finish() frees it.
-  std::unique_ptr<Applier> take_replaced() { return std::move(replaced_); }
 
   bool has_entries() const { return !committed_.empty() && !rebuilding_ && !installing_; }
   /// Applies committed entries, roughly `bytes_max` of them. The result's batch must go into the
@@ -276,6 +279,7 @@ class Range {
   const raft::Index replay_to_;
   raft::MemoryLog view_;  ///< the durable part of the log
   std::unique_ptr<Applier> applier_;
+  bool rebuild_begun_ = false;
   bool rebuilding_ = false;
   std::map<ReplicaId, StoreId> stores_;  ///< for all configurations that may matter
   raft::Raft raft_;
