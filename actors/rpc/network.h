@@ -73,8 +73,8 @@ class Network {
   /// From any thread, never blocks. False: the node is not connected, or too many bytes wait for it
   /// already (counted); then nothing was taken.
   virtual bool send(NodeId to, Channel channel, Port port, std::string frame) = 0;
-  /// The same for a small frame that may wait: up to 100 ms, until it leaves with others, and as long
-  /// at the other node. Each message by itself wakes threads on both.
+  /// The same for a small frame that may wait: up to 100 ms, until it leaves with others, and as
+  /// long at the other node. Each message by itself wakes threads on both.
   virtual bool send_soon(NodeId to, Port port, std::string frame) {
     return send(to, Channel::control, port, std::move(frame));
   }
