@@ -13,8 +13,8 @@
 namespace skald::actors {
 
 /// Listens, and begins to call the seeds. Fails when the port is taken, or a certificate file does
-/// not hold what it should. `clock` and `counters` outlive it; the clock takes over the time of nodes that serve. Its
-/// end says goodbye to all nodes; that takes a second at most.
+/// not hold what it should. `clock` and `counters` outlive it; the clock takes over the time of
+/// nodes that serve. Its end says goodbye to all nodes; that takes a second at most.
 Result<std::unique_ptr<Network>> open_network(caf::actor_system& system,
                                               const config::Options& options, NodeId node,
                                               Clock& clock, SharedCounters& counters);
