@@ -33,8 +33,8 @@ class Switchboard final : public KjPinned, private Call::Caller, private kj::Tas
   /// Connections that have not opened a link yet; further ones are closed.
   static constexpr std::size_t kMaxGuests = 256;
 
-  /// `clock` and `counters` outlive it; the clock is set here before this node serves. Without `tls` anybody who
-  /// reaches the port is taken for a node.
+  /// `clock` and `counters` outlive it; the clock is set here before this node serves. Without
+  /// `tls` anybody who reaches the port is taken for a node.
   Switchboard(caf::actor_config& config, Clock& clock, SharedCounters& counters,
               gossip::Hello hello, std::shared_ptr<Lines> lines,
               kj::Own<kj::ConnectionReceiver> receiver, std::unique_ptr<NodeTls> tls,
