@@ -23,8 +23,8 @@ struct ReplicaCount {
 
 /// How many voters a range is to have in a cluster of so many nodes.
 std::size_t voters_wanted(const ReplicaCount& wanted, std::size_t nodes);
-/// How many of the stores are to hold replicas, dead ones included. Those that decline are spared only
-/// if enough others are left to survive a loss, and for a pinned number of voters.
+/// How many of the stores are to hold replicas, dead ones included. Those that decline are spared
+/// only if enough others are left to survive a loss, and for a pinned number of voters.
 std::size_t holders_of(const std::vector<StoreSeen>& stores, const ReplicaCount& wanted);
 std::size_t voters_of(const range::Descriptor& range);
 /// Whether the range goes on when any one node is lost, if `nodes` that are alive and the
