@@ -3,7 +3,8 @@
 //
 // A pure value that merges announcements of stores. Merging is idempotent, and the order does not
 // matter: for a range, the newest epoch counts (route::RouteTable); for its leader, the newest
-// term; for a store, the announcement with the highest version. Membership tells if a store is alive; announcements do not.
+// term; for a store, the announcement with the highest version. Membership tells if a store is
+// alive; announcements do not.
 //
 // Bounds: kStoresMax stores, route::kRangesMax ranges; further ones are not added.
 #pragma once
