@@ -37,7 +37,8 @@ class Connections {
   std::size_t size() const { return open_.size(); }
   /// Requires: `position` < size(). The order changes when one ends.
   Connection& at(std::size_t position) { return *open_[position]; }
-  /// Calls visit(Connection&) for one of `parts` equal parts; all have had their turn after as many consecutive values of `turn`.
+  /// Calls visit(Connection&) for one of `parts` equal parts; all have had their turn after as many
+  /// consecutive values of `turn`.
   template <class Visit>
   void visit_part(std::size_t turn, std::size_t parts, Visit visit) {
     const std::size_t end = size() * (turn % parts + 1) / parts;
