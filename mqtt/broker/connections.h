@@ -4,6 +4,7 @@
 // (end_buried), so nobody is in the middle of using it. Until then it is closed and takes nothing.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <vector>
 
@@ -37,13 +38,6 @@ class Connections {
   std::size_t size() const { return open_.size(); }
   /// Requires: `position` < size(). The order changes when one ends.
   Connection& at(std::size_t position) { return *open_[position]; }
-  /// Calls visit(Connection&) for one of `parts` equal parts; all have had their turn after as many
-  /// consecutive values of `turn`.
-  template <class Visit>
-  void visit_part(std::size_t turn, std::size_t parts, Visit visit) {
-    const std::size_t end = size() * (turn % parts + 1) / parts;
-    for (std::size_t i = size() * (turn % parts) / parts; i < end; ++i) visit(at(i));
-  }
 
  private:
   LoopState& loop_;
@@ -51,6 +45,29 @@ class Connections {
   std::vector<Connection*> open_;  // by Connection::position
   std::vector<Connection*> buried_;
   std::vector<Connection*> resting_;  // see Connection::rested
+};
+
+/// Looks at every connection at least once in a period, at a part of them with each tick. It goes
+/// from the last to the first: the place of a connection that ends is taken by the last one.
+class Patrol {
+ public:
+  explicit Patrol(std::uint64_t period_ms) : period_ticks_(period_ms / TimingWheel::kTickMs) {}
+
+  /// Calls visit(Connection&).
+  template <class Visit>
+  void tick(Connections& connections, Visit visit) {
+    if (ticks_left_ == 0) {
+      ticks_left_ = period_ticks_;
+      left_ = connections.size();
+    }
+    left_ = std::min(left_, connections.size());
+    for (std::size_t due = left_ / ticks_left_--; due > 0; --due) visit(connections.at(--left_));
+  }
+
+ private:
+  const std::size_t period_ticks_;
+  std::size_t ticks_left_ = 0;
+  std::size_t left_ = 0;  // connections
 };
 
 }  // namespace skald::broker
