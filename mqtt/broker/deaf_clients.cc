@@ -7,11 +7,9 @@
 namespace skald::broker {
 
 using session::Session;
-using session::StallWatch;
 
 void DeafClients::tick() {
-  constexpr std::size_t kTicks = StallWatch::kPeriodMs / TimingWheel::kTickMs;
-  connections_.visit_part(ticks_++, kTicks, [this](Connection& client) { look_at(client); });
+  patrol_.tick(connections_, [this](Connection& client) { look_at(client); });
 }
 
 void DeafClients::look_at(Connection& actor) {
