@@ -9,6 +9,7 @@
 
 #include "mqtt/broker/connections.h"
 #include "mqtt/broker/loop_state.h"
+#include "mqtt/session/stall_watch.h"
 
 namespace skald::broker {
 
@@ -30,7 +31,7 @@ class DeafClients {
 
   LoopState& loop_;
   Connections& connections_;
-  std::size_t ticks_ = 0;
+  Patrol patrol_{session::StallWatch::kPeriodMs};
   std::size_t deaf_ = 0;
 };
 
