@@ -7,8 +7,8 @@
 namespace skald::broker {
 
 void OverdueAnswers::tick() {
-  connections_.visit_part(ticks_++, kPeriodMs / TimingWheel::kTickMs,
-                          [this](Connection& client) { look_at(client); });
+  ++ticks_;
+  patrol_.tick(connections_, [this](Connection& client) { look_at(client); });
 }
 
 void OverdueAnswers::look_at(Connection& client) {
@@ -18,7 +18,8 @@ void OverdueAnswers::look_at(Connection& client) {
   const std::uint32_t ticks =
       std::max(owed.publishes.look(client.session().first_deferred(), ticks_),
                owed.others.look(other, ticks_));
-  const std::uint64_t patience_ms = kPatienceMs + loop_.node.options.mqtt.slow_receiver_timeout_ms;
+  const std::uint64_t patience_ms =
+      std::max<std::uint64_t>(kPatienceMs, 2ULL * loop_.node.options.mqtt.slow_receiver_timeout_ms);
   if (ticks * TimingWheel::kTickMs < patience_ms) return;
   client.close(codec::ReasonCode::server_busy, session::End::server_busy,
                "an ack is overdue: a range has no quorum, or its disk does not respond");
