@@ -16,8 +16,8 @@ class OverdueAnswers {
  public:
   /// Each connection has its turn once in this time.
   static constexpr std::uint64_t kPeriodMs = 5000;
-  /// In addition to `mqtt.slow_receiver_timeout_ms`, for which a publish may be held on purpose.
-  static constexpr std::uint64_t kPatienceMs = 8000;
+  /// Or twice `mqtt.slow_receiver_timeout_ms`, for which a publish may be held on purpose.
+  static constexpr std::uint64_t kPatienceMs = 10'000;
 
   OverdueAnswers(LoopState& loop, Connections& connections)
       : loop_(loop), connections_(connections) {}
@@ -29,6 +29,7 @@ class OverdueAnswers {
 
   LoopState& loop_;
   Connections& connections_;
+  Patrol patrol_{kPeriodMs};
   std::uint32_t ticks_ = 0;  // the time here: it does not count a standstill of the process
 };
 
