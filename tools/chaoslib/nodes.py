@@ -3,6 +3,7 @@
 import asyncio
 import contextlib
 import os
+import resource
 import signal
 import subprocess
 import time
@@ -129,6 +130,19 @@ class Broker:
         history.log("kill" + self.name)
         self.process.kill()
         # Its end takes a while; clients notice in their own time.
+        await self._ended()
+
+    async def starve(self, history, seconds):
+        """No more memory; after so long at the latest, it has ended."""
+        self.check_process()
+        self.is_up = False
+        resource.prlimit(self.process.pid, resource.RLIMIT_CORE, (0, 0))
+        resource.prlimit(self.process.pid, resource.RLIMIT_DATA, (1, 1))
+        deadline = time.monotonic() + seconds
+        while self.process.poll() is None and time.monotonic() < deadline:
+            await asyncio.sleep(0.001)
+        history.log("kill" + self.name)
+        self.process.kill()
         await self._ended()
 
     async def stop(self, history):
