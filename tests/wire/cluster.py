@@ -62,9 +62,9 @@ class Cluster:
             if self.certificates:
                 file.write(CERTIFICATES.format(place=self.certificates, number=index + 1))
 
-    def start_all(self):
+    def start_all(self, **options):
         for index in range(len(self.nodes)):
-            self.start(index)
+            self.start(index, **options)
         self.wait()
 
     def config(self, index):
