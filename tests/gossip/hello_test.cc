@@ -96,5 +96,33 @@ BOOST_AUTO_TEST_CASE(the_time_of_nodes_that_serve_is_taken_over) {
   BOOST_TEST(!takes_time_of(ours, theirs));
 }
 
+/// Node 2 as a new process finds it.
+Hello started(std::uint64_t process, std::uint64_t count) {
+  Hello one = hello(2);
+  one.process = process;
+  one.counters = {count, count, {}};
+  return one;
+}
+
+BOOST_AUTO_TEST_CASE(an_outdated_directory_is_refused_by_both_sides) {
+  Hello witness = hello(1);
+  Hello node = started(1, 5);
+  node.counters.count = 7;
+  witness.counters.learn(node.node, node.process, node.counters);
+  BOOST_TEST(!is_outdated(node, witness));  // it reconnects
+  BOOST_TEST(!is_outdated(started(2, 7), witness));
+  BOOST_TEST(!is_outdated(started(2, 8), witness));  // it died between sync and hello
+  const Hello older_release = started(2, 0);
+  BOOST_TEST(!is_outdated(older_release, witness));
+  witness.counters.learn(node.node, older_release.process, older_release.counters);
+
+  Hello copy = started(3, 6);
+  copy.counters.count = 100;  // it has served with nodes that did not know
+  BOOST_TEST(is_outdated(copy, witness));
+  BOOST_TEST(!is_outdated(witness, copy));
+  BOOST_TEST((judge_hello(copy, witness).kind == Verdict::Kind::refuse));
+  BOOST_TEST((judge_hello(witness, copy).kind == Verdict::Kind::refuse));
+}
+
 }  // namespace
 }  // namespace skald::gossip

@@ -21,6 +21,10 @@ void StoreChecks::report(const std::string& checker, const std::string& what) {
 
 void StoreChecks::on_ready(StoreNode& node, const range::HostReady& ready) {
   for (const range::HostReady::Event& event : ready.events) {
+    // A real node would end, and refuse its data directory.
+    if (event.event.kind == raft::Event::Kind::kEntriesLost) {
+      report("committed never lost", name(event.range) + " lacks entries that it has acked");
+    }
     if (event.event.kind != raft::Event::Kind::kBecameLeader) continue;
     const auto [place, first] =
         leaders_.try_emplace({event.range, event.event.term}, event.replica);
