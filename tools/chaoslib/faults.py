@@ -5,6 +5,7 @@ number of a node, and says what it needs.
 """
 
 import asyncio
+import errno
 import os
 import random
 import resource
@@ -162,13 +163,37 @@ async def limit_files(scene, node, _shape):
     scene.probes.up(clock())
 
 
-async def slow_disk(scene, node, _shape):
-    """Each sync of the node's disk takes long. Needs a test build."""
+async def limit_memory(scene, node, _shape):
+    """The node gets no more memory. If it has not ended of that after some seconds, it is killed,
+    as the kernel does with a process above the limit of its group."""
+    broker = scene.cluster.victim = scene.cluster.nodes[node]
+    scene.probes.down(node, clock(), True)
+    with scene.record.fault("memory", {node}, "node %d runs out of memory" % (node + 1)):
+        await broker.starve(scene.history, scene.random.uniform(1, 6))
+        await scene.cluster.start(scene.history)
+    scene.probes.up(clock())
+
+
+async def split_range(scene, node, _shape):
+    """A range of the inbox is split under load, by `skald ctl split`."""
+    asked = scene.cluster.nodes[node]
+    with scene.record.fault("split", set(), "no range could be split") as entry:
+        ranges = [one["id"] for one in await asked.ask("ranges") or [] if one["store"] == "inbox"]
+        if ranges and await asked.tell("split", scene.random.choice(ranges)):
+            entry["text"] = "a range of the inbox is split"
+
+
+async def spoil_disk(scene, node, shape):
+    """The node's disk is slow, full or failing. Needs a test build."""
     milliseconds = scene.random.choice([50, 200, 1000, 3000])
+    point, what = {
+        "": ("sync_ms %d" % milliseconds, "each sync takes %d ms longer" % milliseconds),
+        "full": ("write_error %d" % errno.ENOSPC, "the disk is full"),
+        "failing": ("sync_error %d" % errno.EIO, "each sync fails"),
+        "apply": ("apply_ms 50", "each step of applying takes 50 ms longer")}[shape]
     scene.probes.down(node, clock(), False)
-    with scene.record.fault("disk", {node}, "each sync of node %d takes %d ms longer" % (
-            node + 1, milliseconds)):
-        with scene.cluster.nodes[node].fail_points("sync_ms %d" % milliseconds):
+    with scene.record.fault("disk", {node}, "node %d: %s" % (node + 1, what)):
+        with scene.cluster.nodes[node].fail_points(point):
             await asyncio.sleep(scene.random.uniform(2, 8))
     scene.probes.up(clock())
 
@@ -209,7 +234,9 @@ FAULTS = {
     "powerlosses": Fault(lose_power, "ctl"), "restarts": Fault(restart),
     "partitions": Fault(part, "cluster", partitions.SHAPES), "outages": Fault(outage),
     "transfers": Fault(move_leaders, "ctl"), "descriptors": Fault(limit_files),
-    "replacements": Fault(replace, "ctl"), "disks": Fault(slow_disk, "fail points"),
+    "replacements": Fault(replace, "ctl"), "splits": Fault(split_range, "ctl"),
+    "memory": Fault(limit_memory, "ctl"),
+    "disks": Fault(spoil_disk, "fail points", ("full", "failing", "apply")),
     "clocks": Fault(step_clock, "fail points", ("ahead",))}
 
 

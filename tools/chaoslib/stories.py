@@ -27,7 +27,8 @@ PROMISES = {
 }
 REFUSED = 0x80
 # Faults of a record (record.py) that the history does not show.
-UNSEEN = ("partition", "delay", "loss", "transfer", "descriptors", "disk", "clock", "replace")
+UNSEEN = ("partition", "delay", "loss", "transfer", "descriptors", "disk", "clock", "replace",
+          "split")
 # How a story ends, by what the checker says; else the checker's own words.
 ENDS = (
     (r"acked and never delivered to (.*)", r"Message {m} was acknowledged, but \1 never gets it"),
