@@ -7,6 +7,8 @@ Exits with 1 when a node needs more than 1 % of a core."""
 import argparse
 import collections
 import os
+import re
+import subprocess
 import sys
 import time
 
@@ -31,6 +33,12 @@ def by_thread(pid):
     return threads
 
 
+def bytes_sent(pid):
+    """On all its TCP connections, without the headers of TCP and IP."""
+    sockets = subprocess.check_output(["ss", "-HOtinp"], text=True)
+    return sum(map(int, re.findall(rf"pid={pid},.* bytes_sent:(\d+)", sockets)))
+
+
 def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("program")
@@ -40,6 +48,7 @@ def main():
     worst = 0
     with Cluster(3) as cluster:
         harness.until(cluster.has_spread_leaders, "the leaders are spread", 60)
+        sent = [bytes_sent(node.pid) for node in cluster.nodes]
         before = [by_thread(node.pid) for node in cluster.nodes]
         begin = time.monotonic()
         time.sleep(arguments.seconds)
@@ -54,6 +63,9 @@ def main():
                   f"{sum(wakes.values()):.0f} wakes a second:",
                   ", ".join(f"{name} {100 * cpu[name]:.2f} % {wakes[name]:.0f}/s"
                             for name in busiest))
+        print("bytes a second from each node to the two others:",
+              *(round((bytes_sent(node.pid) - was) / seconds)
+                for node, was in zip(cluster.nodes, sent)))
     return 0 if worst <= MOST_CPU else 1
 
 

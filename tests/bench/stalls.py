@@ -1,0 +1,80 @@
+#!/usr/bin/env python3
+"""How late the ticks of Raft are while a node rebuilds a large replica.
+
+    python3 tests/bench/stalls.py build/skald [--routes 1000000]
+
+One of three nodes is killed. It comes back when the others have as many routes again, so it reads
+its own copy, then gets a snapshot. Exits with 1 when one of its ticks was more than 100 ms late."""
+import argparse
+import contextlib
+import os
+import re
+import sys
+import time
+import urllib.request
+from concurrent import futures
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "wire"))
+import harness  # noqa: E402
+from cluster import Cluster  # noqa: E402
+from mqtt import subscribe  # noqa: E402
+
+MOST_DELAY = 0.1  # seconds
+FILTERS = 100  # of a client
+
+
+def metric(port, name):
+    """By store."""
+    with urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics", timeout=10) as got:
+        found = re.findall(rf'^{name}{{store="(\w+)"}} (\S+)', got.read().decode(), re.M)
+    return {store: float(value) for store, value in found}
+
+
+def add_routes(node, numbers):
+    """Of persistent sessions, so that the inboxes grow, too."""
+    def add(first):
+        with contextlib.closing(node.client(f"c{first}", 4, clean=False)) as client:
+            filters = [(f"site/{first + i}/+", 1) for i in range(FILTERS)]
+            packets = [subscribe(1 + at, *filters[at:at + 10], version=4)
+                       for at in range(0, FILTERS, 10)]
+            client.send(*packets)
+            for _ in packets:
+                harness.equal(client.receive()[4:], b"\1" * 10, "SUBACK")
+
+    with futures.ThreadPoolExecutor(20) as pool:
+        list(pool.map(add, numbers[::FILTERS]))
+
+
+def main():
+    parser = argparse.ArgumentParser()
+    parser.add_argument("program")
+    parser.add_argument("--routes", type=int, default=1_000_000)
+    arguments = parser.parse_args()
+    harness.NODE = os.path.abspath(arguments.program)
+    ports = harness.free_ports(3)
+    with Cluster(start=False) as cluster:
+        for index, port in enumerate(ports):
+            cluster.start(index, env={"admin.port": port})
+        cluster.wait()
+        half = arguments.routes // 2
+        for numbers in (range(half), range(half, 2 * half)):
+            add_routes(cluster.nodes[0], numbers)
+            harness.until(lambda: metric(ports[0], "skald_store_routes")["dist"] >= numbers.stop and
+                          metric(ports[0], "skald_store_unflushed_bytes")["dist"] < 1 << 16,
+                          "the log is cut", 60)
+            if cluster.nodes[2]:
+                cluster.kill(2)
+        began = time.monotonic()
+        cluster.start(2, env={"admin.port": ports[2]}).wait_until_it_serves(120)
+        print(f"it serves after {time.monotonic() - began:.1f} s")
+        harness.until(lambda: metric(ports[2], "skald_store_routes").get("dist", 0) >= 2 * half,
+                      "all routes", 60)
+        for number, port in enumerate(ports, 1):
+            delays = metric(port, "skald_store_tick_delay_max_seconds")
+            print(f"node {number}, longest delay of a tick:",
+                  ", ".join(f"{store} {1000 * delay:.0f} ms" for store, delay in delays.items()))
+    return 0 if max(delays.values()) <= MOST_DELAY else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())
