@@ -1,7 +1,7 @@
 // Slow work on the disks that no client waits for: flushes, garbage, compactions.
 //
-// One thread for the node, one task at a time, in order. Owned by the node; ends before the objects
-// that the tasks use.
+// One thread, one task at a time, in order. Owned by the node, or by a LogGate; ends before the
+// objects that the tasks use.
 #pragma once
 
 #include <condition_variable>
@@ -22,7 +22,7 @@ class Background {
   void start();
   /// Drops waiting tasks.
   void stop();
-  /// Any thread may call this. Each caller submits one task of a kind at a time.
+  /// Any thread may call this. Each caller bounds the number of its tasks.
   void submit(std::function<void()> task);
 
  private:

@@ -124,6 +124,7 @@ void StoreActor::on_exit() {
   actors_.clear();
   replicas_.clear();
   rebuilds_.clear();
+  log_gate_.reset();
   asks_.clear();
   replies_.clear();
   serves_ = {};
@@ -157,6 +158,7 @@ void StoreActor::tick() {
   if (host_ && resting_ && !peers_.alone()) tick_ranges();
   collect();
   continue_hand_over();
+  failed(log_gate_.status());
   if (!host_) return maybe_recover();
   drive_ends();
   copies_.close_idle(Clock::monotonic_us());
@@ -266,14 +268,15 @@ bool StoreActor::carry_out(range::HostReady ready) {
   for (const store::DataBatch& batch : ready.data) {
     if (failed(data_->write(batch))) return false;
   }
-  if (ready.flush && failed(data_->flush())) return false;
+  if (ready.flush && !in_memory_) log_gate_.flush_first();
+  if (ready.flush && in_memory_ && failed(data_->flush())) return false;
   for (const store::Space space : ready.abandon) {
     if (failed(data_->abandon_space(space))) return false;
   }
   if (has_log) {
     logged(ready.log);
     if (!in_memory_) {
-      log_.submit(std::move(ready.log), ready.commit, caf::actor_cast<caf::actor>(ctrl()));
+      log_gate_.submit(std::move(ready.log), ready.commit, caf::actor_cast<caf::actor>(ctrl()));
     }
   }
   for (const auto& one : ready.replies) answer(one);

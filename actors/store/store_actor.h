@@ -38,6 +38,7 @@
 #include "actors/messages.h"
 #include "actors/node_state.h"
 #include "actors/store/background.h"
+#include "actors/store/log_gate.h"
 #include "actors/store/log_writer.h"
 #include "actors/store/rebuild.h"
 #include "actors/store/store_peers.h"
@@ -240,6 +241,7 @@ class StoreActor final : public Pinned, private Loop::Client, private broker::In
   std::unique_ptr<store::DataStore> data_;
   std::unique_ptr<range::StoreHost> host_;  // null while the data is being recovered
   LogWriter& log_;
+  LogGate log_gate_{*data_, log_};
   Background& background_;
   caf::actor node_actor_;
   const bool in_memory_;

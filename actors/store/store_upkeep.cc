@@ -191,7 +191,8 @@ bool StoreActor::failed(const Status& status) {
 
 void StoreActor::maybe_recover() {
   if (recovering_ || now_ms_ - flushed_ms_ < kReopenAfterMs) return;
-  if (flushing_ || tidying_) return;  // the background thread still uses the engine
+  if (flushing_ || tidying_ || log_gate_.is_busy()) return;  // a thread still uses the engine
+  log_gate_.reset();
   flushed_ms_ = now_ms_;
   if (const Status reopened = data_->reopen(); !reopened) {
     spdlog::error("store {}: {}", name(), reopened.error().message);
