@@ -72,6 +72,8 @@ Result<std::unique_ptr<range::StoreHost>> make_host(const NodeState& node, Store
     std::optional<store::Applied> applied;
     const auto replica = data.replica(log.key.range);
     if (replica && replica->replica == log.key.replica) applied = data.applied(log.key.range);
+    // The child of a split that was not flushed gets its data when its parent replays the split.
+    if (!replica && log.log.base.index == 1 && range::decode_birth(log.log.meta).ok()) continue;
     if (Status s = store::check_replayable(log.key, store_name(kind), log.log, applied); !s) {
       return s.error();
     }

@@ -1,5 +1,5 @@
 """Nodes that differ from the others: with an outdated data directory, a new disk or a full one,
-without inboxes, without seeds."""
+without inboxes, without seeds, with splits that are only in their logs."""
 import os
 import shutil
 import sys
@@ -7,8 +7,9 @@ import sys
 from cluster import Cluster
 from ctl_test import READY, ask
 from disk_test import SmallDisk
-from harness import MB, brokers, check, equal, main, memory, until
+from harness import MB, Broker, brokers, check, equal, folder, main, memory, until
 from mqtt import disconnect, puback, publish
+from node_test import run
 
 OWN = brokers(None)
 
@@ -35,7 +36,7 @@ def id_of(cluster, index):
 def wait_for_inbox_voters(cluster, indexes):
     wanted = {id_of(cluster, index) for index in indexes}
     until(lambda: all(set(one["voters"]) == wanted for index in indexes
-                      for one in ask(cluster.data(index), "ranges") if one["store"] == "inbox"),
+                      for one in inbox_ranges(cluster.data(index))),
           f"nodes {indexes} hold the inboxes", READY)
 
 
@@ -163,6 +164,44 @@ def test_a_node_finds_its_cluster_by_a_domain_name():
         cluster.start(1)
         cluster.wait()
         wait_for_inbox_voters(cluster, (0, 1, 2))
+
+
+def inbox_ranges(data):
+    return [one for one in ask(data, "ranges") if one["store"] == "inbox"]
+
+
+def split_every_range(data):
+    """A range refuses while its leader changes."""
+    for count, one in enumerate(inbox_ranges(data), 9):
+        until(lambda: run("ctl", "--data", data, "split", one["id"])[0] == 0, "a split", READY)
+        until(lambda: len(inbox_ranges(data)) >= count, "its child", READY)
+
+
+@OWN
+@memory(400)
+def test_all_nodes_are_killed_after_splits():
+    with Cluster() as cluster:
+        leave_session(cluster.nodes[0])
+        order(cluster.nodes[0], b"before")
+        split_every_range(cluster.data(0))
+        order(cluster.nodes[0], b"after")
+        for index in range(3):
+            cluster.kill(index)
+        cluster.start_all()
+        expect_orders(cluster.nodes[1], b"before", b"after")
+
+
+@OWN
+def test_a_node_alone_is_killed_after_splits():
+    with folder() as data:
+        node = Broker(env={"node.data_dir": data})
+        leave_session(node)
+        split_every_range(data)
+        order(node, b"after")
+        node.process.kill()
+        node.ended()
+        with Broker(env={"node.data_dir": data}) as again:
+            expect_orders(again, b"after")
 
 
 if __name__ == "__main__":
