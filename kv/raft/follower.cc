@@ -116,7 +116,9 @@ void Raft::flush_ack() {
 void Raft::on_heartbeat(const Message& message, const Heartbeat& heartbeat) {
   if (!follow(message.from)) return;
   if (heartbeat.commit > last_index()) {
-    event(Event::Kind::kEntriesLost, heartbeat.commit, message.from);
+    // Index 1 is the state that a group begins with. The child of a split has it from its parent's
+    // log, and after a crash only when that is replayed.
+    if (heartbeat.commit > 1) event(Event::Kind::kEntriesLost, heartbeat.commit, message.from);
     return;
   }
   commit_to(heartbeat.commit);
