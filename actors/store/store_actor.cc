@@ -76,7 +76,7 @@ caf::behavior StoreActor::make_behavior() {
             end_life(end, caf::actor_cast<caf::actor>(current_sender()));
           },
           [this](const PeerFrames& frames) {
-            collect();
+            frames_wait_ = true;
             hear(frames);
           },
           [this](const PeerChanged& change) { peer_changed(change); },
@@ -222,6 +222,8 @@ void StoreActor::awake() {
 
 void StoreActor::on_round() noexcept {
   enter();
+  // Once a round, not once a message: the chunks of a snapshot would never let the round end.
+  if (std::exchange(frames_wait_, false)) collect();
   const std::uint64_t end_us = Clock::monotonic_us() + kRoundUs;
   for (int steps = 1; host_ && step(); ++steps) {
     if (steps < kStepsPerRound && Clock::monotonic_us() < end_us) continue;

@@ -247,6 +247,7 @@ class StoreActor final : public Pinned, private Loop::Client, private broker::In
   const bool in_memory_;
   std::optional<Ticker> ticker_;
   unsigned idle_ticks_ = 0;    // since something was asked, written or heard
+  bool frames_wait_ = false;   // for collect()
   bool answers_now_ = false;   // another store waits for them
   bool resting_ = false;       // it ticks more slowly
   std::uint64_t now_ms_ = 0;   // monotonic, for intervals: the node's time may jump at first
