@@ -369,6 +369,7 @@ void ClusterActor::balance() {
     for (const auto& [node, peer] : peers_) view->names[store_of(node)] = peer.says.name;
     count_voters(store, *view, *voters);
     if (store == StoreKind::inbox) {
+      warn_if_not_spared(*view);
       const range::Descriptor* first = view->landscape->find("");
       node_.leads_bridges = first != nullptr && view->leader_of(first->id) == view->self;
     }
@@ -408,6 +409,18 @@ std::vector<balancers::StoreSeen> ClusterActor::stores_seen(StoreKind of) const 
                       .is_replaced = silent != 0 && has_successor(node)});
   }
   return stores;
+}
+
+void ClusterActor::warn_if_not_spared(const balancers::View& inboxes) {
+  const config::StoreOptions& options = node_.options.inbox_store;
+  if (options.hold_replicas || !node_.all_up) return;
+  const auto stay = std::ranges::count(inboxes.stores, false, &balancers::StoreSeen::leaves);
+  const bool is_spared =
+      std::cmp_less(balancers::holders_of(inboxes.stores, {options.voter_count, 0}), stay);
+  if (!std::exchange(is_spared_, is_spared) || is_spared) return;
+  spdlog::warn(
+      "cluster: [store.inbox] hold_replicas = false has no effect, because too few other nodes "
+      "hold replicas; add a node");
 }
 
 /// Another member is heard at the address of `node`.

@@ -85,6 +85,7 @@ class ClusterActor final : public Pinned {
   void make_balancers();
   void balance();
   std::vector<balancers::StoreSeen> stores_seen(StoreKind of) const;
+  void warn_if_not_spared(const balancers::View& inboxes);
   bool has_successor(NodeId node) const;
   void count_voters(StoreKind store, const balancers::View& view,
                     std::vector<RangeVoters>& to) const;
@@ -133,6 +134,7 @@ class ClusterActor final : public Pinned {
   std::optional<Ticker> ticker_;
   bool decided_ = false;
   bool settled_ = false;
+  bool is_spared_ = true;  // by ReplicaCnt, if it declines inbox replicas
   std::set<NodeId> connected_;
   std::map<NodeId, Peer> peers_;
   gossip::Gossip gossip_;

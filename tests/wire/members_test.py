@@ -131,6 +131,17 @@ def test_a_node_without_inboxes_serves_persistent_sessions():
 
 @OWN
 @memory(400)
+def test_one_of_three_nodes_cannot_do_without_inboxes():
+    with Cluster(start=False) as cluster:
+        for index in range(3):
+            cluster.start(index, env={"store.inbox.hold_replicas": str(index != 2).lower()})
+        cluster.wait()
+        cluster.nodes[2].wait_for_log("hold_replicas = false has no effect")
+        wait_for_inbox_voters(cluster, (0, 1, 2))
+
+
+@OWN
+@memory(400)
 def test_the_disk_of_one_node_is_full():
     with SmallDisk(32 * MB, 0) as disk, Cluster(start=False) as cluster:
         os.symlink(disk.path, cluster.data(0))
