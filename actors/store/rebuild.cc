@@ -8,7 +8,6 @@ namespace skald::actors {
 
 namespace {
 
-constexpr std::size_t kSliceRecords = 1000;
 constexpr std::size_t kSliceBytes = 1 << 20;
 
 }  // namespace
@@ -16,15 +15,15 @@ constexpr std::size_t kSliceBytes = 1 << 20;
 Rebuild::Rebuild(range::Range& range, store::DataStore& data, dispatch::NodeReceivers* receivers)
     : data_(data), receivers_(receivers), replaced_(range.begin_rebuild()) {}
 
-Status Rebuild::step(range::Range& range) {
+Status Rebuild::step(range::Range& range, std::size_t records) {
   if (!records_) {
     if (Status begun = begin(range); !begun) return begun;
   }
-  if (Status read = read_some(range); !read || records_->valid()) return read;
+  if (Status read = read_some(range, records); !read || records_->valid()) return read;
   if (receivers_ != nullptr) {
     dist::RouteTable& routes = static_cast<dist::Machine&>(range.machine()).machine().table();
     if (!swap_) swap_ = std::make_shared<dispatch::RouteSwap>(routes, *receivers_);
-    if (!swap_->step(kSliceRecords)) return {};
+    if (!swap_->step(records)) return {};
   }
   range.rebuild_finish();
   return {};
@@ -43,9 +42,9 @@ Status Rebuild::begin(range::Range& range) {
   return own->status();
 }
 
-Status Rebuild::read_some(range::Range& range) {
+Status Rebuild::read_some(range::Range& range, std::size_t records) {
   std::size_t bytes = 0;
-  for (std::size_t i = 0; i < kSliceRecords && bytes < kSliceBytes && records_->valid(); ++i) {
+  for (std::size_t i = 0; i < records && bytes < kSliceBytes && records_->valid(); ++i) {
     const range::Record one{records_->key(), records_->value()};
     if (Status taken = range.rebuild_chunk({&one, 1}); !taken) return taken;
     bytes += one.value.size();

@@ -21,15 +21,15 @@ class Rebuild {
   /// range.needs_rebuild().
   Rebuild(range::Range& range, store::DataStore& data, dispatch::NodeReceivers* receivers);
 
-  /// One slice. The range is rebuilt when it no longer needs_rebuild(). An Error: its records
-  /// cannot be read. Requires: range.rebuild_is_under_way().
-  Status step(range::Range& range);
+  /// One slice of up to so many records. The range is rebuilt when it no longer needs_rebuild(). An
+  /// Error: its records cannot be read. Requires: range.rebuild_is_under_way().
+  Status step(range::Range& range, std::size_t records);
   /// Frees the state before the snapshot on that thread. Call it last.
   void free_replaced(Background& background);
 
  private:
   Status begin(range::Range& range);
-  Status read_some(range::Range& range);
+  Status read_some(range::Range& range, std::size_t records);
 
   store::DataStore& data_;
   dispatch::NodeReceivers* const receivers_;

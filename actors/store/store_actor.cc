@@ -18,6 +18,7 @@ constexpr std::uint64_t kRestAloneMs = 200;
 constexpr std::uint64_t kRestInClusterMs = 2 * kTickMs;  // one heartbeat
 constexpr unsigned kIdleTicks = 20;
 constexpr std::size_t kApplyBytes = 256 << 10;
+constexpr std::size_t kRebuildRecords = 1000;  // in one step, of all ranges together
 constexpr int kStepsPerRound = 8;
 constexpr std::uint64_t kRoundUs = 10'000;  // no further step begins after it
 constexpr std::size_t kSnapshotsAtOnce = 4;
@@ -76,7 +77,7 @@ caf::behavior StoreActor::make_behavior() {
             end_life(end, caf::actor_cast<caf::actor>(current_sender()));
           },
           [this](const PeerFrames& frames) {
-            frames_wait_ = true;
+            collect();
             hear(frames);
           },
           [this](const PeerChanged& change) { peer_changed(change); },
@@ -222,8 +223,6 @@ void StoreActor::awake() {
 
 void StoreActor::on_round() noexcept {
   enter();
-  // Once a round, not once a message: the chunks of a snapshot would never let the round end.
-  if (std::exchange(frames_wait_, false)) collect();
   const std::uint64_t end_us = Clock::monotonic_us() + kRoundUs;
   for (int steps = 1; host_ && step(); ++steps) {
     if (steps < kStepsPerRound && Clock::monotonic_us() < end_us) continue;
@@ -239,12 +238,14 @@ void StoreActor::on_round() noexcept {
 
 /// Returns true if it did something: there may be more to do.
 bool StoreActor::step() {
+  const bool staged = stage_chunk();
+  if (!host_) return false;
   range::HostReady ready = host_->take_ready();
   const bool carried = !ready.empty();
   if (carried && !carry_out(std::move(ready))) return false;
   match_replicas();
   const bool rebuilt = rebuild_some();
-  return apply_some() || rebuilt || carried;
+  return apply_some() || rebuilt || carried || staged;
 }
 
 /// Signs of life need not hurry while nobody waits for this store, nor for its answers.
@@ -358,7 +359,7 @@ bool StoreActor::rebuild_some() {
   for (const RangeId id : due) {
     range::Range& range = *host_->find(id);
     Rebuild& rebuild = rebuilds_.try_emplace(id, range, *data_, receivers).first->second;
-    if (const Status status = rebuild.step(range); !status) {
+    if (const Status status = rebuild.step(range, kRebuildRecords / due.size() + 1); !status) {
       spdlog::critical("store {}: range {:x} cannot be read: {}", name(), id.value,
                        status.error().message);
       SKALD_ASSERT(status.ok());

@@ -25,6 +25,7 @@
 
 #include <caf/actor.hpp>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
@@ -218,6 +219,7 @@ class StoreActor final : public Pinned, private Loop::Client, private broker::In
   void hear(NodeId from, std::vector<wire::Reply>& replies);
   void peer_changed(const PeerChanged& change);
   void stores_seen(const StoresSeen& seen);
+  bool stage_chunk();
   void poll_snapshots();
   void announce();
   bool may_serve();
@@ -247,7 +249,6 @@ class StoreActor final : public Pinned, private Loop::Client, private broker::In
   const bool in_memory_;
   std::optional<Ticker> ticker_;
   unsigned idle_ticks_ = 0;    // since something was asked, written or heard
-  bool frames_wait_ = false;   // for collect()
   bool answers_now_ = false;   // another store waits for them
   bool resting_ = false;       // it ticks more slowly
   std::uint64_t now_ms_ = 0;   // monotonic, for intervals: the node's time may jump at first
@@ -289,7 +290,8 @@ class StoreActor final : public Pinned, private Loop::Client, private broker::In
   std::shared_ptr<const landscape::Landscape> landscape_;  // null at first
   std::unique_ptr<range::SnapshotSenders> snapshots_out_;  // with host_
   std::unique_ptr<range::SnapshotReceivers> snapshots_in_;
-  std::vector<std::pair<range::Epoch, bool>> announced_;  // by range: leads
+  std::deque<std::pair<range::StoreId, range::SnapshotChunk>> chunks_;  // not staged yet
+  std::vector<std::pair<range::Epoch, bool>> announced_;                // by range: leads
   std::map<RangeId, std::uint64_t> serve_until_us_;
   std::uint64_t announced_ms_ = 0;
   // Before the node stops: ranges that another store is to lead, and who waits for that.

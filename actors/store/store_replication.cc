@@ -13,6 +13,8 @@ namespace skald::actors {
 namespace {
 
 constexpr std::uint64_t kAnnounceMs = 1000;
+/// Further chunks are dropped, and sent again. The windows of their senders allow far fewer.
+constexpr std::size_t kChunksMax = 256;
 
 }  // namespace
 
@@ -42,17 +44,22 @@ void StoreActor::hear(NodeId from, const range::Packet& packet) {
   }
   for (const range::Body& body : packet.bodies) {
     const auto* chunk = std::get_if<range::SnapshotChunk>(&body);
-    if (chunk == nullptr) continue;
-    Result<range::SnapshotAck> ack = snapshots_in_->on_chunk(*chunk, *host_, Clock::monotonic_us());
-    if (!ack) {
-      failed(ack.error());
-      return;
-    }
-    range::Packet answer{host_->store(), packet.from, true, {}};
-    answer.bodies.emplace_back(std::move(*ack));
-    peers_.send(std::move(answer));
+    if (chunk != nullptr && chunks_.size() < kChunksMax) chunks_.emplace_back(packet.from, *chunk);
   }
   host_->receive(packet);
+}
+
+/// Writes one chunk of a snapshot. Returns false if none waits, or the data engine has failed.
+bool StoreActor::stage_chunk() {
+  if (chunks_.empty()) return false;
+  const auto [from, chunk] = std::move(chunks_.front());
+  chunks_.pop_front();
+  Result<range::SnapshotAck> ack = snapshots_in_->on_chunk(chunk, *host_, Clock::monotonic_us());
+  if (!ack) return !failed(ack.error());
+  range::Packet answer{host_->store(), from, true, {}};
+  answer.bodies.emplace_back(std::move(*ack));
+  peers_.send(std::move(answer));
+  return true;
 }
 
 void StoreActor::peer_changed(const PeerChanged& change) {

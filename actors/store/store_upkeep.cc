@@ -173,6 +173,7 @@ bool StoreActor::failed(const Status& status) {
   }
   snapshots_out_.reset();  // they read the data
   snapshots_in_.reset();
+  chunks_.clear();
   rebuilds_.clear();
   lives_.stop_leading();
   serve_until_us_.clear();
