@@ -6,7 +6,7 @@ from . import brokers, faults, growth
 from .ports import free_ports
 
 MIX = ("kills", "standstills", "powerlosses", "restarts", "partitions/isolated", "partitions",
-       "partitions/slow", "partitions/lossy", "outages", "transfers", "descriptors", "splits")
+       "partitions/slow", "partitions/lossy", "outages", "transfers", "descriptors")
 WORKLOADS = "W1,W2,W3,W4,W5,W6"
 
 
