@@ -90,7 +90,8 @@ class Restoring {
       }
       const auto& range = std::get<range::BackupRange>(block);
       const bool is_inbox = range.store == store_name(StoreKind::inbox);
-      if (!is_inbox && range.store != store_name(StoreKind::retain)) {
+      const bool is_known = is_inbox || range.store == store_name(StoreKind::retain);
+      if (!is_known || range.level > range::kLevelNow) {
         return Error{"a later release of Skald has written it"};
       }
       const StoreKind kind = is_inbox ? StoreKind::inbox : StoreKind::retain;

@@ -30,11 +30,12 @@ const char* describe(Outcome outcome) {
 }
 
 Applier::Applier(std::unique_ptr<Machine> machine, store::ReplicaRecord record,
-                 store::Applied applied, Descriptor descriptor)
+                 store::Applied applied, Descriptor descriptor, std::uint32_t level)
     : machine_(std::move(machine)),
       record_(std::move(record)),
       applied_(applied),
-      descriptor_(std::move(descriptor)) {
+      descriptor_(std::move(descriptor)),
+      level_(level) {
   for (const Replica& replica : descriptor_.replicas) stores_[replica.id] = replica.store;
 }
 
@@ -67,7 +68,8 @@ ApplyResult Applier::apply(const std::vector<raft::Entry>& entries) {
 ApplyResult Applier::pass_over(const raft::Entry& entry) {
   SKALD_ASSERT(entry.index == applied_.index + 1);
   ApplyResult result;
-  const Result<Command> command = decode_command(entry.data ? std::string_view(*entry.data) : "");
+  const Result<Command> command =
+      decode_command(entry.data ? std::string_view(*entry.data) : "", level_);
   const auto* user = command ? std::get_if<UserCommand>(&command->body) : nullptr;
   if (user != nullptr && user->lane != LaneId{} &&
       lanes_.check(user->lane, user->seq).verdict == Lanes::Verdict::apply) {
@@ -99,7 +101,7 @@ void Applier::finish(ApplyResult& result) {
 Status Applier::apply_one(const raft::Entry& entry, ApplyResult& result) {
   if (entry.kind == raft::EntryKind::kNoop) return {};
   if (entry.kind == raft::EntryKind::kConfig) return apply_config(entry, result);
-  Result<Command> decoded = decode_command(entry.data ? std::string_view(*entry.data) : "");
+  Result<Command> decoded = decode_command(entry.data ? std::string_view(*entry.data) : "", level_);
   if (!decoded.ok()) return decoded.error();
   ApplyContext context;
   context.index = entry.index;

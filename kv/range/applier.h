@@ -60,9 +60,9 @@ std::pair<std::string, std::string> stamp_record(std::uint64_t stamp_us);
 class Applier {
  public:
   /// `applied` and `record` are those of the data store. Lanes and stamp follow by load_local(),
-  /// the machine's records by its rebuild.
+  /// the machine's records by its rebuild. `level`: RangeOptions::level.
   Applier(std::unique_ptr<Machine> machine, store::ReplicaRecord record, store::Applied applied,
-          Descriptor descriptor);
+          Descriptor descriptor, std::uint32_t level);
 
   /// Loads one record of the replica's local space.
   Status load_local(std::string_view key, std::string_view value);
@@ -98,6 +98,7 @@ class Applier {
   store::ReplicaRecord record_;
   store::Applied applied_;
   Descriptor descriptor_;
+  const std::uint32_t level_;
   std::optional<Descriptor> last_child_;  ///< of this process's last split, for stale requests
   std::map<ReplicaId, StoreId> stores_;
   Lanes lanes_;

@@ -61,14 +61,14 @@ std::string encode(const Command& command) {
   return out;
 }
 
-Result<Command> decode_command(std::string_view bytes) {
+Result<Command> decode_command(std::string_view bytes, std::uint32_t level) {
   Reader in(bytes);
   in.version(kCommandVersion);
   Command command;
   command.level = read_u32(in);
-  if (in.ok() && command.level > kLevelNow) {
+  if (in.ok() && command.level > level) {
     return Error{"range command: needs level " + std::to_string(command.level) +
-                 ", this release has " + std::to_string(kLevelNow)};
+                 ", this release has " + std::to_string(level)};
   }
   command.stamp_us = in.varint();
   switch (in.u8()) {

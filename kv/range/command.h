@@ -49,6 +49,8 @@ struct SplitCommand {
   bool operator==(const SplitCommand&) const = default;
 };
 
+/// From here on the range may hold commands and records of this level. The command itself has that
+/// level, so an older replica halts before its state can differ.
 struct SetLevelCommand {
   std::uint32_t level = 0;
 
@@ -64,7 +66,8 @@ struct Command {
 };
 
 std::string encode(const Command& command);
-Result<Command> decode_command(std::string_view bytes);
+/// `level`: the highest that the caller understands.
+Result<Command> decode_command(std::string_view bytes, std::uint32_t level = kLevelNow);
 
 /// The context of a configuration entry (raft::ConfigChange): the stores of its members.
 struct ConfigContext {

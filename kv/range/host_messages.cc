@@ -186,6 +186,7 @@ SnapshotAck::Status StoreHost::judge_snapshot(const Descriptor& descriptor, Repl
   if (found == ranges_.end() || found->second->id() != to || slots_.at(descriptor.id).dying) {
     return Status::kRefuse;
   }
+  if (descriptor.level > options_.range.level) return Status::kRefuse;
   const Range& range = *found->second;
   if (range.is_installing() || !range.replayed() || range.halted()) return Status::kLater;
   if (range.initialised() || term_of(to) != 0) return Status::kNext;

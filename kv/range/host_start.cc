@@ -90,6 +90,10 @@ Status StoreHost::start_data(const store::ReplicaRecord& record, const store::Ap
   }
   Result<Descriptor> descriptor = decode_descriptor(record.config);
   if (!descriptor.ok()) return descriptor.error();
+  if (descriptor->level > options_.range.level) {
+    return Error{name(who) + " has level " + std::to_string(descriptor->level) +
+                 ": a later release of Skald has written it. Install that release again"};
+  }
   RangeStart start;
   start.key = who;
   if (found != nullptr) {

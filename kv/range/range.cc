@@ -44,8 +44,9 @@ Range::Range(const RangeOptions& options, RangeStart start, std::unique_ptr<Mach
       for (const raft::Entry& entry : fetch.entries) learn_stores(entry);
       index += fetch.entries.size();
     }
-    applier_ = std::make_unique<Applier>(std::move(machine), start.state->record,
-                                         start.state->applied, start.state->descriptor);
+    applier_ =
+        std::make_unique<Applier>(std::move(machine), start.state->record, start.state->applied,
+                                  start.state->descriptor, options_.level);
     rebuilding_ = true;
     was_member_ = descriptor().find(id()) != nullptr;
     applier_->machine().rebuild_start();
@@ -203,9 +204,7 @@ void Range::request(const DataRequest& request, std::uint64_t wall_us) {
     answer.next_seq = applier_->lanes().next(request.lane);
     return reply(request.id, std::move(answer));
   }
-  if (request.level > now.level || request.level > kLevelNow) {
-    return reply(request.id, Outcome::kLevel);
-  }
+  if (request.level > now.level) return reply(request.id, Outcome::kLevel);
   UserCommand command{request.lane, request.seq, request.boundary_ver, request.bytes};
   propose(request.id, stamped(std::move(command), request.level, wall_us));
 }
@@ -245,9 +244,10 @@ void Range::written(std::uint64_t write_number) {
       SKALD_ASSERT(installing_.has_value());
       replaced_ = std::move(applier_);
       rebuild_begun_ = false;
-      applier_ = std::make_unique<Applier>(
-          std::move(next_machine_), installing_->record,
-          store::Applied{write.snapshot->index, write.snapshot->term}, installing_->descriptor);
+      applier_ =
+          std::make_unique<Applier>(std::move(next_machine_), installing_->record,
+                                    store::Applied{write.snapshot->index, write.snapshot->term},
+                                    installing_->descriptor, options_.level);
       for (const Replica& replica : descriptor().replicas) stores_[replica.id] = replica.store;
       installing_.reset();
       lease_.reset();

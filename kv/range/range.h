@@ -43,6 +43,8 @@ struct RangeOptions {
   /// (serve_lease.h). 0: replies leave when the command is applied.
   std::uint64_t serve_lease_us = 0;
   std::uint32_t report_ticks = 4;  ///< between a replica's requests for a serve lease
+  /// The highest level of commands that this store understands. Tests stand in for other releases.
+  std::uint32_t level = kLevelNow;
 };
 
 /// A snapshot that has arrived completely: the state at `meta`, in spaces that nothing else uses.

@@ -55,8 +55,8 @@ std::optional<StoreId> Range::successor() const {
 }
 
 void Range::manage_body(std::uint64_t id, const SetLevel& level, std::uint64_t wall_us) {
-  if (level.level > kLevelNow) return reply(id, Outcome::kInvalid);
-  propose(id, stamped(SetLevelCommand{level.level}, 1, wall_us));
+  if (level.level > options_.level) return reply(id, Outcome::kInvalid);
+  propose(id, stamped(SetLevelCommand{level.level}, level.level, wall_us));
 }
 
 void Range::manage_body(std::uint64_t id, const EndLife& end, std::uint64_t wall_us) {

@@ -52,6 +52,7 @@ struct TransferTo {
   bool operator==(const TransferTo&) const = default;
 };
 
+/// Allows commands up to this level, for good. Replicas of a release below it halt.
 struct SetLevel {
   std::uint32_t level = 0;
 };

@@ -199,7 +199,7 @@ std::uint64_t Cluster::leader(RangeId range) {
 }
 
 Reply Cluster::write(RangeId range, const std::string& key, std::uint64_t op, LaneId lane,
-                     std::uint64_t seq) {
+                     std::uint64_t seq, std::uint32_t level) {
   until([this, range] { return leader(range) != 0; });
   Node& leads = node(leader(range));
   DataRequest request;
@@ -207,6 +207,7 @@ Reply Cluster::write(RangeId range, const std::string& key, std::uint64_t op, La
   request.boundary_ver = leads.host().find(range)->epoch().boundary_ver;
   request.lane = lane;
   request.seq = seq;
+  request.level = level;
   request.bytes = "1 " + std::to_string(op) + " " + key;
   leads.host().request(range, request);
   until([&leads, id = request.id] { return leads.replies().contains(id); });

@@ -25,6 +25,8 @@ class Node {
   Node(StoreId id, const RangeOptions& options);
 
   void start();
+  /// Another release, from the next start on.
+  void install(std::uint32_t level) { options_.level = level; }
   /// Power is lost: what the data store has not flushed is gone.
   void crash();
   bool up() const { return host_ != nullptr; }
@@ -86,7 +88,7 @@ class Cluster {
 
   /// A register's command, sent to the leader; the reply.
   Reply write(RangeId range, const std::string& key, std::uint64_t op, LaneId lane = {},
-              std::uint64_t seq = 0);
+              std::uint64_t seq = 0, std::uint32_t level = 1);
   Reply manage(RangeId range, decltype(ManageRequest::body) body);
   std::uint64_t now_us() const { return now_us_; }
 
