@@ -7,6 +7,15 @@
 #include "balancers/unreachable_replica_removal.h"
 
 namespace skald::balancers {
+namespace {
+
+SplitLimits limits_of(const config::StoreOptions& settings) {
+  return {{.commands_per_s_max = settings.split_commands_per_s,
+           .bytes_per_s_max = std::uint64_t{settings.split_mib_per_s} << 20},
+          settings.ranges_max};
+}
+
+}  // namespace
 
 std::vector<Balancer> balancers_of(const config::StoreOptions& options, bool may_split) {
   constexpr std::uint64_t kSecond = 1'000'000;
@@ -22,11 +31,8 @@ std::vector<Balancer> balancers_of(const config::StoreOptions& options, bool may
   all.push_back({"unreachable_replica_removal", options.unreachable_replica_removal, 15 * kSecond,
                  unreachable_replica_removal});
   if (may_split) {
-    const SplitLimits limits{{.commands_per_s_max = options.split_commands_per_s,
-                              .bytes_per_s_max = std::uint64_t{options.split_mib_per_s} << 20},
-                             options.ranges_max};
     all.push_back({"range_split", options.range_split, 10 * kSecond,
-                   [limits](const View& view) { return range_split(view, limits); }});
+                   [](const View& view) { return range_split(view, limits_of(view.settings)); }});
   }
   return all;
 }

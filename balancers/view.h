@@ -12,6 +12,7 @@
 #include <variant>
 #include <vector>
 
+#include "config/options.h"
 #include "kv/landscape/landscape.h"
 #include "kv/range/load.h"
 #include "kv/range/requests.h"
@@ -40,6 +41,8 @@ struct View {
   std::map<range::StoreId, std::string> names = {};  ///< of the nodes
   /// Of the ranges that `self` leads. They change all the time, so other nodes are not told.
   std::map<RangeId, range::LoadReport> loads = {};
+  /// As configured, or as an operator has changed them since (balancers/settings.h).
+  config::StoreOptions settings = {};
 
   bool is_alive(range::StoreId store) const;
   /// 0: nobody is known to lead it.

@@ -186,7 +186,10 @@ std::optional<admin::Question> question_of(const OperatorArguments& arguments) {
   if (command == "clear") return admin::Publish{arguments.tenant, arguments.topic, {}, 1, true};
   if (command == "limits") return admin::ListLimits{arguments.tenant};
   if (command == "limit") {
-    return admin::SetLimit{arguments.tenant, arguments.limit_name, arguments.value};
+    return admin::SetLimit{arguments.tenant, arguments.setting, arguments.value};
+  }
+  if (command == "tune") {
+    return admin::TuneBalancer{arguments.balancer, arguments.setting, arguments.value};
   }
   if (command == "log") return admin::SetLogLevel{arguments.level};
   return std::nullopt;
@@ -194,7 +197,7 @@ std::optional<admin::Question> question_of(const OperatorArguments& arguments) {
 
 void add_limit(CLI::App& limit, OperatorArguments& arguments) {
   limit.add_option("tenant", arguments.tenant, "its name")->required();
-  limit.add_option("name", arguments.limit_name, "\"TotalConnections\", say")->required();
+  limit.add_option("name", arguments.setting, "\"TotalConnections\", say")->required();
   CLI::App* wanted = limit.add_option_group("wanted")->require_option(1);
   wanted->add_option("value", arguments.value, "a number, true or false")
       ->check([](const std::string& value) {
@@ -202,6 +205,20 @@ void add_limit(CLI::App& limit, OperatorArguments& arguments) {
                              : std::string();
       });
   wanted->add_flag("--reset", arguments.reset, "as in the configuration again");
+}
+
+void add_tune(CLI::App& tune, OperatorArguments& arguments) {
+  tune.add_option("name", arguments.balancer, "\"inbox.range_split\", say")->required();
+  CLI::Option* setting =
+      tune.add_option("setting", arguments.setting, "\"max_ranges\", say; without it: show all");
+  CLI::Option* value = tune.add_option("value", arguments.value, "a number");
+  tune.add_flag("--reset", arguments.reset, "as in the configuration again")
+      ->needs(setting)
+      ->excludes(value);
+  tune.parse_complete_callback([&arguments] {
+    if (arguments.setting.empty() || arguments.reset || !arguments.value.empty()) return;
+    throw CLI::RequiredError("a value or --reset");
+  });
 }
 
 void add_questions(CLI::App& to, OperatorArguments& arguments) {
@@ -300,6 +317,7 @@ void add_cluster_commands(CLI::App& to, OperatorArguments& arguments) {
   balancer->add_option("state", arguments.state, "on or off")
       ->required()
       ->check(CLI::IsMember({"on", "off"}));
+  add_tune(*add("tune", "show or change the settings of a balancer, on all nodes"), arguments);
   const auto add_yes = [&](CLI::App* command) {
     command->add_flag("--yes", arguments.yes, "do not ask");
   };

@@ -33,9 +33,9 @@ struct OperatorArguments {
   std::uint64_t limit = 100;
   std::uint64_t qos = 1;
   bool retain = false;
-  std::string limit_name;  ///< of a tenant
+  std::string setting;  ///< its name: a limit of a tenant, or a setting of a balancer
   std::string value;
-  bool reset = false;  ///< of a limit
+  bool reset = false;  ///< of the setting
   bool off = false;    ///< ends a drain
   std::uint64_t rate = admin::DrainNode{}.rate;
   std::uint64_t seconds = 60;

@@ -115,6 +115,13 @@ void fields(Visitor& visit, SwitchBalancer& it) {
 }
 
 template <class Visitor>
+void fields(Visitor& visit, TuneBalancer& it) {
+  visit("balancer", it.balancer);
+  visit("setting", it.setting);
+  visit("value", it.value);
+}
+
+template <class Visitor>
 void fields(Visitor& visit, TransferLeader& it) {
   visit("store", it.store);
   visit("range", it.range);

@@ -231,12 +231,19 @@ struct SetLimit {
   std::string value;  ///< a number, or "true" or "false"; empty: what the configuration says
 };
 
+/// Change a setting of a balancer on all nodes, likewise. The answer names all its settings.
+struct TuneBalancer {
+  std::string balancer;  ///< "inbox.range_split"
+  std::string setting;   ///< "max_ranges", as in the configuration; empty: none changes
+  std::string value;     ///< a number; empty: what the configuration says
+};
+
 /// New ones go to the end: the position is on the wire.
 using Question =
     std::variant<Look, RemoveNode, TransferLeader, RecoverRange, SkipEntry, SwitchBalancer,
                  ListClients, ShowClient, ShowQueue, ShowRoute, ListRetained, ListActors,
                  ListBalancers, ListWaits, Disconnect, EndSession, Publish, SetLogLevel,
                  OpenConsole, ListFigures, FollowTopic, CopyRange, ListCopies, OpenClient,
-                 SplitRange, ReadTrace, DrainNode, ListLimits, SetLimit>;
+                 SplitRange, ReadTrace, DrainNode, ListLimits, SetLimit, TuneBalancer>;
 
 }  // namespace skald::admin

@@ -71,6 +71,10 @@ std::vector<Operation> commands() {
        "store range conf_ver boundary_ver"},
       {"balancer", Role::operate, admin::SwitchBalancer{}, admin::Done{},
        "Switch a balancer on or off, on all nodes", "balancer on"},
+      {"tune", Role::operate, admin::TuneBalancer{}, admin::Done{},
+       "Change a setting of a balancer on all nodes, for as long as one of them runs. Without a "
+       "value, what the configuration says holds again. The answer names all its settings",
+       "balancer"},
       {"limit", Role::operate, admin::SetLimit{}, admin::Done{},
        "Change a limit of a tenant on all nodes, for as long as one of them runs. Without a value, "
        "what the configuration says holds again",

@@ -112,7 +112,7 @@ void ClusterActor::tick() {
   tenant_news_.learn(gossip_.registry(), heard);
   talk();
   follow_drain();
-  follow_limits();
+  follow_settings();
   if (!node_.all_up) {
     tell_what_is_missing();
     look_for_voters();
@@ -172,6 +172,7 @@ void ClusterActor::decide() {
   gossip_.set(role_key_of(StoreKind::inbox),
               node_.options.inbox_store.hold_replicas ? "yes" : "no");
   make_balancers();
+  follow_tuning();
   spdlog::info("cluster {:016x}: {}", self_.cluster.value,
                founds                         ? "founded by this node"
                : plan.action == Action::kJoin ? "this node joins it"
@@ -365,6 +366,7 @@ void ClusterActor::balance() {
     view->stores = stores_seen(store);
     view->landscape = kind.shared;
     view->loads = kind.loads;
+    view->settings = options_of(tuned_, store);
     view->names[view->self] = self_.name;
     for (const auto& [node, peer] : peers_) view->names[store_of(node)] = peer.says.name;
     count_voters(store, *view, *voters);

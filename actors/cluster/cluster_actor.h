@@ -96,8 +96,12 @@ class ClusterActor final : public Pinned {
   static std::string name_of(StoreKind store, const Balancer& balancer);
   bool is_switched_on(StoreKind store, const Balancer& balancer) const;
   admin::Answer switch_balancer(const admin::SwitchBalancer& command);
+  admin::Answer tune_balancer(const admin::TuneBalancer& command);
+  Status check_balancer(const std::string& name) const;
+  Status change_setting(const admin::TuneBalancer& command);
   admin::Answer set_limit(const admin::SetLimit& command);
-  void follow_limits();
+  void follow_settings();
+  void follow_tuning();
   /// Calls `each` with the name of every balancer, and whether it is on.
   template <class Each>
   void each_balancer(Each each) const {
@@ -140,7 +144,8 @@ class ClusterActor final : public Pinned {
   gossip::Gossip gossip_;
   TenantNews tenant_news_;
   std::array<Kind, 4> kinds_;        // by StoreKind
-  std::uint64_t settings_hash_ = 0;  // when the changed limits were last told
+  std::uint64_t settings_hash_ = 0;  // when they were last followed
+  config::Options tuned_;            // only those of stores: with the changes of `skald ctl tune`
   std::set<std::string> logged_;
   balancers::Removals removals_;
   /// Answers that wait until so many removals are in the data directory.

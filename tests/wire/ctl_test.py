@@ -252,6 +252,25 @@ def test_ranges_are_split_under_load():
         until(lambda: len(ask(cluster.data(1), "ranges")) == 18, "sixteen ranges of inboxes", READY)
 
 
+def work_until_a_range_is_split(cluster):
+    until(lambda: cluster.has_voters(3), "three voters", READY)
+    for number in range(100):
+        client = cluster.nodes[number % 3].client(f"away{number}", clean=False,
+                                                  properties=EXPIRY)
+        client.send(subscribe(1, ("to/all", 1)))
+        equal(client.next().type, 9, "SUBACK")
+        client.close()
+    publisher = cluster.nodes[0].client()
+
+    def is_split():
+        publisher.send(publish("to/all", "work", 1, 1))
+        equal(publisher.next(READY).type, 4, "PUBACK")
+        return any("is to be split (range_split)" in line for node in cluster.nodes
+                   for line in node.logged("range_split"))
+    until(is_split, "a range is split", READY)
+    check(len(ask(cluster.data(0), "ranges")) > 10, "there are more ranges")
+
+
 @OWN
 @memory(400)
 def test_a_busy_range_is_split_by_its_balancer():
@@ -260,22 +279,27 @@ def test_a_busy_range_is_split_by_its_balancer():
             with open(cluster.config(index), "a", encoding="ascii") as file:
                 file.write("[store.inbox.balancer.range_split]\nmax_commands_per_second = 1\n")
         cluster.start_all()
-        until(lambda: cluster.has_voters(3), "three voters", READY)
-        for number in range(100):
-            client = cluster.nodes[number % 3].client(f"away{number}", clean=False,
-                                                      properties=EXPIRY)
-            client.send(subscribe(1, ("to/all", 1)))
-            equal(client.next().type, 9, "SUBACK")
-            client.close()
-        publisher = cluster.nodes[0].client()
+        work_until_a_range_is_split(cluster)
 
-        def is_split():
-            publisher.send(publish("to/all", "work", 1, 1))
-            equal(publisher.next(READY).type, 4, "PUBACK")
-            return any("is to be split (range_split)" in line for node in cluster.nodes
-                       for line in node.logged("range_split"))
-        until(is_split, "a range is split", READY)
-        check(len(ask(cluster.data(0), "ranges")) > 10, "there are more ranges")
+
+@OWN
+@memory(400)
+def test_a_balancer_is_tuned_on_all_nodes():
+    with Cluster() as cluster:
+        def tune(index, *words, fails=False):
+            return ctl(cluster.data(index), "tune", "inbox.range_split", *words, fails=fails)
+
+        def all_have(text):
+            until(lambda: all(text in tune(index) for index in range(3)), text, READY)
+
+        check("from 8 to 256" in tune(0, "max_ranges", "7", fails=True), "the bounds")
+        check("no such setting" in tune(0, "ranges", "9", fails=True), "a wrong name")
+        check("--reset" in tune(0, "max_ranges", fails=True), "no value")
+        tune(0, "max_commands_per_second", "1")
+        all_have("max_commands_per_second = 1 (on all nodes")
+        work_until_a_range_is_split(cluster)
+        tune(2, "max_commands_per_second", "--reset")
+        all_have("max_commands_per_second = 10000 (as configured)")
 
 
 @OWN

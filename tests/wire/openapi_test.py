@@ -123,6 +123,7 @@ def steer(api, cluster):
     equal([one.name for one in api.call("limits").limits], ["TotalConnections"], "changed limits")
     api.command("limit", name="TotalConnections")
     api.command("balancer", balancer="inbox.range_leader", on=False)
+    api.command("tune", balancer="inbox.range_split", setting="max_ranges", value="32")
 
     def led(store):
         return next(one for one in api.call("status").ranges if one.store == store)

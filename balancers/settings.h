@@ -1,0 +1,22 @@
+// The numbers of a balancer that an operator can change while the cluster runs.
+//
+// They are the keys of its section in the configuration, with the same names and bounds:
+// "inbox.range_split" has those of [store.inbox.balancer.range_split]. Pure.
+#pragma once
+
+#include <string_view>
+#include <vector>
+
+#include "config/base/result.h"
+#include "config/keys.h"
+
+namespace skald::balancers {
+
+/// Without `enabled`. Empty: it has none, or there is no such balancer.
+std::vector<const config::Key*> settings_of(std::string_view balancer);
+
+/// An Error says which values the key takes; then `options` are as before. Requires: the key is of
+/// settings_of().
+Status change_setting(config::Options& options, const config::Key& key, std::string_view value);
+
+}  // namespace skald::balancers
