@@ -3,13 +3,9 @@
 #include <array>
 #include <chrono>
 #include <cstdint>
-#include <cstdio>
-#include <cstdlib>
-#include <fstream>
 #include <iterator>
 #include <sstream>
 #include <thread>
-#include <utility>
 
 #include "config/base/fail_point.h"
 #include "config/base/guard.h"
@@ -29,13 +25,11 @@ struct Settings {
 std::array<int, kPorts> dropped{};
 std::array<int, kPorts> delayed{};
 
-/// False when the line means nothing.
-bool parse_line(const std::string& line, Settings& to) {
-  std::istringstream in(line);
-  std::string name;
+/// Reads the numbers behind `name`. False when they mean nothing.
+bool parse_point(const std::string& name, std::istream& in, Settings& to) {
   int first = -1;
   int second = 0;
-  if (!(in >> name >> first)) return false;
+  if (!(in >> first)) return false;
   if (name == "guard") {
     if (first < 0 || first >= kGuardNumbers) return false;
     to.guards_off[first] = true;
@@ -60,40 +54,22 @@ void store_all(To& to, const From& from) {
     __atomic_store_n(&to[i], from[i], __ATOMIC_RELAXED);
 }
 
-std::string read_all(const std::string& path) {
-  std::ifstream in(path);
-  return {std::istreambuf_iterator<char>(in), {}};
-}
+}  // namespace
 
-/// A test that misspells a fault would prove nothing, so the process ends.
-void take(const std::string& content) {
+Status set_fail_points(const std::string& words) {
   Settings settings;
-  std::istringstream in(content);
-  for (std::string line; std::getline(in, line);) {
-    if (line.empty() || parse_line(line, settings)) continue;
-    std::fprintf(stderr, "fail points: what is \"%s\"?\n", line.c_str());
-    std::abort();
+  std::istringstream in(words);
+  for (std::string name; in >> name;) {
+    if (parse_point(name, in, settings)) continue;
+    std::string all = "guard N, drop PORT PERCENT, delay PORT MS";
+    for (const char* one : kFailPointNames) all.append(", ").append(one).append(" N");
+    return Error{"\"" + name + "\" is no fail point, or has wrong numbers; there are: " + all};
   }
   store_all(fail_points, settings.points);
   store_all(guards_off, settings.guards_off);
   store_all(dropped, settings.dropped);
   store_all(delayed, settings.delayed);
-}
-
-}  // namespace
-
-void follow_fail_points(std::string path) {
-  std::string content = read_all(path);
-  take(content);
-  std::thread([path = std::move(path), content = std::move(content)]() mutable {
-    for (;;) {
-      std::this_thread::sleep_for(std::chrono::milliseconds(20));
-      std::string now = read_all(path);
-      if (now == content) continue;
-      take(now);
-      content = std::move(now);
-    }
-  }).detach();
+  return {};
 }
 
 bool refuses_frame(int port) {

@@ -143,7 +143,11 @@ int run_node(const NodeArguments& arguments) {
   if (arguments.check || arguments.print_config) return 0;
 #ifdef SKALD_FAIL_POINTS
   std::fputs("built with fail points: for tests only\n", stderr);
-  if (const char* path = std::getenv("FAIL_POINTS")) skald::actors::follow_fail_points(path);
+  const char* const points = std::getenv("FAIL_POINTS");
+  if (const auto set = skald::actors::set_fail_points(points == nullptr ? "" : points); !set) {
+    std::fprintf(stderr, "FAIL_POINTS: %s\n", set.error().message.c_str());
+    return 1;
+  }
 #endif
   if (arguments.restore && !restore(*arguments.restore, loaded->options.node.data_dir)) return 1;
   return skald::actors::run_node(

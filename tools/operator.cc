@@ -191,6 +191,7 @@ std::optional<admin::Question> question_of(const OperatorArguments& arguments) {
   if (command == "tune") {
     return admin::TuneBalancer{arguments.balancer, arguments.setting, arguments.value};
   }
+  if (command == "fail") return admin::SetFailPoints{arguments.value};
   if (command == "log") return admin::SetLogLevel{arguments.level};
   return std::nullopt;
 }
@@ -281,6 +282,11 @@ void add_questions(CLI::App& to, OperatorArguments& arguments) {
   add("limits", "limits of a tenant, and what the cluster uses of them")
       ->add_option("tenant", arguments.tenant, "without it: what is set for any tenant");
   add_limit(*add("limit", "change a limit of a tenant, on all nodes"), arguments);
+  add("fail", "test builds only: give the node these faults, and no others")
+      ->add_option("points", arguments.value, "sync_ms 200, say; without them: none")
+      ->expected(0, -1)
+      ->allow_extra_args()
+      ->join(' ');
   add("log", "set the log level of the node, until its next reload")
       ->add_option("level", arguments.level, "error, warning, notice, info or debug")
       ->required();

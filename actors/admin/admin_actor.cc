@@ -11,6 +11,7 @@
 #include "actors/admin/codec.h"
 #include "actors/admin/tenant_limits.h"
 #include "actors/cluster/limit_settings.h"
+#include "actors/fail_points.h"
 #include "actors/logging.h"
 #include "config/base/assert.h"
 #include "mqtt/auth/directory.h"
@@ -35,6 +36,13 @@ admin::Answer set_level(const admin::SetLogLevel& command) {
   set_log_level(static_cast<config::LogLevel>(level - kLevels.begin()));
   return admin::Done{"this node logs " + command.level +
                      " and above, until the next reload of its configuration"};
+}
+
+admin::Answer switch_fail_points(const admin::SetFailPoints& command) {
+  const Status set = set_fail_points(command.points);
+  if (!set) return admin::Refused{set.error().message};
+  return admin::Done{"fail points of this node: " +
+                     (command.points.empty() ? "none" : command.points)};
 }
 
 }  // namespace
@@ -174,6 +182,9 @@ void AdminActor::carry_out(std::uint64_t asker, const admin::Question& question)
 void AdminActor::command(std::uint64_t asker, const admin::Question& question) {
   if (const auto* level = std::get_if<admin::SetLogLevel>(&question)) {
     return answer(asker, set_level(*level));
+  }
+  if (const auto* points = std::get_if<admin::SetFailPoints>(&question)) {
+    return answer(asker, switch_fail_points(*points));
   }
   if (std::holds_alternative<admin::OpenConsole>(question)) return open_console(asker);
   if (std::holds_alternative<admin::FollowTopic>(question)) {

@@ -122,6 +122,11 @@ void fields(Visitor& visit, TuneBalancer& it) {
 }
 
 template <class Visitor>
+void fields(Visitor& visit, SetFailPoints& it) {
+  visit("points", it.points);
+}
+
+template <class Visitor>
 void fields(Visitor& visit, TransferLeader& it) {
   visit("store", it.store);
   visit("range", it.range);

@@ -238,12 +238,17 @@ struct TuneBalancer {
   std::string value;     ///< a number; empty: what the configuration says
 };
 
+/// Test builds only: from now on this node has these faults, and no others (actors/fail_points.h).
+struct SetFailPoints {
+  std::string points;  ///< "sync_ms 200 guard 8"
+};
+
 /// New ones go to the end: the position is on the wire.
-using Question =
-    std::variant<Look, RemoveNode, TransferLeader, RecoverRange, SkipEntry, SwitchBalancer,
-                 ListClients, ShowClient, ShowQueue, ShowRoute, ListRetained, ListActors,
-                 ListBalancers, ListWaits, Disconnect, EndSession, Publish, SetLogLevel,
-                 OpenConsole, ListFigures, FollowTopic, CopyRange, ListCopies, OpenClient,
-                 SplitRange, ReadTrace, DrainNode, ListLimits, SetLimit, TuneBalancer>;
+using Question = std::variant<Look, RemoveNode, TransferLeader, RecoverRange, SkipEntry,
+                              SwitchBalancer, ListClients, ShowClient, ShowQueue, ShowRoute,
+                              ListRetained, ListActors, ListBalancers, ListWaits, Disconnect,
+                              EndSession, Publish, SetLogLevel, OpenConsole, ListFigures,
+                              FollowTopic, CopyRange, ListCopies, OpenClient, SplitRange, ReadTrace,
+                              DrainNode, ListLimits, SetLimit, TuneBalancer, SetFailPoints>;
 
 }  // namespace skald::admin

@@ -1,5 +1,5 @@
 // Fail points: faults that a test build (meson -Dfail_points=true) has in itself, switched at run
-// time by a file (actors/fail_points.h).
+// time in the console (actors/fail_points.h).
 //
 // The code asks `fail_point(FailPoint::apply_ms)`. In every other build the answer is the constant
 // 0, so that nothing of it is left in the program.

@@ -6,8 +6,8 @@
 //
 // * SKALD_SABOTAGE: false for the one selected number. The sabotage tests prove that the simulator
 //   notices each missing guard (design.md section 9).
-// * SKALD_FAIL_POINTS (meson -Dfail_points=true): false for all numbers that the file of fail
-//   points names (actors/fail_points.h). So tools/chaos proves what it finds in real processes.
+// * SKALD_FAIL_POINTS (meson -Dfail_points=true): false for all numbers that are among the fail
+//   points (actors/fail_points.h). So tools/chaos proves what it finds in real processes.
 #pragma once
 
 #if defined(SKALD_SABOTAGE)

@@ -8,6 +8,7 @@ import sys
 import tempfile
 import time
 import unittest
+from unittest import mock
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "tools"))
 
@@ -15,7 +16,6 @@ from chaoslib import arguments, faults, packets as mqtt, partitions, verdict  # 
 from chaoslib import skald, workloads  # noqa: E402
 from chaoslib.client import Connection, Store, Will  # noqa: E402
 from chaoslib.history import escape, make_payload, now_us, read_payload  # noqa: E402
-from chaoslib.nodes import Broker  # noqa: E402
 from chaoslib.record import Record  # noqa: E402
 
 
@@ -255,20 +255,18 @@ class FaultTest(unittest.TestCase):
         self.assertEqual(cluster.done, [
             "kill 1", "remove 2", "remove 2", "start 1", "asked", "asked", "asked"])
 
-    def test_fail_points_end_with_their_fault(self):
-        with tempfile.TemporaryDirectory() as folder:
-            node = Broker([], None, os.path.join(folder, "log"))
-            node.planted = ["guard 8"]
-
-            def lines():
-                with open(node.fail_points_path, encoding="ascii") as file:
-                    return file.read().splitlines()
-
-            with self.assertRaises(OSError), node.fail_points("sync_ms 50"):
-                self.assertEqual(lines(), ["guard 8", "sync_ms 50"])
+    async def test_fail_points_end_with_their_fault(self):
+        node = skald.SkaldNode(["skald"], None, os.devnull, None)
+        self.addCleanup(node.log.close)
+        node.fail_points = ["guard 8"]
+        node.process = mock.Mock(poll=lambda: None)
+        node.tell = mock.AsyncMock(return_value=True)
+        with self.assertRaises(OSError):
+            async with node.failing("sync_ms 50"):
+                node.tell.assert_awaited_with("fail", "guard 8", "sync_ms 50")
                 raise OSError
-            self.assertEqual(lines(), ["guard 8"])
-            node.end()
+        node.tell.assert_awaited_with("fail", "guard 8")
+        self.assertEqual(node.fail_points, ["guard 8"])
 
 
 def parsed(line):

@@ -193,7 +193,7 @@ async def spoil_disk(scene, node, shape):
         "apply": ("apply_ms 50", "each step of applying takes 50 ms longer")}[shape]
     scene.probes.down(node, clock(), False)
     with scene.record.fault("disk", {node}, "node %d: %s" % (node + 1, what)):
-        with scene.cluster.nodes[node].fail_points(point):
+        async with scene.cluster.nodes[node].failing(point):
             await asyncio.sleep(scene.random.uniform(2, 8))
     scene.probes.up(clock())
 
@@ -205,7 +205,7 @@ async def step_clock(scene, node, shape):
     with scene.record.fault("clock", {node}, "node %d starts again with a clock that is %d s %s" % (
             node + 1, seconds, shape or "behind")):
         off_ms = seconds * (1000 if shape == "ahead" else -1000)
-        with scene.cluster.nodes[node].fail_points("clock_ms %d" % off_ms):
+        async with scene.cluster.nodes[node].failing("clock_ms %d" % off_ms):
             await scene.cluster.stop(scene.history, node)
             await scene.cluster.start(scene.history)
     scene.probes.up(clock())

@@ -1,7 +1,6 @@
 """The broker under test: a process, or a cluster of them, and what befalls it."""
 
 import asyncio
-import contextlib
 import os
 import resource
 import signal
@@ -59,33 +58,17 @@ class Broker:
         self.is_up = False  # it serves, and nobody has ended it
         self.restart_times = []
         self.name = ""  # in the history, of a node of a cluster
-        self.fail_points_path = log_path + ".fail-points"  # of a test build: actors/fail_points.h
-        self.planted = []  # its lines that hold for the whole run
+        self.fail_points = []  # of a test build, at its next start: actors/fail_points.h
 
     async def start(self, history):
         began = time.monotonic()
         self.process = subprocess.Popen(
             self.command, stdin=subprocess.DEVNULL, stdout=self.log, stderr=self.log,
-            env={**os.environ, "FAIL_POINTS": self.fail_points_path})
+            env={**os.environ, "FAIL_POINTS": " ".join(self.fail_points)})
         await self.serves(began, 60)
         history.log("up" + self.name)
         self.is_up = True
         self.restart_times.append(time.monotonic() - began)
-
-    def set_fail_points(self, lines):
-        """At once, and for all its lives."""
-        with open(self.fail_points_path + ".new", "w", encoding="ascii") as file:
-            file.write("".join(line + "\n" for line in lines))
-        os.rename(file.name, self.fail_points_path)
-
-    @contextlib.contextmanager
-    def fail_points(self, *lines):
-        """For a while, beside those that are planted."""
-        self.set_fail_points([*self.planted, *lines])
-        try:
-            yield
-        finally:
-            self.set_fail_points(self.planted)
 
     def has_died(self):
         """By itself."""

@@ -20,7 +20,7 @@ TRIES = 5
 class Plant:
     def __init__(self, what, lines, found_as, faults, workloads="W1,W2,W3,W4,W5,W6"):
         self.what = what
-        self.lines = lines  # of the file of fail points
+        self.lines = lines  # fail points
         self.found_as = found_as  # any of these invariants
         self.faults = faults
         self.workloads = workloads
@@ -68,8 +68,7 @@ def plant(args, broker):
     """Before the first start."""
     lines = PLANTS[args.plant].lines if args.plant else []
     for node in getattr(broker, "nodes", [broker]) if lines else []:
-        node.planted = lines
-        node.set_fail_points(lines)
+        node.fail_points = lines
 
 
 def prove(args, one_run):

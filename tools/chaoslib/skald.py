@@ -1,6 +1,7 @@
 """Skald's own nodes: which program, with which configuration, and `skald ctl`."""
 
 import asyncio
+import contextlib
 import datetime
 import glob
 import itertools
@@ -87,6 +88,25 @@ class SkaldNode(Broker):
     async def tell(self, *words):
         """Whether it was done."""
         return await self._ctl(*words) is not None
+
+    @contextlib.asynccontextmanager
+    async def failing(self, point):
+        """One more fail point for a while, beside those that are planted."""
+        planted = self.fail_points
+        try:
+            await self._set_fail_points([*planted, point])
+            yield
+        finally:
+            await self._set_fail_points(planted)
+
+    async def _set_fail_points(self, points):
+        """At once, and for its next start. A node that begins anew does not answer for a moment."""
+        self.fail_points = points
+        deadline = time.monotonic() + 30
+        while self.process.poll() is None and not await self.tell("fail", *points):
+            if time.monotonic() > deadline:
+                raise RunFailed("`skald ctl fail` has failed for 30 s: is this a test build?")
+            await asyncio.sleep(0.1)
 
 
 def prepare(args, folder):
