@@ -5,6 +5,7 @@ clients had to wait. Nodes that end by themselves are a problem of their own, an
 """
 
 import asyncio
+import random
 
 from .client import Store
 from .faults import befall
@@ -96,7 +97,7 @@ class Watch:
         while not scene.world.stopping:
             await asyncio.sleep(1.5)
             up = [node for node in scene.cluster.nodes if node.is_up]
-            node = scene.random.choice(up) if up else None
+            node = random.choice(up) if up else None
             ranges = await node.ask("ranges") if node else None
             known = await node.ask("nodes") if ranges else None
             if not known:
@@ -142,6 +143,8 @@ async def campaign(scene, minutes, kinds, settle):
         if not bag:  # each kind once before any comes again
             bag = rng.sample(kinds, len(kinds))
         name = bag.pop()
+        # How often a fault draws depends on the cluster. That must not change the next faults.
+        scene.random = random.Random(rng.random())
         try:
             await befall(scene, name, rng.randrange(len(scene.cluster.nodes)))
         except NodeDied:
