@@ -67,9 +67,11 @@ Result<NodeId> find_node(const Picture& picture, std::string_view word) {
   std::string all;
   for (const NodeSeen& node : picture.nodes) {
     const bool by_id = word.size() >= kIdDigits && hex(node.id.value).starts_with(word);
-    const bool is_meant = !word.empty() && (node.name == word || node.address == word || by_id);
+    const bool by_name = node.name == word || name_of(picture, node.id) == word;
+    const bool is_meant = !word.empty() && (by_name || node.address == word || by_id);
     if (is_meant) found.push_back(node.id);
-    all += "\n  " + name_of(picture, node.id) + " " + hex(node.id.value);
+    all += "\n  " + name_of(picture, node.id) + " " + hex(node.id.value) + ", " +
+           state_of(picture, node);
   }
   if (found.size() == 1) return found.front();
   const std::string what = "\"" + config::escaped(word) + "\"";
@@ -104,7 +106,13 @@ std::string name_of(const Picture& picture, NodeId node) {
   if (!node) return "-";
   const auto found = std::ranges::find(picture.nodes, node, &NodeSeen::id);
   const bool named = found != picture.nodes.end() && !found->name.empty();
-  return named ? config::escaped(found->name) : hex(node.value);
+  if (!named) return hex(node.value);
+  std::string name = config::escaped(found->name);
+  // A node that has replaced another one often has its name.
+  if (std::ranges::count(picture.nodes, found->name, &NodeSeen::name) > 1) {
+    name.append("/").append(hex(node.value), 0, kIdDigits);
+  }
+  return name;
 }
 
 std::string status_text(const Picture& picture) {

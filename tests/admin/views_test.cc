@@ -56,6 +56,16 @@ BOOST_AUTO_TEST_CASE(ranges) {
   BOOST_TEST(text.find("0.0    -       node2") != std::string::npos);
 }
 
+BOOST_AUTO_TEST_CASE(nodes_with_one_name_are_told_apart) {
+  const NodeId successor{0xbeef'0000'0000'0001};
+  Picture picture = three_nodes();
+  picture.nodes.push_back({successor, "node2", "h2:1", true, 0, {}});
+  BOOST_TEST(name_of(picture, successor) == "node2/beef");
+  BOOST_TEST(find_node(picture, "node2/beef")->value == successor.value);
+  BOOST_TEST(find_node(picture, "node2").error().message.find("a2, silent for") !=
+             std::string::npos);
+}
+
 BOOST_AUTO_TEST_CASE(status_names_what_the_node_waits_for) {
   Picture picture = three_nodes();
   BOOST_TEST(status_text(picture).find("clients   served\n") != std::string::npos);
