@@ -242,6 +242,42 @@ Violation an_eviction_that_was_lost_is_repeated() {
   return first.is_closed() ? Violation{} : Violation{"I6", "two connections of one client"};
 }
 
+/// 240: the leader of the session's range dies between the commit and the delivery, and no other
+/// message follows.
+Violation a_new_leader_tells_sessions_of_their_queues() {
+  for (const std::size_t dead : {1U, 2U, 3U}) {  // one of them leads
+    for (Micros moment = 0; moment < 20 * kMillisecond; moment += kMillisecond) {
+      Cluster world(kThree);
+      MqttConnection& reader = world.connect_to(dead % 3 + 1, world.stage.session("r", kHour));
+      world.subscribe(reader, "a", QoS::at_least_once);
+      world.connect_to(dead % 3 + 1, world.stage.session("w", 0)).publish("a", QoS::at_least_once);
+      world.pass(moment);
+      world.cluster.nodes[dead - 1]->crash();
+      world.pass(3 * kSecond);
+      if (const std::size_t count = world.delivered(reader); count != 1) return {"I1", got(count)};
+    }
+  }
+  return {};
+}
+
+/// 241: the leader that has given the session away dies before it reaches the earlier node.
+Violation an_eviction_outlives_the_leader_that_ordered_it() {
+  for (const std::size_t dead : {1U, 3U}) {  // one of them leads once the second node is cut off
+    Cluster world(kThree);
+    MqttSession& session = world.stage.session("c", kHour);
+    const MqttConnection& first = world.connect_to(2, session);
+    world.cut_off(2, true);
+    const MqttConnection& second = begin_to_connect(world, 4 - dead, session);
+    for (int i = 0; i < 280 && !second.is_open(); ++i) world.pass(10 * kMillisecond);
+    if (!second.is_open()) return {"liveness", "the client is not let in"};
+    world.cluster.nodes[dead - 1]->crash();
+    world.cut_off(2, false);
+    world.pass(6 * kSecond);
+    if (!first.is_closed()) return {"I6", "two connections of one client"};
+  }
+  return {};
+}
+
 /// 242: the publisher's node stands still until its life is over, before it has sent a message on,
 /// or knows that it was lost. The client has sent it again by another node.
 Violation nothing_comes_late_from_an_ended_life() {
