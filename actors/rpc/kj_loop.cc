@@ -131,8 +131,9 @@ void KjLoop::tick() {
   if (on_tick_) on_tick_();
   // KJ counts from the start of this turn, so a tick may come a little early. The next one is then
   // that of the following beat.
+  const std::uint64_t period_ms = dozes() ? 2 * kTickMs : kTickMs;
   const std::uint64_t wait_us =
-      kEarlyMs * 1000 + until_beat_us(kTickMs, kTickMs + kBehindMs - kEarlyMs);
+      kEarlyMs * 1000 + until_beat_us(period_ms, period_ms + kBehindMs - kEarlyMs);
   run(io_->provider->getTimer().afterDelay(wait_us * kj::MICROSECONDS).then([this] { tick(); }));
 }
 

@@ -78,6 +78,9 @@ class Network {
   virtual bool send_soon(NodeId to, Port port, std::string frame) {
     return send(to, Channel::control, port, std::move(frame));
   }
+  /// All nodes answer, and for a second no bulk came or left. Then frames of send_soon() wait
+  /// twice as long, and a lazy listener may collect half as often. Any thread.
+  virtual bool dozes() const { return false; }
   /// From now on frames for `port` go to `actor`; those that came before are dropped.
   virtual void listen(Port port, caf::actor actor) = 0;
   /// The same for an actor that calls collect() every 100 ms, and when it gets PeerFrames or

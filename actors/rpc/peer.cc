@@ -128,6 +128,13 @@ bool Peer::is_alive() const {
   return is_connected() && *silent_us() < kRecentlyUs;
 }
 
+bool Peer::is_idle() const {
+  constexpr std::uint64_t kIdleAfterUs = 1'000'000;
+  return is_connected() &&
+         *silent_us() < kPingAfterUs[static_cast<std::size_t>(Channel::control)] &&
+         loop().awake_us() - bulk_us_ >= kIdleAfterUs;
+}
+
 std::optional<std::uint64_t> Peer::silent_us() const {
   if (!is_connected()) return std::nullopt;
   return loop().awake_us() - wire(*pair_, Channel::control).answered_us;
@@ -277,6 +284,7 @@ void Peer::push(Channel channel, std::vector<Line::Piece> taken) {
   const auto kept = one.pieces.insert(one.pieces.end(), std::move(taken));
   std::size_t bytes = 0;
   for (const Line::Piece& piece : *kept) bytes += piece.bytes.size();
+  if (channel == Channel::bulk) bulk_us_ = loop().awake_us();
   ++one.calls;
   one.bytes += bytes;
   const std::uint64_t pair = pair_->id;
@@ -352,6 +360,7 @@ kj::Promise<void> Peer::take(Channel channel, std::uint64_t pair,
     }
   }
   line_->received(channel, count, bytes);
+  if (channel == Channel::bulk) bulk_us_ = loop().awake_us();
   if (channel == Channel::control || lines_->unhandled_bytes() <= kUnhandledBytes) {
     return answer_soon(wire(*same, channel), bytes);
   }

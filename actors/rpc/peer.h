@@ -49,6 +49,8 @@ class Peer final : public KjPinned, private kj::TaskSet::ErrorHandler {
   /// Connected, and it has answered within the last 500 ms.
   bool is_alive() const;
   bool is_connected() const { return pair_ != nullptr && pair_->is_whole; }
+  /// It answers in time, and lately no bulk came or left.
+  bool is_idle() const;
 
   /// They open `pair`: whether it is the one to keep. Then the one before has ended.
   bool accept(std::uint64_t pair);
@@ -144,6 +146,7 @@ class Peer final : public KjPinned, private kj::TaskSet::ErrorHandler {
   gossip::Pairing pairing_;
   std::unique_ptr<Pair> pair_;
   bool parting_ = false;
+  std::uint64_t bulk_us_ = 0;          // when frames last came or left on that channel
   std::size_t farewells_ = kChannels;  // not answered yet
 };
 

@@ -55,6 +55,7 @@ class RpcNetwork final : public Network {
   void listen_lazily(Port port, caf::actor actor) override;
   std::vector<PeerFrames> collect(Port port) override { return lines_->collect(port); }
   std::uint64_t silent_us(NodeId node) const override;
+  bool dozes() const override { return loop_.dozes(); }
   void set_cluster(std::uint64_t cluster) override;
   void counted() override;
   void forget(NodeId node, const std::string& endpoint) override;

@@ -343,6 +343,8 @@ void Switchboard::tick() {
     one = now_us - one->second.since_us > kPatienceUs ? guests_.erase(one) : std::next(one);
   }
   for (auto& [node, known] : peers_) known.peer->tick();
+  const auto is_idle = [](const auto& one) { return one.second.peer->is_idle(); };
+  loop().doze(hang_up_us_ == 0 && !peers_.empty() && std::ranges::all_of(peers_, is_idle));
   if (is_ending_) return;
   if (hang_up_us_ != 0) {
     const bool parted = std::all_of(peers_.begin(), peers_.end(),

@@ -16,6 +16,9 @@ namespace {
 constexpr std::uint64_t kTickMs = 50;  // Raft's (design.md section 4)
 constexpr std::uint64_t kRestAloneMs = 200;
 constexpr std::uint64_t kRestInClusterMs = 2 * kTickMs;  // one heartbeat
+constexpr std::uint64_t kDozeMs = 4 * kTickMs;           // while the network dozes, too
+/// Less than a serve lease has left when it has just been renewed between nodes that doze.
+constexpr std::uint64_t kLeaseMarginUs = 450'000;
 constexpr unsigned kIdleTicks = 20;
 constexpr std::size_t kApplyBytes = 256 << 10;
 constexpr std::size_t kRebuildRecords = 1000;  // in one step, of all ranges together
@@ -154,9 +157,9 @@ void StoreActor::read_clocks() {
 }
 
 void StoreActor::tick() {
+  const std::uint64_t before_ms = now_ms_;
   read_clocks();
-  // Raft counts ticks: make up for the one that a resting store has slept through.
-  if (host_ && resting_ && !peers_.alone()) tick_ranges();
+  if (host_ && resting_ && !peers_.alone()) make_up_ticks(now_ms_ - before_ms);
   collect();
   continue_hand_over();
   failed(log_gate_.status());
@@ -180,11 +183,23 @@ void StoreActor::tick() {
   maybe_flush();
   maybe_trim();
   maybe_tidy();
+  if (hurried_ticks_ > 0) --hurried_ticks_;
   idle_ticks_ = std::min(idle_ticks_ + 1, kIdleTicks);
   rest(idle_ticks_ == kIdleTicks && may_rest());
 }
 
 void StoreActor::tick_ranges() { host_->tick(Clock::monotonic_us(), node_.clock.now_us()); }
+
+/// Raft counts ticks, also those that a resting store has slept through. Not those of a stall.
+void StoreActor::make_up_ticks(std::uint64_t slept_ms) {
+  const std::uint64_t ticks = (std::min(slept_ms, ticker_->period_ms()) + kTickMs / 2) / kTickMs;
+  for (std::uint64_t tick = 1; tick < ticks; ++tick) tick_ranges();
+}
+
+bool StoreActor::lease_runs_out() const {
+  const std::uint64_t until_us = node_.serve_until_us[static_cast<std::size_t>(kind_)];
+  return until_us != 0 && until_us < now_ms_ * 1000 + kLeaseMarginUs;
+}
 
 /// Wills and sessions that expire are not late because nothing else happens.
 void StoreActor::tick_when_due() {
@@ -206,8 +221,12 @@ bool StoreActor::may_rest() const {
 void StoreActor::rest(bool resting) {
   resting_ = resting;
   if (!resting) return ticker_->set_period(kTickMs);
-  ticker_->set_period(peers_.alone() ? kRestAloneMs : kRestInClusterMs);
-  if (peers_.alone()) tick_when_due();
+  if (!peers_.alone()) {
+    const bool dozes = node_.network->dozes() && hurried_ticks_ == 0;
+    return ticker_->set_period(dozes ? kDozeMs : kRestInClusterMs);
+  }
+  ticker_->set_period(kRestAloneMs);
+  tick_when_due();
 }
 
 /// Leaves the slow idle tick before a request is handled: ranges know no time but that of ticks.
@@ -250,11 +269,9 @@ bool StoreActor::step() {
 
 /// Signs of life need not hurry while nobody waits for this store, nor for its answers.
 void StoreActor::post(std::vector<range::Packet>& packets) {
-  if (packets.empty()) return;
-  const bool may_wait = !std::exchange(answers_now_, false);
   for (range::Packet& packet : packets) {
-    packet.calm = idle_ticks_ >= kIdleTicks && is_routine(packet);
-    if (packet.calm && may_wait) {
+    packet.calm = idle_ticks_ >= kIdleTicks && is_routine(packet) && !lease_runs_out();
+    if (packet.calm && hurried_ticks_ == 0) {
       peers_.send_soon(std::move(packet));
     } else {
       peers_.send(std::move(packet));

@@ -131,6 +131,8 @@ class StoreActor final : public Pinned, private Loop::Client, private broker::In
   bool may_rest() const;
   void rest(bool resting);
   void tick_ranges();
+  void make_up_ticks(std::uint64_t slept_ms);
+  bool lease_runs_out() const;
   void tick_when_due();
   void awake();
   void read_clocks();
@@ -248,11 +250,11 @@ class StoreActor final : public Pinned, private Loop::Client, private broker::In
   caf::actor node_actor_;
   const bool in_memory_;
   std::optional<Ticker> ticker_;
-  unsigned idle_ticks_ = 0;    // since something was asked, written or heard
-  bool answers_now_ = false;   // another store waits for them
-  bool resting_ = false;       // it ticks more slowly
-  std::uint64_t now_ms_ = 0;   // monotonic, for intervals: the node's time may jump at first
-  std::uint64_t wall_ms_ = 0;  // the node's time
+  unsigned idle_ticks_ = 0;     // since something was asked, written or heard
+  unsigned hurried_ticks_ = 0;  // for so many more, another store waits for answers
+  bool resting_ = false;        // it ticks more slowly
+  std::uint64_t now_ms_ = 0;    // monotonic, for intervals: the node's time may jump at first
+  std::uint64_t wall_ms_ = 0;   // the node's time
   std::map<RangeId, caf::actor> actors_;
   std::map<RangeId, ReplicaActor*> replicas_;
   std::map<RangeId, Rebuild> rebuilds_;  // with host_

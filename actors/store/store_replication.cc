@@ -40,7 +40,8 @@ void StoreActor::hear(NodeId from, const range::Packet& packet) {
   if (!is_routine(packet)) {
     awake();
   } else if (!packet.calm) {
-    answers_now_ = true;
+    hurried_ticks_ = 2;  // leases are granted by the next tick
+    rest(resting_);
   }
   for (const range::Body& body : packet.bodies) {
     const auto* chunk = std::get_if<range::SnapshotChunk>(&body);

@@ -60,6 +60,36 @@ BOOST_FIXTURE_TEST_CASE(a_lazy_listener_is_woken_only_for_what_may_not_wait, Rpc
   BOOST_TEST(b.network->collect(Port::dist_store).empty());
 }
 
+BOOST_FIXTURE_TEST_CASE(nodes_doze_until_there_is_work_or_silence, RpcWorld) {
+  RpcNode a(system, 1);
+  RpcNode b(system, 2);
+  Relay relay(b.network->port());
+  a.dial(relay.port());
+  BOOST_REQUIRE(a.heard->wait_changes({true}) && b.heard->wait_changes({true}));
+  const auto until_both_doze = [&](bool dozes, Channel with_frames_on) {
+    const auto deadline = std::chrono::steady_clock::now() + kLong;
+    // For several ticks in a row: one late answer ends a doze, too.
+    for (int times = 0; times < 3;) {
+      BOOST_REQUIRE(std::chrono::steady_clock::now() < deadline);
+      a.network->send(NodeId{2}, with_frames_on, Port::cluster, "frame");
+      b.network->send_soon(NodeId{1}, Port::cluster, "sign of life");
+      BOOST_REQUIRE(a.heard->wait_frames(1));  // it leaves with a tick
+      a.heard->take_frames();
+      times = a.network->dozes() == dozes && b.network->dozes() == dozes ? times + 1 : 0;
+    }
+  };
+  until_both_doze(true, Channel::control);
+  until_both_doze(false, Channel::bulk);
+  until_both_doze(true, Channel::control);
+  relay.hold(true);
+  const auto deadline = std::chrono::steady_clock::now() + kLong;
+  while (a.network->silent_us(NodeId{2}) < 400'000) {
+    BOOST_REQUIRE(std::chrono::steady_clock::now() < deadline);
+    std::this_thread::yield();
+  }
+  BOOST_TEST(!a.network->dozes());
+}
+
 BOOST_FIXTURE_TEST_CASE(both_may_dial_at_once_and_one_seed_is_enough, RpcWorld) {
   std::vector<std::unique_ptr<RpcNode>> nodes;
   for (std::uint64_t id = 1; id <= 5; ++id) nodes.push_back(std::make_unique<RpcNode>(system, id));
