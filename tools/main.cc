@@ -3,6 +3,7 @@
 // `skald console` ask and steer a running node, `skald import` takes over from Mosquitto, `skald
 // bench` loads a broker.
 #include <fcntl.h>
+#include <malloc.h>
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
@@ -111,6 +112,10 @@ skald::actors::Supervision supervision() {
   return found;
 }
 
+/// glibc leaves small freed blocks in "fast bins" and merges all of them during some later call.
+/// After a million routes were freed, that call held up Raft's ticks for 0.7 s.
+void merge_freed_memory_at_once() { mallopt(M_MXFAST, 0); }
+
 int run_node(const NodeArguments& arguments) {
   const auto loaded = load(arguments);
   if (!loaded) {
@@ -150,6 +155,7 @@ int run_node(const NodeArguments& arguments) {
   }
 #endif
   if (arguments.restore && !restore(*arguments.restore, loaded->options.node.data_dir)) return 1;
+  merge_freed_memory_at_once();
   return skald::actors::run_node(
       *loaded, [&arguments] { return load(arguments); }, supervision());
 }

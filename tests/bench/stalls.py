@@ -4,11 +4,14 @@
     python3 tests/bench/stalls.py build/skald [--routes 1000000]
 
 One of three nodes is killed. It comes back when the others have as many routes again, so it reads
-its own copy, then gets a snapshot. Exits with 1 when one of its ticks was more than 100 ms late."""
+its own copy, then gets a snapshot. At last a range of the inbox is split. Exits with 1 when a tick
+of any node was more than 100 ms late."""
 import argparse
 import contextlib
+import json
 import os
 import re
+import subprocess
 import sys
 import time
 import urllib.request
@@ -45,6 +48,19 @@ def add_routes(node, numbers):
         list(pool.map(add, numbers[::FILTERS]))
 
 
+def split_a_range(data):
+    def ctl(*words):
+        return subprocess.run([harness.NODE, "ctl", "--data", data, "--json", *words],
+                              capture_output=True, check=False)
+
+    def led():
+        return [one["id"] for one in json.loads(ctl("ranges").stdout)
+                if one["store"] == "inbox" and one["leader"]]
+
+    harness.until(lambda: ctl("split", led()[0]).returncode == 0, "a split")
+    harness.until(lambda: len(led()) > 8, "its halves have leaders")
+
+
 def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("program")
@@ -69,11 +85,15 @@ def main():
         print(f"it serves after {time.monotonic() - began:.1f} s")
         harness.until(lambda: metric(ports[2], "skald_store_routes").get("dist", 0) >= 2 * half,
                       "all routes", 60)
+        split_a_range(cluster.data(2))
+        time.sleep(5)  # for the upkeep of a quiet store, and the next round of metrics
+        worst = 0
         for number, port in enumerate(ports, 1):
             delays = metric(port, "skald_store_tick_delay_max_seconds")
+            worst = max(worst, *delays.values())
             print(f"node {number}, longest delay of a tick:",
                   ", ".join(f"{store} {1000 * delay:.0f} ms" for store, delay in delays.items()))
-    return 0 if max(delays.values()) <= MOST_DELAY else 1
+    return 0 if worst <= MOST_DELAY else 1
 
 
 if __name__ == "__main__":
