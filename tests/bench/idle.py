@@ -18,6 +18,7 @@ import harness  # noqa: E402
 from cluster import Cluster  # noqa: E402
 
 MOST_CPU = 0.01  # of a core, for each node
+SETTLE_S = 5  # stores stay awake for a while after the start, and flush once
 
 
 def by_thread(pid):
@@ -48,6 +49,7 @@ def main():
     worst = 0
     with Cluster(3) as cluster:
         harness.until(cluster.has_spread_leaders, "the leaders are spread", 60)
+        time.sleep(SETTLE_S)
         sent = [bytes_sent(node.pid) for node in cluster.nodes]
         before = [by_thread(node.pid) for node in cluster.nodes]
         begin = time.monotonic()
