@@ -5,8 +5,9 @@ import argparse
 from . import brokers, faults, growth
 from .ports import free_ports
 
-MIX = ("kills", "standstills", "powerlosses", "restarts", "partitions/isolated", "partitions",
-       "partitions/slow", "partitions/lossy", "outages", "transfers", "descriptors")
+MIX = ("kills", "kills/brief", "standstills", "powerlosses", "restarts", "partitions/isolated",
+       "partitions", "partitions/slow", "partitions/lossy", "outages", "transfers", "descriptors",
+       "memory", "splits")
 WORKLOADS = "W1,W2,W3,W4,W5,W6"
 
 

@@ -41,11 +41,11 @@ def clock():
     return asyncio.get_running_loop().time()
 
 
-async def kill(scene, node, _shape):
-    """kill -9; the node stays away for some seconds."""
-    away = scene.random.uniform(4, 7)
+async def kill(scene, node, shape):
+    """kill -9. The node stays away for some seconds, or only as long as under a service manager."""
+    away = scene.random.uniform(0, 0.5) if shape == "brief" else scene.random.uniform(4, 7)
     scene.probes.down(node, clock(), True)
-    with scene.record.fault("kill", {node}, "node %d gets kill -9 and stays away for %.0f s" % (
+    with scene.record.fault("kill", {node}, "node %d gets kill -9 and stays away for %.1f s" % (
             node + 1, away)):
         await scene.cluster.kill(scene.history, node)
         await asyncio.sleep(away)
@@ -230,7 +230,7 @@ class Fault:
 
 
 FAULTS = {
-    "kills": Fault(kill), "standstills": Fault(stand_still),
+    "kills": Fault(kill, shapes=("brief",)), "standstills": Fault(stand_still),
     "powerlosses": Fault(lose_power, "ctl"), "restarts": Fault(restart),
     "partitions": Fault(part, "cluster", partitions.SHAPES), "outages": Fault(outage),
     "transfers": Fault(move_leaders, "ctl"), "descriptors": Fault(limit_files),
