@@ -12,6 +12,8 @@
 #include "actors/store/store_peers.h"
 #include "config/base/assert.h"
 #include "kv/wire/cluster_codec.h"
+#include "mqtt/wire/earlier_life.h"
+#include "mqtt/wire/loop_codec.h"
 
 namespace skald::actors {
 
@@ -56,10 +58,11 @@ caf::behavior ClusterActor::make_behavior() {
   for (const Port port : {Port::cluster, Port::gossip}) {
     node_.network->listen(port, caf::actor_cast<caf::actor>(ctrl()));
   }
+  for (std::uint16_t lane = 0; lane < kLanes; ++lane) {  // until the loops take these ports
+    node_.network->listen(port_of_loop(lane), caf::actor_cast<caf::actor>(ctrl()));
+  }
   tick();
-  return {[this](const PeerFrames& frames) {
-            frames.port == Port::cluster ? hear(frames) : hear_gossip(frames);
-          },
+  return {[this](const PeerFrames& frames) { hear(frames); },
           [this](const PeerChanged& change) {
             if (change.connected) {
               connected_.insert(change.node);
@@ -127,6 +130,22 @@ void ClusterActor::tick() {
 // -- who is there ---------------------------------------------------------------------------------
 
 void ClusterActor::hear(const PeerFrames& frames) {
+  if (frames.port == Port::cluster) return hear_introductions(frames);
+  frames.port == Port::gossip ? hear_gossip(frames) : answer_lanes(frames);
+}
+
+void ClusterActor::answer_lanes(const PeerFrames& frames) {
+  if (node_.clock.is_settled()) return;  // a life has begun, and they may be for that one
+  for (const std::string& bytes : frames.frames) {
+    const Result<wire::LoopFrame> frame = wire::decode_loop_frame(bytes);
+    const auto* batch = frame ? std::get_if<wire::LaneBatch>(&*frame) : nullptr;
+    if (batch == nullptr || batch->to.node != self_.node) continue;
+    node_.network->send(frames.from, Channel::bulk, frames.port,
+                        wire::encode(wire::life_is_over(*batch)));
+  }
+}
+
+void ClusterActor::hear_introductions(const PeerFrames& frames) {
   for (const std::string& bytes : frames.frames) {
     Result<landscape::Introduction> says = wire::decode_introduction(bytes);
     if (!says || says->node != frames.from) {

@@ -63,6 +63,8 @@ class ClusterActor final : public Pinned {
 
   // Before and after the decision: who is there?
   void hear(const PeerFrames& frames);
+  void hear_introductions(const PeerFrames& frames);
+  void answer_lanes(const PeerFrames& frames);
   void decide();
   void log_once(const std::string& error);
   void introduce();

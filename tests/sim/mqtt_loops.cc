@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "config/base/assert.h"
+#include "mqtt/wire/earlier_life.h"
 #include "tests/sim/mqtt_node.h"
 #include "tests/sim/mqtt_node_parts.h"
 #include "tests/sim/mqtt_socket.h"
@@ -133,16 +134,28 @@ void MqttNode::ask_inboxes(std::uint16_t loop, broker::InboxAsk ask) {
 /// Each loop has its lanes, and talks to the loop of the same number.
 void MqttNode::send_to_nodes(broker::Ready& ready) {
   const auto send = [this](NodeId to, std::uint16_t lane, const auto& what) {
-    cluster_.links.send(machine(), static_cast<Machine>(to.value), false, 500,
-                        [&node = cluster_.node(to), lane, what] {
-                          if (node.loops_.empty()) return;  // nobody listens yet
-                          const auto loop = static_cast<std::uint16_t>(lane % node.loops_.size());
-                          node.tell(loop, [what](broker::Broker& broker) { broker.on_lane(what); });
-                        });
+    cluster_.links.send(
+        machine(), static_cast<Machine>(to.value), false, 500,
+        [&node = cluster_.node(to), lane, what] {
+          if constexpr (std::is_same_v<std::decay_t<decltype(what)>, wire::LaneBatch>) {
+            if (!node.life_.number) return node.answer_for_earlier_life(what);
+          }
+          if (node.loops_.empty()) return;  // nobody listens yet
+          const auto loop = static_cast<std::uint16_t>(lane % node.loops_.size());
+          node.tell(loop, [what](broker::Broker& broker) { broker.on_lane(what); });
+        });
   };
   for (const wire::LaneBatch& batch : ready.lane_batches) send(batch.to.node, batch.lane, batch);
   for (const wire::LaneAck& ack : ready.lane_acks) send(ack.from.node, ack.lane, ack);
   for (const wire::OpenList& list : ready.open_lists) send(list.from.node, list.lane, list);
+}
+
+void MqttNode::answer_for_earlier_life(const wire::LaneBatch& batch) {
+  awake([this, ack = wire::life_is_over(batch)] {
+    broker::Ready ready;
+    ready.lane_acks.push_back(ack);
+    send_to_nodes(ready);
+  });
 }
 
 /// See NodeState::act_until_us.

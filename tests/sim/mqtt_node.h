@@ -180,6 +180,7 @@ class MqttNode final : private MqttStore::Host, private broker::Shared, private 
   void end_round(Loop& loop);
   void carry_out(Loop& loop);
   void send_to_nodes(broker::Ready& ready);
+  void answer_for_earlier_life(const wire::LaneBatch& batch);
   void ask_inboxes(std::uint16_t loop, broker::InboxAsk ask);
   void carry_out_sessions();
   mqtt::TimeMs held_since_ms() const;

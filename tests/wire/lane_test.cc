@@ -7,6 +7,7 @@
 #include <set>
 
 #include "config/base/random.h"
+#include "mqtt/wire/earlier_life.h"
 #include "mqtt/wire/loop_codec.h"
 
 using namespace skald;  // NOLINT: a test
@@ -253,6 +254,18 @@ BOOST_AUTO_TEST_CASE(a_sender_learns_of_a_new_life_from_its_answer) {
   BOOST_REQUIRE(next.answer(batch, ack));
   sender.on_ack(ack);
   BOOST_TEST(sender.take_done() == std::vector<std::uint64_t>{7});
+}
+
+BOOST_AUTO_TEST_CASE(a_node_that_starts_ends_only_the_lane_to_its_earlier_life) {
+  LaneSender sender(kSender, 0);
+  add(sender, kReceiver, item(1), 7);
+  const LaneAck over = wire::life_is_over(sender.take_batches().at(0));
+  sender.on_ack(over);
+  BOOST_TEST(sender.take_done() == std::vector<std::uint64_t>{7});
+  add(sender, over.to, item(2), 8);  // the earliest life that can follow
+  sender.on_ack(over);               // once more, and late
+  BOOST_TEST(!sender.has_done());
+  BOOST_TEST(sender.take_batches().size() == 1U);
 }
 
 BOOST_AUTO_TEST_CASE(a_new_life_of_the_sender_begins_anew) {
