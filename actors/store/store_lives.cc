@@ -12,12 +12,13 @@ void StoreActor::tick_lives() {
   const range::Range& range = *host_->ranges().begin()->second;  // dist stays one range
   if (!range.initialised()) return;
   const RangeId id = range.key().range;
-  broker::NodeLives::Ready ready = lives_.tick(range, life_, Clock::monotonic_us());
+  broker::NodeLives::Ready ready = lives_.tick(range, life(), Clock::monotonic_us());
   for (const Life life : ready.silent) {
     spdlog::warn("node {:x} has not been heard for {} s: its life ends, its sessions are detached",
                  life.node.value, lives::kLifeUs / 1'000'000);
     end_life({life}, nullptr);
   }
+  if (ready.earlier) end_life({*ready.earlier}, nullptr);
   for (const Life life : ready.over) end_everywhere(life);
   if (ready.begin) {
     ask({id, std::move(*ready.begin)}, host_->store(),

@@ -149,6 +149,10 @@ bool Attachments::has_lapsed(Life life) const {
 
 void Attachments::lapsed(std::vector<Life> lives) {
   lapsed_ = std::move(lives);
+  take_from_lapsed();
+}
+
+void Attachments::take_from_lapsed() {
   for (auto& [session, attaching] : attaching_) {
     if (!attaching.occupied_by.number || !has_lapsed(attaching.occupied_by)) continue;
     go_on(session, attaching.arrival.previous_lapsed());
@@ -304,6 +308,7 @@ void Attachments::tick() {
     const auto found = attaching_.find(session);
     if (found != attaching_.end()) go_on(session, found->second.arrival.tick(loop_.now_ms));
   }
+  take_from_lapsed();  // a life ends without having lapsed when its node starts again at once
   if (loop_.disk_failing) refuse_waiting();
 }
 

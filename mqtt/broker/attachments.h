@@ -70,6 +70,7 @@ class Attachments {
   void refuse(const AttachWait& wait, Connection& actor, const inbox::OperationResult& result);
   void go_on(std::uint64_t session, inbox::Arrival::Next next);
   bool has_lapsed(Life life) const;
+  void take_from_lapsed();
   void enter(std::uint64_t session);
   void grant(std::uint64_t session, const inbox::SessionState* state);
   void overtaken(Connection& actor);

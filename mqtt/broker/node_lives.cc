@@ -21,7 +21,10 @@ NodeLives::Ready NodeLives::tick(const range::Range& dist, Life self, std::uint6
   Ready ready;
   lead(dist, now_us, ready);
   if (ledger_) find_lapsed(dist, self, now_us, ready);
-  if (!self.number) return ready;
+  if (!self.number) {
+    find_earlier(dist, self.node, ready);
+    return ready;
+  }
   if (!known_ && now_us - told_us_ >= kTellUs) {
     told_us_ = now_us;
     ready.begin = range::DataRequest{.boundary_ver = dist.epoch().boundary_ver,
@@ -56,6 +59,14 @@ void NodeLives::lead(const range::Range& dist, std::uint64_t now_us, Ready& read
   }
   for (const Life life : ledger_->tick(dist.raft().lease_anchor(), now_us)) {
     if (!lanes.has_ended(life) && SKALD_GUARD(Guard::kSilentEnds)) ready.silent.push_back(life);
+  }
+}
+
+void NodeLives::find_earlier(const range::Range& dist, NodeId self, Ready& ready) {
+  for (const Life life : dist.applier().lanes().lives()) {
+    if (life.node != self || life.number <= told_earlier_) continue;
+    told_earlier_ = life.number;
+    ready.earlier = life;
   }
 }
 

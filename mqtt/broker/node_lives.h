@@ -26,6 +26,9 @@ class NodeLives {
     /// Not renewed in time: have to end in the dist range. Not yet elsewhere: a leader that told an
     /// inbox first and died would leave a life that is renewed, and whose sessions are refused.
     std::vector<Life> silent;
+    /// Of this node, which is starting: likewise. Its replica has a serve lease again, so other
+    /// nodes would wait for the connections of that life until all stores here are ready.
+    std::optional<Life> earlier;
     /// Have ended in the dist range: have to end in every range of every store.
     std::vector<Life> over;
     /// A command for the dist range: then its state knows the life, and the next leader ends it if
@@ -58,11 +61,13 @@ class NodeLives {
 
  private:
   void lead(const range::Range& dist, std::uint64_t now_us, Ready& ready);
+  void find_earlier(const range::Range& dist, NodeId self, Ready& ready);
   void find_lapsed(const range::Range& dist, Life self, std::uint64_t now_us, Ready& ready);
 
   lives::LifeHolder holder_;
   std::optional<lives::LifeLedger> ledger_;  // only with the range's leader
   std::map<NodeId, LifeNumber> told_over_;   // by this leader
+  LifeNumber told_earlier_;
   std::uint64_t renewed_us_ = 0;
   std::uint64_t told_us_ = 0;
   bool known_ = false;  // the dist range has it in its state

@@ -118,6 +118,7 @@ class Member {
   /// Adds a route through this node, as its route keeper would.
   void add_route(const std::string& filter) {
     if (!router_) {
+      self_->send(state_.stores[1], NodeServes{state_.life, {}, {}});
       router_ =
           std::make_unique<route::Router>(range::LaneId{state_.life, 1}, route::RouterOptions{});
       for (const auto& range : state_.ranges[1]) router_->learn(range);

@@ -189,6 +189,7 @@ void MqttStore::tick_lives() {
     host_of_.life_is_silent(life);
     end_life(life, nullptr);
   }
+  if (ready.earlier) end_life(*ready.earlier, nullptr);
   for (const Life life : ready.over) host_of_.life_is_over(life);
   if (ready.begin) {
     ask({id, std::move(*ready.begin)}, host_->store(),

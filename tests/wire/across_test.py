@@ -205,15 +205,14 @@ def test_any_node_may_die():
             cluster.wait()
 
 
-@OWN
-@memory(400)
-def test_a_session_of_a_dead_node_is_soon_back():
-    """Its earlier connection cannot answer, which its new node knows a second later."""
+def sessions_of_dead_nodes_come_back(starts_at_once):
     with Cluster() as cluster:
         for victim in range(3):
             name, other = f"orphan{victim}", cluster.nodes[(victim + 1) % 3]
             cluster.nodes[victim].client(name, clean=False, properties=EXPIRY)
             cluster.kill(victim)
+            if starts_at_once:
+                cluster.start(victim)
             began = time.monotonic()
             client = other.socket()
             client.send(connect(name, clean=False, properties=EXPIRY))
@@ -221,8 +220,23 @@ def test_a_session_of_a_dead_node_is_soon_back():
             took = time.monotonic() - began
             equal((connack.reason, connack.present), (0, 1), "CONNACK")
             check(took < 1.8 * time_factor(), f"CONNACK after {took:.2f} s")
-            cluster.start(victim)
+            if not starts_at_once:
+                cluster.start(victim)
             cluster.wait()
+
+
+@OWN
+@memory(400)
+def test_a_session_of_a_dead_node_is_soon_back():
+    """Its earlier connection cannot answer, which its new node knows a second later."""
+    sessions_of_dead_nodes_come_back(starts_at_once=False)
+
+
+@OWN
+@memory(400)
+def test_a_session_of_a_node_that_starts_again_is_soon_back():
+    """As under a service manager: its serve lease never lapses."""
+    sessions_of_dead_nodes_come_back(starts_at_once=True)
 
 
 @OWN
