@@ -9,6 +9,7 @@ import errno
 import os
 import random
 import resource
+import time
 
 from . import growth, partitions
 
@@ -193,18 +194,28 @@ async def spoil_disk(scene, node, shape):
         "apply": ("apply_ms 50", "each step of applying takes 50 ms longer")}[shape]
     scene.probes.down(node, clock(), False)
     with scene.record.fault("disk", {node}, "node %d: %s" % (node + 1, what)):
-        async with scene.cluster.nodes[node].failing(point):
+        broker = scene.cluster.nodes[node]
+        # A node that cannot write closes its stores. Then it has no lease, like one in a minority.
+        loses_lease = shape in ("full", "failing")
+        if loses_lease:
+            scene.history.log("still" + broker.name)
+        async with broker.failing(point):
             await asyncio.sleep(scene.random.uniform(2, 8))
+        if loses_lease:
+            await broker.serves(time.monotonic(), 30)
+            scene.history.log("awake" + broker.name)
     scene.probes.up(clock())
 
 
 async def step_clock(scene, node, shape):
-    """The node starts with a wall clock that is off, and is set right later. Needs a test build."""
-    seconds = scene.random.choice([2, 60, 3600])
+    """The node starts with a wall clock that is off, and is set right later. A skewed one is off
+    by so little that the node keeps its time. Needs a test build."""
+    off_ms = scene.random.choice([2000, 60_000, 3_600_000]) * (1 if shape == "ahead" else -1)
+    if shape == "skewed":
+        off_ms = scene.random.randint(-240, 240)
     scene.probes.stopped(node, clock())
-    with scene.record.fault("clock", {node}, "node %d starts again with a clock that is %d s %s" % (
-            node + 1, seconds, shape or "behind")):
-        off_ms = seconds * (1000 if shape == "ahead" else -1000)
+    with scene.record.fault("clock", {node}, "node %d starts again with a clock that is %g s %s" % (
+            node + 1, abs(off_ms) / 1000, "ahead" if off_ms > 0 else "behind")):
         async with scene.cluster.nodes[node].failing("clock_ms %d" % off_ms):
             await scene.cluster.stop(scene.history, node)
             await scene.cluster.start(scene.history)
@@ -237,7 +248,7 @@ FAULTS = {
     "replacements": Fault(replace, "ctl"), "splits": Fault(split_range, "ctl"),
     "memory": Fault(limit_memory, "ctl"),
     "disks": Fault(spoil_disk, "fail points", ("full", "failing", "apply")),
-    "clocks": Fault(step_clock, "fail points", ("ahead",))}
+    "clocks": Fault(step_clock, "fail points", ("ahead", "skewed"))}
 
 
 def explain(name):

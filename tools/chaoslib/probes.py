@@ -167,7 +167,7 @@ class Fault:
         self.ended = None  # the next fault, or the end
         self.moved = []  # until a persistent session of that node got a message elsewhere
         self.wills = {}  # message -> when it is due
-        self.is_gentle = False  # stopped in order: clients come back before their wills are due
+        self.spared = set()  # wills that must not come: after an orderly stop clients come back
 
 
 class Probes:
@@ -209,7 +209,7 @@ class Probes:
             if message in fault.wills:
                 self.late.append(now - fault.wills.pop(message))
                 return
-        if self.faults and self.faults[-1].is_gentle:
+        if self.faults and message in self.faults[-1].spared:
             self.complaints.append("after a fault of %s the will of a client was published, though "
                                    "the client had come back in time" % self.faults[-1].name)
 
@@ -236,7 +236,8 @@ class Probes:
     def stopped(self, node, now):
         """Just before the node is told to end. Its clients have to go, and lose nothing by it."""
         fault = self._begin("node %d" % (node + 1), {node}, now)
-        fault.is_gentle = True
+        fault.spared = {one.will.message for one in self.mourned
+                        if one.connection and one.connection.open}
         self._leave(fault, node, now)
         fault.wills.clear()
 
