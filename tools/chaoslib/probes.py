@@ -42,6 +42,8 @@ class Prober:
             connection.on_acked = lambda _out, _reason: self.acks.append(clock())
             while connection.open and not world.stopping:
                 await world.rest(0.02 + 0.03 * world.random.random())
+                if world.paused and not self.store.outgoing:
+                    self.acks.append(clock())  # the driver's own pause is no silence
                 if not world.paused and len(self.store.outgoing) < 1000:
                     connection.publish(self.topic, self.qos)
                     connection.flush()
