@@ -17,6 +17,17 @@ using testing::Seqs;
 
 BOOST_AUTO_TEST_SUITE(stored_out)
 
+/// [MQTT-3.3.2-6]. One second more than the largest interval would be 0.
+BOOST_AUTO_TEST_CASE(an_expiry_does_not_grow_on_a_node_whose_clock_is_behind) {
+  for (const std::uint32_t interval_s : {1U, 3600U, 0xFFFF'FFFFU}) {
+    mqtt::PublicationInfo info;
+    info.stamp_ms = 5000;
+    info.expiry_ms = info.stamp_ms + mqtt::TimeMs{interval_s} * 1000;
+    BOOST_TEST(*remaining_expiry_s(info, 4999) == interval_s);
+    BOOST_TEST(*remaining_expiry_s(info, 6000) == interval_s - 1);
+  }
+}
+
 // -- outbound -------------------------------------------------------------------------------------
 
 BOOST_AUTO_TEST_CASE(ids_come_from_the_seq) {
