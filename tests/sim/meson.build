@@ -31,6 +31,8 @@ sabotage = executable('sabotage', files('sabotage.cc', '../../mqtt/wire/lane.cc'
   cpp_args: '-DSKALD_GOLDEN_DIR="' + raft_golden_dir + '"', build_by_default: false)
 test('sim', sim, args: ['--seeds', '300', '--jobs', '2'], timeout: 300)
 test('sim mqtt', sim, args: ['--world', 'mqtt', '--seeds', '60', '--jobs', '2'], timeout: 300)
+test('sim skewed clocks', sim, timeout: 300,
+  args: ['--world', 'mqtt', '--nodes', '3', '--first', '1000001', '--seeds', '30', '--jobs', '2'])
 test('sim splits', sim, args: ['--world', 'splits', '--nodes', '3', '--seeds', '30', '--jobs', '2'],
   timeout: 300)
 test('sim kills', sim, args: ['--world', 'kills', '--nodes', '3', '--seeds', '20', '--jobs', '2'],

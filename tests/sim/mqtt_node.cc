@@ -53,7 +53,7 @@ MqttNode::MqttNode(NodeId id, const MqttNodeOptions& options, MqttCluster& clust
       trace_(trace),
       random_(random),
       disk_(scheduler, random_.fork(), options.disk),
-      wall_base_(kWallStartUs),
+      wall_base_(kWallStartUs + mix_seed(options.clock_skew + id.value) % (options.clock_skew + 1)),
       dist_(StoreKind::dist, place_of(id, options), scheduler, disk_, *this, random_.fork()),
       inbox_(StoreKind::inbox, place_of(id, options), scheduler, disk_, *this, random_.fork()),
       retain_(StoreKind::retain, place_of(id, options), scheduler, disk_, *this, random_.fork()) {}

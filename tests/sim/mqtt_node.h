@@ -45,6 +45,7 @@ struct MqttNodeOptions {
   Micros network_delay = 2000;      // between a client and its socket, at most
   std::size_t socket_bytes = 8192;  // what the network holds for a client that does not read
   std::uint32_t flush_one_in = 40;  // ticks of a store
+  Micros clock_skew = 0;            // between the wall clocks of two nodes, at most
 };
 
 /// The client's end of a connection.

@@ -236,6 +236,7 @@ class MqttWorld {
                      : !alone() && options_.crashes + options_.kills > 0
                          ? kLeaderless
                          : Micros{200 * kMillisecond};
+    options.eps_us += options_.node.clock_skew;
     options.weak_transients = !alone();
     // In a cluster the life of a node ends 3 s after it was heard last, when there is a quorum.
     options.kill_grace_us = (alone() ? 3 : 15) * kSecond;
@@ -279,6 +280,9 @@ const char* const kLoadNames[] = {"publishes", "takeovers", "retained", "wills",
 
 }  // namespace
 
+/// Regression seeds were found below it, and must stay what they were.
+constexpr std::uint64_t kFirstSkewedSeed = 1'000'000;
+
 MqttOptions draw_mqtt_options(std::uint64_t seed, std::uint32_t nodes) {
   Random random(mix_seed(seed) ^ 0x0977);
   MqttOptions options;
@@ -305,6 +309,10 @@ MqttOptions draw_mqtt_options(std::uint64_t seed, std::uint32_t nodes) {
   options.node.nodes = nodes;
   options.node.has_visitors = nodes == 1 && random.one_in(2);
   if (nodes > 1) draw_cluster(random, options);
+  // Nodes do not correct less than 500 ms (gossip::takes_time_of).
+  if (nodes > 1 && seed >= kFirstSkewedSeed && random.one_in(2)) {
+    options.node.clock_skew = random.between(1, 500) * kMillisecond;
+  }
   return options;
 }
 
