@@ -186,6 +186,8 @@ class StoreActor final : public Pinned, private Loop::Client, private broker::In
   void answer_lost(std::uint64_t id);
   void lose_asks(NodeId at, std::uint64_t before_ms);
   void lose_silent();
+  /// Or may do so, as far as this store knows.
+  bool leads_any(NodeId node);
   void end_life(const EndLifeEverywhere& end, caf::actor who);
   void drive_ends();
   void life_ended(const Ask& ask, const range::Reply& reply);

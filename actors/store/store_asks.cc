@@ -16,6 +16,8 @@ namespace {
 
 /// Other nodes say something every 100 ms.
 constexpr std::uint64_t kStillUs = 700'000;
+/// A former leader that is well has answered by then.
+constexpr std::uint64_t kFormerLeaderMs = 200;
 
 }  // namespace
 
@@ -164,15 +166,25 @@ void StoreActor::lose_asks(NodeId at, std::uint64_t before_ms) {
 }
 
 /// A node that stands still answers nothing, and keeps its connections. Ask again: by then another
-/// one may lead its ranges.
+/// one may lead its ranges. A store that starts, or whose disk has failed, answers nothing either,
+/// though its node does. That shows when others lead all ranges.
 void StoreActor::lose_silent() {
   if (!landscape_) return;
   for (const auto& [store, view] : landscape_->stores()) {
     const NodeId node = node_of(store);
-    if (node == node_.life.node || node_.network->silent_us(node) < kStillUs) continue;
-    lose_asks(node, now_ms_);
-    with_sessions([&](auto& sessions) { sessions.lose(node, now_ms_); });
+    if (node == node_.life.node) continue;
+    const bool is_still = node_.network->silent_us(node) >= kStillUs;
+    if (!is_still && leads_any(node)) continue;
+    const std::uint64_t before_ms = is_still ? now_ms_ : now_ms_ - kFormerLeaderMs;
+    lose_asks(node, before_ms);
+    with_sessions([&](auto& sessions) { sessions.lose(node, before_ms); });
   }
+}
+
+bool StoreActor::leads_any(NodeId node) {
+  return std::ranges::any_of(known_.ranges(), [&](const auto& one) {
+    return leader_elsewhere(one.first, store_of(node)) == node;
+  });
 }
 
 void StoreActor::answer_lost(std::uint64_t id) {
