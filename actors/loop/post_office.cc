@@ -120,6 +120,11 @@ void PostOffice::tick() {
   new_burst();
   broker_.set_drain(node_.drain_rate.load(std::memory_order_relaxed));
   broker_.tick(Clock::monotonic_us());
+  std::erase_if(paused_, [](ConnectionActor* one) {
+    if (one->connection().is_open()) return false;
+    one->go_on();
+    return true;
+  });
   if (!may_act()) return turn_away();
   helpless_ticks_ = 0;
   for (ConnectionActor* connection : std::exchange(paused_, {})) connection->go_on();

@@ -50,7 +50,8 @@ void ConnectionActor::start() {
 void ConnectionActor::on_readable(evutil_socket_t, short, void* self) noexcept {
   auto* session = static_cast<ConnectionActor*>(self);
   session->enter();
-  if (!session->office_.may_act()) {
+  // A closed connection only waits for the end of its input, which needs no lease.
+  if (!session->office_.may_act() && session->connection().is_open()) {
     session->paused_ = true;
     session->arm();
     session->office_.pause(*session);
