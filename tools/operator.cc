@@ -137,6 +137,13 @@ Result<Commands> skip(const OperatorArguments& arguments, const admin::Picture& 
   return Commands{admin::SkipEntry{range->store, range->id, range->applied + 1}};
 }
 
+Result<Commands> tune(const OperatorArguments& arguments) {
+  if (!arguments.setting.empty() && arguments.value.empty() && !arguments.reset) {
+    return Error{"a value is missing; for that of the configuration, say --reset"};
+  }
+  return Commands{admin::TuneBalancer{arguments.balancer, arguments.setting, arguments.value}};
+}
+
 /// None: the picture is all that was asked for.
 Result<Commands> commands_of(const OperatorArguments& arguments, const admin::Picture& picture,
                              const Ask& ask) {
@@ -144,6 +151,7 @@ Result<Commands> commands_of(const OperatorArguments& arguments, const admin::Pi
   if (arguments.command == "split") return split(arguments, picture);
   if (arguments.command == "recover") return recover(arguments, picture, ask);
   if (arguments.command == "skip") return skip(arguments, picture);
+  if (arguments.command == "tune") return tune(arguments);
   if (arguments.command == "balancer") {
     return Commands{admin::SwitchBalancer{arguments.balancer, arguments.state == "on"}};
   }
@@ -188,9 +196,6 @@ std::optional<admin::Question> question_of(const OperatorArguments& arguments) {
   if (command == "limit") {
     return admin::SetLimit{arguments.tenant, arguments.setting, arguments.value};
   }
-  if (command == "tune") {
-    return admin::TuneBalancer{arguments.balancer, arguments.setting, arguments.value};
-  }
   if (command == "fail") return admin::SetFailPoints{arguments.value};
   if (command == "log") return admin::SetLogLevel{arguments.level};
   return std::nullopt;
@@ -216,10 +221,6 @@ void add_tune(CLI::App& tune, OperatorArguments& arguments) {
   tune.add_flag("--reset", arguments.reset, "as in the configuration again")
       ->needs(setting)
       ->excludes(value);
-  tune.parse_complete_callback([&arguments] {
-    if (arguments.setting.empty() || arguments.reset || !arguments.value.empty()) return;
-    throw CLI::RequiredError("a value or --reset");
-  });
 }
 
 void add_questions(CLI::App& to, OperatorArguments& arguments) {
