@@ -77,6 +77,8 @@ void RouteKeeper::on_core_result(std::uint64_t batch, const route::Router::Resul
 }
 
 void RouteKeeper::on_passed_result(const Passed& passed, const route::Router::Result& result) {
+  // An earlier try may have been applied. Clients are closed soon; the next leader repeats intents.
+  if (result.outcome == range::Outcome::kEnded) return;
   if (passed.intent_range) {
     if (--*passed.unanswered > 0) return;
     ready_.done.push_back({passed.intent_range, {passed.intent}});

@@ -166,6 +166,7 @@ void Subscriptions::completed(const SubscribeWait& wait, const inbox::Completion
   if (wait.reserved) loop_.node.usage.release(pending.name.tenant, total_of(wait.filter));
   const inbox::OperationResult& result = completion.result;
   if (result.result == inbox::Result::over_total && try_again(wait)) return;
+  pending.is_fenced |= result.result == inbox::Result::fenced;
   const Token token{.ack = wait.ack, .filter = wait.filter, .inbox = true};
   if (result.result != inbox::Result::done) {
     const bool full =
@@ -256,6 +257,7 @@ bool Subscriptions::finish_in_inbox(const Token& done, dispatch::SubscribeOutcom
 }
 
 void Subscriptions::completed(const UnsubscribeWait& wait, const inbox::Completion& completion) {
+  pending_.at(wait.ack.pending).is_fenced |= completion.result.result == inbox::Result::fenced;
   const bool gone = completion.result.result == inbox::Result::done ||
                     completion.result.result == inbox::Result::absent;
   answer({.ack = wait.ack, .filter = wait.filter, .inbox = true},

@@ -367,7 +367,7 @@ void Subscriptions::settle(std::uint64_t key) {
   pending_.erase(found);
   const std::uint64_t number = complete.session;
   const bool kept = complete.durable != nullptr;
-  if (Session* session = loop_.dispatch.find(number)) {
+  if (Session* session = complete.is_fenced ? nullptr : loop_.dispatch.find(number)) {
     ++Connection::of(*session).owed.answered;
     const bool subscribed = !complete.unsubscribe;
     acknowledge(*session, std::move(complete));

@@ -79,6 +79,9 @@ class Subscriptions {
     inbox::Name name{};
     inbox::Incarnation incarnation = 0;
     std::uint32_t max_group_members = 0;
+    /// The life has ended, or the session was taken: nobody knows what was carried out. The client
+    /// gets no answer, and is closed for that reason.
+    bool is_fenced = false;
   };
   /// The context of an answer of the route keeper: which entry of which SUBSCRIBE, and how to take
   /// it back when it is refused.

@@ -123,6 +123,26 @@ BOOST_AUTO_TEST_CASE(a_late_subscribe_of_a_node_that_stood_still_brings_no_route
   }
 }
 
+/// The change may have been made, and an ended life cannot take it back.
+BOOST_AUTO_TEST_CASE(an_ended_life_refuses_no_subscribe_and_no_unsubscribe) {
+  for (sim::Micros moment = 0; moment < 40 * kMillisecond; moment += 2 * kMillisecond) {
+    World world({.nodes = 3, .voters = 3});
+    MqttConnection& client = world.connect_to(2, world.stage.session("c", kHour));
+    world.subscribe(client, "old", QoS::at_least_once);
+    const std::uint32_t removal = client.unsubscribe("old");
+    const std::uint32_t addition = client.subscribe("new", {.qos = QoS::at_least_once});
+    world.pass(moment);
+    world.cut_off(2, true);
+    world.pass(5 * kSecond);
+    world.cut_off(2, false);
+    world.pass(5 * kSecond);
+    for (const std::uint32_t operation : {removal, addition}) {
+      const auto answer = client.answer(operation);
+      BOOST_TEST((!answer || !codec::is_error(*answer)), "cut off after " << moment << " us");
+    }
+  }
+}
+
 /// The message before it was acknowledged. The new one is stored when its publisher's node dies,
 /// and not yet handed out, while the subscriber still reads what is retained on other topics.
 BOOST_AUTO_TEST_CASE(a_new_subscriber_learns_a_retained_message_whose_node_has_died) {
