@@ -24,13 +24,16 @@ void StoreActor::collect() {
 
 void StoreActor::hear(const PeerFrames& frames) {
   for (const std::string& bytes : frames.frames) {
-    if (!host_) return;  // they ask again
     Result<wire::StoreFrame> frame = wire::decode_store_frame(bytes);
     if (!frame) {
       spdlog::warn("store {}: from node {:x}: {}", name(), frames.from.value,
                    frame.error().message);
       continue;
     }
+    // After a failure of the disk, others ask again. But sessions here must hear of evictions.
+    const bool is_for_sessions =
+        kind_ == StoreKind::inbox && std::holds_alternative<wire::Other>(*frame);
+    if (!host_ && !is_for_sessions) continue;
     std::visit([&](auto& one) { hear(frames.from, one); }, *frame);
   }
 }

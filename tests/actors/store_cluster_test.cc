@@ -152,6 +152,31 @@ class Member {
     return found;
   }
 
+  template <class Message>
+  void tell(StoreKind kind, Message message) {
+    self_->send(state_.stores[static_cast<std::size_t>(kind)], std::move(message));
+  }
+
+  /// As `skald ctl ranges` shows it.
+  admin::RangeSeen dist_range() {
+    admin::RangeSeen range;
+    tell(StoreKind::dist, LookWanted{});
+    self_->receive([&](const RangesSeen& seen) { range = seen.ranges.at(0); });
+    return range;
+  }
+
+  /// As `skald ctl skip` does it.
+  bool skip(const admin::RangeSeen& range) {
+    bool is_done = false;
+    tell(StoreKind::dist,
+         OperatorCommand{1, admin::SkipEntry{range.store, range.id, range.applied + 1}});
+    self_->receive(
+        [&](const Commanded& done) { is_done = std::holds_alternative<admin::Done>(done.answer); });
+    return is_done;
+  }
+
+  Network& network() { return network_; }
+
   /// As a kill would: nothing is said to anybody.
   void stop() {
     if (!state_.cluster) return;
@@ -268,6 +293,55 @@ BOOST_AUTO_TEST_CASE(a_request_to_idle_nodes_does_not_wait) {
     waits = std::any_of(sent.begin(), sent.end(), wants_votes);
   }
   BOOST_CHECK(!waits);
+}
+
+BOOST_AUTO_TEST_CASE(an_operator_skips_an_entry_that_no_replica_can_apply) {
+  Config config;
+  caf::actor_system system{config};
+  LocalSwitch wires;
+  const Members members = found(system, wires);
+  until([&] { return voters(members[0]->descriptor(StoreKind::dist, 0)) == 3; });
+  const admin::RangeSeen range = members[0]->dist_range();
+  BOOST_TEST(!members[0]->skip(range));
+  RangeRequests nonsense;
+  nonsense.requests.push_back(
+      {store_of(range.leader), range.id,
+       range::DataRequest{
+           .id = 1000, .boundary_ver = range.boundary_ver, .lane = {}, .bytes = "nonsense"}});
+  members[0]->tell(StoreKind::dist, std::move(nonsense));
+  std::size_t skipped = 0;
+  until([&] {
+    for (const auto& member : members) {
+      const admin::RangeSeen now = member->dist_range();
+      if (!now.halted.empty() && member->skip(now)) ++skipped;
+    }
+    return skipped == members.size();
+  });
+  members[1]->add_route("a/1");
+  until([&] { return members[0]->matches("a/1") && members[2]->matches("a/1"); });
+}
+
+/// Its clients are still connected, and their sessions go on elsewhere.
+BOOST_AUTO_TEST_CASE(a_store_whose_disk_has_failed_passes_evictions_on) {
+  Config config;
+  caf::actor_system system{config};
+  LocalSwitch wires;
+  caf::scoped_actor loop{system};
+  const Members members = found(system, wires);
+  const Life life{NodeId{2}, LifeNumber{1}};
+  members[1]->tell(StoreKind::inbox, NodeServes{life, {caf::actor(loop)}, {}});
+  members[1]->tell(StoreKind::inbox, DataFlushed{Error{"no space left"}});
+  inbox::Parcel parcel;
+  parcel.evictions.emplace_back().owner.life = life;
+  members[0]->network().send(
+      life.node, Channel::bulk, Port::inbox_store,
+      wire::encode(wire::Other{inbox::encode_peer_message(std::move(parcel))}));
+  bool is_evicted = false;
+  for (bool late = false; !is_evicted && !late;) {
+    loop->receive([&](const LoopParcel& got) { is_evicted = !got.evictions.empty(); },
+                  caf::after(kPatience) >> [&late] { late = true; });
+  }
+  BOOST_TEST(is_evicted);
 }
 
 /// A node that has missed the first introduction would never listen to this one's gossip.
