@@ -347,6 +347,15 @@ class Retained:
             except OSError:
                 continue
 
+    async def _is_held(self, connection):
+        """A node without a lease holds retained messages back, for longer than a scan is patient
+        (docs/waits.md). It answers nothing else either."""
+        if not self.world.history.several_nodes or not connection.open:
+            return False
+        began = asyncio.get_running_loop().time()
+        await connection.unsubscribe("w3-nothing")
+        return asyncio.get_running_loop().time() - began > 0.05
+
     async def scan(self, client, topic_filter, quiet=1.5):
         """One clean session that subscribes and reads until nothing more comes."""
         world = self.world
@@ -376,6 +385,8 @@ class Retained:
                 if retained > before:
                     before = retained
                     end = loop.time() + quiet
+                if loop.time() >= end and await self._is_held(connection):
+                    end = loop.time() + 1
             if connection.open:
                 connection.read_end(operation)
                 world.count("scans")
