@@ -3,6 +3,7 @@
 #include <array>
 #include <chrono>
 #include <cstdint>
+#include <cstdio>
 #include <iterator>
 #include <sstream>
 #include <thread>
@@ -29,14 +30,15 @@ std::array<int, kPorts> delayed{};
 bool parse_point(const std::string& name, std::istream& in, Settings& to) {
   int first = -1;
   int second = 0;
-  if (!(in >> first)) return false;
+  if (!(in >> first) || (first < 0 && name != "clock_ms")) return false;
   if (name == "guard") {
-    if (first < 0 || first >= kGuardNumbers) return false;
+    if (first >= kGuardNumbers) return false;
     to.guards_off[first] = true;
     return true;
   }
   if (name == "drop" || name == "delay") {
-    if (!(in >> second) || first < 0 || first >= kPorts) return false;
+    if (!(in >> second) || first >= kPorts || second < 0) return false;
+    if (name == "drop" && second > 100) return false;
     (name == "drop" ? to.dropped : to.delayed)[first] = second;
     return true;
   }
@@ -63,12 +65,14 @@ Status set_fail_points(const std::string& words) {
     if (parse_point(name, in, settings)) continue;
     std::string all = "guard N, drop PORT PERCENT, delay PORT MS";
     for (const char* one : kFailPointNames) all.append(", ").append(one).append(" N");
-    return Error{"\"" + name + "\" is no fail point, or has wrong numbers; there are: " + all};
+    return Error{"\"" + name + "\" is no fail point, or has wrong numbers; there are: " + all +
+                 " (see tests/chaos/README.md)"};
   }
   store_all(fail_points, settings.points);
   store_all(guards_off, settings.guards_off);
   store_all(dropped, settings.dropped);
   store_all(delayed, settings.delayed);
+  std::fprintf(stderr, "fail points: %s\n", words.empty() ? "none" : words.c_str());
   return {};
 }
 

@@ -159,3 +159,5 @@ async def campaign(scene, minutes, kinds, settle):
             (clock() - began) / 60, minutes, scene.record.data["faults"][-1]["text"], number,
             scene.history.acked, ", %d PROBLEMS" % len(scene.record.data["problems"])
             if scene.record.data["problems"] else ""), flush=True)
+    if number < len(kinds):
+        print("the time was too short for: %s" % ", ".join(sorted(set(bag))), flush=True)
