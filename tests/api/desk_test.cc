@@ -53,8 +53,9 @@ BOOST_AUTO_TEST_CASE(every_question_and_command_of_operators_is_an_operation_onc
     BOOST_TEST(ids.insert(one.id).second, one.id);
   }
   // All but OpenConsole, CopyRange, ListCopies and OpenClient: programs on the node's machine ask
-  // these.
-  BOOST_TEST(questions.size() == std::variant_size_v<admin::Question> - 4);
+  // these. SetFailPoints is for test builds, and must not be reachable from the network.
+  BOOST_TEST(questions.size() == std::variant_size_v<admin::Question> - 5);
+  BOOST_TEST(!questions.contains(admin::Question(admin::SetFailPoints{}).index()));
 }
 
 BOOST_AUTO_TEST_CASE(parameters_are_described_and_required_ones_exist) {
