@@ -11,7 +11,8 @@ namespace {
 
 SplitLimits limits_of(const config::StoreOptions& settings) {
   return {{.commands_per_s_max = settings.split_commands_per_s,
-           .bytes_per_s_max = std::uint64_t{settings.split_mib_per_s} << 20},
+           .bytes_per_s_max = std::uint64_t{settings.split_mib_per_s} << 20,
+           .stored_bytes_max = std::uint64_t{settings.split_stored_mib} << 20},
           settings.ranges_max};
 }
 

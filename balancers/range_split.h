@@ -1,7 +1,9 @@
-// RangeSplit: halves a range that has too much to do, so that another node can lead one half.
+// RangeSplit: halves a range that is too busy or too large, so that another node can lead one half,
+// and a new replica is copied in smaller pieces.
 //
-// A pure function. The cut is where half of the recent commands were below it. Only the node that
-// leads a range knows its load, so only that one plans for it.
+// A pure function. A busy range is cut where half of the recent commands were below, a large one in
+// the middle of its keys. Only the node that leads a range knows its load, so only that one plans
+// for it.
 #pragma once
 
 #include <cstdint>

@@ -241,7 +241,8 @@ struct StoreOptions {
   bool range_split = true;                      // of `[store.inbox]` only, like its limits
   std::uint32_t split_commands_per_s = 10'000;  // a range that gets more is split
   std::uint32_t split_mib_per_s = 32;
-  std::uint32_t ranges_max = 64;  // none is split beyond that
+  std::uint32_t split_stored_mib = 1024;  // a range that holds more on disk is split
+  std::uint32_t ranges_max = 64;          // none is split beyond that
 
   bool operator==(const StoreOptions&) const = default;
 };

@@ -226,6 +226,7 @@ class StoreActor final : public Pinned, private Loop::Client, private broker::In
   bool stage_chunk();
   void poll_snapshots();
   void announce();
+  range::StoredHalves stored_halves(const range::Range& inbox_range);
   bool may_serve();
   void note_serving(const std::vector<range::HostReady::Serve>& changes);
 

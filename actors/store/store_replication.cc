@@ -7,6 +7,7 @@
 
 #include "actors/store/store_actor.h"
 #include "mqtt/broker/store_view.h"
+#include "mqtt/inbox/keys.h"
 
 namespace skald::actors {
 
@@ -112,6 +113,14 @@ void StoreActor::stores_seen(const StoresSeen& seen) {
   host_->set_peers(std::move(peers));
 }
 
+/// Inbox keys begin with a hash, so the middle of the keys is near the middle of the data. A search
+/// for the exact one would read keys, and delay ticks.
+range::StoredHalves StoreActor::stored_halves(const range::Range& inbox_range) {
+  const std::string middle = inbox::middle_of(inbox_range.descriptor().boundary);
+  const auto [below, above] = store::split_extents(inbox_range.applier().record().extents, middle);
+  return {middle, data_->approximate_bytes(below), data_->approximate_bytes(above)};
+}
+
 void StoreActor::announce() {
   std::vector<std::pair<range::Epoch, bool>> now;
   for (const auto& [id, range] : host_->ranges()) {
@@ -125,8 +134,9 @@ void StoreActor::announce() {
       announced.says.replicas.push_back({range->descriptor(), leads, range->raft().term()});
       const auto replica = replicas_.find(id);
       if (kind_ != StoreKind::inbox || !leads || replica == replicas_.end()) continue;
-      announced.loads[id] =
-          static_cast<InboxReplica*>(replica->second)->load(range->descriptor().boundary);
+      range::LoadReport& load = announced.loads[id];
+      load = static_cast<InboxReplica*>(replica->second)->load(range->descriptor().boundary);
+      if (!in_memory_) load.stored = stored_halves(*range);
     } else {
       announced.says.empty.push_back(id);
     }

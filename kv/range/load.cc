@@ -9,6 +9,10 @@ namespace {
 /// A sum that halves every kHalfLifeUs levels out at this many seconds of a steady rate.
 constexpr double kSecondsOfSum = static_cast<double>(kHalfLifeUs) / 1e6 / 0.6931471805599453;
 
+/// A split by size gives each half at least one part in so many. Otherwise a single large queue
+/// would have its range split again and again.
+constexpr std::uint64_t kSmallestShare = 8;
+
 std::uint64_t rate(double sum) {
   return static_cast<std::uint64_t>(std::llround(sum / kSecondsOfSum));
 }
@@ -62,7 +66,11 @@ LoadReport LoadMeter::report(const Boundary& boundary, std::uint64_t now_us) {
 std::optional<std::string> split_hint(const LoadReport& load, const SplitPolicy& policy) {
   const bool busy =
       load.commands_per_s > policy.commands_per_s_max || load.bytes_per_s > policy.bytes_per_s_max;
-  return busy ? load.median : std::nullopt;
+  if (busy && load.median) return load.median;
+  const auto& [middle, below, above] = load.stored;
+  const bool large = below + above > policy.stored_bytes_max;
+  const bool spread = std::min(below, above) >= (below + above) / kSmallestShare;
+  return large && spread ? std::optional(middle) : std::nullopt;
 }
 
 }  // namespace skald::range

@@ -22,10 +22,20 @@ inline constexpr std::size_t kSamples = 128;
 inline constexpr std::size_t kSampleKeyBytes = 256;
 inline constexpr std::uint64_t kSampleEveryUs = 10'000;
 
+/// Approximate bytes of a range on disk, on both sides of a key where it could be split.
+struct StoredHalves {
+  std::string middle;
+  std::uint64_t bytes_below = 0;
+  std::uint64_t bytes_above = 0;
+
+  bool operator==(const StoredHalves&) const = default;
+};
+
 struct LoadReport {
   std::uint64_t commands_per_s = 0;
   std::uint64_t bytes_per_s = 0;      ///< of commands
   std::optional<std::string> median;  ///< half of the recent accesses are below it
+  StoredHalves stored = {};           ///< the store fills it in, not LoadMeter
 
   bool operator==(const LoadReport&) const = default;
 };
@@ -51,11 +61,14 @@ class LoadMeter {
   std::vector<std::string> samples_;
 };
 
-/// The load at which a range should be split. Then the machine is asked for a key.
+/// The load or size at which a range should be split. Then the machine is asked for a key.
 struct SplitPolicy {
   std::uint64_t commands_per_s_max = 10'000;
   std::uint64_t bytes_per_s_max = 32 << 20;
+  std::uint64_t stored_bytes_max = 1 << 30;
 };
+/// Where to split; absent when the range is within `policy`, or when a split would not help because
+/// nearly all of its work or data is in one place.
 std::optional<std::string> split_hint(const LoadReport& load, const SplitPolicy& policy);
 
 }  // namespace skald::range

@@ -166,6 +166,15 @@ Status DataStore::abandon_space(Space space) {
   return commit({});
 }
 
+std::uint64_t DataStore::approximate_bytes(const Extents& extents) {
+  std::uint64_t bytes = 0;
+  for (const Extent& extent : extents) {
+    bytes += engine_->approximate_bytes(physical_key(extent.space, extent.interval.begin),
+                                        physical_end(extent.space, extent.interval.end));
+  }
+  return bytes;
+}
+
 Result<std::shared_ptr<DataSnapshot>> DataStore::snapshot(RangeId range) {
   const std::lock_guard order(order_);
   if (Status s = engine_->status(); !s) return s.error();

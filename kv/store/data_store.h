@@ -127,9 +127,6 @@ class DataStore {
   std::uint64_t memory_bytes() { return engine_->memory_bytes(); }
   /// Approximate size on disk; may leave out data that is not flushed yet.
   std::uint64_t approximate_bytes(const Extents& extents);
-  /// A key with about half of the bytes below it, and keys on both sides; absent if there is none.
-  /// The state machine decides where a split may really fall.
-  Result<std::optional<std::string>> split_key(const Extents& extents);
 
   struct GarbageStep {
     bool more = false;
@@ -149,8 +146,6 @@ class DataStore {
   explicit DataStore(std::unique_ptr<Engine> engine);
   Status load();
   Status commit(std::vector<EngineWrite> writes);
-  Result<std::optional<std::string>> split_by_scan(const Extents& extents);
-  Result<std::optional<std::string>> split_by_size(const Extents& extents, std::uint64_t total);
 
   const std::unique_ptr<Engine> engine_;
   std::mutex order_;  // held over a write, so that catalog and engine change in the same order

@@ -2,7 +2,7 @@ leveldb = cpp.find_library('leveldb')
 
 store_lib = static_library('skald_store',
   files('catalog.cc', 'crc32c.cc', 'data_cursor.cc', 'data_directory.cc',
-        'data_split.cc', 'data_store.cc',
+        'data_store.cc',
         'database.cc', 'disk_engine.cc', 'disk_env.cc', 'disk_log_store.cc', 'extents.cc',
         'file_system.cc', 'files.cc', 'last_synced.cc', 'log_codec.cc', 'log_commit.cc',
         'log_types.cc',

@@ -34,6 +34,22 @@ BOOST_AUTO_TEST_CASE(bytes_count_too) {
   BOOST_TEST(range_split(scene.look(), kLimits).empty());
 }
 
+BOOST_AUTO_TEST_CASE(a_large_range_is_split_unless_its_data_is_in_one_place) {
+  constexpr std::uint64_t kMib = 1 << 20;
+  const struct {
+    std::uint64_t below_mib, above_mib;
+    bool is_split;
+  } table[] = {{512, 512, false},  {513, 512, true}, {256, 1792, true},
+               {255, 1793, false}, {4096, 0, false}, {0, 0, false}};
+  for (const auto& row : table) {
+    Scene scene = busy(1);
+    scene.ranges[1].load.stored = {"1k", row.below_mib * kMib, row.above_mib * kMib};
+    const std::vector<Command> commands = range_split(scene.look(), kLimits);
+    BOOST_REQUIRE_EQUAL(commands.size(), row.is_split ? 1U : 0U);
+    if (row.is_split) BOOST_TEST(std::get<range::SplitAt>(commands[0].body).hint == "1k");
+  }
+}
+
 BOOST_AUTO_TEST_CASE(who_does_not_lead_it_plans_nothing) {
   BOOST_TEST(range_split(busy(5000).look(2), kLimits).empty());
 }

@@ -113,7 +113,6 @@ BOOST_AUTO_TEST_CASE(data_equals_its_twin) {
       BOOST_TEST((stores[0]->flushed(r.range) == stores[1]->flushed(r.range)));
       BOOST_TEST((must(stores[0]->get(r.extents[0].space, "ab")) ==
                   must(stores[1]->get(r.extents[0].space, "ab"))));
-      BOOST_TEST((must(stores[0]->split_key(r.extents)) == must(stores[1]->split_key(r.extents))));
     }
     for (const auto& store : stores) {
       while (must(store->collect_garbage(7)).more) {
@@ -237,7 +236,7 @@ BOOST_AUTO_TEST_CASE(reopening_waits_for_cursors) {
   BOOST_TEST(store->reopen().ok());
 }
 
-BOOST_AUTO_TEST_CASE(the_split_key_halves_the_bytes) {
+BOOST_AUTO_TEST_CASE(the_bytes_on_both_sides_of_a_key_are_estimated) {
   FaultFileSystem files(1);
   for (const auto& store : both(files)) {
     Random random(3);
@@ -247,37 +246,17 @@ BOOST_AUTO_TEST_CASE(the_split_key_halves_the_bytes) {
       for (int j = 0; j < 100; ++j) {
         std::string noise(1000, '\0');
         for (char& c : noise) c = static_cast<char>(random.below(256));
-        const std::uint64_t skewed = random.below(random.below(1000) + 1);
-        batch.put(16,
-                  "tenant/with/a/long/prefix/" + std::to_string(1000 + skewed) + "/" +
-                      std::to_string(j + 100 * i),
-                  std::move(noise));
+        batch.put(16, std::to_string(1000 + j) + "/" + std::to_string(i), std::move(noise));
       }
       BOOST_REQUIRE(store->write(batch).ok());
     }
     BOOST_REQUIRE(store->flush().ok());
     const Extents extents = store->replica(RangeId{1})->extents;
-    const std::string key = must(store->split_key(extents)).value();
     const std::uint64_t total = store->approximate_bytes(extents);
-    const std::uint64_t below = store->approximate_bytes(split_extents(extents, key).first);
+    const std::uint64_t below = store->approximate_bytes(split_extents(extents, "1025").first);
     BOOST_TEST(total > 2'000'000);
-    BOOST_TEST(below > total * 45 / 100);
-    BOOST_TEST(below < total * 55 / 100);
-  }
-}
-
-BOOST_AUTO_TEST_CASE(no_split_key_without_two_keys) {
-  FaultFileSystem files(1);
-  for (const auto& store : both(files)) {
-    const Extents extents = {{{}, 16}};
-    BOOST_TEST(!must(store->split_key(extents)).has_value());
-    DataBatch batch;
-    batch.put(16, "a", "1");
-    BOOST_REQUIRE(store->write(batch).ok());
-    BOOST_TEST(!must(store->split_key(extents)).has_value());
-    batch.put(16, "b", "1");
-    BOOST_REQUIRE(store->write(batch).ok());
-    BOOST_TEST(must(store->split_key(extents)).value() == "b");
+    BOOST_TEST(below > total * 20 / 100);
+    BOOST_TEST(below < total * 30 / 100);
   }
 }
 

@@ -252,7 +252,8 @@ def test_ranges_are_split_under_load():
         until(lambda: len(ask(cluster.data(1), "ranges")) == 18, "sixteen ranges of inboxes", READY)
 
 
-def work_until_a_range_is_split(cluster):
+def fill_with_sessions(cluster):
+    """Of clients that are away, and get what is published to to/all."""
     until(lambda: cluster.has_voters(3), "three voters", READY)
     for number in range(100):
         client = cluster.nodes[number % 3].client(f"away{number}", clean=False,
@@ -260,6 +261,10 @@ def work_until_a_range_is_split(cluster):
         client.send(subscribe(1, ("to/all", 1)))
         equal(client.next().type, 9, "SUBACK")
         client.close()
+
+
+def work_until_a_range_is_split(cluster):
+    fill_with_sessions(cluster)
     publisher = cluster.nodes[0].client()
 
     def is_split():
@@ -280,6 +285,20 @@ def test_a_busy_range_is_split_by_its_balancer():
                 file.write("[store.inbox.balancer.range_split]\nmax_commands_per_second = 1\n")
         cluster.start_all()
         work_until_a_range_is_split(cluster)
+
+
+@OWN
+@memory(400)
+def test_a_large_range_is_split_by_its_balancer():
+    with Cluster() as cluster:
+        fill_with_sessions(cluster)
+        publisher = cluster.nodes[0].client()
+        for _ in range(20):  # 2 MiB for each of the eight ranges
+            publisher.send(publish("to/all", os.urandom(8192), 1, 1))
+            equal(publisher.next(READY).type, 4, "PUBACK")
+        equal(len(ask(cluster.data(0), "ranges")), 10, "ranges below the limit")
+        ctl(cluster.data(0), "tune", "inbox.range_split", "max_stored_mib", "1")
+        until(lambda: len(ask(cluster.data(0), "ranges")) > 10, "a range is split", READY)
 
 
 @OWN
