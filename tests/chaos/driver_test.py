@@ -281,7 +281,7 @@ class ArgumentsTest(unittest.TestCase):
     def test_rounds_are_kills_of_one_node_under_full_load(self):
         args = parsed("--checker c --skald s --rounds 50")
         self.assertEqual((args.minutes, args.nodes, args.rate, args.faults, args.workloads),
-                         (None, 1, 4000, ["kills"], "W1,W2,W3,W4,W5,W6"))
+                         (None, 1, 4000, ["kills"], "W1,W2,W3,W4,W5,W6,W8"))
 
     def test_without_rounds_a_cluster_gets_every_fault_that_fits(self):
         args = parsed("--seed 1")

@@ -68,6 +68,14 @@ class StoryTest(unittest.TestCase):
         self.assertEqual(story["lines"][1]["at"], 0.4)
         self.assertEqual(story["end"], "Message 7 was acknowledged, but sub x never gets it.")
 
+    def test_a_false_no_subscribers_is_told_in_words(self):
+        missed = {"invariant": "I1c", "what": "acked with 0x10, though a session subscribes",
+                  "events": [*LOSS["events"][:2], "1410000 puback c=1 m=7 rc=16"]}
+        (story,) = tell(missed, history=HISTORY.replace("m=7 rc=0", "m=7 rc=16"))
+        self.assertEqual(story["lines"][-1]["text"],
+                         "message 7 is acknowledged, with the remark that nobody has subscribed")
+        self.assertIn("confirmed before message 7 was published", story["end"])
+
     def test_members_of_a_group_are_introduced(self):
         shared = HISTORY.replace("f=a/+", "f=$share/g/a/+")
         (story,) = tell({"invariant": "I9", "what": "two members of a group got it", "events": [

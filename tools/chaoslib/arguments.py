@@ -8,7 +8,7 @@ from .ports import free_ports
 MIX = ("kills", "kills/brief", "standstills", "powerlosses", "restarts", "partitions/isolated",
        "partitions", "partitions/slow", "partitions/lossy", "outages", "transfers", "descriptors",
        "memory", "splits")
-WORKLOADS = "W1,W2,W3,W4,W5,W6"
+WORKLOADS = "W1,W2,W3,W4,W5,W6,W8"
 
 
 def parser_of(doc):
@@ -18,7 +18,8 @@ def parser_of(doc):
     add("--minutes", type=float, help="a campaign of random faults, with a report (default: 10)")
     add("--seed", type=int, help="decides faults and load (default: a random one, printed)")
     add("--workloads", help="of W1 publish and subscribe, W2 takeovers, W3 retained messages, W4 "
-        "shared groups, W5 wills, W6 short lives, P probes of a cluster; default: all that fit")
+        "shared groups, W5 wills, W6 short lives, W8 new subscriptions, P probes of a cluster; "
+        "default: all that fit")
     add("--faults", help="of %s; one shape of partitions: partitions/link. Default: all that the "
         "broker allows" % ", ".join(faults.FAULTS))
     add("--nodes", type=int, help="of Skald (default: 3 with --minutes, else 1)")

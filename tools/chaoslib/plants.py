@@ -3,9 +3,6 @@
     tools/chaos --plant list
     tools/chaos --plant all --minutes 2       each until it is found, at most five times 2 minutes
 
-That a node without a lease serves its clients (guard 404) needs a SUBACK at one node at the moment
-of a publish at another: tests/chaos/promises_test.py finds it, see the README there.
-
 Guards are numbers of the files guards.h in kv/ and mqtt/, and of mqtt/process_guards.h.
 """
 
@@ -18,7 +15,7 @@ TRIES = 5
 
 
 class Plant:
-    def __init__(self, what, lines, found_as, faults, workloads="W1,W2,W3,W4,W5,W6"):
+    def __init__(self, what, lines, found_as, faults, workloads="W1,W2,W3,W4,W5,W6,W8"):
         self.what = what
         self.lines = lines  # fail points
         self.found_as = found_as  # any of these invariants
@@ -42,6 +39,9 @@ PLANTS = {
     "no-fence": Plant(
         "a connection that has lost its session goes on with it", ["guard 208", "guard 401"],
         ("I6",), "kills,standstills"),
+    "no-lease": Plant(
+        "a node without a lease goes on matching publishes against its stale routes", ["guard 404"],
+        ("I1", "I1c"), "partitions/isolated,partitions/deaf,standstills"),
     "lost-eviction": Plant(
         "a node never hears that another one has taken a session over", ["guard 241", "guard 232"],
         ("I6",), "partitions/link,kills"),

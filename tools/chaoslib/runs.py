@@ -12,6 +12,7 @@ from .faults import NoProbes, Scene, befall
 from .nodes import RunFailed
 from .probes import Probes
 from .sessions import Canaries, Groups, Lives
+from .subscriptions import NewSubscriptions
 from .workloads import PubSub, Retained, Takeovers, Wills
 
 
@@ -111,7 +112,7 @@ async def torment(args, world, broker, record):
     pubsub = PubSub(world) if "W1" in chosen else None
     retained = Retained(world) if "W3" in chosen else None
     others = [w(world) for name, w in (("W2", Takeovers), ("W4", Groups), ("W5", Wills),
-                                       ("W6", Lives)) if name in chosen]
+                                       ("W6", Lives), ("W8", NewSubscriptions)) if name in chosen]
     if args.login:
         others.append(Canaries(world, args.login))
     probes = Probes(world) if "P" in chosen else NoProbes()

@@ -25,6 +25,7 @@ PROMISES = {
     "I12": "Nothing arrives after it has expired.",
     "I13": "The limits of clients on messages in flight are respected.",
 }
+NO_SUBSCRIBERS = 0x10
 REFUSED = 0x80
 # Faults of a record (record.py) that the history does not show.
 UNSEEN = ("partition", "delay", "loss", "transfer", "descriptors", "disk", "clock", "replace",
@@ -32,6 +33,8 @@ UNSEEN = ("partition", "delay", "loss", "transfer", "descriptors", "disk", "cloc
 # How a story ends, by what the checker says; else the checker's own words.
 ENDS = (
     (r"acked and never delivered to (.*)", r"Message {m} was acknowledged, but \1 never gets it"),
+    (r"acked with 0x10, though a session subscribes",
+     "The subscription was confirmed before message {m} was published, yet the broker finds none"),
     (r"QoS 2 delivered again", "The same message has arrived twice"),
     (r"delivered before an earlier one", "They have arrived in the wrong order"),
     (r"the session is lost", "The broker has forgotten the session and its subscriptions"),
@@ -129,6 +132,9 @@ class Teller:
         message = "message " + line.get("m", "?")
         again = "" if line.get("d") != "1" else ", marked as a repetition"
         refused = int(line.get("rc", 0)) >= REFUSED
+        answer = "refused" if refused else "acknowledged"
+        if int(line.get("rc", 0)) == NO_SUBSCRIBERS:
+            answer += ", with the remark that nobody has subscribed"
         told = {
             "connect": ("client", "%s connects to %s%s" % (client, self.node(line), (
                 ", with the will %s" % line.get("will")) if line.get("will") else "")),
@@ -152,8 +158,8 @@ class Teller:
                 line.get("t"), line.get("q", "0"), ", retained" if line.get("r") == "1" else "",
                 self.expiry(line, ", to expire after %s s"))),
             "repub": ("client", "%s has got no answer, and sends %s again" % (client, message)),
-            "puback": ("broker", "%s is %s" % (message, "refused" if refused else "acknowledged")),
-            "pubrec": ("broker", "%s is %s" % (message, "refused" if refused else "acknowledged")),
+            "puback": ("broker", "%s is %s" % (message, answer)),
+            "pubrec": ("broker", "%s is %s" % (message, answer)),
             "deliver": ("client", "%s receives %s on %s%s%s%s" % (
                 client, message, line.get("t"), " as a retained message"
                 if line.get("r") == "1" else "", again, self.expiry(line, ", with %s s left"))),

@@ -65,11 +65,11 @@ class World:
         self.count("connects")
         return connection
 
-    async def connect_until(self, store, prepare=None):
+    async def connect_until(self, store, prepare=None, address=None):
         """Tries until the broker is there; None when the run ends."""
         while not self.stopping:
             try:
-                return await self.connect(store, prepare=prepare)
+                return await self.connect(store, prepare=prepare, address=address)
             except OSError:
                 await asyncio.sleep(0.02 + self.random.random() * 0.05)
         return None
@@ -161,8 +161,9 @@ class Publisher:
     """Keeps up to `window` publishes in flight, as the tokens of its world allow."""
 
     def __init__(self, world, client, topics, qos, persistent, version=5, window=50,
-                 absences=False):
+                 absences=False, address=None):
         self.world = world
+        self.address = address  # of the node that it stays with; None: any
         self.absences = absences  # gone in the middle of its publishes, now and then
         self.store = world.store(client, persistent, version)
         self.topics = topics
@@ -173,8 +174,8 @@ class Publisher:
     def start(self):
         self.world.run(self._run())
 
-    def publish(self, n):
-        """At most n; returns how many."""
+    def publish(self, n, topic=None):
+        """At most n, to `topic` or to any of its own; returns how many."""
         c = self.connection
         if c is None or not c.open:
             return 0
@@ -183,7 +184,7 @@ class Publisher:
         rng = self.world.random
         for _ in range(n):
             expiry = 3600 if rng.random() < 0.05 else None
-            c.publish(rng.choice(self.topics), rng.choice(self.qos), expiry=expiry)
+            c.publish(topic or rng.choice(self.topics), rng.choice(self.qos), expiry=expiry)
         if n > 0:
             c.flush()
             self.world.count("publishes", n)
@@ -191,7 +192,7 @@ class Publisher:
 
     async def _run(self):
         while not self.world.stopping:
-            self.connection = await self.world.connect_until(self.store)
+            self.connection = await self.world.connect_until(self.store, address=self.address)
             if self.connection is None:
                 return
             if self.absences:
