@@ -114,6 +114,7 @@ constexpr std::pair<std::string_view, std::string_view> kAbout[] = {
     {"value", "a number, or \"true\" or \"false\""},
     {"level", "error, warning, notice, info or debug"},
     {"balancer", "its name, such as inbox.range_leader"},
+    {"setting", "of the balancer, as in the configuration: max_ranges, say; none if absent"},
     {"on", "whether the balancer works, or the node is drained"},
     {"rate", "clients that are asked to leave, a second, up to 100000; 0: they may stay"},
     {"store", "dist, inbox or retain"},
