@@ -54,14 +54,14 @@ def test_clients_of_the_socket_that_never_ask_cost_nothing():
     with folder() as place:
         data = os.path.join(place, "data")
         with Broker(arguments=("--port", "0", "--data", data)) as broker:
-            before = broker.descriptors()
+            before = broker.sockets()
             held = []
             for number in range(100):
                 held.append(socket.socket(socket.AF_UNIX))
                 held[-1].connect(os.path.join(data, "ctl"))
                 held[-1].send(b"\0\0\0\x09half" if number % 2 else b"\xff" * 4096)
             equal(ask(data, "status")["waits"], [], "the node serves")
-            check(broker.descriptors() <= before + 17, "descriptors of the node")
+            check(broker.sockets() <= before + 17, "sockets of the node")
             for one in held:
                 one.close()
 

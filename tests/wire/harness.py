@@ -168,6 +168,14 @@ class Broker:
     def descriptors(self):
         return len(os.listdir(f"/proc/{self.pid}/fd"))
 
+    def sockets(self):
+        """For exact bounds: unlike descriptors(), without files that the node opens by itself."""
+        count = 0
+        for descriptor in os.scandir(f"/proc/{self.pid}/fd"):
+            with contextlib.suppress(FileNotFoundError):  # it was closed meanwhile
+                count += os.readlink(descriptor.path).startswith("socket:")
+        return count
+
     def logged(self, pattern):
         return [line for line in self.log if re.search(pattern, line)]
 

@@ -189,7 +189,7 @@ def test_http_clients_that_are_slow_or_many():
     with Seen() as broker:
         until(lambda: broker.http("/readyz") == (200, "ok\n"), "ready")
         bystander = Bystander(broker)
-        before = broker.descriptors()
+        before = broker.sockets()
         crowd = []
         for number in range(500):
             crowd.append(socket.create_connection(("127.0.0.1", broker.admin)))
@@ -198,13 +198,13 @@ def test_http_clients_that_are_slow_or_many():
         begun = time.monotonic()
         equal(broker.http("/livez"), (200, "ok\n"))
         check(time.monotonic() < begun + 5, "one who asks at once waits for a crowd")
-        check(broker.descriptors() <= before + 33, "connections to the endpoint")
+        check(broker.sockets() <= before + 33, "connections to the endpoint")
         bystander.well("a client beside 500 connections to the endpoint")
         while time.monotonic() < begun + 9:
             for link in crowd[-9::2]:
                 link.sendall(b"x")
             elapse(0.5)
-        until(lambda: broker.descriptors() <= before + 1, "they are closed")
+        until(lambda: broker.sockets() <= before + 1, "they are closed")
         text = broker.http("/metrics")[1]
 
         def count(name):
