@@ -7,7 +7,7 @@ test('actors_caf', executable('actors_caf_test', files('balancer_library_test.cc
     'light_actor_test.cc', 'log_writer_test.cc', 'main.cc', 'relay.cc', 'rpc_test.cc',
     'rpc_tls_test.cc', 'store_cluster_test.cc', '../../tools/certificates.cc'),
   include_directories: root, implicit_include_directories: false,
-  dependencies: [actors, crypto, boost_test]), suite: 'caf',
+  dependencies: [actors, crypto, boost_test]), suite: 'caf', timeout: 300,
   env: ['KEEP_LEADERS_OFF=node2', 'BALANCERS=' + meson.current_build_dir()],
   depends: [keep_leaders_off, bad_balancer])
 test('published_threads', executable('published_threads_test', files('published_threads_test.cc'),

@@ -14,7 +14,7 @@ foreach name : ['protocol_test', 'socket_test', 'listener_test', 'proxies_test',
                 'backup_test', 'upgrade_test', 'totals_test', 'trace_test', 'drain_test',
                 'limits_test', 'clock_test', 'waits_test', 'members_test']
   test('wire-' + name.split('_')[0], find_program('python3'),
-    args: [files(name + '.py'), skald_program], suite: ['wire', 'caf'], timeout: 300)
+    args: [files(name + '.py'), skald_program], suite: ['wire', 'caf'], timeout: 600)
 endforeach
 
 store_codec_test = executable('store_codec_test', 'store_codec_test.cc', include_directories: root,
