@@ -12,7 +12,7 @@ from unittest import mock
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "tools"))
 
-from chaoslib import arguments, faults, packets as mqtt, partitions, verdict  # noqa: E402
+from chaoslib import arguments, faults, probes, packets as mqtt, partitions, verdict  # noqa: E402
 from chaoslib import skald, workloads  # noqa: E402
 from chaoslib.client import Connection, Store, Will  # noqa: E402
 from chaoslib.history import escape, make_payload, now_us, read_payload  # noqa: E402
@@ -245,6 +245,24 @@ class Replaced:
         self.done.append("start %d" % node)
 
 
+class ProbeTest(unittest.TestCase):
+    @asynchronous
+    async def test_the_report_learns_of_silences_between_acks(self):
+        record = Record(["1", "2"], 1)
+        prober = probes.Prober(workloads.World(Lines(), None, 1), record, 1, "persistent")
+        prober.store.outgoing = {1: None, 2: None, 3: None, 4: None}
+
+        def ack_at(seconds):
+            prober.stopwatch.clock = lambda: record.began + seconds
+            prober.store.outgoing.popitem()
+            prober.acked()
+
+        for seconds in (1, 1.25, 3, 3.25):
+            ack_at(seconds)
+        self.assertEqual(record.data["waits"], [[1, 1.25, 3]])
+        self.assertIsNone(prober.stopwatch.since)
+
+
 class FaultTest(unittest.TestCase):
     @asynchronous
     async def test_a_replacement_lasts_until_the_new_node_has_everything(self):
@@ -255,6 +273,7 @@ class FaultTest(unittest.TestCase):
         self.assertEqual(cluster.done, [
             "kill 1", "remove 2", "remove 2", "start 1", "asked", "asked", "asked"])
 
+    @asynchronous
     async def test_fail_points_end_with_their_fault(self):
         node = skald.SkaldNode(["skald"], None, os.devnull, None)
         self.addCleanup(node.log.close)

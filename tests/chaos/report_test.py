@@ -133,7 +133,7 @@ def record(details=()):
     data = made.data
     data["faults"][0].update({"from": 10.0, "to": 20.0})
     data["waits"] = [[1, 9.0, 24.0], [0, 30.0, 31.5]]
-    data.update(title="Skald", seconds=60.0, counts={"deliveries": 9}, acked={"connects": 3},
+    data.update(title="Skald", seconds=60.0, counts={"deliveries": 9}, acked=3,
                 checker=summary(*details), longest_wait=made.longest_wait(), command="tools/chaos",
                 untroubled_waits=[[(30.0, 31.5)], []], stories=tell(*details),
                 samples=[[0, 0, 0], [1, 5, 5], [2, 9, 9]],

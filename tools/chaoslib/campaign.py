@@ -1,7 +1,8 @@
 """A campaign: for some minutes, one random fault after the other, and a record for the report.
 
 Every node has a Pulse: a client that publishes to itself, so that the record tells when the node's
-clients had to wait. Nodes that end by themselves are a problem of their own, and start again.
+clients had to wait. That needs no other node; the probes (probes.py) add the waits of publishers
+that do. Nodes that end by themselves are a problem of their own, and start again.
 """
 
 import asyncio
@@ -10,8 +11,8 @@ import random
 from .client import Store
 from .faults import befall
 from .nodes import NodeDied
+from .record import Stopwatch
 
-SLOW_S = 0.5  # a wait that the report shows
 REST_S = 45.0  # of the time: until all is delivered, read once more and checked
 
 
@@ -20,26 +21,15 @@ class Pulse:
 
     def __init__(self, world, record, node):
         self.world = world
-        self.record = record
         self.node = node
         self.store = Store("pulse-%d" % node, 0)
         self.topic = "pulse/%d" % node
-        self.since = None  # when the oldest unanswered attempt began
-        self.clock = asyncio.get_running_loop().time
-
-    def _begin(self):
-        self.since = self.since or self.clock()
-
-    def _answered(self, *_):
-        now = self.clock()
-        if self.since and now - self.since > SLOW_S:
-            self.record.wait(self.node, self.since, now)
-        self.since = None
+        self.stopwatch = Stopwatch(record, node)
 
     async def run(self):
         world = self.world
         while not world.stopping:
-            self._begin()
+            self.stopwatch.begin()
             try:
                 connection = await world.connect(self.store, address=world.addresses[self.node])
                 await connection.subscribe(self.topic, 1)[1]
@@ -50,17 +40,17 @@ class Pulse:
                 if world.stopping:
                     raise
                 continue
-            connection.on_acked = self._answered
-            self._answered()
+            connection.on_acked = self.stopwatch.answered
+            self.stopwatch.answered()
             while connection.open and not world.stopping:
                 if not self.store.outgoing and not world.paused:
-                    self._begin()
+                    self.stopwatch.begin()
                     connection.publish(self.topic, 1)
                     connection.flush()
                 await asyncio.wait([connection.closed], timeout=0.3)
 
     def end(self):
-        self._answered()
+        self.stopwatch.answered()
 
 
 class Watch:

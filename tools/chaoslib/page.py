@@ -95,7 +95,7 @@ def verdict(data):
     else:
         title = "All promises held"
     text = "%s, on %s. For %s, clients did %s operations while %s befell it." % (
-        data["title"], data["date"], lasted(data["seconds"]), count(sum(data["acked"].values())),
+        data["title"], data["date"], lasted(data["seconds"]), count(data["acked"]),
         some(len(data["faults"]), "fault"))
     kind = "good" if title == "All promises held" else "bad"
     if excused:
@@ -112,7 +112,7 @@ def tiles(data):
     longest = data["longest_wait"]
     delivered = data["counts"].get("deliveries", 0)
     values = (
-        (count(sum(data["acked"].values())), "operations acknowledged"),
+        (count(data["acked"]), "operations acknowledged"),
         (count(delivered), "messages delivered and compared"),
         (count(len(data["faults"])), "faults"),
         ("%.1f s" % longest[0] if longest[0] else "under 0.5 s",

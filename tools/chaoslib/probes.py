@@ -9,6 +9,7 @@ import asyncio
 
 from .client import Store, Will
 from .nodes import knock
+from .record import Stopwatch
 from .workloads import PERSISTENT
 
 # A node without a quorum closes new connections from then on, and by then it has closed all.
@@ -22,7 +23,7 @@ class Prober:
     """Publishes every 20 to 50 ms (or less often, see World.rest) at one node, also while earlier
     messages wait for their acks."""
 
-    def __init__(self, world, node, kind):
+    def __init__(self, world, record, node, kind):
         self.world = world
         self.node = node  # index of its address
         self.kind = kind
@@ -30,6 +31,13 @@ class Prober:
         self.qos = 2 if kind == "exactly once" else 1
         self.store = Store("p-%s-%d" % (kind[0], node), PERSISTENT if self.qos == 2 else 0)
         self.acks = []  # when they came
+        self.stopwatch = Stopwatch(record, node)
+
+    def acked(self, *_):
+        self.acks.append(asyncio.get_running_loop().time())
+        self.stopwatch.answered()
+        if self.store.outgoing:
+            self.stopwatch.begin()
 
     async def run(self):
         world, clock = self.world, asyncio.get_running_loop().time
@@ -39,15 +47,17 @@ class Prober:
             except OSError:
                 await asyncio.sleep(0.05)
                 continue
-            connection.on_acked = lambda _out, _reason: self.acks.append(clock())
+            connection.on_acked = self.acked
             while connection.open and not world.stopping:
                 await world.rest(0.02 + 0.03 * world.random.random())
                 if world.paused and not self.store.outgoing:
                     self.acks.append(clock())  # the driver's own pause is no silence
                 if not world.paused and len(self.store.outgoing) < 1000:
+                    self.stopwatch.begin()
                     connection.publish(self.topic, self.qos)
                     connection.flush()
                     world.count("publishes")
+            self.stopwatch.answered()
 
     def silence(self, since, until):
         """The longest time between two acks that began or ended in this interval."""
@@ -173,11 +183,11 @@ class Fault:
 
 
 class Probes:
-    def __init__(self, world):
+    def __init__(self, world, record):
         nodes = range(len(world.addresses))
         self.world = world
         world.settled_nodes.update(nodes)
-        self.probers = [Prober(world, node, kind) for kind in TOPICS for node in nodes]
+        self.probers = [Prober(world, record, node, kind) for kind in TOPICS for node in nodes]
         self.receivers = [
             Receiver(world, node, "p-%s-%d" % (name, node), filters, qos, persistent)
             for node in nodes for name, filters, qos, persistent in (

@@ -7,6 +7,27 @@ import contextlib
 import json
 import time
 
+SLOW_S = 0.5  # a wait that the report shows
+
+
+class Stopwatch:
+    """Notes in the record when one client of a node waits for long."""
+
+    def __init__(self, record, node, clock=time.monotonic):
+        self.record = record
+        self.node = node
+        self.clock = clock
+        self.since = None  # when the oldest unanswered attempt began
+
+    def begin(self):
+        self.since = self.since or self.clock()
+
+    def answered(self, *_):
+        now = self.clock()
+        if self.since and now - self.since > SLOW_S:
+            self.record.wait(self.node, self.since, now)
+        self.since = None
+
 
 class Record:
     def __init__(self, nodes, seed):
@@ -15,7 +36,7 @@ class Record:
             "title": "", "command": "", "seed": seed, "nodes": nodes, "seconds": 0.0,
             "date": time.strftime("%Y-%m-%d %H:%M"), "began_us": int(self.began * 1e6),
             "faults": [], "samples": [], "leaders": [], "waits": [], "pauses": [],
-            "problems": [], "counts": {}, "acked": {}, "checker": None, "stories": [],
+            "problems": [], "counts": {}, "acked": 0, "checker": None, "stories": [],
             "not_promised": {}, "too_little": []}
 
     def now(self):

@@ -115,7 +115,7 @@ async def torment(args, world, broker, record):
                                        ("W6", Lives), ("W8", NewSubscriptions)) if name in chosen]
     if args.login:
         others.append(Canaries(world, args.login))
-    probes = Probes(world) if "P" in chosen else NoProbes()
+    probes = Probes(world, record) if "P" in chosen else NoProbes()
     scene = Scene(world, broker, probes, record)
     await (growth.first_node(scene) if args.growth else broker.start(world.history))
     world.run(keep_alive(world))
