@@ -57,7 +57,7 @@ class StoryTest(unittest.TestCase):
         (story,) = tell(LOSS)
         self.assertEqual([line["text"] for line in story["lines"]], [
             "the subscription of sub x to a/+ is confirmed",
-            "pub publishes message 7 to a/b, QoS 1",
+            "pub at node 1 publishes message 7 to a/b, QoS 1",
             "message 7 is acknowledged",
             "node 2 dies (kill -9)",
             "sub x loses its connection",
@@ -67,6 +67,13 @@ class StoryTest(unittest.TestCase):
             "sub x has got all there is: it is connected, and nothing more comes"])
         self.assertEqual(story["lines"][1]["at"], 0.4)
         self.assertEqual(story["end"], "Message 7 was acknowledged, but sub x never gets it.")
+
+    def test_a_story_begins_with_the_troubles_that_lead_to_it(self):
+        earlier = ("100000 kill n=1002\n200000 up n=1002\n"  # long over
+                   "300000 still n=1001\n900000 awake n=1001\n950000 stop n=1002\n")
+        (story,) = tell({**LOSS, "events": LOSS["events"][:3]}, history=earlier + HISTORY)
+        self.assertEqual([line["text"] for line in story["lines"] if line["who"] == "fault"], [
+            "node 1 stands still, or is cut off", "node 1 goes on", "node 2 is told to stop"])
 
     def test_a_false_no_subscribers_is_told_in_words(self):
         missed = {"invariant": "I1c", "what": "acked with 0x10, though a session subscribes",
@@ -86,11 +93,11 @@ class StoryTest(unittest.TestCase):
 
     def test_faults_that_no_client_sees_are_told(self):
         faults = [{"kind": kind, "from": since, "to": since + 0.2, "text": "%s at %s" % (
-            kind, since)} for kind, since in (("clock", 0.1), ("clock", 0.3), ("kill", 0.42))]
+            kind, since)} for kind, since in (("clock", -1), ("clock", 0.3), ("kill", 0.42))]
         (story,) = tell(LOSS, faults=faults)
         texts = [line["text"] for line in story["lines"]]
         self.assertEqual(texts[1], "clock at 0.3")
-        self.assertFalse({"clock at 0.1", "kill at 0.42"} & set(texts))
+        self.assertFalse({"clock at -1", "kill at 0.42"} & set(texts))
 
     def test_an_expiry_is_told_where_it_matters(self):
         events = ["1300000 pub c=1 m=71 t=a/b q=1 p=1", "1700000 deliver c=3 m=71 t=a/b q=1 p=1"]
@@ -99,7 +106,7 @@ class StoryTest(unittest.TestCase):
                 "events": [event.replace("q=1 p=1", "q=1 x=9 p=1") for event in events]}
         (story,) = tell(late, history=dated)
         self.assertEqual(story["lines"][0]["text"],
-                         "pub publishes message 71 to a/b, QoS 1, to expire after 9 s")
+                         "pub at node 1 publishes message 71 to a/b, QoS 1, to expire after 9 s")
         self.assertTrue(story["lines"][-1]["text"].endswith("with 9 s left"))
 
     def test_the_shortest_story_of_a_kind_is_told(self):

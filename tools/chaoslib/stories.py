@@ -8,6 +8,7 @@ from urllib.parse import unquote
 from .history import escape
 
 MAX_LINES = 24
+AFTERMATH_US = 1_000_000  # a fault that ended so shortly before a story belongs to it
 PROMISES = {
     "I1": "Every acknowledged message reaches every session that has subscribed to it.",
     "I1b": "A broker that drops messages says so.",
@@ -27,6 +28,7 @@ PROMISES = {
 }
 NO_SUBSCRIBERS = 0x10
 REFUSED = 0x80
+ENDED_BY = {"kill": "up", "stop": "up", "still": "awake"}  # lines of the history
 # Faults of a record (record.py) that the history does not show.
 UNSEEN = ("partition", "delay", "loss", "transfer", "descriptors", "disk", "clock", "replace",
           "split")
@@ -99,6 +101,7 @@ class Teller:
         self.shows_expiry = False
         self.broker = list(broker_lines(data))
         self.clients = {}  # by connection
+        self.places = {}  # " at node 2", by connection; in a cluster only
         self.filters = {}  # " to FILTER", by connection and number of the subscribe
 
     def learn(self, connections):
@@ -106,6 +109,8 @@ class Teller:
         for line in lines_with(self.data, "c", new):
             if line.kind == "connect":
                 self.clients[int(line.get("c"))] = line.get("id")
+                if len(self.nodes) > 1:
+                    self.places[line.get("c")] = " at " + self.node(line)
 
     def memberships(self, people, until):
         """The last SUBSCRIBE of each to a shared group, before that time."""
@@ -153,8 +158,9 @@ class Teller:
             "drained": ("client", "%s has got all there is: it is connected, and nothing more comes"
                         % client),
             "readend": ("client", "%s has read all retained messages there are" % client),
-            "pub": ("client", "%s publishes %s%s to %s, QoS %s%s%s" % (
-                client, message, " (empty: it clears the topic)" if line.get("e") == "1" else "",
+            "pub": ("client", "%s%s publishes %s%s to %s, QoS %s%s%s" % (
+                client, self.places.get(line.get("c"), ""), message,
+                " (empty: it clears the topic)" if line.get("e") == "1" else "",
                 line.get("t"), line.get("q", "0"), ", retained" if line.get("r") == "1" else "",
                 self.expiry(line, ", to expire after %s s"))),
             "repub": ("client", "%s has got no answer, and sends %s again" % (client, message)),
@@ -170,6 +176,18 @@ class Teller:
             "awake": ("fault", "%s goes on" % self.node(line)),
         }
         return told.get(line.kind)
+
+    def troubles(self, since, until):
+        """Kills, stops and standstills that touch this time, each from its beginning."""
+        lasting = {}  # the first line of each, by node and the kind of line that ends it
+        for line in self.broker:
+            if line.time > until:
+                break
+            if line.kind in ENDED_BY:
+                lasting[line.get("n"), ENDED_BY[line.kind]] = line
+            elif (first := lasting.pop((line.get("n"), line.kind), None)) and line.time >= since:
+                yield from (first, line)
+        yield from lasting.values()
 
     def disturbances(self, since, until):
         """Faults that the history does not show, and that touch this time."""
@@ -200,14 +218,13 @@ class Teller:
             if line.kind in ("connect", "connack", "close", "disconnect") and (
                     min(acts) <= line.time <= end):
                 known[line.time, line.kind, line.get("c"), None, None] = line
-        for line in self.broker:
-            if min(acts) <= line.time <= end:
-                known[line.time, line.kind, line.get("n"), None, None] = line
+        for line in self.troubles(min(acts) - AFTERMATH_US, end):
+            known[line.time, line.kind, line.get("n"), None, None] = line
         told = [(line.time, self.words(line)) for line in sorted(known.values(),
                                                                  key=lambda line: line.time)]
         lines = [{"at": round((at - self.began_us) / 1e6, 3), "who": words[0], "text": words[1]}
                  for at, words in told if words]
-        lines += self.disturbances(min(acts), end)
+        lines += self.disturbances(min(acts) - AFTERMATH_US, end)
         lines.sort(key=lambda line: line["at"])
         others = len({line.get("c") for line in about if line.kind == "deliver"
                       and self.clients.get(int(line.get("c"))) not in people})
