@@ -71,6 +71,8 @@ class Raft {
   void tick(std::uint64_t now);
   void step(const Message& message);
   Proposal propose(Payload command);
+  /// An entry without effect. Its acks show which followers can write now.
+  Proposal propose_noop();
   Proposal propose_config(const ConfigChange& change);
   /// Asks for an index at which a read is linearizable; answered in Ready::reads by `context`.
   Refusal read(std::uint64_t context);

@@ -92,6 +92,13 @@ Proposal Raft::propose(Payload command) {
   return {Refusal::kNone, last_index(), term_};
 }
 
+Proposal Raft::propose_noop() {
+  const Refusal refusal = refuses_proposal(kEntryOverheadBytes);
+  if (refusal != Refusal::kNone) return {refusal, 0, 0};
+  append_own(EntryKind::kNoop, nullptr);
+  return {Refusal::kNone, last_index(), term_};
+}
+
 void Raft::append_own(EntryKind kind, Payload data) {
   Entry entry{term_, last_index() + 1, kind, std::move(data)};
   uncommitted_.push_back({entry.index, entry.bytes()});

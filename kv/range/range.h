@@ -36,6 +36,7 @@ struct RangeOptions {
   std::uint64_t hold_entries = 10'000;   ///< no active follower holds back more than this
   std::uint64_t catch_up_entries = 100;  ///< a learner may vote when it lacks no more than these
   std::uint32_t catch_up_ticks = 1200;   ///< a learner that takes longer is given up
+  std::uint32_t trial_ticks = 60;        ///< likewise new voters, most of which write nothing
   std::uint32_t ask_ticks = 40;          ///< without a leader for so long: am I still a member?
   /// A leader with this many entries to apply refuses commands, which may be retried.
   std::uint64_t unapplied_entries = 20'000;
@@ -237,6 +238,8 @@ class Range {
     std::vector<ReplicaId> voters;    ///< wanted in the end
     std::vector<ReplicaId> learners;  ///< wanted in the end
     std::uint32_t ticks = 0;
+    raft::Index trial = 0;  ///< the entry that the wanted voters have to write first; 0: none yet
+    std::uint32_t trial_ticks = 0;
   };
 
   void reply(std::uint64_t id, Outcome outcome) { reply(id, Reply{outcome, {}, 0, {}, {}}); }
@@ -274,6 +277,7 @@ class Range {
   void continue_change();
   void end_change(Reply reply);
   bool caught_up(ReplicaId replica) const;
+  bool try_voters();
   void maybe_truncate(const store::Applied& applied);
 
   const RangeOptions options_;

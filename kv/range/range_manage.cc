@@ -137,9 +137,24 @@ bool Range::caught_up(ReplicaId replica) const {
          at->second.match + options_.catch_up_entries >= raft_.commit() && at->second.match > 0;
 }
 
+/// Whether most of the wanted voters have written an entry that was appended for this question. A
+/// joint configuration counts from its append on and cannot be taken back (Raft 6). If its new
+/// voters have just died or cannot write, the range would lose its quorum.
+bool Range::try_voters() {
+  if (std::ranges::is_permutation(change_->voters, raft_.config().voters)) return true;
+  if (change_->trial == 0) change_->trial = raft_.propose_noop().index;
+  const auto has_written = [this](ReplicaId voter) {
+    const auto at = raft_.progress().find(voter);
+    return voter == id() || (at != raft_.progress().end() && at->second.match >= change_->trial);
+  };
+  const auto able = static_cast<std::size_t>(std::ranges::count_if(change_->voters, has_written));
+  return change_->trial != 0 && 2 * able > change_->voters.size();
+}
+
 void Range::tick_change() {
   if (!change_ || change_->phase == Change::Phase::kVoters) return;
-  if (++change_->ticks >= options_.catch_up_ticks) {
+  const bool failed_trial = change_->trial != 0 && ++change_->trial_ticks >= options_.trial_ticks;
+  if (++change_->ticks >= options_.catch_up_ticks || failed_trial) {
     end_change(Reply{Outcome::kTimedOut, {}, 0, {}, {}});
     return;
   }
@@ -154,6 +169,7 @@ void Range::continue_change() {
     for (const ReplicaId voter : change_->voters) {
       if (!caught_up(voter)) return;
     }
+    if (!try_voters()) return;
     const raft::Refusal refused = propose_members(change_->voters, change_->learners);
     if (refused != raft::Refusal::kNone && refused != raft::Refusal::kAlready) {
       // Temporary refusals are repeated with the next tick, until the change times out.

@@ -209,6 +209,17 @@ BOOST_AUTO_TEST_CASE(a_new_member_gets_a_snapshot_and_one_that_was_removed_comes
   }
 }
 
+BOOST_AUTO_TEST_CASE(voters_that_do_not_answer_are_not_given_the_range) {
+  Cluster c(3);
+  c.genesis(3);
+  const std::uint64_t leader = c.leader(kFirst);
+  const std::uint64_t gone = leader % 3 + 1;
+  c.cut = {gone};  // it has all entries, and was heard a moment ago
+  BOOST_CHECK(c.manage(kFirst, ChangeReplicas{stores({gone}), {}}).outcome == Outcome::kTimedOut);
+  BOOST_CHECK(c.write(kFirst, "a", 1).outcome == Outcome::kDone);
+  BOOST_CHECK(c.manage(kFirst, ChangeReplicas{stores({leader}), {}}).outcome == Outcome::kDone);
+}
+
 /// A chunk has one record at least, of whatever size: it is not sent again while it is on its way.
 BOOST_AUTO_TEST_CASE(a_large_record_of_a_snapshot_has_time_to_arrive) {
   constexpr std::uint64_t kSecond = 1'000'000;
