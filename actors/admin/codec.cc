@@ -9,6 +9,7 @@
 
 #include "actors/admin/fields.h"
 #include "config/base/coding.h"
+#include "config/base/hex.h"
 
 namespace skald::admin {
 
@@ -166,11 +167,7 @@ std::string print(json_t* owned) { return print(owned, JSON_INDENT(2)) + "\n"; }
 
 }  // namespace
 
-std::string hex(std::uint64_t number) {
-  char text[20];
-  std::snprintf(text, sizeof text, "%016llx", static_cast<unsigned long long>(number));
-  return text;
-}
+std::string hex(std::uint64_t number) { return hex_id(number); }
 
 std::string encode(Question question) { return encode_variant(question); }
 std::string encode(Answer answer) { return encode_variant(answer); }

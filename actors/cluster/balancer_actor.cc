@@ -44,7 +44,7 @@ void BalancerActor::answered(const RangeManaged& managed) {
   if (!is_done) return;
   pace_.answered(managed.range);
   if (asked.empty()) return;
-  spdlog::info("store {}: range {:x} {} ({})", store_name(store_), managed.range.value,
+  spdlog::info("store {}: range {:016x} {} ({})", store_name(store_), managed.range.value,
                asked.mapped(), balancer_.name);
 }
 

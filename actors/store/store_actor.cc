@@ -313,7 +313,7 @@ bool StoreActor::carry_out(range::HostReady ready) {
   if (!ready.snapshots.empty() || !ready.acks.empty()) poll_snapshots();
   for (const range::HostReady::Event& event : ready.events) {
     if (event.event.kind == raft::Event::Kind::kDiskStalled) {
-      spdlog::warn("store {}: range {:x}: the disk does not respond", name(), event.range.value);
+      spdlog::warn("store {}: range {:016x}: the disk does not respond", name(), event.range.value);
     } else if (event.event.kind == raft::Event::Kind::kEntriesLost) {
       node_.counters.set_outdated(
           fmt::format("range {:016x} of store {} lacks entry {}, which this node has acknowledged",
@@ -339,7 +339,7 @@ bool StoreActor::apply_some() {
     if (range == nullptr) continue;  // it was told that it is removed
     if (range->halted()) {
       spdlog::critical(
-          "store {}: range {:x} stands still here: {}. Please report that. A newer release may "
+          "store {}: range {:016x} stands still here: {}. Please report that. A newer release may "
           "apply the entry; in a cluster `skald ctl skip` leaves it out",
           name(), id.value, range->halted()->message);
       SKALD_ASSERT(!peers_.alone());  // its other replicas go on
@@ -377,7 +377,7 @@ bool StoreActor::rebuild_some() {
     range::Range& range = *host_->find(id);
     Rebuild& rebuild = rebuilds_.try_emplace(id, range, *data_, receivers).first->second;
     if (const Status status = rebuild.step(range, kRebuildRecords / due.size() + 1); !status) {
-      spdlog::critical("store {}: range {:x} cannot be read: {}", name(), id.value,
+      spdlog::critical("store {}: range {:016x} cannot be read: {}", name(), id.value,
                        status.error().message);
       SKALD_ASSERT(status.ok());
     }

@@ -1,6 +1,9 @@
 // Bytes as text that people can read and compare.
 #pragma once
 
+#include <cinttypes>
+#include <cstdint>
+#include <cstdio>
 #include <string>
 #include <string_view>
 
@@ -16,6 +19,13 @@ inline std::string hex_text(std::string_view bytes) {
     text.push_back(kDigits[byte >> 4]);
     text.push_back(kDigits[byte & 15]);
   }
+  return text;
+}
+
+/// The id of a node, range or cluster, as operators read and type it: 16 digits.
+inline std::string hex_id(std::uint64_t id) {
+  char text[17];
+  std::snprintf(text, sizeof text, "%016" PRIx64, id);
   return text;
 }
 

@@ -4,6 +4,7 @@
 
 #include "config/base/assert.h"
 #include "config/base/coding.h"
+#include "config/base/hex.h"
 #include "kv/range/guards.h"
 
 namespace skald::range {
@@ -53,7 +54,7 @@ ApplyResult Applier::apply(const std::vector<raft::Entry>& entries) {
   for (const raft::Entry& entry : entries) {
     SKALD_ASSERT(entry.index == applied_.index + 1);
     if (Status status = apply_one(entry, result); !status.ok()) {
-      result.halted = Error{"range " + std::to_string(descriptor_.id.value) + ", entry " +
+      result.halted = Error{"range " + hex_id(descriptor_.id.value) + ", entry " +
                             std::to_string(entry.index) + ": " + status.error().message};
       break;
     }

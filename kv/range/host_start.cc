@@ -3,14 +3,14 @@
 #include <algorithm>
 
 #include "config/base/assert.h"
+#include "config/base/hex.h"
 #include "kv/range/store_host.h"
 
 namespace skald::range {
 namespace {
 
 std::string name(const store::ReplicaKey& key) {
-  return "replica " + std::to_string(key.replica.value) + " of range " +
-         std::to_string(key.range.value);
+  return "replica " + std::to_string(key.replica.value) + " of range " + hex_id(key.range.value);
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 // this by itself.
 #include <algorithm>
 
+#include "config/base/hex.h"
 #include "kv/range/store_host.h"
 
 namespace skald::range {
@@ -15,7 +16,7 @@ namespace skald::range {
 Status StoreHost::recover(RangeId id) {
   Range* range = find(id);
   if (range == nullptr || !range->initialised() || range->is_installing() || !range->replayed()) {
-    return Error{"range " + std::to_string(id.value) + " has no whole replica on this store"};
+    return Error{"range " + hex_id(id.value) + " has no whole replica on this store"};
   }
   const ReplicaId self = range->id();
   if (range->raft().config().all_voters() == std::vector{self}) return {};

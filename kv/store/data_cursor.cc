@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "config/base/hex.h"
 #include "kv/store/data_store.h"
 
 namespace skald::store {
@@ -58,7 +59,7 @@ Result<DataSnapshot::Chunk> DataSnapshot::read(Part part, std::string_view from,
                                                std::uint64_t max_bytes) {
   const std::lock_guard lock(mutex_);
   if (snapshot_ == nullptr) {
-    return Error{"the snapshot of range " + std::to_string(record_.range.value) + " has ended"};
+    return Error{"the snapshot of range " + hex_id(record_.range.value) + " has ended"};
   }
   Result<std::unique_ptr<EngineCursor>> cursor = engine_.cursor(snapshot_.get());
   if (!cursor) return cursor.error();

@@ -5,6 +5,7 @@
 
 #include "config/base/assert.h"
 #include "config/base/coding.h"
+#include "config/base/hex.h"
 
 namespace skald::store {
 
@@ -37,7 +38,7 @@ Status DataStore::load() {
   for (const auto& [range, applied] : catalog_.applied()) {
     const auto replica = catalog_.replicas().find(range);
     if (replica == catalog_.replicas().end()) {
-      return Error{"the data store has an applied index of range " + std::to_string(range.value) +
+      return Error{"the data store has an applied index of range " + hex_id(range.value) +
                    " but no replica of it"};
     }
     flushed_[range] = {replica->second.replica, applied};

@@ -8,6 +8,7 @@
 #include <mutex>
 #include <utility>
 
+#include "config/base/hex.h"
 #include "kv/store/database.h"
 #include "kv/store/last_synced.h"
 #include "kv/store/log_codec.h"
@@ -352,8 +353,8 @@ Result<std::vector<LogEntry>> DiskLogStore::entries(const ReplicaKey& who, std::
   }
   if (!at->status().ok()) return database_->poison(database_->explain("read", at->status()));
   if (index < to) {
-    return broken("entry " + std::to_string(index) + " of range " +
-                  std::to_string(who.range.value) + " is missing");
+    return broken("entry " + std::to_string(index) + " of range " + hex_id(who.range.value) +
+                  " is missing");
   }
   return result;
 }

@@ -152,9 +152,10 @@ BOOST_AUTO_TEST_CASE(each_flipped_bit_is_refused_or_harmless) {
         ++refused;
         const std::string& message = node.error().message;
         const std::string name = path.substr(path.rfind('/') + 1);
-        BOOST_TEST((contains(message, name) || contains(message, "group commit") ||
-                    contains(message, "stores/inbox: the data of range 1 is at log index")),
-                   path << ": " << message);
+        BOOST_TEST(
+            (contains(message, name) || contains(message, "group commit") ||
+             contains(message, "stores/inbox: the data of range 0000000000000001 is at log index")),
+            path << ": " << message);
         BOOST_TEST(contains(message, "Choices: "), path << ": " << message);
         continue;
       }
