@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "actors/entropy.h"
+#include "config/base/hex.h"
 #include "kv/range/backup_file.h"
 #include "kv/store/files.h"
 
@@ -118,10 +119,23 @@ class Backup {
         }
       }
       if (open && is_whole()) return {};
+      if (open) {
+        // The copy of a range from before its split overlaps that of the new half.
+        for (auto& [id, copy] : copies_) close(copy);
+        copies_.clear();
+        number_ = actors::random_u64();
+        why = Error{"ranges are being split"};
+      }
       if (Steady::now() > give_up) return Error{"not all ranges can be copied: " + why.message};
       std::this_thread::sleep_for(kAgain);
     }
     return Error{"interrupted"};
+  }
+
+  /// If this fails, the copy ends by itself a little later.
+  void close(Copy& copy) const {
+    copy.question.closes = true;
+    static_cast<void>(ask_(copy.question));
   }
 
   Status open_copy(const admin::RangeSeen& range) {
@@ -172,15 +186,18 @@ class Backup {
       for (Copy*& copy : open) {
         if (interrupted != 0) return Error{"interrupted"};
         auto page = read(copy->question);
-        if (!page) return page.error();
+        if (!page) {
+          return Error{"range " + hex_id(copy->question.range.value) +
+                       " cannot be read to its end: " + page.error().message +
+                       ". Start the backup again"};
+        }
         if (!page->records.empty()) {
           const range::BackupRecords block{copy->head.number, std::move(page->records)};
           if (Status s = file_.write(writer_.add(block)); !s) return s;
         }
         copy->question.from = std::move(page->next);
         if (copy->question.from.empty()) {
-          copy->question.closes = true;
-          static_cast<void>(ask_(copy->question));  // otherwise it ends by itself
+          close(*copy);
           copy = nullptr;
         }
         const std::chrono::duration<double> due(static_cast<double>(file_.bytes()) /
@@ -206,7 +223,7 @@ class Backup {
   const Ask& ask_;
   NewFile& file_;
   const std::uint64_t bytes_per_second_;
-  const std::uint64_t number_ = actors::random_u64();
+  std::uint64_t number_ = actors::random_u64();
   const std::vector<admin::RangeSeen> no_ranges_;
   std::map<RangeId, Copy> copies_;
   range::BackupWriter writer_;
