@@ -283,7 +283,9 @@ class Loader {
   bool is_without_effect(const Setting& setting) {
     const bool of_store = setting.section.starts_with(std::string(kStoreSection) + ".");
     std::string_view why;
-    if (of_store && setting.section.ends_with(".balancer.recovery")) {
+    const bool is_recovery = setting.section.ends_with(".balancer.recovery") ||
+                             setting.section.ends_with(".balancer.RecoveryBalancer");
+    if (of_store && is_recovery) {
       why =
           "is deprecated and does nothing: `skald ctl recover` brings back ranges that have lost "
           "most of their replicas";

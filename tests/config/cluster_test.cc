@@ -132,6 +132,8 @@ BOOST_AUTO_TEST_CASE(balancers_of_a_store) {
   BOOST_TEST(
       contains(outcome(kNode + recovery),
                "node.toml:6: [store.dist.balancer.recovery] is deprecated and does nothing"));
+  BOOST_TEST(contains(outcome(kNode + "[store.inbox.balancer.RecoveryBalancer]\nenabled = true"),
+                      "is deprecated and does nothing"));
   BOOST_TEST(contains(outcome("[store.dist.balancer.range_lead]\nenabled = true"),
                       "did you mean [store.dist.balancer.range_leader]?"));
   BOOST_TEST(contains(outcome("[store.dist.balancer]\nrange_leader = true"), "must be a section"));
