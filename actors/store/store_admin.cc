@@ -35,6 +35,18 @@ void add_members(const range::Descriptor& descriptor, admin::RangeSeen& to) {
   }
 }
 
+/// A joint configuration counts before it is applied. When its new voters are lost, it never is:
+/// `skald ctl recover` has to see that.
+void add_pending_voters(const range::Range& range, admin::RangeSeen& to) {
+  const raft::Config& config = range.raft().config();
+  if (!config.joint()) return;
+  to.changing = true;
+  to.voters.clear();
+  for (const ReplicaId voter : config.voters) {
+    if (const auto store = range.store_of(voter)) to.voters.push_back(node_of(*store));
+  }
+}
+
 }  // namespace
 
 /// All ranges of this kind, wherever they are, in the order of their keys.
@@ -59,6 +71,7 @@ RangesSeen StoreActor::look(LookWanted wanted) {
       continue;
     }
     one.leader = node_of(here->store_of(here->raft().leader()).value_or(range::StoreId{}));
+    add_pending_voters(*here, one);
     one.here = true;
     one.applied = here->applier().applied().index;
     one.last = here->raft().last_index();
@@ -133,7 +146,7 @@ admin::Part StoreActor::part(const admin::RecoverRange& command, const std::stri
   if (const Status done = host_->recover(command.range); !done) {
     return {admin::Refused{done.error().message}, {}};
   }
-  spdlog::warn("store {}: range {:x}: an operator lets the copy here go on alone", name(),
+  spdlog::warn("store {}: range {:016x}: an operator lets the copy here go on alone", name(),
                command.range.value);
   return {admin::Done{command.store + " " + admin::hex(command.range.value) +
                       " goes on with the copy of " + node_.options.node.name},
@@ -144,8 +157,8 @@ admin::Answer StoreActor::skip(const admin::SkipEntry& command) {
   if (const Status done = host_->pass_over(command.range, command.entry); !done) {
     return admin::Refused{done.error().message};
   }
-  spdlog::warn("store {}: range {:x}: an operator leaves out entry {}", name(), command.range.value,
-               command.entry);
+  spdlog::warn("store {}: range {:016x}: an operator leaves out entry {}", name(),
+               command.range.value, command.entry);
   return admin::Done{command.store + " " + admin::hex(command.range.value) +
                      ": this node's copy goes on without the entry"};
 }

@@ -19,6 +19,22 @@ constexpr std::uint64_t kStillUs = 700'000;
 /// A former leader that is well has answered by then.
 constexpr std::uint64_t kFormerLeaderMs = 200;
 
+/// The answer to `skald ctl split` or `transfer`.
+admin::Answer for_operator(range::Outcome outcome, bool is_split) {
+  if (outcome == range::Outcome::kDone) {
+    return admin::Done{is_split ? "it is two ranges now"
+                                : "the range's leader has asked that node to take over"};
+  }
+  if (outcome == range::Outcome::kUnknown) {
+    return admin::Refused{
+        "the range has lost its leader; the command may still take effect, see `skald ctl ranges`"};
+  }
+  if (outcome == range::Outcome::kInvalid && is_split) {
+    return admin::Refused{"this range is too narrow to be split"};
+  }
+  return admin::Refused{std::string("the range's leader refuses: ") + range::describe(outcome)};
+}
+
 }  // namespace
 
 /// The node whose store leads the range; 0: this one, or nobody knows. `guess` is the asker's.
@@ -135,17 +151,9 @@ void StoreActor::answer(const range::RangeReady::Answer& answer) {
     case Ask::From::balancer:
       send(ask.who, RangeManaged{ask.range, answer.reply.outcome});
       return;
-    case Ask::From::admin: {
-      admin::Answer told =
-          admin::Done{ask.is_split ? "it is two ranges now"
-                                   : "the range's leader has asked that node to take over"};
-      if (answer.reply.outcome != range::Outcome::kDone) {
-        told = admin::Refused{std::string("the range's leader refuses: ") +
-                              range::describe(answer.reply.outcome)};
-      }
-      send(ask.who, Commanded{ask.id, std::move(told)});
+    case Ask::From::admin:
+      send(ask.who, Commanded{ask.id, for_operator(answer.reply.outcome, ask.is_split)});
       return;
-    }
     case Ask::From::begun_life:
       if (answer.reply.outcome == range::Outcome::kDone) lives_.known();
       return;
