@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -21,6 +22,8 @@ struct Balancer {
   /// How long a command has to be wanted before it leaves.
   std::uint64_t patience_us = 0;
   std::function<std::vector<Command>(const View&)> plan;
+  /// Of a plug-in: why plan() has given up for good; empty while it works. Same thread as plan().
+  std::shared_ptr<const std::string> failure = nullptr;
 };
 
 /// `may_split`: not for dist and retain, of which every node has everything anyway.

@@ -4,7 +4,8 @@
 // Once a second, the node asks it for each kind of store ("dist", "inbox", "retain"). It sees all
 // ranges and nodes and may answer with one command, which the node carries out if its own store
 // leads that range. All nodes should have the same library, and come to the same answer. Everything
-// that it is given is valid during the call only.
+// that it is given is valid during the call only. Calls come from different threads, one at a time.
+// A library that has not returned after about 10 s is switched off.
 //
 // This header is C, and may be copied into other projects. The version grows when anything in it
 // changes; a library of another version is not used.

@@ -13,6 +13,7 @@
 #include <string>
 #include <string_view>
 
+#include "actors/cluster/balancer_library.h"
 #include "actors/fail_points.h"
 #include "actors/node.h"
 #include "actors/store/restore.h"
@@ -131,6 +132,11 @@ int run_node(const NodeArguments& arguments) {
     }
     for (const std::string& line : (*users)->warnings()) {
       std::fprintf(stderr, "warning: %s\n", skald::config::escaped(line).c_str());
+    }
+    for (const std::string& path : loaded->options.cluster.balancer_libraries) {
+      if (const auto opened = skald::actors::open_balancer(path, "dist"); !opened) {
+        std::fprintf(stderr, "warning: %s\n", opened.error().message.c_str());
+      }
     }
     const auto unreadable = skald::tools::unreadable_for_service(loaded->options);
     for (const std::string& line : unreadable) {

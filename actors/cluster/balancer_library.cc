@@ -4,13 +4,18 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
+#include <chrono>
 #include <exception>
+#include <future>
+#include <map>
 #include <memory>
+#include <mutex>
 #include <optional>
+#include <system_error>
+#include <thread>
 #include <utility>
 #include <vector>
 
-#include "actors/clock.h"
 #include "balancers/skald_balancer.h"
 
 namespace skald::actors {
@@ -20,11 +25,30 @@ using balancers::Command;
 using balancers::View;
 using range::StoreId;
 
+using Balance = decltype(&skald_balance);
+using Wanted = Result<std::optional<Command>>;
+
+/// The control loop waits for so long for a call that it has just begun.
+constexpr std::chrono::milliseconds kWaitForCall{20};
+
+/// Of one kind of store.
 struct Library {
   std::string path;
-  decltype(&skald_balance) balance = nullptr;
-  bool is_off = false;
+  std::string kind;
+  Balance balance = nullptr;
+  std::future<Wanted> call = {};  ///< not valid: none is under way
+  unsigned looks = 0;             ///< since it began
+  std::string failure = {};
 };
+
+/// One call at a time for each library, whichever kind of store asks. Never destroyed: a call may
+/// outlast the program's end.
+std::mutex& turn_of(Balance balance) {
+  static std::mutex guard;
+  static auto* const turns = new std::map<Balance, std::mutex>;
+  const std::lock_guard lock(guard);
+  return (*turns)[balance];
+}
 
 /// A View as the library sees it; the C structs point into it.
 class Picture {
@@ -86,37 +110,51 @@ Result<Command> command_of(const skald_command& from, const View& view) {
       range::ChangeReplicas{{stores.begin(), first_learner}, {first_learner, stores.end()}}};
 }
 
-/// Calls the library once. Absent: it wants nothing. An Error: it failed, was slow, or asked for
-/// something impossible.
-Result<std::optional<Command>> ask(const Library& library, const View& view,
-                                   const std::string& kind) {
+/// Calls the library once. Absent: it wants nothing. An Error: it failed, or asked for something
+/// impossible.
+Wanted ask(Balance balance, const View& view, const std::string& kind) {
   const Picture picture(view, kind);
   skald_command command{};
-  const std::uint64_t begin_us = Clock::monotonic_us();
   try {
-    const int failure = library.balance(picture.get(), &command);
+    const std::lock_guard turn(turn_of(balance));
+    const int failure = balance(picture.get(), &command);
     if (failure != 0) return Error{"it failed with " + std::to_string(failure)};
   } catch (const std::exception& exception) {
     return Error{std::string("it threw: ") + exception.what()};
   } catch (...) {
     return Error{"it threw something"};
   }
-  const std::uint64_t took_us = Clock::monotonic_us() - begin_us;
-  if (took_us > kBalancerPatienceUs)
-    return Error{"it took " + std::to_string(took_us / 1000) + " ms"};
   if (command.action == SKALD_NOTHING) return std::optional<Command>{};
   Result<Command> wanted = command_of(command, view);
   if (!wanted) return wanted.error();
   return std::optional<Command>{std::move(*wanted)};
 }
 
-std::vector<Command> plan(Library& library, const View& view, const std::string& kind) {
-  if (library.is_off) return {};
-  Result<std::optional<Command>> wanted = ask(library, view, kind);
+/// A late answer does no harm: its command names the epoch that the library has seen.
+Wanted ask_or_collect(Library& library, const View& view) {
+  const bool begins = !library.call.valid();
+  if (begins) {
+    std::packaged_task<Wanted(Balance, const View&, const std::string&)> task(ask);
+    library.call = task.get_future();
+    library.looks = 0;
+    try {
+      std::thread(std::move(task), library.balance, view, library.kind).detach();
+    } catch (const std::system_error& error) {
+      return Error{std::string("there is no thread for it: ") + error.what()};
+    }
+  }
+  const auto wait = begins ? kWaitForCall : std::chrono::milliseconds{0};
+  if (library.call.wait_for(wait) == std::future_status::ready) return library.call.get();
+  if (++library.looks >= kBalancerPatienceLooks) return Error{"it does not answer"};
+  return std::optional<Command>{};
+}
+
+std::vector<Command> plan(Library& library, const View& view) {
+  if (!library.failure.empty()) return {};
+  Wanted wanted = ask_or_collect(library, view);
   if (!wanted) {
-    library.is_off = true;
-    spdlog::error("balancer {}: {}; it is switched off until this node starts again", library.path,
-                  wanted.error().message);
+    library.failure = wanted.error().message + "; it is switched off until this node starts again";
+    spdlog::error("balancer {}.{}: {}", library.kind, library.path, library.failure);
     return {};
   }
   return *wanted ? std::vector{std::move(**wanted)} : std::vector<Command>{};
@@ -126,11 +164,13 @@ std::vector<Command> plan(Library& library, const View& view, const std::string&
 
 /// The library stays loaded: its code may be in use until the process ends.
 Result<balancers::Balancer> open_balancer(const std::string& path, const std::string& kind) {
-  void* const handle = dlopen(path.c_str(), RTLD_NOW | RTLD_LOCAL);
+  // Without a slash, dlopen() would search the system's libraries, not the working directory.
+  const std::string file = path.starts_with('/') ? path : "./" + path;
+  void* const handle = dlopen(file.c_str(), RTLD_NOW | RTLD_LOCAL);
   if (handle == nullptr) return Error{"balancer " + path + ": " + dlerror()};
   const auto* version = static_cast<const int*>(dlsym(handle, "skald_balancer_version"));
-  auto library = std::make_shared<Library>(Library{path, nullptr, false});
-  library->balance = reinterpret_cast<decltype(&skald_balance)>(dlsym(handle, "skald_balance"));
+  auto library = std::make_shared<Library>(Library{path, kind});
+  library->balance = reinterpret_cast<Balance>(dlsym(handle, "skald_balance"));
   if (version == nullptr || library->balance == nullptr) {
     return Error{"balancer " + path + ": skald_balancer_version or skald_balance is missing"};
   }
@@ -138,8 +178,11 @@ Result<balancers::Balancer> open_balancer(const std::string& path, const std::st
     return Error{"balancer " + path + ": made for version " + std::to_string(*version) +
                  " of skald_balancer.h; this is version " + std::to_string(SKALD_BALANCER_VERSION)};
   }
-  return balancers::Balancer{
-      path, true, 0, [library, kind](const View& view) { return plan(*library, view, kind); }};
+  return balancers::Balancer{path,
+                             true,
+                             0,
+                             [library](const View& view) { return plan(*library, view); },
+                             {library, &library->failure}};
 }
 
 }  // namespace skald::actors

@@ -1,11 +1,11 @@
 // A user's own balancer, from a shared library (balancers/skald_balancer.h).
 //
-// It runs on the control loop and must not wait for anything. One that fails, throws, takes longer
-// than kBalancerPatienceUs or answers nonsense is switched off, with a line in the log; the node
-// goes on.
+// Each call of the library gets a thread of its own, because the control loop must go on whatever
+// the library does. The loop waits a moment for the answer; a later one counts at the next look.
+// A library that fails, throws, answers nonsense or not at all is switched off, with a line in the
+// log; the node goes on.
 #pragma once
 
-#include <cstdint>
 #include <string>
 
 #include "balancers/balancer.h"
@@ -13,7 +13,9 @@
 
 namespace skald::actors {
 
-inline constexpr std::uint64_t kBalancerPatienceUs = 100'000;
+/// A call may last for so many looks, about a second each. A time would run out while the whole
+/// process stands still.
+inline constexpr unsigned kBalancerPatienceLooks = 10;
 
 /// `kind`: "dist", "inbox" or "retain". An Error says why the library cannot be used.
 Result<balancers::Balancer> open_balancer(const std::string& path, const std::string& kind);

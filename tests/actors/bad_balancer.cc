@@ -1,4 +1,6 @@
 // A balancer that fails in the way that BAD_BALANCER names; without it, the first store is to lead.
+#include <unistd.h>
+
 #include <cstdlib>
 #include <stdexcept>
 #include <string_view>
@@ -11,6 +13,10 @@ int skald_balance(const skald_view* view, skald_command* command) {
   const char* const fault = std::getenv("BAD_BALANCER");
   const std::string_view what = fault == nullptr ? "" : fault;
   if (what == "throw") throw std::runtime_error("no idea");
+  if (what == "hang") {
+    char byte = 0;
+    return static_cast<int>(read(std::atoi(std::getenv("BAD_BALANCER_PIPE")), &byte, 1));
+  }
   if (what == "fail") return 7;
   if (what == "no such range") *command = {SKALD_TRANSFER, 999, {view->self}, 1, 0};
   if (what == "no vote") *command = {SKALD_TRANSFER, view->ranges[0].id, {4}, 1, 0};

@@ -1,8 +1,12 @@
 // Balancers from shared libraries: the example does what it says; faulty ones are switched off.
 #include "actors/cluster/balancer_library.h"
 
+#include <unistd.h>
+
 #include <boost/test/unit_test.hpp>
+#include <chrono>
 #include <cstdlib>
+#include <future>
 
 #include "tests/balancers/scene.h"
 
@@ -31,12 +35,32 @@ std::string library(const std::string& name) {
   return std::string(folder) + "/" + name + ".so";
 }
 
+/// A pipe on which the bad balancer waits for as long as it is open.
+struct Hanging {
+  Hanging() {
+    BOOST_REQUIRE(pipe(ends) == 0);
+    setenv("BAD_BALANCER", "hang", 1);
+    setenv("BAD_BALANCER_PIPE", std::to_string(ends[0]).c_str(), 1);
+  }
+  ~Hanging() { close(ends[1]); }
+  int ends[2] = {};
+};
+
+/// On a busy machine the answer comes with a later look.
+std::vector<Command> answer_of(const balancers::Balancer& balancer) {
+  for (;;) {
+    std::vector<Command> commands = balancer.plan(scene());
+    if (!commands.empty() || !balancer.failure->empty()) return commands;
+    std::promise<void>().get_future().wait_for(std::chrono::seconds(1));
+  }
+}
+
 BOOST_AUTO_TEST_SUITE(balancer_library)
 
 BOOST_AUTO_TEST_CASE(the_example_keeps_leaders_off_node2) {
   const auto balancer = open_balancer(library("keep_leaders_off"), "inbox");
   BOOST_REQUIRE_MESSAGE(balancer.ok(), (balancer ? "" : balancer.error().message));
-  const std::vector<Command> commands = balancer->plan(scene());
+  const std::vector<Command> commands = answer_of(*balancer);
   BOOST_REQUIRE(commands.size() == 1U);
   BOOST_CHECK(commands.front().range == RangeId{7});
   BOOST_CHECK(std::get<range::TransferTo>(commands.front().body).store == range::StoreId{1});
@@ -47,11 +71,23 @@ BOOST_AUTO_TEST_CASE(a_faulty_one_is_switched_off) {
     const auto balancer = open_balancer(library("bad_balancer"), "inbox");
     BOOST_REQUIRE(balancer.ok());
     setenv("BAD_BALANCER", fault, 1);
-    BOOST_TEST(balancer->plan(scene()).empty(), fault);
+    BOOST_TEST(answer_of(*balancer).empty(), fault);
+    BOOST_TEST(!balancer->failure->starts_with("it does not answer"), fault);
     setenv("BAD_BALANCER", "", 1);
     BOOST_TEST(balancer->plan(scene()).empty());  // nobody asks it any more
-    BOOST_TEST(open_balancer(library("bad_balancer"), "inbox")->plan(scene()).size() == 1U);
+    BOOST_TEST(answer_of(*open_balancer(library("bad_balancer"), "inbox")).size() == 1U);
   }
+}
+
+BOOST_AUTO_TEST_CASE(one_that_does_not_return_is_switched_off) {
+  const Hanging hanging;
+  const auto balancer = open_balancer(library("bad_balancer"), "inbox");
+  BOOST_REQUIRE(balancer.ok());
+  for (unsigned look = 0; look < kBalancerPatienceLooks; ++look) {
+    BOOST_TEST(balancer->failure->empty());
+    BOOST_TEST(balancer->plan(scene()).empty());
+  }
+  BOOST_TEST(balancer->failure->starts_with("it does not answer"));
 }
 
 BOOST_AUTO_TEST_CASE(what_is_no_balancer_is_refused) {

@@ -1,5 +1,5 @@
 // A balancer that keeps leaders of ranges off the node that KEEP_LEADERS_OFF names, for example one
-// with a slow disk. Switch `range_leader` off, which would bring them back.
+// with a slow disk. Switch the balancer `inbox.range_leader` off, which would bring them back.
 //
 //   cc -shared -fPIC -I balancers tools/examples/keep_leaders_off.c -o keep_leaders_off.so
 #include <stdlib.h>
