@@ -168,6 +168,11 @@ class PageTest(unittest.TestCase):
         made.data["too_little"] = ["faults: 1 of 9"]
         self.assertIn("proves nothing", page.page(made.data))
 
+    def test_remarks_stand_beside_the_verdict(self):
+        made = record()
+        made.data["remarks"] = ["The time was too short for: kills."]
+        self.assertIn("too short for: kills", page.verdict(made.data))
+
     def test_waits_count_while_the_node_has_no_trouble_of_its_own(self):
         made = record()
         self.assertEqual(made.longest_wait(), (1.5, 0, 30.0))

@@ -150,4 +150,6 @@ async def campaign(scene, minutes, kinds, settle):
             scene.history.acked, ", %d PROBLEMS" % len(scene.record.data["problems"])
             if scene.record.data["problems"] else ""), flush=True)
     if number < len(kinds):
-        print("the time was too short for: %s" % ", ".join(sorted(set(bag))), flush=True)
+        remark = "The time was too short for: %s." % ", ".join(sorted(set(bag)))
+        scene.record.data["remarks"].append(remark)
+        print(remark, flush=True)

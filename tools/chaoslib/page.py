@@ -18,11 +18,11 @@ STYLE = """
 :root { --paper:#fff; --ink:#1d2430; --soft:#5d6778; --line:#d9dee7; --panel:#f5f7fa;
   --pause:#e9edf4; --good:#1a7f4b; --good-bg:#e3f4ea; --bad:#b3261e; --bad-bg:#fbe6e4;
   --served:#bfe3cd;
-  --trouble:#c3cad5; --waited:#e08a00; --fault:#5b6b86; --load:#7aa2e3;
+  --trouble:#c3cad5; --waited:#f0c419; --fault:#5b6b86; --load:#7aa2e3;
   --n0:#2f6fd0; --n1:#e2792b; --n2:#7b4fb5; --n3:#1c9a94; --n4:#b8932a; --n5:#c2527f; }
 @media (prefers-color-scheme: dark) { :root { --paper:#14181f; --ink:#e6eaf1; --soft:#9aa5b6;
   --line:#303846; --panel:#1c222c; --good:#6bd49a; --good-bg:#17362a; --bad:#ff8f85;
-  --bad-bg:#45201d; --served:#27553c; --trouble:#4b5565; --waited:#f0a93a; --fault:#8b9cb8;
+  --bad-bg:#45201d; --served:#27553c; --trouble:#4b5565; --waited:#f5d547; --fault:#8b9cb8;
   --load:#4670b5; --pause:#232a36; --n0:#6ea0ee; --n1:#f0985a;
   --n2:#ab86de; --n3:#4cc4be; --n4:#d6b755; --n5:#e083a8; } }
 * { box-sizing:border-box; }
@@ -102,7 +102,7 @@ def verdict(data):
         title += ", but not all is promised" if kind == "good" else ""
         text += (" %s it lost, doubled or forgot something that it does not promise to keep."
                  % ("Once" if excused == 1 else count(excused) + " times"))
-    missing = "".join("<p>%s</p>" % ESCAPE(line) for line in data["too_little"])
+    missing = "".join("<p>%s</p>" % ESCAPE(line) for line in data["too_little"] + data["remarks"])
     return '<div class="verdict %s"><h1>%s</h1><p>%s</p>%s</div>' % (
         kind, ESCAPE(title), ESCAPE(text), missing)
 
@@ -161,11 +161,14 @@ def promises(data):
             state = ("not kept %s; not promised: " + excuse if excuse else "broken %s") % (
                 "once" if one["violations"] == 1 else count(one["violations"]) + " times")
         style = "good-text" if not one["violations"] else "soft" if excuse else "bad-text"
-        rows.append('<tr><td>%s</td><td>%s</td><td class="number">%s</td><td class="%s">%s</td>'
-                    "</tr>" % (name, ESCAPE(PROMISES[name]), count(one["judged"]), style,
-                               ESCAPE(state)))
+        rows.append('<tr><td>%s</td><td>%s</td><td class="number">%s</td><td class="number">%s</td>'
+                    '<td class="%s">%s</td></tr>' % (
+                        name, ESCAPE(PROMISES[name]), count(one["judged"]), count(one["excused"]),
+                        style, ESCAPE(state)))
     return ("<h2>What was promised, and checked</h2><table><tr><th></th><th>promise</th>"
-            '<th class="number">checked</th><th>result</th></tr>%s</table>' % "".join(rows))
+            '<th class="number">checked</th><th class="number">excused</th><th>result</th></tr>%s'
+            "</table><small>Excused: the promise did not apply, for example because the session "
+            "had ended.</small>" % "".join(rows))
 
 
 def faults(data):

@@ -54,7 +54,7 @@ PLANTS = {
         ("I9", "I1"), "kills,standstills"),
     "retained-back": Plant(
         "old retained messages come back, from nodes that are behind or clients that repeat them",
-        ["guard 112", "guard 113", "guard 403", "delay 4 200"], ("I4", "I5"), "kills,standstills"),
+        ["guard 112", "guard 113", "guard 403", "delay 4 120"], ("I4", "I5"), "kills,standstills"),
 }
 
 
@@ -81,6 +81,7 @@ def prove(args, one_run):
         mine = copy.copy(args)
         mine.plant, mine.workloads = name, planted.workloads
         mine.faults = planted.faults.split(",")
+        mine.report = report_of(args.report, name, len(names) > 1)
         mine.has_links = "partitions" in planted.faults
         results.append((name, *search(mine, planted, seed, one_run)))
         outcome = "as it should be" if results[-1][1] else "NOT FOUND"
@@ -92,13 +93,19 @@ def prove(args, one_run):
     return 0 if all(is_right for _, is_right, _, _ in results) else 1
 
 
+def report_of(wanted, name, is_one_of_several):
+    if not wanted:
+        return os.path.join(ROOT, "build", "chaos", "planted-%s.html" % name)
+    stem, extension = os.path.splitext(wanted)
+    return "%s-%s%s" % (stem, name, extension) if is_one_of_several else wanted
+
+
 def search(args, planted, seed, one_run):
     """(whether it came out as it should, invariants that were broken, runs)"""
     found = []
     for number in range(TRIES):
         print("\n== %s: %s" % (args.plant, planted.what), flush=True)
         args.checker_option = list(args.checker_option)
-        args.report = os.path.join(ROOT, "build", "chaos", "planted-%s.html" % args.plant)
         _, summary = one_run(args, seed + number)
         tallies = summary["invariants"] if summary else {}
         found = [name for name, one in tallies.items() if one["violations"]]

@@ -194,7 +194,10 @@ class Probes:
                 ("transient", ["p/t/+"], 1, False), ("queue-a", ["p/q/+"], 1, True),
                 ("queue-b", ["p/q/+"], 1, True), ("queue-c", ["p/q/+"], 2, True),
                 ("once", ["p/e/+"], 2, True), ("once-t", ["p/e/+"], 2, False))]
-        self.receivers.append(Receiver(world, 0, "p-watch", ["p/w/+"], 2, True, self._will))
+        # One at each node: a client whose node has lost its power does not notice that.
+        self.receivers += [
+            Receiver(world, node, "p-watch-%d" % node, ["p/w/+"], 2, True, self._will)
+            for node in nodes]
         self.mourned = [Mourned(world, node, delay, returns) for node in nodes
                         for delay, returns in ((0, False), (1, False), (5, False), (6, True))]
         self.faults = []

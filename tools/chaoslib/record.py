@@ -37,7 +37,7 @@ class Record:
             "date": time.strftime("%Y-%m-%d %H:%M"), "began_us": int(self.began * 1e6),
             "faults": [], "samples": [], "leaders": [], "waits": [], "pauses": [],
             "problems": [], "counts": {}, "acked": 0, "checker": None, "stories": [],
-            "not_promised": {}, "too_little": []}
+            "not_promised": {}, "too_little": [], "remarks": []}
 
     def now(self):
         return round(time.monotonic() - self.began, 3)

@@ -5,10 +5,12 @@ finish(); whatever it does is decided by the world's seeded random source and by
 """
 
 import asyncio
+import contextlib
 import random
 
 from .client import Connection, Store, Will, connect  # noqa: F401 (Connection: for readers)
 from .history import now_us
+from .nodes import RunFailed
 
 PERSISTENT = 3600
 FULL_RATE = 400  # from this rate of W1 on, the other workloads run at full speed, too
@@ -398,12 +400,20 @@ class Retained:
         finally:
             connection.abort()
 
+    async def _last_scan(self, client, topic_filter):
+        """A node may still be turning clients away."""
+        for _ in range(60):
+            with contextlib.suppress(OSError):
+                return await self.scan(client, topic_filter, 2.5)
+            await asyncio.sleep(0.5)
+        raise RunFailed("the broker lets no client in, 30 s after the last fault")
+
     async def finish(self):
         """After the last fault each topic is read once more."""
         for n in range(4):
-            await self.scan("w3-last-%d" % n, "w3/%d/+" % n, 2.5)
+            await self._last_scan("w3-last-%d" % n, "w3/%d/+" % n)
         await asyncio.gather(*[
-            self.scan("w3-last-" + t.replace("/", "-"), t, 2.5) for t in self.topics])
+            self._last_scan("w3-last-" + t.replace("/", "-"), t) for t in self.topics])
 
 
 class Wills:
