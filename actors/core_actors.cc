@@ -19,15 +19,11 @@ void CoreActors::watch(const caf::actor& actor) {
   watched_.emplace_back(actor.address(), local == nullptr ? "?" : local->name());
 }
 
-std::string CoreActors::look() {
-  std::string dead;
-  take_mail(std::chrono::milliseconds(0), [&](const caf::down_msg& down) {
-    dead = "unknown";
-    for (const auto& [watched, name] : watched_) {
-      if (watched == down.source) dead = name;
-    }
-  });
-  return dead;
+std::string CoreActors::name_of(const caf::actor_addr& actor) const {
+  for (const auto& [watched, name] : watched_) {
+    if (watched == actor) return name;
+  }
+  return "unknown";
 }
 
 bool CoreActors::stop(const std::vector<caf::actor>& actors,

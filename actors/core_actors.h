@@ -45,8 +45,17 @@ class CoreActors {
 
   /// Its unexpected end is told by look().
   void watch(const caf::actor& actor);
-  /// The unexpected end of an actor, if there was one: its name, or empty.
-  std::string look();
+  /// Takes all mail. Returns the name of an actor that has ended unexpectedly, or nothing.
+  /// `handlers` are for the other messages: CAF sets aside a message that one take_mail() does not
+  /// handle, and the next one would not see it.
+  template <class... Handlers>
+  std::string look(Handlers... handlers) {
+    std::string dead;
+    const auto on_down = [&](const caf::down_msg& down) { dead = name_of(down.source); };
+    while (take_mail(std::chrono::milliseconds(0), on_down, handlers...)) {
+    }
+    return dead;
+  }
 
   /// Sends Stop to all and waits for their answers, `meanwhile` being called now and then; false
   /// when one is late.
@@ -55,6 +64,7 @@ class CoreActors {
   bool wait_for_end();
 
  private:
+  std::string name_of(const caf::actor_addr& actor) const;
   void forget(const caf::actor_addr& gone);
 
   std::vector<std::pair<caf::actor_addr, std::string>> watched_;

@@ -21,8 +21,8 @@
 #include "actors/rpc/network.h"
 #include "config/base/cluster_id.h"
 #include "config/options.h"
+#include "kv/landscape/known_node.h"
 #include "kv/landscape/landscape.h"
-#include "kv/landscape/removed_node.h"
 #include "kv/range/load.h"
 #include "kv/range/reply.h"
 #include "kv/range/store_host.h"
@@ -243,9 +243,13 @@ struct ConsoleOpened {
 /// nodes to take its clients. Answered by HandedOver, after a moment at the latest.
 struct HandOver {};
 struct HandedOver {};
+/// Cluster -> node: the other nodes of the cluster, to be kept in the data directory.
+struct MembersMet {
+  std::vector<landscape::KnownNode> all;
+};
 /// Cluster -> node: to be kept in the data directory. Answered by RemovalsKept.
 struct NodesRemoved {
-  std::vector<landscape::RemovedNode> all;
+  std::vector<landscape::KnownNode> all;
 };
 struct RemovalsKept {
   std::size_t count = 0;
@@ -365,6 +369,7 @@ CAF_ADD_TYPE_ID(skald, (skald::actors::ClusterSeen))
 CAF_ADD_TYPE_ID(skald, (skald::actors::RangesSeen))
 CAF_ADD_TYPE_ID(skald, (skald::actors::Commanded))
 CAF_ADD_TYPE_ID(skald, (skald::actors::NodesRemoved))
+CAF_ADD_TYPE_ID(skald, (skald::actors::MembersMet))
 CAF_ADD_TYPE_ID(skald, (skald::actors::RemovalsKept))
 CAF_ADD_TYPE_ID(skald, (skald::actors::OperatorCommand))
 CAF_ADD_TYPE_ID(skald, (skald::actors::HandOver))
@@ -435,6 +440,7 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::ClusterSeen)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::RangesSeen)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::Commanded)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::NodesRemoved)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::MembersMet)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::RemovalsKept)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::OperatorCommand)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::HandOver)

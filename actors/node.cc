@@ -35,6 +35,7 @@
 #include "actors/store/store_actor.h"
 #include "config/file.h"
 #include "kv/store/data_directory.h"
+#include "kv/store/files.h"
 #include "mqtt/auth/load_directory.h"
 
 namespace skald::actors {
@@ -243,9 +244,8 @@ class Node {
     rules_.look();
     state_.listeners.warn_of_ends(static_cast<std::int64_t>(state_.clock.now_ms() / 1000));
     queue_watch_.look(state_.queue_memory);
-    core_.take_mail(std::chrono::milliseconds(0),
-                    [this](const NodesRemoved& removed) { membership_.keep(removed); });
-    return core_.look();
+    return core_.look([this](const MembersMet& members) { membership_.keep(members); },
+                      [this](const NodesRemoved& removed) { membership_.keep(removed); });
   }
 
  private:
@@ -294,8 +294,22 @@ class Node {
   /// Those that run from the start of the control loop on.
   std::vector<caf::actor> observers() const { return {monitor_, state_.admin}; }
 
+  /// A node of a cluster begins anew when its disk has failed. It must not end then, because no
+  /// service manager starts a node that has refused its data. False: waiting does not help.
+  bool wait_for_disk(const Error& error) {
+    if (!store::is_refusal_of_disk(error) || told_to_end()) return false;
+    if (state_.waits_for.set("waiting for a disk that accepts writes")) {
+      spdlog::error("{}; trying again every second", error.message);
+    }
+    std::this_thread::sleep_for(std::chrono::seconds(1));
+    return true;
+  }
+
   Status open_stores() {
     auto opened = actors::open_stores(state_, data_.get(), background_);
+    while (!opened && state_.network != nullptr && wait_for_disk(opened.error())) {
+      opened = actors::open_stores(state_, data_.get(), background_);
+    }
     if (!opened) return opened.error();
     log_writer_ = std::move(opened->log);
     log_writer_->start();
@@ -372,6 +386,7 @@ class Node {
             --left;
             each(message);
           },
+          [this](const MembersMet& members) { membership_.keep(members); },
           [this](const NodesRemoved& removed) { membership_.keep(removed); });
       membership_.watch_directory();
       if (told_to_end()) return false;

@@ -35,7 +35,7 @@
 #include "actors/tenant_usage.h"
 #include "config/base/ids.h"
 #include "config/options.h"
-#include "kv/landscape/removed_node.h"
+#include "kv/landscape/known_node.h"
 #include "kv/range/descriptor.h"
 #include "mqtt/auth/directory.h"
 #include "mqtt/broker/drain.h"
@@ -143,8 +143,10 @@ struct NodeState {
   std::atomic<unsigned> stores_failing{0};  // whose data is not open
 
   Published<std::vector<RangeVoters>> voters;  // by the cluster actor
+  /// The other nodes that this one had met when it started.
+  std::vector<landscape::KnownNode> members;
   /// Nodes that operators had removed from the cluster when this one started.
-  std::vector<landscape::RemovedNode> removed;
+  std::vector<landscape::KnownNode> removed;
   SharedCounters counters;
   /// To other nodes; null: there is no cluster.
   Network* network = nullptr;

@@ -34,9 +34,25 @@ std::string why_not_removed(range::StoreId store, const std::vector<StoreSeen>& 
          "the dead nodes first";
 }
 
-bool Removals::learn(const std::vector<landscape::RemovedNode>& nodes) {
+std::string describe_rest(const std::vector<StoreSeen>& stores, const ReplicaCount& wanted) {
+  std::size_t left = 0, alive = 0;
+  for (const StoreSeen& seen : stores) {
+    left += seen.leaves ? 0 : 1;
+    alive += !seen.leaves && seen.silent_us == 0 ? 1 : 0;
+  }
+  std::string text = std::to_string(left) + (left == 1 ? " node is left" : " nodes are left");
+  if (alive < left) text += ", " + std::to_string(left - alive) + " of them silent";
+  const std::size_t voters = std::min(voters_wanted(wanted, left), left);
+  if (std::min(voters, alive) >= 3) {
+    return text + "; each range is to have " + std::to_string(voters - 1 + voters % 2) + " voters";
+  }
+  return text + ": sessions " + (voters < 3 ? "are" : "may be") +
+         " kept on one node only, and are lost with its disk. Add a node to change that";
+}
+
+bool Removals::learn(const std::vector<landscape::KnownNode>& nodes) {
   bool news = false;
-  for (const landscape::RemovedNode& node : nodes) {
+  for (const landscape::KnownNode& node : nodes) {
     if (!node.node || has(node.node) || all_.size() >= landscape::kRemovedMax) continue;
     all_.push_back(node);
     news = true;
@@ -45,14 +61,14 @@ bool Removals::learn(const std::vector<landscape::RemovedNode>& nodes) {
 }
 
 bool Removals::has(NodeId node) const {
-  return std::ranges::find(all_, node, &landscape::RemovedNode::node) != all_.end();
+  return std::ranges::find(all_, node, &landscape::KnownNode::node) != all_.end();
 }
 
-std::vector<landscape::RemovedNode> Removals::take_gone(
+std::vector<landscape::KnownNode> Removals::take_gone(
     std::uint64_t now_us, const std::function<bool(NodeId)>& has_replicas,
     const std::set<NodeId>& connected) {
-  std::vector<landscape::RemovedNode> gone;
-  for (const landscape::RemovedNode& one : all_) {
+  std::vector<landscape::KnownNode> gone;
+  for (const landscape::KnownNode& one : all_) {
     if (gone_.contains(one.node)) continue;
     if (has_replicas(one.node)) {
       empty_since_us_.erase(one.node);

@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "balancers/replica_cnt.h"
-#include "kv/landscape/removed_node.h"
+#include "kv/landscape/known_node.h"
 #include "kv/range/descriptor.h"
 
 namespace skald::balancers {
@@ -27,6 +27,9 @@ using Ranges = std::map<RangeId, range::Descriptor>;
 std::string why_not_removed(range::StoreId store, const std::vector<StoreSeen>& stores,
                             const Ranges& ranges);
 
+/// For the operator: how many nodes do not leave, and how many losses the ranges survive with them.
+std::string describe_rest(const std::vector<StoreSeen>& stores, const ReplicaCount& wanted);
+
 bool has_replicas(range::StoreId store, const Ranges& ranges);
 
 /// The nodes that were removed. They only grow in number, and every node tells the others all.
@@ -37,21 +40,21 @@ class Removals {
   /// A node without replicas may close its clients and end its connections by itself for so long.
   static constexpr std::uint64_t kPartingUs = 10'000'000;
 
-  explicit Removals(std::vector<landscape::RemovedNode> known) : all_(std::move(known)) {}
+  explicit Removals(std::vector<landscape::KnownNode> known) : all_(std::move(known)) {}
 
   /// Returns true if some are new: they have to be stored, and the other nodes told.
-  bool learn(const std::vector<landscape::RemovedNode>& nodes);
+  bool learn(const std::vector<landscape::KnownNode>& nodes);
   bool has(NodeId node) const;
-  const std::vector<landscape::RemovedNode>& all() const { return all_; }
+  const std::vector<landscape::KnownNode>& all() const { return all_; }
 
   /// Nodes with which this one has nothing to do any more; each is returned once.
-  std::vector<landscape::RemovedNode> take_gone(std::uint64_t now_us,
-                                                const std::function<bool(NodeId)>& has_replicas,
-                                                const std::set<NodeId>& connected);
+  std::vector<landscape::KnownNode> take_gone(std::uint64_t now_us,
+                                              const std::function<bool(NodeId)>& has_replicas,
+                                              const std::set<NodeId>& connected);
   bool is_gone(NodeId node) const { return gone_.contains(node); }
 
  private:
-  std::vector<landscape::RemovedNode> all_;
+  std::vector<landscape::KnownNode> all_;
   std::map<NodeId, std::uint64_t> empty_since_us_;
   std::set<NodeId> gone_;
 };

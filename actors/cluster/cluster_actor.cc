@@ -46,6 +46,7 @@ ClusterActor::ClusterActor(caf::actor_config& config, NodeState& node, landscape
       self_(std::move(self)),
       main_(std::move(main)),
       started_us_(Clock::monotonic_us()),
+      met_(node.members),
       gossip_(self_.node, node.clock.now_us(), Random(node.seed)),
       tenant_news_(node.usage),
       removals_(node.removed) {}
@@ -155,9 +156,24 @@ void ClusterActor::hear_introductions(const PeerFrames& frames) {
     }
     if (removals_.is_gone(frames.from)) return;
     if (peers_.size() >= kNodesMax && !peers_.contains(frames.from)) continue;
-    if (decided_ && says->cluster == self_.cluster) learn_removals(says->removed);
+    if (decided_ && says->cluster == self_.cluster) {
+      learn_removals(says->removed);
+      remember(*says);
+    }
     peers_[frames.from] = {std::move(*says), Clock::monotonic_us()};
   }
+}
+
+/// A node at the address of a silent one has replaced it.
+void ClusterActor::remember(const landscape::Introduction& member) {
+  const landscape::KnownNode node{member.node, member.endpoint, member.name};
+  if (std::ranges::count(met_, node) > 0) return;
+  std::erase_if(met_, [&](const landscape::KnownNode& other) {
+    return other.node == node.node || (other.endpoint == node.endpoint && !is_heard(other.node));
+  });
+  if (met_.size() >= kNodesMax) return;
+  met_.push_back(node);
+  send(main_, MembersMet{met_});
 }
 
 bool ClusterActor::is_heard(NodeId node) const {
@@ -301,6 +317,7 @@ void ClusterActor::learn_store(NodeId node, StoreKind store) {
 
 /// The stores are open, but their ranges need other nodes.
 void ClusterActor::tell_what_is_missing() {
+  if (!node_.stores_up) return;
   std::string silent;
   for (const std::string& seed : self_.seeds) {
     bool heard = seed == self_.endpoint;
@@ -368,7 +385,7 @@ std::vector<balancers::Balancer> ClusterActor::balancers_for(StoreKind store) {
 void ClusterActor::make_balancers() {
   for (const StoreKind store : kStoreKinds) {
     for (balancers::Balancer& one : balancers_for(store)) {
-      Balancer made{one.name, one.is_enabled, {}};
+      Balancer made{one.name, one.is_enabled, one.failure, {}};
       made.actor = spawn_pinned<BalancerActor, caf::hidden>(loop(), node_, store, std::move(one));
       kinds_[index(store)].balancers.push_back(std::move(made));
     }
@@ -397,6 +414,7 @@ void ClusterActor::balance() {
     for (const Balancer& one : kind.balancers) {
       const bool is_on = is_switched_on(store, one);
       node_.balancers.set_on(name_of(store, one), is_on);
+      if (one.has_failed()) node_.balancers.answered(name_of(store, one), *one.failure);
       if (is_on) send(one.actor, BalancersLook{view});
     }
   }

@@ -46,8 +46,11 @@ class ClusterActor final : public Pinned {
   };
   struct Balancer {
     std::string name;
-    bool is_enabled = true;  ///< in this node's configuration
+    bool is_enabled = true;                      ///< in this node's configuration
+    std::shared_ptr<const std::string> failure;  ///< see balancers::Balancer
     caf::actor actor;
+
+    bool has_failed() const { return failure != nullptr && !failure->empty(); }
   };
   /// The stores of one kind.
   struct Kind {
@@ -65,6 +68,7 @@ class ClusterActor final : public Pinned {
   void hear(const PeerFrames& frames);
   void hear_introductions(const PeerFrames& frames);
   void answer_lanes(const PeerFrames& frames);
+  void remember(const landscape::Introduction& member);
   void decide();
   void log_once(const std::string& error);
   void introduce();
@@ -124,10 +128,11 @@ class ClusterActor final : public Pinned {
 
   // node_removals.cc
   void remove(std::uint64_t asker, NodeId id);
-  void learn_removals(const std::vector<landscape::RemovedNode>& nodes);
+  void learn_removals(const std::vector<landscape::KnownNode>& nodes);
   void removals_kept(const RemovalsKept& kept);
   std::string why_not_removed(NodeId node) const;
   std::string after_removal() const;
+  std::vector<balancers::StoreSeen> stores_heard(StoreKind of) const;
   void part_from_removed();
   bool is_empty() const;
 
@@ -143,6 +148,8 @@ class ClusterActor final : public Pinned {
   bool is_spared_ = true;  // by ReplicaCnt, if it declines inbox replicas
   std::set<NodeId> connected_;
   std::map<NodeId, Peer> peers_;
+  std::vector<landscape::KnownNode>
+      met_;  // members, also of earlier starts; until they are removed
   gossip::Gossip gossip_;
   TenantNews tenant_news_;
   std::array<Kind, 4> kinds_;        // by StoreKind

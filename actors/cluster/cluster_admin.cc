@@ -47,6 +47,12 @@ ClusterSeen ClusterActor::look(LookWanted wanted) const {
                           removals_.has(node),
                           drains(node)});
   }
+  for (const auto& [node, endpoint, name] : met_) {
+    if (peers_.contains(node)) continue;
+    const std::uint64_t silent_ms = (Clock::monotonic_us() - started_us_) / 1000;  // at least
+    seen.nodes.push_back(
+        {node, name, endpoint, false, silent_ms, {}, removals_.has(node), drains(node)});
+  }
   each_balancer([&seen](const std::string& name, bool is_on) {
     if (!is_on) seen.balancers_off.push_back(name);
   });
@@ -79,6 +85,7 @@ std::string ClusterActor::name_of(StoreKind store, const Balancer& balancer) {
 
 /// `skald ctl balancer` overrides the configuration of the node.
 bool ClusterActor::is_switched_on(StoreKind store, const Balancer& balancer) const {
+  if (balancer.has_failed()) return false;
   const std::string* setting = gossip_.settings().find(kBalancer + name_of(store, balancer));
   return setting == nullptr ? balancer.is_enabled : *setting == kOn;
 }
@@ -104,8 +111,12 @@ admin::Answer ClusterActor::switch_balancer(const admin::SwitchBalancer& command
   }
   talk();
   spdlog::warn("cluster: an operator switches the balancer {} {}", command.balancer, state);
-  return admin::Done{command.balancer + " is " + state +
-                     " on all nodes, until none of them runs any more"};
+  std::string text =
+      command.balancer + " is " + state + " on all nodes, until none of them runs any more";
+  each_balancer([&](const std::string& name, bool is_on) {
+    if (name == command.balancer && command.on && !is_on) text += "; but here it has failed";
+  });
+  return admin::Done{std::move(text)};
 }
 
 admin::Answer ClusterActor::tune_balancer(const admin::TuneBalancer& command) {

@@ -29,7 +29,7 @@ Status DirectoryWatch::open() {
   for (gossip::Counters::Seen seen; words >> node.value >> seen.count >> seen.process;) {
     written_.seen[node] = seen;
   }
-  for (const landscape::RemovedNode& removed : node_.removed) written_.seen.erase(removed.node);
+  for (const landscape::KnownNode& removed : node_.removed) written_.seen.erase(removed.node);
   node_.counters.change([this](gossip::Counters& counters) { counters = written_; });
   return {};
 }

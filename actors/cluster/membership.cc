@@ -22,11 +22,11 @@ namespace skald::actors {
 namespace {
 
 /// A node a line: its number, its endpoint or "-", its name.
-std::vector<landscape::RemovedNode> read_removed(const std::vector<std::string>& lines) {
-  std::vector<landscape::RemovedNode> nodes;
+std::vector<landscape::KnownNode> nodes_of(const std::vector<std::string>& lines) {
+  std::vector<landscape::KnownNode> nodes;
   for (const std::string& line : lines) {
     std::istringstream words(line);
-    landscape::RemovedNode& node = nodes.emplace_back();
+    landscape::KnownNode& node = nodes.emplace_back();
     words >> std::hex >> node.node.value >> node.endpoint >> std::ws;
     std::getline(words, node.name);
     if (node.endpoint == "-") node.endpoint.clear();
@@ -34,11 +34,22 @@ std::vector<landscape::RemovedNode> read_removed(const std::vector<std::string>&
   return nodes;
 }
 
+std::vector<std::string> lines_of(const std::vector<landscape::KnownNode>& nodes) {
+  std::vector<std::string> lines;
+  for (const landscape::KnownNode& node : nodes) {
+    const std::string endpoint = node.endpoint.empty() ? "-" : config::escaped(node.endpoint);
+    lines.push_back(
+        fmt::format("{:016x} {} {}", node.node.value, endpoint, config::escaped(node.name)));
+  }
+  return lines;
+}
+
 }  // namespace
 
 Status Membership::find(Loop& control, store::DataDirectory& data) {
   data_ = &data;
-  node_.removed = read_removed(data.removed());
+  node_.members = nodes_of(data.members());
+  node_.removed = nodes_of(data.removed());
   if (Status opened = directory_.emplace(node_, data).open(); !opened) return opened;
   auto network = open_network(system_, node_.options, node_.life.node, node_.clock, node_.counters);
   if (!network) return network.error();
@@ -97,14 +108,13 @@ Status Membership::settle() {
   return {};
 }
 
+void Membership::keep(const MembersMet& members) {
+  const Status kept = data_->set_members(lines_of(members.all));
+  if (!kept) spdlog::warn("the names of other nodes cannot be stored: {}", kept.error().message);
+}
+
 void Membership::keep(const NodesRemoved& removed) {
-  std::vector<std::string> lines;
-  for (const landscape::RemovedNode& node : removed.all) {
-    const std::string endpoint = node.endpoint.empty() ? "-" : config::escaped(node.endpoint);
-    lines.push_back(
-        fmt::format("{:016x} {} {}", node.node.value, endpoint, config::escaped(node.name)));
-  }
-  const Status kept = data_->set_removed(std::move(lines));
+  const Status kept = data_->set_removed(lines_of(removed.all));
   if (!kept) spdlog::error("the removed nodes cannot be stored: {}", kept.error().message);
   core_.send(node_.cluster, RemovalsKept{removed.all.size(), kept});
 }

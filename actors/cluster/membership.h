@@ -30,6 +30,8 @@ class Membership {
   Status find(Loop& control, store::DataDirectory& data);
   /// From now on the directory belongs to the cluster, and others may know.
   Status settle();
+  /// Keeps names and addresses, so that operators can name a lost node after a restart of this one.
+  void keep(const MembersMet& members);
   /// Keeps the nodes that operators have removed, and tells the cluster actor how that went.
   void keep(const NodesRemoved& removed);
   /// Call it several times a second. Ends the process when its data directory is outdated.

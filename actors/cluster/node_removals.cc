@@ -16,10 +16,10 @@ void ClusterActor::remove(std::uint64_t asker, NodeId id) {
     send(who, Commanded{asker, admin::Refused{std::move(why)}});
     return;
   }
-  landscape::RemovedNode node{id, {}, {}};
+  const auto met = std::ranges::find(met_, id, &landscape::KnownNode::node);
+  landscape::KnownNode node = met == met_.end() ? landscape::KnownNode{id, {}, {}} : *met;
   if (const auto peer = peers_.find(id); peer != peers_.end()) {
-    node.endpoint = peer->second.says.endpoint;
-    node.name = peer->second.says.name;
+    node = {id, peer->second.says.endpoint, peer->second.says.name};
   }
   learn_removals({node});
   Removing& removing = removing_.emplace_back();  // in place: see balancers::change_replicas
@@ -34,40 +34,40 @@ std::string ClusterActor::why_not_removed(NodeId node) const {
   if (node == self_.node) return "a node cannot remove itself; ask another node";
   if (removals_.has(node)) return "it is being removed already";
   if (removals_.all().size() >= landscape::kRemovedMax) return "too many nodes were removed";
-  bool known = peers_.contains(node);
+  bool known =
+      peers_.contains(node) || std::ranges::count(met_, node, &landscape::KnownNode::node) > 0;
   for (const StoreKind store : kStoreKinds) {
     const Kind& kind = kinds_[index(store)];
     const auto& ranges = kind.landscape.routes().ranges();
     known = known || balancers::has_replicas(store_of(node), ranges);
-    std::string why = balancers::why_not_removed(store_of(node), stores_seen(store), ranges);
+    std::string why = balancers::why_not_removed(store_of(node), stores_heard(store), ranges);
     if (!why.empty()) return why;
   }
   return known ? std::string() : "this node does not know it";
 }
 
-/// The answer to `skald ctl remove`: where the ranges go, and how many nodes are left.
-std::string ClusterActor::after_removal() const {
-  const std::vector<balancers::StoreSeen> stores = stores_seen(StoreKind::dist);
-  const auto left =
-      static_cast<std::size_t>(std::ranges::count(stores, false, &balancers::StoreSeen::leaves));
-  const std::uint32_t pinned = node_.options.inbox_store.voter_count;
-  const std::size_t voters = std::min(balancers::voters_wanted({pinned, 0}, left), left);
-  std::string text = "its ranges move to the other nodes; `skald ctl nodes` lists it until then. " +
-                     std::to_string(left) + (left == 1 ? " node is left" : " nodes are left");
-  if (voters < 3) {
-    text +=
-        ": sessions are kept on one node only, and are lost with its disk. Add a node to "
-        "change that";
+/// Gossip takes 5 s to call a node dead. An operator is not to count on one that is silent now.
+std::vector<balancers::StoreSeen> ClusterActor::stores_heard(StoreKind of) const {
+  std::vector<balancers::StoreSeen> stores = stores_seen(of);
+  for (balancers::StoreSeen& seen : stores) {
+    const NodeId node = node_of(seen.store);
+    if (seen.silent_us == 0 && node != self_.node && !is_heard(node)) seen.silent_us = 1;
   }
-  return text;
+  return stores;
+}
+
+std::string ClusterActor::after_removal() const {
+  return "its ranges move to the other nodes; `skald ctl nodes` lists it until then. " +
+         balancers::describe_rest(stores_heard(StoreKind::dist),
+                                  {node_.options.inbox_store.voter_count, 0});
 }
 
 /// From an operator, or from another node.
-void ClusterActor::learn_removals(const std::vector<landscape::RemovedNode>& nodes) {
+void ClusterActor::learn_removals(const std::vector<landscape::KnownNode>& nodes) {
   const std::size_t known = removals_.all().size();
   if (!removals_.learn(nodes)) return;
   for (std::size_t i = known; i < removals_.all().size(); ++i) {
-    const landscape::RemovedNode& node = removals_.all()[i];
+    const landscape::KnownNode& node = removals_.all()[i];
     if (node.node == self_.node) {
       spdlog::error(
           "cluster: an operator removes this node: its ranges move to the other nodes, then it "
@@ -115,13 +115,15 @@ void ClusterActor::part_from_removed() {
       return !routes.gaps().empty() || balancers::has_replicas(store_of(node), routes.ranges());
     });
   };
-  for (const landscape::RemovedNode& gone :
+  for (const landscape::KnownNode& gone :
        removals_.take_gone(Clock::monotonic_us(), has_replicas, connected_)) {
     if (gone.node == self_.node) continue;
     spdlog::warn("cluster: {} ({:016x}) is removed: this node talks to it no more", gone.name,
                  gone.node.value);
     node_.network->forget(gone.node, gone.endpoint);
     peers_.erase(gone.node);
+    const auto is_gone = [&gone](const landscape::KnownNode& one) { return one.node == gone.node; };
+    if (std::erase_if(met_, is_gone) > 0) send(main_, MembersMet{met_});
     gossip_.forget(gone.node);
     for (const StoreKind store : kStoreKinds) {
       Kind& kind = kinds_[index(store)];

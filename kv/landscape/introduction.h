@@ -6,7 +6,7 @@
 
 #include "config/base/cluster_id.h"
 #include "config/base/ids.h"
-#include "kv/landscape/removed_node.h"
+#include "kv/landscape/known_node.h"
 
 namespace skald::landscape {
 
@@ -17,9 +17,9 @@ struct Introduction {
   ClusterId cluster;     ///< 0: none yet
   /// It founded its cluster alone and keeps nothing for clients: as good as blank.
   bool yields = false;
-  bool bootstrap = false;                 ///< [cluster] bootstrap
-  std::vector<std::string> seeds;         ///< host:port, as configured
-  std::vector<RemovedNode> removed = {};  ///< by operators, as far as it knows
+  bool bootstrap = false;               ///< [cluster] bootstrap
+  std::vector<std::string> seeds;       ///< host:port, as configured
+  std::vector<KnownNode> removed = {};  ///< by operators, as far as it knows
 
   bool operator==(const Introduction&) const = default;
 };

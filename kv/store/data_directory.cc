@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "config/base/assert.h"
+#include "config/base/hex.h"
 #include "kv/store/crc32c.h"
 #include "kv/store/database.h"
 #include "kv/store/files.h"
@@ -21,7 +22,6 @@ constexpr int kFormat = 1;
 constexpr std::string_view kFormatWords = "skald-data-directory ";
 constexpr std::string_view kNodeWords = "skald-node ";
 constexpr std::string_view kClusterWords = "skald-cluster ";
-constexpr std::string_view kRemovedWords = "skald-removed-nodes";
 constexpr std::string_view kFounding = "founding";
 constexpr std::string_view kMember = "member";
 /// Stands among the databases in FORMAT once there is a CLUSTER.
@@ -52,13 +52,20 @@ bool parse(std::string_view text, T& value, int base) {
   return failed == std::errc() && end == text.data() + text.size();
 }
 
-std::string hex(std::uint64_t number) {
-  char text[20];
-  std::snprintf(text, sizeof text, "%016llx", static_cast<unsigned long long>(number));
-  return text;
-}
-
 }  // namespace
+
+struct DataDirectory::ListFile {
+  const char* name;
+  const char* first_line;
+  const char* content;  ///< in words for the operator
+
+  static const ListFile kMembers;
+  static const ListFile kRemoved;
+};
+const DataDirectory::ListFile DataDirectory::ListFile::kMembers{"/MEMBERS", "skald-members",
+                                                                "the nodes of the cluster"};
+const DataDirectory::ListFile DataDirectory::ListFile::kRemoved{
+    "/REMOVED", "skald-removed-nodes", "the nodes that were removed from the cluster"};
 
 DataDirectory::DataDirectory(FileSystem& files, std::string path)
     : files_(files), path_(std::move(path)) {}
@@ -75,7 +82,10 @@ Result<std::unique_ptr<DataDirectory>> DataDirectory::open(FileSystem& files, st
   if (Status s = directory->read_format(); !s) return s.error();
   if (Status s = directory->read_node(fresh); !s) return s.error();
   if (Status s = directory->read_cluster(fresh); !s) return s.error();
-  if (Status s = directory->read_removed(); !s) return s.error();
+  if (Status s = directory->read_list(ListFile::kMembers, directory->members_); !s)
+    return s.error();
+  if (Status s = directory->read_list(ListFile::kRemoved, directory->removed_); !s)
+    return s.error();
   if (Status s = ensure_directory(files, directory->path_ + "/stores"); !s) return s.error();
   return directory;
 }
@@ -154,7 +164,7 @@ Status DataDirectory::read_node(NodeId fresh) {
 
 Status DataDirectory::write_node(NodeId node) {
   SKALD_ASSERT(node.value != 0);
-  const std::string text = std::string(kNodeWords) + hex(node.value) + "\n";
+  const std::string text = std::string(kNodeWords) + hex_id(node.value) + "\n";
   if (Status s = replace_file(files_, path_ + "/NODE", sealed(text)); !s) return s;
   node_ = node;
   return {};
@@ -180,38 +190,46 @@ Status DataDirectory::read_cluster(NodeId fresh) {
 
 Status DataDirectory::write_cluster(std::string_view state, ClusterId cluster) {
   std::string text(kClusterWords);
-  text.append(state).append(" ").append(hex(cluster.value)).append("\n");
+  text.append(state).append(" ").append(hex_id(cluster.value)).append("\n");
   if (Status s = replace_file(files_, path_ + "/CLUSTER", sealed(std::move(text))); !s) return s;
   cluster_ = cluster;
   return {};
 }
 
-Status DataDirectory::read_removed() {
-  const std::string file = path_ + "/REMOVED";
+Status DataDirectory::read_list(const ListFile& list, std::vector<std::string>& into) {
+  const std::string file = path_ + list.name;
   if (!files_.exists(file)) return {};
   const Result<std::string> content = read_file(files_, file);
   if (!content) return content.error();
   const std::optional<std::string> text = unsealed(*content);
   std::istringstream lines(text.value_or(""));
   std::string line;
-  if (!std::getline(lines, line) || line != kRemovedWords) {
-    return Error{file +
-                 ": damaged. It lists the nodes that were removed from the cluster; delete "
-                 "the file, and this node gets the list from the others"};
+  if (!std::getline(lines, line) || line != list.first_line) {
+    return Error{file + ": damaged. It lists " + list.content +
+                 "; delete the file, and this node gets the list from the others"};
   }
-  while (std::getline(lines, line)) removed_.push_back(line);
+  while (std::getline(lines, line)) into.push_back(line);
   return {};
 }
 
-Status DataDirectory::set_removed(std::vector<std::string> lines) {
-  std::string text = std::string(kRemovedWords) + "\n";
+Status DataDirectory::write_list(const ListFile& list, std::vector<std::string> lines,
+                                 std::vector<std::string>& into) {
+  std::string text = std::string(list.first_line) + "\n";
   for (const std::string& line : lines) {
     SKALD_ASSERT(line.find('\n') == std::string::npos);
     text += line + "\n";
   }
-  if (Status s = replace_file(files_, path_ + "/REMOVED", sealed(std::move(text))); !s) return s;
-  removed_ = std::move(lines);
+  if (Status s = replace_file(files_, path_ + list.name, sealed(std::move(text))); !s) return s;
+  into = std::move(lines);
   return {};
+}
+
+Status DataDirectory::set_members(std::vector<std::string> lines) {
+  return write_list(ListFile::kMembers, std::move(lines), members_);
+}
+
+Status DataDirectory::set_removed(std::vector<std::string> lines) {
+  return write_list(ListFile::kRemoved, std::move(lines), removed_);
 }
 
 Result<std::string> DataDirectory::read_counters() {
@@ -235,6 +253,8 @@ Status DataDirectory::begin_founding(ClusterId cluster) {
 }
 
 Status DataDirectory::join(ClusterId cluster) {
+  // Nothing is written at later starts: the disk may be full.
+  if (cluster == cluster_ && databases_.contains(kClusterName)) return {};
   if (Status s = write_cluster(kMember, cluster); !s) return s;
   return databases_.contains(kClusterName) ? Status{} : remember(kClusterName);
 }
@@ -254,6 +274,7 @@ Status DataDirectory::empty(NodeId fresh) {
   }
   if (Status s = write_node(fresh); !s) return s;
   cluster_ = {};
+  members_.clear();
   removed_.clear();
   if (const int gone = files_.remove(path_ + "/CLUSTER"); gone < 0) {
     return io_error(path_ + "/CLUSTER", "remove", gone);

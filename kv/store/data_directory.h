@@ -4,6 +4,7 @@
 //   FORMAT            the directory's version, and which databases were made in it
 //   NODE              who the node is
 //   CLUSTER           which cluster it belongs to; absent: to none but itself
+//   MEMBERS           names and addresses of the other nodes of that cluster; absent: none
 //   REMOVED           nodes that an operator has taken out of that cluster; absent: none
 //   COUNTERS          how far this directory and those of the other nodes have come
 //   log/              the Raft log of all ranges (disk_log_store.h), with log.synced beside it
@@ -51,9 +52,12 @@ class DataDirectory {
   Status begin_founding(ClusterId cluster);
   /// From now on the directory belongs to `cluster`.
   Status join(ClusterId cluster);
+  /// The other nodes that this one has met, a line each.
+  const std::vector<std::string>& members() const { return members_; }
   /// Nodes that an operator has taken out of the cluster for good.
   const std::vector<std::string>& removed() const { return removed_; }
-  /// Requires: lines without line breaks.
+  /// Both require lines without line breaks.
+  Status set_members(std::vector<std::string> lines);
   Status set_removed(std::vector<std::string> lines);
   /// The text of COUNTERS (actors/cluster/directory_watch.h); empty: there is none.
   Result<std::string> read_counters();
@@ -75,7 +79,10 @@ class DataDirectory {
   Status write_node(NodeId node);
   Status read_cluster(NodeId fresh);
   Status write_cluster(std::string_view state, ClusterId cluster);
-  Status read_removed();
+  struct ListFile;
+  Status read_list(const ListFile& list, std::vector<std::string>& into);
+  Status write_list(const ListFile& list, std::vector<std::string> lines,
+                    std::vector<std::string>& into);
   Status remove_all(const std::string& path);
   /// Records that a database was made, so that its absence is noticed from then on.
   Status remember(const std::string& database);
@@ -86,6 +93,7 @@ class DataDirectory {
   int lock_ = -1;
   NodeId node_;
   ClusterId cluster_;
+  std::vector<std::string> members_;
   std::vector<std::string> removed_;
   std::set<std::string> databases_;
 };

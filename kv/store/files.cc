@@ -1,5 +1,7 @@
 #include "kv/store/files.h"
 
+#include <algorithm>
+#include <array>
 #include <cerrno>
 #include <cstring>
 
@@ -8,6 +10,13 @@ namespace skald::store {
 Error io_error(const std::string& path, std::string_view action, std::int64_t code) {
   return Error{path + ": " + std::string(action) +
                " failed: " + std::strerror(static_cast<int>(-code))};
+}
+
+/// By its words, because LevelDB passes nothing else on.
+bool is_refusal_of_disk(const Error& error) {
+  return std::ranges::any_of(std::array{ENOSPC, EDQUOT, EIO}, [&error](int code) {
+    return error.message.ends_with(std::strerror(code));
+  });
 }
 
 std::string directory_of(const std::string& path) {

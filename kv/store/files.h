@@ -12,6 +12,9 @@ namespace skald::store {
 /// "<path>: <action> failed: No space left on device". `code` is the -errno of a FileSystem call.
 Error io_error(const std::string& path, std::string_view action, std::int64_t code);
 
+/// Whether the disk is full or failing, as opposed to damaged files: trying again later may help.
+bool is_refusal_of_disk(const Error& error);
+
 /// The directory part of a path ("." if there is none).
 std::string directory_of(const std::string& path);
 

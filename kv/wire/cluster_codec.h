@@ -8,8 +8,8 @@
 
 #include "config/base/result.h"
 #include "kv/landscape/introduction.h"
+#include "kv/landscape/known_node.h"
 #include "kv/landscape/landscape.h"
-#include "kv/landscape/removed_node.h"
 
 namespace skald::wire {
 

@@ -4,12 +4,16 @@ keep_leaders_off = shared_module('keep_leaders_off', '../../tools/examples/keep_
 bad_balancer = shared_module('bad_balancer', 'bad_balancer.cc',
   include_directories: root, implicit_include_directories: false, name_prefix: '')
 test('actors_caf', executable('actors_caf_test', files('balancer_library_test.cc',
-    'light_actor_test.cc', 'log_writer_test.cc', 'main.cc', 'relay.cc', 'rpc_test.cc',
-    'rpc_tls_test.cc', 'store_cluster_test.cc', '../../tools/certificates.cc'),
+    'core_actors_test.cc', 'light_actor_test.cc', 'log_writer_test.cc', 'main.cc', 'relay.cc',
+    'rpc_test.cc', 'rpc_tls_test.cc', 'store_cluster_test.cc', '../../tools/certificates.cc'),
   include_directories: root, implicit_include_directories: false,
   dependencies: [actors, crypto, boost_test]), suite: 'caf', timeout: 300,
   env: ['KEEP_LEADERS_OFF=node2', 'BALANCERS=' + meson.current_build_dir()],
   depends: [keep_leaders_off, bad_balancer])
+test('wire-mishaps', find_program('python3'),
+  args: [files('../wire/mishaps_test.py'), skald_program], suite: ['wire', 'caf'], timeout: 600,
+  env: ['BAD_BALANCER=throw', 'BAD_BALANCER_LIBRARY=' + bad_balancer.full_path()],
+  depends: bad_balancer)
 test('published_threads', executable('published_threads_test', files('published_threads_test.cc'),
   include_directories: root, implicit_include_directories: false, dependencies: [base, threads]))
 test('retained_threads', executable('retained_threads_test', files('retained_threads_test.cc'),

@@ -41,7 +41,7 @@ BOOST_AUTO_TEST_CASE(nothing_is_left_when_no_range_names_it) {
 }
 
 BOOST_AUTO_TEST_CASE(the_others_part_from_it_when_it_is_empty) {
-  const landscape::RemovedNode two{NodeId{2}, "n2:1", "node2"}, three{NodeId{3}, "n3:1", "node3"};
+  const landscape::KnownNode two{NodeId{2}, "n2:1", "node2"}, three{NodeId{3}, "n3:1", "node3"};
   Removals removals({two});
   BOOST_TEST(!removals.learn({two}));
   BOOST_TEST(removals.learn({two, three}));
@@ -61,6 +61,20 @@ BOOST_AUTO_TEST_CASE(the_others_part_from_it_when_it_is_empty) {
   BOOST_TEST(removals.take_gone(4 + Removals::kPartingUs, has, connected).empty());
   BOOST_TEST((removals.take_gone(5 + Removals::kPartingUs, has, connected) == std::vector{three}));
   BOOST_TEST(removals.is_gone(NodeId{3}));
+}
+
+BOOST_AUTO_TEST_CASE(the_operator_is_told_what_is_left) {
+  const auto told = [](std::uint64_t alive, std::uint64_t silent) {
+    std::vector<StoreSeen> stores = {{.store = range::StoreId{99}, .leaves = true}};
+    for (std::uint64_t i = 0; i < alive + silent; ++i) {
+      stores.push_back({.store = range::StoreId{i + 1}, .silent_us = i < alive ? 0U : 1U});
+    }
+    return describe_rest(stores, {});
+  };
+  BOOST_TEST(told(5, 0) == "5 nodes are left; each range is to have 5 voters");
+  BOOST_TEST(told(3, 1) == "4 nodes are left, 1 of them silent; each range is to have 3 voters");
+  BOOST_TEST(told(2, 0).starts_with("2 nodes are left: sessions are kept on one node only"));
+  BOOST_TEST(told(1, 2).starts_with("3 nodes are left, 2 of them silent: sessions may be kept on"));
 }
 
 }  // namespace

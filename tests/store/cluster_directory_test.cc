@@ -39,7 +39,7 @@ BOOST_AUTO_TEST_CASE(a_member_stays_one) {
   BOOST_CHECK(directory->in_use());
 }
 
-BOOST_AUTO_TEST_CASE(removed_nodes_are_remembered) {
+BOOST_AUTO_TEST_CASE(members_and_removed_nodes_are_remembered) {
   FaultFileSystem files(1);
   const std::vector<std::string> lines = {"00000000000000a3 n3:1 node 3", "00000000000000a4 - "};
   {
@@ -47,12 +47,14 @@ BOOST_AUTO_TEST_CASE(removed_nodes_are_remembered) {
     BOOST_CHECK(directory->removed().empty());
     BOOST_REQUIRE(directory->set_removed({lines.front()}).ok());
     BOOST_REQUIRE(directory->set_removed(lines).ok());
+    BOOST_REQUIRE(directory->set_members({lines.back()}).ok());
   }
   {
     const auto directory = open(files, 78);
     BOOST_CHECK(directory->removed() == lines);
+    BOOST_CHECK(directory->members() == std::vector{lines.back()});
     BOOST_REQUIRE(directory->empty(NodeId{79}).ok());
-    BOOST_CHECK(directory->removed().empty());
+    BOOST_CHECK(directory->removed().empty() && directory->members().empty());
   }
   BOOST_CHECK(open(files, 80)->removed().empty());
 }

@@ -1,11 +1,12 @@
 """Nodes that differ from the others: with an outdated data directory, a new disk or a full one,
 without inboxes, without seeds, with splits that are only in their logs."""
+import contextlib
 import os
 import shutil
 import sys
 
 from cluster import Cluster
-from ctl_test import READY, ask
+from ctl_test import READY, ask, ctl
 from disk_test import SmallDisk
 from harness import MB, Broker, brokers, check, equal, folder, main, memory, until
 from mqtt import disconnect, puback, publish
@@ -159,6 +160,27 @@ def test_the_disk_of_one_node_is_full():
         until(lambda: not ask(cluster.data(0), "status")["waits"], "it serves again", READY)
         cluster.kill(1)
         expect_orders(cluster.nodes[2], *payloads)
+
+
+@OWN
+@memory(400)
+def test_a_node_that_starts_on_a_full_disk_waits_for_room():
+    """As does one that begins anew in the same process, because its disk is full."""
+    with SmallDisk(32 * MB, 0) as disk, Cluster(start=False) as cluster:
+        os.symlink(disk.path, cluster.data(0))
+        env = {"node.disk_reserve_bytes": 0}
+        cluster.start_all(env=env)
+        leave_session(cluster.nodes[1])
+        order(cluster.nodes[1], b"kept")
+        cluster.kill(0)
+        with contextlib.suppress(OSError):
+            disk.fill("ballast", 32 * MB)
+        cluster.start(0, env=env).wait_for_log("No space left.*trying again")
+        check("accepts writes" in ctl(cluster.data(0), "status"), "it says what it waits for")
+        disk.make_room()
+        cluster.wait()
+        cluster.kill(1)
+        expect_orders(cluster.nodes[0], b"kept")
 
 
 @OWN

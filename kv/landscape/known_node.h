@@ -1,5 +1,5 @@
-// A node that an operator has taken out of the cluster for good. Every node remembers all of them,
-// and tells the others.
+// A node as others remember it in their data directories: the members that they have met, and the
+// nodes that an operator has removed for good.
 #pragma once
 
 #include <cstddef>
@@ -10,15 +10,15 @@
 
 namespace skald::landscape {
 
-/// Further ones cannot be removed.
+/// Further nodes cannot be removed.
 inline constexpr std::size_t kRemovedMax = 1000;
 
-struct RemovedNode {
+struct KnownNode {
   NodeId node;
   std::string endpoint;  ///< where it was called; empty: not known
   std::string name;      ///< for log lines
 
-  bool operator==(const RemovedNode&) const = default;
+  bool operator==(const KnownNode&) const = default;
 };
 
 }  // namespace skald::landscape

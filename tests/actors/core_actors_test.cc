@@ -1,0 +1,36 @@
+// The main thread notices the end of a core actor, whatever other mail it gets.
+#include "actors/core_actors.h"
+
+#include <boost/test/unit_test.hpp>
+#include <caf/actor_system_config.hpp>
+#include <caf/event_based_actor.hpp>
+#include <caf/send.hpp>
+#include <chrono>
+
+#include "actors/messages.h"
+
+namespace skald::actors {
+namespace {
+
+BOOST_AUTO_TEST_CASE(an_unexpected_end_is_noticed_among_other_mail) {
+  caf::actor_system_config config;
+  config.add_message_types<caf::id_block::skald>();
+  caf::actor_system system{config};
+  CoreActors core(system);
+  const caf::actor doomed = system.spawn([] { return caf::behavior{[](Tick) {}}; });
+  core.watch(doomed);
+  int handled = 0;
+  const auto count = [&handled](const MembersMet&) { ++handled; };
+  caf::anon_send(core.address(), MembersMet{});
+  caf::anon_send(core.address(), Tick{});  // nobody handles it
+  caf::anon_send(core.address(), MembersMet{});
+  BOOST_TEST(core.look(count).empty());
+  BOOST_TEST(handled == 2);
+
+  caf::anon_send_exit(doomed, caf::exit_reason::kill);
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(30);
+  while (core.look(count).empty()) BOOST_REQUIRE(std::chrono::steady_clock::now() < deadline);
+}
+
+}  // namespace
+}  // namespace skald::actors
