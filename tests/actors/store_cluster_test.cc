@@ -135,9 +135,11 @@ class Member {
       for (const auto& result : out.results) done |= result.outcome == range::Outcome::kDone;
       if (!out.requests.empty()) self_->send(state_.stores[1], RangeRequests{out.requests});
       while (self_->has_next_message()) {
-        self_->receive([&](const RangeReplies& replies) {
-          for (const auto& [id, reply] : replies.replies) router_->on_reply(id, reply);
-        });
+        self_->receive(
+            [&](const RangeReplies& replies) {
+              for (const auto& [id, reply] : replies.replies) router_->on_reply(id, reply);
+            },
+            caf::after(std::chrono::seconds(0)) >> [] {});  // the message may be of another kind
       }
       return done;
     });
