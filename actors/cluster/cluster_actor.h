@@ -148,8 +148,8 @@ class ClusterActor final : public Pinned {
   bool is_spared_ = true;  // by ReplicaCnt, if it declines inbox replicas
   std::set<NodeId> connected_;
   std::map<NodeId, Peer> peers_;
-  std::vector<landscape::KnownNode>
-      met_;  // members, also of earlier starts; until they are removed
+  /// Members, also from before this start, until an operator removes them.
+  std::vector<landscape::KnownNode> met_;
   gossip::Gossip gossip_;
   TenantNews tenant_news_;
   std::array<Kind, 4> kinds_;        // by StoreKind
