@@ -72,7 +72,10 @@ caf::behavior PostOffice::make_behavior() {
           [this](const MessagesFetched& fetched) { input([&] { broker_.on_fetched(fetched); }); },
           [this](const RouteAnswers& answers) { input([&] { broker_.on_routes(answers); }); },
           [this](const Handover& handover) { input([&] { broker_.on_batch(*handover.batch); }); },
-          [this](const PeerFrames& frames) { input([&] { hear(frames); }); },
+          [this](const PeerFrames& frames) {
+            if (!held_.empty() || holds_frames()) return held_.push_back(frames);
+            input([&] { hear(frames); });
+          },
           [this](const PeerChanged& change) {
             if (change.connected) input([&] { broker_.on_connected(change.node); });
           },
@@ -125,9 +128,20 @@ void PostOffice::tick() {
     one->go_on();
     return true;
   });
+  if (!holds_frames()) {
+    for (const PeerFrames& frames : std::exchange(held_, {})) input([&] { hear(frames); });
+  }
   if (!may_act()) return turn_away();
   helpless_ticks_ = 0;
   for (ConnectionActor* connection : std::exchange(paused_, {})) connection->go_on();
+}
+
+/// After a standstill, messages of other nodes arrive together with the news that clients have gone
+/// on elsewhere. That news comes by way of the store, and has to be first. The wait is short,
+/// because publishers on all nodes wait, too.
+bool PostOffice::holds_frames() const {
+  constexpr std::uint32_t kPatience = 400 / broker::TimingWheel::kTickMs;
+  return !may_act() && helpless_ticks_ < kPatience;
 }
 
 void PostOffice::pause(ConnectionActor& connection) {

@@ -81,6 +81,7 @@ class PostOffice final : public Pinned, private Loop::Client, private broker::Sh
     carry_out();
   }
   void accept(const AcceptedSockets& accepted);
+  bool holds_frames() const;
   void turn_away();
   LoopReport report(const ReportWanted& wanted);
   void maybe_stopped();
@@ -101,6 +102,7 @@ class PostOffice final : public Pinned, private Loop::Client, private broker::Sh
   event* gates_event_ = nullptr;  // pending while an inbox holds something back
   caf::strong_actor_ptr stop_asked_by_;
   std::vector<ConnectionActor*> paused_;
+  std::vector<PeerFrames> held_;      // bounded by the windows of their senders
   std::uint32_t helpless_ticks_ = 0;  // in a row, without the permission to act
   mutable std::shared_ptr<const std::map<NodeId, LifeNumber>> ended_;
   mutable std::uint64_t ended_version_ = 0;

@@ -1,5 +1,7 @@
 """One client id on three nodes: all connect at once, or one after the other within a QoS 2 flow."""
+import os
 import random
+import signal
 import sys
 
 from cluster import Cluster
@@ -130,6 +132,29 @@ def test_qos_2_goes_on_at_another_node():
             if packet.type == PUBLISH:
                 raise WireError(f"{packet.payload} came twice")
         equal(told, list(range(1, MOVES + 1)), f"what the session published (seed {seed})")
+
+
+@OWN
+@memory(400)
+def test_a_node_that_stood_still_gives_nothing_new_to_a_connection_that_was_taken_over():
+    with Cluster() as cluster:
+        until(lambda: cluster.has_voters(3), "three voters", 60)
+        stopped, other = cluster.nodes[2], cluster.nodes[0]
+        olds = [stopped.subscriber(("news", 1), name=f"moves{n}") for n in range(8)]
+        publisher = other.client()
+        os.kill(stopped.pid, signal.SIGSTOP)
+        try:
+            news = [other.socket() for _ in olds]
+            for number, client in enumerate(news):
+                client.send(connect(f"moves{number}"))
+            for client in news:
+                equal(client.next().reason, 0, "CONNACK")
+            publisher.exchange(publish("news", "too new", 1, 1), puback(1))
+        finally:
+            os.kill(stopped.pid, signal.SIGCONT)
+        for client in olds:
+            while (data := client.receive()) is not None:
+                check(data[0] >> 4 != PUBLISH, "a message that was published after the takeover")
 
 
 if __name__ == "__main__":
