@@ -69,7 +69,7 @@ caf::behavior PostOffice::make_behavior() {
           [this](const Evicted& evicted) { input([&] { broker_.on_gone(evicted); }); },
           [this](const LivesLapsed& lapsed) { input([&] { broker_.on_lapsed(lapsed.lives); }); },
           [this](const SessionStateFound& found) { input([&] { broker_.on_state(found); }); },
-          [this](const MessagesFetched& fetched) { input([&] { broker_.on_fetched(fetched); }); },
+          [this](const MessagesFetched& fetched) { input([&] { take(fetched); }); },
           [this](const RouteAnswers& answers) { input([&] { broker_.on_routes(answers); }); },
           [this](const Handover& handover) { input([&] { broker_.on_batch(*handover.batch); }); },
           [this](const PeerFrames& frames) {
@@ -142,6 +142,14 @@ void PostOffice::tick() {
 bool PostOffice::holds_frames() const {
   constexpr std::uint32_t kPatience = 400 / broker::TimingWheel::kTickMs;
   return !may_act() && helpless_ticks_ < kPatience;
+}
+
+/// When a life ends, inboxes note which messages it may have sent; later ones go to the client's
+/// next connection without DUP [MQTT-3.3.1-1]. So a life that may have ended reads no queue.
+void PostOffice::take(const MessagesFetched& fetched) {
+  const std::uint64_t until_us = node_.life_until_us;
+  if (until_us == 0 || Clock::monotonic_us() < until_us) return broker_.on_fetched(fetched);
+  broker_.on_fetched({.session = fetched.session, .messages = {}, .failed = true});
 }
 
 void PostOffice::pause(ConnectionActor& connection) {

@@ -82,6 +82,7 @@ class PostOffice final : public Pinned, private Loop::Client, private broker::Sh
   }
   void accept(const AcceptedSockets& accepted);
   bool holds_frames() const;
+  void take(const MessagesFetched& fetched);
   void turn_away();
   LoopReport report(const ReportWanted& wanted);
   void maybe_stopped();
