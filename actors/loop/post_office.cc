@@ -147,8 +147,8 @@ bool PostOffice::holds_frames() const {
 /// When a life ends, inboxes note which messages it may have sent; later ones go to the client's
 /// next connection without DUP [MQTT-3.3.1-1]. So a life that may have ended reads no queue.
 void PostOffice::take(const MessagesFetched& fetched) {
-  const std::uint64_t until_us = node_.life_until_us;
-  if (until_us == 0 || Clock::monotonic_us() < until_us) return broker_.on_fetched(fetched);
+  const bool lives = node_.network == nullptr || Clock::monotonic_us() < node_.life_until_us;
+  if (lives) return broker_.on_fetched(fetched);
   broker_.on_fetched({.session = fetched.session, .messages = {}, .failed = true});
 }
 
