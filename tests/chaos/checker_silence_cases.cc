@@ -182,6 +182,21 @@ const char* const kOtherWay = R"(
 )";
 
 /// Two members of a group get the message.
+/// A session with an expiry of 1 s is there 5 s after its connection has ended.
+std::string outlives(const std::string& kill) {
+  return "50 connect c=3 id=short exp=1 n=1\n51 connack c=3\n100 close c=3\n" + kill +
+         "\n5000 up n=1\n5100 connect c=4 id=short exp=1\n5101 connack c=4 sp=1\n";
+}
+
+/// Published with QoS 1, and delivered in the wrong order with this QoS.
+std::string swapped(const std::string& qos) {
+  return "10 connect c=3 id=t exp=600\n11 connack c=3\n12 sub c=3 s=1 f=l q=" + qos +
+         "\n13 suback c=3 s=1 rc=" + qos +
+         "\n60 pub c=2 m=1 t=l q=1 p=1\n70 pub c=2 m=2 t=l q=1 p=2\n"
+         "80 deliver c=3 m=2 t=l p=1 q=" +
+         qos + "\n90 deliver c=3 m=1 t=l p=2 q=" + qos + "\n";
+}
+
 const char* const kTwoMembers = R"(
 50 connect c=3 id=m1
 51 connack c=3
@@ -338,6 +353,26 @@ const std::vector<Case> kSilenceCases = {
      "",
      setup(kTwoMembers),
      {.silences = {{101'000, 2'000'000}}}},
+    {"two members while a node stops",
+     "",
+     setup((std::string(kTwoMembers) + "90 stop n=7\n900 up n=7\n").c_str()),
+     {.eps_us = 1000, .weak_transients = true}},
+    {"two members after a node has started again",
+     "I9",
+     setup((std::string(kTwoMembers) + "70 stop n=7\n90 up n=7\n").c_str()),
+     {.eps_us = 1000, .weak_transients = true}},
+    {"its node dies before the end of a connection is committed", "",
+     setup(outlives("200 kill n=1").c_str())},
+    {"its node dies when the session has long expired", "I12",
+     setup(outlives("4000 kill n=1").c_str())},
+    {"a delivery of QoS 0 is late during a silence",
+     "",
+     setup(swapped("0").c_str()),
+     {.silences = {{50'000, 900'000}}}},
+    {"a delivery of QoS 1 is late during a silence",
+     "I3",
+     setup(swapped("1").c_str()),
+     {.silences = {{50'000, 900'000}}}},
     {"no silence, and two members", "I9", setup(kTwoMembers), {.eps_us = 1000}},
     {"a later silence, and two members",
      "I9",

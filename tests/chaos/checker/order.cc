@@ -217,12 +217,14 @@ class Order {
            model_.was_silent(model_.time(m.first), delivery.time_us);
   }
 
-  /// The message was on its way when nodes lost each other. No ack makes anybody wait for one of
-  /// QoS 0, or for one that was refused, which may arrive all the same. One that expired while its
+  /// The message was on its way when nodes lost each other. No ack makes anybody wait for a
+  /// delivery of QoS 0, or for one that was refused, which may arrive all the same. One that expired while its
   /// node stood still is left out there, but the client's next node cannot know that, and sends it.
   bool may_be_late(const Event& delivery, const Message& m) const {
     const bool may_have_expired = delivery.has(kDup) && m.expiry_s != kNone;
-    return (m.qos == 0 || m.outcome == Outcome::kFailed || may_have_expired) &&
+    const bool to_queue = model_.history.connections[delivery.connection].expiry_s > 0;
+    const bool unawaited = m.qos == 0 || (delivery.qos() == 0 && to_queue);
+    return (unawaited || m.outcome == Outcome::kFailed || may_have_expired) &&
            model_.was_silent(model_.time(m.first), delivery.time_us);
   }
 

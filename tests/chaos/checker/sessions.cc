@@ -120,9 +120,16 @@ class Walk {
   /// When the broker can have seen the end of connection `c` at the latest.
   std::uint64_t latest_end(const ConnectionInfo& info) const {
     const std::uint64_t close = model_.time(info.close);
-    if (info.ended_by_kill == kForever) return close;
-    const std::uint64_t up = model_.next_up(info.ended_by_kill);
-    return std::max(close, plus(up, model_.options.kill_grace_us));
+    std::uint64_t killed = info.ended_by_kill;
+    // A node that dies a moment after the end may not have committed it.
+    const std::uint32_t node = model_.history.connections[model_.event(info.close).connection].node;
+    const BrokerEvent* down = model_.next_down(close, node);
+    if (down != nullptr && down->kind == Kind::kKill &&
+        down->time <= close + model_.options.eps_us) {
+      killed = std::min(killed, down->time);
+    }
+    if (killed == kForever) return close;
+    return std::max(close, plus(model_.next_up(killed), model_.options.kill_grace_us));
   }
 
   void close(std::uint32_t i) {

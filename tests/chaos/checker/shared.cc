@@ -66,14 +66,21 @@ class Shared {
       // Two clients may see the two copies in any order.
       const std::uint64_t limit = second.time_us + model_.options.eps_us;
       if (ended_by(a, limit) || ended_by(b, limit)) return;
-      // A third member had it first, and left. Its node passed the message on, and died before the
+      // A third member had it first, and left. Its node passed the message on, and ended before the
       // publisher's node heard of that.
-      if (model_.options.weak_transients && model_.killed_between(model_.time(m.first), limit)) {
-        return;
-      }
+      const std::uint64_t first = model_.time(m.first);
+      const bool ends = model_.killed_between(first, limit) || is_stopping(first);
+      if (model_.options.weak_transients && ends) return;
     }
     report_.violate(Invariant::kShared, "two members of a group got it",
                     {m.first, a.event, b.event});
+  }
+
+  /// A node was told to stop, and has not started again: it may still serve.
+  bool is_stopping(std::uint64_t time) const {
+    return std::ranges::any_of(model_.broker, [&](const BrokerEvent& one) {
+      return one.kind == Kind::kStop && one.time <= time && time < model_.next_up(one.time);
+    });
   }
 
   bool ended_by(const Delivery& d, std::uint64_t limit) const {
