@@ -212,6 +212,13 @@ const char* const kTwoMembers = R"(
 701 puback c=2 m=1
 )";
 
+/// Both are clients of node 1.
+std::string two_members_and(const std::string& more) {
+  std::string text = kTwoMembers + more;
+  for (const char* id : {"id=m1", "id=m2"}) text.insert(text.find(id), "n=1 ");
+  return text;
+}
+
 /// The publisher's node dies after the ack, and a subscriber on another node misses the message.
 const char* const kLostWithNode = R"(
 10 connect c=3 id=t n=2
@@ -355,11 +362,11 @@ const std::vector<Case> kSilenceCases = {
      {.silences = {{101'000, 2'000'000}}}},
     {"two members while a node stops",
      "",
-     setup((std::string(kTwoMembers) + "90 stop n=7\n900 up n=7\n").c_str()),
+     setup(two_members_and("90 stop n=7\n900 up n=7\n").c_str()),
      {.eps_us = 1000, .weak_transients = true}},
     {"two members after a node has started again",
      "I9",
-     setup((std::string(kTwoMembers) + "70 stop n=7\n90 up n=7\n").c_str()),
+     setup(two_members_and("70 stop n=7\n90 up n=7\n").c_str()),
      {.eps_us = 1000, .weak_transients = true}},
     {"its node dies before the end of a connection is committed", "",
      setup(outlives("200 kill n=1").c_str())},

@@ -14,7 +14,6 @@ from mqtt import PINGREQ, PINGRESP, connect, prop, puback, publish, subscribe  #
 
 OWN = brokers(None)
 EXPIRY = prop(0x11, 600)
-DUP = 0x08
 
 
 class Nodes:
@@ -182,28 +181,6 @@ def test_39_strangers_on_the_port_of_nodes():
         finally:
             for one in strangers:
                 one.close()
-
-
-@OWN
-@memory(400)
-def test_a_life_that_has_ended_reads_no_queue():
-    """The client's next connection would get these messages again, without DUP."""
-    with Nodes() as nodes:
-        first, alone, third = nodes.cluster.nodes
-        olds = [alone.subscriber(("news", 1), version=4, name=f"kept{number}", clean=False)
-                for number in range(16)]
-        cut = [link for link in nodes.links.between if 1 in link]
-        nodes.hold(cut, True)
-        until(lambda: first.logged("its life ends") or third.logged("its life ends"), "its end")
-        publisher = first.client()
-        for _ in range(10):  # the last ones are queued when every inbox knows of the end
-            publisher.exchange(publish("news", "late", 1, 1), puback(1))
-        nodes.hold(cut, False)
-        for number, old in enumerate(olds):
-            had = list(iter(old.receive, None))
-            new = first.client(f"kept{number}", 4, clean=False)
-            for _ in had:
-                check(new.receive()[0] & DUP, "a message comes a second time without DUP")
 
 
 if __name__ == "__main__":

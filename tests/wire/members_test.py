@@ -8,7 +8,7 @@ import sys
 from cluster import Cluster
 from ctl_test import READY, ask, ctl
 from disk_test import SmallDisk
-from harness import MB, Broker, brokers, check, equal, folder, main, memory, until
+from harness import MB, Broker, brokers, check, elapse, equal, folder, main, memory, until
 from mqtt import disconnect, puback, publish
 from node_test import run
 
@@ -181,6 +181,33 @@ def test_a_node_that_starts_on_a_full_disk_waits_for_room():
         cluster.wait()
         cluster.kill(1)
         expect_orders(cluster.nodes[0], b"kept")
+
+
+@OWN
+@memory(400)
+def test_a_life_that_has_ended_reads_no_queue():
+    """The client's next connection would get these messages again, without DUP. The node's inbox
+    store is back before its dist store, which hears of the end."""
+    with SmallDisk(32 * MB, 0) as disk, Cluster(start=False) as cluster:
+        os.symlink(disk.path, cluster.data(0))
+        cluster.start_all(env={"node.disk_reserve_bytes": 0})
+        full, other, third = cluster.nodes
+        olds = [full.subscriber(("orders", 1), version=4, name=f"kept{number}", clean=False)
+                for number in range(8)]
+        for client in range(40):  # enough for dist to flush
+            other.subscriber(*[f"{client}/{number}/" + "x" * 200 for number in range(10)])
+        with contextlib.suppress(OSError):
+            disk.fill("ballast", 32 * MB)
+        order(other, b"x" * 20_000)
+        until(lambda: other.logged("its life ends") or third.logged("its life ends"), "its end")
+        elapse(0.5)  # messages that are queued before an inbox knows of the end have DUP anyway
+        order(other, b"late")
+        disk.make_room()
+        for number, old in enumerate(olds):
+            had = list(iter(old.receive, None))
+            new = other.client(f"kept{number}", 4, clean=False)
+            for _ in had:
+                check(new.next().dup, "a message comes a second time without DUP")
 
 
 @OWN
