@@ -218,8 +218,9 @@ class Order {
   }
 
   /// The message was on its way when nodes lost each other. No ack makes anybody wait for a
-  /// delivery of QoS 0, or for one that was refused, which may arrive all the same. One that expired while its
-  /// node stood still is left out there, but the client's next node cannot know that, and sends it.
+  /// delivery of QoS 0, or for one that was refused, which may arrive all the same. One that
+  /// expired while its node stood still is left out there, but the client's next node cannot know
+  /// that, and sends it.
   bool may_be_late(const Event& delivery, const Message& m) const {
     const bool may_have_expired = delivery.has(kDup) && m.expiry_s != kNone;
     const bool to_queue = model_.history.connections[delivery.connection].expiry_s > 0;
