@@ -111,7 +111,7 @@ def test_31_flapping_clients():
     """Clients that connect, subscribe with a will and die, all the time: nothing stays."""
     with Broker(4, {"log.level": "notice"}) as broker:
         bystander = Bystander(broker)
-        at_rest = broker.descriptors()
+        at_rest = broker.sockets()
 
         def flap(number, turns):
             for i in range(turns):
@@ -129,7 +129,7 @@ def test_31_flapping_clients():
         while any(thread.is_alive() for thread in threads):
             bystander.well("beside flapping clients", 5)
         broker.forget_clients()
-        until(lambda: broker.descriptors() <= at_rest + 2, "all sockets are closed")
+        until(lambda: broker.sockets() <= at_rest + 2, "all sockets are closed")
         check(broker.memory() - before < slack(8 * MB), f"{broker.memory() - before} bytes more")
 
 

@@ -119,7 +119,7 @@ def test_strangers_on_the_port():
         session = Session(data)
         session.ask("status")
         port = port_of(broker)
-        descriptors, used = broker.descriptors(), broker.memory()
+        sockets, used = broker.sockets(), broker.memory()
         held, words = [], (b"", os.urandom(4096), *unfinished_handshakes())
         for number in range(400):
             stranger = socket.create_connection(("127.0.0.1", port))
@@ -129,7 +129,7 @@ def test_strangers_on_the_port():
             if number % 50 == 0:
                 bystander.well()
                 session.ask("nodes")
-        until(lambda: broker.descriptors() <= descriptors + 20, "few connections are kept")
+        until(lambda: broker.sockets() <= sockets + 20, "few connections are kept")
         check(broker.memory() < used + 16 * harness.MB, "memory")
         # Without the certificate nobody gets further than its request.
         def is_refused(words):

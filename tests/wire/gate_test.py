@@ -17,14 +17,14 @@ IMPATIENT = "[mqtt]\nconnect_timeout_ms = 2000\n"
 
 def crowd_is_sent_away(broker, port, start, new_client):
     """Connections that begin and do not go on: others get in meanwhile, and all end in time."""
-    before = broker.descriptors()
+    before = broker.sockets()
     crowd = [socket.create_connection(("127.0.0.1", port)) for _ in range(CROWD)]
     for link in crowd:
         link.sendall(start)
     begun = time.monotonic()
     serves(new_client())
     check(time.monotonic() < begun + 1.5, "a client waits for a crowd")
-    until(lambda: broker.descriptors() <= before + 2, "the crowd is sent away")
+    until(lambda: broker.sockets() <= before + 2, "the crowd is sent away")
     for link in crowd:
         link.close()
 

@@ -164,7 +164,7 @@ def test_configurations_that_cannot_serve():
 def test_handshakes_that_stop():
     """Each keeps one of 32 places for ten seconds at most."""
     with Secure() as broker:
-        bystander, at_rest = Bystander(broker), broker.descriptors()
+        bystander, at_rest = Bystander(broker), broker.sockets()
         links = []
         for data in unfinished_handshakes():
             link = socket.create_connection(("127.0.0.1", broker.admin), 20)
@@ -173,7 +173,7 @@ def test_handshakes_that_stop():
         equal(broker.raw("GET", "/livez")[0], 200, "others are served meanwhile")
         bystander.well("beside handshakes that stop")
         elapse(9)
-        until(lambda: broker.descriptors() <= at_rest, "they are closed")
+        until(lambda: broker.sockets() <= at_rest, "they are closed")
         for one in links:
             one.close()
         check("skald_http_timeouts_total 3" in broker.plain(path="/metrics")[1], "they are counted")

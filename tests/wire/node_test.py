@@ -283,7 +283,7 @@ def test_sighup_does_no_harm():
 def test_connections_come_and_go():
     """3,000 at once, ten times 300 in turn: descriptors and memory come back."""
     with Broker(4, {"log.level": "notice"}) as broker:
-        at_rest, listeners = broker.descriptors(), broker.sockets()
+        at_rest = broker.sockets()
         clients = []
         for i in range(3000):
             client = broker.socket(4)
@@ -291,19 +291,19 @@ def test_connections_come_and_go():
             clients.append(client)
         for i, client in enumerate(clients):
             client.expect("20020000", suback(1, 0, version=4))
-        check(2990 <= broker.sockets() - listeners <= 3001, "a socket a connection")
+        check(2990 <= broker.sockets() - at_rest <= 3001, "a socket a connection")
         for i in range(0, 3000, 100):
             clients[i].exchange(publish(f"own/{i}", "x", version=4),
                                 publish(f"own/{i}", "x", version=4))
         broker.forget_clients()
-        until(lambda: broker.descriptors() <= at_rest + 5, "all sockets are closed")
+        until(lambda: broker.sockets() <= at_rest + 5, "all sockets are closed")
         full = broker.memory()
         for _ in range(10):
             clients = [broker.client(f"c{i}", 4) for i in range(300)]
             for client in clients:
                 client.exchange(PINGREQ, PINGRESP)
             broker.forget_clients()
-        until(lambda: broker.descriptors() <= at_rest + 5, "all sockets are closed")
+        until(lambda: broker.sockets() <= at_rest + 5, "all sockets are closed")
         check(broker.memory() < full + slack(64 * MB), "no leak that shows")
 
 

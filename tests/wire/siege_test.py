@@ -155,7 +155,7 @@ def test_38_requests_to_the_endpoint_of_the_operator():
     closed in time, and clients of MQTT and of the endpoint are served meanwhile."""
     with Seen() as broker:
         bystander = Bystander(broker)
-        at_rest = broker.descriptors()
+        at_rest = broker.sockets()
         links = []
         for data in (*HTTP, WITH_BODY) * 30:
             link = socket.create_connection(("127.0.0.1", broker.admin))
@@ -167,7 +167,7 @@ def test_38_requests_to_the_endpoint_of_the_operator():
                 pass
         bystander.well("beside a flood of requests", 5)
         equal(broker.http("/livez"), (200, "ok\n"))
-        until(lambda: broker.descriptors() <= at_rest, "what is idle is closed", 30)
+        until(lambda: broker.sockets() <= at_rest, "what is idle is closed", 30)
         for link, data in links:
             try:
                 answer = link.recv(100)
