@@ -21,6 +21,22 @@ bool came_as_retained(const MqttConnection& reader, const std::string& topic) {
 
 }  // namespace
 
+/// 204: the first one is being stored when the second one is read.
+Violation a_publish_waits_for_the_retained_publish_before_it() {
+  World world;
+  MqttConnection& reader = world.connect("r");
+  world.subscribe(reader, "t", QoS::at_least_once);
+  MqttConnection& writer = world.connect("w");
+  for (int i = 0; i < 10; ++i) {
+    writer.publish("t", QoS::at_least_once, true);
+    writer.publish("t", QoS::at_least_once, false);
+    world.pass(500 * kMillisecond);
+  }
+  const auto got = world.messages(reader);
+  if (got.size() == 20 && std::ranges::is_sorted(got)) return {};
+  return {"I3", "a publish has overtaken the retained one before it"};
+}
+
 /// 211: the client sends PUBLISH and SUBSCRIBE without waiting.
 Violation a_subscribe_waits_for_the_retained_publish_before_it() {
   World world;

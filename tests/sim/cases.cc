@@ -29,6 +29,7 @@ std::span<const ScriptedCase> mqtt_cases() {
 #define SKALD_CASE(name, guard) \
   { #name, name, guard }
   static constexpr ScriptedCase kCases[] = {
+      SKALD_CASE(a_publish_waits_for_the_retained_publish_before_it, 204),
       SKALD_CASE(a_subscribe_waits_for_the_retained_publish_before_it, 211),
       SKALD_CASE(a_new_subscription_gets_a_message_live_or_as_retained, 212),
       SKALD_CASE(a_session_that_returns_gets_the_rest_of_its_retained_messages, 213),

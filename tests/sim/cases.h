@@ -44,6 +44,7 @@ Violation paused_leader_beside_its_successor();
 Violation cut_off_replica_beside_a_reply();
 
 // broker_cases.cc
+Violation a_publish_waits_for_the_retained_publish_before_it();
 Violation a_subscribe_waits_for_the_retained_publish_before_it();
 Violation a_new_subscription_gets_a_message_live_or_as_retained();
 Violation a_session_that_returns_gets_the_rest_of_its_retained_messages();
