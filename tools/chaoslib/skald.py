@@ -73,7 +73,8 @@ class SkaldNode(Broker):
         try:
             out, _ = await asyncio.wait_for(process.communicate(), 5)
         except (asyncio.TimeoutError, asyncio.CancelledError) as error:
-            process.kill()
+            with contextlib.suppress(ProcessLookupError):  # it has ended at the last moment
+                process.kill()
             await process.communicate()
             if isinstance(error, asyncio.CancelledError):
                 raise
