@@ -69,13 +69,10 @@ caf::behavior PostOffice::make_behavior() {
           [this](const Evicted& evicted) { input([&] { broker_.on_gone(evicted); }); },
           [this](const LivesLapsed& lapsed) { input([&] { broker_.on_lapsed(lapsed.lives); }); },
           [this](const SessionStateFound& found) { input([&] { broker_.on_state(found); }); },
-          [this](const MessagesFetched& fetched) { input([&] { take(fetched); }); },
+          [this](const MessagesFetched& fetched) { input([&] { broker_.on_fetched(fetched); }); },
           [this](const RouteAnswers& answers) { input([&] { broker_.on_routes(answers); }); },
           [this](const Handover& handover) { input([&] { broker_.on_batch(*handover.batch); }); },
-          [this](const PeerFrames& frames) {
-            if (!held_.empty() || holds_frames()) return held_.push_back(frames);
-            input([&] { hear(frames); });
-          },
+          [this](const PeerFrames& frames) { input([&] { hear(frames); }); },
           [this](const PeerChanged& change) {
             if (change.connected) input([&] { broker_.on_connected(change.node); });
           },
@@ -128,28 +125,8 @@ void PostOffice::tick() {
     one->go_on();
     return true;
   });
-  if (!holds_frames()) {
-    for (const PeerFrames& frames : std::exchange(held_, {})) input([&] { hear(frames); });
-  }
   if (!may_act()) return turn_away();
-  helpless_ticks_ = 0;
   for (ConnectionActor* connection : std::exchange(paused_, {})) connection->go_on();
-}
-
-/// After a standstill, messages of other nodes arrive together with the news that clients have gone
-/// on elsewhere. That news comes by way of the store, and has to be first. The wait is short,
-/// because publishers on all nodes wait, too.
-bool PostOffice::holds_frames() const {
-  constexpr std::uint32_t kPatience = 400 / broker::TimingWheel::kTickMs;
-  return !may_act() && helpless_ticks_ < kPatience;
-}
-
-/// When a life ends, inboxes note which messages it may have sent; later ones go to the client's
-/// next connection without DUP [MQTT-3.3.1-1]. So a life that may have ended reads no queue.
-void PostOffice::take(const MessagesFetched& fetched) {
-  const bool lives = node_.network == nullptr || Clock::monotonic_us() < node_.life_until_us;
-  if (lives) return broker_.on_fetched(fetched);
-  broker_.on_fetched({.session = fetched.session, .messages = {}, .failed = true});
 }
 
 void PostOffice::pause(ConnectionActor& connection) {
@@ -165,12 +142,12 @@ void PostOffice::pause(ConnectionActor& connection) {
 /// A node that has lost the others cannot let a client in, and a client that is closed soon finds
 /// another node. (A node that only stood still may act again within some ticks.)
 void PostOffice::turn_away() {
-  constexpr std::uint32_t kPatience = 700 / broker::TimingWheel::kTickMs;
-  if (++helpless_ticks_ < kPatience) return;
+  constexpr mqtt::TimeMs kPatienceMs = 700;
+  const mqtt::TimeMs lapsed_ms = broker_.lapsed_ms();
+  if (lapsed_ms < kPatienceMs) return;
   // A node that cannot renew its life has begun anew by then. This one lacks only a serve lease.
-  constexpr std::uint32_t kKeepClients = 10'000 / broker::TimingWheel::kTickMs;
-  if (helpless_ticks_ % kKeepClients == 0)
-    broker_.send_away(SIZE_MAX, "this node has no serve lease");
+  constexpr mqtt::TimeMs kKeepClientsMs = 10'000;
+  if (lapsed_ms % kKeepClientsMs == 0) broker_.send_away(SIZE_MAX, "this node has no serve lease");
   for (ConnectionActor* waiting : std::vector(paused_)) {
     broker::Connection& connection = waiting->connection();
     const bool is_new = connection.session().state() != session::Session::State::connected;
@@ -335,7 +312,7 @@ void PostOffice::hear(const PeerFrames& frames) {
       spdlog::warn("node {:x}: {}", frames.from.value, frame.error().message);
       continue;
     }
-    std::visit([this](const auto& one) { broker_.on_lane(one); }, *frame);
+    broker_.on_frame(*frame);
   }
 }
 

@@ -48,7 +48,7 @@ class PostOffice final : public Pinned, private Loop::Client, private broker::Sh
   }
   /// Whether this node may act for its clients now. Otherwise they are not read, so that no publish
   /// misses a subscription that this node has not heard of.
-  bool may_act() const {
+  bool may_act() const override {
     return node_.network == nullptr || Clock::monotonic_us() < node_.act_until_us() ||
            !SKALD_GUARD(mqtt::Guard::kLeaseChecked);
   }
@@ -65,7 +65,9 @@ class PostOffice final : public Pinned, private Loop::Client, private broker::Sh
 
   std::string_view intern(std::string_view tenant) override;
   std::shared_ptr<const retain::RetainSnapshot> newer_retained(std::uint64_t& version) override;
-  bool retained_is_current() const override { return may_act(); }
+  bool is_alive() const override {
+    return node_.network == nullptr || Clock::monotonic_us() < node_.life_until_us;
+  }
   session::Stuck stuck_of(const inbox::Name& name, inbox::Incarnation birth) override;
   void ended_behind(const inbox::Name& name, inbox::Incarnation birth, inbox::Seq seq) override;
   std::uint64_t silent_us(NodeId node) const override;
@@ -81,8 +83,6 @@ class PostOffice final : public Pinned, private Loop::Client, private broker::Sh
     carry_out();
   }
   void accept(const AcceptedSockets& accepted);
-  bool holds_frames() const;
-  void take(const MessagesFetched& fetched);
   void turn_away();
   LoopReport report(const ReportWanted& wanted);
   void maybe_stopped();
@@ -103,8 +103,6 @@ class PostOffice final : public Pinned, private Loop::Client, private broker::Sh
   event* gates_event_ = nullptr;  // pending while an inbox holds something back
   caf::strong_actor_ptr stop_asked_by_;
   std::vector<ConnectionActor*> paused_;
-  std::vector<PeerFrames> held_;      // bounded by the windows of their senders
-  std::uint32_t helpless_ticks_ = 0;  // in a row, without the permission to act
   mutable std::shared_ptr<const std::map<NodeId, LifeNumber>> ended_;
   mutable std::uint64_t ended_version_ = 0;
 };

@@ -214,6 +214,11 @@ constexpr LoadMetric kLoads[] = {
     {"skald_lane_dropped_total",
      "publications dropped because too many bytes waited for another node", true,
      &LoopLoad::lane_dropped_total},
+    {"skald_lease_held_frames",
+     "messages of other nodes that wait because this node has just lost its serve lease", false,
+     &LoopLoad::frames_held},
+    {"skald_lease_held_wills", "due wills that wait because this node has no serve lease", false,
+     &LoopLoad::wills_held},
 };
 
 struct StoreMetric {

@@ -89,6 +89,7 @@ void Broker::tick(std::uint64_t now_us) {
   const bool late = loop_.now_ms - std::exchange(last_tick_ms_, loop_.now_ms) > kStandstillMs;
   stood_still_ = late && !stood_still_;  // once: a loop that is always late must not stop time
   if (stood_still_) return;
+  tick_lease();
   connections_.advance_wheel();
   loop_.dispatch.back_pressure().tick(loop_.now_ms);
   loop_.dispatch.tick(loop_.now_ms);
@@ -108,6 +109,12 @@ void Broker::tick(std::uint64_t now_us) {
   publishes_.pass_on(nodes_.take_orphans());
   settle_nodes();
   send_away(drain_.due(loop_.now_ms), "an operator drains the node");
+}
+
+void Broker::tick_lease() {
+  for (const wire::LoopFrame& frame : lease_.take_frames()) hear(frame);
+  for (const auto& [key, will] : lease_.take_wills()) held_.publish_will(key.second, will);
+  lease_.tick();
 }
 
 /// Their persistent sessions go on elsewhere, and their wills wait for them as when the node stops.
@@ -308,7 +315,9 @@ void Broker::on_parcel(const LoopParcel& parcel) {
   for (const inbox::Waiting& one : parcel.waiting) sessions_.heard_of(one);
   for (const inbox::Evict& one : parcel.evictions) attachments_.evict(one);
   for (const inbox::Settled& one : parcel.settled) attachments_.settled(one.owner.session);
-  for (const auto& [range, will] : parcel.wills) held_.publish_will(range, will);
+  for (const auto& [range, will] : parcel.wills) {
+    if (!lease_.hold(range, will)) held_.publish_will(range, will);
+  }
 }
 
 void Broker::on_batch(const dispatch::LoopBatch& batch) {
@@ -316,14 +325,20 @@ void Broker::on_batch(const dispatch::LoopBatch& batch) {
   publishes_.insert_unawaited();
 }
 
-void Broker::on_lane(const wire::LaneBatch& batch) {
-  nodes_.on_batch(batch);
-  publishes_.insert_unawaited();
+void Broker::on_frame(const wire::LoopFrame& frame) {
+  if (!lease_.hold(frame)) hear(frame);
 }
 
-void Broker::on_lane(const wire::LaneAck& ack) {
-  nodes_.on_ack(ack);
-  settle_nodes();
+void Broker::hear(const wire::LoopFrame& frame) {
+  if (const auto* batch = std::get_if<wire::LaneBatch>(&frame)) {
+    nodes_.on_batch(*batch);
+    publishes_.insert_unawaited();
+  } else if (const auto* ack = std::get_if<wire::LaneAck>(&frame)) {
+    nodes_.on_ack(*ack);
+    settle_nodes();
+  } else {
+    nodes_.on_open(std::get<wire::OpenList>(frame));
+  }
 }
 
 /// Publishes that waited for other nodes only.
@@ -333,7 +348,12 @@ void Broker::settle_nodes() {
   }
 }
 
+/// When a life ends, inboxes note which messages it may have sent; later ones go to the client's
+/// next connection without DUP [MQTT-3.3.1-1]. So a life that may have ended reads no queue.
 void Broker::on_fetched(const MessagesFetched& fetched) {
+  if (!fetched.failed && !loop_.node.shared.is_alive() && SKALD_GUARD(Guard::kEndedReadsNothing)) {
+    return on_fetched({.session = fetched.session, .messages = {}, .failed = true});
+  }
   Session* session = loop_.dispatch.find(fetched.session);
   if (session == nullptr || !session->persistent()) return;
   Connection& connection = Connection::of(*session);
@@ -437,7 +457,9 @@ LoopLoad Broker::load() {
           .sys_values = sys_.size(),
           .deaf = deaf_.size(),
           .lane_bytes = nodes_.waiting_bytes(),
-          .lane_dropped_total = nodes_.dropped()};
+          .lane_dropped_total = nodes_.dropped(),
+          .frames_held = lease_.frames(),
+          .wills_held = lease_.wills()};
 }
 
 void Broker::stop() {

@@ -24,6 +24,7 @@
 #include "mqtt/broker/inbox_calls.h"
 #include "mqtt/broker/inbox_publishes.h"
 #include "mqtt/broker/late_routes.h"
+#include "mqtt/broker/lease_gate.h"
 #include "mqtt/broker/loop_state.h"
 #include "mqtt/broker/node_deliveries.h"
 #include "mqtt/broker/overdue_answers.h"
@@ -111,10 +112,8 @@ class Broker {
   void on_routes(const RouteAnswers& answers) { subscriptions_.on_answers(answers); }
   void on_batch(const dispatch::LoopBatch& batch);
   /// From loops of other nodes.
-  void on_lane(const wire::LaneBatch& batch);
-  void on_lane(const wire::LaneAck& ack);
+  void on_frame(const wire::LoopFrame& frame);
   /// A connection to the node stands again.
-  void on_lane(const wire::OpenList& list) { nodes_.on_open(list); }
   void on_connected(NodeId node) { nodes_.connected(node); }
   void on_credit(const dispatch::Credit& credit) { loop_.hear(credit); }
   void on_verdict(const CredentialVerdict& verdict) { loop_.authority.on_verdict(verdict); }
@@ -127,6 +126,8 @@ class Broker {
 
   /// Every TimingWheel::kTickMs. `now_us`: of a clock that never steps.
   void tick(std::uint64_t now_us);
+  /// See LeaseGate.
+  mqtt::TimeMs lapsed_ms() const { return lease_.lapsed_ms(); }
   /// See Ready.
   void tick_gates(std::uint64_t now_us) { inbox_.tick_gates(now_us); }
   void feed(mqtt::TimeMs held_since_ms) { feeds_.round(held_since_ms); }
@@ -157,6 +158,8 @@ class Broker {
   LoopReport report();
 
  private:
+  void hear(const wire::LoopFrame& frame);
+  void tick_lease();
   void flush_dirty();
   void release_publishers();
   void take_options(const config::Options& options);
@@ -177,6 +180,7 @@ class Broker {
 
   // Its parts. Each knows only some of those before it.
   LoopState loop_;
+  LeaseGate lease_{loop_.node.shared};
   Connections connections_;
   DeafClients deaf_;
   OverdueAnswers overdue_{loop_, connections_};

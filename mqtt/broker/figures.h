@@ -48,6 +48,8 @@ struct LoopLoad {
   std::uint64_t deaf = 0;        // clients whose window has been full for a minute
   std::uint64_t lane_bytes = 0;  // for other nodes, not acknowledged
   std::uint64_t lane_dropped_total = 0;
+  std::uint64_t frames_held = 0;  // of other nodes, for want of a serve lease
+  std::uint64_t wills_held = 0;   // for the same reason
 };
 
 /// Broker -> monitor. `round` and `events` are filled in by the shell.

@@ -150,7 +150,8 @@ void HeldPublishes::store() {
     loop_.ready.retain.push_back(std::move(request));
   }
   for (const route::Router::Result& result : out.results) {
-    retain::Reply none;  // refused as a whole, or this life has ended
+    life_ended_ |= result.outcome == range::Outcome::kEnded && SKALD_GUARD(Guard::kEndedNotRefused);
+    retain::Reply none;  // refused as a whole
     const auto reply =
         result.outcome == range::Outcome::kDone ? retain::decode_reply(result.bytes) : none;
     SKALD_ASSERT(reply.ok());
@@ -185,6 +186,13 @@ void HeldPublishes::release(const std::vector<dispatch::RetainHold::Held>& ready
   if (loop_.dispatch.has_batches()) loop_.send_batches(nullptr);
 }
 
+void HeldPublishes::count_refused(const mqtt::Publication& publication) {
+  ++loop_.figures.of(publication.tenant()).retained_refused;
+  loop_.tell_tracer(trace::What::refused, publication.tenant(), publication, {},
+                    "a limit of retained messages is reached");
+  loop_.figures.done(EventKind::msg_retained_error, publication.tenant(), publication.topic());
+}
+
 void HeldPublishes::release_one(const dispatch::RetainHold::Held& held) {
   std::vector<session::GroupKey> served;
   if (const auto found = served_.find(held.number); found != served_.end()) {
@@ -206,15 +214,12 @@ void HeldPublishes::release_one(const dispatch::RetainHold::Held& held) {
     parts_.publishes.settle(wait, ReasonCode::success);
     return;
   }
+  if (life_ended_) return parts_.publishes.settle(wait, kLifeEnded);
   if (retain::is_refused(held.result)) {
-    ++loop_.figures.of(publication.tenant()).retained_refused;
-    loop_.tell_tracer(trace::What::refused, publication.tenant(), publication, {},
-                      "a limit of retained messages is reached");
-    loop_.figures.done(EventKind::msg_retained_error, publication.tenant(), publication.topic());
-    parts_.publishes.settle(wait, refusal_of(held.result));
-    return;
-  }
-  if (publication.info().retain) {
+    count_refused(publication);
+    // Nobody would repeat a will: subscribers get it, though it is not kept [MQTT-3.1.2-8].
+    if (!wait.intent_range) return parts_.publishes.settle(wait, refusal_of(held.result));
+  } else if (publication.info().retain) {
     const bool cleared = publication.payload().empty();
     loop_.figures.done(cleared ? EventKind::retain_msg_cleared : EventKind::msg_retained,
                        publication.tenant(), publication.topic());

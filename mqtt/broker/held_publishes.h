@@ -82,6 +82,7 @@ class HeldPublishes {
   std::vector<inbox::Insert::Target> members_to_ask(const mqtt::Publication& publication);
   void store();
   void release(const std::vector<dispatch::RetainHold::Held>& ready);
+  void count_refused(const mqtt::Publication& publication);
   void release_one(const dispatch::RetainHold::Held& held);
 
   LoopState& loop_;
@@ -89,6 +90,7 @@ class HeldPublishes {
   dispatch::RetainHold hold_;
   route::Router router_;  // to the retain range
   std::uint64_t last_store_ = 0;
+  bool life_ended_ = false;                               // says the retain range
   absl::flat_hash_map<std::uint64_t, InsertWait> wills_;  // retained ones, by the session they have
   std::uint64_t last_will_ = 0;
   /// Groups of which a member has a publish that came again; by its number in hold_.

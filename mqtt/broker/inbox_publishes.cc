@@ -18,10 +18,6 @@ namespace {
 /// How long a publish may wait for its receivers' inboxes (design.md section 5, "Refusals").
 constexpr std::uint64_t kInsertMs = 5000;
 
-/// The life of this node has ended, so inboxes take nothing from it. The client's connection closes
-/// without an ack, so that it publishes again elsewhere. The intent of a will stays open.
-constexpr ReasonCode kLifeEnded = ReasonCode::server_shutting_down;
-
 std::vector<inbox::Insert::Target> targets_of(const dispatch::InboxDelivery& delivery) {
   std::vector<inbox::Insert::Target> targets;
   const std::string tenant(delivery.publication->tenant());

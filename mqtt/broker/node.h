@@ -31,8 +31,11 @@ class Shared {
   /// The newest retained messages, when they are not those of `version`; null otherwise. Moves
   /// `version` on.
   virtual std::shared_ptr<const retain::RetainSnapshot> newer_retained(std::uint64_t& version) = 0;
-  /// Whether those are as new as every retained publish that any node has acknowledged.
-  virtual bool retained_is_current() const { return true; }
+  /// Whether the node holds its serve leases and its life. Then its routes and retained messages
+  /// include every change that any node has acknowledged.
+  virtual bool may_act() const { return true; }
+  /// False: other nodes may have ended the life of this one.
+  virtual bool is_alive() const { return true; }
   /// The message behind which connections of a persistent session keep ending. All loops share it,
   /// because a client may come back to another one.
   virtual session::Stuck stuck_of(const inbox::Name& name, inbox::Incarnation birth) = 0;

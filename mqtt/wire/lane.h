@@ -36,6 +36,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "config/base/ids.h"
@@ -64,6 +65,9 @@ struct LaneAck {
   std::uint64_t through = 0;
   bool gap = false;
 };
+
+/// Everything that loops of two nodes send each other.
+using LoopFrame = std::variant<LaneBatch, LaneAck, OpenList>;
 
 /// A publication for a member of a shared group that its node cannot get: another member gets it.
 struct Orphan {

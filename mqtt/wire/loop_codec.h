@@ -6,14 +6,11 @@
 
 #include <string>
 #include <string_view>
-#include <variant>
 
 #include "config/base/result.h"
 #include "mqtt/wire/lane.h"
 
 namespace skald::wire {
-
-using LoopFrame = std::variant<LaneBatch, LaneAck, OpenList>;
 
 std::string encode(const LaneBatch& batch);
 std::string encode(const LaneAck& ack);

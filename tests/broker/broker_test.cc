@@ -310,6 +310,25 @@ BOOST_AUTO_TEST_CASE(a_new_subscription_gets_a_retained_message_once) {
   }
 }
 
+BOOST_AUTO_TEST_CASE(a_retained_will_is_published_when_no_more_can_be_retained) {
+  sim::MqttNodeOptions options;
+  options.config.mqtt.max_retained_messages = 1;
+  World world(options);
+  world.connect("w").publish("kept", QoS::at_least_once, true);
+  MqttConnection& watcher = world.connect("watcher");
+  world.subscribe(watcher, "will", QoS::at_least_once);
+  const sim::MqttWill will{
+      .message = world.stage.history.new_message(), .topic = "will", .retain = true};
+  MqttConnection& device = world.begin_to_connect(1, world.stage.session("d", 0), will);
+  world.pass(kSecond);
+  device.abort();
+  world.pass(kSecond);
+  BOOST_TEST(world.delivered(watcher) == 1U);
+  MqttConnection& later = world.connect("later");
+  world.subscribe(later, "will", QoS::at_least_once);
+  BOOST_TEST(world.delivered(later) == 0U);
+}
+
 /// A client that is never done with live messages gets its retained ones between them.
 void subscribe_behind(std::uint32_t expiry_s) {
   constexpr std::size_t kRetained = 20;

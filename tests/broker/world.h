@@ -4,8 +4,10 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <sstream>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "config/base/assert.h"
@@ -41,29 +43,34 @@ struct World {
     pass(100 * kMillisecond);
     return connection;
   }
-  /// The same to a certain node, from 1 on.
-  MqttConnection& connect_to(std::size_t number, MqttSession& session) {
+  /// Sends a CONNECT to a certain node, from 1 on, and waits for nothing.
+  MqttConnection& begin_to_connect(std::size_t number, MqttSession& session,
+                                   const std::optional<sim::MqttWill>& will = {}) {
     sim::MqttNode& to = *cluster.nodes[number - 1];
     placed.push_back(std::make_unique<MqttConnection>(to, stage.history, scheduler, session));
-    placed.back()->connect(0, session.expiry_s == 0, {});
-    pass(500 * kMillisecond);
-    SKALD_ASSERT(placed.back()->is_open());
+    placed.back()->connect(0, session.expiry_s == 0, will);
     return *placed.back();
+  }
+  /// The same until its CONNACK has come.
+  MqttConnection& connect_to(std::size_t number, MqttSession& session) {
+    MqttConnection& connection = begin_to_connect(number, session);
+    pass(500 * kMillisecond);
+    SKALD_ASSERT(connection.is_open());
+    return connection;
   }
   /// Of a session that ends with its connection.
   MqttConnection& connect(const std::string& client) { return connect(stage.session(client, 0)); }
-  /// The node reaches no other one, and none reaches it; or again.
-  void cut_off(sim::Machine one, bool cut) {
+  /// Breaks the link between two nodes in both directions, or heals it.
+  void cut(sim::Machine one, sim::Machine other, bool broken) {
     sim::Network& network = cluster.links.network();
+    for (const auto& [from, to] : {std::pair(one, other), std::pair(other, one)}) {
+      broken ? network.cut(from, to) : network.heal(from, to);
+    }
+  }
+  /// The same with all links of a node.
+  void cut_off(sim::Machine one, bool broken) {
     for (sim::Machine other = 1; other <= cluster.nodes.size(); ++other) {
-      if (other == one) continue;
-      if (cut) {
-        network.cut(one, other);
-        network.cut(other, one);
-      } else {
-        network.heal(one, other);
-        network.heal(other, one);
-      }
+      if (other != one) cut(one, other, broken);
     }
   }
   void subscribe(MqttConnection& connection, const std::string& filter, QoS qos) {

@@ -74,6 +74,12 @@ Violation an_eviction_that_was_lost_is_repeated();
 Violation nothing_comes_late_from_an_ended_life();
 Violation a_leader_that_stood_still_passes_nothing_old_on();
 
+// unleased_cases.cc
+Violation a_will_waits_for_the_routes_of_its_node();
+Violation an_ended_life_answers_no_retained_publish();
+Violation a_node_that_stood_still_hears_of_takeovers_first();
+Violation a_life_that_has_ended_reads_no_queue();
+
 // lane_cases.cc
 Violation what_a_broken_connection_lost_comes_once();
 Violation publications_of_a_new_life_arrive();

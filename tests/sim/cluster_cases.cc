@@ -1,7 +1,6 @@
 // Scripted cases of three nodes with MQTT clients, each for a guard of mqtt/broker/guards.h.
 #include <algorithm>
 #include <map>
-#include <optional>
 #include <string>
 
 #include "tests/broker/world.h"
@@ -15,19 +14,9 @@ using broker::kThree;
 using codec::QoS;
 using Cluster = broker::World;
 
-/// Sends a CONNECT to that node, and waits for nothing.
-MqttConnection& begin_to_connect(Cluster& world, std::size_t number, MqttSession& session,
-                                 const std::optional<MqttWill>& will = {}) {
-  MqttNode& to = *world.cluster.nodes[number - 1];
-  world.placed.push_back(
-      std::make_unique<MqttConnection>(to, world.stage.history, world.scheduler, session));
-  world.placed.back()->connect(0, session.expiry_s == 0, will);
-  return *world.placed.back();
-}
-
 void connect_with_will(Cluster& world, std::size_t number, MqttSession& session) {
   const MqttWill will{.message = world.stage.history.new_message(), .topic = "will"};
-  begin_to_connect(world, number, session, will);
+  world.begin_to_connect(number, session, will);
   world.pass(500 * kMillisecond);
 }
 
@@ -70,7 +59,7 @@ Violation a_takeover_from_another_node_closes_the_earlier_connection() {
   Cluster world(kThree);
   MqttSession& session = world.stage.session("c", kHour);
   const MqttConnection& first = world.connect_to(2, session);
-  begin_to_connect(world, 1, session);
+  world.begin_to_connect(1, session);
   world.pass(5 * kSecond);
   return first.is_closed() ? Violation{} : Violation{"I6", "two connections of one client"};
 }
@@ -88,7 +77,7 @@ Violation a_question_to_a_node_that_dies_is_asked_again() {
       MqttConnection& writer = world.connect_to(number, world.stage.session("w", 0));
       for (int i = 0; i < 3; ++i) writer.publish("a", QoS::at_least_once);
       world.pass(500 * kMillisecond);
-      MqttConnection& again = begin_to_connect(world, number, session);
+      MqttConnection& again = world.begin_to_connect(number, session);
       world.pass(moment);
       world.cluster.nodes[number % 3]->crash();
       world.pass(9 * kSecond);
@@ -234,7 +223,7 @@ Violation an_eviction_that_was_lost_is_repeated() {
   const MqttConnection& first = world.connect_to(2, session);
   world.cut_off(2, true);
   world.pass(100 * kMillisecond);
-  MqttConnection& second = begin_to_connect(world, 1, session);
+  MqttConnection& second = world.begin_to_connect(1, session);
   world.pass(1800 * kMillisecond);  // its life has not ended yet
   world.cut_off(2, false);
   world.pass(6 * kSecond);
@@ -267,7 +256,7 @@ Violation an_eviction_outlives_the_leader_that_ordered_it() {
     MqttSession& session = world.stage.session("c", kHour);
     const MqttConnection& first = world.connect_to(2, session);
     world.cut_off(2, true);
-    const MqttConnection& second = begin_to_connect(world, 4 - dead, session);
+    const MqttConnection& second = world.begin_to_connect(4 - dead, session);
     for (int i = 0; i < 280 && !second.is_open(); ++i) world.pass(10 * kMillisecond);
     if (!second.is_open()) return {"liveness", "the client is not let in"};
     world.cluster.nodes[dead - 1]->crash();
@@ -295,7 +284,7 @@ Violation nothing_comes_late_from_an_ended_life() {
     world.pass(100 * kMillisecond);
     writer.abort();
     world.pass(kSecond);
-    begin_to_connect(world, 3, session);
+    world.begin_to_connect(3, session);
     world.pass(2300 * kMillisecond);
     const std::size_t before = world.delivered(reader);
     world.pass(5 * kSecond);

@@ -111,9 +111,11 @@ void print(const Finding& finding) {
   std::printf("%s seed %llu: %s: %s\n  replay with: sim %s --trace\n", name_of(finding.one.world),
               static_cast<Number>(finding.one.seed), finding.violation.checker.c_str(),
               finding.violation.what.c_str(), replay(finding.one).c_str());
+  std::fflush(stdout);
 }
 
-int run_many(const Batch& batch) {
+int run_many(Batch batch) {
+  batch.on_finding = print;
   const auto begin = std::chrono::steady_clock::now();
   const BatchResult result = run_batch(batch);
   const std::chrono::duration<double> took = std::chrono::steady_clock::now() - begin;
@@ -122,7 +124,6 @@ int run_many(const Batch& batch) {
     if (total[Count::kSeeds] == 0) continue;
     std::printf("%s: %s", name_of(static_cast<World>(world)), describe(total).c_str());
   }
-  for (const Finding& finding : result.findings) print(finding);
   std::printf("%llu seeds, %zu violations, %.1f s\n", static_cast<Number>(result.seeds),
               result.findings.size(), took.count());
   const bool enough = sane(result);

@@ -9,7 +9,8 @@ sim_mqtt_sources = files('mqtt_client.cc', 'mqtt_links.cc', 'mqtt_loops.cc', 'mq
   'mqtt_scripts.cc', 'mqtt_socket.cc', 'mqtt_store.cc', 'mqtt_store_asks.cc',
   'mqtt_store_peers.cc', 'mqtt_world.cc')
 case_sources = files('broker_cases.cc', 'cases.cc', 'cluster_cases.cc', 'install_cases.cc',
-  'lane_cases.cc', 'lease_cases.cc', 'members_cases.cc', 'scripted_stores.cc', 'split_cases.cc')
+  'lane_cases.cc', 'lease_cases.cc', 'members_cases.cc', 'scripted_stores.cc', 'split_cases.cc',
+  'unleased_cases.cc')
 sim_dependencies = [range, route, landscape, kv_wire, broker, session_testing,
   history_checker, linearizable]
 sim_mqtt_lib = static_library('sim_mqtt', sim_mqtt_sources, include_directories: root,

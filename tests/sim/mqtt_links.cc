@@ -104,9 +104,10 @@ void MqttLinks::calm() {
 
 /// Also of a machine that has lost its power and never returns.
 void MqttLinks::tick(Machine machine) {
-  for (const auto& [ends, side] : std::map(sides_)) {
-    const Machine peer = ends.second;
-    if (ends.first != machine || side.number == 0) continue;
+  auto at = sides_.lower_bound({machine, 0});
+  for (; at != sides_.end() && at->first.first == machine; ++at) {
+    const Machine peer = at->first.second;
+    if (at->second.number == 0) continue;
     const Micros silent = silent_us(machine, peer);
     if (silent > kSilence) {
       lose(machine, peer);

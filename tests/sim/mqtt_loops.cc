@@ -142,7 +142,7 @@ void MqttNode::send_to_nodes(broker::Ready& ready) {
           }
           if (node.loops_.empty()) return;  // nobody listens yet
           const auto loop = static_cast<std::uint16_t>(lane % node.loops_.size());
-          node.tell(loop, [what](broker::Broker& broker) { broker.on_lane(what); });
+          node.tell(loop, [what](broker::Broker& broker) { broker.on_frame(what); });
         });
   };
   for (const wire::LaneBatch& batch : ready.lane_batches) send(batch.to.node, batch.lane, batch);
@@ -159,12 +159,12 @@ void MqttNode::answer_for_earlier_life(const wire::LaneBatch& batch) {
 }
 
 /// See NodeState::act_until_us.
-bool MqttNode::may_act() const {
-  if (paused_until_ != 0) return false;
-  if (alone()) return true;
-  return scheduler_.now() <
-         std::min({dist_.serve_until_us(), retain_.serve_until_us(), dist_.lives().until_us()});
+Micros MqttNode::act_until() const {
+  if (alone()) return ~Micros{0};
+  return std::min({dist_.serve_until_us(), retain_.serve_until_us(), dist_.lives().until_us()});
 }
+
+bool MqttNode::may_act() const { return paused_until_ == 0 && scheduler_.now() < act_until(); }
 
 // -- sockets
 
@@ -207,6 +207,7 @@ void MqttNode::set_reading(std::uint64_t socket, bool reading) {
 
 std::string MqttNode::unrest() {
   if (!serves_) return "the node does not serve";
+  if (paused_until_ != 0) return "the node stands still";
   for (const auto& loop : loops_) {
     const broker::LoopLoad load = loop->broker->report().load;
     const auto busy = [&](std::uint64_t n, const char* what) {
@@ -218,6 +219,8 @@ std::string MqttNode::unrest() {
           busy(load.inbox_operations, " operations on inboxes are unanswered"),
           busy(load.inbox_bytes, " bytes for inboxes wait"),
           busy(load.retained_held, " retained publishes are held"),
+          busy(load.frames_held + load.wills_held, " frames or wills wait for a serve lease"),
+          busy(load.lane_bytes, " bytes for other nodes are not acknowledged"),
           busy(load.feeds, " sessions are owed retained messages"),
           busy(load.receivers_behind, " receivers are behind"),
           busy(load.publishers_held, " publishers are held")}) {

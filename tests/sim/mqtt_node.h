@@ -141,7 +141,8 @@ class MqttNode final : private MqttStore::Host, private broker::Shared, private 
   }
   std::uint64_t silent_us(NodeId node) const override;
   LifeNumber ended(NodeId node) const override { return dist_.ended_life(node); }
-  bool retained_is_current() const override { return may_act(); }
+  bool may_act() const override;
+  bool is_alive() const override { return alone() || scheduler_.now() < dist_.lives().until_us(); }
   // MqttLinks::End
   void on_peer(Machine peer, bool connected) override;
   bool answers() const override { return paused_until_ == 0; }
@@ -185,7 +186,7 @@ class MqttNode final : private MqttStore::Host, private broker::Shared, private 
   void ask_inboxes(std::uint16_t loop, broker::InboxAsk ask);
   void carry_out_sessions();
   mqtt::TimeMs held_since_ms() const;
-  bool may_act() const;
+  Micros act_until() const;
 
   const NodeId id_;
   const MqttNodeOptions options_;

@@ -101,6 +101,12 @@ bool reap(Child& child) {
   return !WIFEXITED(status) || WEXITSTATUS(status) != 0;
 }
 
+void add_finding(const Batch& batch, Finding finding, BatchResult& result) {
+  if (batch.on_finding) batch.on_finding(finding);
+  result.findings.push_back(std::move(finding));
+  ++result.seeds;
+}
+
 void take_lines(const Batch& batch, Child& child, BatchResult& result) {
   for (std::string line; next_line(child, line);) {
     const Case one = case_of(batch, child.running);
@@ -109,8 +115,7 @@ void take_lines(const Batch& batch, Child& child, BatchResult& result) {
         child.running = std::strtoull(line.c_str() + 1, nullptr, 10);
         break;
       case 'V':
-        result.findings.push_back({one, parse_violation(line)});
-        ++result.seeds;
+        add_finding(batch, {one, parse_violation(line)}, result);
         break;
       case 'S':
         result.totals[static_cast<std::size_t>(one.world)].add(parse_stats(line.substr(1)));
@@ -169,8 +174,7 @@ BatchResult run_batch(const Batch& batch) {
       children.erase(children.begin() + static_cast<std::ptrdiff_t>(i));
       const bool died = reap(child);
       if (enough || !died) continue;
-      result.findings.push_back({case_of(batch, child.running), {"assertion", child.last_words}});
-      ++result.seeds;
+      add_finding(batch, {case_of(batch, child.running), {"assertion", child.last_words}}, result);
       const std::uint64_t next = child.running + batch.jobs;
       if (next < batch.first + batch.count) children.push_back(start(next));
     }

@@ -28,7 +28,8 @@ struct Batch {
   unsigned jobs = 1;
   std::uint64_t twice = 50;  ///< multiples of it are run twice, and must leave the same trace
   std::size_t findings_max = 10;
-  std::uint32_t nodes = 1;  ///< of the worlds with MQTT
+  std::uint32_t nodes = 1;                           ///< of the worlds with MQTT
+  std::function<void(const Finding&)> on_finding{};  ///< at once: a batch may take hours
 };
 
 struct BatchResult {

@@ -1,0 +1,43 @@
+#include "mqtt/broker/lease_gate.h"
+
+#include <memory>
+#include <string>
+
+#include "mqtt/broker/guards.h"
+#include "mqtt/broker/timing_wheel.h"
+
+namespace skald::broker {
+
+bool LeaseGate::frames_wait() const {
+  return lapsed_ms_ < kFramesMs && !node_.may_act() && SKALD_GUARD(Guard::kFramesLeased);
+}
+
+bool LeaseGate::hold(const wire::LoopFrame& frame) {
+  if (frames_.empty() && !frames_wait()) return false;
+  auto* batch = std::get_if<wire::LaneBatch>(&frames_.emplace_back(frame));
+  if (batch != nullptr && !batch->held) {  // its items are a view of the received bytes
+    batch->held = std::make_shared<const std::string>(batch->items);
+    batch->items = *batch->held;
+  }
+  return true;
+}
+
+bool LeaseGate::hold(RangeId range, const inbox::PublishWill& will) {
+  if ((wills_.empty() && node_.may_act()) || !SKALD_GUARD(Guard::kWillLeased)) return false;
+  wills_.try_emplace({will.intent, range}, will);
+  return true;
+}
+
+void LeaseGate::tick() { lapsed_ms_ = node_.may_act() ? 0 : lapsed_ms_ + TimingWheel::kTickMs; }
+
+std::vector<wire::LoopFrame> LeaseGate::take_frames() {
+  if (frames_.empty() || frames_wait()) return {};
+  return std::exchange(frames_, {});
+}
+
+LeaseGate::Wills LeaseGate::take_wills() {
+  if (wills_.empty() || !node_.may_act()) return {};
+  return std::exchange(wills_, {});
+}
+
+}  // namespace skald::broker

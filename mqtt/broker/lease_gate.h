@@ -1,0 +1,60 @@
+// Input that a loop holds back while its node has no serve lease (docs/design.md section 4).
+//
+// Clients are not read then; the shell sees to that. Two other inputs would act for clients:
+//
+// Wills. The node may still lead an inbox range, but its routes may be stale, so that a will would
+// miss subscribers. Wills wait until the lease is back. If the node begins anew instead, their
+// intents are still open, and the next leader publishes them. Bound: the outboxes of the ranges.
+//
+// Frames of other nodes. After a standstill they arrive together with the news that clients have
+// gone on elsewhere. That news comes by way of the store, and has to be first. Frames wait for
+// kFramesMs only, because publishers on all nodes wait, too. Bound: the windows of their senders.
+//
+// A part of the loop's broker.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "mqtt/broker/node.h"
+#include "mqtt/wire/lane.h"
+
+namespace skald::broker {
+
+class LeaseGate {
+ public:
+  static constexpr mqtt::TimeMs kFramesMs = 400;
+  /// By intent and range, so in the order in which they fell due.
+  using Wills = std::map<std::pair<std::uint64_t, RangeId>, inbox::PublishWill>;
+
+  explicit LeaseGate(const Shared& node) : node_(node) {}
+
+  /// True when the input has to wait: the gate keeps a copy.
+  bool hold(const wire::LoopFrame& frame);
+  bool hold(RangeId range, const inbox::PublishWill& will);
+
+  /// Every TimingWheel::kTickMs.
+  void tick();
+  /// The held input that need not wait any longer, in order.
+  std::vector<wire::LoopFrame> take_frames();
+  Wills take_wills();
+
+  /// How long the node has been without its lease, counted in ticks: a standstill does not count.
+  mqtt::TimeMs lapsed_ms() const { return lapsed_ms_; }
+  std::size_t frames() const { return frames_.size(); }
+  std::size_t wills() const { return wills_.size(); }
+
+ private:
+  bool frames_wait() const;
+
+  const Shared& node_;
+  mqtt::TimeMs lapsed_ms_ = 0;
+  std::vector<wire::LoopFrame> frames_;
+  Wills wills_;
+};
+
+}  // namespace skald::broker
