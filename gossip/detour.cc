@@ -12,6 +12,14 @@ void Detour::choose(std::uint64_t now_us) {
   via_ = latest == answered_us_.end() ? NodeId{} : latest->first;
 }
 
+bool Detour::relayed(NodeId via, std::optional<std::uint64_t> silent_us, std::uint64_t now_us) {
+  // Without a connection, only answers keep a known way: they show that it works from here, too.
+  if (silent_us ? *silent_us < kDoubtUs : static_cast<bool>(via_)) return false;
+  answered(via, now_us);
+  choose(now_us);
+  return true;
+}
+
 Detour::Step Detour::tick(std::optional<std::uint64_t> silent_us,
                           const std::vector<NodeId>& neighbours, std::uint64_t now_us) {
   if (silent_us && *silent_us < kDoubtUs) {

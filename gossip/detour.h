@@ -46,6 +46,10 @@ class Detour {
             std::uint64_t now_us);
   /// The node has answered a question that went by way of `via`.
   void answered(NodeId via, std::uint64_t now_us) { answered_us_[via] = now_us; }
+  /// The node has sent data by way of `via`, so it has ended its connection. True: this end must
+  /// follow at once, and via() is the way. Otherwise answers would be lost in that connection after
+  /// the node has repeated its requests. False: the data is older than a connection that works.
+  bool relayed(NodeId via, std::optional<std::uint64_t> silent_us, std::uint64_t now_us);
   /// 0: no way is known. Only for when there is no connection.
   NodeId via() const { return via_; }
 

@@ -39,15 +39,27 @@ std::vector<NodeId> Detours::tick(const Silence& nodes, std::uint64_t now_us) {
     const gossip::Detour::Step step = detour.tick(silent_us, neighbours, now_us);
     for (const NodeId via : step.ask) ask(node, via);
     if (step.is_broken) broken.push_back(node);
-    if (silent_us || !lines_->set_way(node, detour.via())) continue;
-    if (detour.via()) {
-      spdlog::warn("cluster: no connection to node {:x}: it is reached by way of node {:x}",
-                   node.value, detour.via().value);
-    } else {
-      spdlog::warn("cluster: node {:x} is not reached by way of others any more", node.value);
-    }
+    if (!silent_us) set_way(node, detour.via());
   }
   return broken;
+}
+
+void Detours::relayed(NodeId node, NodeId via, std::optional<std::uint64_t> silent_us,
+                      std::uint64_t now_us, const std::function<void()>& end_connection) {
+  const auto detour = detours_.find(node);
+  if (detour == detours_.end() || !detour->second.relayed(via, silent_us, now_us)) return;
+  if (silent_us) end_connection();
+  set_way(node, detour->second.via());
+}
+
+void Detours::set_way(NodeId node, NodeId via) const {
+  if (!lines_->set_way(node, via)) return;
+  if (via) {
+    spdlog::warn("cluster: no connection to node {:x}: it is reached by way of node {:x}",
+                 node.value, via.value);
+  } else {
+    spdlog::warn("cluster: node {:x} is not reached by way of others any more", node.value);
+  }
 }
 
 void Detours::ask(NodeId node, NodeId via) const {

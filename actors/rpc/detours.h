@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -28,8 +29,12 @@ class Detours {
   std::vector<NodeId> tick(const Silence& nodes, std::uint64_t now_us);
   /// Questions of other nodes, and their answers.
   void hear(const PeerFrames& frames, std::uint64_t now_us);
+  /// See gossip::Detour::relayed(). `end_connection` is called if the connection has to end.
+  void relayed(NodeId node, NodeId via, std::optional<std::uint64_t> silent_us,
+               std::uint64_t now_us, const std::function<void()>& end_connection);
 
  private:
+  void set_way(NodeId node, NodeId via) const;
   void ask(NodeId node, NodeId via) const;
 
   const std::shared_ptr<Lines> lines_;

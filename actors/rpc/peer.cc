@@ -104,12 +104,12 @@ class Peer::LinkServer final : public schema::Link::Server {
 };
 
 Peer::Peer(caf::actor_config& config, NodeId us, std::shared_ptr<Lines> lines,
-           std::shared_ptr<Line> line, const gossip::Hello& hello, std::function<void(Peer&)> told)
+           std::shared_ptr<Line> line, const gossip::Hello& hello, Reports reports)
     : KjPinned(config),
       lines_(std::move(lines)),
       line_(std::move(line)),
       hello_(hello),
-      told_(std::move(told)),
+      reports_(std::move(reports)),
       pairing_(us, hello.node) {}
 
 caf::behavior Peer::make_behavior() {
@@ -354,6 +354,8 @@ kj::Promise<void> Peer::take(Channel channel, std::uint64_t pair,
   }
   for (auto& [source, whole] : arrived) {
     if (same->is_whole) {
+      const bool is_relayed = source.first != hello_.node && source.second != Port::detour;
+      if (is_relayed) reports_.relayed(*this, source.first);
       lines_->deliver(source.first, source.second, std::move(whole.frames), whole.may_wait);
     } else {
       same->early.emplace_back(source, std::move(whole.frames));
@@ -388,7 +390,7 @@ void Peer::answer(Wire& one) {
 void Peer::told(std::uint64_t pair, const gossip::Hello& hello) {
   if (current(pair) == nullptr || hello.node != hello_.node) return;
   hello_ = hello;
-  told_(*this);
+  reports_.told(*this);
 }
 
 }  // namespace skald::actors

@@ -33,9 +33,16 @@ class Peer final : public KjPinned, private kj::TaskSet::ErrorHandler {
   /// 80 ms, so that a ping behind it is not taken for silence.
   static constexpr std::size_t kCallBytes = 1 << 20;
 
-  /// `told` is called when the node says something else of itself.
+  /// What a peer tells its owner.
+  struct Reports {
+    /// The node says something else of itself.
+    std::function<void(Peer&)> told;
+    /// It has passed on data of a third node, which is delivered next.
+    std::function<void(Peer&, NodeId from)> relayed;
+  };
+
   Peer(caf::actor_config& config, NodeId us, std::shared_ptr<Lines> lines,
-       std::shared_ptr<Line> line, const gossip::Hello& hello, std::function<void(Peer&)> told);
+       std::shared_ptr<Line> line, const gossip::Hello& hello, Reports reports);
 
   ~Peer() noexcept override = default;
 
@@ -142,7 +149,7 @@ class Peer final : public KjPinned, private kj::TaskSet::ErrorHandler {
   std::shared_ptr<Lines> lines_;
   std::shared_ptr<Line> line_;
   gossip::Hello hello_;
-  std::function<void(Peer&)> told_;
+  Reports reports_;
   gossip::Pairing pairing_;
   std::unique_ptr<Pair> pair_;
   bool parting_ = false;

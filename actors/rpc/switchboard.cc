@@ -201,8 +201,10 @@ Peer* Switchboard::peer_of(const gossip::Hello& theirs) {
   }
   std::shared_ptr<Line> line = lines_->make(theirs.node);
   if (line == nullptr) return nullptr;
-  caf::actor handle = spawn_kj_pinned<Peer>(loop(), hello_.node, lines_, line, theirs,
-                                            [this](Peer& peer) { judge(peer, peer.hello()); });
+  const Peer::Reports reports{
+      .told = [this](Peer& peer) { judge(peer, peer.hello()); },
+      .relayed = [this](Peer& peer, NodeId from) { follow_detour(from, peer.hello().node); }};
+  caf::actor handle = spawn_kj_pinned<Peer>(loop(), hello_.node, lines_, line, theirs, reports);
   auto* const peer = static_cast<Peer*>(caf::actor_cast<caf::abstract_actor*>(handle));
   line->set_peer(handle);
   peers_[theirs.node] = {peer, std::move(handle)};
@@ -384,10 +386,19 @@ void Switchboard::look_for_detours() {
       nodes[node] = silent_us;
     }
   }
-  for (const NodeId node : detours_.tick(nodes, loop().awake_us())) {
-    Peer& peer = *peers_.at(node).peer;
-    peer.lose(peer.pairing().pair(), "the connection is broken; the node answers by way of others");
-  }
+  for (const NodeId node : detours_.tick(nodes, loop().awake_us())) end_broken(node);
+}
+
+void Switchboard::follow_detour(NodeId node, NodeId via) {
+  if (hang_up_us_ != 0) return;  // peers may have ended
+  const auto known = peers_.find(node);
+  const auto silent_us = known == peers_.end() ? std::nullopt : known->second.peer->silent_us();
+  detours_.relayed(node, via, silent_us, loop().awake_us(), [this, node] { end_broken(node); });
+}
+
+void Switchboard::end_broken(NodeId node) {
+  Peer& peer = *peers_.at(node).peer;
+  peer.lose(peer.pairing().pair(), "the connection is broken; the node answers by way of others");
 }
 
 void Switchboard::begin_calls() {

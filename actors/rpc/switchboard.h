@@ -83,6 +83,8 @@ class Switchboard final : public KjPinned, private Call::Caller, private kj::Tas
   void resolve(const config::Endpoint& domain);
   void tick();
   void look_for_detours();
+  void follow_detour(NodeId node, NodeId via);
+  void end_broken(NodeId node);
   void begin_calls();
   void hang_up();
   void end_peers();

@@ -61,6 +61,22 @@ BOOST_AUTO_TEST_CASE(a_broken_link_is_gone_round_within_half_a_second) {
   BOOST_TEST((world.detour.via() == NodeId{6}));
 }
 
+BOOST_AUTO_TEST_CASE(the_second_end_follows_when_data_comes_by_a_detour) {
+  Detour detour;
+  BOOST_TEST(!detour.relayed(NodeId{3}, Detour::kDoubtUs - 1, 0));  // older than the connection
+  BOOST_TEST(!detour.via());
+  BOOST_TEST(detour.relayed(NodeId{3}, Detour::kDoubtUs, 0));
+  BOOST_TEST((detour.via() == NodeId{3}));
+}
+
+BOOST_AUTO_TEST_CASE(relayed_data_begins_a_way_but_only_answers_keep_it) {
+  Detour detour;
+  BOOST_TEST(detour.relayed(NodeId{3}, std::nullopt, 0));
+  BOOST_TEST(!detour.relayed(NodeId{3}, std::nullopt, Detour::kFreshUs));
+  detour.tick(std::nullopt, {}, Detour::kFreshUs + 1);
+  BOOST_TEST(!detour.via());
+}
+
 BOOST_AUTO_TEST_CASE(another_way_is_taken_when_one_ends) {
   World world;
   world.direct = false;
