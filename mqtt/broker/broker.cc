@@ -448,7 +448,7 @@ LoopLoad Broker::load() {
           .retained_held = held_.size(),
           .feeds = feeds_.size(),
           .fed_lately = loop_.dispatch.live_memory().size() + feeds_.memory().size(),
-          .handed_out = loop_.dispatch.handed_out().size(),
+          .handed_out = loop_.dispatch.handed_out(),
           .receivers_behind =
               loop_.dispatch.back_pressure().receivers_behind() + inbox_.gates().watched(),
           .publishers_held = loop_.dispatch.back_pressure().publishers_held(),

@@ -40,7 +40,7 @@ struct LoopLoad {
   std::uint64_t retained_held = 0;     // publishes to be stored before they are matched
   std::uint64_t feeds = 0;             // sessions that are owed retained messages
   std::uint64_t fed_lately = 0;        // what is remembered so as not to feed it again
-  std::uint64_t handed_out = 0;        // QoS 2 publishes that are remembered
+  std::uint64_t handed_out = 0;        // QoS 2 publishes and wills that are remembered
   std::uint64_t receivers_behind = 0;
   std::uint64_t publishers_held = 0;
   std::uint64_t slow_receivers_total = 0;

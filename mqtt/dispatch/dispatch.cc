@@ -4,6 +4,7 @@
 #include <tuple>
 
 #include "config/base/assert.h"
+#include "config/base/random.h"
 
 namespace skald::dispatch {
 
@@ -300,7 +301,7 @@ void Dispatch::deliver_local(const MatchEntry& entry, mqtt::PublicationView& pub
                              const Session* publisher) {
   const std::size_t receivers = entry.receivers.size();
   if (receivers != 0 && may_come_again(publication.info) &&
-      handed_out_.add(publication.info, forms_.now_ms())) {
+      memory_of(publication.info).add(publication.info, forms_.now_ms())) {
     return;
   }
   if (last_tenant_.fan_out.rated && receivers != 0) [[unlikely]] {
@@ -320,6 +321,13 @@ void Dispatch::deliver_local(const MatchEntry& entry, mqtt::PublicationView& pub
                 .retain = receiver.retain_as_published && publication.info.retain,
                 .subscription_ids = {entry.ids.data() + receiver.first_id, receiver.ids}});
   }
+}
+
+bool Dispatch::comes_again(const mqtt::PublicationInfo& info, const Session& to,
+                           mqtt::TimeMs now_ms) {
+  // Only wills: with many sessions, QoS 2 publishes would push each other out of their memory.
+  return may_come_again(info) && inbox::may_be_will(info) &&
+         wills_out_.add(info, now_ms, Random(to.number).next());
 }
 
 /// The publisher's own subscriptions that are not No Local [MQTT-3.8.3-3]; rare enough to match

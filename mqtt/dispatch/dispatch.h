@@ -29,6 +29,7 @@
 #include "mqtt/dispatch/match_cache.h"
 #include "mqtt/dispatch/receivers.h"
 #include "mqtt/dist/route_snapshot.h"
+#include "mqtt/inbox/types.h"
 #include "mqtt/publication.h"
 #include "mqtt/session/session.h"
 #include "mqtt/share/chooser.h"
@@ -193,7 +194,11 @@ class Dispatch {
   /// meanwhile are remembered here, and not fed again.
   void watch_live(bool watch) { watches_live_ = watch; }
   const LiveMemory& live_memory() const { return live_; }
-  const HandedOut& handed_out() const { return handed_out_; }
+  std::size_t handed_out() const { return publishes_out_.size() + wills_out_.size(); }
+  /// For a delivery at QoS 0 to a persistent session, which no queue deduplicates: whether the
+  /// session has got it before. It is remembered from now on.
+  bool comes_again(const mqtt::PublicationInfo& info, const session::Session& to,
+                   mqtt::TimeMs now_ms);
   /// The session is handed `live` now; `subscriptions` are all that it has, by filter.
   template <class Subscriptions>
   void remember_live(const session::Session& session, const mqtt::Publication& live,
@@ -272,10 +277,15 @@ class Dispatch {
   void merge_local(MatchEntry& entry);
   void deliver_local(const MatchEntry& entry, mqtt::PublicationView& publication,
                      const session::Session* publisher);
-  /// A client that has come from another node publishes again what was not acknowledged there.
+  /// A client that has come from another node publishes again what was not acknowledged there,
+  /// and the next leader of a range repeats wills.
   bool may_come_again(const mqtt::PublicationInfo& info) const {
-    return !options_.alone && info.qos == codec::QoS::exactly_once &&
-           info.publisher.life.number.value == 0;
+    return !options_.alone && info.publisher.life.number.value == 0 &&
+           (info.qos == codec::QoS::exactly_once || inbox::may_be_will(info));
+  }
+  /// Apart, because the death of a node brings many wills just when publishes come again.
+  HandedOut& memory_of(const mqtt::PublicationInfo& info) {
+    return inbox::may_be_will(info) ? wills_out_ : publishes_out_;
   }
   void deliver_to_no_local(mqtt::PublicationView& publication, session::Session& publisher);
   bool deliver_to(session::Session& session, const session::Delivery& delivery);
@@ -349,7 +359,8 @@ class Dispatch {
   std::size_t unlogged_before_ = 0;
   LiveMemory live_;
   bool watches_live_ = false;
-  HandedOut handed_out_;
+  HandedOut publishes_out_;
+  HandedOut wills_out_;
   Counters counters_;
 };
 

@@ -1,12 +1,14 @@
-// Which QoS 2 publishes of persistent sessions a loop has handed to its transient subscribers.
+// Which publications that may come again a loop has handed to its subscribers.
 //
-// When a node dies or stands still, its clients reconnect elsewhere and send their open publishes
-// again. The inboxes of persistent receivers know such a publish by its publisher and sequence.
-// This is the same knowledge for receivers without an inbox, so that they get it once. Of a shared
-// group, both nodes choose the same member, as long as its members are the same.
+// When a node dies or stands still, its clients reconnect elsewhere and send their open QoS 2
+// publishes again, and new leaders repeat the wills that are not known to be published. Queues know
+// such a publication by its publisher and sequence. This is the same knowledge for deliveries that
+// pass no queue, so that they happen once. Of a shared group, both nodes choose the same member, as
+// long as its members are the same.
 //
-// Owned by the loop's dispatch core. A publish is remembered for kKeepMs at least, unless there are
-// more than kMax meanwhile: then a second copy may come.
+// Owned by the loop's dispatch core, which has one for publishes and one for wills. A publication
+// is remembered for kKeepMs at least, unless there are more than kMax meanwhile: then a second copy
+// may come.
 #pragma once
 
 #include <absl/container/flat_hash_set.h>
@@ -24,8 +26,8 @@ class HandedOut {
   static constexpr mqtt::TimeMs kKeepMs = 30'000;
   static constexpr std::size_t kMax = 16'384;
 
-  /// Whether it was remembered before. Requires: it is a QoS 2 publish of a persistent session.
-  /// `group`: a hash of the shared group whose copy it is; 0: of none.
+  /// Whether it was remembered before. `group`: a hash of the shared group or of the persistent
+  /// session whose copy it is; 0: of the transient subscribers.
   bool add(const mqtt::PublicationInfo& info, mqtt::TimeMs now_ms, std::uint64_t group = 0) {
     if (recent_.size() >= kMax || now_ms >= since_ms_ + kKeepMs) age(now_ms);
     const Key key = key_of(info, group);

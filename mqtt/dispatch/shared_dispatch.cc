@@ -112,7 +112,7 @@ bool Dispatch::hand_to_member(Session& member, const session::GroupKeyRef& group
                               std::uint32_t redispatches, bool on_its_way) {
   const mqtt::PublicationInfo& info = forms_.publication().info;
   const bool again = may_come_again(info);
-  if (again && redispatches == 0 && handed_out_.has(info, hash_of(*group))) return true;
+  if (again && redispatches == 0 && memory_of(info).has(info, hash_of(*group))) return true;
   session::Delivery delivery{
       .granted = qos, .group = &group, .redispatches = redispatches, .on_its_way = on_its_way};
   const Session::Subscription* special = member.special_share(*group);
@@ -121,7 +121,7 @@ bool Dispatch::hand_to_member(Session& member, const session::GroupKeyRef& group
     if (special->id != 0) delivery.subscription_ids = {&special->id, 1};
   }
   const bool taken = deliver_to(member, delivery);
-  if (again && taken) handed_out_.add(info, forms_.now_ms(), hash_of(*group));
+  if (again && taken) memory_of(info).add(info, forms_.now_ms(), hash_of(*group));
   return taken;
 }
 

@@ -29,6 +29,13 @@ namespace skald::inbox {
 /// counting within one command. Intents are numbered from the same source.
 using Incarnation = std::uint64_t;
 inline constexpr unsigned kIncarnationBits = 12;
+
+/// A will has the number of its intent for a sequence, and the stamp of the same command. That
+/// tells it from other publications, whose formats have no flag to spare. The first publishes of a
+/// connection may look the same.
+constexpr bool may_be_will(const mqtt::PublicationInfo& info) {
+  return info.stamp_ms != 0 && (info.sequence >> kIncarnationBits) / 1000 == info.stamp_ms;
+}
 /// Attach, Detach and Subscribe together in one command: more may run out of numbers, those are
 /// answered `invalid` and change nothing.
 inline constexpr std::size_t kMaxLifecycleOperations = 1000;

@@ -433,6 +433,15 @@ const std::vector<Case> kBadCases = {
 1001 connack c=4 sp=1
 5200 deliver c=1 m=1 t=a/w q=1 p=1
 )")},
+    {"a will twice on one connection, though another node was killed", "I8", setup(R"(
+50 connect c=3 id=w will=1 wt=a/w wq=1 n=7
+51 connack c=3
+100 close c=3
+101 deliver c=1 m=1 t=a/w q=1 p=1
+102 ack c=1 p=1
+110 kill n=7
+900 deliver c=1 m=1 t=a/w q=1 p=2
+)")},
     {"a will twice", "I8", setup(R"(
 50 connect c=3 id=w will=1 wt=a/w wq=1
 51 connack c=3

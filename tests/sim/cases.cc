@@ -55,6 +55,7 @@ std::span<const ScriptedCase> mqtt_cases() {
       SKALD_CASE(an_eviction_outlives_the_leader_that_ordered_it, 241),
       SKALD_CASE(an_eviction_that_was_lost_is_repeated, 241),
       SKALD_CASE(nothing_comes_late_from_an_ended_life, 242),
+      SKALD_CASE(a_will_comes_once_though_the_next_leader_repeats_it, 243),
       SKALD_CASE(a_qos_2_publish_comes_once_though_its_node_dies, 243),
       SKALD_CASE(a_leader_that_stood_still_passes_nothing_old_on, 244),
       SKALD_CASE(a_will_waits_for_the_routes_of_its_node, 245),

@@ -72,6 +72,7 @@ Violation a_message_whose_delivery_was_lost_is_read_from_the_queue();
 Violation an_eviction_outlives_the_leader_that_ordered_it();
 Violation an_eviction_that_was_lost_is_repeated();
 Violation nothing_comes_late_from_an_ended_life();
+Violation a_will_comes_once_though_the_next_leader_repeats_it();
 Violation a_leader_that_stood_still_passes_nothing_old_on();
 
 // unleased_cases.cc

@@ -310,6 +310,32 @@ Violation a_qos_2_publish_comes_once_though_its_node_dies() {
   return count == 1 ? Violation{} : Violation{"I2", got(count)};
 }
 
+/// 243: the leader dies when the will is with its subscribers, and the range does not know yet.
+/// None of these subscribers has a queue that could tell the second copy.
+Violation a_will_comes_once_though_the_next_leader_repeats_it() {
+  for (const std::size_t dead : {1U, 2U, 3U}) {  // one of them leads
+    Cluster world(kThree);
+    const std::size_t other = dead % 3 + 1;
+    MqttConnection& transient = world.connect_to(other, world.stage.session("t", 0));
+    world.subscribe(transient, "will", QoS::at_least_once);
+    MqttConnection& persistent = world.connect_to(other, world.stage.session("p", kHour));
+    world.subscribe(persistent, "will", QoS::at_most_once);
+    MqttConnection& member = world.connect_to(other, world.stage.session("m", 0));
+    world.subscribe(member, "$share/g/will", QoS::at_least_once);
+    connect_with_will(world, other, world.stage.session("c", 0));
+    world.placed.back()->abort();
+    for (int i = 0; i < 1000 && world.delivered(transient) == 0; ++i) world.pass(100);
+    world.cluster.nodes[dead - 1]->crash();
+    world.pass(5 * kSecond);
+    for (const MqttConnection* watcher : {&transient, &persistent, &member}) {
+      const std::size_t count = world.delivered(*watcher);
+      const bool may_miss = watcher == &persistent;  // QoS 0
+      if (count > 1 || (count == 0 && !may_miss)) return {"I8", "a will was " + got(count)};
+    }
+  }
+  return {};
+}
+
 /// 244: QoS 0 messages went through the log, behind those of QoS 1. Each node stands still in turn;
 /// one of them leads the session's range and has not passed them on.
 Violation a_leader_that_stood_still_passes_nothing_old_on() {

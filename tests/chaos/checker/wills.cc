@@ -228,8 +228,10 @@ class Wills {
       if (!model_.subscriptions_of(f, session).empty()) ++allowed;
     }
     if (flows.size() <= std::max<std::size_t>(allowed, 1)) return;
-    // Below QoS 2 a kill may hide from the broker that it had sent it.
-    const bool exactly = model_.event(flows.back()).qos() == 2;
+    // Below QoS 2 a kill may hide from the broker that an earlier connection had got it.
+    const Event& last = model_.event(flows.back());
+    const bool exactly =
+        last.qos() == 2 || last.connection == model_.event(flows.front()).connection;
     const std::uint64_t from = model_.time(flows.front());
     if (!exactly && model_.killed_between(from, model_.time(flows.back()))) return;
     flows.resize(std::min<std::size_t>(flows.size(), 5));
