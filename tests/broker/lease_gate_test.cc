@@ -1,0 +1,65 @@
+// Input that waits for a serve lease. Whole clusters try it in tests/sim/unleased_cases.cc.
+#include "mqtt/broker/lease_gate.h"
+
+#include <boost/test/unit_test.hpp>
+#include <string>
+
+#include "mqtt/broker/timing_wheel.h"
+
+namespace skald::broker {
+namespace {
+
+struct Leased final : Shared {
+  std::string_view intern(std::string_view tenant) override { return tenant; }
+  std::shared_ptr<const retain::RetainSnapshot> newer_retained(std::uint64_t&) override {
+    return nullptr;
+  }
+  session::Stuck stuck_of(const inbox::Name&, inbox::Incarnation) override { return {}; }
+  void ended_behind(const inbox::Name&, inbox::Incarnation, inbox::Seq) override {}
+  bool may_act() const override { return has_lease; }
+
+  bool has_lease = false;
+};
+
+inbox::PublishWill due_will(std::uint64_t intent) {
+  inbox::PublishWill will;
+  will.intent = intent;
+  return will;
+}
+
+BOOST_AUTO_TEST_CASE(a_held_frame_outlives_its_bytes_and_waits_briefly) {
+  Leased node;
+  LeaseGate gate(node);
+  std::string received = "items";
+  wire::LaneBatch batch;
+  batch.items = received;
+  BOOST_TEST(gate.hold(batch));
+  received = "other";
+  for (mqtt::TimeMs ms = 0; ms < LeaseGate::kFramesMs; ms += TimingWheel::kTickMs) {
+    BOOST_TEST(gate.take_frames().empty());
+    gate.tick();
+  }
+  BOOST_TEST(gate.hold(wire::LaneAck{}));  // behind the first one
+  BOOST_TEST(gate.frames() == 2U);
+  BOOST_TEST(std::get<wire::LaneBatch>(gate.take_frames().at(0)).items == "items");
+  BOOST_TEST(!gate.hold(batch));
+}
+
+BOOST_AUTO_TEST_CASE(wills_wait_for_the_lease_each_once_and_in_order) {
+  Leased node;
+  LeaseGate gate(node);
+  for (const std::uint64_t intent : {2U, 1U, 2U})
+    BOOST_TEST(gate.hold(RangeId{7}, due_will(intent)));
+  for (int i = 0; i < 1000; ++i) gate.tick();
+  BOOST_TEST(gate.take_wills().empty());
+  BOOST_TEST(gate.wills() == 2U);
+  node.has_lease = true;
+  BOOST_TEST(gate.hold(RangeId{7}, due_will(3)));  // behind the others
+  std::string order;
+  for (const auto& [key, will] : gate.take_wills()) order += std::to_string(will.intent);
+  BOOST_TEST(order == "123");
+  BOOST_TEST(!gate.hold(RangeId{7}, due_will(4)));
+}
+
+}  // namespace
+}  // namespace skald::broker
