@@ -9,6 +9,27 @@ namespace skald::checker {
 
 namespace {
 
+/// Of two publishes without an ack, the second takes effect after a SUBSCRIBE. Both come again.
+const char* const kMatchedLate = R"(
+10 connect c=3 id=late exp=600
+11 connack c=3
+50 pub c=2 m=1 t=l q=1 p=1
+51 pub c=2 m=2 t=l q=1 p=2
+52 close c=2
+60 sub c=3 s=1 f=l q=1
+70 suback c=3 s=1 rc=1
+100 connect c=4 id=pub exp=600
+101 connack c=4 sp=1
+102 repub c=4 m=1 p=1
+102 repub c=4 m=2 p=2
+103 puback c=4 m=1
+103 puback c=4 m=2
+110 deliver c=3 m=2 t=l q=1 p=1
+111 deliver c=3 m=1 t=l q=1 p=2
+112 deliver c=3 m=2 t=l q=1 p=3
+20000 drained c=3 quiet=2000
+)";
+
 /// A member of a group leaves, and its node dies before another member has the message.
 const char* const kLeftBefore = R"(
 10 connect c=3 id=t exp=0 n=1
@@ -380,6 +401,11 @@ const std::vector<Case> kSilenceCases = {
      "I3",
      setup(swapped("1").c_str()),
      {.silences = {{50'000, 900'000}}}},
+    {"a first copy is matched late during a silence",
+     "",
+     setup(kMatchedLate),
+     {.silences = {{40'000, 900'000}}}},
+    {"a first copy is matched late without a silence", "I3", setup(kMatchedLate)},
     {"no silence, and two members", "I9", setup(kTwoMembers), {.eps_us = 1000}},
     {"a later silence, and two members",
      "I9",

@@ -199,13 +199,14 @@ class Order {
     return false;
   }
 
-  /// When it was first sent.
+  /// When its first copy took effect. That may be late, if nodes were silent.
   bool may_be_subscribed(std::uint32_t session, const Message& m) const {
     const std::uint64_t sent = model_.time(m.first);
+    const std::uint64_t latest = model_.was_silent(sent, sent) ? model_.time(m.last_sent) : sent;
     for (const std::uint32_t filter : model_.filters_for(m.topic)) {
       for (const std::uint32_t i : model_.subscriptions_of(filter, session)) {
         const Subscription& one = model_.subscriptions[i];
-        if (one.may_from <= sent && sent <= one.may_until) return true;
+        if (one.may_from <= latest && sent <= one.may_until) return true;
       }
     }
     return false;
