@@ -336,6 +336,13 @@ class VerdictTest(unittest.TestCase):
             "faults: 7 of 8", "deliveries: 99 of 100", "restarts: 0 of 1",
             "acked operations: 4999 of 5000"])
 
+    def test_a_broken_link_need_not_cause_wills(self):
+        world = workloads.World(Lines(), None, 1)
+        world.counts = {"drained": 1, "publishes": 24, "wills": 12, "partitions": 24}
+        for shape, missing in (("link", []), ("isolated", ["wills: 12 of 24"])):
+            args = parsed("--rounds 24 --nodes 3 --workloads P --faults partitions/" + shape)
+            self.assertEqual(verdict.too_little(args, world), missing)
+
 
 class LogTest(unittest.TestCase):
     def test_nodes_that_lost_each_other_are_told_to_the_checker(self):

@@ -12,6 +12,7 @@ WANTED = (("W1", "publishes"), ("W1", "deliveries"), ("W2", "takeovers"), ("W3",
           ("P", "wills"))
 JUDGED = (("W1", "I1"), ("W1", "I2"), ("W1", "I3"), ("W3", "I4"), ("W4", "I9"), ("W5", "I8"),
           ("P", "I1"), ("P", "I2"), ("P", "I8"))
+SPARING = tuple("partitions/" + shape for shape in ("link", "half a link", "slow", "lossy"))
 FAULTS_A_MINUTE = 2
 ACKED_A_MINUTE = 1000
 
@@ -20,20 +21,29 @@ def rounds_of(args):
     return args.rounds if args.rounds is not None else max(1, int(args.minutes * 20))
 
 
+def least(args, workload, what):
+    """How often it must have been done, or judged."""
+    # The probes' wills fall due when a node is lost, and some shapes of partitions lose none.
+    spares_nodes = all(name in SPARING for name in args.faults)
+    return 1 if workload == "P" and what in ("wills", "I8") and spares_nodes else rounds_of(args)
+
+
 def too_little(args, world):
     """A run in which little happened proves little. What was missing, a line each."""
     chosen = args.workloads.split(",")
     wanted = {"drained": 1}
-    wanted.update({what: rounds_of(args) for name, what in WANTED if name in chosen})
+    for name, what in WANTED:
+        if name in chosen:
+            wanted[what] = max(wanted.get(what, 0), least(args, name, what))
     kinds = {name.partition("/")[0] for name in args.faults}
     min_acked = args.min_acked or 0
     missing = []
     if args.minutes:
         min_acked = min_acked or int(args.minutes * ACKED_A_MINUTE)
         done = sum(world.counts.get(kind, 0) for kind in kinds)
-        least = int(max(args.minutes - 1, 0.5) * FAULTS_A_MINUTE)
-        if done < least:
-            missing.append("faults: %d of %d" % (done, least))
+        faults = int(max(args.minutes - 1, 0.5) * FAULTS_A_MINUTE)
+        if done < faults:
+            missing.append("faults: %d of %d" % (done, faults))
         if done >= len(args.faults):
             wanted.update({kind: 1 for kind in kinds})
     elif not args.no_kill:
@@ -53,7 +63,7 @@ def check(args, path, folder):
     chosen = args.workloads.split(",")
     for name, requirement in JUDGED:
         if name in chosen:
-            command += ["--require", "%s=%d" % (requirement, rounds_of(args))]
+            command += ["--require", "%s=%d" % (requirement, least(args, name, requirement))]
     code = subprocess.run(command + args.checker_option + [path], check=False).returncode
     try:
         with open(summary, encoding="utf-8") as file:
