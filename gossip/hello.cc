@@ -75,9 +75,12 @@ std::vector<Difference> differences(const Hello& ours, const Hello& theirs) {
          "has other users, permissions or tenants than this node: clients are treated differently "
          "on the two until their configurations agree"});
   }
-  if (const std::uint64_t ms = apart(ours, theirs); ms > kMaxClockDifferenceMs) {
-    found.push_back({"clock", "has a clock that differs by " + std::to_string(ms) +
-                                  " ms from that of this node: set both by NTP"});
+  // A hello that has waited, in the network or during a standstill, looks like a clock that is
+  // behind. So only the node whose own clock is behind tells of the difference.
+  const std::uint64_t ms = theirs.clock_ms > ours.clock_ms ? apart(ours, theirs) : 0;
+  if (ms > kMaxClockDifferenceMs) {
+    found.push_back({"clock", "has a clock that is " + std::to_string(ms) +
+                                  " ms ahead of that of this node: set both by NTP"});
   }
   return found;
 }

@@ -68,8 +68,9 @@ BOOST_AUTO_TEST_CASE(differences_are_told) {
   BOOST_TEST(differences(hello(1), theirs).empty());
   theirs.clock_ms += 500;
   BOOST_TEST(differences(hello(1), theirs).empty());
-  theirs.clock_ms -= 1001;
+  theirs.clock_ms += 1;
   BOOST_TEST(differences(hello(1), theirs).size() == 1U);
+  BOOST_TEST(differences(theirs, hello(1)).empty());  // perhaps that hello is only old
   theirs.accounts_digest = 5;
   BOOST_TEST(differences(hello(1), theirs).size() == 2U);
   theirs.clock_ms = 0;
