@@ -185,6 +185,14 @@ class Node {
            (until_us != 0 && Clock::monotonic_us() > until_us + kKeepClientsUs);
   }
 
+  /// For the log.
+  const char* why_anew() const {
+    if (state_.life_ended) return "the cluster has ended this life of the node";
+    return "this node has stood still, or reaches no majority of its cluster; if most nodes are "
+           "lost "
+           "for good, see `skald ctl recover`";
+  }
+
   /// True when everyone ended in time.
   bool stop() {
     const std::vector<caf::actor> bridges = bridges_.actors();
@@ -517,8 +525,12 @@ int run_node(const config::Loaded& config, const Reload& reload, const Supervisi
     }
     manager.ready();
     again = serve(node, reload, manager);
-    if (!again) manager.stopping();
-    spdlog::info(again ? "closing all clients, to begin anew" : "stopping");
+    if (again) {
+      spdlog::warn("closing all clients, to begin anew: {}", node.why_anew());
+    } else {
+      manager.stopping();
+      spdlog::info("stopping");
+    }
     if (!node.stop()) {
       spdlog::critical("did not stop in time");
       stop_logging();

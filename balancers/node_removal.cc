@@ -31,7 +31,7 @@ std::string why_not_removed(range::StoreId store, const std::vector<StoreSeen>& 
   if (stuck == 0) return {};
   return std::to_string(stuck) +
          " ranges have lost most of their voters, and cannot change their members; start more of "
-         "the dead nodes first";
+         "the dead nodes first, or `recover` if they are lost for good";
 }
 
 std::string describe_rest(const std::vector<StoreSeen>& stores, const ReplicaCount& wanted) {

@@ -89,6 +89,9 @@ Result<Commands> split(const OperatorArguments& arguments, const admin::Picture&
 /// The nodes that are left do this together: for each range, the one that has most goes on.
 Result<Commands> recover(const OperatorArguments& arguments, const admin::Picture& picture,
                          const Ask& ask) {
+  if (admin::is_losing_quorum(picture)) {
+    return Error{"nodes have only just gone, and may come back; try again in 3 s"};
+  }
   const std::vector<admin::RangeSeen> lost = admin::ranges_without_quorum(picture);
   if (lost.empty()) return Error{"every range of which this node has a copy can elect a leader"};
   const Result<admin::Answer> answer = ask(admin::ListCopies{});
@@ -112,8 +115,9 @@ Result<Commands> recover(const OperatorArguments& arguments, const admin::Pictur
           "\nMost voters of these ranges are gone. They can go on with the copies of the nodes "
           "that are\nleft and connected: for each range, with the one that has most.\nWhat is "
           "lost: all that the other nodes have acknowledged and these have not got yet.\nOnly do "
-          "this if those nodes never come back. If some are left that this one does not\nreach, "
-          "connect or stop them first: each part would go on by itself.\n");
+          "this if those nodes cannot be started again. If some are left that this one\ndoes not "
+          "reach, connect or stop them first: each part would go on by itself.\nAfterwards add new "
+          "nodes and `remove` the lost ones: until then a range may have only one copy.\n");
   if (!sure) return sure.error();
   return commands;
 }

@@ -198,7 +198,8 @@ void AdminActor::command(std::uint64_t asker, const admin::Question& question) {
     return to_store(asker, *split);
   }
   if (const auto* skip = std::get_if<admin::SkipEntry>(&question)) return to_store(asker, *skip);
-  if (!node_.all_up) return answer(asker, admin::Refused{"this node does not serve yet"});
+  if (!node_.all_up)
+    return answer(asker, admin::Refused{"this node does not serve yet; `status` tells why"});
   if (std::holds_alternative<admin::OpenClient>(question)) {
     return answer(asker,
                   admin::Refused{"only programs on the node's machine can do this, in a tenant"});
@@ -306,7 +307,11 @@ std::vector<std::string> AdminActor::waits() const {
                    std::to_string(connections));
   }
   const auto leaderless = std::ranges::count(picture_.ranges, NodeId{}, &admin::RangeSeen::leader);
-  if (leaderless > 0) what.push_back("ranges without a leader: " + std::to_string(leaderless));
+  if (leaderless > 0) {
+    what.push_back(
+        "ranges without a leader: " + std::to_string(leaderless) +
+        " (`ranges` names them; if most of their nodes are lost for good, see `recover`)");
+  }
   if (node_.disk_full) what.emplace_back("the disk is full");
   if (node_.disk_failing) what.emplace_back("the disk refuses writes");
   return what;

@@ -80,7 +80,7 @@ bool is_for_stores(const admin::Question& question) {
 
 void AdminActor::gather(std::uint64_t asker, admin::Question question, bool from_peer) {
   if (!node_.all_up && !(node_.stores_up && is_for_stores(question))) {
-    return answer(asker, admin::Refused{"this node does not serve yet"});
+    return answer(asker, admin::Refused{"this node does not serve yet; `status` tells why"});
   }
   if (const std::string why = prepare(question); !why.empty()) {
     return answer(asker, admin::Refused{why});

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <vector>
 
-#include "actors/admin/codec.h"
 #include "actors/admin/trace_view.h"
 #include "actors/admin/units.h"
 #include "actors/admin/views.h"
+#include "config/base/hex.h"
 #include "config/keys.h"
 
 namespace skald::admin {
@@ -71,7 +71,7 @@ std::string view(const RangeCopy& copy, const Picture&) {
 std::string view(const Copies& copies, const Picture& picture) {
   Rows rows = {{"RANGE", "NODE", "LEADER", "TERM", "LAST"}};
   for (const CopySeen& copy : copies.copies) {
-    rows.push_back({copy.store + " " + hex(copy.range.value), name_of(picture, copy.node),
+    rows.push_back({copy.store + " " + hex_id(copy.range.value), name_of(picture, copy.node),
                     copy.led ? "yes" : "-", std::to_string(copy.term), std::to_string(copy.last)});
   }
   return table(rows) + below(copies.scope, picture, false);

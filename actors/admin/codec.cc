@@ -93,7 +93,7 @@ class JsonMaker {
   static json_t* make(LifeNumber life) { return make(life.value); }
   template <class Tag>
   static json_t* make(Id<Tag> id) {
-    return id ? make_text(hex(id.value)) : json_null();
+    return id ? make_text(hex_id(id.value)) : json_null();
   }
   template <class T>
   static json_t* make(std::vector<T>& list) {
@@ -166,8 +166,6 @@ std::string print(json_t* owned, std::size_t flags) {
 std::string print(json_t* owned) { return print(owned, JSON_INDENT(2)) + "\n"; }
 
 }  // namespace
-
-std::string hex(std::uint64_t number) { return hex_id(number); }
 
 std::string encode(Question question) { return encode_variant(question); }
 std::string encode(Answer answer) { return encode_variant(answer); }

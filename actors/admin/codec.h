@@ -27,7 +27,4 @@ std::string json_of(std::vector<RangeSeen> ranges);
 std::string json_line_of(RetainedMessage message);
 std::string json_line_of(TraceLine line);
 
-/// 16 hexadecimal digits.
-std::string hex(std::uint64_t number);
-
 }  // namespace skald::admin

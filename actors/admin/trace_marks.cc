@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
-#include "actors/admin/codec.h"
+#include "config/base/hex.h"
 
 namespace skald::admin {
 
@@ -48,7 +48,7 @@ void TraceMarks::add(const TraceMarks& others) {
 std::string TraceMarks::text() const {
   std::string text;
   for (const auto& [where, number] : numbers_) {
-    text += (text.empty() ? "" : "_") + hex(where.first) + "." + std::to_string(where.second) +
+    text += (text.empty() ? "" : "_") + hex_id(where.first) + "." + std::to_string(where.second) +
             "." + std::to_string(number);
   }
   return text;

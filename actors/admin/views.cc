@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <cstdio>
 
-#include "actors/admin/codec.h"
 #include "actors/admin/units.h"
+#include "config/base/hex.h"
 #include "config/keys.h"
 
 namespace skald::admin {
@@ -14,6 +14,18 @@ namespace {
 using Rows = std::vector<std::vector<std::string>>;
 
 constexpr std::size_t kIdDigits = 4;  // with fewer, an id is not meant
+
+bool is_reached(const Picture& picture, const NodeSeen& node) {
+  return node.connected || node.id == picture.self;
+}
+
+/// Of a range of which this node has a copy.
+bool lacks_quorum(const Picture& picture, const RangeSeen& range) {
+  const auto alive = std::ranges::count_if(picture.nodes, [&](const NodeSeen& node) {
+    return is_reached(picture, node) && std::ranges::count(range.voters, node.id) > 0;
+  });
+  return range.here && 2 * static_cast<std::size_t>(alive) <= range.voters.size();
+}
 
 std::string state_of(const Picture& picture, const NodeSeen& node) {
   if (node.leaves) return "being removed";
@@ -66,11 +78,11 @@ Result<NodeId> find_node(const Picture& picture, std::string_view word) {
   std::vector<NodeId> found;
   std::string all;
   for (const NodeSeen& node : picture.nodes) {
-    const bool by_id = word.size() >= kIdDigits && hex(node.id.value).starts_with(word);
+    const bool by_id = word.size() >= kIdDigits && hex_id(node.id.value).starts_with(word);
     const bool by_name = node.name == word || name_of(picture, node.id) == word;
     const bool is_meant = !word.empty() && (by_name || node.address == word || by_id);
     if (is_meant) found.push_back(node.id);
-    all += "\n  " + name_of(picture, node.id) + " " + hex(node.id.value) + ", " +
+    all += "\n  " + name_of(picture, node.id) + " " + hex_id(node.id.value) + ", " +
            state_of(picture, node);
   }
   if (found.size() == 1) return found.front();
@@ -82,7 +94,8 @@ Result<NodeId> find_node(const Picture& picture, std::string_view word) {
 Result<RangeSeen> find_range(const Picture& picture, std::string_view word) {
   std::vector<RangeSeen> found;
   for (const RangeSeen& range : picture.ranges) {
-    if (word.size() >= kIdDigits && hex(range.id.value).starts_with(word)) found.push_back(range);
+    if (word.size() >= kIdDigits && hex_id(range.id.value).starts_with(word))
+      found.push_back(range);
   }
   if (found.size() == 1) return found.front();
   return Error{(found.empty() ? "there is no range " : "several ranges begin with ") +
@@ -90,27 +103,32 @@ Result<RangeSeen> find_range(const Picture& picture, std::string_view word) {
 }
 
 std::vector<RangeSeen> ranges_without_quorum(const Picture& picture) {
-  const auto lives = [&picture](NodeId node) {
-    const auto seen = std::ranges::find(picture.nodes, node, &NodeSeen::id);
-    return seen != picture.nodes.end() && (seen->connected || node == picture.self);
-  };
   std::vector<RangeSeen> lost;
   for (const RangeSeen& range : picture.ranges) {
-    const auto alive = static_cast<std::size_t>(std::ranges::count_if(range.voters, lives));
-    if (range.here && !range.leader && 2 * alive <= range.voters.size()) lost.push_back(range);
+    if (!range.leader && lacks_quorum(picture, range)) lost.push_back(range);
   }
   return lost;
+}
+
+bool is_losing_quorum(const Picture& picture) {
+  constexpr std::uint64_t kNoticedMs = 3000;  // well beyond an election timeout
+  const bool is_lately = std::ranges::any_of(picture.nodes, [&](const NodeSeen& node) {
+    return !is_reached(picture, node) && !node.name.empty() && node.silent_ms < kNoticedMs;
+  });
+  return is_lately && std::ranges::any_of(picture.ranges, [&](const RangeSeen& range) {
+           return range.leader && lacks_quorum(picture, range);
+         });
 }
 
 std::string name_of(const Picture& picture, NodeId node) {
   if (!node) return "-";
   const auto found = std::ranges::find(picture.nodes, node, &NodeSeen::id);
   const bool named = found != picture.nodes.end() && !found->name.empty();
-  if (!named) return hex(node.value);
+  if (!named) return hex_id(node.value);
   std::string name = config::escaped(found->name);
   // A node that has replaced another one often has its name.
   if (std::ranges::count(picture.nodes, found->name, &NodeSeen::name) > 1) {
-    name.append("/").append(hex(node.value), 0, kIdDigits);
+    name.append("/").append(hex_id(node.value), 0, kIdDigits);
   }
   return name;
 }
@@ -128,9 +146,9 @@ std::string status_text(const Picture& picture) {
     std::snprintf(head, sizeof head, "%-10s", title);
     text += head + value + "\n";
   };
-  line("node", name_of(picture, picture.self) + " (" + hex(picture.self.value) + "), Skald " +
+  line("node", name_of(picture, picture.self) + " (" + hex_id(picture.self.value) + "), Skald " +
                    picture.version + ", up " + duration_text(picture.uptime_s));
-  line("cluster", picture.cluster ? hex(picture.cluster.value) : "none");
+  line("cluster", picture.cluster ? hex_id(picture.cluster.value) : "none");
   line("nodes", std::to_string(picture.nodes.size()) + ", " + std::to_string(connected) +
                     " of them connected");
   line("ranges", std::to_string(picture.ranges.size()) + ", " + std::to_string(led) +
@@ -146,9 +164,10 @@ std::string status_text(const Picture& picture) {
 std::string nodes_text(const Picture& picture) {
   Rows rows = {{"NODE", "ID", "ADDRESS", "STATE", "SERVES SINCE (UTC)"}};
   for (const NodeSeen& node : picture.nodes) {
-    rows.push_back({name_of(picture, node.id), hex(node.id.value),
+    const bool serves = node.life && is_reached(picture, node);
+    rows.push_back({name_of(picture, node.id), hex_id(node.id.value),
                     node.address.empty() ? "-" : config::escaped(node.address),
-                    state_of(picture, node), node.life ? time_text(node.life.value) : "-"});
+                    state_of(picture, node), serves ? time_text(node.life.value) : "-"});
   }
   return table(rows);
 }
@@ -162,12 +181,13 @@ std::string ranges_text(const Picture& picture) {
         std::to_string(range.conf_ver) + "." + std::to_string(range.boundary_ver);
     const std::uint64_t behind = range.last - std::min(range.last, range.applied);
     rows.push_back(
-        {config::escaped(range.store), hex(range.id.value), epoch, name_of(picture, range.leader),
+        {config::escaped(range.store), hex_id(range.id.value), epoch,
+         name_of(picture, range.leader),
          names_of(picture, range.voters) + (range.changing ? " (changing)" : ""),
          names_of(picture, range.learners), range.here ? std::to_string(range.applied) : "-",
          range.here ? std::to_string(behind) : "-", range.here ? size_text(range.bytes) : "-"});
     if (!range.halted.empty()) {
-      below += "range " + hex(range.id.value) +
+      below += "range " + hex_id(range.id.value) +
                " stands still on this node: " + config::escaped(range.halted) + "\n";
     }
   }

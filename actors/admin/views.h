@@ -27,6 +27,9 @@ Result<RangeSeen> find_range(const Picture& picture, std::string_view word);
 
 /// Ranges whose live voters can elect nobody, and of which this node has a copy.
 std::vector<RangeSeen> ranges_without_quorum(const Picture& picture);
+/// Most voters of some range have gone so lately that it still names a leader. Then the list above
+/// is not complete.
+bool is_losing_quorum(const Picture& picture);
 
 /// The node's name, or its id if that is all that is known.
 std::string name_of(const Picture& picture, NodeId node);

@@ -5,8 +5,8 @@
 #include <caf/send.hpp>
 #include <utility>
 
-#include "actors/admin/codec.h"
 #include "actors/store/store_actor.h"
+#include "config/base/hex.h"
 
 namespace skald::actors {
 
@@ -29,7 +29,7 @@ void BalancerActor::look(const balancers::View& view) {
     std::string& asked = asked_[command.range];
     asked = describe(command, view);
     node_.balancers.decided(full_name_, node_.clock.now_ms(),
-                            "range " + admin::hex(command.range.value) + " " + asked);
+                            "range " + hex_id(command.range.value) + " " + asked);
     ManageRange manage{command.range, {0, command.epoch, {}}};
     std::visit([&](auto& body) { manage.request.body = std::move(body); }, command.body);
     send(node_.stores[static_cast<std::size_t>(store_)], std::move(manage));

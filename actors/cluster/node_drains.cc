@@ -6,8 +6,8 @@
 
 #include <charconv>
 
-#include "actors/admin/codec.h"
 #include "actors/cluster/cluster_actor.h"
+#include "config/base/hex.h"
 
 namespace skald::actors {
 
@@ -16,7 +16,7 @@ namespace {
 constexpr std::uint64_t kRateMax = 100'000;
 
 /// Of the cluster's setting for a node. Its value is the rate.
-std::string key_of(NodeId node) { return "drain." + admin::hex(node.value); }
+std::string key_of(NodeId node) { return "drain." + hex_id(node.value); }
 
 }  // namespace
 

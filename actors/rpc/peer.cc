@@ -164,9 +164,7 @@ void Peer::attach(Channel channel, std::uint64_t pair, kj::Own<Connection> conne
     pair_->tasks = kj::heap<kj::TaskSet>(static_cast<kj::TaskSet::ErrorHandler&>(*this));
   }
   Wire& one = wire(*pair_, channel);
-  pair_->tasks->add(connection->ended().then([this, pair] {
-    lose(pair, pair_ != nullptr && pair_->is_leaving ? "it has stopped" : "the connection ended");
-  }));
+  pair_->tasks->add(connection->ended().then([this, pair] { lose(pair, "the connection ended"); }));
   one.connection = kj::mv(connection);
   one.link = kj::mv(link);
   one.answered_us = loop().awake_us();
@@ -193,9 +191,10 @@ void Peer::lose(std::uint64_t pair, const std::string& reason) {
   // After accept() the pairing is at the next one already.
   pairing_.lost(pair);
   const bool was_connected = pair_->is_whole;
+  const bool has_stopped = pair_->is_leaving;
   loop().discard(std::exchange(pair_, nullptr));
   if (!was_connected) return;
-  spdlog::warn("cluster: lost {}: {}", describe(hello_), reason);
+  spdlog::warn("cluster: lost {}: {}", describe(hello_), has_stopped ? "it has stopped" : reason);
   lines_->set_connected(*line_, {hello_.node, false}, hello_.name);
 }
 

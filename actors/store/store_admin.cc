@@ -5,7 +5,6 @@
 #include <caf/send.hpp>
 #include <utility>
 
-#include "actors/admin/codec.h"
 #include "actors/store/store_actor.h"
 #include "balancers/range_split.h"
 #include "config/base/hex.h"
@@ -139,7 +138,7 @@ admin::Part StoreActor::part(const admin::RecoverRange& command, const std::stri
   awake();
   const range::Range* here = find(command.range);
   if (here != nullptr && here->raft().leader()) {
-    return {admin::Done{command.store + " " + admin::hex(command.range.value) +
+    return {admin::Done{command.store + " " + hex_id(command.range.value) +
                         " has a leader: nothing is lost"},
             {}};
   }
@@ -148,7 +147,7 @@ admin::Part StoreActor::part(const admin::RecoverRange& command, const std::stri
   }
   spdlog::warn("store {}: range {:016x}: an operator lets the copy here go on alone", name(),
                command.range.value);
-  return {admin::Done{command.store + " " + admin::hex(command.range.value) +
+  return {admin::Done{command.store + " " + hex_id(command.range.value) +
                       " goes on with the copy of " + node_.options.node.name},
           {}};
 }
@@ -159,7 +158,7 @@ admin::Answer StoreActor::skip(const admin::SkipEntry& command) {
   }
   spdlog::warn("store {}: range {:016x}: an operator leaves out entry {}", name(),
                command.range.value, command.entry);
-  return admin::Done{command.store + " " + admin::hex(command.range.value) +
+  return admin::Done{command.store + " " + hex_id(command.range.value) +
                      ": this node's copy goes on without the entry"};
 }
 

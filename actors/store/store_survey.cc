@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "actors/admin/codec.h"
 #include "actors/loop/loop_survey.h"
 #include "actors/store/replica_actor.h"
 #include "actors/store/store_actor.h"
+#include "config/base/hex.h"
 
 namespace skald::actors {
 
@@ -44,7 +44,7 @@ admin::Part StoreActor::part(const admin::ListClients& question, const std::stri
   if (!question.address.empty() || !host_) return {std::move(found), {}};
   std::size_t seen = 0;
   for (const auto& [id, range] : host_->ranges()) {
-    const std::string number = admin::hex(id.value);
+    const std::string number = hex_id(id.value);
     const bool goes_on = resume.starts_with(number);
     if (!goes_on && number < resume) continue;
     if (!range->initialised() || range->needs_rebuild() || !range->leads_up_to_date()) continue;
@@ -117,7 +117,7 @@ admin::Part StoreActor::part(const admin::ListWaits& question, const std::string
     if (found.waits.size() == admin::rows_of(question.limit)) break;
     found.waits.push_back(
         {node_.life.node, "request", std::string("to the store ") + name(), waits_ms,
-         ask.at ? "node " + admin::hex(ask.at.value) + " has not answered"
+         ask.at ? "node " + hex_id(ask.at.value) + " has not answered"
                 : std::string("no majority of the range's copies has committed it")});
   }
   return {std::move(found), {}};

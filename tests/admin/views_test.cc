@@ -14,7 +14,7 @@ Picture three_nodes() {
   picture.version = "0.1.0";
   picture.uptime_s = 7500;
   picture.nodes = {{kOne, "node1", "h1:1", true, 0, LifeNumber{86'400'000}},
-                   {kTwo, "node2", "h2:1", false, 72'000, {}},
+                   {kTwo, "node2", "h2:1", false, 72'000, LifeNumber{86'400'000}},
                    {kGone, "", "", false, 0, {}}};
   RangeSeen here;
   here.store = "dist";
@@ -94,6 +94,9 @@ BOOST_AUTO_TEST_CASE(ranges_that_lost_their_quorum) {
   Picture picture = three_nodes();
   RangeSeen& range = picture.ranges[0];
   BOOST_TEST(ranges_without_quorum(picture).empty());  // it has a leader
+  BOOST_TEST(!is_losing_quorum(picture));
+  picture.nodes[1].silent_ms = 30;
+  BOOST_TEST(is_losing_quorum(picture));
   range.leader = {};
   BOOST_TEST(ranges_without_quorum(picture).size() == 1U);
   range.voters = {kOne};
