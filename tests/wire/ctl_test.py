@@ -213,6 +213,18 @@ def test_a_leader_is_transferred():
 
 @OWN
 @memory(400)
+def test_a_range_that_is_too_narrow_is_not_split():
+    with Cluster() as cluster:
+        until(lambda: cluster.has_voters(3), "three voters", READY)
+
+        def is_refused_as_narrow():
+            first = next(one for one in ask(cluster.data(0), "ranges") if one["store"] == "inbox")
+            return "too narrow" in run("ctl", "--data", cluster.data(0), "split", first["id"])[2]
+        until(is_refused_as_narrow, "a refusal", READY)
+
+
+@OWN
+@memory(400)
 def test_ranges_are_split_under_load():
     """Clients see no error, and each message arrives once and in order."""
     sessions, messages = 8, 60

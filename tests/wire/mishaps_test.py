@@ -7,6 +7,7 @@ from cluster import Cluster
 from ctl_test import READY, ask, ctl, goes_on
 from harness import Skip, brokers, check, elapse, main, memory, until
 from members_test import id_of, inbox_ranges
+from node_test import run
 
 OWN = brokers(None)
 
@@ -89,6 +90,15 @@ def test_a_library_that_fails_is_shown_as_off():
         check(" no " in line and "it threw: no idea" in line, f"with the reason: {line}")
         check("has failed" in ctl(cluster.data(0), "balancer", name, "on"), "it stays off")
         until(lambda: goes_on(cluster.nodes), "the node goes on", READY)
+
+
+@OWN
+def test_a_check_of_the_file_warns_of_a_library_that_is_missing():
+    with Cluster(start=False) as cluster:
+        with open(cluster.config(0), "a", encoding="ascii") as file:
+            file.write('balancer_libraries = ["missing.so"]\n')
+        code, _, error = run("node", "--check", "--config", cluster.config(0))
+        check(code == 0 and "warning" in error and "missing.so" in error, f"{code}: {error}")
 
 
 if __name__ == "__main__":
