@@ -189,8 +189,7 @@ class Node {
   const char* why_anew() const {
     if (state_.life_ended) return "the cluster has ended this life of the node";
     return "this node has stood still, or reaches no majority of its cluster; if most nodes are "
-           "lost "
-           "for good, see `skald ctl recover`";
+           "lost for good, see `skald ctl recover`";
   }
 
   /// True when everyone ended in time.

@@ -198,8 +198,9 @@ void AdminActor::command(std::uint64_t asker, const admin::Question& question) {
     return to_store(asker, *split);
   }
   if (const auto* skip = std::get_if<admin::SkipEntry>(&question)) return to_store(asker, *skip);
-  if (!node_.all_up)
+  if (!node_.all_up) {
     return answer(asker, admin::Refused{"this node does not serve yet; `status` tells why"});
+  }
   if (std::holds_alternative<admin::OpenClient>(question)) {
     return answer(asker,
                   admin::Refused{"only programs on the node's machine can do this, in a tenant"});

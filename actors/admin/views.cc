@@ -94,8 +94,8 @@ Result<NodeId> find_node(const Picture& picture, std::string_view word) {
 Result<RangeSeen> find_range(const Picture& picture, std::string_view word) {
   std::vector<RangeSeen> found;
   for (const RangeSeen& range : picture.ranges) {
-    if (word.size() >= kIdDigits && hex_id(range.id.value).starts_with(word))
-      found.push_back(range);
+    const bool is_meant = word.size() >= kIdDigits && hex_id(range.id.value).starts_with(word);
+    if (is_meant) found.push_back(range);
   }
   if (found.size() == 1) return found.front();
   return Error{(found.empty() ? "there is no range " : "several ranges begin with ") +
