@@ -219,6 +219,9 @@ constexpr LoadMetric kLoads[] = {
      &LoopLoad::frames_held},
     {"skald_lease_held_wills", "due wills that wait because this node has no serve lease", false,
      &LoopLoad::wills_held},
+    {"skald_lease_held_shared",
+     "messages for shared groups that wait because this node has no serve lease", false,
+     &LoopLoad::shared_held},
 };
 
 struct StoreMetric {

@@ -72,6 +72,7 @@ Broker::Broker(const Node& node, std::uint16_t loop, mqtt::TimeMs now_ms)
       read_buffer_(new char[Connection::kCarryMax + Connection::kReadSize]),
       last_tick_ms_(loop_.now_ms) {
   take_options(node.options);
+  loop_.dispatch.on_unplaced([this](const auto& message) { return lease_.hold(message); });
 }
 
 void Broker::take_options(const config::Options& options) {
@@ -115,6 +116,10 @@ void Broker::tick_lease() {
   for (const wire::LoopFrame& frame : lease_.take_frames()) hear(frame);
   for (const auto& [key, will] : lease_.take_wills()) held_.publish_will(key.second, will);
   lease_.tick();
+  for (const session::SharedMessage& message : lease_.take_shared()) {
+    loop_.dispatch.redispatch(message, loop_.now_ms);
+    publishes_.insert_unawaited();
+  }
 }
 
 /// Their persistent sessions go on elsewhere, and their wills wait for them as when the node stops.
@@ -459,7 +464,8 @@ LoopLoad Broker::load() {
           .lane_bytes = nodes_.waiting_bytes(),
           .lane_dropped_total = nodes_.dropped(),
           .frames_held = lease_.frames(),
-          .wills_held = lease_.wills()};
+          .wills_held = lease_.wills(),
+          .shared_held = lease_.shared()};
 }
 
 void Broker::stop() {

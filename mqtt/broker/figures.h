@@ -50,6 +50,7 @@ struct LoopLoad {
   std::uint64_t lane_dropped_total = 0;
   std::uint64_t frames_held = 0;  // of other nodes, for want of a serve lease
   std::uint64_t wills_held = 0;   // for the same reason
+  std::uint64_t shared_held = 0;  // likewise: messages for shared groups
 };
 
 /// Broker -> monitor. `round` and `events` are filled in by the shell.

@@ -50,7 +50,8 @@ namespace skald::broker {
   X(245, WillLeased, "a node without a serve lease publishes no will", "I8")                      \
   X(246, EndedNotRefused, "what an ended life could not retain is published again", "I4")         \
   X(247, FramesLeased, "after a standstill, takeovers come before messages of other nodes", "I6") \
-  X(248, EndedReadsNothing, "a life that may have ended reads no queue", "I2")
+  X(248, EndedReadsNothing, "a life that may have ended reads no queue", "I2")                    \
+  X(249, SharedLeased, "a group is not taken for empty by stale routes", "I9")
 
 SKALD_MAKE_GUARDS(SKALD_BROKER_GUARDS)
 

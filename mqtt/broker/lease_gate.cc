@@ -2,6 +2,7 @@
 
 #include <memory>
 #include <string>
+#include <variant>
 
 #include "mqtt/broker/guards.h"
 #include "mqtt/broker/timing_wheel.h"
@@ -28,6 +29,16 @@ bool LeaseGate::hold(RangeId range, const inbox::PublishWill& will) {
   return true;
 }
 
+bool LeaseGate::hold(const session::SharedMessage& unplaced) {
+  // The routes of this burst may be older than a lease that has only just come back.
+  const bool is_stale = lapsed_ms_ > 0 || !node_.may_act();
+  if (!is_stale || shared_bytes_ >= kSharedBytes || !SKALD_GUARD(Guard::kSharedLeased))
+    return false;
+  shared_bytes_ += unplaced.publication->size_bytes();
+  shared_.push_back(unplaced);
+  return true;
+}
+
 void LeaseGate::tick() { lapsed_ms_ = node_.may_act() ? 0 : lapsed_ms_ + TimingWheel::kTickMs; }
 
 std::vector<wire::LoopFrame> LeaseGate::take_frames() {
@@ -38,6 +49,12 @@ std::vector<wire::LoopFrame> LeaseGate::take_frames() {
 LeaseGate::Wills LeaseGate::take_wills() {
   if (wills_.empty() || !node_.may_act()) return {};
   return std::exchange(wills_, {});
+}
+
+std::vector<session::SharedMessage> LeaseGate::take_shared() {
+  if (lapsed_ms_ > 0) return {};
+  shared_bytes_ = 0;
+  return std::exchange(shared_, {});
 }
 
 }  // namespace skald::broker

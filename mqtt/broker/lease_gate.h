@@ -1,10 +1,14 @@
 // Input that a loop holds back while its node has no serve lease (docs/design.md section 4).
 //
-// Clients are not read then; the shell sees to that. Two other inputs would act for clients:
+// Clients are not read then; the shell sees to that. Other inputs would act for clients:
 //
 // Wills. The node may still lead an inbox range, but its routes may be stale, so that a will would
 // miss subscribers. Wills wait until the lease is back. If the node begins anew instead, their
 // intents are still open, and the next leader publishes them. Bound: the outboxes of the ranges.
+//
+// Messages that a member of a shared group has left, when this node knows no other member. Newer
+// members may have joined, so these messages wait, too. If the node's life ends, the nodes of their
+// publishers pass them on (mqtt/wire/open_items.h). Bound: kSharedBytes, then they are dropped.
 //
 // Frames of other nodes. After a standstill they arrive together with the news that clients have
 // gone on elsewhere. That news comes by way of the store, and has to be first. Frames wait for
@@ -17,10 +21,10 @@
 #include <cstdint>
 #include <map>
 #include <utility>
-#include <variant>
 #include <vector>
 
 #include "mqtt/broker/node.h"
+#include "mqtt/session/delivery.h"
 #include "mqtt/wire/lane.h"
 
 namespace skald::broker {
@@ -28,6 +32,7 @@ namespace skald::broker {
 class LeaseGate {
  public:
   static constexpr mqtt::TimeMs kFramesMs = 400;
+  static constexpr std::uint64_t kSharedBytes = 16 << 20;
   /// By intent and range, so in the order in which they fell due.
   using Wills = std::map<std::pair<std::uint64_t, RangeId>, inbox::PublishWill>;
 
@@ -36,17 +41,20 @@ class LeaseGate {
   /// True when the input has to wait: the gate keeps a copy.
   bool hold(const wire::LoopFrame& frame);
   bool hold(RangeId range, const inbox::PublishWill& will);
+  bool hold(const session::SharedMessage& unplaced);
 
   /// Every TimingWheel::kTickMs.
   void tick();
   /// The held input that need not wait any longer, in order.
   std::vector<wire::LoopFrame> take_frames();
   Wills take_wills();
+  std::vector<session::SharedMessage> take_shared();
 
   /// How long the node has been without its lease, counted in ticks: a standstill does not count.
   mqtt::TimeMs lapsed_ms() const { return lapsed_ms_; }
   std::size_t frames() const { return frames_.size(); }
   std::size_t wills() const { return wills_.size(); }
+  std::size_t shared() const { return shared_.size(); }
 
  private:
   bool frames_wait() const;
@@ -55,6 +63,8 @@ class LeaseGate {
   mqtt::TimeMs lapsed_ms_ = 0;
   std::vector<wire::LoopFrame> frames_;
   Wills wills_;
+  std::vector<session::SharedMessage> shared_;
+  std::uint64_t shared_bytes_ = 0;
 };
 
 }  // namespace skald::broker

@@ -13,6 +13,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <span>
 #include <string_view>
@@ -194,6 +195,11 @@ class Dispatch {
   /// meanwhile are remembered here, and not fed again.
   void watch_live(bool watch) { watches_live_ = watch; }
   const LiveMemory& live_memory() const { return live_; }
+  /// `keep` is offered each message that redispatch() finds no member for. True: the routes may be
+  /// stale, and it will be tried again.
+  void on_unplaced(std::function<bool(const session::SharedMessage&)> keep) {
+    keep_unplaced_ = std::move(keep);
+  }
   std::size_t handed_out() const { return publishes_out_.size() + wills_out_.size(); }
   /// For a delivery at QoS 0 to a persistent session, which no queue deduplicates: whether the
   /// session has got it before. It is remembered from now on.
@@ -361,6 +367,7 @@ class Dispatch {
   bool watches_live_ = false;
   HandedOut publishes_out_;
   HandedOut wills_out_;
+  std::function<bool(const session::SharedMessage&)> keep_unplaced_;
   Counters counters_;
 };
 

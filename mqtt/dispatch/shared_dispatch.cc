@@ -174,7 +174,7 @@ PublishResult Dispatch::redispatch(const session::SharedMessage& message, const 
       return {.matched = true, .pending = inserts_.size() != inserts_before_};
     }
   }
-  no_member_for(publication, *message.group);
+  if (!keep_unplaced_ || !keep_unplaced_(message)) no_member_for(publication, *message.group);
   return {};
 }
 

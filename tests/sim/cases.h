@@ -80,6 +80,7 @@ Violation a_will_waits_for_the_routes_of_its_node();
 Violation an_ended_life_answers_no_retained_publish();
 Violation a_node_that_stood_still_hears_of_takeovers_first();
 Violation a_life_that_has_ended_reads_no_queue();
+Violation a_message_waits_for_members_that_its_node_has_not_heard_of();
 
 // lane_cases.cc
 Violation what_a_broken_connection_lost_comes_once();

@@ -29,6 +29,13 @@ void MqttNode::have_lapsed(const std::vector<Life>& lives) {
   }
 }
 
+void MqttNode::send_clients_away() {
+  for (const auto& loop : loops_) {
+    tell(loop->index,
+         [](broker::Broker& broker) { broker.send_away(SIZE_MAX, "a script says so"); });
+  }
+}
+
 void MqttNode::input(Loop& loop, const std::function<void(broker::Broker&)>& what) {
   loop.broker->set_time(wall_us() / 1000);
   loop.broker->new_burst();
@@ -219,7 +226,8 @@ std::string MqttNode::unrest() {
           busy(load.inbox_operations, " operations on inboxes are unanswered"),
           busy(load.inbox_bytes, " bytes for inboxes wait"),
           busy(load.retained_held, " retained publishes are held"),
-          busy(load.frames_held + load.wills_held, " frames or wills wait for a serve lease"),
+          busy(load.frames_held + load.wills_held + load.shared_held,
+               " inputs wait for a serve lease"),
           busy(load.lane_bytes, " bytes for other nodes are not acknowledged"),
           busy(load.feeds, " sessions are owed retained messages"),
           busy(load.receivers_behind, " receivers are behind"),

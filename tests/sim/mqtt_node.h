@@ -83,6 +83,8 @@ class MqttNode final : private MqttStore::Host, private broker::Shared, private 
   void crash();
   /// The process stands still.
   void pause(Micros duration);
+  /// As a post office does when it has been without a serve lease for long.
+  void send_clients_away();
   /// Splits the inbox range that holds the hash byte of `hint`, if this node leads it.
   bool split_inbox(std::uint64_t hint, RangeId child);
   std::size_t inbox_splits() const;

@@ -108,4 +108,28 @@ Violation a_life_that_has_ended_reads_no_queue() {
   return {};
 }
 
+/// 249: the only member leaves messages unfinished on a node that is cut off. Another member has
+/// joined elsewhere.
+Violation a_message_waits_for_members_that_its_node_has_not_heard_of() {
+  for (const Machine away : {1U, 2U, 3U}) {
+    broker::World world(kThree);
+    MqttConnection& first = world.connect_to(away, world.stage.session("first", 0));
+    world.subscribe(first, "$share/g/a", QoS::at_least_once);
+    first.set_reading(false);
+    MqttConnection& writer = world.connect_to(away % 3 + 1, world.stage.session("w", 0));
+    MqttConnection& second = world.connect_to(away % 3 + 1, world.stage.session("second", 0));
+    for (int i = 0; i < 5; ++i) writer.publish("a", QoS::at_least_once);
+    world.pass(kSecond);
+    world.cut_off(away, true);
+    const std::uint32_t operation = second.subscribe("$share/g/a", {.qos = QoS::at_least_once});
+    for (int i = 0; i < 250 && !second.answer(operation); ++i) world.pass(10 * kMillisecond);
+    world.cluster.nodes[away - 1]->send_clients_away();
+    world.cut_off(away, false);
+    world.pass(8 * kSecond);
+    const std::size_t count = world.delivered(second);
+    if (count != 5) return {"I9", std::to_string(count) + " of 5 came"};
+  }
+  return {};
+}
+
 }  // namespace skald::sim
