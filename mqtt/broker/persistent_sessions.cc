@@ -38,9 +38,10 @@ void PersistentSessions::deliver(const inbox::Deliver& delivery) {
     const mqtt::Publication& live = *delivery.publication;
     const auto& subscriptions = actor->durable->subscriptions;
     const bool had = feeds_.memory().take(session->number, live, subscriptions);
-    if (had && delivery.seq == 0) return;
-    if (delivery.seq == 0 && loop_.dispatch.comes_again(live.info(), *session, loop_.now_ms))
+    const bool is_unlogged = delivery.seq == 0;
+    if (is_unlogged && (had || loop_.dispatch.comes_again(live.info(), *session, loop_.now_ms))) {
       return;
+    }
     loop_.dispatch.remember_live(*session, live, subscriptions, loop_.now_ms);
   }
   if (delivery.seq == 0) return deliver_unlogged(*session, delivery);

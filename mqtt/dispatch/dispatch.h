@@ -289,9 +289,10 @@ class Dispatch {
     return !options_.alone && info.publisher.life.number.value == 0 &&
            (info.qos == codec::QoS::exactly_once || inbox::may_be_will(info));
   }
-  /// Apart, because the death of a node brings many wills just when publishes come again.
+  /// Apart, because the death of a node brings many wills just when publishes come again. By QoS,
+  /// which both copies share; their stamps may differ.
   HandedOut& memory_of(const mqtt::PublicationInfo& info) {
-    return inbox::may_be_will(info) ? wills_out_ : publishes_out_;
+    return info.qos == codec::QoS::exactly_once ? publishes_out_ : wills_out_;
   }
   void deliver_to_no_local(mqtt::PublicationView& publication, session::Session& publisher);
   bool deliver_to(session::Session& session, const session::Delivery& delivery);

@@ -6,7 +6,7 @@
 // pass no queue, so that they happen once. Of a shared group, both nodes choose the same member, as
 // long as its members are the same.
 //
-// Owned by the loop's dispatch core, which has one for publishes and one for wills. A publication
+// Owned by the loop's dispatch core, which has one for QoS 2 and one for other wills. A publication
 // is remembered for kKeepMs at least, unless there are more than kMax meanwhile: then a second copy
 // may come.
 #pragma once

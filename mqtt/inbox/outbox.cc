@@ -34,7 +34,7 @@ void StateMachine::publish_will(Work& work, Session& session) {
   Name name = name_of(session.key());
   mqtt::PublicationInfo info = will.info();
   info.publisher = mqtt::persistent_publisher(name.tenant, name.client_id, session.birth);
-  info.sequence = id;
+  info.sequence = id;  // may_be_will() relies on this and on the stamp
   info.stamp_ms = work.context.stamp_us / 1000;
   if (info.expiry_ms != 0) info.expiry_ms += info.stamp_ms;
   ++usage_of(name.tenant).wills;

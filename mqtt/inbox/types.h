@@ -36,6 +36,7 @@ inline constexpr unsigned kIncarnationBits = 12;
 constexpr bool may_be_will(const mqtt::PublicationInfo& info) {
   return info.stamp_ms != 0 && (info.sequence >> kIncarnationBits) / 1000 == info.stamp_ms;
 }
+
 /// Attach, Detach and Subscribe together in one command: more may run out of numbers, those are
 /// answered `invalid` and change nothing.
 inline constexpr std::size_t kMaxLifecycleOperations = 1000;

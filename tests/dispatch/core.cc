@@ -4,20 +4,21 @@
 
 namespace skald::dispatch::testing {
 
-Core::Loop::Loop(std::uint16_t index, std::uint16_t loops, NodeReceivers& receivers)
+Core::Loop::Loop(std::uint16_t index, std::uint16_t loops, bool alone, NodeReceivers& receivers)
     : dispatch({.loop = index,
                 .loops = loops,
                 .life = kLife,
                 .seed = index + std::uint64_t{1},
                 .match_cache_entries = 8,
+                .alone = alone,
                 .back_pressure = {}},
                workspace, receivers) {}
 
-Core::Core(std::uint16_t loops) : dist_(1, 0, kLife.node) {
+Core::Core(std::uint16_t loops, bool alone) : dist_(1, 0, kLife.node) {
   receivers_.seed(1);
   dist_.boundary_changed({});
   for (std::uint16_t i = 0; i < loops; ++i) {
-    loops_.push_back(std::make_unique<Loop>(i, loops, receivers_));
+    loops_.push_back(std::make_unique<Loop>(i, loops, alone, receivers_));
   }
 }
 

@@ -30,7 +30,8 @@ struct Receiver : session::testing::Peer {
 
 class Core {
  public:
-  explicit Core(std::uint16_t loops = 1);
+  /// `alone`: see Dispatch::Options.
+  explicit Core(std::uint16_t loops = 1, bool alone = true);
 
   Dispatch& dispatch(std::uint16_t loop = 0) { return loops_[loop]->dispatch; }
 
@@ -58,7 +59,7 @@ class Core {
 
  private:
   struct Loop {
-    Loop(std::uint16_t index, std::uint16_t loops, NodeReceivers& receivers);
+    Loop(std::uint16_t index, std::uint16_t loops, bool alone, NodeReceivers& receivers);
 
     session::Workspace workspace;
     Dispatch dispatch;

@@ -38,6 +38,24 @@ BOOST_AUTO_TEST_CASE(overlapping_subscriptions) {
   BOOST_TEST(sink.received() == Lines{"PUBLISH q1 #3 z=x"});
 }
 
+/// Only the first copy has the stamp of its session's Attach, and so looks like a will.
+BOOST_AUTO_TEST_CASE(a_qos_2_publish_that_comes_again_later_is_known) {
+  Core core(1, false);
+  Receiver& sink = core.client();
+  core.subscribe(sink, "a", {.qos = kQoS2});
+  mqtt::PublicationInfo info{.publisher = mqtt::persistent_publisher("t", "p", 1),
+                             .sequence = testing::kNowMs * 1000 << inbox::kIncarnationBits,
+                             .qos = kQoS2};
+  for (const mqtt::TimeMs now_ms : {testing::kNowMs, testing::kNowMs + 1000}) {
+    info.stamp_ms = now_ms;
+    const mqtt::PublicationRef copy = mqtt::Publication::make(info, "t", "a", "", "x");
+    mqtt::PublicationView view = mqtt::PublicationView::of(copy);
+    core.dispatch().new_burst();
+    core.dispatch().publish(view, nullptr, now_ms);
+  }
+  BOOST_TEST(sink.received() == Lines{"PUBLISH q2 #1 a=x"});
+}
+
 BOOST_AUTO_TEST_CASE(no_local) {
   Core core;
   Receiver& self = core.client();

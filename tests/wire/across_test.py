@@ -4,8 +4,8 @@ import time
 
 from cluster import Cluster
 from harness import PATIENCE, brokers, check, equal, main, memory, time_factor, until
-from mqtt import (PINGREQ, PINGRESP, WireError, connect, prop, puback, pubcomp, publish, pubrec,
-                  pubrel, subscribe)
+from mqtt import (PINGREQ, PINGRESP, connect, prop, puback, pubcomp, publish, pubrec, pubrel,
+                  subscribe)
 
 OWN = brokers(None)
 EXPIRY = prop(0x11, 600)
@@ -205,12 +205,6 @@ def test_any_node_may_die():
             cluster.wait()
 
 
-def resume(node, name):
-    client = node.socket()
-    client.send(connect(name, clean=False, properties=EXPIRY))
-    return client.next()
-
-
 def sessions_of_dead_nodes_come_back(starts_at_once):
     with Cluster() as cluster:
         for victim in range(3):
@@ -220,10 +214,9 @@ def sessions_of_dead_nodes_come_back(starts_at_once):
             if starts_at_once:
                 cluster.start(victim)
             began = time.monotonic()
-            try:
-                connack = resume(other, name)
-            except WireError:  # closed, as when its range changes its leader: docs/known-gaps.md
-                connack = resume(other, name)
+            client = other.socket()
+            client.send(connect(name, clean=False, properties=EXPIRY))
+            connack = client.next()
             took = time.monotonic() - began
             equal((connack.reason, connack.present), (0, 1), "CONNACK")
             check(took < 1.8 * time_factor(), f"CONNACK after {took:.2f} s")
