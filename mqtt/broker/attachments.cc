@@ -237,11 +237,13 @@ void Attachments::grant(std::uint64_t session, const inbox::SessionState* state)
 void Attachments::on_state(const SessionStateFound& found) {
   const auto attaching = attaching_.find(found.session);
   if (attaching == attaching_.end()) return;
-  if (!found.state) {  // fenced since, or the range has moved: the client will try again
-    attaching->second.actor->overtaken();
-    return;
+  if (found.state) return grant(found.session, &*found.state);
+  // Unless a newer connection has the session, its range has changed its leader. The timeout of
+  // CONNECT ends the tries.
+  if (attaching->second.evicted || !SKALD_GUARD(Guard::kStateAgain)) {
+    return attaching->second.actor->overtaken();
   }
-  grant(found.session, &*found.state);
+  ask_again_.push_back(found.session);
 }
 
 void Attachments::evict(const inbox::Evict& evict) {
@@ -307,6 +309,9 @@ void Attachments::tick() {
     deadlines_.pop_front();
     const auto found = attaching_.find(session);
     if (found != attaching_.end()) go_on(session, found->second.arrival.tick(loop_.now_ms));
+  }
+  for (const std::uint64_t session : std::exchange(ask_again_, {})) {
+    if (attaching_.contains(session)) go_on(session, inbox::Arrival::Next::enter);
   }
   take_from_lapsed();  // a life ends without having lapsed when its node starts again at once
   if (loop_.disk_failing) refuse_waiting();

@@ -83,6 +83,7 @@ class Attachments {
   config::ForeignSession foreign_session_ = config::ForeignSession::refuse;
   std::map<std::uint64_t, Attaching> attaching_;  // by session
   std::vector<Life> lapsed_;
+  std::vector<std::uint64_t> ask_again_;  // sessions whose state was not told; at the next tick
   /// When the patience of each ends; oldest first.
   std::deque<std::pair<mqtt::TimeMs, std::uint64_t>> deadlines_;
 };

@@ -45,13 +45,14 @@ namespace skald::broker {
   X(240, QueuesTold, "a session hears of messages whose delivery was lost", "I1")                 \
   X(241, EvictedAgain, "an eviction that was lost is repeated", "I6")                             \
   X(242, EndedUnheard, "what comes late from an ended life is not handed out", "I2")              \
-  X(243, KnownAgain, "a QoS 2 publish that comes again by another node is known", "I2")           \
+  X(243, KnownAgain, "a QoS 2 publish or a will that comes again by another node is known", "I2") \
   X(244, OldStays, "a leader that stood still passes no old QoS 0 messages on", "I3")             \
   X(245, WillLeased, "a node without a serve lease publishes no will", "I8")                      \
   X(246, EndedNotRefused, "what an ended life could not retain is published again", "I4")         \
   X(247, FramesLeased, "after a standstill, takeovers come before messages of other nodes", "I6") \
   X(248, EndedReadsNothing, "a life that may have ended reads no queue", "I2")                    \
-  X(249, SharedLeased, "a group is not taken for empty by stale routes", "I9")
+  X(249, SharedLeased, "a group is not taken for empty by stale routes", "I9")                    \
+  X(250, StateAgain, "the state of a session is asked of the next leader, too", "liveness")
 
 SKALD_MAKE_GUARDS(SKALD_BROKER_GUARDS)
 

@@ -63,6 +63,7 @@ std::span<const ScriptedCase> mqtt_cases() {
       SKALD_CASE(a_node_that_stood_still_hears_of_takeovers_first, 247),
       SKALD_CASE(a_life_that_has_ended_reads_no_queue, 248),
       SKALD_CASE(a_message_waits_for_members_that_its_node_has_not_heard_of, 249),
+      SKALD_CASE(a_question_to_a_node_that_dies_is_asked_again, 250),
       SKALD_CASE(what_a_broken_connection_lost_comes_once, 301),
       SKALD_CASE(what_a_broken_connection_lost_comes_once, 302),
       SKALD_CASE(what_a_broken_connection_lost_comes_once, 303),

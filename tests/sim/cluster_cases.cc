@@ -64,8 +64,8 @@ Violation a_takeover_from_another_node_closes_the_earlier_connection() {
   return first.is_closed() ? Violation{} : Violation{"I6", "two connections of one client"};
 }
 
-/// 233: a node dies that may lead the range of the session, while it is asked for the session's
-/// state and queue.
+/// 233, 250: a node dies that may lead the range of the session, while it is asked for the
+/// session's state and queue.
 Violation a_question_to_a_node_that_dies_is_asked_again() {
   for (const std::size_t number : {1U, 2U, 3U}) {
     for (Micros moment = 0; moment < 80 * kMillisecond; moment += 2 * kMillisecond) {
@@ -81,7 +81,6 @@ Violation a_question_to_a_node_that_dies_is_asked_again() {
       world.pass(moment);
       world.cluster.nodes[number % 3]->crash();
       world.pass(9 * kSecond);
-      if (again.is_closed()) continue;  // its client tries again
       if (!again.is_open()) return {"liveness", "no CONNACK"};
       if (world.delivered(again) < 3) return {"I1", "messages stay in the queue"};
     }
