@@ -11,7 +11,6 @@
 #include "actors/loop/loop_survey.h"
 #include "actors/net/connection_actor.h"
 #include "config/base/assert.h"
-#include "kv/range/serve_lease.h"
 #include "mqtt/wire/loop_codec.h"
 
 namespace skald::actors {
@@ -188,12 +187,8 @@ session::Stuck PostOffice::stuck_of(const inbox::Name& name, inbox::Incarnation 
 
 std::uint64_t PostOffice::silent_us(NodeId node) const {
   if (node_.network == nullptr) return ~std::uint64_t{0};
-  // Cut off, it acknowledges nothing, though its connections to the others end after a while.
-  if (!may_act()) return 0;
-  // A serve lease begins when a majority has answered.
-  const std::uint64_t now_us = Clock::monotonic_us() + range::kServeLeaseUs;
-  const std::uint64_t majority_us = now_us - std::min(now_us, node_.act_until_us());
-  return wire::certain_silence_us(node_.network->silent_us(node), majority_us);
+  return broker::certain_silence_us(node_.network->silent_us(node), Clock::monotonic_us(),
+                                    node_.act_until_us());
 }
 
 LifeNumber PostOffice::ended(NodeId node) const {

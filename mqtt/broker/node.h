@@ -4,6 +4,7 @@
 // which guard themselves.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -13,6 +14,7 @@
 #include "config/base/ids.h"
 #include "config/options.h"
 #include "kv/range/descriptor.h"
+#include "kv/range/serve_lease.h"
 #include "mqtt/auth/directory.h"
 #include "mqtt/broker/journal.h"
 #include "mqtt/dispatch/receivers.h"
@@ -21,8 +23,19 @@
 #include "mqtt/retain/state_machine.h"
 #include "mqtt/session/stuck_messages.h"
 #include "mqtt/tenant/totals.h"
+#include "mqtt/wire/lane.h"
 
 namespace skald::broker {
+
+/// wire::certain_silence_us for a node that may act until `act_until_us`. Its serve lease began
+/// when a majority had answered it.
+constexpr std::uint64_t certain_silence_us(std::uint64_t silent_us, std::uint64_t now_us,
+                                           std::uint64_t act_until_us) {
+  // Cut off, it acknowledges nothing, though its connections to the others end after a while.
+  if (now_us >= act_until_us) return 0;
+  const std::uint64_t left_us = std::min(act_until_us - now_us, range::kServeLeaseUs);
+  return wire::certain_silence_us(silent_us, range::kServeLeaseUs - left_us);
+}
 
 class Shared {
  public:
@@ -41,7 +54,7 @@ class Shared {
   virtual session::Stuck stuck_of(const inbox::Name& name, inbox::Incarnation birth) = 0;
   /// One more has; `seq` 0: behind nothing.
   virtual void ended_behind(const inbox::Name& name, inbox::Incarnation birth, inbox::Seq seq) = 0;
-  /// How long another node has certainly been silent (wire::certain_silence_us); ~0: it is not
+  /// How long another node has certainly been silent (certain_silence_us); ~0: it is not
   /// connected.
   virtual std::uint64_t silent_us(NodeId) const { return ~std::uint64_t{0}; }
   /// The newest life of another node that this node knows to have ended; 0: none.

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "config/base/assert.h"
-#include "kv/range/serve_lease.h"
 #include "mqtt/auth/directory.h"
 #include "mqtt/dist/codec.h"
 #include "mqtt/inbox/machine.h"
@@ -364,12 +363,9 @@ void MqttNode::carry_out_sessions() {
 
 // -- other nodes
 
-/// As PostOffice::silent_us.
 std::uint64_t MqttNode::silent_us(NodeId node) const {
-  if (!may_act()) return 0;
-  const Micros now = scheduler_.now() + range::kServeLeaseUs;
   const Micros silent = cluster_.links.silent_us(machine(), static_cast<Machine>(node.value));
-  return wire::certain_silence_us(silent, now - std::min(now, act_until()));
+  return broker::certain_silence_us(silent, scheduler_.now(), act_until());
 }
 
 bool MqttNode::send(MqttStore& store, NodeId to, bool control, const wire::StoreFrame& frame) {
