@@ -61,5 +61,22 @@ BOOST_AUTO_TEST_CASE(wills_wait_for_the_lease_each_once_and_in_order) {
   BOOST_TEST(!gate.hold(RangeId{7}, due_will(4)));
 }
 
+BOOST_AUTO_TEST_CASE(messages_for_groups_wait_up_to_a_limit) {
+  Leased node;
+  LeaseGate gate(node);
+  const std::string payload(LeaseGate::kSharedBytes / 2, 'x');
+  const session::SharedMessage half{mqtt::Publication::make({}, "t", "a", "", payload), {}, 0};
+  BOOST_TEST((gate.hold(half) && gate.hold(half)));
+  BOOST_TEST(!gate.hold(half));
+  gate.tick();
+  BOOST_TEST(gate.take_shared().empty());
+  node.has_lease = true;
+  gate.tick();
+  BOOST_TEST(gate.take_shared().size() == 2U);
+  BOOST_TEST(!gate.hold(half));  // the group is empty indeed
+  node.has_lease = false;
+  BOOST_TEST(gate.hold(half));  // there is room again
+}
+
 }  // namespace
 }  // namespace skald::broker
