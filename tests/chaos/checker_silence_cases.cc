@@ -9,8 +9,8 @@ namespace skald::checker {
 
 namespace {
 
-/// Of two publishes without an ack, the second takes effect after a SUBSCRIBE. Both come again.
-const char* const kMatchedLate = R"(
+/// Two publishes without an ack come again after a SUBSCRIBE. Its client gets the second one first.
+const std::string kMatchedLate = R"(
 10 connect c=3 id=late exp=600
 11 connack c=3
 50 pub c=2 m=1 t=l q=1 p=1
@@ -26,8 +26,6 @@ const char* const kMatchedLate = R"(
 103 puback c=4 m=2
 110 deliver c=3 m=2 t=l q=1 p=1
 111 deliver c=3 m=1 t=l q=1 p=2
-112 deliver c=3 m=2 t=l q=1 p=3
-20000 drained c=3 quiet=2000
 )";
 
 /// A member of a group leaves, and its node dies before another member has the message.
@@ -401,11 +399,13 @@ const std::vector<Case> kSilenceCases = {
      "I3",
      setup(swapped("1").c_str()),
      {.silences = {{50'000, 900'000}}}},
-    {"a first copy is matched late during a silence",
-     "",
-     setup(kMatchedLate),
+    {"a first copy is matched late, and the second one follows", "",
+     setup((kMatchedLate + "112 deliver c=3 m=2 t=l q=1 p=3\n20000 drained c=3 quiet=2000\n")
+               .c_str())},
+    {"second copies are swapped, during a silence",
+     "I3",
+     setup((kMatchedLate + "20000 drained c=3 quiet=2000\n").c_str()),
      {.silences = {{40'000, 900'000}}}},
-    {"a first copy is matched late without a silence", "I3", setup(kMatchedLate)},
     {"no silence, and two members", "I9", setup(kTwoMembers), {.eps_us = 1000}},
     {"a later silence, and two members",
      "I9",

@@ -140,7 +140,7 @@ class Order {
       return;
     }
     unsigned again = 0;
-    const bool first_copy = m.sends == 2 && i < m.last_sent;
+    const bool first_copy = m.sends == 2 && (i < m.last_sent || got_both(session, e, m));
     const bool missed = !subscribed_before(session, m, m.first, i);
     if (m.sends > 1 && !first_copy && (missed || first_copy_has_expired(e, m))) {
       // The receiver's session never had the first copy: it had not subscribed yet, or that copy
@@ -181,6 +181,16 @@ class Order {
     follow(again_, stream(e.connection, e, m, 1), i, m, "sent again out of order");
   }
 
+  /// The session has got the message more often than one copy can explain. Then its first delivery
+  /// is of the first copy, which may take effect after a later SUBSCRIBE because it had no ack.
+  bool got_both(std::uint32_t session, const Event& delivery, const Message& m) const {
+    const auto flows = std::ranges::count_if(
+        model_.deliveries_of(delivery.message, session), [this](const Delivery& one) {
+          return model_.new_flow[one.event] && !model_.event(one.event).has(kRetain);
+        });
+    return flows > copies(model_, m.topic, session);
+  }
+
   /// A message that its publisher sends again begins its expiry interval again [MQTT-3.3.2-5].
   bool first_copy_has_expired(const Event& delivery, const Message& m) const {
     return m.expiry_s != kNone && delivery.time_us >= model_.time(m.first) + m.expiry_s * kSecond;
@@ -199,14 +209,13 @@ class Order {
     return false;
   }
 
-  /// When its first copy took effect. That may be late, if nodes were silent.
+  /// When it was first sent.
   bool may_be_subscribed(std::uint32_t session, const Message& m) const {
     const std::uint64_t sent = model_.time(m.first);
-    const std::uint64_t latest = model_.was_silent(sent, sent) ? model_.time(m.last_sent) : sent;
     for (const std::uint32_t filter : model_.filters_for(m.topic)) {
       for (const std::uint32_t i : model_.subscriptions_of(filter, session)) {
         const Subscription& one = model_.subscriptions[i];
-        if (one.may_from <= latest && sent <= one.may_until) return true;
+        if (one.may_from <= sent && sent <= one.may_until) return true;
       }
     }
     return false;
