@@ -33,11 +33,11 @@ class Peer final : public KjPinned, private kj::TaskSet::ErrorHandler {
   /// 80 ms, so that a ping behind it is not taken for silence.
   static constexpr std::size_t kCallBytes = 1 << 20;
 
-  /// What a peer tells its owner.
+  /// Callbacks by which the peer notifies the switchboard.
   struct Reports {
-    /// The node says something else of itself.
+    /// The other node has sent a changed hello.
     std::function<void(Peer&)> told;
-    /// It has passed on data of a third node, which is delivered next.
+    /// The other node has relayed frames of a third one. Called before they are delivered.
     std::function<void(Peer&, NodeId from)> relayed;
   };
 
