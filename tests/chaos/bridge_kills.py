@@ -66,7 +66,10 @@ class Broker:
 
     async def die(self):
         self.process.send_signal(signal.SIGTERM if self.gently else signal.SIGKILL)
+        deadline = time.monotonic() + START_SECONDS
         while self.process.poll() is None:
+            if time.monotonic() > deadline:
+                raise SystemExit(f"{self.name} does not end; see {self.log}")
             await asyncio.sleep(0.01)
         self.deaths += 1
 
