@@ -1,7 +1,9 @@
 #include "actors/logging.h"
 
 #include <spdlog/async.h>
+#include <spdlog/details/null_mutex.h>
 #include <spdlog/pattern_formatter.h>
+#include <spdlog/sinks/base_sink.h>
 #include <spdlog/sinks/stdout_sinks.h>
 #include <spdlog/spdlog.h>
 
@@ -10,7 +12,6 @@
 #include <future>
 #include <iterator>
 #include <memory>
-#include <thread>
 
 #include "actors/log_file.h"
 #include "config/keys.h"
@@ -20,6 +21,7 @@ namespace skald::actors {
 namespace {
 
 constexpr std::size_t kQueuedLinesMax = 8192;
+constexpr auto kWhenFull = spdlog::async_overflow_policy::overrun_oldest;
 /// How long the process waits at its end for a slow reader of the log.
 constexpr std::chrono::seconds kLastLinesGrace{3};
 /// In JSON: ends the message of a line; its fields follow. No message has it, they are escaped.
@@ -103,6 +105,18 @@ std::unique_ptr<spdlog::formatter> make_formatter() {
   return formatter;
 }
 
+/// Tells when the thread that writes has come to one place of its queue. Is flushed once.
+class Mark final : public spdlog::sinks::base_sink<spdlog::details::null_mutex> {
+ public:
+  std::future<void> reached() { return reached_.get_future(); }
+
+ private:
+  void sink_it_(const spdlog::details::log_msg&) override {}
+  void flush_() override { reached_.set_value(); }
+
+  std::promise<void> reached_;
+};
+
 }  // namespace
 
 Status start_logging(const config::LogOptions& options, std::string_view node) {
@@ -115,11 +129,10 @@ Status start_logging(const config::LogOptions& options, std::string_view node) {
     sink = log_file = std::move(*file);
   }
   spdlog::init_thread_pool(kQueuedLinesMax, 1);
-  using spdlog::async_overflow_policy;
   std::string name;  // of the logger: %n, as it stands in JSON
   append_json(node, name);
-  auto logger = std::make_shared<spdlog::async_logger>(name, sink, spdlog::thread_pool(),
-                                                       async_overflow_policy::overrun_oldest);
+  auto logger =
+      std::make_shared<spdlog::async_logger>(name, sink, spdlog::thread_pool(), kWhenFull);
   logger->set_level(level_of(options.level));
   json_lines = options.format == config::LogFormat::json;
   logger->set_formatter(make_formatter());
@@ -162,12 +175,13 @@ std::uint64_t lines_dropped() {
   return lost + (pool == nullptr ? 0 : pool->overrun_counter());
 }
 
-bool stop_logging() {
-  // It joins the thread that writes, which may never come back from a write.
-  std::packaged_task<void()> shutdown(&spdlog::shutdown);
-  const std::future<void> done = shutdown.get_future();
-  std::thread(std::move(shutdown)).detach();
-  return done.wait_for(kLastLinesGrace) == std::future_status::ready;
+bool write_last_lines() {
+  // Not spdlog::shutdown(): it takes the logger away from threads that still use it.
+  spdlog::default_logger_raw()->flush();
+  const auto mark = std::make_shared<Mark>();
+  const std::future<void> reached = mark->reached();
+  std::make_shared<spdlog::async_logger>("", mark, spdlog::thread_pool(), kWhenFull)->flush();
+  return reached.wait_for(kLastLinesGrace) == std::future_status::ready;
 }
 
 }  // namespace skald::actors

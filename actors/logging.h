@@ -29,9 +29,9 @@ bool is_logged(LineLevel level);
 /// Logs `text`; in JSON, also the kind and the fields.
 void log_event(LineLevel level, std::string_view kind, std::string_view text,
                std::initializer_list<LineField> fields);
-/// Writes the queued lines and ends the log. Returns false if that takes too long, for example
-/// because nobody reads a pipe: a thread then hangs in the write, and the process can end only by
-/// std::_Exit or std::abort.
-bool stop_logging();
+/// Before the process ends: waits until the queued lines are written. Other threads may go on
+/// logging. Returns false if that takes too long, for example because nobody reads a pipe: a thread
+/// then hangs in the write, and the process can end only by std::_Exit or std::abort.
+bool write_last_lines();
 
 }  // namespace skald::actors

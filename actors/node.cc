@@ -60,7 +60,7 @@ caf::actor_system_config& configure(caf::actor_system_config& config, std::size_
 
 /// For main to return; with a log that nobody takes, the end itself.
 int ended(int exit_code) {
-  if (!stop_logging()) std::_Exit(exit_code);
+  if (!write_last_lines()) std::_Exit(exit_code);
   return exit_code;
 }
 
@@ -495,7 +495,7 @@ bool serve(Node& node, const Reload& reload, ServiceManager& manager) {
     const std::string dead = node.look();
     if (dead.empty()) continue;
     spdlog::critical("{} ended unexpectedly", dead);
-    stop_logging();
+    write_last_lines();
     std::abort();
   }
   return true;
@@ -532,7 +532,7 @@ int run_node(const config::Loaded& config, const Reload& reload, const Supervisi
     }
     if (!node.stop()) {
       spdlog::critical("did not stop in time");
-      stop_logging();
+      write_last_lines();
       std::abort();
     }
     if (!again) break;

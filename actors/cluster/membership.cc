@@ -123,7 +123,7 @@ void Membership::watch_directory() {
   const Status current = directory_ ? directory_->look() : Status{};
   if (current) return;
   spdlog::critical("{}", current.error().message);
-  stop_logging();
+  write_last_lines();
   std::_Exit(1);  // during an orderly stop its replicas would still vote
 }
 

@@ -21,3 +21,6 @@ test('retained_threads', executable('retained_threads_test', files('retained_thr
 test('receivers_threads', executable('receivers_threads_test', files('receivers_threads_test.cc'),
   include_directories: root, implicit_include_directories: false,
   dependencies: [dispatch, session_testing, threads]))
+test('last_lines', executable('last_lines_test', files('last_lines_test.cc'),
+  include_directories: root, implicit_include_directories: false, dependencies: [actors]),
+  suite: 'caf')

@@ -1,0 +1,36 @@
+// A node that has to end at once writes its last lines while other threads still log.
+#include <spdlog/spdlog.h>
+#include <unistd.h>
+
+#include <cstdio>
+#include <filesystem>
+#include <fstream>
+#include <iterator>
+#include <string>
+#include <string_view>
+
+#include "actors/logging.h"
+
+namespace {
+
+/// Whether `line` is in the file when write_last_lines() has returned.
+bool is_written(const std::string& file, std::string_view line) {
+  spdlog::info("{}", line);  // a level that is not flushed by itself
+  if (!skald::actors::write_last_lines()) return false;
+  std::ifstream in(file);
+  const std::string text{std::istreambuf_iterator<char>(in), {}};
+  return text.find(line) != std::string::npos;
+}
+
+}  // namespace
+
+int main() {
+  skald::config::LogOptions options;
+  options.file = std::filesystem::temp_directory_path() / ("last-" + std::to_string(getpid()));
+  const bool right = skald::actors::start_logging(options, "node1") &&
+                     is_written(options.file, "the reason for the end") &&
+                     is_written(options.file, "of a thread that has not ended");
+  std::filesystem::remove(options.file);
+  std::puts(right ? "both lines are written" : "a line is missing");
+  return right ? 0 : 1;
+}
