@@ -119,7 +119,7 @@ void ClusterActor::tick() {
   follow_settings();
   if (!node_.all_up) {
     tell_what_is_missing();
-    look_for_voters();
+    node_.ranges_have_voters = ranges_have_voters();
   }
   share();
   if (!node_.all_up || now_us - balanced_us_ >= kBalanceUs) {
@@ -340,8 +340,8 @@ void ClusterActor::tell_what_is_missing() {
 
 /// The founder has every range alone at first. A message that is acknowledged then would not
 /// survive the loss of its disk.
-void ClusterActor::look_for_voters() {
-  if (!connected_.empty() && !gossip_.knows_settings()) return;  // this node may be drained
+bool ClusterActor::ranges_have_voters() const {
+  if (!connected_.empty() && !gossip_.knows_settings()) return false;  // this node may be drained
   const std::size_t nodes = nodes_alive();
   for (const StoreKind store : kStoreKinds) {
     const auto& ranges = kinds_[index(store)].landscape.routes().ranges();
@@ -349,9 +349,9 @@ void ClusterActor::look_for_voters() {
     const bool all_have = std::ranges::all_of(ranges, [&](const auto& entry) {
       return balancers::survives_a_loss(entry.second, {wanted, 0}, nodes);
     });
-    if (ranges.empty() || !all_have) return;
+    if (ranges.empty() || !all_have) return false;
   }
-  node_.ranges_have_voters = true;
+  return true;
 }
 
 /// Tells the stores of this node every change of the landscape.

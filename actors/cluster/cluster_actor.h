@@ -84,7 +84,7 @@ class ClusterActor final : public Pinned {
   void learn_stores();
   void learn_store(NodeId node, StoreKind store);
   void tell_what_is_missing();
-  void look_for_voters();
+  bool ranges_have_voters() const;
   void share();
 
   std::vector<balancers::Balancer> balancers_for(StoreKind store);

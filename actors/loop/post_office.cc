@@ -112,12 +112,12 @@ void PostOffice::new_burst() {
   broker_.set_time(node_.clock.now_ms());
   broker_.set_disk(node_.disk_full, node_.disk_failing);
   broker_.set_queues_full(node_.queue_memory.full());
+  broker_.set_drain(node_.drain_rate.load(std::memory_order_relaxed));
   broker_.new_burst();
 }
 
 void PostOffice::tick() {
   new_burst();
-  broker_.set_drain(node_.drain_rate.load(std::memory_order_relaxed));
   broker_.tick(Clock::monotonic_us());
   std::erase_if(paused_, [](ConnectionActor* one) {
     if (one->connection().is_open()) return false;
