@@ -14,12 +14,35 @@ namespace {
 
 /// While the dist range has no leader, members that have left stay in the group. Nodes could send a
 /// message to and fro between such members until it is given up. So after some tries those that can
-/// be seen from here come first, and all others are equal.
+/// be seen from here come first, and all others are tried one after another: see next_on_ring().
 constexpr std::uint32_t kTriesElsewhere = 2;
 
 /// The same on every node, for a publish that may come again by another one.
 std::uint64_t turn_of(const mqtt::PublicationInfo& info, std::uint32_t redispatches) {
   return Random(info.publisher.session ^ info.sequence ^ std::uint64_t{redispatches} << 56).next();
+}
+
+/// Each message has its own order of all sessions, which is the same on every node.
+std::uint64_t place_on_ring(const mqtt::PublicationInfo& info, NodeId node, std::uint64_t session) {
+  return Random(Random(turn_of(info, 0) ^ node.value).next() ^ session).next();
+}
+
+/// The index of the eligible member that follows `place`. A message that always goes on from the
+/// member that did not take it meets none twice, also when nodes know different members.
+template <class F>
+std::uint64_t next_on_ring(const dist::Group& group, const mqtt::PublicationInfo& info,
+                           std::uint64_t place, F&& standing) {
+  std::uint64_t next = 0;
+  std::uint64_t nearest = ~std::uint64_t{0};
+  for (std::size_t i = 0; i < group.size(); ++i) {
+    const auto* member = std::get_if<dist::SessionMember>(&group[i]);
+    if (member == nullptr || standing(group[i]) == share::Standing::excluded) continue;
+    const std::uint64_t distance = place_on_ring(info, member->life.node, member->session) - place;
+    if (distance > nearest) continue;
+    nearest = distance;
+    next = i;
+  }
+  return next;
 }
 
 std::uint64_t hash_of(const session::GroupKey& group) {
@@ -73,17 +96,20 @@ bool Dispatch::deliver_shared(const SharedTarget& target, mqtt::PublicationView&
                               std::uint32_t redispatches, const Excluded& excluded) {
   std::vector<std::uint64_t> refused;
   if (excluded.session != 0) refused.push_back(excluded.session);
+  const mqtt::PublicationInfo& info = publication.info;
+  const auto standing_of = [&](const dist::GroupMember& member) {
+    return standing(member, info.qos, target, refused, excluded, redispatches);
+  };
   std::optional<std::uint64_t> turn;
-  if (redispatches == 0 ? may_come_again(publication.info) : redispatches > kTriesElsewhere) {
-    turn = turn_of(publication.info, redispatches);
+  if (redispatches > kTriesElsewhere && excluded.session != 0) {
+    const std::uint64_t place = place_on_ring(info, options_.life.node, excluded.session);
+    turn = next_on_ring(*target.group, info, place, standing_of);
+  } else if (redispatches == 0 ? may_come_again(info) : redispatches > kTriesElsewhere) {
+    turn = turn_of(info, redispatches);
   }
   for (;;) {
-    const auto chosen = chooser_.choose(
-        publication.tenant, target.key->group, *target.group,
-        [&](const dist::GroupMember& member) {
-          return standing(member, publication.info.qos, target, refused, excluded, redispatches);
-        },
-        turn);
+    const auto chosen =
+        chooser_.choose(publication.tenant, target.key->group, *target.group, standing_of, turn);
     if (!chosen) return false;
     const topic::Ref<const dist::GroupMemberEntry>& entry = target.group->members[*chosen];
     const auto* session = std::get_if<dist::SessionMember>(&entry->member);

@@ -1,6 +1,7 @@
 // Shared groups: each message to one member, in turn, with the marks of that member.
 #include <boost/test/unit_test.hpp>
 
+#include "mqtt/share/redispatch.h"
 #include "tests/dispatch/core.h"
 
 namespace skald::dispatch {
@@ -100,6 +101,35 @@ BOOST_AUTO_TEST_CASE(after_some_tries_a_member_that_is_here_comes_first) {
   };
   BOOST_TEST(taken_here(1) == kMessages / 4U);
   BOOST_TEST(taken_here(3) == kMessages);
+}
+
+/// No loop knows which members of other loops have left, and the only one that is there has a loop
+/// to itself.
+BOOST_AUTO_TEST_CASE(a_message_finds_the_last_member_among_many_that_have_left) {
+  constexpr std::uint64_t kLeft = 14;
+  constexpr std::size_t kMessages = 200;
+  Core core(3);
+  Receiver& source = core.client(0);
+  Receiver& last = core.client(2);
+  core.subscribe(last, "$share/g/a", {.qos = kQoS1});
+  for (std::uint64_t i = 0; i < kLeft; ++i) {
+    const dist::SessionMember left{.life = testing::kLife,
+                                   .session = 1000 + i,
+                                   .loop = static_cast<std::uint16_t>(i % 2),
+                                   .qos = kQoS1};
+    core.add_route("a", dist::GroupReceiver{"g", left});
+  }
+  mqtt::PublicationView publication;
+  publication.tenant = "t";
+  publication.topic = "a";
+  for (std::size_t i = 0; i < kMessages; ++i) {
+    publication.info.sequence = i;
+    publication.shared = {};
+    core.dispatch().new_burst();
+    core.dispatch().publish(publication, &source.session, testing::kNowMs);
+    for (std::uint32_t hop = 0; hop <= share::kMaxRedispatches; ++hop) core.hand_over();
+  }
+  BOOST_TEST(last.received().size() == kMessages);
 }
 
 BOOST_AUTO_TEST_SUITE_END()
