@@ -237,6 +237,8 @@ class MqttWorld {
                          ? kLeaderless
                          : Micros{200 * kMillisecond};
     options.eps_us += options_.node.clock_skew;
+    // The inbox and the dist range, one after the other; each may wait for two slow syncs.
+    if (options_.node.disk.slow_per_mille > 0) options.request_us = 4 * options_.node.disk.slow;
     options.weak_transients = !alone();
     // In a cluster the life of a node ends 3 s after it was heard last, when there is a quorum.
     options.kill_grace_us = (alone() ? 3 : 15) * kSecond;

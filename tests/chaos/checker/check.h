@@ -27,6 +27,9 @@ struct Silence {
 struct Options {
   /// How far apart the broker's and the clients' view of one moment may be.
   std::uint64_t eps_us = 1'000'000;
+  /// How long the broker may go on with a SUBSCRIBE or UNSUBSCRIBE whose connection has ended. The
+  /// expiry of the session begins after that.
+  std::uint64_t request_us = 0;
   /// How long after `up` the broker may take to end what a kill left behind (lives, wills).
   std::uint64_t kill_grace_us = 10'000'000;
   /// How long after a takeover the old connection may still be open.

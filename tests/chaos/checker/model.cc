@@ -63,6 +63,14 @@ void Model::collect_connections() {
         c.connack = i;
         c.accepted = !e.refused() && !(history.connections[e.connection].version < 5 && e.reason);
         break;
+      case Kind::kSub:
+      case Kind::kUnsub:
+        ++c.unanswered;
+        break;
+      case Kind::kSuback:
+      case Kind::kUnsuback:
+        --c.unanswered;
+        break;
       case Kind::kDisconnect:
         c.disconnect = i;
         break;

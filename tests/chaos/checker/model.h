@@ -84,6 +84,7 @@ struct ConnectionInfo {
   std::uint32_t incarnation = kNone;  // connections that resumed one session share it
   std::uint64_t ended_by_kill = kForever;
   bool accepted = false;
+  int unanswered = 0;  // SUBSCRIBE and UNSUBSCRIBE
 };
 
 /// One delivery, sorted by (message, session, event).

@@ -128,8 +128,9 @@ class Walk {
         down->time <= close + model_.options.eps_us) {
       killed = std::min(killed, down->time);
     }
-    if (killed == kForever) return close;
-    return std::max(close, plus(model_.next_up(killed), model_.options.kill_grace_us));
+    const std::uint64_t done = info.unanswered > 0 ? close + model_.options.request_us : close;
+    if (killed == kForever) return done;
+    return std::max(done, plus(model_.next_up(killed), model_.options.kill_grace_us));
   }
 
   void close(std::uint32_t i) {
@@ -178,8 +179,11 @@ class Walk {
     expiry_low_ = std::min(expiry_low_, expiry);
     expiry_high_ = std::max(expiry_high_, expiry);
     if (owner_ != kNone) return;
-    // The earlier session may have expired before. Then this connect began another one.
-    if (end_low_ <= model_.time(i)) session_.possible_ends.push_back(end_low_);
+    // The earlier session may have expired before the broker came to this connect, which may be
+    // after the client has seen its end. Then this connect began another one.
+    if (end_low_ <= plus(model_.time(i), model_.options.eps_us)) {
+      session_.possible_ends.push_back(end_low_);
+    }
     end_low_ = std::min(end_low_, plus(model_.time(c.connect), expiry));
     end_high_ = std::max(end_high_ == kForever ? 0 : end_high_, plus(latest_end(info), expiry));
   }

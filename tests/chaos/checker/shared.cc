@@ -120,7 +120,9 @@ class Shared {
       const bool sure = sub.accepted && sub.qos > 0 && sub.sure_from < model_.time(m.first) &&
                         sub.sure_until > last->time &&
                         !model_.may_have_ended(sub.session, sub.sure_from, last->time);
-      if (sure) {
+      // The exception in P1: the member's node was silent, and that of the publisher has failed.
+      const bool is_weak = !is_remembered(m) && model_.is_weak(m, sub.session, last->time);
+      if (sure && !is_weak) {
         witness = &sub;
         until = last;
       }
