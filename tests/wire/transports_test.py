@@ -34,17 +34,19 @@ def test_paho_for_python():
     with listening() as (broker, transports):
         for transport, port, authority in transports:
             broker.port = port
-            with Paho(broker, "python", 5, setup=lambda c, a=authority: a and c.tls_set(a),
-                      transport="tcp" if transport == "tls" else "websockets") as client:
-                client.subscribe([("python/5", 2), ("python/more", 1)])
+            how = {"version": 5, "setup": lambda c, a=authority: a and c.tls_set(a),
+                   "transport": "tcp" if transport == "tls" else "websockets"}
+            # Two clients: one that also receives QoS 2 may send past its own queue, out of order.
+            with Paho(broker, "reader", **how) as reader, Paho(broker, "writer", **how) as writer:
+                reader.subscribe([("python/5", 2), ("python/more", 1)])
                 for i in range(300):
-                    client.client.publish("python/5", str(i), i % 3)
-                client.client.publish("python/more", bytes(200_000), 2)
-                until(lambda c=client: len(c.messages) >= 301 and len(c.acked) >= 301,
+                    writer.client.publish("python/5", str(i), i % 3)
+                writer.client.publish("python/more", bytes(200_000), 2)
+                until(lambda r=reader, w=writer: len(r.messages) >= 301 and len(w.acked) >= 301,
                       f"all messages over {transport}", PATIENCE * 3)
                 stream_is_whole("python", 5, [
                     {"topic": m.topic, "qos": m.qos, "size": len(m.payload),
-                     "text": m.payload[:9].decode()} for m in client.messages])
+                     "text": m.payload[:9].decode()} for m in reader.messages])
             print(f"client: paho for Python over {transport}")
 
 
