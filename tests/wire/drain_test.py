@@ -8,7 +8,7 @@ import urllib.request
 from cluster import Cluster
 from ctl_test import READY, ctl
 from durable_test import durable, send
-from harness import Broker, brokers, check, equal, folder, free_ports, main, memory, until
+from harness import Broker, brokers, check, elapse, equal, folder, free_ports, main, memory, until
 from mqtt import PINGREQ, PINGRESP, Packet, connect, puback, publish, suback, subscribe
 
 OWN = brokers(None)
@@ -138,7 +138,13 @@ def check_a_restart_does_not_end_it(cluster):
     cluster.kill(1)
     cluster.start(1)
     cluster.wait()
-    check(refused(cluster.nodes[1]), "it takes no clients, from the first one on")
+    early = []
+    for number in range(20):  # spread over the time until the first tick of its loops
+        early.append(cluster.nodes[1].socket(5))
+        early[-1].send(connect(f"early {number}", 5))
+        elapse(0.005)
+    equal({client.next().reason for client in early}, {ELSEWHERE}, "from the first client on")
+    check(refused(cluster.nodes[1]), "it takes no clients")
     until(lambda: cluster.readyz(1)[1] == "an operator drains this node\n", "it drains on", READY)
 
 
