@@ -42,6 +42,8 @@ class LeaseGate {
   bool hold(const wire::LoopFrame& frame);
   bool hold(RangeId range, const inbox::PublishWill& will);
   bool hold(const session::SharedMessage& unplaced);
+  /// Also with a lease, until the next tick: the routes still name many members that have left.
+  bool hold_for_routes(const session::SharedMessage& message);
 
   /// Every TimingWheel::kTickMs.
   void tick();

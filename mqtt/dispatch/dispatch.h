@@ -200,6 +200,11 @@ class Dispatch {
   void on_unplaced(std::function<bool(const session::SharedMessage&)> keep) {
     keep_unplaced_ = std::move(keep);
   }
+  /// `keep` is offered each message that has used up its moves on members that have left: the
+  /// routes are stale for certain. True: it will be tried again.
+  void on_astray(std::function<bool(const session::SharedMessage&)> keep) {
+    keep_astray_ = std::move(keep);
+  }
   std::size_t handed_out() const { return publishes_out_.size() + wills_out_.size(); }
   /// For a delivery at QoS 0 to a persistent session, which no queue deduplicates: whether the
   /// session has got it before. It is remembered from now on.
@@ -323,6 +328,7 @@ class Dispatch {
   void batch(std::uint16_t loop, LoopItem item);
   void hand_to_nodes(const std::vector<Life>& nodes, const mqtt::PublicationView& publication);
   void receive_one(const LoopItem& item, mqtt::TimeMs now_ms);
+  void pass_on(const LoopItem& item, bool has_left, mqtt::TimeMs now_ms);
   void no_member_for(const mqtt::PublicationView& publication, const session::GroupKey& group);
 
   // For those who follow a topic live: traced.cc.
@@ -369,6 +375,7 @@ class Dispatch {
   HandedOut publishes_out_;
   HandedOut wills_out_;
   std::function<bool(const session::SharedMessage&)> keep_unplaced_;
+  std::function<bool(const session::SharedMessage&)> keep_astray_;
   Counters counters_;
 };
 

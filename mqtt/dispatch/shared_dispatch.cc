@@ -178,6 +178,16 @@ bool Dispatch::deliver_to_member(const dist::SessionMember& member, const Shared
   return true;
 }
 
+/// The member has left since it was chosen, or is full: another one gets the message.
+void Dispatch::pass_on(const LoopItem& item, bool has_left, mqtt::TimeMs now_ms) {
+  const bool is_astray = has_left && item.redispatches >= share::kMaxRedispatches;
+  if (is_astray && keep_astray_ && keep_astray_({item.publication, item.group, kTriesElsewhere})) {
+    return;
+  }
+  redispatch({item.publication, item.group, item.redispatches + 1},
+             {.session = item.member, .inbox = {}}, now_ms);
+}
+
 PublishResult Dispatch::redispatch(const session::SharedMessage& message, const Excluded& excluded,
                                    mqtt::TimeMs now_ms) {
   mqtt::PublicationView publication = mqtt::PublicationView::of(message.publication);

@@ -110,6 +110,27 @@ BOOST_AUTO_TEST_CASE(a_message_that_has_moved_survives_the_node_that_has_it) {
   BOOST_TEST(world.delivered(third) == 1U);
 }
 
+/// A pool of workers dies at once. Slow disks keep their routes for a moment.
+BOOST_AUTO_TEST_CASE(the_last_member_gets_all_when_many_have_just_left) {
+  constexpr std::size_t kMessages = 20;
+  World world(kThree);
+  std::vector<MqttConnection*> workers;
+  for (std::size_t i = 0; i < 60; ++i) {
+    workers.push_back(&world.connect_to(1 + i % 2, world.stage.session(std::to_string(i), 0)));
+    world.subscribe(*workers.back(), "$share/g/a", QoS::at_least_once);
+  }
+  MqttConnection& last = world.connect_to(3, world.stage.session("last", 0));
+  world.subscribe(last, "$share/g/a", QoS::at_least_once);
+  MqttConnection& writer = world.connect_to(1, world.stage.session("w", 0));
+  for (const auto& node : world.cluster.nodes) node->disk().stall(200 * kMillisecond);
+  for (MqttConnection* worker : workers) worker->abort();
+  world.pass(10 * kMillisecond);
+  for (std::size_t i = 0; i < kMessages; ++i) writer.publish("a", QoS::at_least_once);
+  world.pass(2 * kSecond);
+  BOOST_TEST(world.count("puback") == kMessages);
+  BOOST_TEST(world.delivered(last) == kMessages);
+}
+
 /// The publisher has seen no PUBREC, and sends it again by another node.
 BOOST_AUTO_TEST_CASE(a_qos_2_publish_comes_once_to_a_group_though_its_node_dies) {
   for (sim::Micros moment = 0; moment < 12 * kMillisecond; moment += kMillisecond) {
