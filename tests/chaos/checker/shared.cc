@@ -120,8 +120,8 @@ class Shared {
       const bool sure = sub.accepted && sub.qos > 0 && sub.sure_from < model_.time(m.first) &&
                         sub.sure_until > last->time &&
                         !model_.may_have_ended(sub.session, sub.sure_from, last->time);
-      // The exception in P1: the member's node was silent, and that of the publisher has failed.
-      const bool is_weak = !is_remembered(m) && model_.is_weak(m, sub.session, last->time);
+      // The exception in P1: acked during a silence, and the publisher's node has died since.
+      const bool is_weak = has_lost_its_node(m) && model_.is_weak(m, sub.session, last->time);
       if (sure && !is_weak) {
         witness = &sub;
         until = last;
@@ -145,6 +145,12 @@ class Shared {
     const BrokerEvent* down = node == kNone ? nullptr : model_.next_down(first, node);
     return node != kNone && (down == nullptr || down->time > until) &&
            model_.still_until(sender, first, until) == 0;
+  }
+
+  bool has_lost_its_node(const Message& m) const {
+    const std::uint32_t node = model_.history.connections[model_.event(m.ack).connection].node;
+    const BrokerEvent* down = model_.next_down(model_.time(m.first), node);
+    return down != nullptr && down->time <= model_.time(m.ack) + kRemembered;
   }
 
   /// The member had just left when the message came to its node, which had to pass it on, and died.
