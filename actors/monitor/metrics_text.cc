@@ -220,7 +220,7 @@ constexpr LoadMetric kLoads[] = {
     {"skald_lease_held_wills", "due wills that wait because this node has no serve lease", false,
      &LoopLoad::wills_held},
     {"skald_lease_held_shared",
-     "messages for shared groups that wait because this node's routes are stale", false,
+     "messages for shared groups that wait because this node has no serve lease", false,
      &LoopLoad::shared_held},
 };
 

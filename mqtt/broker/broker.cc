@@ -73,7 +73,6 @@ Broker::Broker(const Node& node, std::uint16_t loop, mqtt::TimeMs now_ms)
       last_tick_ms_(loop_.now_ms) {
   take_options(node.options);
   loop_.dispatch.on_unplaced([this](const auto& message) { return lease_.hold(message); });
-  loop_.dispatch.on_astray([this](const auto& message) { return lease_.hold_for_routes(message); });
 }
 
 void Broker::take_options(const config::Options& options) {

@@ -32,13 +32,10 @@ bool LeaseGate::hold(RangeId range, const inbox::PublishWill& will) {
 bool LeaseGate::hold(const session::SharedMessage& unplaced) {
   // The routes of this burst may be older than a lease that has only just come back.
   const bool is_stale = lapsed_ms_ > 0 || !node_.may_act();
-  return is_stale && SKALD_GUARD(Guard::kSharedLeased) && hold_for_routes(unplaced);
-}
-
-bool LeaseGate::hold_for_routes(const session::SharedMessage& message) {
+  if (!is_stale || !SKALD_GUARD(Guard::kSharedLeased)) return false;
   if (shared_bytes_ >= kSharedBytes) return false;
-  shared_bytes_ += message.publication->size_bytes();
-  shared_.push_back(message);
+  shared_bytes_ += unplaced.publication->size_bytes();
+  shared_.push_back(unplaced);
   return true;
 }
 

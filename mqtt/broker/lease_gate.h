@@ -6,9 +6,10 @@
 // miss subscribers. Wills wait until the lease is back. If the node begins anew instead, their
 // intents are still open, and the next leader publishes them. Bound: the outboxes of the ranges.
 //
-// Messages that a member of a shared group has left, when this node knows no other member. Newer
-// members may have joined, so these messages wait, too. If the node's life ends, the nodes of their
-// publishers pass them on (mqtt/wire/open_items.h). Bound: kSharedBytes, then they are dropped.
+// Messages that a member of a shared group has left, when this node knows no other member or would
+// search for one. Newer members may have joined, so these messages wait, too. If the node's life
+// ends, the nodes of their publishers pass them on (mqtt/wire/open_items.h). Bound: kSharedBytes,
+// then they are treated as if the routes were current.
 //
 // Frames of other nodes. After a standstill they arrive together with the news that clients have
 // gone on elsewhere. That news comes by way of the store, and has to be first. Frames wait for
@@ -42,8 +43,6 @@ class LeaseGate {
   bool hold(const wire::LoopFrame& frame);
   bool hold(RangeId range, const inbox::PublishWill& will);
   bool hold(const session::SharedMessage& unplaced);
-  /// Also with a lease, until the next tick: the routes still name many members that have left.
-  bool hold_for_routes(const session::SharedMessage& message);
 
   /// Every TimingWheel::kTickMs.
   void tick();

@@ -420,7 +420,7 @@ void Dispatch::receive_one(const LoopItem& item, mqtt::TimeMs now_ms) {
   Session* member = find(item.member);
   const bool delivered = member != nullptr && hand_to_member(*member, item.group, item.member_qos,
                                                              item.redispatches, true);
-  if (!delivered) pass_on(item, member == nullptr, now_ms);
+  if (!delivered) pass_on(item, now_ms);
 }
 
 void Dispatch::hand_to_nodes(const std::vector<Life>& nodes,

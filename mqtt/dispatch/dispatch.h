@@ -15,6 +15,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string_view>
 #include <utility>
@@ -195,15 +196,10 @@ class Dispatch {
   /// meanwhile are remembered here, and not fed again.
   void watch_live(bool watch) { watches_live_ = watch; }
   const LiveMemory& live_memory() const { return live_; }
-  /// `keep` is offered each message that redispatch() finds no member for. True: the routes may be
-  /// stale, and it will be tried again.
+  /// `keep` is offered each message that redispatch() finds no member for, or that would go on
+  /// searching for one. True: the routes may be stale, and it will be tried again.
   void on_unplaced(std::function<bool(const session::SharedMessage&)> keep) {
     keep_unplaced_ = std::move(keep);
-  }
-  /// `keep` is offered each message that has used up its moves on members that have left: the
-  /// routes are stale for certain. True: it will be tried again.
-  void on_astray(std::function<bool(const session::SharedMessage&)> keep) {
-    keep_astray_ = std::move(keep);
   }
   std::size_t handed_out() const { return publishes_out_.size() + wills_out_.size(); }
   /// For a delivery at QoS 0 to a persistent session, which no queue deduplicates: whether the
@@ -306,7 +302,11 @@ class Dispatch {
     std::uint64_t session = 0;  // of this node
     std::string_view inbox{};
     bool inbox_online = false;  // then it is the last choice before who is offline
+    /// The turn of a search that has come to this loop: members of the loops before it, too.
+    std::optional<std::uint64_t> searched{};
   };
+  bool was_searched(const dist::GroupMember& member, std::uint64_t turn) const;
+  void pass_on(const LoopItem& item, mqtt::TimeMs now_ms);
   bool deliver_shared(const SharedTarget& target, mqtt::PublicationView& publication,
                       std::uint32_t redispatches, const Excluded& excluded);
   bool hand_to_member(session::Session& member, const session::GroupKeyRef& group, codec::QoS qos,
@@ -328,7 +328,6 @@ class Dispatch {
   void batch(std::uint16_t loop, LoopItem item);
   void hand_to_nodes(const std::vector<Life>& nodes, const mqtt::PublicationView& publication);
   void receive_one(const LoopItem& item, mqtt::TimeMs now_ms);
-  void pass_on(const LoopItem& item, bool has_left, mqtt::TimeMs now_ms);
   void no_member_for(const mqtt::PublicationView& publication, const session::GroupKey& group);
 
   // For those who follow a topic live: traced.cc.
@@ -375,7 +374,6 @@ class Dispatch {
   HandedOut publishes_out_;
   HandedOut wills_out_;
   std::function<bool(const session::SharedMessage&)> keep_unplaced_;
-  std::function<bool(const session::SharedMessage&)> keep_astray_;
   Counters counters_;
 };
 

@@ -1,6 +1,7 @@
 // The shared-subscription side of the dispatch core [MQTT-4.8.2].
 #include <algorithm>
 #include <optional>
+#include <utility>
 
 #include "config/base/random.h"
 #include "mqtt/dispatch/dispatch.h"
@@ -12,9 +13,10 @@ using session::Session;
 
 namespace {
 
-/// While the dist range has no leader, members that have left stay in the group. Nodes could send a
-/// message to and fro between such members until it is given up. So after some tries those that can
-/// be seen from here come first, and all others are tried one after another: see next_on_ring().
+/// Members that have left stay in the group until the dist range has committed that, and only their
+/// own loops know. A message could go to and fro between them until it is given up. So after some
+/// tries it *searches*: it visits each loop that has members once, in the order of place_of(), and
+/// stays at the first one that has a member left. The whole search counts as one move.
 constexpr std::uint32_t kTriesElsewhere = 2;
 
 /// The same on every node, for a publish that may come again by another one.
@@ -22,27 +24,25 @@ std::uint64_t turn_of(const mqtt::PublicationInfo& info, std::uint32_t redispatc
   return Random(info.publisher.session ^ info.sequence ^ std::uint64_t{redispatches} << 56).next();
 }
 
-/// Each message has its own order of all sessions, which is the same on every node.
-std::uint64_t place_on_ring(const mqtt::PublicationInfo& info, NodeId node, std::uint64_t session) {
-  return Random(Random(turn_of(info, 0) ^ node.value).next() ^ session).next();
+/// Of a loop in one search. All nodes agree on it, also when they know different members. The loops
+/// of a node follow each other.
+using Place = std::pair<std::uint64_t, std::uint64_t>;
+
+Place place_of(std::uint64_t turn, NodeId node, std::uint16_t loop) {
+  return {Random(turn ^ node.value).next(), Random(turn ^ loop).next()};
 }
 
-/// The index of the eligible member that follows `place`. A message that always goes on from the
-/// member that did not take it meets none twice, also when nodes know different members.
+/// The index of a member at the first place that has one which is not excluded.
 template <class F>
-std::uint64_t next_on_ring(const dist::Group& group, const mqtt::PublicationInfo& info,
-                           std::uint64_t place, F&& standing) {
-  std::uint64_t next = 0;
-  std::uint64_t nearest = ~std::uint64_t{0};
+std::size_t first_placed(const dist::Group& group, std::uint64_t turn, F&& standing) {
+  std::optional<std::pair<Place, std::size_t>> first;
   for (std::size_t i = 0; i < group.size(); ++i) {
     const auto* member = std::get_if<dist::SessionMember>(&group[i]);
     if (member == nullptr || standing(group[i]) == share::Standing::excluded) continue;
-    const std::uint64_t distance = place_on_ring(info, member->life.node, member->session) - place;
-    if (distance > nearest) continue;
-    nearest = distance;
-    next = i;
+    const Place place = place_of(turn, member->life.node, member->loop);
+    if (!first || place < first->first) first = {place, i};
   }
-  return next;
+  return first ? first->second : 0;
 }
 
 std::uint64_t hash_of(const session::GroupKey& group) {
@@ -92,20 +92,29 @@ share::Standing Dispatch::standing(const dist::GroupMember& member, codec::QoS q
   return here->behind() ? share::Standing::stalled : share::Standing::ready;
 }
 
+/// Whether the member's loop comes before this one in the search with that turn.
+bool Dispatch::was_searched(const dist::GroupMember& member, std::uint64_t turn) const {
+  const auto* session = std::get_if<dist::SessionMember>(&member);
+  return session != nullptr && place_of(turn, session->life.node, session->loop) <
+                                   place_of(turn, options_.life.node, options_.loop);
+}
+
 bool Dispatch::deliver_shared(const SharedTarget& target, mqtt::PublicationView& publication,
                               std::uint32_t redispatches, const Excluded& excluded) {
   std::vector<std::uint64_t> refused;
   if (excluded.session != 0) refused.push_back(excluded.session);
   const mqtt::PublicationInfo& info = publication.info;
   const auto standing_of = [&](const dist::GroupMember& member) {
+    if (excluded.searched && was_searched(member, *excluded.searched)) [[unlikely]] {
+      return share::Standing::excluded;
+    }
     return standing(member, info.qos, target, refused, excluded, redispatches);
   };
   std::optional<std::uint64_t> turn;
-  if (redispatches > kTriesElsewhere && excluded.session != 0) {
-    const std::uint64_t place = place_on_ring(info, options_.life.node, excluded.session);
-    turn = next_on_ring(*target.group, info, place, standing_of);
-  } else if (redispatches == 0 ? may_come_again(info) : redispatches > kTriesElsewhere) {
-    turn = turn_of(info, redispatches);
+  if (redispatches > kTriesElsewhere) {
+    turn = first_placed(*target.group, turn_of(info, redispatches), standing_of);
+  } else if (redispatches == 0 && may_come_again(info)) {
+    turn = turn_of(info, 0);
   }
   for (;;) {
     const auto chosen =
@@ -179,13 +188,17 @@ bool Dispatch::deliver_to_member(const dist::SessionMember& member, const Shared
 }
 
 /// The member has left since it was chosen, or is full: another one gets the message.
-void Dispatch::pass_on(const LoopItem& item, bool has_left, mqtt::TimeMs now_ms) {
-  const bool is_astray = has_left && item.redispatches >= share::kMaxRedispatches;
-  if (is_astray && keep_astray_ && keep_astray_({item.publication, item.group, kTriesElsewhere})) {
-    return;
+void Dispatch::pass_on(const LoopItem& item, mqtt::TimeMs now_ms) {
+  session::SharedMessage message{item.publication, item.group, item.redispatches};
+  Excluded excluded{.session = item.member};
+  if (item.redispatches <= kTriesElsewhere) {
+    ++message.redispatches;
+  } else if (keep_unplaced_ && keep_unplaced_(message)) {
+    return;  // by stale routes, the search could pass over the loop of a new member
+  } else {
+    excluded.searched = turn_of(item.publication->info(), item.redispatches);
   }
-  redispatch({item.publication, item.group, item.redispatches + 1},
-             {.session = item.member, .inbox = {}}, now_ms);
+  redispatch(message, excluded, now_ms);
 }
 
 PublishResult Dispatch::redispatch(const session::SharedMessage& message, const Excluded& excluded,

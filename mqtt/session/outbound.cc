@@ -266,9 +266,8 @@ std::vector<SharedMessage> Session::take_unfinished_shared() {
   SKALD_ASSERT(state_ == State::closed);
   std::vector<SharedMessage> unfinished;
   const auto judge = [&unfinished](SharedMessage message, QoS qos, share::Stage stage) {
-    const share::Fate fate =
-        share::fate_of(qos, stage, share::Setback::session_ended, message.redispatches);
-    if (fate != share::Fate::redispatch) return;
+    if (share::fate_of(qos, stage, share::Setback::session_ended) != share::Fate::redispatch)
+      return;
     ++message.redispatches;
     unfinished.push_back(std::move(message));
   };

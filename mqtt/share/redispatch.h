@@ -32,20 +32,18 @@ enum class Fate : std::uint8_t {
   discard,     // nobody gets it
 };
 
-/// A message that has moved this often is discarded and counted. Otherwise a group whose members
-/// all fail would pass it around for ever.
+/// A message that has moved this often is discarded and counted, by the dispatch core. Otherwise a
+/// group whose members all fail would pass it around for ever.
 inline constexpr std::uint32_t kMaxRedispatches = 16;
 
 /// `qos` is that of the delivery: the lower of the message's and the subscription's [MQTT-4.8.2-3].
-/// `redispatches`: how often the message has already moved.
-constexpr Fate fate_of(codec::QoS qos, Stage stage, Setback setback, std::uint32_t redispatches) {
+constexpr Fate fate_of(codec::QoS qos, Stage stage, Setback setback) {
   if (setback == Setback::rejected) return Fate::discard;  // [MQTT-4.8.2-6]
-  const Fate move = redispatches < kMaxRedispatches ? Fate::redispatch : Fate::discard;
-  if (stage == Stage::unsent) return move;
+  if (stage == Stage::unsent) return Fate::redispatch;
   if (qos == codec::QoS::at_most_once) return Fate::discard;  // sent once, as promised
   if (setback != Setback::session_ended) return Fate::keep;   // [MQTT-4.8.2-4], [MQTT-3.10.4-3]
   // QoS 1: another member may get it again. QoS 2: it belongs to the client that has left.
-  return qos == codec::QoS::at_least_once ? move : Fate::discard;  // [MQTT-4.8.2-5]
+  return qos == codec::QoS::at_least_once ? Fate::redispatch : Fate::discard;  // [MQTT-4.8.2-5]
 }
 
 }  // namespace skald::share

@@ -103,33 +103,77 @@ BOOST_AUTO_TEST_CASE(after_some_tries_a_member_that_is_here_comes_first) {
   BOOST_TEST(taken_here(3) == kMessages);
 }
 
-/// No loop knows which members of other loops have left, and the only one that is there has a loop
-/// to itself.
-BOOST_AUTO_TEST_CASE(a_message_finds_the_last_member_among_many_that_have_left) {
-  constexpr std::uint64_t kLeft = 14;
-  constexpr std::size_t kMessages = 200;
-  Core core(3);
-  Receiver& source = core.client(0);
-  Receiver& last = core.client(2);
-  core.subscribe(last, "$share/g/a", {.qos = kQoS1});
-  for (std::uint64_t i = 0; i < kLeft; ++i) {
-    const dist::SessionMember left{.life = testing::kLife,
-                                   .session = 1000 + i,
-                                   .loop = static_cast<std::uint16_t>(i % 2),
-                                   .qos = kQoS1};
-    core.add_route("a", dist::GroupReceiver{"g", left});
+/// Many members have left from all loops but the last, and are still in the routes.
+struct Deserted {
+  static constexpr std::uint16_t kLoops = 20;  // more than a message has moves
+  static constexpr std::size_t kMessages = 100;
+
+  Deserted() {
+    for (std::uint64_t i = 0; i < 100; ++i) {
+      const dist::SessionMember left{.life = testing::kLife,
+                                     .session = 1000 + i,
+                                     .loop = static_cast<std::uint16_t>(i % (kLoops - 1)),
+                                     .qos = kQoS1};
+      core.add_route("a", dist::GroupReceiver{"g", left});
+    }
   }
+  void publish_all() {
+    for (std::size_t i = 0; i < kMessages; ++i) {
+      mqtt::PublicationView publication;
+      publication.tenant = "t";
+      publication.topic = "a";
+      publication.info.qos = kQoS1;
+      publication.info.sequence = i;
+      core.dispatch().new_burst();
+      core.dispatch().publish(publication, nullptr, testing::kNowMs);
+      for (int hop = 0; hop < 3 + kLoops; ++hop) core.hand_over();
+    }
+  }
+  std::uint64_t sum(std::uint64_t Dispatch::Counters::*counter) {
+    std::uint64_t all = 0;
+    for (std::uint16_t i = 0; i < kLoops; ++i) all += core.dispatch(i).counters().*counter;
+    return all;
+  }
+
+  Core core{kLoops};
+};
+
+BOOST_FIXTURE_TEST_CASE(a_search_finds_the_last_member_and_leaves_moves_for_later, Deserted) {
+  Receiver& last = core.client(kLoops - 1);
+  core.subscribe(last, "$share/g/a", {.qos = kQoS1});
+  publish_all();
+  BOOST_TEST(last.received().size() == kMessages);
+  last.session.close(codec::ReasonCode::success, session::End::shutting_down);
+  const std::vector<session::SharedMessage> unfinished = last.session.take_unfinished_shared();
+  BOOST_TEST(unfinished.size() == kMessages);
+  for (const auto& message : unfinished) BOOST_TEST(message.redispatches <= 4U);
+}
+
+BOOST_FIXTURE_TEST_CASE(a_search_that_finds_nobody_ends_and_is_counted, Deserted) {
+  publish_all();
+  BOOST_TEST(sum(&Dispatch::Counters::shared_undeliverable) == kMessages);
+  BOOST_TEST(sum(&Dispatch::Counters::redispatched) <= kMessages * (3 + kLoops));
+}
+
+BOOST_AUTO_TEST_CASE(a_message_that_has_moved_too_often_is_dropped_and_counted) {
+  Core core;
+  Receiver& member = core.client();
+  core.subscribe(member, "$share/g/a", {.qos = kQoS1});
   mqtt::PublicationView publication;
   publication.tenant = "t";
   publication.topic = "a";
-  for (std::size_t i = 0; i < kMessages; ++i) {
-    publication.info.sequence = i;
-    publication.shared = {};
-    core.dispatch().new_burst();
-    core.dispatch().publish(publication, &source.session, testing::kNowMs);
-    for (std::uint32_t hop = 0; hop <= share::kMaxRedispatches; ++hop) core.hand_over();
+  publication.info.qos = kQoS1;
+  const auto group = std::make_shared<const session::GroupKey>(session::GroupKey{"g", "a"});
+  core.dispatch().new_burst();
+  core.dispatch().redispatch({publication.share(), group, share::kMaxRedispatches},
+                             testing::kNowMs);
+  BOOST_TEST(member.received().size() == 1U);
+  member.session.close(codec::ReasonCode::success, session::End::shutting_down);
+  for (const auto& message : member.session.take_unfinished_shared()) {
+    core.dispatch().redispatch(message, testing::kNowMs);
   }
-  BOOST_TEST(last.received().size() == kMessages);
+  BOOST_TEST(core.dispatch().counters().shared_undeliverable == 1U);
+  BOOST_TEST(core.dispatch().counters().redispatched == 1U);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -162,9 +162,7 @@ BOOST_AUTO_TEST_CASE(fates) {
   for (const auto& c : cases) {
     BOOST_TEST_CONTEXT("QoS " << int(c.qos) << " stage " << int(c.stage) << " setback "
                               << int(c.setback)) {
-      BOOST_CHECK(fate_of(c.qos, c.stage, c.setback, 0) == c.want);
-      const Fate last = fate_of(c.qos, c.stage, c.setback, kMaxRedispatches);
-      BOOST_CHECK(last == (c.want == Fate::redispatch ? Fate::discard : c.want));
+      BOOST_CHECK(fate_of(c.qos, c.stage, c.setback) == c.want);
     }
   }
 }
