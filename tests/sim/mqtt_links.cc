@@ -49,7 +49,7 @@ void MqttLinks::dial(Machine a, Machine b) {
   if (!running_.contains(a) || !running_.contains(b)) return;  // the one that starts dials
   const Side& of_a = sides_[{a, b}];
   const Side& of_b = sides_[{b, a}];
-  if (of_a.number != 0 && of_a.number == of_b.number) return;
+  if (of_a.number != 0 && of_a.number == of_b.number && !of_a.is_broken) return;
   if (network_.is_cut(a, b) || network_.is_cut(b, a)) return dial_later(a, b);
   lose(a, b);
   lose(b, a);
@@ -70,7 +70,9 @@ void MqttLinks::lose(Machine machine, Machine peer) {
 
 /// One end in eight learns of it only when it is dialled again, or hears nothing for too long.
 void MqttLinks::broken(Machine machine, Machine peer) {
-  if (sides_[{machine, peer}].number == 0) return;
+  Side& side = sides_[{machine, peer}];
+  if (side.number == 0) return;
+  side.is_broken = true;
   if (!random_.one_in(8)) lose(machine, peer);
   dial_later(machine, peer);
 }

@@ -54,6 +54,7 @@ class MqttLinks {
   struct Side {
     std::uint64_t number = 0;  // of the connection; 0: there is none
     Micros heard = 0;
+    bool is_broken = false;  // though this end may not know
   };
 
   void dial_later(Machine a, Machine b);
