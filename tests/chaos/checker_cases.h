@@ -37,5 +37,7 @@ const std::vector<Case>& bad_cases();
 const std::vector<Case>& good_cases();
 /// Both, about what only clusters do: see Options::silences.
 const std::vector<Case>& silence_cases();
+/// Both, about sessions whose end the client did not see.
+const std::vector<Case>& session_cases();
 
 }  // namespace skald::checker

@@ -321,21 +321,6 @@ std::string only_member_and_kill(const std::string& node) {
          node + "\n900 up n=" + node + "\n9000 drained c=3 quiet=2000\n";
 }
 
-/// The session expires at 1100. A connect is never answered, and its client sees that at `closed`.
-std::string unanswered_until(const std::string& closed) {
-  return "50 connect c=3 id=t exp=1\n51 connack c=3\n52 sub c=3 s=1 f=l q=1\n"
-         "53 suback c=3 s=1 rc=1\n100 close c=3\n110 pub c=2 m=1 t=l q=1 p=1\n111 puback c=2 m=1\n"
-         "500 connect c=4 id=t exp=600\n" +
-         closed + " close c=4\n1200 connect c=5 id=t exp=600\n1201 connack c=5 sp=1\n" +
-         "9000 drained c=5 quiet=2000\n";
-}
-
-/// A session of 1 s, whose client leaves at 100 and is told at `back` that it is still there.
-std::string left_while_subscribing(const std::string& answer, const std::string& back) {
-  return "50 connect c=3 id=t exp=1\n51 connack c=3\n52 sub c=3 s=1 f=l q=1\n" + answer +
-         "100 close c=3\n" + back + " connect c=4 id=t exp=1\n" + back + " connack c=4 sp=1\n";
-}
-
 const std::vector<Case> kSilenceCases = {
     {"a write that is not acked yet is at one node, and not yet at another", "",
      read_at_two_nodes(false)},
@@ -462,26 +447,6 @@ const std::vector<Case> kSilenceCases = {
      "I9",
      setup(only_member_and_kill("1").c_str()),
      {.weak_transients = true}},
-    {"an unanswered connect may have come after the expiry",
-     "",
-     setup(unanswered_until("1050").c_str()),
-     {.eps_us = 100'000}},
-    {"an unanswered connect was over well before the expiry",
-     "I1",
-     setup(unanswered_until("950").c_str()),
-     {.eps_us = 100'000}},
-    {"the expiry begins when the last SUBSCRIBE is done",
-     "",
-     setup(left_while_subscribing("", "1500").c_str()),
-     {.eps_us = 1000, .request_us = 500'000}},
-    {"the expiry is later than the last SUBSCRIBE explains",
-     "I12",
-     setup(left_while_subscribing("", "1700").c_str()),
-     {.eps_us = 1000, .request_us = 500'000}},
-    {"the expiry is late, and no SUBSCRIBE was open",
-     "I12",
-     setup(left_while_subscribing("53 suback c=3 s=1 rc=1\n", "1500").c_str()),
-     {.eps_us = 1000, .request_us = 500'000}},
 };
 
 }  // namespace

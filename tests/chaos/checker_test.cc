@@ -43,6 +43,16 @@ std::string broken(const Report& report) {
   return out;
 }
 
+void expect_verdicts(const std::vector<Case>& cases) {
+  for (const Case& c : cases) {
+    std::string shown;
+    const Report report = run(c.text, c.options, &shown);
+    BOOST_CHECK_MESSAGE(broken(report) == c.broken, c.name << ": expected '" << c.broken
+                                                           << "', got '" << broken(report) << "'\n"
+                                                           << shown);
+  }
+}
+
 BOOST_AUTO_TEST_CASE(bad_histories_are_found) {
   std::set<std::string> names;
   std::map<std::string, int> ways;
@@ -72,14 +82,10 @@ BOOST_AUTO_TEST_CASE(good_histories_are_not) {
 }
 
 BOOST_AUTO_TEST_CASE(a_silence_excuses_only_what_was_under_way) {
-  for (const Case& c : silence_cases()) {
-    std::string shown;
-    const Report report = run(c.text, c.options, &shown);
-    BOOST_CHECK_MESSAGE(broken(report) == c.broken, c.name << ": expected '" << c.broken
-                                                           << "', got '" << broken(report) << "'\n"
-                                                           << shown);
-  }
+  expect_verdicts(silence_cases());
 }
+
+BOOST_AUTO_TEST_CASE(an_unseen_end_excuses_only_that_session) { expect_verdicts(session_cases()); }
 
 BOOST_AUTO_TEST_CASE(malformed_histories_are_refused) {
   const std::vector<std::string> lines = {

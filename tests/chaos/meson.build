@@ -10,7 +10,8 @@ history_checker = declare_dependency(link_with: history_checker_lib, dependencie
 checker_exe = executable('checker', 'checker/main.cc', dependencies: [history_checker])
 
 test('chaos', executable('chaos_test',
-  'checker_bad_cases.cc', 'checker_good_cases.cc', 'checker_silence_cases.cc', 'checker_test.cc',
+  'checker_bad_cases.cc', 'checker_good_cases.cc', 'checker_session_cases.cc',
+  'checker_silence_cases.cc', 'checker_test.cc',
   dependencies: [history_checker, boost_test]))
 
 test('chaos_driver', find_program('python3'), args: files('driver_test.py'))

@@ -85,9 +85,15 @@ class Players {
     }
     // It may be the session that an earlier connect began which got no answer.
     std::erase_if(r.in_flight, [&](const auto& one) {
-      const std::uint64_t since = model_.time(one.second.event);
-      return model_.may_have_ended(model_.session_of(e.connection), since, e.time_us);
+      return model_.may_have_ended(model_.session_of(e.connection), sent_from(one.second.event),
+                                   e.time_us);
     });
+  }
+
+  /// When the broker sent a delivery at the earliest: after the CONNACK of its connection. The time
+  /// of its arrival does not do, because it may arrive after its session has ended.
+  std::uint64_t sent_from(std::uint32_t delivery) const {
+    return model_.time(model_.connections[model_.event(delivery).connection].connack) + 1;
   }
 
   void end(Receiver& r, std::uint16_t id) {

@@ -1,0 +1,75 @@
+// Histories in which the client cannot know when its session has ended. Beside them stand
+// similar histories in which it can: faults of the broker.
+#include <string>
+
+#include "tests/chaos/checker_cases.h"
+
+namespace skald::checker {
+
+namespace {
+
+/// The session expires at 1100. A connect is never answered, and its client sees that at `closed`.
+std::string unanswered_until(const std::string& closed) {
+  return "50 connect c=3 id=t exp=1\n51 connack c=3\n52 sub c=3 s=1 f=l q=1\n"
+         "53 suback c=3 s=1 rc=1\n100 close c=3\n110 pub c=2 m=1 t=l q=1 p=1\n111 puback c=2 m=1\n"
+         "500 connect c=4 id=t exp=600\n" +
+         closed + " close c=4\n1200 connect c=5 id=t exp=600\n1201 connack c=5 sp=1\n" +
+         "9000 drained c=5 quiet=2000\n";
+}
+
+/// A session of 1 s, whose client leaves at 100 and is told at `back` that it is still there.
+std::string left_while_subscribing(const std::string& answer, const std::string& back) {
+  return "50 connect c=3 id=t exp=1\n51 connack c=3\n52 sub c=3 s=1 f=l q=1\n" + answer +
+         "100 close c=3\n" + back + " connect c=4 id=t exp=1\n" + back + " connack c=4 sp=1\n";
+}
+
+/// Packet id 1 is in flight when the node fails. After a CONNECT without an answer, the client
+/// finds a session, which gives the id to another message. Its first use arrives after `failure`.
+std::string id_again_after(const std::string& failure, const std::string& expiry) {
+  return "10 connect c=3 id=t n=1 exp=" + expiry +
+         "\n11 connack c=3\n12 sub c=3 s=1 f=l q=1\n13 suback c=3 s=1 rc=1\n"
+         "50 pub c=2 m=1 t=l q=1 p=1\n60 " +
+         failure +
+         "\n74 deliver c=3 m=1 t=l q=1 p=1\n80 close c=3\n"
+         "100 connect c=4 id=t exp=600 n=2\n200 close c=4\n"
+         "300 connect c=5 id=t exp=600 n=2\n301 connack c=5 sp=1\n"
+         "310 sub c=5 s=1 f=l q=1\n311 suback c=5 s=1 rc=1\n"
+         "320 pub c=2 m=2 t=l q=1 p=2\n321 deliver c=5 m=2 t=l q=1 p=1\n";
+}
+
+const std::vector<Case> kSessionCases = {
+    {"an unanswered connect may have come after the expiry",
+     "",
+     setup(unanswered_until("1050").c_str()),
+     {.eps_us = 100'000}},
+    {"an unanswered connect was over well before the expiry",
+     "I1",
+     setup(unanswered_until("950").c_str()),
+     {.eps_us = 100'000}},
+    {"the expiry begins when the last SUBSCRIBE is done",
+     "",
+     setup(left_while_subscribing("", "1500").c_str()),
+     {.eps_us = 1000, .request_us = 500'000}},
+    {"the expiry is later than the last SUBSCRIBE explains",
+     "I12",
+     setup(left_while_subscribing("", "1700").c_str()),
+     {.eps_us = 1000, .request_us = 500'000}},
+    {"the expiry is late, and no SUBSCRIBE was open",
+     "I12",
+     setup(left_while_subscribing("53 suback c=3 s=1 rc=1\n", "1500").c_str()),
+     {.eps_us = 1000, .request_us = 500'000}},
+    {"a delivery arrives after the kill that ended its session", "",
+     setup(id_again_after("kill n=1", "0").c_str())},
+    {"a delivery arrives after the standstill that ended its session", "",
+     setup(id_again_after("still n=1\n70 awake n=1", "0").c_str())},
+    {"a delivery arrives after the DISCONNECT that ended its session", "",
+     setup(id_again_after("disconnect c=3", "0").c_str())},
+    {"the session survives the kill, and forgets a packet id", "I13",
+     setup(id_again_after("kill n=1", "600").c_str())},
+};
+
+}  // namespace
+
+const std::vector<Case>& session_cases() { return kSessionCases; }
+
+}  // namespace skald::checker
