@@ -1,12 +1,14 @@
 #include "gossip/detour.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace skald::gossip {
 
 void Detour::choose(std::uint64_t now_us) {
   std::erase_if(answered_us_, [&](const auto& one) { return now_us - one.second > kFreshUs; });
   if (answered_us_.contains(via_)) return;
+  if (via_) gap_ = now_us;  // the users of this end hear of the other way anyhow
   const auto latest =
       std::ranges::max_element(answered_us_, {}, [](auto& one) { return one.second; });
   via_ = latest == answered_us_.end() ? NodeId{} : latest->first;
@@ -20,6 +22,23 @@ bool Detour::relayed(NodeId via, std::optional<std::uint64_t> silent_us, std::ui
   return true;
 }
 
+void Detour::lost_by(NodeId via, std::uint64_t now_us) {
+  if (via != via_) return;
+  gap_ = now_us;
+  has_lost_frames_ = true;
+}
+
+void Detour::heard_of_gap(std::uint64_t gap) {
+  if (std::exchange(their_gap_, gap) != gap && via_) has_lost_frames_ = true;
+}
+
+bool Detour::take_loss(std::uint64_t now_us) {
+  if (!has_lost_frames_ || now_us < repeat_us_) return false;
+  has_lost_frames_ = false;
+  repeat_us_ = now_us + kRepeatUs;
+  return true;
+}
+
 Detour::Step Detour::tick(std::optional<std::uint64_t> silent_us,
                           const std::vector<NodeId>& neighbours, std::uint64_t now_us) {
   if (silent_us && *silent_us < kDoubtUs) {
@@ -27,6 +46,8 @@ Detour::Step Detour::tick(std::optional<std::uint64_t> silent_us,
     via_ = {};
     since_us_.reset();
     asked_us_.reset();
+    gap_ = 0;
+    has_lost_frames_ = false;
     if (now_us - broken_us_ >= kCalmUs) patience_us_ = kBrokenUs;
     return {};
   }
@@ -38,10 +59,14 @@ Detour::Step Detour::tick(std::optional<std::uint64_t> silent_us,
     broken_us_ = now_us;
     patience_us_ = std::min(2 * patience_us_, kBrokenMaxUs);
   }
+  step.has_lost_frames = take_loss(now_us);
   const bool is_tired = !via_ && now_us - *since_us_ >= kTiredUs;
   if (asked_us_ && now_us - *asked_us_ < (is_tired ? kAskRarelyUs : kAskUs)) return step;
   asked_us_ = now_us;
-  if (via_) step.ask.push_back(via_);
+  if (via_) {
+    step.ask.push_back(via_);
+    step.gap = gap_;
+  }
   for (std::size_t i = 0; i < neighbours.size() && step.ask.size() < kAskedMax; ++i) {
     const NodeId next = neighbours[next_++ % neighbours.size()];
     if (next != via_) step.ask.push_back(next);

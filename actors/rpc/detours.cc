@@ -10,14 +10,18 @@
 namespace skald::actors {
 namespace {
 
-/// A frame of Port::detour: one of these, then the node in the middle.
-constexpr std::uint8_t kQuestion = 1;
-constexpr std::uint8_t kAnswer = 2;
+/// A frame of Port::detour: one of these, then a node.
+constexpr std::uint8_t kQuestion = 1;  // the node in the middle
+constexpr std::uint8_t kAnswer = 2;    // the same
+/// These have a number behind the node, which makes versions that do not know them pass over them.
+constexpr std::uint8_t kGap = 3;   // the node in the middle; gossip::Detour::Step::gap
+constexpr std::uint8_t kLoss = 4;  // from the node in the middle: the other end; 0
 
-std::string frame_of(std::uint8_t kind, NodeId via) {
+std::string frame_of(std::uint8_t kind, NodeId node, std::uint64_t number = 0) {
   std::string frame;
   put_u8(frame, kind);
-  put_be64(frame, via.value);
+  put_be64(frame, node.value);
+  if (kind >= kGap) put_be64(frame, number);
   return frame;
 }
 
@@ -37,7 +41,9 @@ std::vector<NodeId> Detours::tick(const Silence& nodes, std::uint64_t now_us) {
   for (const auto& [node, silent_us] : nodes) {
     gossip::Detour& detour = detours_[node];
     const gossip::Detour::Step step = detour.tick(silent_us, neighbours, now_us);
-    for (const NodeId via : step.ask) ask(node, via);
+    for (const NodeId via : step.ask) send(node, via, frame_of(kQuestion, via));
+    if (step.gap != 0) send(node, detour.via(), frame_of(kGap, detour.via(), step.gap));
+    if (step.has_lost_frames) lines_->renew_way(node);
     if (step.is_broken) broken.push_back(node);
     if (!silent_us) set_way(node, detour.via());
   }
@@ -62,27 +68,54 @@ void Detours::set_way(NodeId node, NodeId via) const {
   }
 }
 
-void Detours::ask(NodeId node, NodeId via) const {
+void Detours::send(NodeId node, NodeId via, std::string frame) const {
   const auto line = lines_->find(via);
-  if (line) line->pass_on(Channel::control, Port::detour, frame_of(kQuestion, via), node, {});
+  if (line) line->pass_on(Channel::control, Port::detour, std::move(frame), node, {});
 }
 
 void Detours::hear(const PeerFrames& frames, std::uint64_t now_us) {
-  const auto line = lines_->find(frames.from);
-  if (line == nullptr) return;  // this node does not look for it
-  for (const std::string& frame : frames.frames) {
-    Reader reader(frame);
-    const std::uint8_t kind = reader.u8();
-    const NodeId via{reader.be64()};
-    const auto way = lines_->find(via);
-    if (!reader.done() || way == nullptr) continue;
-    if (kind == kQuestion) {
-      way->pass_on(Channel::control, Port::detour, frame_of(kAnswer, via), frames.from, {});
-    } else if (const auto detour = detours_.find(frames.from); detour != detours_.end()) {
-      detour->second.answered(via, now_us);
-      line->set_heard(now_us);
-    }
+  for (const std::string& frame : frames.frames) hear(frames.from, frame, now_us);
+}
+
+void Detours::hear(NodeId from, const std::string& frame, std::uint64_t now_us) {
+  Reader reader(frame);
+  const std::uint8_t kind = reader.u8();
+  const NodeId named{reader.be64()};
+  const std::uint64_t number = kind >= kGap ? reader.be64() : 0;
+  const auto line = lines_->find(from);  // null: this node does not look for it
+  if (!reader.done() || line == nullptr || lines_->find(named) == nullptr) return;
+  if (kind == kQuestion) return send(from, named, frame_of(kAnswer, named));
+  const auto detour = detours_.find(kind == kLoss ? named : from);
+  if (detour == detours_.end()) return;
+  if (kind == kAnswer) {
+    detour->second.answered(named, now_us);
+    line->set_heard(now_us);
+  } else if (kind == kGap) {
+    detour->second.heard_of_gap(number);
+  } else if (kind == kLoss) {
+    detour->second.lost_by(from, now_us);
   }
+}
+
+// -- as the node in the middle
+
+void Detours::pass_on(Channel channel, Port port, std::string frame, NodeId to, NodeId from) {
+  const auto line = lines_->find(to);
+  if (line == nullptr || !line->pass_on(channel, port, std::move(frame), {}, from)) {
+    unbroken_.erase({from, to});
+    return;
+  }
+  if (unbroken_.contains({from, to})) return;
+  // Also for the very first frame: an earlier process of this node may have lost some.
+  const auto back = lines_->find(from);
+  if (back && back->pass_on(Channel::control, Port::detour, frame_of(kLoss, to), {}, {})) {
+    unbroken_.insert({from, to});
+  }
+}
+
+void Detours::connection_changed(NodeId node) {
+  std::erase_if(unbroken_,
+                [node](const auto& ends) { return ends.first == node || ends.second == node; });
 }
 
 }  // namespace skald::actors

@@ -1,5 +1,5 @@
 // Ways by third nodes to those that this one is not connected to (gossip/detour.h): asks for them
-// and tells the lines.
+// and tells the lines. It also passes frames on, as the third node of two others.
 //
 // Owned by the switchboard and used on the RPC thread.
 #pragma once
@@ -9,6 +9,9 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
+#include <string>
+#include <utility>
 #include <vector>
 
 #include "actors/rpc/lines.h"
@@ -33,12 +36,21 @@ class Detours {
   void relayed(NodeId node, NodeId via, std::optional<std::uint64_t> silent_us,
                std::uint64_t now_us, const std::function<void()>& end_connection);
 
+  /// Passes a frame on that came from `from`, if there is a connection to `to` and its window has
+  /// room. With the first one after a possible loss, `from` is told of that.
+  void pass_on(Channel channel, Port port, std::string frame, NodeId to, NodeId from);
+  /// Frames from or for `node` that were to be passed on may be lost.
+  void connection_changed(NodeId node);
+
  private:
   void set_way(NodeId node, NodeId via) const;
-  void ask(NodeId node, NodeId via) const;
+  void send(NodeId node, NodeId via, std::string frame) const;
+  void hear(NodeId from, const std::string& frame, std::uint64_t now_us);
 
   const std::shared_ptr<Lines> lines_;
   std::map<NodeId, gossip::Detour> detours_;
+  /// (from, to), both connected: no frame was lost here since `from` was last told.
+  std::set<std::pair<NodeId, NodeId>> unbroken_;
 };
 
 }  // namespace skald::actors

@@ -152,8 +152,14 @@ bool Lines::set_way(NodeId node, NodeId via) {
   return true;
 }
 
-void Lines::pass_on(Channel channel, Port port, std::string frame, NodeId to, NodeId from) {
-  if (const auto line = find(to)) line->pass_on(channel, port, std::move(frame), {}, from);
+void Lines::renew_way(NodeId node) {
+  const std::unique_lock lock(mutex_);
+  const auto line = lines_.find(node);
+  if (line == lines_.end() || line->second->is_connected() || !line->second->is_reached()) return;
+  for (const auto& [port, listener] : listeners_) {
+    caf::anon_send(listener.actor, PeerChanged{node, false});
+    caf::anon_send(listener.actor, PeerChanged{node, true});
+  }
 }
 
 void Lines::release_listeners() {

@@ -50,9 +50,9 @@ class Lines {
   void set_connected(Line& line, const PeerChanged& change, const std::string& name);
   /// Likewise. `via`: 0 when there is no way to the node. True: that is news.
   bool set_way(NodeId node, NodeId via);
+  /// The detour to the node has lost frames: all who listen hear the same as of another way.
+  void renew_way(NodeId node);
   std::vector<std::pair<NodeId, std::shared_ptr<Line>>> all() const;
-  /// Passes a frame on that came from `from`, if there is a connection to `to`.
-  void pass_on(Channel channel, Port port, std::string frame, NodeId to, NodeId from);
   void release_listeners();
   /// Its figures go, too.
   void forget(NodeId node);

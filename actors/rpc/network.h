@@ -58,9 +58,9 @@ struct PeerFrames {
 };
 
 /// Network -> every listening actor: `node` can be reached from now on, or not any more. Frames
-/// that were under way before may be lost; when another way is taken, both come at once. A stopped
-/// process breaks nothing at first: see silent_us(). An actor that begins to listen is told of the
-/// nodes that can be reached already.
+/// that were under way before may be lost; when another way is taken, or a detour has lost frames,
+/// both come at once. A stopped process breaks nothing at first: see silent_us(). An actor that
+/// begins to listen is told of the nodes that can be reached already.
 struct PeerChanged {
   NodeId node;
   bool connected = false;

@@ -344,7 +344,7 @@ kj::Promise<void> Peer::take(Channel channel, std::uint64_t pair,
     const Port port{frame.getPort()};
     const NodeId from{frame.getFrom()};
     if (const NodeId to{frame.getTo()}) {
-      lines_->pass_on(channel, port, std::exchange(partial, {}), to, hello_.node);
+      reports_.pass_on(channel, port, std::exchange(partial, {}), to, hello_.node);
     } else {
       Arrived& to_port = arrived[{from ? from : hello_.node, port}];
       to_port.frames.push_back(std::exchange(partial, {}));

@@ -39,6 +39,8 @@ class Peer final : public KjPinned, private kj::TaskSet::ErrorHandler {
     std::function<void(Peer&)> told;
     /// The other node has relayed frames of a third one. Called before they are delivered.
     std::function<void(Peer&, NodeId from)> relayed;
+    /// The other node (`from`) has sent a frame for a third one.
+    std::function<void(Channel, Port, std::string frame, NodeId to, NodeId from)> pass_on;
   };
 
   Peer(caf::actor_config& config, NodeId us, std::shared_ptr<Lines> lines,

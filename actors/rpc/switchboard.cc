@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <caf/send.hpp>
 #include <cstdlib>
+#include <functional>
 #include <utility>
 #include <vector>
 
@@ -121,7 +122,7 @@ caf::behavior Switchboard::make_behavior() {
             }
           },
           [this](const PeerFrames& frames) { detours_.hear(frames, loop().awake_us()); },
-          [](const PeerChanged&) {},
+          [this](const PeerChanged& change) { detours_.connection_changed(change.node); },
           [this](const ForgetNode& gone) { forget(gone.node, gone.address); },
           [this](HangUp) { hang_up(); }};
 }
@@ -203,7 +204,8 @@ Peer* Switchboard::peer_of(const gossip::Hello& theirs) {
   if (line == nullptr) return nullptr;
   const Peer::Reports reports{
       .told = [this](Peer& peer) { judge(peer, peer.hello()); },
-      .relayed = [this](Peer& peer, NodeId from) { follow_detour(from, peer.hello().node); }};
+      .relayed = [this](Peer& peer, NodeId from) { follow_detour(from, peer.hello().node); },
+      .pass_on = std::bind_front(&Detours::pass_on, &detours_)};
   caf::actor handle = spawn_kj_pinned<Peer>(loop(), hello_.node, lines_, line, theirs, reports);
   auto* const peer = static_cast<Peer*>(caf::actor_cast<caf::abstract_actor*>(handle));
   line->set_peer(handle);

@@ -14,6 +14,7 @@
 #include <chrono>
 #include <condition_variable>
 #include <functional>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -44,6 +45,7 @@ class Heard {
   void changed(const PeerChanged& message) {
     const std::lock_guard lock(mutex_);
     changes_.push_back(message.connected);
+    if (message.connected) ++ways_[message.node];
     changed_.notify_all();
   }
 
@@ -66,6 +68,14 @@ class Heard {
   bool wait_changes(std::vector<bool> expected) {
     return wait([&](const Heard& heard) { return heard.changes_ == expected; });
   }
+  /// How often the listener was told that `node` can be reached.
+  std::size_t ways_to(std::uint64_t node) {
+    const std::lock_guard lock(mutex_);
+    return ways_[NodeId{node}];
+  }
+  bool wait_ways_to(std::uint64_t node, std::size_t count) {
+    return wait([&](const Heard&) { return ways_[NodeId{node}] >= count; });
+  }
   std::vector<std::string> take_frames() {
     const std::lock_guard lock(mutex_);
     return std::exchange(frames_, {});
@@ -87,6 +97,7 @@ class Heard {
   std::uint64_t bytes_ = 0;
   std::size_t messages_ = 0;
   std::vector<bool> changes_;
+  std::map<NodeId, std::size_t> ways_;
   bool keep_receipts_ = false;
   std::vector<std::shared_ptr<const void>> receipts_;
 };

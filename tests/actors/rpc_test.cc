@@ -216,6 +216,43 @@ BOOST_FIXTURE_TEST_CASE(a_third_node_stands_in_for_a_link_that_never_was, RpcWor
   BOOST_TEST((a.heard->take_frames() == std::vector<std::string>{"second"}));
 }
 
+/// Nodes 1 and 2 talk by way of node 3, whose window for bulk is small.
+struct OnDetour : RpcWorld {
+  OnDetour() {
+    a.dial(c);
+    b.dial(relay.port());
+    static_cast<void>(b.network->send(NodeId{1}, Channel::bulk, Port::cluster, "look for a way"));
+    a.send(2, "there");
+    b.send(1, "back");
+    BOOST_REQUIRE(a.heard->wait_frames(1) && b.heard->wait_frames(1));
+    ways_of_a = a.heard->ways_to(2);
+    ways_of_b = b.heard->ways_to(1);
+  }
+  bool both_are_told() {
+    return a.heard->wait_ways_to(2, ways_of_a + 1) && b.heard->wait_ways_to(1, ways_of_b + 1);
+  }
+
+  RpcNode a{system, 1, hidden};
+  RpcNode b{system, 2, hidden};
+  RpcNode c{system, 3, [](RpcOptions& options) {
+              hidden(options);
+              options.windows[static_cast<std::size_t>(Channel::bulk)] = 1;
+            }};
+  Relay relay{c.network->port()};
+  std::size_t ways_of_a = 0;
+  std::size_t ways_of_b = 0;
+};
+
+BOOST_FIXTURE_TEST_CASE(both_ends_hear_that_a_connection_of_their_detour_broke, OnDetour) {
+  relay.cut();
+  BOOST_TEST(both_are_told());
+}
+
+BOOST_FIXTURE_TEST_CASE(both_ends_hear_that_the_third_node_dropped_frames, OnDetour) {
+  for (int i = 0; i < 1000; ++i) a.send(2, "more than the window");
+  BOOST_TEST(both_are_told());
+}
+
 BOOST_FIXTURE_TEST_CASE(nodes_that_do_not_belong_together_stay_apart, RpcWorld) {
   RpcNode test(system, 1);
   RpcNode other(system, 2);

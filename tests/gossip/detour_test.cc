@@ -22,6 +22,8 @@ struct World {
       }
       BOOST_TEST(step.ask.size() <= Detour::kAskedMax);
       asked += step.ask.size();
+      losses += step.has_lost_frames ? 1 : 0;
+      if (step.gap != 0) gaps.insert(step.gap);
       for (const NodeId via : step.ask) {
         if (ways.contains(via)) detour.answered(via, now_us);
       }
@@ -36,6 +38,19 @@ struct World {
   bool connected = true;
   std::set<NodeId> ways;
   std::size_t asked = 0;
+  int losses = 0;
+  std::set<std::uint64_t> gaps;  // that the other end was told of
+};
+
+/// The link has broken, and node 2 stands in.
+struct OnDetour : World {
+  OnDetour() {
+    ways = {NodeId{2}};
+    direct = false;
+    run(2'000'000);
+    BOOST_REQUIRE(detour.via() == NodeId{2});
+    BOOST_REQUIRE(losses == 0 && gaps.empty());
+  }
 };
 
 BOOST_AUTO_TEST_SUITE(detour)
@@ -125,6 +140,40 @@ BOOST_AUTO_TEST_CASE(a_pause_of_one_answer_breaks_nothing) {
     world.run(100'000);
   }
   BOOST_TEST(world.connected);
+}
+
+BOOST_FIXTURE_TEST_CASE(a_loss_on_the_way_is_told_here_and_to_the_other_end, OnDetour) {
+  detour.lost_by(NodeId{3}, now_us);  // it has only carried questions
+  run(1'000'000);
+  BOOST_TEST((losses == 0 && gaps.empty()));
+  detour.lost_by(NodeId{2}, now_us);
+  run(2'000'000);
+  BOOST_TEST((losses == 1 && gaps.size() == 1));
+}
+
+BOOST_FIXTURE_TEST_CASE(the_other_end_hears_of_another_way, OnDetour) {
+  ways = {NodeId{3}};
+  run(2'000'000);
+  BOOST_TEST((detour.via() == NodeId{3}));
+  BOOST_TEST((losses == 0 && gaps.size() == 1));
+}
+
+BOOST_FIXTURE_TEST_CASE(a_gap_of_the_other_end_counts_once_and_is_not_told_back, OnDetour) {
+  for (int i = 0; i < 20; ++i) {
+    detour.heard_of_gap(7);
+    run(100'000);
+  }
+  BOOST_TEST((losses == 1 && gaps.empty()));
+}
+
+BOOST_FIXTURE_TEST_CASE(losses_are_told_twice_a_second_and_the_last_one_too, OnDetour) {
+  for (int i = 0; i < 40; ++i) {
+    detour.lost_by(NodeId{2}, now_us);
+    run(kTickUs);
+  }
+  BOOST_TEST(losses == 4);
+  run(2'000'000);
+  BOOST_TEST(losses == 5);
 }
 
 BOOST_AUTO_TEST_SUITE_END()
