@@ -470,6 +470,7 @@ LoopLoad Broker::load() {
 
 void Broker::stop() {
   stopping_ = true;
+  loop_.dispatch.stop();
   for (Connection* session : connections_.all()) {
     if (session->has_left()) {  // the node does not send this client away: its will is due
       session->lost();

@@ -60,6 +60,9 @@ struct InsertWait {
   std::uint64_t nodes = 0;       // see NodeDeliveries::send
   std::uint32_t joined = 0;   // publishes behind this one that are settled with it: their tickets
   std::uint64_t placing = 0;  // of a message for another member of its group: see placed() there
+  // As in inbox::Client::Manner: they also hold for the next member of a group, if one refuses.
+  bool once = false;
+  std::uint64_t done_below = 0;
 };
 struct ReceivedWait {
   std::uint64_t session = 0;

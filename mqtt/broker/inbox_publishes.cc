@@ -35,6 +35,26 @@ std::vector<inbox::Insert::Target> targets_of(const dispatch::InboxDelivery& del
   return targets;
 }
 
+/// A member was chosen again because the others are full, too: its publisher has to wait for room.
+bool all_are_full(const std::vector<dispatch::InboxDelivery>& inserts) {
+  bool are_full = false;
+  for (const dispatch::InboxDelivery& insert : inserts) {
+    insert.for_each([&](const dispatch::InboxTarget& target) {
+      if (target.shared == nullptr) return;
+      const auto& full = target.shared->tried.inboxes;
+      are_full |= full.size() == dispatch::Tried::kInboxesMax ||
+                  std::ranges::count(full, target.client_id, &dispatch::Tried::Inbox::name) > 0;
+    });
+  }
+  return are_full;
+}
+
+void count_if_full(LoopState& loop, const inbox::Completion::Failure& failure) {
+  if (failure.result != inbox::Result::full) return;
+  ++loop.figures.of(failure.target.name.tenant).dropped_inbox_full;
+  loop.workspace.most_affected.add(failure.target.name.tenant, failure.target.name.client_id);
+}
+
 void acknowledge(Session& session, const InsertWait& publish, ReasonCode reason) {
   for (std::uint32_t i = 0; publish.ticket && i <= publish.joined; ++i) {
     session.acknowledge_deferred(*publish.ticket + i, reason);
@@ -90,6 +110,8 @@ void InboxPublishes::insert(const mqtt::PublicationView& publication, Connection
       SKALD_GUARD(Guard::kInsertOnce) && (wait.intent_range || wait.handed_out != 0 ||
                                           (durable && publication.info.qos == QoS::exactly_once));
   manner.done_below = durable ? publisher->session().lowest_open_sequence() : 0;
+  wait.once = manner.once;
+  wait.done_below = manner.done_below;
   if (publisher != nullptr && wait.lent == 0) {
     wait.lent = publication.size_bytes();
     loop_.dispatch.back_pressure().lend(publisher->session(), wait.lent);
@@ -134,7 +156,7 @@ void InboxPublishes::pass_on(const std::vector<wire::Orphan>& orphans) {
     if (inserts.empty()) {
       parts_.nodes.placed(waiter, ReasonCode::success);
     } else {
-      wait_and_insert({.holds_groups = true}, std::move(inserts), {.placing = waiter});
+      wait_and_insert({}, std::move(inserts), {.placing = waiter});
     }
   }
   insert_unawaited();
@@ -240,11 +262,7 @@ void InboxPublishes::completed(InsertWait wait, const inbox::Completion& complet
   }
   for (const inbox::Completion::Failure& failure : completion.failures) {
     if (failure.result == inbox::Result::no_inbox) remove_stale_route(failure.target);
-    const bool moved = goes_on && !failure.target.shared_group.empty();  // to another member
-    if (failure.result == inbox::Result::full && !moved) {
-      ++loop_.figures.of(failure.target.name.tenant).dropped_inbox_full;
-      loop_.workspace.most_affected.add(failure.target.name.tenant, failure.target.name.client_id);
-    }
+    if (failure.target.shared_group.empty()) count_if_full(loop_, failure);
   }
   if (!goes_on) settle(wait, ReasonCode::success);
 }
@@ -283,6 +301,7 @@ bool InboxPublishes::redispatch(const std::vector<dispatch::InboxDelivery>& inse
         const dispatch::PublishResult result = loop_.dispatch.redispatch(
             insert.publication, *target.shared, failure.online, loop_.now_ms);
         pending |= result.pending;
+        if (!result.matched) count_if_full(loop_, failure);
       });
     }
   }
@@ -291,8 +310,12 @@ bool InboxPublishes::redispatch(const std::vector<dispatch::InboxDelivery>& inse
     wait.nodes = parts_.nodes.send(true, wait.nodes);
     pending |= !loop_.dispatch.inserts().empty();  // a lane may refuse
   }
-  if (pending) wait_and_insert({.holds_groups = true}, loop_.dispatch.take_inserts(), wait);
-  return pending;
+  if (!pending) return false;
+  std::vector<dispatch::InboxDelivery> next = loop_.dispatch.take_inserts();
+  const inbox::Client::Manner manner{
+      .once = wait.once, .done_below = wait.done_below, .holds_groups = all_are_full(next)};
+  wait_and_insert(manner, std::move(next), wait);
+  return true;
 }
 
 void InboxPublishes::settle(const InsertWait& wait, ReasonCode reason) {

@@ -159,6 +159,8 @@ class Dispatch {
   /// have room again before a member that is away comes back.
   PublishResult redispatch(const mqtt::PublicationRef& publication, const SharedInbox& refused,
                            bool online, mqtt::TimeMs now_ms);
+  /// The node closes all its clients: none of them is chosen as a member any more.
+  void stop() { stopping_ = true; }
 
   // -- other nodes --------------------------------------------------------------------------------
 
@@ -297,13 +299,10 @@ class Dispatch {
   }
   void deliver_to_no_local(mqtt::PublicationView& publication, session::Session& publisher);
   bool deliver_to(session::Session& session, const session::Delivery& delivery);
-  /// The member that is not to get a shared message again.
+  /// The members that are not to get a shared message again.
   struct Excluded {
     std::uint64_t session = 0;  // of this node
-    std::string_view inbox{};
-    bool inbox_online = false;  // then it is the last choice before who is offline
-    /// The turn of a search that has come to this loop: members of the loops before it, too.
-    std::optional<std::uint64_t> searched{};
+    Tried tried{};
   };
   bool was_searched(const dist::GroupMember& member, std::uint64_t turn) const;
   void pass_on(const LoopItem& item, mqtt::TimeMs now_ms);
@@ -315,7 +314,7 @@ class Dispatch {
                          mqtt::PublicationView& publication, std::uint32_t redispatches);
   share::Standing standing(const dist::GroupMember& member, codec::QoS qos,
                            const SharedTarget& target, const std::vector<std::uint64_t>& refused,
-                           const Excluded& excluded, std::uint32_t redispatches) const;
+                           const Tried& tried) const;
   PublishResult redispatch(const session::SharedMessage& message, const Excluded& excluded,
                            mqtt::TimeMs now_ms);
   void begin_inboxes();
@@ -324,7 +323,7 @@ class Dispatch {
                           mqtt::PublicationView& publication);
   void deliver_to_member_inbox(const topic::Ref<const dist::GroupMemberEntry>& member,
                                const SharedTarget& target, mqtt::PublicationView& publication,
-                               std::uint32_t redispatches);
+                               std::uint32_t redispatches, const Tried& tried);
   void batch(std::uint16_t loop, LoopItem item);
   void hand_to_nodes(const std::vector<Life>& nodes, const mqtt::PublicationView& publication);
   void receive_one(const LoopItem& item, mqtt::TimeMs now_ms);
@@ -365,6 +364,7 @@ class Dispatch {
   ToNodes to_nodes_;
   std::vector<NodeId> silent_nodes_;
   std::vector<Life> refusing_;
+  bool stopping_ = false;
   std::vector<InboxDelivery> inserts_;
   std::vector<InboxDelivery> unlogged_;
   std::size_t inserts_before_ = 0;  // how many there were before the publication at hand

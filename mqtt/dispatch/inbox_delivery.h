@@ -14,7 +14,9 @@
 #include <algorithm>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
+#include <string>
 #include <string_view>
 #include <utility>
 #include <variant>
@@ -26,12 +28,27 @@
 
 namespace skald::dispatch {
 
+/// Where a message of a shared group has been since it came to this loop.
+struct Tried {
+  /// So many inboxes may refuse a message before that counts against share::kMaxRedispatches.
+  static constexpr std::size_t kInboxesMax = 64;
+
+  struct Inbox {
+    std::string name;
+    bool online = false;  ///< then it may have room again before a member that is away comes back
+  };
+  std::vector<Inbox> inboxes;  ///< have refused it, the latest last
+  /// The turn of a search that has come to this loop: the loops before it have no member left.
+  std::optional<std::uint64_t> searched{};
+};
+
 /// A persistent session that was chosen as the member of a shared group. When its inbox refuses the
 /// message, Dispatch::redispatch finds another one.
 struct SharedInbox {
   topic::Ref<const dist::GroupMemberEntry> member;  // an InboxMember
   session::GroupKeyRef group;
   std::uint32_t redispatches = 0;
+  Tried tried{};
 
   const dist::InboxReceiver& inbox() const {
     return std::get<dist::InboxMember>(member->member).inbox;

@@ -98,18 +98,11 @@ PublishResult Dispatch::put_into(const std::shared_ptr<const dist::InboxMatches>
 void Dispatch::deliver_to_member_inbox(const topic::Ref<const dist::GroupMemberEntry>& member,
                                        const SharedTarget& target,
                                        mqtt::PublicationView& publication,
-                                       std::uint32_t redispatches) {
+                                       std::uint32_t redispatches, const Tried& tried) {
   const dist::InboxReceiver& inbox = std::get<dist::InboxMember>(member->member).inbox;
   const bool logged = std::min(inbox.qos, publication.info.qos) != QoS::at_most_once;
-  delivery_of(publication, logged)
-      .shared_.push_back({.member = member, .group = target.key, .redispatches = redispatches});
+  delivery_of(publication, logged).shared_.push_back({member, target.key, redispatches, tried});
   ++counters_.to_inboxes;
-}
-
-PublishResult Dispatch::redispatch(const mqtt::PublicationRef& publication,
-                                   const SharedInbox& refused, bool online, mqtt::TimeMs now_ms) {
-  return redispatch({publication, refused.group, refused.redispatches + 1},
-                    {.session = 0, .inbox = refused.inbox().inbox, .inbox_online = online}, now_ms);
 }
 
 }  // namespace skald::dispatch

@@ -1,6 +1,7 @@
 // The shared-subscription side of the dispatch core [MQTT-4.8.2].
 #include <algorithm>
 #include <optional>
+#include <tuple>
 #include <utility>
 
 #include "config/base/random.h"
@@ -16,7 +17,8 @@ namespace {
 /// Members that have left stay in the group until the dist range has committed that, and only their
 /// own loops know. A message could go to and fro between them until it is given up. So after some
 /// tries it *searches*: it visits each loop that has members once, in the order of place_of(), and
-/// stays at the first one that has a member left. The whole search counts as one move.
+/// stays at the first one that has a member left; persistent members come last. The whole search
+/// counts as one move.
 constexpr std::uint32_t kTriesElsewhere = 2;
 
 /// The same on every node, for a publish that may come again by another one.
@@ -32,17 +34,23 @@ Place place_of(std::uint64_t turn, NodeId node, std::uint16_t loop) {
   return {Random(turn ^ node.value).next(), Random(turn ^ loop).next()};
 }
 
-/// The index of a member at the first place that has one which is not excluded.
+/// The index of a transient member at the first place that has one which is not excluded. Within
+/// the place it is a random one: members often leave in the order in which they have joined.
 template <class F>
-std::size_t first_placed(const dist::Group& group, std::uint64_t turn, F&& standing) {
-  std::optional<std::pair<Place, std::size_t>> first;
+std::optional<std::size_t> first_placed(const dist::Group& group, std::uint64_t turn,
+                                        F&& standing_of) {
+  using Rank = std::tuple<Place, share::Standing, std::uint64_t>;
+  std::optional<std::pair<Rank, std::size_t>> first;
   for (std::size_t i = 0; i < group.size(); ++i) {
     const auto* member = std::get_if<dist::SessionMember>(&group[i]);
-    if (member == nullptr || standing(group[i]) == share::Standing::excluded) continue;
-    const Place place = place_of(turn, member->life.node, member->loop);
-    if (!first || place < first->first) first = {place, i};
+    const share::Standing standing =
+        member == nullptr ? share::Standing::excluded : standing_of(group[i]);
+    if (standing == share::Standing::excluded) continue;
+    const Rank rank{place_of(turn, member->life.node, member->loop), standing,
+                    Random(turn ^ member->session).next()};
+    if (!first || rank < first->first) first = {rank, i};
   }
-  return first ? first->second : 0;
+  return first ? std::optional(first->second) : std::nullopt;
 }
 
 std::uint64_t hash_of(const session::GroupKey& group) {
@@ -54,22 +62,23 @@ std::uint64_t hash_of(const session::GroupKey& group) {
 share::Standing Dispatch::standing(const dist::GroupMember& member, codec::QoS qos,
                                    const SharedTarget& target,
                                    const std::vector<std::uint64_t>& refused,
-                                   const Excluded& excluded, std::uint32_t redispatches) const {
+                                   const Tried& tried) const {
   if (const auto* persistent = std::get_if<dist::InboxMember>(&member)) {
     const auto& barred = target.barred;
     if (!barred.empty() &&
         std::find(barred.begin(), barred.end(), persistent->inbox.inbox) != barred.end()) {
       return share::Standing::excluded;
     }
-    if (persistent->inbox.inbox == excluded.inbox) {
-      return excluded.inbox_online ? share::Standing::stalled : share::Standing::excluded;
+    for (const Tried::Inbox& full : tried.inboxes) {
+      if (full.name != persistent->inbox.inbox) continue;
+      return full.online ? share::Standing::stalled : share::Standing::excluded;
     }
     if (persistent->online()) return share::Standing::ready;
     const bool keeps = std::min(persistent->inbox.qos, qos) != codec::QoS::at_most_once;
     return keeps ? share::Standing::offline : share::Standing::careless;
   }
   const auto& session = std::get<dist::SessionMember>(member);
-  if (session.life.node == options_.life.node && session.life != options_.life) {
+  if (session.life.node == options_.life.node && (session.life != options_.life || stopping_)) {
     return share::Standing::excluded;
   }
   // Those that refused are of this node. Other nodes number their sessions alike.
@@ -82,8 +91,7 @@ share::Standing Dispatch::standing(const dist::GroupMember& member, codec::QoS q
   }
   if (session.life != options_.life || session.loop != options_.loop) {
     const bool silent = std::ranges::find(silent_nodes_, session.life.node) != silent_nodes_.end();
-    return silent || redispatches > kTriesElsewhere ? share::Standing::silent
-                                                    : share::Standing::ready;
+    return silent ? share::Standing::silent : share::Standing::ready;
   }
   const Session* here = find(session.session);
   if (here == nullptr || here->state() != Session::State::connected) {
@@ -104,26 +112,29 @@ bool Dispatch::deliver_shared(const SharedTarget& target, mqtt::PublicationView&
   std::vector<std::uint64_t> refused;
   if (excluded.session != 0) refused.push_back(excluded.session);
   const mqtt::PublicationInfo& info = publication.info;
+  const Tried& tried = excluded.tried;
   const auto standing_of = [&](const dist::GroupMember& member) {
-    if (excluded.searched && was_searched(member, *excluded.searched)) [[unlikely]] {
+    if (tried.searched && was_searched(member, *tried.searched)) [[unlikely]] {
       return share::Standing::excluded;
     }
-    return standing(member, info.qos, target, refused, excluded, redispatches);
+    return standing(member, info.qos, target, refused, tried);
   };
   std::optional<std::uint64_t> turn;
-  if (redispatches > kTriesElsewhere) {
-    turn = first_placed(*target.group, turn_of(info, redispatches), standing_of);
-  } else if (redispatches == 0 && may_come_again(info)) {
-    turn = turn_of(info, 0);
-  }
+  if (redispatches == 0 && may_come_again(info)) turn = turn_of(info, 0);
   for (;;) {
-    const auto chosen =
-        chooser_.choose(publication.tenant, target.key->group, *target.group, standing_of, turn);
+    std::optional<std::size_t> chosen;
+    if (redispatches > kTriesElsewhere) [[unlikely]] {
+      chosen = first_placed(*target.group, turn_of(info, redispatches), standing_of);
+    }
+    if (!chosen) {
+      chosen =
+          chooser_.choose(publication.tenant, target.key->group, *target.group, standing_of, turn);
+    }
     if (!chosen) return false;
     const topic::Ref<const dist::GroupMemberEntry>& entry = target.group->members[*chosen];
     const auto* session = std::get_if<dist::SessionMember>(&entry->member);
     if (session == nullptr) {
-      deliver_to_member_inbox(entry, target, publication, redispatches);
+      deliver_to_member_inbox(entry, target, publication, redispatches, tried);
       return true;
     }
     const bool rated = last_tenant_.fan_out.rated;
@@ -196,9 +207,31 @@ void Dispatch::pass_on(const LoopItem& item, mqtt::TimeMs now_ms) {
   } else if (keep_unplaced_ && keep_unplaced_(message)) {
     return;  // by stale routes, the search could pass over the loop of a new member
   } else {
-    excluded.searched = turn_of(item.publication->info(), item.redispatches);
+    excluded.tried.searched = turn_of(item.publication->info(), item.redispatches);
   }
   redispatch(message, excluded, now_ms);
+}
+
+/// The first refusal of an inbox is no move: however many members are full, the message comes to one
+/// that has room. A later one is, so that a message does not wait for ever for room.
+PublishResult Dispatch::redispatch(const mqtt::PublicationRef& publication,
+                                   const SharedInbox& refused, bool online, mqtt::TimeMs now_ms) {
+  session::SharedMessage message{publication, refused.group, refused.redispatches};
+  Excluded excluded{.tried = refused.tried};
+  std::vector<Tried::Inbox>& full = excluded.tried.inboxes;
+  const std::string& name = refused.inbox().inbox;
+  const bool is_again = std::erase_if(full, [&](const auto& one) { return one.name == name; }) > 0;
+  const bool is_too_many = full.size() == Tried::kInboxesMax;
+  if (is_too_many) full.erase(full.begin());
+  full.push_back({name, online});
+  if (is_again || is_too_many || message.redispatches == 0) {
+    ++message.redispatches;
+    excluded.tried.searched.reset();
+  }
+  if (message.redispatches == share::kMaxRedispatches) {  // one that is away may still keep it
+    for (Tried::Inbox& one : full) one.online = false;
+  }
+  return redispatch(message, excluded, now_ms);
 }
 
 PublishResult Dispatch::redispatch(const session::SharedMessage& message, const Excluded& excluded,

@@ -131,6 +131,119 @@ BOOST_AUTO_TEST_CASE(the_last_member_gets_all_when_many_have_just_left) {
   BOOST_TEST(world.delivered(last) == kMessages);
 }
 
+/// Persistent members that are connected, and take nothing.
+void add_full_members(World& world, std::size_t count, QoS qos) {
+  for (std::size_t i = 0; i < count; ++i) {
+    MqttSession& session = world.stage.session("full" + std::to_string(i), kHour);
+    MqttConnection& member = world.connect_to(2, session);
+    world.subscribe(member, "$share/g/a", qos);
+    member.set_reading(false);
+  }
+}
+
+sim::MqttNodeOptions short_queues(std::uint32_t messages) {
+  sim::MqttNodeOptions options = kThree;
+  options.config.mqtt.max_queued_messages = messages;
+  return options;
+}
+
+BOOST_AUTO_TEST_CASE(a_message_passes_many_full_members_to_the_one_with_room) {
+  constexpr std::size_t kFull = 20, kQueue = 3, kMessages = 100;
+  for (const std::uint32_t expiry : {0U, kHour}) {
+    World world(short_queues(kQueue));
+    add_full_members(world, kFull, QoS::at_least_once);
+    MqttConnection& healthy = world.connect_to(3, world.stage.session("healthy", expiry));
+    world.subscribe(healthy, "$share/g/a", QoS::at_least_once);
+    MqttConnection& writer = world.connect_to(1, world.stage.session("w", 0));
+    for (std::size_t i = 1; i <= kMessages; ++i) {
+      writer.publish("a", QoS::at_least_once);
+      world.pass(500 * kMillisecond);
+      BOOST_REQUIRE(world.count("puback") == i);  // it does not wait for a full one
+    }
+    world.pass(kSecond);
+    BOOST_TEST(world.delivered(healthy) == kMessages - kFull * kQueue);
+  }
+}
+
+BOOST_AUTO_TEST_CASE(a_member_that_is_away_keeps_what_the_connected_ones_never_take) {
+  World world(short_queues(3));
+  add_full_members(world, 2, QoS::at_least_once);
+  MqttSession& away = world.stage.session("away", kHour);
+  MqttConnection& before = world.connect_to(3, away);
+  world.subscribe(before, "$share/g/a", QoS::at_least_once);
+  before.disconnect();
+  world.pass(kSecond);
+  MqttConnection& writer = world.connect_to(1, world.stage.session("w", 0));
+  for (int i = 0; i < 9; ++i) writer.publish("a", QoS::at_least_once);
+  world.pass(20 * kSecond);
+  BOOST_TEST(world.delivered(world.connect_to(3, away)) == 3U);
+}
+
+/// Members of node 2 that have not finished their messages, and one of node 3 that takes all.
+struct Backlog {
+  static constexpr std::size_t kMessages = 200;
+
+  Backlog() {
+    for (std::size_t i = 0; i < 100; ++i) {
+      workers.push_back(&world.connect_to(2, world.stage.session(std::to_string(i), 0)));
+      world.subscribe(*workers.back(), "$share/g/a", QoS::at_least_once);
+      workers.back()->set_reading(false);
+    }
+    MqttConnection& writer = world.connect_to(1, world.stage.session("w", 0));
+    for (std::size_t i = 0; i < kMessages; ++i) writer.publish("a", QoS::at_least_once);
+    world.pass(kSecond);
+    last = &world.connect_to(3, world.stage.session("last", 0));
+    world.subscribe(*last, "$share/g/a", QoS::at_least_once);
+  }
+
+  World world{kThree};
+  std::vector<MqttConnection*> workers;
+  MqttConnection* last = nullptr;
+};
+
+BOOST_FIXTURE_TEST_CASE(members_leave_in_the_order_in_which_they_came, Backlog) {
+  for (MqttConnection* worker : workers) {
+    worker->abort();
+    world.pass(20 * kMillisecond);
+  }
+  world.pass(kSecond);
+  BOOST_TEST(world.delivered(*last) == kMessages);
+}
+
+BOOST_FIXTURE_TEST_CASE(a_member_that_is_away_gets_nothing_while_one_is_connected, Backlog) {
+  MqttConnection& away = world.connect_to(3, world.stage.session("away", kHour));
+  world.subscribe(away, "$share/g/a", QoS::at_least_once);
+  away.disconnect();
+  world.pass(kSecond);
+  for (const auto& node : world.cluster.nodes) node->disk().stall(200 * kMillisecond);
+  for (MqttConnection* worker : workers) worker->abort();
+  world.pass(2 * kSecond);
+  BOOST_TEST(world.delivered(*last) == kMessages);
+}
+
+/// The inbox of the first choice refuses it, that of the second one has to remember it.
+BOOST_AUTO_TEST_CASE(a_qos_2_publish_comes_once_though_a_member_is_full_and_its_node_dies) {
+  for (sim::Micros moment = 0; moment < 40 * kMillisecond; moment += 2 * kMillisecond) {
+    World world(short_queues(3));
+    add_full_members(world, 3, QoS::exactly_once);
+    MqttSession& writer = world.stage.session("w", kHour);
+    MqttConnection& connection = world.connect_to(1, writer);
+    for (int i = 0; i < 9; ++i) connection.publish("a", QoS::exactly_once);
+    world.pass(kSecond);
+    MqttConnection& healthy = world.connect_to(3, world.stage.session("healthy", kHour));
+    world.subscribe(healthy, "$share/g/a", QoS::exactly_once);
+    connection.publish("a", QoS::exactly_once);
+    world.pass(moment);
+    world.cluster.nodes[0]->crash();
+    world.pass(5 * kSecond);
+    world.connect_to(3, writer);
+    world.pass(10 * kSecond);
+    BOOST_TEST_CONTEXT("crashed after " << moment << " us") {
+      BOOST_TEST(world.delivered(healthy) == 1U);
+    }
+  }
+}
+
 /// The publisher has seen no PUBREC, and sends it again by another node.
 BOOST_AUTO_TEST_CASE(a_qos_2_publish_comes_once_to_a_group_though_its_node_dies) {
   for (sim::Micros moment = 0; moment < 12 * kMillisecond; moment += kMillisecond) {

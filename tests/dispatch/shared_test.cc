@@ -176,6 +176,23 @@ BOOST_AUTO_TEST_CASE(a_message_that_has_moved_too_often_is_dropped_and_counted) 
   BOOST_TEST(core.dispatch().counters().redispatched == 1U);
 }
 
+BOOST_AUTO_TEST_CASE(a_node_that_stops_chooses_none_of_its_own_members) {
+  Core core;
+  Receiver& source = core.client();
+  Receiver& first = core.client();
+  core.subscribe(first, "$share/g/a", {.qos = kQoS2});
+  core.publish(source, "a", kQoS1);
+  Receiver& next = core.client();
+  core.subscribe(next, "$share/g/a", {.qos = kQoS2});
+  core.dispatch().stop();
+  first.session.close(codec::ReasonCode::success, session::End::shutting_down);
+  for (const auto& message : first.session.take_unfinished_shared()) {
+    core.dispatch().redispatch(message, testing::kNowMs);
+  }
+  BOOST_TEST(next.received().empty());
+  BOOST_TEST(core.dispatch().counters().shared_undeliverable == 1U);
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
