@@ -366,20 +366,23 @@ class Node {
   }
 
   /// What a client is told is kept has to survive the loss of a node, also in the first second of a
-  /// cluster.
+  /// cluster. A removed node waits for ever: with other removed ones it could have a majority.
   bool wait_for_voters() {
     const std::uint64_t give_up_us = Clock::monotonic_us() + kWaitForVotersUs;
-    while (state_.network != nullptr && !state_.ranges_have_voters) {
+    while (state_.network != nullptr && (!state_.ranges_have_voters || state_.is_removed)) {
       membership_.watch_directory();
       if (told_to_end()) return false;
-      if (Clock::monotonic_us() > give_up_us) {
+      if (Clock::monotonic_us() > give_up_us && !state_.is_removed) {
         spdlog::warn(
-            "cluster: some ranges still have a single voter after {} s; this node serves, but if "
-            "that voter's disk is lost, so is what clients were told is kept",
+            "cluster: some ranges still have too few voters after {} s; this node serves, but no "
+            "other node must stop or lose its disk now (`skald ctl ranges` shows the voters)",
             kWaitForVotersUs / 1'000'000);
         return true;
       }
-      std::this_thread::sleep_for(std::chrono::milliseconds(20));
+      core_.take_mail(
+          std::chrono::milliseconds(20),
+          [this](const MembersMet& members) { membership_.keep(members); },
+          [this](const NodesRemoved& removed) { membership_.keep(removed); });
     }
     return true;
   }

@@ -166,6 +166,8 @@ struct NodeState {
   /// The cluster actor has seen the voters of every range: none depends on a single node that could
   /// share it.
   std::atomic<bool> ranges_have_voters{false};
+  /// An operator has removed this node: it does not begin to serve.
+  std::atomic<bool> is_removed{false};
 
   /// An operator drains this node (admin::DrainNode): see broker::Drain::set().
   std::atomic<std::uint32_t> drain_rate{broker::Drain::kOff};

@@ -128,11 +128,14 @@ std::size_t holders_of(const std::vector<StoreSeen>& stores, const ReplicaCount&
   return static_cast<std::size_t>(are_enough(willing, wanted) ? willing : stay);
 }
 
-std::size_t voters_of(const range::Descriptor& range) { return standing_of(range).voters.size(); }
+std::size_t voters_among(const range::Descriptor& range, const std::set<StoreId>& stores) {
+  return static_cast<std::size_t>(std::ranges::count_if(
+      standing_of(range).voters, [&](StoreId voter) { return stores.contains(voter); }));
+}
 
-bool survives_a_loss(const range::Descriptor& range, const ReplicaCount& wanted,
-                     std::size_t nodes) {
-  return voters_of(range) >= std::min<std::size_t>(3, voters_wanted(wanted, nodes));
+bool survives_a_loss(const range::Descriptor& range, const ReplicaCount& wanted, std::size_t nodes,
+                     const std::set<StoreId>& stores) {
+  return voters_among(range, stores) >= std::min<std::size_t>(3, voters_wanted(wanted, nodes));
 }
 
 std::optional<range::ChangeReplicas> replica_cnt(const range::Descriptor& range,

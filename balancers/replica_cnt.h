@@ -26,10 +26,11 @@ std::size_t voters_wanted(const ReplicaCount& wanted, std::size_t nodes);
 /// How many of the stores are to hold replicas, dead ones included. Those that decline are spared
 /// only if enough others are left to survive a loss, and for a pinned number of voters.
 std::size_t holders_of(const std::vector<StoreSeen>& stores, const ReplicaCount& wanted);
-std::size_t voters_of(const range::Descriptor& range);
+std::size_t voters_among(const range::Descriptor& range, const std::set<range::StoreId>& stores);
 /// Whether the range goes on when any one node is lost, if `nodes` that are alive and the
-/// configuration allow that.
-bool survives_a_loss(const range::Descriptor& range, const ReplicaCount& wanted, std::size_t nodes);
+/// configuration allow that. Only voters among `stores` count.
+bool survives_a_loss(const range::Descriptor& range, const ReplicaCount& wanted, std::size_t nodes,
+                     const std::set<range::StoreId>& stores);
 
 /// The seat of a dead voter goes to a learner, and if there is none to a new copy.
 inline constexpr std::uint64_t kToLearnerUs = 10'000'000;

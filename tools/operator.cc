@@ -93,7 +93,11 @@ Result<Commands> recover(const OperatorArguments& arguments, const admin::Pictur
     return Error{"nodes have only just gone, and may come back; try again in 3 s"};
   }
   const std::vector<admin::RangeSeen> lost = admin::ranges_without_quorum(picture);
-  if (lost.empty()) return Error{"every range of which this node has a copy can elect a leader"};
+  if (lost.empty()) {
+    std::string text = "every range of which this node has a copy can elect a leader";
+    for (const std::string& wait : picture.waits) text += "\n" + wait;
+    return Error{text};
+  }
   const Result<admin::Answer> answer = ask(admin::ListCopies{});
   if (!answer) return answer.error();
   const auto* copies = std::get_if<admin::Copies>(&*answer);
@@ -117,7 +121,8 @@ Result<Commands> recover(const OperatorArguments& arguments, const admin::Pictur
           "lost: all that the other nodes have acknowledged and these have not got yet.\nOnly do "
           "this if those nodes cannot be started again. If some are left that this one\ndoes not "
           "reach, connect or stop them first: each part would go on by itself.\nAfterwards add new "
-          "nodes and `remove` the lost ones: until then a range may have only one copy.\n");
+          "nodes and `remove` the lost ones: until then a range may have only one copy.\n"
+          "Ranges of which no node that is left has a copy cannot go on: `status` then says so.\n");
   if (!sure) return sure.error();
   return commands;
 }

@@ -110,6 +110,7 @@ void ClusterActor::tick() {
   decide();
   if (news_ || now_us - introduced_us_ >= kIntroduceUs) introduce();
   if (!decided_) return;
+  follow_own_removal();
   const gossip::Nodes heard = members_heard();
   gossip_.tick(heard, now_us);
   tenant_news_.tell(gossip_, node_.clock.now_ms());
@@ -164,12 +165,14 @@ void ClusterActor::hear_introductions(const PeerFrames& frames) {
   }
 }
 
-/// A node at the address of a silent one has replaced it.
+/// A node at the address of a silent one has replaced it. That one is remembered while it has
+/// replicas: see has_successor().
 void ClusterActor::remember(const landscape::Introduction& member) {
   const landscape::KnownNode node{member.node, member.endpoint, member.name};
   if (std::ranges::count(met_, node) > 0) return;
   std::erase_if(met_, [&](const landscape::KnownNode& other) {
-    return other.node == node.node || (other.endpoint == node.endpoint && !is_heard(other.node));
+    const bool is_replaced = other.endpoint == node.endpoint && !is_heard(other.node);
+    return other.node == node.node || (is_replaced && !may_have_replicas(other.node));
   });
   if (met_.size() >= kNodesMax) return;
   met_.push_back(node);
@@ -328,6 +331,10 @@ void ClusterActor::tell_what_is_missing() {
   }
   std::string what = "waiting for the ranges of the cluster";
   if (!silent.empty()) what += "; no answer from " + silent;
+  if (const std::string stores = stores_with_gaps(); !stores.empty()) {
+    what += "; no node that answers knows all ranges of " + stores +
+            ": start the missing nodes, or restore a backup if they are lost for good";
+  }
   if (removals_.has(self_.node)) {
     what = "an operator has removed this node from its cluster; to use it again, empty " +
            node_.options.node.data_dir;
@@ -338,16 +345,30 @@ void ClusterActor::tell_what_is_missing() {
   if (node_.waits_for.set(what)) spdlog::info("cluster: {}", what);
 }
 
+/// "dist, inbox": some keys have no range, though gossip has had time to tell of all.
+std::string ClusterActor::stores_with_gaps() const {
+  std::string names;
+  if (Clock::monotonic_us() - started_us_ < gossip::Members::kDeadUs) return names;
+  for (const StoreKind store : kStoreKinds) {
+    if (kinds_[index(store)].landscape.routes().gaps().empty()) continue;
+    names += (names.empty() ? "" : ", ") + std::string(store_name(store));
+  }
+  return names;
+}
+
 /// The founder has every range alone at first. A message that is acknowledged then would not
-/// survive the loss of its disk.
+/// survive the loss of its disk. A voter that this node has never met does not count: this node may
+/// be its replacement, and an operator who sees it serve may stop the next one.
 bool ClusterActor::ranges_have_voters() const {
   if (!connected_.empty() && !gossip_.knows_settings()) return false;  // this node may be drained
   const std::size_t nodes = nodes_alive();
+  std::set<range::StoreId> known = {store_of(self_.node)};
+  for (const landscape::KnownNode& one : met_) known.insert(store_of(one.node));
   for (const StoreKind store : kStoreKinds) {
     const auto& ranges = kinds_[index(store)].landscape.routes().ranges();
     const std::uint32_t wanted = options_of(node_.options, store).voter_count;
     const bool all_have = std::ranges::all_of(ranges, [&](const auto& entry) {
-      return balancers::survives_a_loss(entry.second, {wanted, 0}, nodes);
+      return balancers::survives_a_loss(entry.second, {wanted, 0}, nodes, known);
     });
     if (ranges.empty() || !all_have) return false;
   }
@@ -445,7 +466,7 @@ std::vector<balancers::StoreSeen> ClusterActor::stores_seen(StoreKind of) const 
                       .leaves = removals_.has(node),
                       .drains = drains(node),
                       .declines = holds != nullptr && holds->value == "no",
-                      .is_replaced = silent != 0 && has_successor(node)});
+                      .is_replaced = silent >= gossip::Members::kDeadUs && has_successor(node)});
   }
   return stores;
 }
@@ -464,9 +485,9 @@ void ClusterActor::warn_if_not_spared(const balancers::View& inboxes) {
 
 /// Another member is heard at the address of `node`.
 bool ClusterActor::has_successor(NodeId node) const {
-  const auto known = peers_.find(node);
-  return known != peers_.end() && std::ranges::any_of(members_heard(), [&](NodeId other) {
-           return other != node && peers_.at(other).says.endpoint == known->second.says.endpoint;
+  const auto known = std::ranges::find(met_, node, &landscape::KnownNode::node);
+  return known != met_.end() && std::ranges::any_of(members_heard(), [&](NodeId other) {
+           return other != node && peers_.at(other).says.endpoint == known->endpoint;
          });
 }
 
@@ -476,9 +497,14 @@ void ClusterActor::count_voters(StoreKind store, const balancers::View& view,
   const balancers::ReplicaCount count{options.voter_count, 0};
   const std::size_t wanted =
       balancers::voters_wanted(count, balancers::holders_of(view.stores, count));
+  std::set<range::StoreId> alive;
+  for (const balancers::StoreSeen& seen : view.stores) {
+    if (seen.silent_us == 0) alive.insert(seen.store);
+  }
   for (const auto& [id, range] : view.ranges()) {
     if (view.leader_of(id) != view.self) continue;
-    to.push_back({store_name(store), id, balancers::voters_of(range), wanted});
+    to.push_back({store_name(store), id, balancers::standing_of(range).voters.size(),
+                  balancers::voters_among(range, alive), wanted});
   }
 }
 

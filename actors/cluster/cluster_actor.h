@@ -84,6 +84,7 @@ class ClusterActor final : public Pinned {
   void learn_stores();
   void learn_store(NodeId node, StoreKind store);
   void tell_what_is_missing();
+  std::string stores_with_gaps() const;
   bool ranges_have_voters() const;
   void share();
 
@@ -129,12 +130,14 @@ class ClusterActor final : public Pinned {
   // node_removals.cc
   void remove(std::uint64_t asker, NodeId id);
   void learn_removals(const std::vector<landscape::KnownNode>& nodes);
+  void follow_own_removal();
   void removals_kept(const RemovalsKept& kept);
   std::string why_not_removed(NodeId node) const;
   std::string after_removal() const;
   std::vector<balancers::StoreSeen> stores_heard(StoreKind of) const;
   void part_from_removed();
   bool is_empty() const;
+  bool may_have_replicas(NodeId node) const;
 
   static std::size_t index(StoreKind kind) { return static_cast<std::size_t>(kind); }
 

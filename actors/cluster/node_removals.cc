@@ -82,6 +82,12 @@ void ClusterActor::learn_removals(const std::vector<landscape::KnownNode>& nodes
   send(main_, NodesRemoved{removals_.all()});
 }
 
+/// A node that was away when it was removed hears of it only by being refused.
+void ClusterActor::follow_own_removal() {
+  if (node_.network->is_removed()) learn_removals({{self_.node, self_.endpoint, self_.name}});
+  node_.is_removed = removals_.has(self_.node);
+}
+
 void ClusterActor::removals_kept(const RemovalsKept& kept) {
   std::erase_if(removing_, [&](Removing& one) {
     if (one.count > kept.count) return false;
@@ -105,25 +111,31 @@ bool ClusterActor::is_empty() const {
   });
 }
 
+/// A range names the node, or this one does not know all ranges.
+bool ClusterActor::may_have_replicas(NodeId node) const {
+  return std::ranges::any_of(kStoreKinds, [&](StoreKind store) {
+    const route::RouteTable& routes = kinds_[index(store)].landscape.routes();
+    return !routes.gaps().empty() || balancers::has_replicas(store_of(node), routes.ranges());
+  });
+}
+
 void ClusterActor::part_from_removed() {
-  if (removals_.has(self_.node) && node_.all_up && is_empty() && !node_.life_ended.exchange(true)) {
+  const bool has_to_go = removals_.has(self_.node) && (node_.network->is_removed() || is_empty());
+  if (has_to_go && node_.all_up && !node_.life_ended.exchange(true)) {
     spdlog::error("cluster: this node is removed, and its ranges are with the others");
   }
-  const auto has_replicas = [this](NodeId node) {
-    return std::ranges::any_of(kStoreKinds, [&](StoreKind store) {
-      const route::RouteTable& routes = kinds_[index(store)].landscape.routes();
-      return !routes.gaps().empty() || balancers::has_replicas(store_of(node), routes.ranges());
-    });
-  };
+  const auto has_replicas = [this](NodeId node) { return may_have_replicas(node); };
   for (const landscape::KnownNode& gone :
        removals_.take_gone(Clock::monotonic_us(), has_replicas, connected_)) {
     if (gone.node == self_.node) continue;
-    spdlog::warn("cluster: {} ({:016x}) is removed: this node talks to it no more", gone.name,
-                 gone.node.value);
     node_.network->forget(gone.node, gone.endpoint);
     peers_.erase(gone.node);
     const auto is_gone = [&gone](const landscape::KnownNode& one) { return one.node == gone.node; };
-    if (std::erase_if(met_, is_gone) > 0) send(main_, MembersMet{met_});
+    if (std::erase_if(met_, is_gone) > 0) {
+      spdlog::warn("cluster: {} ({:016x}) is removed: this node talks to it no more", gone.name,
+                   gone.node.value);
+      send(main_, MembersMet{met_});
+    }
     gossip_.forget(gone.node);
     for (const StoreKind store : kStoreKinds) {
       Kind& kind = kinds_[index(store)];

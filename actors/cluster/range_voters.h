@@ -11,6 +11,7 @@ struct RangeVoters {
   const char* store = "";
   RangeId range;
   std::size_t voters = 0;
+  std::size_t alive = 0;  ///< of the voters
   std::size_t wanted = 0;
 };
 

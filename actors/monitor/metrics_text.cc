@@ -312,11 +312,11 @@ void add_voters(const NodeFacts& facts, Families& out) {
       std::snprintf(range, sizeof range, "%016llx",
                     static_cast<unsigned long long>(one.range.value));
       out.value({{"store", one.store}, {"range", range}}, one.voters);
-      missing += one.voters < one.wanted ? 1 : 0;
+      missing += one.alive < one.wanted ? 1 : 0;
     }
   }
   out.begin("skald_ranges_short_of_voters",
-            "ranges led by this node that have fewer voters than the cluster is to have: "
+            "ranges led by this node that have fewer live voters than the cluster is to have: "
             "the loss of a disk could be the loss of what they hold",
             false);
   out.value({}, missing);

@@ -65,7 +65,8 @@ kj::Promise<void> Call::greeted(Channel channel, schema::Gate::HelloResults::Rea
   if (peer == nullptr) return kj::READY_NOW;
   if (answer.getRefused().size() > 0) {
     result_ = {Outcome::refused, theirs.node,
-               gossip::describe(theirs) + " refuses: " + answer.getRefused().cStr()};
+               gossip::describe(theirs) + " refuses: " + answer.getRefused().cStr(),
+               answer.getRemoved()};
     return kj::READY_NOW;
   }
   result_.outcome = Outcome::met;

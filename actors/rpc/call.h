@@ -21,7 +21,8 @@ namespace skald::actors {
 struct CallResult {
   gossip::AddressBook::Outcome outcome = gossip::AddressBook::Outcome::failed;
   NodeId node;
-  std::string reason;  // of refused and failed
+  std::string reason;       // of refused and failed
+  bool is_removed = false;  // refused, because an operator has removed the caller
 };
 
 class Call {

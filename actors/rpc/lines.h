@@ -3,6 +3,7 @@
 #pragma once
 
 #include <array>
+#include <atomic>
 #include <caf/actor.hpp>
 #include <cstdint>
 #include <map>
@@ -37,6 +38,7 @@ class Lines {
   std::shared_ptr<Line> want(NodeId node);
   std::vector<PeerFigures> figures() const;
   std::string refusal() const;
+  bool is_removed() const { return is_removed_; }
   /// Bytes that actors have been given and not handled yet.
   std::uint64_t unhandled_bytes() const { return unhandled_->load(std::memory_order_relaxed); }
 
@@ -57,6 +59,7 @@ class Lines {
   /// Its figures go, too.
   void forget(NodeId node);
   void set_refusal(std::string reason);
+  void set_removed() { is_removed_ = true; }
 
  private:
   /// Frames that a lazy listener has not collected.
@@ -75,6 +78,7 @@ class Lines {
   const std::array<std::uint64_t, kChannels> windows_;
   std::shared_ptr<std::atomic<std::uint64_t>> unhandled_ =
       std::make_shared<std::atomic<std::uint64_t>>(0);
+  std::atomic<bool> is_removed_{false};
   mutable std::shared_mutex mutex_;  // of all below
   std::map<NodeId, std::shared_ptr<Line>> lines_;
   std::set<NodeId> forgotten_;

@@ -48,8 +48,9 @@ struct Frame {
 }
 
 interface Gate {
-  hello @0 (hello :Hello) -> (hello :Hello, refused :Text);
-  # `refused` is empty when the nodes may talk.
+  hello @0 (hello :Hello) -> (hello :Hello, refused :Text, removed :Bool);
+  # `refused` is empty when the nodes may talk. `removed`: an operator has taken the caller out of
+  # the cluster.
 
   open @1 (channel :UInt8, pair :UInt64, link :Link) -> (refused :Text, link :Link);
   # `pair` names the two connections that belong together (gossip/pairing.h).

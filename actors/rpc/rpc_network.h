@@ -60,6 +60,7 @@ class RpcNetwork final : public Network {
   void counted() override;
   void forget(NodeId node, const std::string& endpoint) override;
   std::string refusal() const override { return lines_->refusal(); }
+  bool is_removed() const override { return lines_->is_removed(); }
   std::vector<PeerFigures> figures() const override { return lines_->figures(); }
 
  private:

@@ -44,6 +44,7 @@ class Switchboard::GateServer final : public schema::Gate::Server {
     // In words for the operator of the other node.
     const std::string reason = judge_hello(theirs, ours).reason;
     context.getResults().setRefused(reason.empty() ? result.reason : reason);
+    context.getResults().setRemoved(board_.removed_.contains(theirs.node));
     if (result.outcome == Outcome::refused &&
         board_.is_news(std::to_string(theirs.node.value), result.reason)) {
       spdlog::error("cluster: a call from {} is refused: {}", found->second.connection->remote(),
@@ -427,6 +428,7 @@ void Switchboard::note(const config::Endpoint& called, const CallResult& result)
   book_.called(called, result.outcome, result.node, loop().awake_us());
   // Another node may have told its address before it knew.
   if (removed_.contains(result.node)) return book_.forget(result.node, called);
+  if (result.is_removed) lines_->set_removed();
   if (result.outcome == Outcome::refused) lines_->set_refusal(result.reason);
   if (result.outcome == Outcome::met) {
     lines_->set_refusal({});

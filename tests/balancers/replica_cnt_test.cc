@@ -204,12 +204,14 @@ BOOST_AUTO_TEST_CASE(what_the_nodes_allow_survives_the_loss_of_one) {
   for (std::uint64_t store = 1; store <= 3; ++store) {
     three.replicas.push_back({StoreId{store}, ReplicaId{store}, Role::kVoter});
   }
-  for (const std::size_t nodes : {1, 2}) BOOST_CHECK(survives_a_loss(alone, {}, nodes));
+  const std::set<StoreId> all = {StoreId{1}, StoreId{2}, StoreId{3}};
+  for (const std::size_t nodes : {1, 2}) BOOST_CHECK(survives_a_loss(alone, {}, nodes, all));
   for (const std::size_t nodes : {3, 5}) {
-    BOOST_CHECK(!survives_a_loss(alone, {}, nodes));
-    BOOST_CHECK(survives_a_loss(three, {}, nodes));
+    BOOST_CHECK(!survives_a_loss(alone, {}, nodes, all));
+    BOOST_CHECK(survives_a_loss(three, {}, nodes, all));
+    BOOST_CHECK(!survives_a_loss(three, {}, nodes, {StoreId{1}, StoreId{2}, StoreId{4}}));
   }
-  BOOST_CHECK(survives_a_loss(alone, {1, 0}, 3));  // as configured
+  BOOST_CHECK(survives_a_loss(alone, {1, 0}, 3, all));  // as configured
 }
 
 /// One is removed of three: one voter is left, as two never stand.

@@ -1,12 +1,13 @@
 """Commands of operators that meet a fault, or each other."""
 import os
+import shutil
 import sys
 from concurrent import futures
 
 from cluster import Cluster
 from ctl_test import READY, ask, ctl, goes_on
-from harness import Skip, brokers, check, elapse, main, memory, until
-from members_test import id_of, inbox_ranges
+from harness import Skip, brokers, check, elapse, equal, main, memory, until
+from members_test import id_of, inbox_ranges, wait_for_inbox_voters
 from node_test import run
 
 OWN = brokers(None)
@@ -48,9 +49,96 @@ def test_lost_nodes_have_their_names_after_a_restart():
         until(lambda: "node" not in members(cluster), "they are forgotten")
 
 
-def members(cluster):
+@OWN
+@memory(400)
+def test_removed_nodes_that_come_back_together_do_not_serve():
+    """They are a majority of the voters that they know."""
+    with Cluster() as cluster:
+        until(lambda: cluster.has_voters(3), "three voters", READY)
+        cluster.kill(1)
+        cluster.kill(2)
+        recover(cluster, 0)
+        until(lambda: goes_on(cluster.nodes[:1]), "service goes on", READY)
+        for name in ("node2", "node3"):
+            ctl(cluster.data(0), "remove", name)
+        until(lambda: len(ask(cluster.data(0), "nodes")) == 1, "one node is left", READY)
+        cluster.kill(0)  # so nobody can tell them at first
+        cluster.start(1)
+        cluster.start(2)
+        cluster.wait()
+        cluster.start(0)
+        for index in (1, 2):
+            until(lambda index=index: says(cluster, index, "operator has removed this node"),
+                  "it serves no more", READY)
+        cluster.kill(0)
+        for index in (1, 2):  # they remember it
+            cluster.kill(index)
+        old = [cluster.start(1), cluster.start(2)]
+        for node in old:
+            node.wait_for_log("connected to node")
+        elapse(4)  # they would serve after 2 s
+        check(not any(node.logged("Skald listens") for node in old), "neither serves")
+
+
+@OWN
+@memory(400)
+def test_a_replacement_serves_when_the_next_node_may_stop():
+    with Cluster() as cluster:
+        until(lambda: cluster.has_voters(3), "three voters", READY)
+        cluster.kill(2)
+        shutil.rmtree(cluster.data(2))
+        new = cluster.start(2)
+        new.wait_until_it_serves(READY)
+        if new.logged("too few voters"):
+            raise Skip("this machine took more than 10 s for the copies")
+        cluster.kill(1)
+        until(lambda: goes_on([cluster.nodes[0], new]), "service goes on", READY)
+
+
+@OWN
+@memory(400)
+def test_a_replaced_node_loses_its_seats_also_after_restarts():
+    with Cluster() as cluster:
+        until(lambda: cluster.has_voters(3), "three voters", READY)
+        until(lambda: all("node3" in members(cluster, index) for index in (0, 1)), "they know it")
+        for index in range(3):
+            cluster.kill(index)
+        shutil.rmtree(cluster.data(2))
+        cluster.start_all()
+        wait_for_inbox_voters(cluster, (0, 1, 2))
+        equal([node["name"] for node in ask(cluster.data(0), "nodes")],
+              ["node1", "node2", "node3", "node3"], "the old one has its name")
+
+
+@OWN
+@memory(400)
+def test_a_node_says_that_nobody_has_some_ranges():
+    with Cluster(4, start=False) as cluster:
+        with open(cluster.config(3), "a", encoding="ascii") as file:
+            file.write("[store.inbox]\nhold_replicas = false\n")
+        cluster.start_all()
+        wait_for_inbox_voters(cluster, (0, 1, 2))
+        for index in range(4):
+            cluster.kill(index)
+        cluster.start(3)
+        until(lambda: says(cluster, 3, "knows all ranges of inbox: "), "its status", READY)
+        recover(cluster, 3)
+        until(lambda: "restore a backup" in run("ctl", "--data", cluster.data(3), "recover")[2],
+              "`recover` has nothing more to do, and says why", READY)
+
+
+def recover(cluster, index):
+    until(lambda: run("ctl", "--data", cluster.data(index), "recover", "--yes")[0] == 0,
+          "the others are taken for dead", READY)
+
+
+def says(cluster, index, text):
+    return text in run("ctl", "--data", cluster.data(index), "status")[1]
+
+
+def members(cluster, index=0):
     try:
-        with open(os.path.join(cluster.data(0), "MEMBERS"), encoding="ascii") as file:
+        with open(os.path.join(cluster.data(index), "MEMBERS"), encoding="ascii") as file:
             return file.read()
     except FileNotFoundError:
         return ""
