@@ -212,8 +212,8 @@ void Dispatch::pass_on(const LoopItem& item, mqtt::TimeMs now_ms) {
   redispatch(message, excluded, now_ms);
 }
 
-/// The first refusal of an inbox is no move: however many members are full, the message comes to one
-/// that has room. A later one is, so that a message does not wait for ever for room.
+/// The first refusal of an inbox is no move: however many members are full, the message comes to
+/// one that has room. A later refusal is a move, so that it does not wait for ever for room.
 PublishResult Dispatch::redispatch(const mqtt::PublicationRef& publication,
                                    const SharedInbox& refused, bool online, mqtt::TimeMs now_ms) {
   session::SharedMessage message{publication, refused.group, refused.redispatches};
