@@ -1,12 +1,14 @@
 """Commands of operators that meet a fault, or each other."""
 import os
+import re
 import shutil
 import sys
+import urllib.request
 from concurrent import futures
 
 from cluster import Cluster
 from ctl_test import READY, ask, ctl, goes_on
-from harness import Skip, brokers, check, elapse, equal, main, memory, until
+from harness import Skip, brokers, check, elapse, equal, free_ports, main, memory, until
 from members_test import id_of, inbox_ranges, wait_for_inbox_voters
 from node_test import run
 
@@ -62,22 +64,40 @@ def test_removed_nodes_that_come_back_together_do_not_serve():
         for name in ("node2", "node3"):
             ctl(cluster.data(0), "remove", name)
         until(lambda: len(ask(cluster.data(0), "nodes")) == 1, "one node is left", READY)
-        cluster.kill(0)  # so nobody can tell them at first
-        cluster.start(1)
-        cluster.start(2)
-        cluster.wait()
-        cluster.start(0)
-        for index in (1, 2):
-            until(lambda index=index: says(cluster, index, "operator has removed this node"),
-                  "it serves no more", READY)
-        cluster.kill(0)
-        for index in (1, 2):  # they remember it
+        expect_no_service(cluster, (1, 2))
+        for index in range(3):
             cluster.kill(index)
-        old = [cluster.start(1), cluster.start(2)]
-        for node in old:
-            node.wait_for_log("connected to node")
-        elapse(4)  # they would serve after 2 s
-        check(not any(node.logged("Skald listens") for node in old), "neither serves")
+        expect_no_service(cluster, (1, 2))  # they remember it, though nobody tells them now
+
+
+def expect_no_service(cluster, indexes):
+    nodes = [cluster.start(index) for index in indexes]
+    for node in nodes:
+        node.wait_for_log("connected to node")
+    elapse(4)  # they would serve after 2 s
+    for index, node in zip(indexes, nodes):
+        check(not node.logged("Skald listens"), "it does not serve")
+        check(says(cluster, index, "operator has removed this node"), "its status")
+
+
+@OWN
+@memory(400)
+def test_dead_voters_do_not_count_in_the_metric_of_ranges_at_risk():
+    with Cluster(start=False) as cluster:
+        ports = free_ports(2)
+        for index, port in enumerate(ports):
+            with open(cluster.config(index), "a", encoding="ascii") as file:
+                file.write(f"[admin]\nport = {port}\n")
+        cluster.start_all()
+
+        def at_risk():
+            pages = [urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics").read().decode()
+                     for port in ports]
+            return sum(int(re.search(r"^skald_ranges_short_of_voters (\d+)", page, re.M)[1])
+                       for page in pages)
+        until(lambda: cluster.has_voters(3) and at_risk() == 0, "three voters", READY)
+        cluster.kill(2)
+        until(lambda: at_risk() == 10, "all ranges are at risk", READY)
 
 
 @OWN
