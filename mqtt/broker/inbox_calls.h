@@ -104,6 +104,9 @@ class InboxCalls {
   }
   /// Something of this insert waits for the inboxes of connected sessions (mqtt/inbox/gates.h).
   bool is_held(std::uint64_t token) const { return client_.is_held(token); }
+  bool is_slow(const inbox::Name& name) const {
+    return client_.gates().is_slow(inbox::Gates::key_of(name));
+  }
   /// Asks the shell for tick_gates(), so that inserts that are held back leave in time.
   void watch_gates() { loop_.ready.watch_gates = true; }
   void tick_gates(std::uint64_t now_us);

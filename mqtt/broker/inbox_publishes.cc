@@ -35,18 +35,11 @@ std::vector<inbox::Insert::Target> targets_of(const dispatch::InboxDelivery& del
   return targets;
 }
 
-/// A member was chosen again because the others are full, too: its publisher has to wait for room.
-bool all_are_full(const std::vector<dispatch::InboxDelivery>& inserts) {
-  bool are_full = false;
-  for (const dispatch::InboxDelivery& insert : inserts) {
-    insert.for_each([&](const dispatch::InboxTarget& target) {
-      if (target.shared == nullptr) return;
-      const auto& full = target.shared->tried.inboxes;
-      are_full |= full.size() == dispatch::Tried::kInboxesMax ||
-                  std::ranges::count(full, target.client_id, &dispatch::Tried::Inbox::name) > 0;
-    });
-  }
-  return are_full;
+/// A member that is connected may have room again before one that is away comes back, unless its
+/// queue has been long for so much time that nothing waits for it any more.
+share::Standing standing_after(const inbox::Completion::Failure& failure, bool is_slow) {
+  if (!failure.online) return share::Standing::excluded;
+  return is_slow ? share::Standing::silent : share::Standing::stalled;
 }
 
 void count_if_full(LoopState& loop, const inbox::Completion::Failure& failure) {
@@ -156,7 +149,7 @@ void InboxPublishes::pass_on(const std::vector<wire::Orphan>& orphans) {
     if (inserts.empty()) {
       parts_.nodes.placed(waiter, ReasonCode::success);
     } else {
-      wait_and_insert({}, std::move(inserts), {.placing = waiter});
+      wait_and_insert({.holds_groups = true}, std::move(inserts), {.placing = waiter});
     }
   }
   insert_unawaited();
@@ -291,6 +284,8 @@ bool InboxPublishes::redispatch(const std::vector<dispatch::InboxDelivery>& inse
   bool pending = false;
   for (const inbox::Completion::Failure& failure : failures) {
     if (failure.target.shared_group.empty() || !SKALD_GUARD(Guard::kRefusedGoOn)) continue;
+    const share::Standing standing =
+        standing_after(failure, parts_.inbox.is_slow(failure.target.name));
     for (const dispatch::InboxDelivery& insert : inserts) {
       insert.for_each([&](const dispatch::InboxTarget& target) {
         if (target.shared == nullptr || target.client_id != failure.target.name.client_id ||
@@ -298,8 +293,8 @@ bool InboxPublishes::redispatch(const std::vector<dispatch::InboxDelivery>& inse
             target.shared->group->filter != failure.target.shared_filter) {
           return;
         }
-        const dispatch::PublishResult result = loop_.dispatch.redispatch(
-            insert.publication, *target.shared, failure.online, loop_.now_ms);
+        const dispatch::PublishResult result =
+            loop_.dispatch.redispatch(insert.publication, *target.shared, standing, loop_.now_ms);
         pending |= result.pending;
         if (!result.matched) count_if_full(loop_, failure);
       });
@@ -311,10 +306,8 @@ bool InboxPublishes::redispatch(const std::vector<dispatch::InboxDelivery>& inse
     pending |= !loop_.dispatch.inserts().empty();  // a lane may refuse
   }
   if (!pending) return false;
-  std::vector<dispatch::InboxDelivery> next = loop_.dispatch.take_inserts();
-  const inbox::Client::Manner manner{
-      .once = wait.once, .done_below = wait.done_below, .holds_groups = all_are_full(next)};
-  wait_and_insert(manner, std::move(next), wait);
+  wait_and_insert({.once = wait.once, .done_below = wait.done_below, .holds_groups = true},
+                  loop_.dispatch.take_inserts(), wait);
   return true;
 }
 

@@ -155,10 +155,10 @@ class Dispatch {
     return redispatch(message, {}, now_ms);
   }
   /// The same for a member whose inbox has refused an insert (no_inbox, full): with `pending`, who
-  /// waited for that one now waits for the new one. `online`: its session is connected, so it may
-  /// have room again before a member that is away comes back.
+  /// waited for that one now waits for the new one. `standing`: that of the member from now on, for
+  /// this message. It decides which members come before another try of this one.
   PublishResult redispatch(const mqtt::PublicationRef& publication, const SharedInbox& refused,
-                           bool online, mqtt::TimeMs now_ms);
+                           share::Standing standing, mqtt::TimeMs now_ms);
   /// The node closes all its clients: none of them is chosen as a member any more.
   void stop() { stopping_ = true; }
 

@@ -25,6 +25,7 @@
 #include "mqtt/dist/route_snapshot.h"
 #include "mqtt/publication.h"
 #include "mqtt/session/delivery.h"
+#include "mqtt/share/chooser.h"
 
 namespace skald::dispatch {
 
@@ -35,7 +36,7 @@ struct Tried {
 
   struct Inbox {
     std::string name;
-    bool online = false;  ///< then it may have room again before a member that is away comes back
+    share::Standing standing;  ///< see Dispatch::redispatch()
   };
   std::vector<Inbox> inboxes;  ///< have refused it, the latest last
   /// The turn of a search that has come to this loop: the loops before it have no member left.

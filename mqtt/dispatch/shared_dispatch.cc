@@ -70,8 +70,7 @@ share::Standing Dispatch::standing(const dist::GroupMember& member, codec::QoS q
       return share::Standing::excluded;
     }
     for (const Tried::Inbox& full : tried.inboxes) {
-      if (full.name != persistent->inbox.inbox) continue;
-      return full.online ? share::Standing::stalled : share::Standing::excluded;
+      if (full.name == persistent->inbox.inbox) return full.standing;
     }
     if (persistent->online()) return share::Standing::ready;
     const bool keeps = std::min(persistent->inbox.qos, qos) != codec::QoS::at_most_once;
@@ -215,7 +214,8 @@ void Dispatch::pass_on(const LoopItem& item, mqtt::TimeMs now_ms) {
 /// The first refusal of an inbox is no move: however many members are full, the message comes to
 /// one that has room. A later refusal is a move, so that it does not wait for ever for room.
 PublishResult Dispatch::redispatch(const mqtt::PublicationRef& publication,
-                                   const SharedInbox& refused, bool online, mqtt::TimeMs now_ms) {
+                                   const SharedInbox& refused, share::Standing standing,
+                                   mqtt::TimeMs now_ms) {
   session::SharedMessage message{publication, refused.group, refused.redispatches};
   Excluded excluded{.tried = refused.tried};
   std::vector<Tried::Inbox>& full = excluded.tried.inboxes;
@@ -223,13 +223,13 @@ PublishResult Dispatch::redispatch(const mqtt::PublicationRef& publication,
   const bool is_again = std::erase_if(full, [&](const auto& one) { return one.name == name; }) > 0;
   const bool is_too_many = full.size() == Tried::kInboxesMax;
   if (is_too_many) full.erase(full.begin());
-  full.push_back({name, online});
+  full.push_back({name, standing});
   if (is_again || is_too_many || message.redispatches == 0) {
     ++message.redispatches;
     excluded.tried.searched.reset();
   }
   if (message.redispatches == share::kMaxRedispatches) {  // one that is away may still keep it
-    for (Tried::Inbox& one : full) one.online = false;
+    for (Tried::Inbox& one : full) one.standing = std::max(one.standing, share::Standing::silent);
   }
   return redispatch(message, excluded, now_ms);
 }

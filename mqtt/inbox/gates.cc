@@ -61,6 +61,11 @@ void Gates::answered(Key key, Answer answer, std::size_t bytes) {
   if (is_idle(inbox) && !inbox.is_watched) inboxes_.erase(found);
 }
 
+bool Gates::is_slow(Key key) const {
+  const auto found = inboxes_.find(key);
+  return found != inboxes_.end() && found->second.slow;
+}
+
 void Gates::press(Inbox& inbox) {
   if (std::exchange(inbox.pressed, true)) return;
   inbox.since_us = kNow;

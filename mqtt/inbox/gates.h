@@ -67,6 +67,8 @@ class Gates {
 
   /// Something of this token waits here. Token 0 never does.
   bool holds(std::uint64_t token) const { return tokens_.contains(token); }
+  /// Nothing waits for this inbox any more, until it has caught up.
+  bool is_slow(Key inbox) const;
   std::size_t waiting() const { return waiting_; }
   std::size_t waiting_bytes() const { return bytes_; }
   /// Inboxes that are pressed or have something waiting.

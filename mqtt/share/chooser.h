@@ -22,13 +22,13 @@
 
 namespace skald::share {
 
-/// The state of a member as the loop sees it, for one message.
+/// The state of a member as the loop sees it, for one message. The first is chosen first.
 enum class Standing : std::uint8_t {
   ready,     // connected, as far as known, and has room
   stalled,   // connected, but slow or full
   offline,   // a persistent session without a connection
-  silent,    // connected to a node that says nothing, or perhaps gone
-  careless,  // the same, and it keeps no message of this QoS
+  silent,    // connected to a node that says nothing; or full for long, and it has refused
+  careless,  // offline, and it keeps no message of this QoS
   excluded,  // gone, or it has already refused this very message
 };
 

@@ -59,8 +59,9 @@ struct World {
   PublishResult refuse(bool online = false) {
     SharedInbox refused;
     last.at(0).for_each([&](const InboxTarget& target) { refused = *target.shared; });
-    const PublishResult result =
-        dispatch.redispatch(last.at(0).publication, refused, online, testing::kNowMs);
+    const PublishResult result = dispatch.redispatch(
+        last.at(0).publication, refused,
+        online ? share::Standing::stalled : share::Standing::excluded, testing::kNowMs);
     take();
     return result;
   }
