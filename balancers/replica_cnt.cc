@@ -135,7 +135,10 @@ std::size_t voters_among(const range::Descriptor& range, const std::set<StoreId>
 
 bool survives_a_loss(const range::Descriptor& range, const ReplicaCount& wanted, std::size_t nodes,
                      const std::set<StoreId>& stores) {
-  return voters_among(range, stores) >= std::min<std::size_t>(3, voters_wanted(wanted, nodes));
+  const std::size_t count = voters_wanted(wanted, nodes);
+  const std::size_t majority = standing_of(range).voters.size() / 2 + 1;
+  return voters_among(range, stores) >=
+         (count < 3 ? count : std::max<std::size_t>(3, majority + 1));
 }
 
 std::optional<range::ChangeReplicas> replica_cnt(const range::Descriptor& range,

@@ -495,16 +495,21 @@ void ClusterActor::count_voters(StoreKind store, const balancers::View& view,
                                 std::vector<RangeVoters>& to) const {
   const config::StoreOptions& options = options_of(node_.options, store);
   const balancers::ReplicaCount count{options.voter_count, 0};
-  const std::size_t wanted =
-      balancers::voters_wanted(count, balancers::holders_of(view.stores, count));
   std::set<range::StoreId> alive;
-  for (const balancers::StoreSeen& seen : view.stores) {
-    if (seen.silent_us == 0) alive.insert(seen.store);
-  }
+  std::vector<balancers::StoreSeen> heard = stores_heard(store);
+  std::erase_if(heard, [](const balancers::StoreSeen& seen) { return seen.silent_us != 0; });
+  for (const balancers::StoreSeen& seen : heard) alive.insert(seen.store);
+  const auto wanted_with = [&count](const std::vector<balancers::StoreSeen>& stores) {
+    return balancers::voters_wanted(count, balancers::holders_of(stores, count));
+  };
+  const std::size_t most = wanted_with(view.stores);
+  // Nodes that were replaced and not removed do not make a cluster of three one of five.
+  const std::size_t least = std::max<std::size_t>(3, wanted_with(heard));
   for (const auto& [id, range] : view.ranges()) {
     if (view.leader_of(id) != view.self) continue;
-    to.push_back({store_name(store), id, balancers::standing_of(range).voters.size(),
-                  balancers::voters_among(range, alive), wanted});
+    const std::size_t voters = balancers::standing_of(range).voters.size();
+    to.push_back({store_name(store), id, voters, balancers::voters_among(range, alive),
+                  std::min(most, std::max(least, voters))});
   }
 }
 

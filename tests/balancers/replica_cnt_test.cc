@@ -211,6 +211,12 @@ BOOST_AUTO_TEST_CASE(what_the_nodes_allow_survives_the_loss_of_one) {
     BOOST_CHECK(survives_a_loss(three, {}, nodes, all));
     BOOST_CHECK(!survives_a_loss(three, {}, nodes, {StoreId{1}, StoreId{2}, StoreId{4}}));
   }
+  range::Descriptor five = three;
+  for (std::uint64_t store = 4; store <= 5; ++store) {
+    five.replicas.push_back({StoreId{store}, ReplicaId{store}, Role::kVoter});
+  }
+  BOOST_CHECK(!survives_a_loss(five, {}, 5, all));
+  BOOST_CHECK(survives_a_loss(five, {}, 5, {StoreId{1}, StoreId{2}, StoreId{3}, StoreId{4}}));
   BOOST_CHECK(survives_a_loss(alone, {1, 0}, 3, all));  // as configured
 }
 
