@@ -120,6 +120,10 @@ bool Dispatch::deliver_shared(const SharedTarget& target, mqtt::PublicationView&
   };
   std::optional<std::uint64_t> turn;
   if (redispatches == 0 && may_come_again(info)) turn = turn_of(info, 0);
+  // The group is overloaded. All such messages wait for the same member, which holds their
+  // publishers while the others catch up. Spread out, they would take each place that becomes free,
+  // until all members count as slow and nothing waits for them any more.
+  if (tried.inboxes.size() > kTriesElsewhere) turn = 0;
   for (;;) {
     std::optional<std::size_t> chosen;
     if (redispatches > kTriesElsewhere) [[unlikely]] {

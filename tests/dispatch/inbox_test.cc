@@ -1,6 +1,7 @@
 // Persistent sessions as receivers, case by case: which inboxes get what, who waits for them, and
 // what becomes of it when one refuses. With them the memory of what was fed.
 #include <boost/test/unit_test.hpp>
+#include <set>
 
 #include "tests/dispatch/core.h"
 
@@ -228,6 +229,22 @@ BOOST_AUTO_TEST_CASE(refused_by_all_inboxes) {
   BOOST_TEST(refusals < 100);
   BOOST_TEST(refusals > 1);
   BOOST_TEST(world.dispatch.counters().shared_undeliverable == 1U);
+}
+
+BOOST_FIXTURE_TEST_CASE(in_an_overloaded_group_messages_wait_for_the_first_members, World) {
+  constexpr int kMembers = 20;
+  for (int i = 0; i < kMembers; ++i) add_member("m" + std::to_string(i), true);
+  std::set<std::string> fourth_tries;
+  for (int message = 0; message < 2 * kMembers; ++message) {
+    publish("a", kQoS1);
+    std::set<std::string> tried = {inserts.at(0)};
+    for (int refusals = 1; refusals < kMembers; ++refusals) {
+      BOOST_REQUIRE(refuse(true).pending);
+      BOOST_TEST(tried.insert(inserts.at(0)).second);  // each once, before any twice
+      if (refusals == 3) fourth_tries.insert(inserts.at(0));
+    }
+  }
+  BOOST_TEST(fourth_tries.size() <= 4U);  // the first one that has not refused yet
 }
 
 BOOST_AUTO_TEST_SUITE_END()
