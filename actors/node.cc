@@ -375,7 +375,7 @@ class Node {
       if (Clock::monotonic_us() > give_up_us && !state_.is_removed) {
         spdlog::warn(
             "cluster: some ranges still have too few voters after {} s; this node serves, but no "
-            "other node must stop or lose its disk now (`skald ctl ranges` shows the voters)",
+            "other node may stop or lose its disk now (`skald ctl ranges` shows the voters)",
             kWaitForVotersUs / 1'000'000);
         return true;
       }
