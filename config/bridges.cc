@@ -49,6 +49,7 @@ class BridgeFaults {
       check_addresses(bridge);
       check_topics(bridge);
       check_tls(bridge);
+      check_state_topic(bridge.state_topic);
       if (!bridge.tenant.empty() && !is_tenant_key(bridge.tenant)) {
         add("tenant", "must be a tenant's name: letters, digits, _, - and .");
       }
@@ -93,7 +94,15 @@ class BridgeFaults {
     }
     if (bridge.tls) return;
     if (!bridge.ca_file.empty()) add("ca_file", "needs tls = true");
+    if (!bridge.ca_dir.empty()) add("ca_dir", "needs tls = true");
     if (!bridge.certificate_file.empty()) add("certificate_file", "needs tls = true");
+  }
+
+  void check_state_topic(const std::string& topic) {
+    if (has_wildcard(topic)) add("state_topic", "must not hold + or #");
+    if (topic.starts_with('$') && !topic.starts_with("$SYS/broker/connection/")) {
+      add("state_topic", "must not begin with $, except with $SYS/broker/connection/");
+    }
   }
 
   const Options& options_;

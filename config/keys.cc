@@ -364,14 +364,19 @@ constexpr Key kKeys[] = {
    "password at the other broker; empty = none", {}},
   {"bridge", "tls", in_bridge<&B::tls>, 0, 1, "", "connect with TLS", {}},
   {"bridge", "ca_file", in_bridge<&B::ca_file>, 0, kMaxPath, "",
-   "PEM file of the authorities that sign the other broker's certificate; empty = those that the "
-   "system trusts", {}},
+   "PEM file of the authorities that sign the other broker's certificate; empty, and no "
+   "`ca_dir` = those that the system trusts", {}},
+  {"bridge", "ca_dir", in_bridge<&B::ca_dir>, 0, kMaxPath, "",
+   "folder of such authorities, one a file, prepared with `openssl rehash`", {}},
   {"bridge", "certificate_file", in_bridge<&B::certificate_file>, 0, kMaxPath, "",
    "PEM file of the certificate that this bridge shows; empty = none", {}},
   {"bridge", "key_file", in_bridge<&B::key_file>, 0, kMaxPath, "",
    "PEM file of its private key; empty = in `certificate_file`", {}},
   {"bridge", "check_host", in_bridge<&B::check_host>, 0, 1, "",
    "the certificate of the other broker must be for the host in `addresses`", {}},
+  {"bridge", "clean_start", in_bridge<&B::clean_start>, 0, 1, "",
+   "the other broker keeps no session, so its messages do not wait while the link is down; those "
+   "of this node still wait", {}},
   {"bridge", "session_expiry_s", in_bridge<&B::session_expiry_s>, 1, 4'294'967'295, "s",
    "how long both brokers keep messages for the bridge while it is not connected", {}},
   {"bridge", "keep_alive_s", in_bridge<&B::keep_alive_s>, 5, 65535, "s",
@@ -382,8 +387,16 @@ constexpr Key kKeys[] = {
    "Mosquitto takes no more than 20 by default", {}},
   {"bridge", "retry_max_s", in_bridge<&B::retry_max_s>, 1, 3600, "s",
    "longest pause between two attempts to connect; the first is about a second", {}},
+  {"bridge", "set_aside_after", in_bridge<&B::set_aside_after>, 0, 1000, "",
+   "a message or filter is given up when the other broker has closed so many connections with "
+   "nothing else in flight; 0 = never", {}},
+  {"bridge", "outgoing_retain", in_bridge<&B::outgoing_retain>, 0, 1, "",
+   "messages to the other broker keep RETAIN; false for a broker that refuses it", {}},
   {"bridge", "tell_remote", in_bridge<&B::tell_remote>, 0, 1, "",
    "publish the state at the other broker, too, as Mosquitto's bridges do", {}},
+  {"bridge", "state_topic", in_bridge<&B::state_topic>, 0, 65535, "",
+   "topic of the state (1 or 0, retained) at both brokers; empty = "
+   "`$SYS/broker/connection/NAME/state`, at the other broker with the client id as NAME", {}},
 
   {"log", "level", in<kLog, &G::level>, 0, 0, "",
    "least important level that is written", kLevels},

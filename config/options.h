@@ -175,14 +175,19 @@ struct BridgeOptions {
   std::string password;
   bool tls = false;
   std::string ca_file;
+  std::string ca_dir;
   std::string certificate_file;
   std::string key_file;
   bool check_host = true;
-  std::uint32_t session_expiry_s = 30 * 86'400;
+  bool clean_start = false;
+  std::uint32_t session_expiry_s = 24 * 86'400;  // Artemis ends longer sessions at once
   std::uint16_t keep_alive_s = 60;
   std::uint16_t max_inflight = 20;  // Mosquitto ends a 3.1.1 connection with more of QoS 2
   std::uint32_t retry_max_s = 30;
+  std::uint16_t set_aside_after = 5;  // 0: never
+  bool outgoing_retain = true;
   bool tell_remote = false;
+  std::string state_topic;  // empty: below $SYS/broker/connection/
 
   bool operator==(const BridgeOptions&) const = default;
 };

@@ -25,6 +25,9 @@ std::set<std::string> files_of(const config::Options& options) {
     files.insert({listener.certificate_file, listener.key_file, listener.client_ca_file,
                   listener.revoked_file});
   }
+  for (const config::BridgeOptions& bridge : options.bridges) {
+    files.insert({bridge.ca_file, bridge.ca_dir, bridge.certificate_file, bridge.key_file});
+  }
   files.erase("");
   return files;
 }

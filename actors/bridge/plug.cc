@@ -33,6 +33,7 @@ void Plug::connect(const config::BridgeOptions& options, const std::string& addr
   if (options.tls) {
     // Read each time: certificates are renewed.
     auto trust = net::load_trust({.ca_file = options.ca_file,
+                                  .ca_dir = options.ca_dir,
                                   .certificate_file = options.certificate_file,
                                   .key_file = options.key_file});
     if (!trust) return fail(trust.error().message);

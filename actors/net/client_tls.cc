@@ -2,9 +2,34 @@
 
 #include <openssl/err.h>
 
+#include <filesystem>
+#include <system_error>
+
 #include "actors/net/tls_files.h"
 
 namespace skald::actors::net {
+namespace {
+
+Status load_trusted(const TrustFiles& files, SSL_CTX* context) {
+  if (files.ca_file.empty() && files.ca_dir.empty()) SSL_CTX_set_default_verify_paths(context);
+  if (!files.ca_file.empty()) {
+    if (Status readable = check_readable("ca_file", files.ca_file); !readable) return readable;
+    if (SSL_CTX_load_verify_file(context, files.ca_file.c_str()) != 1) {
+      return tls_failure("ca_file", files.ca_file, "holds no certificate in PEM format");
+    }
+  }
+  if (files.ca_dir.empty()) return {};
+  // OpenSSL opens the folder only during a handshake, and then just finds no authority.
+  std::error_code error;
+  const std::filesystem::directory_iterator entries(files.ca_dir, error);
+  if (error) return Error{"ca_dir " + files.ca_dir + ": " + error.message()};
+  if (SSL_CTX_load_verify_dir(context, files.ca_dir.c_str()) != 1) {
+    return tls_failure("ca_dir", files.ca_dir, "cannot be used");
+  }
+  return {};
+}
+
+}  // namespace
 
 Result<std::shared_ptr<SSL_CTX>> load_trust(const TrustFiles& files) {
   ERR_clear_error();
@@ -14,13 +39,7 @@ Result<std::shared_ptr<SSL_CTX>> load_trust(const TrustFiles& files) {
   SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
   SSL_CTX_set_options(context, SSL_OP_NO_COMPRESSION | SSL_OP_IGNORE_UNEXPECTED_EOF);
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER, nullptr);
-  if (files.ca_file.empty()) {
-    SSL_CTX_set_default_verify_paths(context);
-  } else if (const Status readable = check_readable("ca_file", files.ca_file); !readable) {
-    return readable.error();
-  } else if (SSL_CTX_load_verify_locations(context, files.ca_file.c_str(), nullptr) != 1) {
-    return tls_failure("ca_file", files.ca_file, "holds no certificate in PEM format");
-  }
+  if (const Status loaded = load_trusted(files, context); !loaded) return loaded.error();
   if (files.certificate_file.empty()) return made;
   const Status loaded = load_identity(files.certificate_file, files.key_file, context);
   if (!loaded) return loaded.error();

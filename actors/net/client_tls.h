@@ -11,7 +11,8 @@
 namespace skald::actors::net {
 
 struct TrustFiles {
-  std::string ca_file;           // empty: the authorities that the system trusts
+  std::string ca_file;           // empty, and no ca_dir: the authorities that the system trusts
+  std::string ca_dir;            // authorities under the names that `openssl rehash` gives them
   std::string certificate_file;  // empty: none is shown
   std::string key_file;          // empty: in certificate_file
 };

@@ -268,11 +268,12 @@ void Bridge::on_connack(Side side, const codec::Frame& frame, std::uint64_t now_
 
 void Bridge::on_remote(const codec::Connack& connack, std::uint64_t now_ms) {
   dialect_proven_ = true;
-  links_[Side::remote] = {.version = dialects_[dialect_].version,
-                          .fresh = !connack.session_present,
-                          .max_packet = connack.maximum_packet_size.value_or(codec::kMaxVarint + 5),
-                          .max_qos = connack.maximum_qos.value_or(codec::QoS::exactly_once),
-                          .retains = connack.retain_available.value_or(true)};
+  links_[Side::remote] = {
+      .version = dialects_[dialect_].version,
+      .fresh = !connack.session_present,
+      .max_packet = connack.maximum_packet_size.value_or(codec::kMaxVarint + 5),
+      .max_qos = connack.maximum_qos.value_or(codec::QoS::exactly_once),
+      .retains = settings_.options.outgoing_retain && connack.retain_available.value_or(true)};
   receive_maximum_ = connack.receive_maximum.value_or(65535);
   keep_alive_s_ = connack.server_keep_alive_s.value_or(settings_.options.keep_alive_s);
   enter(Phase::calling_local, now_ms + kAnswerMs);

@@ -43,13 +43,13 @@ codec::Connect hello_to_remote(const Settings& settings, const Dialect& dialect)
   codec::Connect connect;
   connect.version = dialect.version;
   connect.bridge = dialect.bridge_bit;
-  connect.clean_start = false;
+  connect.clean_start = options.clean_start;
   connect.keep_alive_s = options.keep_alive_s;
   connect.client_id = settings.remote_client_id();
   if (!options.user.empty()) connect.user_name = options.user;
   if (!options.password.empty()) connect.password = options.password;
   if (options.tell_remote) connect.will = down_at(settings.remote_state_topic());
-  connect.session_expiry_s = options.session_expiry_s;
+  connect.session_expiry_s = options.clean_start ? 0 : options.session_expiry_s;
   connect.receive_maximum = std::min(options.max_inflight, settings.receive_maximum);
   connect.maximum_packet_size = settings.max_packet_size;
   return connect;

@@ -7,7 +7,8 @@
 namespace skald::bridge {
 namespace {
 
-std::string state_topic(const std::string& name) {
+std::string state_topic(const config::BridgeOptions& options, const std::string& name) {
+  if (!options.state_topic.empty()) return options.state_topic;
   return std::string(topic::kBridgeStates) + name + "/state";
 }
 
@@ -24,7 +25,9 @@ Settings Settings::of(const config::BridgeOptions& options, const config::MqttOp
   return made;
 }
 
-std::string Settings::local_state_topic() const { return state_topic(options.name); }
-std::string Settings::remote_state_topic() const { return state_topic(remote_client_id()); }
+std::string Settings::local_state_topic() const { return state_topic(options, options.name); }
+std::string Settings::remote_state_topic() const {
+  return state_topic(options, remote_client_id());
+}
 
 }  // namespace skald::bridge

@@ -29,7 +29,7 @@ BOOST_AUTO_TEST_CASE(both_sessions_are_persistent_and_nothing_comes_back) {
   const codec::Connect& remote = *world.brokers[Side::remote].hello;
   BOOST_TEST(remote.client_id == "cloud");
   BOOST_TEST(!remote.clean_start);
-  BOOST_TEST(remote.session_expiry_s == 30U * 86'400);
+  BOOST_TEST(remote.session_expiry_s == 24U * 86'400);
   BOOST_TEST(world.brokers[Side::local].hello->client_id == "$bridge/cloud");
   const auto& here = world.brokers[Side::local].subscriptions;
   const auto& there = world.brokers[Side::remote].subscriptions;

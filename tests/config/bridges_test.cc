@@ -41,6 +41,14 @@ BOOST_AUTO_TEST_CASE(what_is_no_topic_is_refused) {
   }
 }
 
+BOOST_AUTO_TEST_CASE(keys_that_could_not_work_are_refused) {
+  const std::string bridge = "[[bridge]]\nname = 'b'\naddresses = ['far']\ntopics = ['x']\n";
+  for (const char* line : {"ca_dir = '/ca'", "state_topic = 'a/#'", "state_topic = '$SYS/b'"}) {
+    BOOST_TEST(!testing::load_text(bridge + line).ok(), line);
+  }
+  BOOST_TEST(testing::load_text(bridge + "tls = true\nca_dir = '/ca'\nstate_topic = 'a/b'").ok());
+}
+
 BOOST_AUTO_TEST_CASE(a_password_is_not_printed) {
   const Result<Loaded> loaded = testing::load_text(
       "[[bridge]]\nname = 'b'\naddresses = ['far']\ntopics = ['x']\npassword = 'geheim'\n");
