@@ -66,12 +66,12 @@ template <class Schema, class Read>
 auto read_message(std::string_view bytes, Read read) -> decltype(read(typename Schema::Reader())) {
   constexpr std::size_t kWord = sizeof(capnp::word);
   if (bytes.size() % kWord != 0) return Error{"a frame of a peer: not whole"};
-  std::vector<capnp::word> aligned;  // slices of strings may begin anywhere
+  std::vector<std::uint64_t> aligned;  // slices of strings may begin anywhere
   const auto* words = reinterpret_cast<const capnp::word*>(bytes.data());
   if (reinterpret_cast<std::uintptr_t>(bytes.data()) % kWord != 0) {
     aligned.resize(bytes.size() / kWord);
-    std::memcpy(static_cast<void*>(aligned.data()), bytes.data(), bytes.size());
-    words = aligned.data();
+    std::memcpy(aligned.data(), bytes.data(), bytes.size());
+    words = reinterpret_cast<const capnp::word*>(aligned.data());
   }
   capnp::ReaderOptions options;
   // Each field is read once or twice. The default, 64 MB, is less than the largest MQTT packet.
