@@ -41,16 +41,22 @@ enum class ClientCertificate : std::uint8_t { no, optional, required };
 enum class UserFrom : std::uint8_t { connect, common_name, dns_name, email, uri };
 
 /// Whether a listener lets clients in that do not log in: as `[mqtt] allow_anonymous` says; always;
-/// or always, and every client is anonymous there, whatever name and password it sends.
-enum class Anonymous : std::uint8_t { standard, allow, always };
+/// always, and every client is anonymous there, whatever name and password it sends; or like that,
+/// and its clients may do everything in the default tenant, whatever the ACL file says.
+enum class Anonymous : std::uint8_t { standard, allow, always, unrestricted };
+
+/// The users of this machine that may connect to a unix socket: all, or the node's user and group.
+enum class SocketAccess : std::uint8_t { everyone, group };
 
 /// One `[[listener]]`: an address that accepts MQTT clients, or "localhost", which is two.
 struct Listener {
   std::string bind = "localhost";
   std::uint16_t port = 1883;
   std::uint32_t backlog = 1024;
+  SocketAccess socket_access = SocketAccess::everyone;
   Protocol protocol = Protocol::tcp;
   bool proxy = false;
+  bool forwarded_for = false;
   std::string proxy_from = "127.0.0.0/8 ::1";
   std::string certificate_file;
   std::string key_file;
@@ -113,6 +119,7 @@ struct AuthOptions {
   std::uint32_t remember_logins_s = 86'400;
   ForeignSession foreign_session = ForeignSession::refuse;
   std::string token_file;
+  std::string token_jwks_url;
   std::string token_issuer;
   std::string token_audience;
   std::string token_user = "sub";
@@ -229,6 +236,8 @@ struct ClusterOptions {
   std::string certificate_file;  // with the two others, or none
   std::string key_file;
   std::string authority_file;
+  std::string revoked_file;
+  bool trusted_network = false;
   std::vector<std::string> balancer_libraries;  // balancers/skald_balancer.h
 
   bool operator==(const ClusterOptions&) const = default;
