@@ -26,7 +26,7 @@ void ClusterActor::remove(std::uint64_t asker, NodeId id) {
   removing.count = removals_.all().size();
   removing.who = std::move(who);
   removing.answer.asker = asker;
-  removing.answer.answer.emplace<admin::Done>(after_removal());
+  removing.answer.answer.emplace<admin::Done>().text = after_removal();
 }
 
 /// In words for the operator; empty: it can be removed.

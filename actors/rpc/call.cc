@@ -88,7 +88,7 @@ kj::Promise<void> Call::open(Channel channel) {
 kj::Promise<void> Call::opened(Channel channel, schema::Gate::OpenResults::Reader answer) {
   if (answer.getRefused().size() > 0) return kj::READY_NOW;  // calls have crossed
   if (channel == Channel::control && !peer_->pairing().answered(pair_)) return kj::READY_NOW;
-  peer_->attach(channel, pair_, kj::mv(connection_), answer.getLink());
+  peer_->adopt(channel, pair_, kj::mv(connection_), answer.getLink());
   if (channel == Channel::control) return connect(Channel::bulk);
   pair_ = 0;
   return kj::READY_NOW;

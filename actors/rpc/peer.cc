@@ -151,8 +151,8 @@ schema::Link::Client Peer::serve(Channel channel, std::uint64_t pair) {
   return kj::heap<LinkServer>(*this, channel, pair);
 }
 
-void Peer::attach(Channel channel, std::uint64_t pair, kj::Own<Connection> connection,
-                  schema::Link::Client link) {
+void Peer::adopt(Channel channel, std::uint64_t pair, kj::Own<Connection> connection,
+                 schema::Link::Client link) {
   if (pairing_.pair() != pair) {
     loop().discard(kj::mv(connection));
     return;

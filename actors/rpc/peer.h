@@ -66,8 +66,8 @@ class Peer final : public KjPinned, private kj::TaskSet::ErrorHandler {
   /// The object that they call on a connection of `pair`.
   schema::Link::Client serve(Channel channel, std::uint64_t pair);
   /// A connection of the current pair; with the second one the node is connected.
-  void attach(Channel channel, std::uint64_t pair, kj::Own<Connection> connection,
-              schema::Link::Client link);
+  void adopt(Channel channel, std::uint64_t pair, kj::Own<Connection> connection,
+             schema::Link::Client link);
   /// Ends `pair` if it is the current one.
   void lose(std::uint64_t pair, const std::string& reason);
 

@@ -69,7 +69,7 @@ class Switchboard::GateServer final : public schema::Gate::Server {
       return kj::READY_NOW;
     }
     context.getResults().setLink(peer.serve(channel, pair));
-    peer.attach(channel, pair, kj::mv(found->second.connection), params.getLink());
+    peer.adopt(channel, pair, kj::mv(found->second.connection), params.getLink());
     board_.hello_changed_ = true;  // there is one member more to tell of
     board_.guests_.erase(found);
     return kj::READY_NOW;

@@ -155,7 +155,7 @@ void InboxReplica::set_leads(bool leads) {
   if (std::exchange(leads_, leads) == leads) return;
   for (const auto& [tenant, held] : told_) {
     each_difference(leads ? Held{} : held, leads ? held : Held{},
-                    [&](config::TenantKey total, std::int64_t difference) {
+                    [this, &tenant = tenant](config::TenantKey total, std::int64_t difference) {
                       store().node().usage.led(tenant, total, difference);
                     });
   }
