@@ -28,13 +28,14 @@ Result<ApiToken> read_api_token(std::string_view entry) {
   const bool is_name =
       !name.empty() && name.size() <= kNameMax && std::ranges::all_of(name, is_plain);
   if (!is_name) return Error{"must begin with a name without spaces"};
-  if (role != name_of(Role::read) && role != name_of(Role::operate)) {
-    return Error{"the role of \"" + std::string(name) + "\" must be read or operate"};
+  const auto named = std::ranges::find(kRoleNames, role);
+  if (named == kRoleNames.end()) {
+    return Error{"the role of \"" + std::string(name) + "\" must be read, watch or operate"};
   }
   if (rest.size() != kHashDigits || !std::ranges::all_of(rest, is_digit)) {
     return Error{"\"" + std::string(name) + "\" needs the hash that `skald token` prints"};
   }
-  return ApiToken{std::string(name), role == name_of(Role::read) ? Role::read : Role::operate,
+  return ApiToken{std::string(name), static_cast<Role>(named - kRoleNames.begin()),
                   std::string(rest)};
 }
 

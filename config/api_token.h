@@ -4,6 +4,8 @@
 // enough.
 #pragma once
 
+#include <array>
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -12,8 +14,10 @@
 
 namespace skald::config {
 
-/// With `read`, a token asks questions. With `operate`, it also gives commands.
-enum class Role : std::uint8_t { read, operate };
+/// Each role includes those before it. With `read`, a token asks questions, but sees no payloads.
+/// With `watch`, it sees payloads and follows live messages. With `operate`, it gives commands.
+enum class Role : std::uint8_t { read, watch, operate };
+inline constexpr std::array<std::string_view, 3> kRoleNames = {"read", "watch", "operate"};
 
 struct ApiToken {
   std::string name;  ///< for the log
@@ -21,7 +25,7 @@ struct ApiToken {
   std::string hash;  ///< SHA-256 of the token, 64 hexadecimal digits in lower case
 };
 
-constexpr std::string_view name_of(Role role) { return role == Role::read ? "read" : "operate"; }
+constexpr std::string_view name_of(Role role) { return kRoleNames[static_cast<std::size_t>(role)]; }
 
 Result<ApiToken> read_api_token(std::string_view entry);
 std::string entry_of(const ApiToken& token);

@@ -30,6 +30,15 @@ constexpr std::pair<std::string_view, std::string_view> kKeysReadAtStart[] = {
     {"log", "file"},
 };
 
+/// Keys of `[cluster]` that a reload applies, unless it would switch TLS on or off.
+constexpr std::string_view kNodeTlsKeys[] = {"certificate_file", "key_file", "authority_file",
+                                             "revoked_file"};
+
+bool is_of_node_tls(const Key& key) {
+  return key.section == "cluster" &&
+         std::ranges::find(kNodeTlsKeys, key.name) != std::end(kNodeTlsKeys);
+}
+
 bool read_at_start(const Key& key) {
   const std::pair name(key.section, key.name);
   return std::find(std::begin(kSections), std::end(kSections), key.section) !=
@@ -40,6 +49,13 @@ bool read_at_start(const Key& key) {
 
 }  // namespace
 
+bool keeps_node_tls(const Options& running, const Options& wanted) {
+  const auto has_it = [](const ClusterOptions& one) {
+    return one.port != 0 && !one.certificate_file.empty();
+  };
+  return has_it(running.cluster) && has_it(wanted.cluster);
+}
+
 std::vector<std::string> waiting_for_restart(const Options& running, const Options& wanted) {
   std::vector<std::string> lines;
   const std::size_t old_count = running.listeners.size();
@@ -49,7 +65,7 @@ std::vector<std::string> waiting_for_restart(const Options& running, const Optio
                     ")");
   }
   for (const Key& key : keys()) {
-    if (!read_at_start(key)) continue;
+    if (!read_at_start(key) || (is_of_node_tls(key) && keeps_node_tls(running, wanted))) continue;
     const std::size_t count =
         std::min(count_of(running, key.section), count_of(wanted, key.section));
     for (std::size_t i = 0; i < count; ++i) {

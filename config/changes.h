@@ -15,4 +15,7 @@ namespace skald::config {
 /// keys holds a secret.
 std::vector<std::string> waiting_for_restart(const Options& running, const Options& wanted);
 
+/// Nodes talk TLS by both configurations, so a reload takes the certificate files of `wanted`.
+bool keeps_node_tls(const Options& running, const Options& wanted);
+
 }  // namespace skald::config

@@ -31,6 +31,7 @@ class Check {
            "a node of a cluster needs a [node] data_dir; without one, restarting the nodes one "
            "after the other would lose everything");
     }
+    if (errors_.empty()) check_exposure();
     if (errors_.empty()) warn();
   }
 
@@ -62,7 +63,11 @@ class Check {
         {"key_file", cluster_.key_file},
         {"authority_file", cluster_.authority_file}};
     const auto is_set = [](const auto& file) { return !file.second.empty(); };
-    if (std::none_of(std::begin(files), std::end(files), is_set)) return;
+    if (std::none_of(std::begin(files), std::end(files), is_set)) {
+      if (cluster_.revoked_file.empty()) return;
+      return fail("revoked_file", quoted(cluster_.revoked_file),
+                  "has no effect without certificate_file");
+    }
     for (const auto& [key, path] : files) {
       if (path.empty()) fail(key, "\"\"", "TLS between nodes needs all three files");
     }
@@ -95,15 +100,18 @@ class Check {
     }
   }
 
-  void warn() {
+  /// Without TLS, any program that reaches the port is taken for a node and gets all data.
+  void check_exposure() {
     const std::string& bind = cluster_.bind.empty() ? cluster_.host : cluster_.bind;
-    const bool open = bind != kLocalhost && !is_loopback(bind);
-    if (open && cluster_.certificate_file.empty()) {
-      loaded_.warnings.push_back(
-          "[cluster] port " + std::to_string(cluster_.port) + " on " + bind +
-          " neither encrypts nor asks for certificates (see `skald cert`): let only the cluster's "
-          "nodes reach it");
-    }
+    if (bind == kLocalhost || is_loopback(bind)) return;
+    if (!cluster_.certificate_file.empty() || cluster_.trusted_network) return;
+    fail(cluster_.bind.empty() ? "host" : "bind", quoted(bind),
+         "without TLS, anybody who reaches port " + std::to_string(cluster_.port) +
+             " there can join the cluster and read all messages; give the nodes certificates "
+             "(`skald cert`), or set trusted_network = true if only they can reach the port");
+  }
+
+  void warn() {
     const auto is_far = [](const std::string& text) {
       const std::string host = parse_endpoint(text, 1)->host;
       return host != kLocalhost && !is_loopback(host);

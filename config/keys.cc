@@ -101,9 +101,12 @@ constexpr Key kKeys[] = {
   {"listener", "proxy", in_listener<&Listener::proxy>, 0, 1, "",
    "each connection begins with a PROXY header (version 1 or 2) that names the client's address",
    {}},
+  {"listener", "forwarded_for", in_listener<&Listener::forwarded_for>, 0, 1, "",
+   "an HTTP proxy before this WebSocket listener sets X-Forwarded-For, whose last entry is the "
+   "client's address", {}},
   {"listener", "proxy_from", in_listener<&Listener::proxy_from>, 0, 4096, "",
-   "networks of the proxies that are believed, also in X-Forwarded-For; others are refused when "
-   "`proxy` is set", {}},
+   "networks of the proxies that are believed with `proxy` or `forwarded_for`; with `proxy`, "
+   "others are refused", {}},
   {"listener", "certificate_file", in_listener<&Listener::certificate_file>, 0, kMaxPath, "",
    "PEM file of the server's certificate and those that lead to its authority; SIGHUP reads it "
    "anew", {}},
@@ -114,7 +117,8 @@ constexpr Key kKeys[] = {
   {"listener", "client_ca_file", in_listener<&Listener::client_ca_file>, 0, kMaxPath, "",
    "PEM file of the authorities that sign clients' certificates", {}},
   {"listener", "revoked_file", in_listener<&Listener::revoked_file>, 0, kMaxPath, "",
-   "PEM file of their revocation lists; empty = none", {}},
+   "PEM file of their revocation lists; SIGHUP reads it anew and disconnects the clients that it "
+   "revokes; empty = none", {}},
   {"listener", "user_from", in_listener<&Listener::user_from>, 0, 0, "",
    "the user name: that of CONNECT, or the one in the client's certificate (common name, or first "
    "subject alternative name of a kind), which needs no password", kUserFrom},
@@ -259,7 +263,8 @@ constexpr Key kKeys[] = {
   {"admin", "key_file", in<kAdmin, &D::key_file>, 0, kMaxPath, "",
    "PEM file of the private key; empty = in `certificate_file`", {}},
   {"admin", "tokens", in<kAdmin, &D::tokens>, 0, 100, "NAME ROLE HASH",
-   "who may use the page and the API; `skald token` makes an entry, ROLE is read or operate", {}},
+   "who may use the page and the API; `skald token` makes an entry, ROLE is read, watch or "
+   "operate", {}},
   {"admin", "sys_interval_s", in<kAdmin, &D::sys_interval_s>, 0, 3600, "s",
    "how often `$SYS/broker/...` topics are updated; 0 = no such topics", {}},
   {"admin", "tenant", in<kAdmin, &D::tenant>, 0, 64, "",
@@ -289,6 +294,11 @@ constexpr Key kKeys[] = {
    "private key of `certificate_file`", {}},
   {"cluster", "authority_file", in<kCluster, &C::authority_file>, 0, kMaxPath, "",
    "certificate of the authority that signs the certificates of the cluster's nodes", {}},
+  {"cluster", "revoked_file", in<kCluster, &C::revoked_file>, 0, kMaxPath, "",
+   "PEM file of the authority's revocation lists, made by `skald cert`; SIGHUP reads it anew and "
+   "disconnects the nodes that it revokes; empty = none", {}},
+  {"cluster", "trusted_network", in<kCluster, &C::trusted_network>, 0, 1, "",
+   "only the cluster's nodes can reach `port`, so it may listen beyond loopback without TLS", {}},
   {"cluster", "balancer_libraries", in<kCluster, &C::balancer_libraries>, 0, 8, "path",
    "shared libraries with balancers of your own; see balancers/skald_balancer.h", {}},
 

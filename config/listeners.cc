@@ -29,6 +29,7 @@ class Faults {
       check_address(listener);
       check_tls(listener);
       check_clients(listener);
+      check_forwarded_for(listener);
       if (const auto networks = Networks::parse(listener.proxy_from); !networks) {
         add("proxy_from", networks.error().message);
       }
@@ -81,6 +82,17 @@ class Faults {
     if (!listener.client_ca_file.empty()) add("client_ca_file", kNotAsked);
     if (!listener.revoked_file.empty()) add("revoked_file", kNotAsked);
     if (listener.user_from != UserFrom::connect) add("user_from", kNotAsked);
+  }
+
+  void check_forwarded_for(const Listener& listener) {
+    if (!listener.forwarded_for) return;
+    if (!has_websocket(listener.protocol)) {
+      add("forwarded_for", "has no effect without protocol = \"ws\" or \"wss\"");
+    } else if (listener.proxy) {
+      add("forwarded_for",
+          "cannot go with `proxy`: a proxy that sends PROXY headers passes on the X-Forwarded-For "
+          "that its client has written");
+    }
   }
 
   const Options& options_;

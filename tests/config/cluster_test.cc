@@ -56,6 +56,7 @@ BOOST_AUTO_TEST_CASE(a_node_of_a_cluster) {
   const Result<Loaded> loaded = load_text(
       kNode +
       "env = 'Prod'\nhost = 'node1'\nseed_endpoints = ['node1:8900', 'node2:8900']\n"
+      "trusted_network = true\n"
       "[store.dist]\nvoter_count = 3\n[store.inbox]\nvoter_count = 5\nlearner_count = 1\n");
   BOOST_REQUIRE(loaded.ok());
   const Options& options = loaded->options;
@@ -82,6 +83,11 @@ BOOST_AUTO_TEST_CASE(what_does_not_fit_together_is_refused) {
       {kNode + "host = 'a:1'", "host = \"a:1\": must be an address or a DNS name"},
       {kNode + "bind = '1.2.3.4/8'", "bind = \"1.2.3.4/8\": must be"},
       {kNode + "key_file = 'a.key'", "certificate_file = \"\": TLS between nodes needs all three"},
+      {kNode + "revoked_file = 'r'", "revoked_file = \"r\": has no effect without certificate_f"},
+      {kNode + "host = 'node1'", "node.toml:5: [cluster] host = \"node1\": without TLS, anybody"},
+      {kNode + "bind = '0.0.0.0'",
+       "bind = \"0.0.0.0\": without TLS, anybody who reaches port 8900"},
+      {kNode + "bind = '::'", "or set trusted_network = true"},
       {kNode + "domain_name = 'x/y'", "domain_name = \"x/y\": must be a DNS name"},
       {kNode + "[store.dist]\nvoter_count = 2", "node.toml:6: [store.dist] voter_count = 2: must"},
       {kNode + "[admin]\nport = 8900", "[cluster] port = 8900: is that of [admin]"},
@@ -97,7 +103,8 @@ BOOST_AUTO_TEST_CASE(what_does_not_fit_together_is_refused) {
 
 BOOST_AUTO_TEST_CASE(what_an_operator_should_know) {
   BOOST_TEST(outcome(kNode) == "");
-  BOOST_TEST(contains(outcome(kNode + "host = 'node1'"), "8900 on node1 neither encrypts nor"));
+  BOOST_TEST(outcome(kNode + "host = 'node1'\ntrusted_network = true") == "");
+  BOOST_TEST(outcome(kNode + "host = 'node1'\nbind = '127.0.0.1'") == "");
   BOOST_TEST(outcome(kNode + "host = 'node1'\ncertificate_file = 'a'\nkey_file = 'b'\n"
                              "authority_file = 'c'") == "");
   BOOST_TEST(

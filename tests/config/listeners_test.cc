@@ -40,6 +40,12 @@ BOOST_AUTO_TEST_CASE(listeners) {
       {tls + "revoked_file = 'r'",
        "revoked_file = \"r\": has no effect without client_certificate"},
       {tls + "user_from = 'uri'", "user_from = \"uri\": has no effect without client_certificate"},
+      {"protocol = 'ws'\nforwarded_for = true", "loaded"},
+      {"forwarded_for = true",
+       "forwarded_for = true: has no effect without protocol = \"ws\" or \"wss\""},
+      {"protocol = 'ws'\nforwarded_for = true\nproxy = true",
+       "forwarded_for = true: cannot go with `proxy`: a proxy that sends PROXY headers passes on "
+       "the X-Forwarded-For that its client has written"},
       {"proxy_from = '10.0.0.0/33'", "proxy_from = \"10.0.0.0/33\": not a network: 10.0.0.0/33"},
       {"bind = '/s'\n[[listener]]\nbind = '/s'", "bind = \"/s\": another listener uses this path"},
       {"bind = '/s'\n[[listener]]\nbind = '/t'", "loaded"},

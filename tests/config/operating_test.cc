@@ -96,7 +96,8 @@ BOOST_AUTO_TEST_CASE(tokens_of_the_api_have_a_name_a_role_and_a_hash) {
   BOOST_TEST(changes("", "[admin]\ntokens = ['ops read " + hash + "']").empty());
   const std::string place = "node.toml:2: [admin] tokens: ";
   BOOST_TEST(tokens(" read " + hash) == place + "must begin with a name without spaces");
-  BOOST_TEST(tokens("ops admin " + hash) == place + "the role of \"ops\" must be read or operate");
+  BOOST_TEST(tokens("ops admin " + hash) ==
+             place + "the role of \"ops\" must be read, watch or operate");
   for (const std::string& wrong : {std::string("secret"), hash + "a", std::string(64, 'A')}) {
     BOOST_TEST(tokens("ops read " + wrong) ==
                place + "\"ops\" needs the hash that `skald token` prints");
