@@ -17,6 +17,7 @@ namespace {
 
 using Key = std::unique_ptr<EVP_PKEY, FreeBy<EVP_PKEY_free>>;
 using Paper = std::unique_ptr<X509, FreeBy<X509_free>>;
+using List = std::unique_ptr<X509_CRL, FreeBy<X509_CRL_free>>;
 using Memory = std::unique_ptr<BIO, FreeBy<BIO_free_all>>;
 
 constexpr std::size_t kMaxCommonName = 64;  // RFC 5280, ub-common-name
@@ -31,6 +32,13 @@ std::string text_of(BIO* memory) {
   char* data = nullptr;
   const long size = BIO_get_mem_data(memory, &data);
   return {data, static_cast<std::size_t>(size)};
+}
+
+/// Null if the text holds none.
+template <class Owner, class Read>
+Owner from_pem(const std::string& text, Read read) {
+  const Memory memory(BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));
+  return Owner(read(memory.get(), nullptr, nullptr, nullptr));
 }
 
 bool extend(X509* paper, X509* issuer, int what, const char* value) {
@@ -72,6 +80,18 @@ Result<Certificate> signed_by(X509* paper, EVP_PKEY* key, EVP_PKEY* authority) {
   return Certificate{text_of(certificate.get()), text_of(private_key.get())};
 }
 
+Status add_to_list(X509_CRL* list, X509* paper, ASN1_TIME* now) {
+  X509_REVOKED* entry = nullptr;
+  if (X509_CRL_get0_by_cert(list, &entry, paper) == 1) return {};
+  entry = X509_REVOKED_new();
+  if (entry != nullptr && X509_REVOKED_set_serialNumber(entry, X509_get_serialNumber(paper)) == 1 &&
+      X509_REVOKED_set_revocationDate(entry, now) == 1 && X509_CRL_add0_revoked(list, entry) == 1) {
+    return {};
+  }
+  X509_REVOKED_free(entry);
+  return failed();
+}
+
 }  // namespace
 
 Result<Certificate> make_authority(int days) {
@@ -93,12 +113,8 @@ Result<Certificate> make_node_certificate(const Certificate& authority, const st
   if (common_name.size() > kMaxCommonName) {
     return Error{common_name + ": longer than the 64 bytes that a certificate can hold"};
   }
-  const Memory certificate(BIO_new_mem_buf(authority.certificate.data(),
-                                           static_cast<int>(authority.certificate.size())));
-  const Memory private_key(
-      BIO_new_mem_buf(authority.key.data(), static_cast<int>(authority.key.size())));
-  const Paper issuer(PEM_read_bio_X509(certificate.get(), nullptr, nullptr, nullptr));
-  const Key issuer_key(PEM_read_bio_PrivateKey(private_key.get(), nullptr, nullptr, nullptr));
+  const auto issuer = from_pem<Paper>(authority.certificate, PEM_read_bio_X509);
+  const auto issuer_key = from_pem<Key>(authority.key, PEM_read_bio_PrivateKey);
   const Key key(EVP_EC_gen("P-256"));
   if (issuer == nullptr || issuer_key == nullptr || key == nullptr) return failed();
   const Paper paper = blank(common_name, key.get(), days);
@@ -112,6 +128,38 @@ Result<Certificate> make_node_certificate(const Certificate& authority, const st
     return failed();
   }
   return signed_by(paper.get(), key.get(), issuer_key.get());
+}
+
+Result<std::string> make_revocation_list(const Certificate& authority, const std::string& before,
+                                         const std::string& revoked) {
+  const auto issuer = from_pem<Paper>(authority.certificate, PEM_read_bio_X509);
+  const auto key = from_pem<Key>(authority.key, PEM_read_bio_PrivateKey);
+  if (issuer == nullptr || key == nullptr) return failed();
+  const List list =
+      before.empty() ? List(X509_CRL_new()) : from_pem<List>(before, PEM_read_bio_X509_CRL);
+  if (list == nullptr || (!before.empty() && X509_CRL_verify(list.get(), key.get()) != 1)) {
+    return Error{"the revocation list in this folder is damaged, or of another authority"};
+  }
+  const std::unique_ptr<ASN1_TIME, FreeBy<ASN1_TIME_free>> now(X509_gmtime_adj(nullptr, 0));
+  X509_CRL_set_version(list.get(), X509_CRL_VERSION_2);
+  X509_CRL_set_issuer_name(list.get(), X509_get_subject_name(issuer.get()));
+  X509_CRL_set1_lastUpdate(list.get(), now.get());
+  X509_CRL_set1_nextUpdate(list.get(), X509_get0_notAfter(issuer.get()));
+  if (!revoked.empty()) {
+    const auto paper = from_pem<Paper>(revoked, PEM_read_bio_X509);
+    if (paper == nullptr || X509_verify(paper.get(), key.get()) != 1 ||
+        X509_cmp(paper.get(), issuer.get()) == 0) {
+      return Error{"this is no certificate of a node of this authority"};
+    }
+    if (Status added = add_to_list(list.get(), paper.get(), now.get()); !added)
+      return added.error();
+  }
+  const Memory text(BIO_new(BIO_s_mem()));
+  if (X509_CRL_sign(list.get(), key.get(), EVP_sha256()) == 0 ||
+      PEM_write_bio_X509_CRL(text.get(), list.get()) != 1) {
+    return failed();
+  }
+  return text_of(text.get());
 }
 
 }  // namespace skald::tools

@@ -1,4 +1,4 @@
-// Makes certificates by which the nodes of a cluster know each other (actors/rpc/node_tls.h).
+// Makes certificates by which the nodes of a cluster know each other (actors/rpc/tls_stream.h).
 #pragma once
 
 #include <string>
@@ -18,5 +18,10 @@ Result<Certificate> make_authority(int days);
 /// For the node that calls itself `node` in `node.name`, in `env`.
 Result<Certificate> make_node_certificate(const Certificate& authority, const std::string& env,
                                           const std::string& node, int days);
+/// The authority's revocation list, with the entries of the list `before` (empty: there is none)
+/// and the certificate `revoked` (empty: none). All as PEM. It is valid for as long as the
+/// authority.
+Result<std::string> make_revocation_list(const Certificate& authority, const std::string& before,
+                                         const std::string& revoked);
 
 }  // namespace skald::tools

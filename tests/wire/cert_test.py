@@ -5,7 +5,7 @@ import subprocess
 
 import harness
 from auth_test import OWN
-from harness import check, equal, folder, main
+from harness import check, equal, folder, have, main
 
 
 def cert(place, *arguments):
@@ -49,9 +49,9 @@ def test_nodes_know_each_other_by_their_certificates():
         place = os.path.join(parent, "certificates")
         code, out, error = cert(place, "--env", "Prod", "node1", "node2")
         equal((code, error), (0, ""))
-        check("certificate_file = \"node1.pem\"" in out, out)
+        check("certificate_file = \"node1.pem\"" in out and "env = \"Prod\"" in out, out)
         equal(sorted(os.listdir(place)), ["authority.key", "authority.pem", "node1.key",
-                                          "node1.pem", "node2.key", "node2.pem"])
+                                          "node1.pem", "node2.key", "node2.pem", "revoked.pem"])
         for name in ("authority.key", "node1.key"):
             equal(os.stat(os.path.join(place, name)).st_mode & 0o777, 0o600, name)
         equal(talk(place, "node1", "node2"), ["Prod/node2", "Prod/node1"])
@@ -78,6 +78,28 @@ def test_no_file_is_replaced_and_names_must_fit():
             check(reason in error, error)
         check(cert(place, "--days", "0", "node2")[0] != 0, "no days")
         check(cert(place)[0] != 0, "no node")
+
+
+@OWN
+def test_revocation_lists_are_those_of_openssl():
+    with folder() as place, folder() as other:
+        equal(cert(place, "node1", "node2", "node3")[0], 0)
+        equal(cert(other, "node1")[0], 0)
+
+        def valid():
+            return [name for name in ("node1", "node2", "node3") if subprocess.run(
+                [have("openssl"), "verify", "-crl_check", "-CAfile", "authority.pem", "-CRLfile",
+                 "revoked.pem", f"{name}.pem"], cwd=place, capture_output=True, check=False,
+                timeout=60).returncode == 0]
+        equal(valid(), ["node1", "node2", "node3"])
+        for name in ("node3", "node1", "node3"):
+            equal(cert(place, "--revoke", os.path.join(place, f"{name}.pem"))[0], 0, name)
+        equal(cert(place, "node4")[0], 0, "a later node leaves the list as it is")
+        for wrong in (f"{other}/node1.pem", f"{place}/authority.pem", f"{place}/node2.key"):
+            code, _, error = cert(place, "--revoke", wrong)
+            check(code == 1 and f"{wrong} is not revoked" in error, error)
+        check(cert(place, "--revoke", f"{place}/node2.pem", "node5")[0] != 0, "both at once")
+        equal(valid(), ["node2"])
 
 
 if __name__ == "__main__":
