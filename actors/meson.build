@@ -18,7 +18,7 @@ if get_option('fail_points')
 endif
 actors_lib = static_library('skald_actors', fail_point_sources,
   files('acceptor.cc', 'admin/admin_actor.cc', 'admin/admin_gathering.cc',
-        'admin/tenant_limits.cc',
+        'admin/known_tenants.cc', 'admin/tenant_limits.cc',
         'admin/console_certificate.cc', 'admin/console_client.cc', 'admin/console_door.cc',
         'admin/console_gateway.cc', 'admin/console_system.cc', 'admin/errand_run.cc',
         'admin/own_parts.cc', 'bridge/bridge_actor.cc', 'bridge/bridges.cc', 'bridge/lookup.cc',

@@ -28,6 +28,11 @@ class Published {
     version = version_.load(std::memory_order_relaxed);
     return current_;
   }
+  /// Null: none was published yet.
+  std::shared_ptr<const T> newest() const {
+    std::uint64_t none = 0;
+    return newer(none);
+  }
 
  private:
   std::atomic<std::uint64_t> version_{0};

@@ -21,8 +21,11 @@ constexpr std::size_t kRandomBytes = 32;
 
 CLI::App* add_token_command(CLI::App& app, TokenArguments& arguments) {
   CLI::App* token = app.add_subcommand("token", "make a token for a node's page and HTTP API");
-  token->add_option("--role", arguments.role, "read: look only; operate: also give commands")
-      ->check(CLI::IsMember({"read", "operate"}))
+  token
+      ->add_option("--role", arguments.role,
+                   "read: look, without payloads; watch: also payloads and live messages; operate: "
+                   "also give commands")
+      ->check(CLI::IsMember({"read", "watch", "operate"}))
       ->capture_default_str();
   token->add_option("name", arguments.name, "who or what uses it, for the log")->required();
   return token;

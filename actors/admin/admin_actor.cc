@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "actors/admin/codec.h"
+#include "actors/admin/known_tenants.h"
 #include "actors/admin/tenant_limits.h"
 #include "actors/cluster/limit_settings.h"
 #include "actors/fail_points.h"
@@ -340,6 +341,9 @@ void AdminActor::set_limit(std::uint64_t asker, admin::SetLimit command) {
 /// The acceptor serves the other end of the socket pair like a bridge's.
 void AdminActor::run_errand(std::uint64_t asker, const std::string& tenant, admin::Errand errand) {
   if (!may_be_tenant(tenant)) return answer(asker, admin::Refused{"this is no tenant's name"});
+  if (const Status known = check_tenant_may_exist(tenant, node_); !known) {
+    return answer(asker, admin::Refused{known.error().message});
+  }
   int ends[2];
   if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends) != 0) {
     return answer(asker, admin::Refused{"the node has no file descriptor left"});

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 #include <map>
-#include <set>
 #include <utility>
 
+#include "actors/admin/known_tenants.h"
 #include "config/keys.h"
 #include "config/limits.h"
 
@@ -29,13 +29,6 @@ config::TenantSettings settings_of(const Tables& tables, const std::string& tena
   return found == tables.end() ? config::TenantSettings() : found->second;
 }
 
-/// The newest value; null: none was published yet.
-template <class T>
-std::shared_ptr<const T> now(const Published<T>& published) {
-  std::uint64_t any = 0;
-  return published.newer(any);
-}
-
 /// Of all nodes, by tenant and total.
 using Used = std::map<std::pair<std::string, TenantKey>, std::uint64_t>;
 
@@ -45,7 +38,7 @@ Used used_by_all(NodeState& node) {
     used[{one.tenant, one.total}] = one.used_by_all;
   }
   // Their range limits them, so nobody else counts them.
-  if (const auto retained = now(node.retained_use)) {
+  if (const auto retained = node.retained_use.newest()) {
     for (const auto& [tenant, use] : *retained) {
       used[{tenant, TenantKey::total_retain_topics}] = use.messages;
       used[{tenant, TenantKey::total_retain_message_space_bytes}] = use.bytes;
@@ -54,31 +47,16 @@ Used used_by_all(NodeState& node) {
   return used;
 }
 
-/// Tells whether there is such a tenant, as far as this node knows.
-Status check_tenant(const std::string& tenant, const TenantRules& rules, const NodeState& node) {
-  std::set<std::string> all{std::string(auth::kDefaultTenant)};
-  if (const auto seen = now(node.retained_use)) {
-    for (const auto& [name, use] : *seen) all.insert(name);
-  }
-  for (const TenantOptions& one : rules.tables) all.insert(one.name);
-  const bool may_come = auth::is_tenant_name(tenant) && rules.users->may_be_vouched(tenant, "");
-  if (all.contains(tenant) || rules.users->has_tenant(tenant) || may_come) return {};
-  std::string names;
-  for (const std::string& one : all) names += (names.empty() ? "" : ", ") + one;
-  return Error{"there is no tenant \"" + config::escaped(tenant) +
-               "\"; those with a table or with clients are: " + names};
-}
-
 }  // namespace
 
 admin::Answer list_limits(const admin::ListLimits& question, NodeState& node) {
-  const auto rules = now(node.tenant_rules);
+  const auto rules = node.tenant_rules.newest();
   if (!rules) return admin::Refused{"this node does not serve yet"};
   if (!question.tenant.empty()) {
-    const Status known = check_tenant(question.tenant, *rules, node);
+    const Status known = check_tenant_may_exist(question.tenant, node);
     if (!known) return admin::Refused{known.error().message};
   }
-  const auto published = now(node.limit_changes);
+  const auto published = node.limit_changes.newest();
   const tenant::Changes changes = published ? *published : tenant::Changes{};
   const Tables configured = by_name(rules->tables);
   Tables in_force = by_name(tenant::with_changes(rules->tables, changes));
@@ -116,9 +94,7 @@ admin::Answer list_limits(const admin::ListLimits& question, NodeState& node) {
 
 Status check_limit(admin::SetLimit& command, const NodeState& node) {
   if (command.tenant.empty()) command.tenant = auth::kDefaultTenant;
-  const auto rules = now(node.tenant_rules);
-  if (!rules) return Error{"this node does not serve yet"};
-  if (Status known = check_tenant(command.tenant, *rules, node); !known) return known;
+  if (Status known = check_tenant_may_exist(command.tenant, node); !known) return known;
   const Result<TenantKey> limit = tenant::find_limit(command.name);
   if (!limit) return limit.error();
   if (command.value.empty()) return {};

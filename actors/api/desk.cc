@@ -11,6 +11,7 @@
 #include "actors/api/arguments.h"
 #include "actors/api/openapi.h"
 #include "actors/api/token_hash.h"
+#include "mqtt/topic/topic.h"
 
 namespace skald::api {
 
@@ -60,7 +61,33 @@ Result<admin::Question> read(const Operation& operation, const Request& request)
   } else if (!request.body.empty()) {
     if (const Status body = add_json(request.body, arguments); !body) return body.error();
   }
-  return question_of(operation, arguments);
+  Result<admin::Question> question = question_of(operation, arguments);
+  if (const auto* follow = question ? std::get_if<admin::FollowTopic>(&*question) : nullptr) {
+    const topic::Filter filter = topic::parse_filter(follow->filter);
+    if (!filter.ok()) return Error{"this is no topic filter"};
+    if (filter.shared()) {
+      return Error{
+          "a stream would take messages away from the members of the group; leave out "
+          "$share/GROUP/"};
+    }
+  }
+  return question;
+}
+
+Response forbidden(const config::ApiToken& token, const Operation& operation) {
+  return error_response(403, "forbidden",
+                        "the token \"" + token.name + "\" has the role " +
+                            std::string(config::name_of(token.role)) + "; this needs " +
+                            std::string(config::name_of(operation.role)));
+}
+
+void drop_payloads(admin::Answer& answer) {
+  if (auto* queue = std::get_if<admin::Queue>(&answer)) {
+    for (admin::QueuedMessage& message : queue->messages) message.payload.clear();
+  }
+  if (auto* retained = std::get_if<admin::Retained>(&answer)) {
+    for (admin::RetainedMessage& message : retained->messages) message.payload.clear();
+  }
 }
 
 }  // namespace
@@ -72,11 +99,14 @@ void Desk::set_tokens(const std::vector<std::string>& tokens) {
   }
 }
 
-/// Looks at all tokens, and compares hashes in constant time.
 const config::ApiToken* Desk::token_of(const Request& request) const {
   const std::string_view header = request.authorization;
   if (!equals_ignoring_case(header.substr(0, kBearer.size()), kBearer)) return nullptr;
-  const std::string hash = hash_of(header.substr(kBearer.size()));
+  return find(hash_of(header.substr(kBearer.size())));
+}
+
+/// Looks at all tokens, and compares hashes in constant time.
+const config::ApiToken* Desk::find(std::string_view hash) const {
   const config::ApiToken* found = nullptr;
   for (const config::ApiToken& token : tokens_) {
     if (CRYPTO_memcmp(token.hash.data(), hash.data(), hash.size()) == 0) found = &token;
@@ -85,8 +115,8 @@ const config::ApiToken* Desk::token_of(const Request& request) const {
 }
 
 Desk::Reply Desk::take(const Request& request) const {
-  const auto now = [](Response response, std::string asker = {}) {
-    return Reply{std::move(response), {}, nullptr, std::move(asker), {}};
+  const auto now = [](Response response, std::optional<config::ApiToken> token = std::nullopt) {
+    return Reply{std::move(response), {}, nullptr, std::move(token)};
   };
   const std::string_view id = std::string_view(request.path).substr(kRoot.size());
   const bool is_get = request.method == "GET" || request.method == "HEAD";
@@ -107,36 +137,39 @@ Desk::Reply Desk::take(const Request& request) const {
   const Operation* const operation = find_operation(id);
   if (operation == nullptr) {
     return now(error_response(404, "not_found", "no such operation; see /api/openapi.json"),
-               token->name);
+               *token);
   }
   if (is_get ? operation->method() != "GET" : operation->method() != request.method) {
-    return now(wrong_method(operation->method()), token->name);
+    return now(wrong_method(operation->method()), *token);
   }
-  if (token->role < operation->role) {
-    return now(error_response(403, "forbidden",
-                              "the token \"" + token->name +
-                                  "\" has the role read; this needs "
-                                  "operate"),
-               token->name);
-  }
+  if (token->role < operation->role) return now(forbidden(*token, *operation), *token);
   Result<admin::Question> question = read(*operation, request);
-  if (!question) {
-    return now(error_response(400, "bad_request", question.error().message), token->name);
-  }
-  return {{},
-          std::move(*question),
-          operation,
-          token->name,
-          "Skald-Role: " + std::string(config::name_of(token->role)) + "\r\n"};
+  if (!question) return now(error_response(400, "bad_request", question.error().message), *token);
+  return {{}, std::move(*question), operation, *token};
 }
 
-Response response_to(admin::Answer answer) {
+bool Desk::grants(std::string_view hash, config::Role role) const {
+  const config::ApiToken* const token = find(hash);
+  return token != nullptr && token->role >= role;
+}
+
+Response response_to(admin::Answer answer, config::Role role) {
   if (const auto* refused = std::get_if<admin::Refused>(&answer)) {
     return error_response(409, "refused", refused->reason);
   }
+  if (role < config::Role::watch) drop_payloads(answer);
   std::string text = admin::json_of(std::move(answer));
-  if (text.size() <= kAnswerMax) return json_response(200, std::move(text));
-  return error_response(409, "too_large", "the answer is too large; ask for fewer rows by `limit`");
+  if (text.size() > kAnswerMax) {
+    return error_response(409, "too_large",
+                          "the answer is too large; ask for fewer rows by `limit`");
+  }
+  Response response = json_response(200, std::move(text));
+  response.headers = role_header(role);
+  return response;
+}
+
+std::string role_header(config::Role role) {
+  return "Skald-Role: " + std::string(config::name_of(role)) + "\r\n";
 }
 
 Response error_response(int status, std::string_view code, std::string_view message) {

@@ -27,8 +27,7 @@ class Desk {
     std::optional<Response> response;         ///< absent: for the answer to `question`
     std::optional<admin::Question> question;  ///< for the admin actor
     const Operation* operation = nullptr;     ///< of the question
-    std::string asker;                        ///< name of the token, if it is valid
-    std::string headers;                      ///< for the response to the answer
+    std::optional<config::ApiToken> token;    ///< of the request, if it is valid
   };
 
   /// Entries of `[admin] tokens`, which are valid.
@@ -37,14 +36,21 @@ class Desk {
 
   /// Requires: the path begins with kRoot.
   Reply take(const Request& request) const;
+  /// Whether a token with this hash is there, with this role or a higher one. A stream that
+  /// outlasts a reload needs that.
+  bool grants(std::string_view hash, config::Role role) const;
 
  private:
   const config::ApiToken* token_of(const Request& request) const;
+  const config::ApiToken* find(std::string_view hash) const;
 
   std::vector<config::ApiToken> tokens_;
 };
 
-Response response_to(admin::Answer answer);
+/// For a token of this role: below `watch`, without payloads.
+Response response_to(admin::Answer answer, config::Role role);
+/// Tells the page the role of its token. With its line break.
+std::string role_header(config::Role role);
 /// {"error": {"code": ..., "message": ...}}
 Response error_response(int status, std::string_view code, std::string_view message);
 

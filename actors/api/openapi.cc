@@ -106,7 +106,7 @@ json_t* reference_to(const char* kind, std::string_view name) {
 
 /// Answers have schemas of their own, by the name of their operation; commands share one.
 std::string schema_name(const Operation& operation) {
-  return operation.role == config::Role::operate ? "done" : std::string(operation.id);
+  return operation.is_command() ? "done" : std::string(operation.id);
 }
 
 json_t* describe(const Operation& operation) {
@@ -120,11 +120,13 @@ json_t* describe(const Operation& operation) {
   for (const char* status : {"400", "401", "403", "409", "503"}) {
     json_object_set_new(responses, status, reference_to("responses", "error"));
   }
-  json_t* const about = json_pack("{s:o,s:o,s:[s],s:o}", "operationId", text(operation.id),
-                                  "summary", text(operation.summary), "tags",
-                                  operation.role == config::Role::read ? "questions" : "commands",
-                                  "responses", responses);
-  if (operation.role == config::Role::read) {
+  const std::string needs =
+      "The token needs at least the role " + std::string(config::name_of(operation.role)) + ".";
+  json_t* const about =
+      json_pack("{s:o,s:o,s:o,s:[s],s:o}", "operationId", text(operation.id), "summary",
+                text(operation.summary), "description", text(needs), "tags",
+                operation.is_command() ? "commands" : "questions", "responses", responses);
+  if (!operation.is_command()) {
     json_object_set_new(about, "parameters", query_parameters(operation));
   } else {
     json_object_set_new(
@@ -139,7 +141,7 @@ json_t* make_document() {
   json_t* const schemas = json_object();
   for (const Operation& operation : operations()) {
     const std::string path = "/api/" + std::string(operation.id);
-    const char* const method = operation.role == config::Role::read ? "get" : "post";
+    const char* const method = operation.is_command() ? "post" : "get";
     json_object_set_new(paths, path.c_str(), json_pack("{s:o}", method, describe(operation)));
     admin::Answer answer = operation.answer;
     json_object_set_new(schemas, schema_name(operation).c_str(),
@@ -158,7 +160,8 @@ json_t* make_document() {
   return json_pack("{s:s,s:{s:s,s:s,s:s},s:[{s:[]}],s:o,s:o}", "openapi", "3.0.3", "info", "title",
                    "Skald", "version", SKALD_VERSION, "description",
                    "Questions and commands for a node, and through it for its cluster. `skald "
-                   "token` makes a token; commands need the role operate.",
+                   "token` makes a token. Its role is read, watch (also payloads and live "
+                   "messages) or operate (also commands).",
                    "security", "token", "paths", paths, "components", components);
 }
 

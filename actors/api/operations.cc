@@ -25,15 +25,15 @@ std::vector<Operation> questions() {
       {"client", Role::read, admin::ShowClient{nobody, {}, kRows}, admin::ClientDetail{},
        "One client, its session and its subscriptions", "id"},
       {"queue", Role::read, admin::ShowQueue{nobody, 0, kRows}, admin::Queue{},
-       "The messages that wait for a client", "id"},
+       "The messages that wait for a client. For the role read, each `payload` is empty", "id"},
       {"route", Role::read, admin::ShowRoute{{}, {}, kRows}, admin::Route{},
        "Who gets a message on a topic, and by which way", "topic"},
       {"retained", Role::read, admin::ListRetained{{}, {}, {}, kRows}, admin::Retained{},
-       "Retained messages"},
-      {"messages", Role::read, admin::FollowTopic{}, admin::Retained{},
+       "Retained messages. For the role read, each `payload` is empty"},
+      {"messages", Role::watch, admin::FollowTopic{}, admin::Retained{},
        "Messages on topics that a filter matches, while they are published: server-sent events, "
        "each with a message as in `retained`. An event `left_out` has the number of messages that "
-       "were too many",
+       "were too many. No `$share/` filters, and only tenants that the node knows",
        "filter"},
       {"trace", Role::read, admin::ReadTrace{}, admin::Trace{},
        "What has happened to a client (`id`), or to messages on topics that a filter matches, "

@@ -15,13 +15,14 @@ namespace skald::api {
 
 struct Operation {
   std::string_view id;       ///< operationId, and behind "/api/" the path
-  config::Role role;         ///< questions: read, by GET; commands: operate, by POST
+  config::Role role;         ///< the least that a token needs
   admin::Question question;  ///< with the defaults of its parameters
   admin::Answer answer;      ///< of this kind
   std::string_view summary;
   std::string_view required{};  ///< parameters, separated by spaces
 
-  std::string_view method() const { return role == config::Role::read ? "GET" : "POST"; }
+  bool is_command() const { return role == config::Role::operate; }
+  std::string_view method() const { return is_command() ? "POST" : "GET"; }
 };
 
 std::span<const Operation> operations();

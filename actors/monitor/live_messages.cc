@@ -3,6 +3,7 @@
 #include <event2/buffer.h>
 
 #include <utility>
+#include <vector>
 
 #include "actors/admin/codec.h"
 #include "actors/clock.h"
@@ -21,6 +22,7 @@ struct LiveMessages::Stream {
   std::uint64_t number = 0;
   bufferevent* events = nullptr;
   admin::Follower follower;
+  std::string token_hash;
   std::uint64_t left_out = 0;
 
   ~Stream() { bufferevent_free(events); }
@@ -40,10 +42,10 @@ LiveMessages::LiveMessages(event_base* base, http::Server& server) : base_(base)
 LiveMessages::~LiveMessages() { streams_.clear(); }
 
 void LiveMessages::begin(std::uint64_t number, int fd, const admin::FollowTopic& question,
-                         std::string headers) {
+                         const config::ApiToken& token) {
   auto fresh = std::unique_ptr<Stream>(
       new Stream{this, number, bufferevent_socket_new(base_, fd, BEV_OPT_CLOSE_ON_FREE),
-                 admin::Follower(question, number), 0});
+                 admin::Follower(question, number), token.hash, 0});
   SKALD_ASSERT(fresh->events != nullptr);
   Stream& stream = *fresh;
   streams_[number] = std::move(fresh);
@@ -53,8 +55,16 @@ void LiveMessages::begin(std::uint64_t number, int fd, const admin::FollowTopic&
   server_.begin_stream(number,
                        {.type = "text/event-stream",
                         .text = std::make_shared<const std::string>(": messages follow\n\n"),
-                        .headers = std::move(headers)},
+                        .headers = api::role_header(token.role)},
                        [this, number] { streams_.erase(number); });
+}
+
+void LiveMessages::end_revoked(const api::Desk& desk) {
+  std::vector<std::uint64_t> revoked;
+  for (const auto& [number, stream] : streams_) {
+    if (!desk.grants(stream->token_hash, config::Role::watch)) revoked.push_back(number);
+  }
+  for (const std::uint64_t number : revoked) server_.end_stream(number);
 }
 
 void LiveMessages::on_read(bufferevent* events, void* self) noexcept {

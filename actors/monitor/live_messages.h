@@ -12,6 +12,7 @@
 #include <string>
 
 #include "actors/admin/follower.h"
+#include "actors/api/desk.h"
 #include "actors/http/server.h"
 
 namespace skald::actors {
@@ -28,7 +29,10 @@ class LiveMessages {
   bool has_room() const { return streams_.size() < kStreamsMax; }
   /// Answers the request `number` until its peer goes. Takes over `fd`, whose other end the
   /// acceptor serves.
-  void begin(std::uint64_t number, int fd, const admin::FollowTopic& question, std::string headers);
+  void begin(std::uint64_t number, int fd, const admin::FollowTopic& question,
+             const config::ApiToken& token);
+  /// Ends the streams whose tokens are gone, or have lost the role for them.
+  void end_revoked(const api::Desk& desk);
   /// Call this once a second: a reader hears something at least every 10 s.
   void tick();
 

@@ -94,11 +94,11 @@ caf::behavior Monitor::make_behavior() {
           [this](ApiAnswered& answered) {
             const auto question = questions_.extract(answered.number);
             if (question.empty() || !http_) return;
-            http::Response response = api::response_to(std::move(answered.answer));
-            response.headers += question.mapped().headers;
+            http::Response response =
+                api::response_to(std::move(answered.answer), question.mapped().role);
             http_->answer(answered.number, response);
           },
-          [this](const NewRules& rules) { desk_.set_tokens(rules.options->admin.tokens); },
+          [this](const NewRules& rules) { set_tokens(rules.options->admin.tokens); },
           [this](Stop) {
             close();
             return Stopped{"monitor"};

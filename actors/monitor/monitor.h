@@ -48,7 +48,7 @@ class Monitor final : public Pinned {
 
   struct OpenQuestion {
     std::uint64_t since_us = 0;
-    std::string headers;  // of the response
+    config::Role role = config::Role::read;  // of its token
   };
 
   void tick();
@@ -65,7 +65,8 @@ class Monitor final : public Pinned {
   std::optional<http::Response> answer(std::uint64_t number, const http::Request& request);
   std::optional<http::Response> ask(std::uint64_t number, const http::Request& request);
   std::optional<http::Response> follow(std::uint64_t number, const admin::FollowTopic& question,
-                                       std::string headers);
+                                       const config::ApiToken& token);
+  void set_tokens(const std::vector<std::string>& tokens);
   http::Response metrics_or_health(std::string_view path);
   NodeFacts facts(bool ready) const;
   /// Reasons why the node is not ready, one per line; empty when it is ready.

@@ -5,10 +5,10 @@
 #include <caf/send.hpp>
 #include <utility>
 
+#include "actors/admin/known_tenants.h"
 #include "actors/api/page.h"
 #include "actors/clock.h"
 #include "actors/monitor/monitor.h"
-#include "mqtt/topic/topic.h"
 
 namespace skald::actors {
 
@@ -26,18 +26,18 @@ std::optional<http::Response> Monitor::answer(std::uint64_t number, const http::
 /// Passes a question on to the admin actor.
 std::optional<http::Response> Monitor::ask(std::uint64_t number, const http::Request& request) {
   api::Desk::Reply reply = desk_.take(request);
-  if (!reply.asker.empty()) http_->trust(number);
+  if (reply.token) http_->trust(number);
   if (reply.response) return reply.response;
   if (questions_.size() >= kQuestionsMax) {
     return api::error_response(503, "busy", "this node answers other questions; ask again");
   }
-  if (reply.operation->role == config::Role::operate) {
-    spdlog::info("api: {} by the token \"{}\"", reply.operation->id, reply.asker);
+  if (reply.operation->role != config::Role::read) {
+    spdlog::info("api: {} by the token \"{}\"", reply.operation->id, reply.token->name);
   }
   if (const auto* follow = std::get_if<admin::FollowTopic>(&*reply.question)) {
-    return this->follow(number, *follow, std::move(reply.headers));
+    return this->follow(number, *follow, *reply.token);
   }
-  questions_[number] = {Clock::monotonic_us(), std::move(reply.headers)};
+  questions_[number] = {Clock::monotonic_us(), reply.token->role};
   send(node_.admin, ApiAsked{number, std::move(*reply.question)});
   return std::nullopt;
 }
@@ -45,10 +45,10 @@ std::optional<http::Response> Monitor::ask(std::uint64_t number, const http::Req
 /// The acceptor serves the other end of the socket pair like a bridge's.
 std::optional<http::Response> Monitor::follow(std::uint64_t number,
                                               const admin::FollowTopic& question,
-                                              std::string headers) {
+                                              const config::ApiToken& token) {
   if (!node_.all_up) return api::error_response(409, "refused", "this node does not serve yet");
-  if (topic::check_plain_filter(question.filter) != topic::Refusal::none) {
-    return api::error_response(400, "bad_request", "this is no topic filter");
+  if (const Status known = check_tenant_exists(question.tenant, node_); !known) {
+    return api::error_response(409, "refused", known.error().message);
   }
   int ends[2];
   if (!live_->has_room() ||
@@ -56,8 +56,13 @@ std::optional<http::Response> Monitor::follow(std::uint64_t number,
     return api::error_response(503, "busy", "others follow topics already; ask again later");
   }
   send(node_.acceptor, BridgeClient{ends[1], question.tenant});
-  live_->begin(number, ends[0], question, std::move(headers));
+  live_->begin(number, ends[0], question, token);
   return std::nullopt;
+}
+
+void Monitor::set_tokens(const std::vector<std::string>& tokens) {
+  desk_.set_tokens(tokens);
+  if (live_) live_->end_revoked(desk_);
 }
 
 }  // namespace skald::actors

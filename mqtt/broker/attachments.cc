@@ -8,6 +8,7 @@
 
 #include "mqtt/broker/connection.h"
 #include "mqtt/broker/guards.h"
+#include "mqtt/broker/tenant_limits.h"
 #include "mqtt/inbox/duel.h"
 
 namespace skald::broker {
@@ -76,7 +77,7 @@ void Attachments::submit(Connection& actor) {
   attach.quota.max_messages = limits.max_queued_messages;
   attach.quota.max_bytes = limits.max_queued_bytes;
   attach.quota.max_subscriptions = limits.max_subscriptions;
-  attach.may_connect = actor.counted || attaching.arrival.displaces();
+  attach.may_connect = TenantLimits::has_place(actor) || attaching.arrival.displaces();
   if (visit(actor, attach)) return;
   AttachWait wait{.session = actor.session_id, .name = attach.name};
   if (attach.expiry_s > 0) {  // it may turn out to be there already, and need no room
@@ -124,7 +125,8 @@ void Attachments::answered(const AttachWait& wait, const inbox::OperationResult&
   Connection& actor = *found->second.actor;
   if (result.result == inbox::Result::done) {
     actor.attached = true;
-    if (!std::exchange(actor.counted, true)) {  // in the place of the one that has gone
+    if (!TenantLimits::has_place(actor)) {  // in the place of the one that has gone
+      actor.counted = true;
       loop_.node.usage.add(wait.name.tenant, TenantKey::total_connections);
     }
     actor.incarnation = result.incarnation;

@@ -17,6 +17,8 @@ namespace {
 
 absl::string_view key(std::string_view tenant) { return {tenant.data(), tenant.size()}; }
 
+bool is_own(const Connection& actor) { return actor.identity()->credential == auth::kByNode; }
+
 }  // namespace
 
 /// Sessions point to the limits of their CONNECT, so these stay; equal ones are the same object.
@@ -50,7 +52,7 @@ const session::Limits& TenantLimits::of(std::string_view tenant) const {
 ReasonCode TenantLimits::enter(Connection& actor) {
   const std::string& tenant = actor.identity()->tenant;
   const ReasonCode reason = actor.session().use_limits(of(tenant));
-  if (reason != ReasonCode::success) return reason;
+  if (reason != ReasonCode::success || is_own(actor)) return reason;
   if (!loop_.node.usage.spend(tenant, TenantKey::total_connect_per_second, 1, loop_.now_ms)) {
     if (!actor.tried_again) {
       loop_.figures.refused(EventKind::out_of_tenant_resource, tenant, actor, "connect rate");
@@ -61,6 +63,8 @@ ReasonCode TenantLimits::enter(Connection& actor) {
   if (!actor.counted) actor.counted = loop_.node.usage.take(tenant, TenantKey::total_connections);
   return ReasonCode::success;
 }
+
+bool TenantLimits::has_place(const Connection& actor) { return actor.counted || is_own(actor); }
 
 void TenantLimits::renew(Session& session) {
   const session::Limits& before = session.limits();
@@ -79,10 +83,11 @@ void TenantLimits::leave(Connection& actor) {
 bool TenantLimits::take_subscription(const Session& session, bool shared) {
   tenant::Totals& usage = loop_.node.usage;
   const bool taken =
-      usage.spend(session.tenant(), TenantKey::total_transient_subscribe_per_second, 1,
-                  loop_.now_ms) &&
-      usage.take(session.tenant(), shared ? TenantKey::total_shared_subscriptions
-                                          : TenantKey::total_transient_subscriptions);
+      is_own(Connection::of(session)) ||
+      (usage.spend(session.tenant(), TenantKey::total_transient_subscribe_per_second, 1,
+                   loop_.now_ms) &&
+       usage.take(session.tenant(), shared ? TenantKey::total_shared_subscriptions
+                                           : TenantKey::total_transient_subscriptions));
   if (taken) {
     TenantFigures& figures = loop_.figures.of(session.tenant());
     ++figures.subscriptions;
@@ -98,6 +103,7 @@ void TenantLimits::give_back_subscription(const Session& session, bool shared) {
   TenantFigures& figures = loop_.figures.of(session.tenant());
   --figures.subscriptions;
   if (shared) --figures.shared;
+  if (is_own(Connection::of(session))) return;
   loop_.node.usage.give_back(session.tenant(), shared ? TenantKey::total_shared_subscriptions
                                                       : TenantKey::total_transient_subscriptions);
 }

@@ -2,7 +2,8 @@
 // tenant's connections and subscriptions, rates, and how far one message goes.
 //
 // A part of the loop's broker. Totals are counted for the whole node (TenantUsage); StoredLimits
-// limits the stored data of a tenant.
+// limits the stored data of a tenant. The node's own clients (bridges, commands and streams of
+// operators) take no places, so they neither keep the tenant's clients out nor are kept out.
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
@@ -32,6 +33,8 @@ class TenantLimits final : private dispatch::FanOutLimits {
   /// A client is known now: the limits of its tenant, and a place among its connections.
   codec::ReasonCode enter(Connection& actor);
   void leave(Connection& actor);
+  /// Whether the client has a place among the connections of its tenant, or needs none.
+  static bool has_place(const Connection& actor);
   /// After a reload, for a session that is connected.
   void renew(session::Session& session);
   /// True when the tenant has room for one more subscription.

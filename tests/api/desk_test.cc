@@ -13,10 +13,12 @@ namespace skald::api {
 namespace {
 
 const std::string kReader = "skald_reader";
+const std::string kWatcher = "skald_watcher";
 const std::string kOperator = "skald_operator";
 
 Desk desk_with_tokens() {
-  return Desk({"grafana read " + hash_of(kReader), "ops operate " + hash_of(kOperator)});
+  return Desk({"grafana read " + hash_of(kReader), "support watch " + hash_of(kWatcher),
+               "ops operate " + hash_of(kOperator)});
 }
 
 Request request(std::string method, std::string path, const std::string& token = {}) {
@@ -76,7 +78,7 @@ BOOST_AUTO_TEST_CASE(roles_decide_about_each_operation) {
   for (const Operation& one : operations()) {
     const std::string method(one.method());
     const std::string path = "/api/" + std::string(one.id);
-    const bool is_question = one.role == config::Role::read;
+    const bool is_question = !one.is_command();
     const auto asked = [&](const std::string& token) {
       Request full = request(method, path, token);
       full.query = arguments_of(one);
@@ -84,11 +86,13 @@ BOOST_AUTO_TEST_CASE(roles_decide_about_each_operation) {
     };
     BOOST_TEST(status_of(asked({})) == 401, one.id);
     BOOST_TEST(status_of(asked("skald_wrong")) == 401, one.id);
-    BOOST_TEST(status_of(asked(kReader)) == (is_question ? 0 : 403), one.id);
+    BOOST_TEST(status_of(asked(kReader)) == (is_question && one.id != "messages" ? 0 : 403),
+               one.id);
+    BOOST_TEST(status_of(asked(kWatcher)) == (is_question ? 0 : 403), one.id);
     const Desk::Reply reply = asked(kOperator);
     BOOST_REQUIRE_MESSAGE(reply.question.has_value(), one.id);
     BOOST_TEST(reply.question->index() == one.question.index());
-    BOOST_TEST(reply.asker == "ops");
+    BOOST_TEST(reply.token->name == "ops");
     const Request wrong = request(is_question ? "POST" : "GET", path, kOperator);
     BOOST_TEST(status_of(desk.take(wrong)) == 405, one.id);
   }
@@ -119,15 +123,33 @@ BOOST_AUTO_TEST_CASE(a_body_of_bytes_is_the_payload) {
 }
 
 BOOST_AUTO_TEST_CASE(answers_become_responses) {
-  const Response refused = response_to(admin::Refused{"no \"such\" client"});
+  const Response refused = response_to(admin::Refused{"no \"such\" client"}, config::Role::read);
   BOOST_TEST(refused.status == 409);
   BOOST_TEST(refused.text->find(R"("message": "no \"such\" client")") != std::string::npos);
   admin::Retained large;
   large.messages.resize(1000);
   for (auto& one : large.messages) one.topic = std::string(10'000, 'x');
-  BOOST_TEST(response_to(large).status == 409);
+  BOOST_TEST(response_to(large, config::Role::read).status == 409);
   large.messages.resize(10);
-  BOOST_TEST(response_to(large).status == 200);
+  BOOST_TEST(response_to(large, config::Role::read).status == 200);
+}
+
+/// By the fields of the answers, so that a new one with payloads cannot be forgotten.
+BOOST_AUTO_TEST_CASE(only_answers_that_are_redacted_have_payloads) {
+  const std::string& document = openapi_document();
+  std::size_t payloads = 0;
+  for (std::size_t at = 0; (at = document.find("\"payload\": {", at)) != std::string::npos; ++at) {
+    ++payloads;
+  }
+  BOOST_TEST(payloads == 4U);  // queue, retained, messages; and the parameter of publish
+  admin::Queue queue;
+  queue.messages.emplace_back().payload = "secret";
+  admin::Retained retained;
+  retained.messages.emplace_back().payload = "secret";
+  for (const admin::Answer& answer : {admin::Answer(queue), admin::Answer(retained)}) {
+    BOOST_TEST(response_to(answer, config::Role::read).text->find("secret") == std::string::npos);
+    BOOST_TEST(response_to(answer, config::Role::watch).text->find("secret") != std::string::npos);
+  }
 }
 
 BOOST_AUTO_TEST_CASE(the_document_has_every_operation) {

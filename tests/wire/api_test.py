@@ -35,12 +35,13 @@ class Served(Broker):
         self.more = more  # of the configuration
         self.more_admin, self.trust = admin, trust
         self.reader_token, reader = make_token("grafana", "read")
+        self.watcher_token, self.watcher_entry = make_token("support", "watch")
         self.token, operator = make_token("ops", "operate")
         self.place = folder()
         self.config = os.path.join(self.place.name, "node.toml")
         self.admin = free_ports(1)[0]
-        self.write([reader, operator])
-        self.reader_entry = reader
+        self.write([reader, self.watcher_entry, operator])
+        self.reader_entry, self.operator_entry = reader, operator
         super().__init__(arguments=("--config", self.config), wait=wait, **options)
         until(lambda: self.answers(200 if wait else 503), "the node answers")
 
@@ -89,7 +90,7 @@ class Served(Broker):
         return status, json.loads(text)
 
     def ask(self, operation, **parameters):
-        status, answer = self.call("GET", operation, self.reader_token, **parameters)
+        status, answer = self.call("GET", operation, self.watcher_token, **parameters)
         equal(status, 200, f"{operation}: {answer}")
         return answer
 
@@ -156,8 +157,9 @@ def test_each_operation_wants_a_token_of_its_role():
             equal((wrong[0], wrong[1]["error"]["code"]), (401, "unauthorized"), f"{name}, wrong")
             if name == "messages":
                 continue  # a stream: see below
-            status, answer = broker.call(method, name, broker.reader_token, **parameters)
-            equal(status, 200 if method == "GET" else 403, f"{name} with the role read: {answer}")
+            for lower in (broker.reader_token, broker.watcher_token):
+                status, answer = broker.call(method, name, lower, **parameters)
+                equal(status, 200 if method == "GET" else 403, f"{name}, a lower role: {answer}")
             status, answer = broker.call(method, name, broker.token, **parameters)
             check(status in (200, 409), f"{name} with the role operate: {status} {answer}")
             if status == 409:  # the node understands, and says why it does not do it
@@ -231,10 +233,11 @@ def test_questions_and_commands():
 class Stream:
     """Messages on topics, as they come."""
 
-    def __init__(self, broker, pattern):
+    def __init__(self, broker, pattern, token=None, **more):
         self.link = broker.link()
-        self.link.request("GET", "/api/messages?" + urllib.parse.urlencode({"filter": pattern}),
-                          headers={"Authorization": f"Bearer {broker.reader_token}"})
+        query = urllib.parse.urlencode({"filter": pattern, **more})
+        self.link.request("GET", "/api/messages?" + query,
+                          headers={"Authorization": f"Bearer {token or broker.watcher_token}"})
         self.answer = self.link.getresponse()
         self.status = self.answer.status
 

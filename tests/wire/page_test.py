@@ -77,6 +77,7 @@ def views(page, publisher, name):
     keep(page, f"{name}-ranges")
     page.run("location.hash = '#/topics?topic=home%2Fkitchen%2Ftemperature'")
     page.until("document.body.innerText.includes('sensor-kitchen')")
+    page.until("document.querySelector('.heading button')")
     page.run("document.querySelector('.heading button').click()")
     page.until("document.body.innerText.includes('No message yet')")
 
@@ -161,6 +162,10 @@ def test_tokens_that_may_not():
         page.run("location.hash = '#/client?tenant=default&id=dashboard'")
         page.until("document.querySelector('.facts')")
         check("End session" not in page.text(), "a reader sees no commands")
+        page.run("location.hash = '#/topics'")
+        page.until("document.body.innerText.includes('needs the role watch')")
+        check("home/kitchen/temperature" in page.text(), "a reader sees retained topics")
+        check("21.5" not in page.text() and "Follow" not in page.text(), "and no payloads")
 
 
 if __name__ == "__main__":

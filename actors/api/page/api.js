@@ -19,6 +19,7 @@ export class Refusal extends Error {
 
 /** The role of the token, as the last answer says. */
 let role = "read";
+export const mayWatch = () => role !== "read";
 export const mayOperate = () => role === "operate";
 
 export async function send(path, options = {}) {

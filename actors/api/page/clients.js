@@ -1,5 +1,5 @@
 // Clients with search, and one client with its session.
-import {ask, command, mayOperate} from "./api.js";
+import {ask, command, mayOperate, mayWatch} from "./api.js";
 import {confirm, el, empty, facts, notice, table, to} from "./dom.js";
 import {clientName, count, duration, nodeName, plural, size, time} from "./words.js";
 
@@ -106,7 +106,7 @@ function subscriptions(answer) {
 export function messages(rows, label, live = false) {
   return table([
     ["Topic", (one) => el("code", one.topic)],
-    ["Payload", (one) => el("code.payload", one.payload + (one.bytes > 256 ? " …" : ""))],
+    mayWatch() && ["Payload", (one) => el("code.payload", one.payload + (one.bytes > 256 ? " …" : ""))],
     ["Size", (one) => size(one.bytes), "number"],
     !live && ["QoS", (one) => one.qos, "number"],
     ["Received", (one) => time(one.received_ms), "time"],

@@ -1,5 +1,5 @@
 // One topic: who gets its messages, which one is kept, and what is published now.
-import {ask, command, mayOperate, send} from "./api.js";
+import {ask, command, mayOperate, mayWatch, send} from "./api.js";
 import {confirm, el, empty, notice, table, to} from "./dom.js";
 import {clientName, count, nodeName, plural} from "./words.js";
 import {messages, missing} from "./clients.js";
@@ -83,6 +83,9 @@ function live(topic, tenant, signal) {
     }).then(() => end("The node has ended this. Follow again to go on."),
       (error) => end(mine.signal.aborted ? "" : error.message));
   });
+  if (!mayWatch()) {
+    return el("section", el("h2", "Live messages"), empty("To see payloads and live messages, a token needs the role watch."));
+  }
   return el("section", el("div.heading", el("h2", "Live messages"), button), list);
 }
 
@@ -134,6 +137,7 @@ export function show(page, {topic = "", tenant = ""}, signal) {
   const error = el("div");
   const routes = el("div");
   const retained = el("div", empty("Asking the node …"));
+  const followed = el("div");
   const fail = (reason) => {
     if (!signal.aborted) error.replaceChildren(notice(reason.message, "bad"));
   };
@@ -143,6 +147,8 @@ export function show(page, {topic = "", tenant = ""}, signal) {
       ask("retained", {filter: topic || "#", tenant, limit: 50}, signal),
       topic && !hasWildcard(topic) ? ask("route", {topic, tenant, limit: 200}, signal) : null]);
     retained.replaceChildren(kept(retainedNow, topic || "#", tenant, load, fail));
+    // Only an answer tells the role of the token.
+    if (!followed.firstChild) followed.append(live(topic || "#", tenant, signal));
     if (route) {
       routes.replaceChildren(...[el("h2", "Who gets a message"), missing(route.scope, status),
         receivers(route, status, tenant)].filter(Boolean));
@@ -151,7 +157,6 @@ export function show(page, {topic = "", tenant = ""}, signal) {
       error.after(publisher(topic, tenant, () => load().catch(fail)));
     }
   };
-  page.append(error, routes, el("h2", topic ? "Retained" : "All retained messages"), retained,
-    live(topic || "#", tenant, signal));
+  page.append(error, routes, el("h2", topic ? "Retained" : "All retained messages"), retained, followed);
   load().catch(fail);
 }
