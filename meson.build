@@ -33,7 +33,6 @@ threads = dependency('threads')
 absl_hash = dependency('absl_flat_hash_map')
 capnp_dep = dependency('capnp')
 capnp_rpc = dependency('capnp-rpc')
-kj_tls = dependency('kj-tls')
 # capnp_compile: the command of a custom_target that makes NAME.capnp.h and NAME.capnp.c++.
 capnp_compile = [find_program('capnp'), 'compile', '-oc++:@OUTDIR@',
   '--src-prefix=@CURRENT_SOURCE_DIR@', '@INPUT@']

@@ -111,7 +111,7 @@ std::string escaped(std::string_view text) {
   return out;
 }
 
-void log_connection(const Accepted& from) {
+void log_connection(const broker::Peer& from) {
   if (!is_logged(LineLevel::notice)) return;
   thread_local ConnectionLines lines;
   const std::uint64_t second = Clock::monotonic_us() / 1'000'000;
@@ -124,8 +124,7 @@ void log_connection(const Accepted& from) {
     return;
   }
   ++lines.written;
-  spdlog::info("New connection from {}:{} on port {}.", from.from.address, from.from.port,
-               from.from.local_port);
+  spdlog::info("New connection from {}:{} on port {}.", from.address, from.port, from.local_port);
 }
 
 void ConnectionLog::accepted(mqtt::TimeMs now_ms, const broker::Connection& connection,
@@ -154,7 +153,8 @@ void ConnectionLog::ended(mqtt::TimeMs now_ms, const broker::Connection& connect
   const broker::Peer& from = connection.peer();
   const bool was_client = !session.tenant().empty();
   const EventKind kind = event_of(session.end(), was_client);
-  if (!is_logged(LineLevel::notice)) return events_.count(kind);
+  const LineLevel level = connection.was_probe() ? LineLevel::debug : LineLevel::notice;
+  if (!is_logged(level)) return events_.count(kind);
   const codec::Connect* refused = session.refused();
   const std::string& wished = refused != nullptr ? refused->client_id : session.client_id();
   const std::string id = wished.empty() ? "<unknown>" : escaped(wished);
@@ -166,7 +166,7 @@ void ConnectionLog::ended(mqtt::TimeMs now_ms, const broker::Connection& connect
         *session.end_message() == '\0' ? "" : std::string(" (") + session.end_message() + ")",
         user.empty() ? "" : " u'" + user + "'");
   };
-  events_.note(kind, LineLevel::notice, now_ms,
+  events_.note(kind, level, now_ms,
                {{"tenant", escaped(session.tenant())},
                 {"client_id", id},
                 {"address", from.address},

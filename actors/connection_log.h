@@ -21,7 +21,7 @@ namespace skald::actors {
 std::string escaped(std::string_view text);
 
 /// Logs a new connection, up to kLinesPerSecond a second. Call on the connection's loop.
-void log_connection(const Accepted& from);
+void log_connection(const broker::Peer& from);
 
 /// The events of one loop's broker: counts them, and writes them to the log.
 class ConnectionLog final : public broker::Journal {

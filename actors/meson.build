@@ -22,7 +22,8 @@ actors_lib = static_library('skald_actors', fail_point_sources,
         'admin/console_certificate.cc', 'admin/console_client.cc', 'admin/console_door.cc',
         'admin/console_gateway.cc', 'admin/console_system.cc', 'admin/errand_run.cc',
         'admin/own_parts.cc', 'bridge/bridge_actor.cc', 'bridge/bridges.cc', 'bridge/lookup.cc',
-        'bridge/plug.cc', 'capacity.cc', 'clock.cc', 'connection_log.cc', 'core_actors.cc',
+        'bridge/plug.cc', 'capacity.cc', 'certificates_in_force.cc',
+        'clock.cc', 'connection_log.cc', 'core_actors.cc',
         'gatekeeper.cc', 'http/client.cc', 'log_file.cc', 'logging.cc', 'loop/actor_card.cc',
         'loop/light_actor.cc', 'loop/loop.cc', 'loop/loop_survey.cc', 'loop/post_office.cc',
         'loop/remote_jobs.cc', 'loop/ticker.cc', 'monitor/events.cc', 'monitor/figures.cc',
@@ -51,4 +52,4 @@ stores_lib = static_library('skald_stores',
   dependencies: actors_dependencies)
 subdir('rpc')
 actors = declare_dependency(link_with: [actors_lib, stores_lib, rpc_lib, node_schema_lib],
-  dependencies: [actors_dependencies, gossip, capnp_rpc, kj_tls])
+  dependencies: [actors_dependencies, gossip, capnp_rpc])

@@ -15,6 +15,7 @@
 #include "actors/admin/admin_actor.h"
 #include "actors/bridge/bridges.h"
 #include "actors/capacity.h"
+#include "actors/certificates_in_force.h"
 #include "actors/cluster/membership.h"
 #include "actors/core_actors.h"
 #include "actors/entropy.h"
@@ -88,7 +89,7 @@ class Node {
     rules_.begin();
     log_warnings(state_.users->warnings());
     log_who_is_let_in(*state_.users, state_.options);
-    if (Status made = state_.listeners.make(state_.options); !made) return made;
+    if (Status made = certificates_.begin(); !made) return made;
     auto sockets = state_.listeners.open();
     if (!sockets) return sockets.error();
     auto admin = state_.listeners.open_admin();
@@ -99,7 +100,10 @@ class Node {
       // They can be opened. Clients that connect while this node waits are better off elsewhere.
       for (const net::ListeningSocket& socket : *sockets) net::close_listening(socket);
       start_monitor(std::move(*admin));
-      if (Status found = membership_.find(*control_loop_, *data_); !found) return found;
+      if (Status found = membership_.find(*control_loop_, *data_, certificates_.of_cluster());
+          !found) {
+        return found;
+      }
     }
     if (Status opened = open_stores(); !opened) return opened;
     if (!begin_life() || !wait_for_voters()) {
@@ -137,12 +141,10 @@ class Node {
       log_errors("reload: the old configuration is kept: ", users.error().message);
       return;
     }
-    auto certificates = state_.listeners.read_certificates();
-    if (!certificates) {
-      log_errors("reload: the old configuration is kept: ", certificates.error().message);
+    if (const Status renewed = certificates_.renew(config->options); !renewed) {
+      log_errors("reload: the old configuration is kept: ", renewed.error().message);
       return;
     }
-    state_.listeners.use(std::move(*certificates));
     log_warnings(config->warnings);
     log_waiting_for_restart(state_.options, config->options);
     const NewRules rules{std::move(*users),
@@ -249,7 +251,7 @@ class Node {
     watch_disk();
     membership_.watch_directory();
     rules_.look();
-    state_.listeners.warn_of_ends(static_cast<std::int64_t>(state_.clock.now_ms() / 1000));
+    certificates_.look();
     queue_watch_.look(state_.queue_memory);
     return core_.look([this](const MembersMet& members) { membership_.keep(members); },
                       [this](const NodesRemoved& removed) { membership_.keep(removed); });
@@ -279,9 +281,7 @@ class Node {
 
   /// Certificates may have been renewed while this node waited for its cluster.
   Result<std::vector<net::ListeningSocket>> open_again() {
-    auto certificates = state_.listeners.read_certificates();
-    if (!certificates) return certificates.error();
-    state_.listeners.use(std::move(*certificates));
+    if (Status renewed = certificates_.renew(state_.options); !renewed) return renewed.error();
     return state_.listeners.open();
   }
 
@@ -469,6 +469,7 @@ class Node {
   caf::actor acceptor_;
   caf::actor monitor_;
   std::uint64_t rules_version_ = 0;
+  CertificatesInForce certificates_{state_};
   DiskWatch disk_watch_;
   QueueWatch queue_watch_;
   CoreActors core_;

@@ -23,6 +23,7 @@
 #include "actors/clock.h"
 #include "actors/cluster/balancer_board.h"
 #include "actors/cluster/range_voters.h"
+#include "actors/net/expiries.h"
 #include "actors/net/listeners.h"
 #include "actors/published.h"
 #include "actors/queue_memory.h"
@@ -115,6 +116,7 @@ struct NodeState {
   BalancerBoard balancers;
   Published<admin::NodeFigures> figures;  // by the monitor, once a second
   admin::SocketCounters ctl;
+  net::Expiries expiries;  // of the certificates of listeners and cluster
   TenantUsage usage;
   Published<TenantRules> tenant_rules;  // by the main thread
   Published<tenant::Changes>

@@ -67,6 +67,13 @@ std::string common_name(const std::string& env, const std::string& node) {
   return env + "/" + node;
 }
 
+std::string judge_common_name(const std::string& certified, const Hello& theirs) {
+  const std::string expected = common_name(theirs.env, theirs.name);
+  if (certified == expected) return {};
+  return "its certificate is that of " + certified + ", expected " + expected +
+         " by its [cluster] env and [node] name";
+}
+
 std::vector<Difference> differences(const Hello& ours, const Hello& theirs) {
   std::vector<Difference> found;
   if (ours.accounts_digest != theirs.accounts_digest) {

@@ -63,6 +63,8 @@ bool takes_time_of(const Hello& ours, const Hello& theirs);
 inline constexpr char kNodeDnsName[] = "node.skald";
 /// "Test/node1"
 std::string common_name(const std::string& env, const std::string& node);
+/// Why a certificate with the common name `certified` is not that of this node; empty: it is.
+std::string judge_common_name(const std::string& certified, const Hello& theirs);
 
 /// A difference that an operator should know of, although the nodes talk.
 struct Difference {

@@ -46,12 +46,13 @@ std::vector<std::string> lines_of(const std::vector<landscape::KnownNode>& nodes
 
 }  // namespace
 
-Status Membership::find(Loop& control, store::DataDirectory& data) {
+Status Membership::find(Loop& control, store::DataDirectory& data, std::shared_ptr<SSL_CTX> tls) {
   data_ = &data;
   node_.members = nodes_of(data.members());
   node_.removed = nodes_of(data.removed());
   if (Status opened = directory_.emplace(node_, data).open(); !opened) return opened;
-  auto network = open_network(system_, node_.options, node_.life.node, node_.clock, node_.counters);
+  auto network = open_network(system_, node_.options, node_.life.node, node_.clock, node_.counters,
+                              std::move(tls));
   if (!network) return network.error();
   network_ = std::move(*network);
   node_.network = network_.get();

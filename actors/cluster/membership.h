@@ -4,6 +4,8 @@
 // Used from the main thread only, by a node with a `[cluster]` section.
 #pragma once
 
+#include <openssl/ssl.h>
+
 #include <caf/actor_system.hpp>
 #include <memory>
 #include <optional>
@@ -26,8 +28,8 @@ class Membership {
       : system_(system), node_(node), core_(core) {}
 
   /// Opens the network and returns when it is known to which cluster this node belongs, however
-  /// long that takes. `control`: where the cluster actor runs.
-  Status find(Loop& control, store::DataDirectory& data);
+  /// long that takes. `control`: where the cluster actor runs. `tls`: null for none.
+  Status find(Loop& control, store::DataDirectory& data, std::shared_ptr<SSL_CTX> tls);
   /// From now on the directory belongs to the cluster, and others may know.
   Status settle();
   /// Keeps names and addresses, so that operators can name a lost node after a restart of this one.

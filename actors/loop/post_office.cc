@@ -327,7 +327,6 @@ void PostOffice::accept(const AcceptedSockets& accepted) {
     const caf::actor made =
         spawn_pinned<ConnectionActor, caf::hidden + caf::lazy_init>(loop(), *this, socket);
     auto* session = static_cast<ConnectionActor*>(caf::actor_cast<caf::abstract_actor*>(made));
-    if (!socket.from.bridge_tenant) log_connection(socket);
     session->start();
     broker_.add(session->connection());
   }

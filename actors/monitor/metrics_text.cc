@@ -477,7 +477,7 @@ std::string metrics_text(const NodeSummary& summary, const NodeFacts& facts) {
   out.counter("skald_connections_refused_total", "at the limit, or not from a proxy",
               facts.connections_refused);
   out.begin("skald_certificate_expires_seconds",
-            "when a listener's certificate expires, since 1970", false);
+            "when a certificate of a listener or of the cluster expires, since 1970", false);
   for (const auto& [file, ends_s] : facts.certificates) {
     out.number({{"file", file}}, static_cast<double>(ends_s));
   }

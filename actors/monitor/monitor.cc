@@ -343,8 +343,8 @@ NodeFacts Monitor::facts(bool ready) const {
   facts.uptime_s = (Clock::monotonic_us() - started_us_) / kUsPerSecond;
   facts.connections_refused = node_.connections_refused;
   facts.connections_max = node_.connections_max;
-  for (const net::Listeners::End& end : node_.listeners.ends()) {
-    facts.certificates.emplace_back(end.file, end.at_s);
+  for (const net::Expiry& expiry : node_.expiries.all()) {
+    facts.certificates.emplace_back(expiry.file, expiry.at_s);
   }
   facts.ready = ready;
   facts.disk_full = node_.disk_full;

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <ctime>
 
+#include "actors/net/revocation.h"
 #include "actors/net/tls_files.h"
 #include "config/base/free_by.h"
 
@@ -18,18 +19,13 @@ namespace {
 using Certificate = std::unique_ptr<X509, FreeBy<X509_free>>;
 using File = std::unique_ptr<BIO, FreeBy<BIO_free_all>>;
 
-std::int64_t seconds_of(const ASN1_TIME* time) {
-  std::tm parts{};
-  return ASN1_TIME_to_tm(time, &parts) == 1 ? timegm(&parts) : 0;
-}
-
 /// A client checks the whole chain, so the first certificate that expires ends the service.
 void read_end(Certificates& read) {
   const File file(BIO_new_file(read.file.c_str(), "r"));
   while (file) {
     const Certificate one(PEM_read_bio_X509(file.get(), nullptr, nullptr, nullptr));
     if (!one) break;
-    const std::int64_t ends_s = seconds_of(X509_get0_notAfter(one.get()));
+    const std::int64_t ends_s = expiry_of(one.get());
     read.ends_s = read.ends_s == 0 ? ends_s : std::min(read.ends_s, ends_s);
   }
   ERR_clear_error();
@@ -73,17 +69,11 @@ Status load_clients(const config::Listener& listener, SSL_CTX* context) {
   SSL_CTX_set_client_CA_list(context, names);  // takes them over
   const bool required = listener.client_certificate == config::ClientCertificate::required;
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER | (required ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0),
-                     nullptr);
+                     &refuse_revoked);
   if (listener.revoked_file.empty()) return {};
-  if (Status readable = check_readable("revoked_file", listener.revoked_file); !readable)
-    return readable;
-  X509_STORE* store = SSL_CTX_get_cert_store(context);
-  X509_LOOKUP* lookup = X509_STORE_add_lookup(store, X509_LOOKUP_file());
-  if (X509_load_crl_file(lookup, listener.revoked_file.c_str(), X509_FILETYPE_PEM) < 1) {
-    return tls_failure("revoked_file", listener.revoked_file,
-                       "holds no revocation list in PEM format");
-  }
-  X509_STORE_set_flags(store, X509_V_FLAG_CRL_CHECK);
+  if (Status loaded = load_revocations(listener.revoked_file, context); !loaded) return loaded;
+  // The issuer of a client's own certificate must have a list there that has not expired.
+  X509_STORE_set_flags(SSL_CTX_get_cert_store(context), X509_V_FLAG_CRL_CHECK);
   return {};
 }
 
@@ -94,12 +84,6 @@ std::string text_of(const ASN1_STRING* string) {
   const std::string text(reinterpret_cast<const char*>(utf8), static_cast<std::size_t>(size));
   OPENSSL_free(utf8);
   return text;
-}
-
-std::string common_name(const X509* certificate) {
-  const X509_NAME* subject = X509_get_subject_name(certificate);
-  const int at = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
-  return at < 0 ? "" : text_of(X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at)));
 }
 
 std::string alternative_name(const X509* certificate, int kind) {
@@ -130,6 +114,17 @@ Result<Certificates> load_certificates(const config::Listener& listener) {
   return read;
 }
 
+std::int64_t expiry_of(const X509* certificate) {
+  std::tm parts{};
+  return ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &parts) == 1 ? timegm(&parts) : 0;
+}
+
+std::string common_name_of(const X509* certificate) {
+  const X509_NAME* subject = X509_get_subject_name(certificate);
+  const int at = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
+  return at < 0 ? "" : text_of(X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at)));
+}
+
 std::string user_of(const SSL* connection, config::UserFrom from) {
   const Certificate certificate(SSL_get1_peer_certificate(connection));
   if (!certificate || SSL_get_verify_result(connection) != X509_V_OK) return {};
@@ -137,7 +132,7 @@ std::string user_of(const SSL* connection, config::UserFrom from) {
     case config::UserFrom::connect:
       return {};
     case config::UserFrom::common_name:
-      return common_name(certificate.get());
+      return common_name_of(certificate.get());
     case config::UserFrom::dns_name:
       return alternative_name(certificate.get(), GEN_DNS);
     case config::UserFrom::email:

@@ -24,6 +24,11 @@ struct Certificates {
 /// The error names the file and says what is wrong with it.
 Result<Certificates> load_certificates(const config::Listener& listener);
 
+/// When it expires, in seconds since 1970.
+std::int64_t expiry_of(const X509* certificate);
+/// Empty: it has none.
+std::string common_name_of(const X509* certificate);
+
 /// The name of the user in a client's verified certificate; empty: there is none, or no name of the
 /// wanted kind.
 std::string user_of(const SSL* connection, config::UserFrom from);

@@ -5,6 +5,7 @@
 #include <caf/send.hpp>
 #include <utility>
 
+#include "actors/connection_log.h"
 #include "actors/loop/post_office.h"
 #include "actors/net/listener.h"
 #include "config/base/assert.h"
@@ -28,7 +29,8 @@ bool is_last_ack(char first_byte) {
 ConnectionActor::ConnectionActor(caf::actor_config& config, PostOffice& office, Accepted accepted)
     : LightActor(config),
       office_(office),
-      transport_(accepted.listener->open(accepted.fd)),
+      listener_(*accepted.listener),
+      transport_(listener_.open(accepted.fd)),
       from_proxy_(accepted.from_proxy),
       connection_(office.broker(), *this, std::move(accepted.from)) {}
 
@@ -78,6 +80,8 @@ void ConnectionActor::read() {
   const net::Io io = transport_.read(space.at, space.size);
   office_.new_burst();  // after the read: see Broker::new_burst
   const bool ends_flow = io.size > 0 && io.size <= kAckMax && is_last_ack(space.at[0]);
+  if (!announced_ && (io.size > 0 || *transport_.failure() != '\0')) [[unlikely]]
+    announce();
   connection_.received(io.size);
   if (io.status == net::Io::Status::ended) connection_.ended();
   if (io.status == net::Io::Status::failed) connection_.lost();
@@ -86,6 +90,12 @@ void ConnectionActor::read() {
       (ends_flow && connection_.session().has_published()) || connection_.has_input();
   if (unanswered && io.size > 0 && connection_.is_open()) transport_.acknowledge();
   if (!io.is_over()) serve_transport();
+}
+
+/// Only when the peer has sent MQTT or made a mistake: health checks leave no line.
+void ConnectionActor::announce() {
+  announced_ = true;
+  if (!connection_.peer().bridge_tenant) log_connection(connection_.peer());
 }
 
 /// Serves bytes that the transport holds for client or broker: no event of the socket announces
@@ -120,6 +130,8 @@ void ConnectionActor::introduce(broker::Peer& client, std::optional<std::string>
   client.loopback = known.peer.loopback;
   user = std::move(known.user);
 }
+
+bool ConnectionActor::is_revoked() const { return listener_.revokes(transport_); }
 
 void ConnectionActor::await_room() {
   if (write_event_ == nullptr) {

@@ -38,6 +38,7 @@ class ConnectionActor final : public LightActor, private broker::Wire {
   static void on_readable(evutil_socket_t fd, short what, void* self) noexcept;
   static void on_writable(evutil_socket_t fd, short what, void* self) noexcept;
   void read();
+  void announce();
   void arm();
   void serve_transport();
 
@@ -47,14 +48,17 @@ class ConnectionActor final : public LightActor, private broker::Wire {
   void watch(bool reading) override;
   void probe() override { transport_.probe_when_idle(); }
   void introduce(broker::Peer& client, std::optional<std::string>& user) override;
+  bool is_revoked() const override;
   const char* failure() const override { return transport_.failure(); }
   bool has_ended() const override { return transport_.has_ended(); }
   void end_output() override;
   void end() override;
 
   PostOffice& office_;
+  const net::Listener& listener_;
   net::Transport transport_;
-  const bool from_proxy_;  // the peer may tell for which client it speaks
+  const bool from_proxy_;   // the peer may tell for which client it speaks
+  bool announced_ = false;  // the log has its line about the new connection
   event read_event_{};
   event* write_event_ = nullptr;
   bool wanted_ = true;   // the broker wants the client to be read

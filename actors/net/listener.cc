@@ -3,6 +3,7 @@
 #include <spdlog/spdlog.h>
 
 #include "actors/net/proxy_layer.h"
+#include "actors/net/revocation.h"
 #include "actors/net/tls_layer.h"
 #include "actors/net/websocket_layer.h"
 #include "config/listeners.h"
@@ -12,7 +13,9 @@ namespace skald::actors::net {
 Listener::Listener(const config::Listener& options, config::Networks proxies)
     : options_(options),
       proxies_(std::move(proxies)),
-      rules_{.path = options.path, .origins = options.origins} {}
+      rules_{.path = options.path,
+             .origins = options.origins,
+             .forwarded_for = options.forwarded_for} {}
 
 Result<std::shared_ptr<Listener>> Listener::make(const config::Listener& options) {
   auto proxies = config::Networks::parse(options.proxy_from);
@@ -52,8 +55,15 @@ Transport Listener::open(int fd) const {
 }
 
 bool Listener::is_proxy(const Peer& peer) const {
-  if (!options_.proxy && !config::has_websocket(options_.protocol)) return false;
+  if (!options_.proxy && !options_.forwarded_for) return false;
   return config::is_socket_path(options_.bind) || proxies_.contains(peer.address);
+}
+
+bool Listener::revokes(const Transport& transport) const {
+  if (options_.revoked_file.empty()) return false;
+  Introduction client;
+  transport.introduce(client);
+  return is_revoked(client.tls, context().get());
 }
 
 Result<Certificates> Listener::read_certificates() const {

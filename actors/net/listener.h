@@ -34,6 +34,9 @@ class Listener {
   std::shared_ptr<SSL_CTX> context() const;
   /// Whether this peer may tell for which client it speaks.
   bool is_proxy(const Peer& peer) const;
+  /// Whether the newest revocation lists hold a certificate of this connection's client.
+  /// Requires: `transport` is of open(). On the connection's thread.
+  bool revokes(const Transport& transport) const;
 
   /// Reads the certificate files as they are now; nothing without TLS.
   Result<Certificates> read_certificates() const;

@@ -1,16 +1,12 @@
 #include "actors/net/listeners.h"
 
-#include <spdlog/spdlog.h>
-
-#include <algorithm>
+#include <cstdint>
 #include <utility>
 
 namespace skald::actors::net {
 
 namespace {
 
-constexpr std::int64_t kDayS = 24 * 60 * 60;
-constexpr std::int64_t kWarnedAheadS = 30 * kDayS;
 constexpr std::uint32_t kAdminBacklog = 128;
 
 config::Listener listener_of(const config::AdminOptions& admin) {
@@ -74,30 +70,15 @@ Result<std::vector<Certificates>> Listeners::read_certificates() const {
 
 void Listeners::use(std::vector<Certificates> certificates) {
   for (std::size_t i = 0; i < all_.size(); ++i) all_[i]->use(std::move(certificates[i]));
-  warned_s_ = 0;
 }
 
-std::vector<Listeners::End> Listeners::ends() const {
-  std::vector<End> ends;
+std::vector<Expiry> Listeners::expiries() const {
+  std::vector<Expiry> all;
   for (const auto& listener : all_) {
-    const std::string& file = listener->options().certificate_file;
-    const auto same = [&file](const End& end) { return end.file == file; };
-    if (!listener->has_tls() || std::any_of(ends.begin(), ends.end(), same)) continue;
-    ends.push_back({file, listener->certificate_ends_s()});
+    if (!listener->has_tls()) continue;
+    all.push_back({listener->options().certificate_file, listener->certificate_ends_s()});
   }
-  return ends;
-}
-
-void Listeners::warn_of_ends(std::int64_t now_s) {
-  if (now_s - warned_s_ < kDayS) return;
-  warned_s_ = now_s;
-  for (const End& end : ends()) {
-    if (end.at_s <= now_s) {
-      spdlog::error("{}: the certificate has expired; clients refuse it", end.file);
-    } else if (end.at_s - now_s < kWarnedAheadS) {
-      spdlog::warn("{}: the certificate expires in {} days", end.file, (end.at_s - now_s) / kDayS);
-    }
-  }
+  return all;
 }
 
 }  // namespace skald::actors::net

@@ -57,4 +57,10 @@ std::optional<Peer> peer_of_text(std::string_view text) {
   return std::nullopt;
 }
 
+Peer client_behind(const Peer& proxy, const std::optional<Peer>& told) {
+  Peer client = told.value_or(proxy);
+  client.loopback = told && told->loopback && proxy.loopback;
+  return client;
+}
+
 }  // namespace skald::actors::net

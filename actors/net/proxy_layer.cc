@@ -25,11 +25,7 @@ Io ProxyLayer::read(char* at, std::size_t size) {
 }
 
 void ProxyLayer::introduce(Introduction& client) const {
-  if (client_) {
-    client.peer = *client_;
-  } else {
-    client.peer.loopback = false;  // the proxy is near, its client may be anywhere
-  }
+  client.peer = client_behind(client.peer, client_);
 }
 
 }  // namespace skald::actors::net

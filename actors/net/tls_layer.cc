@@ -208,6 +208,7 @@ Io::Status TlsLayer::send_records() { return send_encoded(below_, workspace().re
 
 void TlsLayer::introduce(Introduction& client) const {
   below_.introduce(client);
+  client.tls = ssl_;
   if (user_from_ != config::UserFrom::connect && SSL_get0_peer_certificate(ssl_) != nullptr) {
     client.user = user_of(ssl_, user_from_);
   }

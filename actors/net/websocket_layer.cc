@@ -93,13 +93,15 @@ void WebSocketLayer::take_request() {
   if (answer.status == WebSocketAnswer::Status::refused) {
     phase_ = Phase::closed;
     end_ = Io::Status::failed;
-    failure_ = answer.why;
+    if (!answer.plain_http) failure_ = answer.why;
     return;
   }
   phase_ = Phase::open;
   input_.remove_prefix(answer.size - before);
   partial_ = {};
-  forwarded_for_ = answer.forwarded_for;
+  if (rules_.forwarded_for) forwarded_for_ = answer.forwarded_for;
+  relayed_ = answer.relayed;
+  foreign_page_ = answer.foreign_page;
 }
 
 /// Takes the frames in the received bytes; the payload of data frames goes to `at`.
@@ -211,13 +213,12 @@ void WebSocketLayer::say_goodbye() {
 
 void WebSocketLayer::introduce(Introduction& client) const {
   below_.introduce(client);
-  if (forwarded_for_.empty()) return;
-  const std::optional<Peer> told = peer_of_text(forwarded_for_);
-  if (client.from_proxy && told) {
-    client.peer = *told;
-  } else {
-    client.peer.loopback = false;  // it is not the client itself that is near
+  if (rules_.forwarded_for && client.from_proxy) {
+    client.peer = client_behind(client.peer, peer_of_text(forwarded_for_));
+  } else if (relayed_) {
+    client.peer.loopback = false;
   }
+  if (foreign_page_) client.peer.loopback = false;
 }
 
 }  // namespace skald::actors::net

@@ -48,6 +48,8 @@ class WebSocketLayer final : public Layer {
   std::uint64_t frame_left_ = 0;  // payload of the current frame that has not come yet
   std::size_t undecoded_ = 0;     // bytes that wslay has, and no frame that it has told of
   Phase phase_ = Phase::request;
+  bool relayed_ = false;               // as in WebSocketAnswer
+  bool foreign_page_ = false;          // likewise
   bool in_message_ = false;            // the last data frame was not the final one of its message
   Io::Status end_ = Io::Status::done;  // `ended` or `failed`: what read() says from now on
   std::string partial_;                // of the request, or the payload of a control frame

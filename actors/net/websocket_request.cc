@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "actors/net/peer.h"
 #include "config/base/text.h"
 
 namespace skald::actors::net {
@@ -48,6 +49,12 @@ bool has_value(std::string_view headers, std::string_view name, std::string_view
   return found;
 }
 
+bool has_header(std::string_view headers, std::string_view name) {
+  bool found = false;
+  each_value(headers, name, [&found](std::string_view) { found = true; });
+  return found;
+}
+
 std::string last_value(std::string_view headers, std::string_view name) {
   std::string last;
   each_value(headers, name, [&last](std::string_view value) { last = value; });
@@ -80,6 +87,20 @@ bool is_listed(std::string_view list, std::string_view wanted) {
   return false;
 }
 
+bool is_relayed(std::string_view headers) {
+  constexpr std::string_view kOfProxies[] = {
+      "Forwarded", "Via", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", "X-Real-IP"};
+  return std::ranges::any_of(
+      kOfProxies, [headers](std::string_view name) { return has_header(headers, name); });
+}
+
+/// "http://localhost:8080" or "http://127.0.0.1". Not "null", which a page of any site can have.
+bool is_local_origin(std::string_view origin) {
+  take_until(origin, "://");
+  if (const std::optional<Peer> host = peer_of_text(origin)) return host->loopback;
+  return equal_ignoring_case(take_until(origin, ":"), "localhost");
+}
+
 WebSocketAnswer refuse(const char* status, const char* why, const char* header = "") {
   const std::string body = std::string(why) + "\n";
   return {.status = WebSocketAnswer::Status::refused,
@@ -101,20 +122,9 @@ std::string subprotocol(std::string_view headers) {
   return chosen;
 }
 
-}  // namespace
-
-WebSocketAnswer answer_request(std::string_view bytes, const WebSocketRules& rules) {
-  const std::size_t end = bytes.substr(0, kRequestMax).find(kHeadEnd);
-  if (end == std::string_view::npos) {
-    // Bytes that cannot begin a request need no patience: an MQTT client without WebSocket.
-    if (!bytes.substr(0, 4).starts_with(std::string_view("GET ").substr(0, bytes.size()))) {
-      return refuse("400 Bad Request", "not a WebSocket request");
-    }
-    return bytes.size() < kRequestMax
-               ? WebSocketAnswer{}
-               : refuse("431 Request Header Fields Too Large", "WebSocket request too long");
-  }
-  std::string_view headers = bytes.substr(0, end);
+/// `head`: the request line and the headers, without the empty line.
+WebSocketAnswer answer_head(std::string_view head, const WebSocketRules& rules) {
+  std::string_view headers = head;
   std::string_view line = take_until(headers, "\r\n");
   const std::string_view method = take_until(line, " ");
   std::string_view target = take_until(line, " ");
@@ -142,12 +152,34 @@ WebSocketAnswer answer_request(std::string_view bytes, const WebSocketRules& rul
     return refuse("403 Forbidden", "WebSocket origin not allowed");
   }
   return {.status = WebSocketAnswer::Status::accepted,
-          .size = end + kHeadEnd.size(),
+          .size = head.size() + kHeadEnd.size(),
           .text =
               "HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\n"
               "Connection: Upgrade\r\nSec-WebSocket-Accept: " +
               accept_key(key) + "\r\nSec-WebSocket-Protocol: " + protocol + "\r\n\r\n",
-          .forwarded_for = last_value(headers, "X-Forwarded-For")};
+          .forwarded_for = last_value(headers, "X-Forwarded-For"),
+          .relayed = is_relayed(headers),
+          .foreign_page = rules.origins.empty() && !origin.empty() && !is_local_origin(origin)};
+}
+
+}  // namespace
+
+WebSocketAnswer answer_request(std::string_view bytes, const WebSocketRules& rules) {
+  const std::size_t end = bytes.substr(0, kRequestMax).find(kHeadEnd);
+  if (end == std::string_view::npos) {
+    // Bytes that cannot begin a request need no patience: an MQTT client without WebSocket.
+    if (!bytes.substr(0, 4).starts_with(std::string_view("GET ").substr(0, bytes.size()))) {
+      return refuse("400 Bad Request", "not a WebSocket request");
+    }
+    return bytes.size() < kRequestMax
+               ? WebSocketAnswer{}
+               : refuse("431 Request Header Fields Too Large", "WebSocket request too long");
+  }
+  const std::string_view head = bytes.substr(0, end);
+  WebSocketAnswer answer = answer_head(head, rules);
+  // A proxy that drops Upgrade by mistake passes the key on, so its operator finds a log line.
+  answer.plain_http = !has_header(head, "Upgrade") && !has_header(head, "Sec-WebSocket-Key");
+  return answer;
 }
 
 }  // namespace skald::actors::net

@@ -6,6 +6,7 @@
 #include <capnp/rpc-twoparty.h>
 #include <kj/async-io.h>
 #include <kj/exception.h>
+#include <openssl/ssl.h>
 
 #include <string>
 
@@ -16,8 +17,8 @@ namespace skald::actors {
 /// A connection before RPC begins on it.
 struct Stream {
   kj::Own<kj::AsyncIoStream> bytes;
-  std::string remote;       ///< "10.0.0.7:41852"
-  std::string common_name;  ///< in the certificate of the other node; empty: no TLS
+  std::string remote;        ///< "10.0.0.7:41852"
+  const SSL* tls = nullptr;  ///< owned by `bytes`; null: no TLS
 };
 
 /// The error message, without places in the library's code.
@@ -39,7 +40,8 @@ class Connection {
   /// reasons, and with the same type of exception.
   kj::Promise<void> ended() { return network_.onDisconnect(); }
   const std::string& remote() const { return stream_.remote; }
-  const std::string& common_name() const { return stream_.common_name; }
+  /// Null: no TLS.
+  const SSL* tls() const { return stream_.tls; }
 
  private:
   Stream stream_;

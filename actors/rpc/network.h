@@ -20,6 +20,8 @@
 #include "actors/rpc/peer_figures.h"
 #include "config/base/ids.h"
 
+struct ssl_ctx_st;  // OpenSSL's SSL_CTX
+
 namespace skald::actors {
 
 enum class Channel : std::uint8_t {
@@ -105,6 +107,9 @@ class Network {
   virtual void forget(NodeId node, const std::string& endpoint) {
     static_cast<void>(node), static_cast<void>(endpoint);
   }
+  /// New connections use this context (actors/net/node_certificates.h), and those to nodes whose
+  /// certificates it refuses end. Requires: the network was opened with TLS.
+  virtual void renew_tls(std::shared_ptr<ssl_ctx_st> context) { static_cast<void>(context); }
   /// Why the last node that refused to talk did so; empty: none has, or another one talks. Any
   /// thread.
   virtual std::string refusal() const { return {}; }

@@ -7,6 +7,7 @@
 #include <map>
 
 #include "actors/clock.h"
+#include "actors/net/node_certificates.h"
 #include "actors/rpc/hello_codec.h"
 #include "actors/rpc/rpc_messages.h"
 
@@ -196,6 +197,15 @@ void Peer::lose(std::uint64_t pair, const std::string& reason) {
   if (!was_connected) return;
   spdlog::warn("cluster: lost {}: {}", describe(hello_), has_stopped ? "it has stopped" : reason);
   lines_->set_connected(*line_, {hello_.node, false}, hello_.name);
+}
+
+void Peer::check_certificates(SSL_CTX* context) {
+  if (pair_ == nullptr) return;
+  for (const Wire& one : pair_->wires) {
+    if (one.connection.get() == nullptr) continue;
+    const std::string refusal = net::refusal_of_node(one.connection->tls(), context);
+    if (!refusal.empty()) return lose(pair_->id, "its certificate is refused now: " + refusal);
+  }
 }
 
 void Peer::tick() {

@@ -70,6 +70,8 @@ class Peer final : public KjPinned, private kj::TaskSet::ErrorHandler {
              schema::Link::Client link);
   /// Ends `pair` if it is the current one.
   void lose(std::uint64_t pair, const std::string& reason);
+  /// Ends the current pair if `context` refuses the certificate on one of its connections.
+  void check_certificates(SSL_CTX* context);
 
   /// Each KjLoop::kTickMs. Sends the frames and answers that are not urgent.
   void tick();

@@ -1,9 +1,12 @@
 // Messages to the actors of the RPC thread, and of those actors about hellos.
 #pragma once
 
+#include <openssl/ssl.h>
+
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/type_id.hpp>
 #include <cstdint>
+#include <memory>
 #include <optional>
 
 #include "config/base/ids.h"
@@ -33,6 +36,11 @@ struct ForgetNode {
   config::Endpoint address;
 };
 
+/// RpcNetwork -> switchboard: see Network::renew_tls().
+struct TlsRenewed {
+  std::shared_ptr<SSL_CTX> context;
+};
+
 /// RpcNetwork -> switchboard: say goodbye to all nodes, and end.
 struct HangUp {};
 
@@ -44,6 +52,7 @@ CAF_ADD_TYPE_ID(skald_rpc, (skald::actors::DialWanted))
 CAF_ADD_TYPE_ID(skald_rpc, (skald::actors::HelloChanged))
 CAF_ADD_TYPE_ID(skald_rpc, (skald::actors::ForgetNode))
 CAF_ADD_TYPE_ID(skald_rpc, (skald::actors::HangUp))
+CAF_ADD_TYPE_ID(skald_rpc, (skald::actors::TlsRenewed))
 CAF_END_TYPE_ID_BLOCK(skald_rpc)
 
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::FramesWait)
@@ -51,3 +60,4 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::DialWanted)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::HelloChanged)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::ForgetNode)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::HangUp)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::TlsRenewed)

@@ -9,7 +9,6 @@
 #include "actors/rpc/rpc_messages.h"
 #include "actors/rpc/switchboard.h"
 #include "config/accounts.h"
-#include "config/file.h"
 
 namespace skald::actors {
 namespace {
@@ -25,21 +24,6 @@ std::uint64_t digest(const std::string& text) {
 std::uint64_t digest_of_accounts(config::Options options) {
   for (config::UserOptions& user : options.users) user.place = {};
   return digest(config::print_accounts(options));
-}
-
-Result<std::optional<NodeCertificate>> read_certificate(const config::ClusterOptions& cluster) {
-  if (cluster.certificate_file.empty()) return std::optional<NodeCertificate>();
-  NodeCertificate own;
-  const std::pair<const std::string&, std::string&> files[] = {
-      {cluster.certificate_file, own.certificate},
-      {cluster.key_file, own.key},
-      {cluster.authority_file, own.authority}};
-  for (const auto& [path, text] : files) {
-    auto file = config::read_config_file(path);
-    if (!file) return file.error();
-    text = std::move(file->text);
-  }
-  return std::optional<NodeCertificate>(std::move(own));
 }
 
 }  // namespace
@@ -63,10 +47,9 @@ Result<std::unique_ptr<RpcNetwork>> RpcNetwork::open(caf::actor_system& system,
             .wait(loop.io().waitScope);
     network->port_ = static_cast<std::uint16_t>(receiver->getPort());
     if (options.hello.address.port == 0) options.hello.address.port = network->port_;
-    auto tls = options.certificate ? std::make_unique<NodeTls>(*options.certificate) : nullptr;
-    network->switchboard_ = spawn_kj_pinned<Switchboard>(
-        loop, network->clock_, network->counters_, options.hello, network->lines_, kj::mv(receiver),
-        std::move(tls), random_u64());
+    network->switchboard_ =
+        spawn_kj_pinned<Switchboard>(loop, network->clock_, network->counters_, options.hello,
+                                     network->lines_, kj::mv(receiver), options.tls, random_u64());
   });
   if (!status) {
     return Error{"[cluster] port = " + std::to_string(options.port) + " on " + options.bind + ": " +
@@ -127,9 +110,14 @@ void RpcNetwork::forget(NodeId node, const std::string& endpoint) {
   caf::anon_send(switchboard_, ForgetNode{node, address.value_or(config::Endpoint{})});
 }
 
+void RpcNetwork::renew_tls(std::shared_ptr<SSL_CTX> context) {
+  caf::anon_send(switchboard_, TlsRenewed{std::move(context)});
+}
+
 Result<std::unique_ptr<Network>> open_network(caf::actor_system& system,
                                               const config::Options& options, NodeId node,
-                                              Clock& clock, SharedCounters& counters) {
+                                              Clock& clock, SharedCounters& counters,
+                                              std::shared_ptr<SSL_CTX> tls) {
   const config::ClusterOptions& cluster = options.cluster;
   RpcOptions rpc;
   rpc.clock = &clock;
@@ -142,9 +130,7 @@ Result<std::unique_ptr<Network>> open_network(caf::actor_system& system,
   rpc.hello.version = SKALD_VERSION;
   rpc.hello.accounts_digest = digest_of_accounts(options);
   rpc.hello.address = {cluster.host, cluster.port};
-  auto certificate = read_certificate(cluster);
-  if (!certificate) return certificate.error();
-  rpc.certificate = std::move(*certificate);
+  rpc.tls = std::move(tls);
   Result<std::unique_ptr<RpcNetwork>> network = RpcNetwork::open(system, std::move(rpc));
   if (!network) return network.error();
   for (const std::string& seed : cluster.seed_endpoints) {

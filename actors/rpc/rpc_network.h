@@ -3,12 +3,13 @@
 // It calls the seeds and all members that it hears of, for ever, and accepts their calls.
 #pragma once
 
+#include <openssl/ssl.h>
+
 #include <array>
 #include <caf/actor.hpp>
 #include <caf/actor_system.hpp>
 #include <cstdint>
 #include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -16,7 +17,6 @@
 #include "actors/rpc/kj_loop.h"
 #include "actors/rpc/lines.h"
 #include "actors/rpc/network.h"
-#include "actors/rpc/node_tls.h"
 #include "actors/shared_counters.h"
 #include "config/base/result.h"
 #include "gossip/hello.h"
@@ -26,8 +26,8 @@ namespace skald::actors {
 struct RpcOptions {
   std::string bind = "127.0.0.1";
   std::uint16_t port = 0;  ///< 0: any free one
-  /// Without one, no TLS.
-  std::optional<NodeCertificate> certificate;
+  /// Of net::load_node_certificates(); null: no TLS.
+  std::shared_ptr<SSL_CTX> tls;
   /// The introduction of this node; with port 0 its address gets the port.
   gossip::Hello hello;
   /// The node's, which outlives the network; without one the network has its own.
@@ -59,6 +59,7 @@ class RpcNetwork final : public Network {
   void set_cluster(std::uint64_t cluster) override;
   void counted() override;
   void forget(NodeId node, const std::string& endpoint) override;
+  void renew_tls(std::shared_ptr<SSL_CTX> context) override;
   std::string refusal() const override { return lines_->refusal(); }
   bool is_removed() const override { return lines_->is_removed(); }
   std::vector<PeerFigures> figures() const override { return lines_->figures(); }

@@ -9,8 +9,10 @@
 #include <utility>
 #include <vector>
 
+#include "actors/net/certificates.h"
 #include "actors/rpc/hello_codec.h"
 #include "actors/rpc/rpc_messages.h"
+#include "actors/rpc/tls_stream.h"
 
 namespace skald::actors {
 namespace {
@@ -82,7 +84,7 @@ class Switchboard::GateServer final : public schema::Gate::Server {
 
 Switchboard::Switchboard(caf::actor_config& config, Clock& clock, SharedCounters& counters,
                          gossip::Hello hello, std::shared_ptr<Lines> lines,
-                         kj::Own<kj::ConnectionReceiver> receiver, std::unique_ptr<NodeTls> tls,
+                         kj::Own<kj::ConnectionReceiver> receiver, std::shared_ptr<SSL_CTX> tls,
                          std::uint64_t seed)
     : KjPinned(config),
       clock_(clock),
@@ -125,6 +127,7 @@ caf::behavior Switchboard::make_behavior() {
           [this](const PeerFrames& frames) { detours_.hear(frames, loop().awake_us()); },
           [this](const PeerChanged& change) { detours_.connection_changed(change.node); },
           [this](const ForgetNode& gone) { forget(gone.node, gone.address); },
+          [this](const TlsRenewed& renewed) { renew_tls(renewed.context); },
           [this](HangUp) { hang_up(); }};
 }
 
@@ -153,21 +156,23 @@ gossip::Hello Switchboard::ours() {
 
 kj::Promise<Stream> Switchboard::secure(Stream stream) {
   if (tls_ == nullptr) return kj::mv(stream);
-  return tls_->connect(kj::mv(stream));
+  return with_tls(kj::mv(stream), tls_.get(), TlsSide::dialling);
 }
 
 Peer* Switchboard::meet(const gossip::Hello& theirs, const Connection& connection,
                         CallResult& result) {
   result.node = theirs.node;
   gossip::Verdict verdict = judge_hello(hello_, theirs);
-  const bool is_genuine =
-      tls_ == nullptr || connection.common_name() == gossip::common_name(theirs.env, theirs.name);
+  const std::string forged =
+      tls_ == nullptr
+          ? std::string()
+          : gossip::judge_common_name(
+                net::common_name_of(SSL_get0_peer_certificate(connection.tls())), theirs);
+  const bool is_genuine = forged.empty();
   if (is_genuine && theirs.env == hello_.env && gossip::is_outdated(hello_, theirs)) {
     counters_.set_outdated(describe(theirs) + " has seen this node with a newer one");
   }
-  if (verdict.kind == gossip::Verdict::Kind::accept && !is_genuine) {
-    verdict.reason = "its certificate is that of " + connection.common_name();
-  }
+  if (verdict.kind == gossip::Verdict::Kind::accept && !is_genuine) verdict.reason = forged;
   if (removed_.contains(theirs.node)) {
     verdict.reason =
         "an operator has removed it from this cluster; to use it again, empty its data directory";
@@ -239,6 +244,22 @@ void Switchboard::forget(NodeId node, const config::Endpoint& address) {
   lines_->forget(node);
 }
 
+/// Connections that no peer has yet were judged by the old context, so they begin again.
+void Switchboard::renew_tls(std::shared_ptr<SSL_CTX> context) {
+  tls_ = std::move(context);
+  guests_.clear();
+  give_up_calls(~std::uint64_t{0}, "this node has read its certificates anew");
+  for (auto& [node, known] : peers_) known.peer->check_certificates(tls_.get());
+}
+
+void Switchboard::give_up_calls(std::uint64_t begun_before_us, const std::string& reason) {
+  std::erase_if(calls_, [&](const auto& one) {
+    const bool is_late = one.second->begun_us() < begun_before_us;
+    if (is_late) note(one.second->address(), {Outcome::failed, {}, reason});
+    return is_late;
+  });
+}
+
 void Switchboard::learn(const gossip::Hello& theirs) {
   const std::uint64_t now_us = loop().awake_us();
   book_.add(theirs.address, true, now_us);
@@ -301,7 +322,7 @@ void Switchboard::admit(Stream stream) {
   }
   const std::string remote = stream.remote;
   guest.handshake =
-      tls_->accept(kj::mv(stream))
+      with_tls(kj::mv(stream), tls_.get(), TlsSide::accepting)
           .then([this, number](Stream secured) { admitted(number, kj::mv(secured)); },
                 [this, remote](kj::Exception&& exception) {
                   const std::string host = remote.substr(0, remote.rfind(':'));
@@ -357,14 +378,7 @@ void Switchboard::tick() {
     if (parted || now_us >= hang_up_us_) end_peers();
     return;
   }
-  std::vector<std::string> late;
-  for (const auto& [address, call] : calls_) {
-    if (now_us - call->begun_us() > kPatienceUs) late.push_back(address);
-  }
-  for (const std::string& address : late) {
-    note(calls_.at(address)->address(), {Outcome::failed, {}, "no answer"});
-    calls_.erase(address);
-  }
+  give_up_calls(now_us - std::min(now_us, kPatienceUs), "no answer");
   look_for_detours();
   begin_calls();
   if (!domains_.empty() && now_us >= resolve_us_) {

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <kj/async-io.h>
+#include <openssl/ssl.h>
 
 #include <cstdint>
 #include <functional>
@@ -19,7 +20,6 @@
 #include "actors/rpc/detours.h"
 #include "actors/rpc/kj_loop.h"
 #include "actors/rpc/lines.h"
-#include "actors/rpc/node_tls.h"
 #include "actors/rpc/peer.h"
 #include "actors/shared_counters.h"
 #include "config/base/random.h"
@@ -37,7 +37,7 @@ class Switchboard final : public KjPinned, private Call::Caller, private kj::Tas
   /// `tls` anybody who reaches the port is taken for a node.
   Switchboard(caf::actor_config& config, Clock& clock, SharedCounters& counters,
               gossip::Hello hello, std::shared_ptr<Lines> lines,
-              kj::Own<kj::ConnectionReceiver> receiver, std::unique_ptr<NodeTls> tls,
+              kj::Own<kj::ConnectionReceiver> receiver, std::shared_ptr<SSL_CTX> tls,
               std::uint64_t seed);
 
   ~Switchboard() noexcept override = default;
@@ -80,6 +80,8 @@ class Switchboard final : public KjPinned, private Call::Caller, private kj::Tas
   void learn(const gossip::Hello& theirs);
   void take_time_of(const gossip::Hello& theirs);
   void forget(NodeId node, const config::Endpoint& address);
+  void renew_tls(std::shared_ptr<SSL_CTX> context);
+  void give_up_calls(std::uint64_t begun_before_us, const std::string& reason);
   void resolve(const config::Endpoint& domain);
   void tick();
   void look_for_detours();
@@ -95,7 +97,7 @@ class Switchboard final : public KjPinned, private Call::Caller, private kj::Tas
   SharedCounters& counters_;
   bool had_life_ = false;  // in the last hello
   gossip::Hello hello_;
-  std::unique_ptr<NodeTls> tls_;
+  std::shared_ptr<SSL_CTX> tls_;
   std::shared_ptr<Lines> lines_;
   kj::Own<kj::ConnectionReceiver> receiver_;
   Random random_;

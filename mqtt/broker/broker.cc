@@ -155,7 +155,7 @@ void Broker::on_rules(const auth::DirectoryRef& users, const config::Options& op
   loop_.authority.set_directory(users);
   take_options(options);
   for (Connection* actor : connections_.all()) {
-    if (!actor->identity() || actor->buried) continue;
+    if (actor->close_if_revoked() || !actor->identity() || actor->buried) continue;
     const bool welcome =
         actor->identity()->user.empty() && actor->peer().anonymous != config::Anonymous::standard;
     if (!welcome && users->is_stale(*actor->identity(), actor->peer().loopback)) {

@@ -122,6 +122,8 @@ void Connection::ended() {
 void Connection::lost() {
   const char* why = wire_.failure();
   if (phase_ == Phase::open) {
+    was_probe_ |=
+        session_.state() == Session::State::awaits_connect && input_.empty() && *why == '\0';
     session_.connection_lost(*why == '\0' ? End::connection_closed : End::protocol_error, why);
   }
   broker_.bury(*this);
@@ -333,6 +335,12 @@ Wire::Written Connection::write_some(std::uint64_t rate) {
 void Connection::close(codec::ReasonCode reason, End end, const char* why) {
   session_.close(reason, end, why);
   if (!processing_) linger();
+}
+
+bool Connection::close_if_revoked() {
+  if (!is_open() || buried || !wire_.is_revoked()) return false;
+  close(codec::ReasonCode::not_authorized, End::not_authorized, "its certificate is revoked");
+  return true;
 }
 
 /// The session is over: the last bytes go out, and a client that was told why gets time to read it.

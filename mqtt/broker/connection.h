@@ -90,6 +90,10 @@ class Connection {
   bool is_open() const { return phase_ == Phase::open; }
   /// The client has gone, though the broker has not read that yet.
   bool has_left() const { return is_open() && wire_.has_ended(); }
+  /// The peer closed before it sent a byte of MQTT, as the health check of a load balancer does.
+  bool was_probe() const { return was_probe_; }
+  /// Closes the connection if the client's certificate is revoked by now; then true.
+  bool close_if_revoked();
   /// The client has sent a part of a packet, or packets that have to wait.
   bool has_input() const { return !input_.empty(); }
   session::Session& session() { return session_; }
@@ -172,14 +176,15 @@ class Connection {
   Peer peer_;
   Phase phase_ = Phase::open;
   bool reading_ = true;
-  bool watched_ = true;            // the wire is read: reading_, unless the client rests
-  bool writing_ = false;           // it awaits room on the wire, or rests
-  bool owed_ = false;              // the wire has not taken all that it was given
-  bool aside_ = false;             // what comes belongs behind input_
-  bool read_enough_ = false;       // InBoundBandWidth: not read until rested()
-  bool sent_enough_ = false;       // OutBoundBandWidth: nothing is written until rested()
-  bool kept_out_ = false;          // by something that passes: tried again when the timer fires
-  bool ended_early_ = false;       // the client closed while what it had sent must wait
+  bool watched_ = true;       // the wire is read: reading_, unless the client rests
+  bool writing_ = false;      // it awaits room on the wire, or rests
+  bool owed_ = false;         // the wire has not taken all that it was given
+  bool aside_ = false;        // what comes belongs behind input_
+  bool read_enough_ = false;  // InBoundBandWidth: not read until rested()
+  bool sent_enough_ = false;  // OutBoundBandWidth: nothing is written until rested()
+  bool kept_out_ = false;     // by something that passes: tried again when the timer fires
+  bool ended_early_ = false;  // the client closed while what it had sent must wait
+  bool was_probe_ = false;
   bool processing_ = false;        // inside process(): a flush must not end the connection under it
   std::size_t scan_ = 0;           // see Session::receive_past_block
   std::size_t aside_counted_ = 0;  // in Workspace::aside_bytes

@@ -54,6 +54,7 @@ void Connection::log_in() {
     return refuse(codec::ReasonCode::use_another_server, End::server_busy,
                   "an operator drains the node");
   }
+  if (close_if_revoked()) return;  // its handshake may have begun before the last reload
   std::optional<std::string> certified_user;
   wire_.introduce(peer_, certified_user);
   const auth::Origin origin{.address = peer_.address,

@@ -31,6 +31,8 @@ class Wire {
   /// Tells the facts that the wire has learnt about the client; called when its CONNECT has come:
   /// the address that a proxy tells, and the user that a certificate names (empty: it names none).
   virtual void introduce(Peer&, std::optional<std::string>&) {}
+  /// The client has shown a certificate that is revoked by now.
+  virtual bool is_revoked() const { return false; }
   /// Why the wire has given the connection up; empty: it just broke.
   virtual const char* failure() const { return ""; }
   /// The client has closed its side and left nothing to be read.

@@ -1,10 +1,13 @@
 // Mutual TLS between nodes: who has no certificate of this cluster and name stays out, and both
 // operators are told.
 #include <boost/test/unit_test.hpp>
-#include <optional>
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
 #include <string>
 #include <vector>
 
+#include "actors/net/node_certificates.h"
 #include "tests/actors/rpc_node.h"
 #include "tools/certificates.h"
 
@@ -18,15 +21,32 @@ struct TlsWorld : RpcWorld {
     BOOST_REQUIRE_MESSAGE(certificate.ok(), (certificate ? "" : certificate.error().message));
     return *certificate;
   }
-  /// For a node that calls itself "node<id>" and is of env "Test".
-  static std::function<void(RpcOptions&)> with(const Certificate& authority, const std::string& env,
-                                               const std::string& name) {
-    const Certificate own = made(tools::make_node_certificate(authority, env, name, 10));
-    return [own, authority](RpcOptions& options) {
-      options.certificate = NodeCertificate{own.certificate, own.key, authority.certificate};
-    };
+  TlsWorld() { BOOST_REQUIRE(mkdtemp(folder.data()) != nullptr); }
+  ~TlsWorld() { std::filesystem::remove_all(folder); }
+
+  std::string file_of(const std::string& name, const std::string& text) const {
+    std::ofstream(folder + "/" + name) << text;
+    return folder + "/" + name;
+  }
+  Result<net::NodeCertificates> load(const Certificate& signer, const Certificate& own,
+                                     const std::string& common_name) const {
+    config::ClusterOptions cluster;
+    cluster.port = 1;
+    cluster.certificate_file = file_of("node.pem", own.certificate);
+    cluster.key_file = file_of("node.key", own.key);
+    cluster.authority_file = file_of("authority.pem", signer.certificate);
+    return net::load_node_certificates(cluster, common_name);
+  }
+  /// For a node that calls itself "node<id>" and is of env "Test", whatever its certificate says.
+  std::function<void(RpcOptions&)> with(const Certificate& signer, const std::string& env,
+                                        const std::string& name) const {
+    const Certificate own = made(tools::make_node_certificate(signer, env, name, 10));
+    const auto loaded = load(signer, own, gossip::common_name(env, name));
+    BOOST_REQUIRE_MESSAGE(loaded.ok(), (loaded ? "" : loaded.error().message));
+    return [tls = loaded->context](RpcOptions& options) { options.tls = tls; };
   }
 
+  std::string folder = std::filesystem::temp_directory_path() / "skald-rpc-tls-XXXXXX";
   const Certificate authority = made(tools::make_authority(10));
 };
 
@@ -59,8 +79,8 @@ BOOST_FIXTURE_TEST_CASE(others_stay_out, TlsWorld) {
       {"without a certificate", {}, "no TLS with a certificate", "perhaps only one of the nodes"},
       {"of another authority", with(elsewhere, "Test", "node2"), "no TLS with a certificate",
        "certificate verify failed"},
-      {"of another env", with(authority, "Prod", "node3"), "its certificate is that of Prod/node3",
-       "its certificate is that of"},
+      {"of another env", with(authority, "Prod", "node3"),
+       "its certificate is that of Prod/node3, expected Test/node4", "its certificate is that of"},
       {"of another node", with(authority, "Test", "node1"), "its certificate is that of Test/node1",
        "refuses: "},
   };
@@ -76,11 +96,14 @@ BOOST_FIXTURE_TEST_CASE(others_stay_out, TlsWorld) {
   }
 }
 
-BOOST_FIXTURE_TEST_CASE(a_key_that_does_not_fit_is_told_at_start, TlsWorld) {
-  RpcOptions options;
-  options.certificate = NodeCertificate{authority.certificate, "no key", authority.certificate};
-  const auto opened = RpcNetwork::open(system, options);
-  BOOST_TEST(!opened.ok());
+BOOST_FIXTURE_TEST_CASE(files_that_do_not_fit_are_told_at_start, TlsWorld) {
+  const Certificate own = made(tools::make_node_certificate(authority, "Test", "node1", 10));
+  const auto refused = [](const Result<net::NodeCertificates>& loaded, const char* words) {
+    return !loaded && loaded.error().message.find(words) != std::string::npos;
+  };
+  BOOST_TEST(refused(load(authority, {own.certificate, "no key"}, "Test/node1"), "key_file"));
+  BOOST_TEST(refused(load(authority, own, "Prod/node1"), "expected \"Prod/node1\""));
+  BOOST_TEST(refused(load(made(tools::make_authority(10)), own, "Test/node1"), "authority_file"));
 }
 
 BOOST_AUTO_TEST_SUITE_END()

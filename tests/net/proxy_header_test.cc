@@ -80,6 +80,15 @@ BOOST_AUTO_TEST_CASE(every_beginning_is_incomplete) {
   }
 }
 
+BOOST_AUTO_TEST_CASE(the_loopback_of_a_far_proxy_is_not_ours) {
+  const Peer here{"127.0.0.1", 1, true};
+  const Peer far{"192.0.2.7", 2, false};
+  BOOST_TEST((client_behind(here, here) == here));
+  BOOST_TEST((client_behind(here, far) == far));
+  BOOST_TEST((client_behind(far, here) == Peer{"127.0.0.1", 1, false}));
+  BOOST_TEST((client_behind(here, std::nullopt) == Peer{"127.0.0.1", 1, false}));
+}
+
 BOOST_AUTO_TEST_CASE(forwarded_addresses) {
   const auto shown_peer = [](std::string_view text) {
     const std::optional<Peer> peer = peer_of_text(text);

@@ -1,4 +1,5 @@
 """Three nodes, one broker: what clients of one node get from clients of the others."""
+import os
 import sys
 import time
 
@@ -36,8 +37,9 @@ def test_nodes_talk_tls():
         reader = cluster.nodes[0].subscriber("a")
         cluster.nodes[2].client().send(publish("a", "b", 0))
         equal(reader.next().topic, "a")
-        for node in cluster.nodes:
-            check(not node.logged("neither encrypts"), "no warning")
+        large = os.urandom(3 << 20)  # many records of TLS, and more than one call
+        cluster.nodes[2].client().send(publish("a", large, 0))
+        check(reader.next().payload == large, "a large message")
 
 
 @OWN

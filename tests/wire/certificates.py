@@ -10,10 +10,12 @@ KEY = ("-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes")
 class Authority:
     """Signs certificates; all files are in `place`."""
 
-    def __init__(self, place, name="authority"):
+    def __init__(self, place, name="authority", above=None):
+        """`above`: the authority that signs this one; None: it is a root."""
         self.place, self.name, self.serial = place, name, 0
+        signer = ("-CA", above.file, "-CAkey", above.path(f"{above.name}.key")) if above else ()
         # Python 3.13 refuses an authority that does not say what its key is for.
-        self.run("req", "-x509", *KEY, "-days", "3650", "-subj", f"/CN={name}",
+        self.run("req", "-x509", *KEY, "-days", "3650", "-subj", f"/CN={name}", *signer,
                  "-addext", "keyUsage=critical,keyCertSign,cRLSign",
                  "-keyout", self.path(f"{name}.key"), "-out", self.file)
 

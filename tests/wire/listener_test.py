@@ -1,6 +1,7 @@
 """How clients get in: TLS, WebSocket, the PROXY protocol, unix sockets, certificates."""
 import base64
 import os
+import pathlib
 import re
 import signal
 import socket
@@ -162,6 +163,56 @@ def test_client_certificates():
                 except (WireError, ssl.SSLError, ConnectionError):
                     pass
                 broker.wait_for_log(why)
+
+
+def is_let_in(broker, authority, own):
+    try:
+        client = TlsClient(broker.ports[TLS], authority, own=own)
+        broker.clients.append(client)
+        return client.login() == 0 and client
+    except (WireError, ssl.SSLError, ConnectionError):
+        return False
+
+
+def join(path, *files):
+    """Writes the files one after the other; `path` may be one of them."""
+    text = "".join(pathlib.Path(file).read_text(encoding="ascii") for file in files)
+    pathlib.Path(path).write_text(text, encoding="ascii")
+    return path
+
+
+def revoking(authority, lists):
+    return Listening(tls_listener(
+        authority, f'client_certificate = "required"\nclient_ca_file = "{authority.file}"\n'
+        f'revoked_file = "{lists}"\n'))
+
+
+@OWN
+def test_a_revoked_authority_takes_its_certificates_with_it():
+    with folder() as place, folder() as below:
+        root = Authority(place)
+        middle = Authority(below, "middle", above=root)
+        own = middle.sign("device")
+        join(own[0], own[0], middle.file)
+        for of_root, good in ((None, True), ((), True), ((middle.file,), False)):
+            lists = [middle.revoke()] + ([] if of_root is None else [root.revoke(*of_root)])
+            with revoking(root, join(f"{place}/lists.pem", *lists)) as broker:
+                equal(bool(is_let_in(broker, root, own)), good, f"the root revokes {of_root}")
+
+
+@OWN
+def test_a_reload_disconnects_clients_whose_certificates_are_revoked():
+    with folder() as place:
+        authority = Authority(place)
+        kept, stolen = authority.sign("kept"), authority.sign("stolen")
+        with revoking(authority, authority.revoke()) as broker:
+            stays, goes = (is_let_in(broker, authority, own) for own in (kept, stolen))
+            authority.revoke(stolen[0])
+            broker.process.send_signal(signal.SIGHUP)
+            broker.wait_for_log("disconnected: not authorised. .its certificate is revoked")
+            equal(goes.next().reason, 0x87, "DISCONNECT")
+            check(not is_let_in(broker, authority, stolen), "it comes back")
+            serves(stays)
 
 
 @OWN
@@ -384,15 +435,6 @@ def test_websocket_refusals():
         client.expect_end()
         equal(client.closed, 1003, "close code")
         broker.wait_for_log("WebSocket text frame")
-
-
-@OWN
-def test_http_proxy_tells_its_client():
-    with Listening('protocol = "ws"\n') as broker:
-        client = WebClient(broker.port, headers="X-Forwarded-For: 10.9.9.9, 203.0.113.9\r\n")
-        client.send(connect("far"))
-        equal(client.next().reason, 0x87, "CONNACK: not from loopback")
-        broker.wait_for_log(r"\[203.0.113.9:0\]")
 
 
 # -- software that people use

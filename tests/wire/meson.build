@@ -12,7 +12,8 @@ foreach name : ['protocol_test', 'socket_test', 'listener_test', 'proxies_test',
                 'api_test', 'https_test', 'openapi_test', 'page_test', 'shapes_test', 'stock_test',
                 'transports_test', 'browser_test', 'import_test', 'moved_test', 'bridge_test',
                 'backup_test', 'upgrade_test', 'totals_test', 'trace_test', 'drain_test',
-                'limits_test', 'clock_test', 'waits_test', 'members_test', 'roles_test']
+                'limits_test', 'clock_test', 'waits_test', 'members_test', 'origin_test',
+                'roles_test', 'membership_tls_test']
   test('wire-' + name.split('_')[0], find_program('python3'),
     args: [files(name + '.py'), skald_program], suite: ['wire', 'caf'], timeout: 600)
 endforeach

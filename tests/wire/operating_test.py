@@ -141,7 +141,8 @@ def test_log_levels_have_our_names():
 def test_new_connections_do_not_flood_the_log():
     with Broker(1) as broker:
         def come():
-            socket.create_connection(("127.0.0.1", broker.port), 10).close()
+            with socket.create_connection(("127.0.0.1", broker.port), 10) as link:
+                link.sendall(b"\x10")  # without a byte it is a health check, which has no line
         started = time.monotonic()
         for _ in range(6000):
             come()

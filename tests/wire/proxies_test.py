@@ -67,7 +67,8 @@ def test_haproxy():
 @OWN
 def test_nginx():
     program, port = have("nginx"), free_ports(1)[0]
-    with folder() as place, Listening('protocol = "ws"\n', rest=OPEN_TO_ALL) as broker:
+    listener = 'protocol = "ws"\nforwarded_for = true\n'
+    with folder() as place, Listening(listener, rest=OPEN_TO_ALL) as broker:
         os.chmod(place, 0o755)
         config = os.path.join(place, "nginx.conf")
         temporary = "".join(f"  {kind}_temp_path {place}/{kind};\n"

@@ -1,0 +1,41 @@
+// The certificates that a node uses, for its listeners and towards other nodes: read at the start,
+// renewed by a reload, watched for their expiry.
+//
+// Used from the main thread only.
+#pragma once
+
+#include <openssl/ssl.h>
+
+#include <memory>
+
+#include "actors/net/node_certificates.h"
+#include "actors/node_state.h"
+#include "config/base/result.h"
+#include "config/options.h"
+
+namespace skald::actors {
+
+class CertificatesInForce {
+ public:
+  /// `node` outlives it.
+  explicit CertificatesInForce(NodeState& node) : node_(node) {}
+
+  /// Makes the node's listeners and reads all certificates. Errors name section, key and file.
+  Status begin();
+  /// Takes all certificates as their files have them now, or none of them. Requires: in a cluster,
+  /// the network is open.
+  Status renew(const config::Options& wanted);
+  /// Warns of those that expire soon. Call it often: it speaks once a day.
+  void look();
+  /// Null: nodes talk without TLS.
+  const std::shared_ptr<SSL_CTX>& of_cluster() const { return of_cluster_.context; }
+
+ private:
+  Result<net::NodeCertificates> read_of_cluster(const config::Options& wanted) const;
+  void note_expiries();
+
+  NodeState& node_;
+  net::NodeCertificates of_cluster_;
+};
+
+}  // namespace skald::actors

@@ -1,0 +1,101 @@
+#include "actors/net/node_certificates.h"
+
+#include <openssl/err.h>
+#include <openssl/x509.h>
+
+#include "actors/net/certificates.h"
+#include "actors/net/revocation.h"
+#include "actors/net/tls_files.h"
+#include "config/base/assert.h"
+#include "config/base/free_by.h"
+
+namespace skald::actors::net {
+
+namespace {
+
+using ChainCheck = std::unique_ptr<X509_STORE_CTX, FreeBy<X509_STORE_CTX_free>>;
+
+/// Follows `certificate` to the authority of `context`, whatever the dates say. The error has the
+/// words of OpenSSL.
+Result<ChainCheck> check_chain(X509* certificate, STACK_OF(X509) * intermediates,
+                               SSL_CTX* context) {
+  ChainCheck check(X509_STORE_CTX_new());
+  SKALD_ASSERT(check != nullptr);  // out of memory
+  SKALD_ASSERT(X509_STORE_CTX_init(check.get(), SSL_CTX_get_cert_store(context), certificate,
+                                   intermediates) == 1);
+  X509_STORE_CTX_set_flags(check.get(), X509_V_FLAG_NO_CHECK_TIME);
+  X509_STORE_CTX_set_verify_cb(check.get(), &refuse_revoked);
+  if (X509_verify_cert(check.get()) == 1) return check;
+  ERR_clear_error();
+  return Error{X509_verify_cert_error_string(X509_STORE_CTX_get_error(check.get()))};
+}
+
+Status load_node_files(const config::ClusterOptions& cluster, SSL_CTX* context) {
+  if (Status own = load_identity(cluster.certificate_file, cluster.key_file, context); !own)
+    return own;
+  const std::string& authority = cluster.authority_file;
+  if (Status readable = check_readable("authority_file", authority); !readable) return readable;
+  // This authority alone: with those of the system, any holder of a public certificate would get
+  // in.
+  if (SSL_CTX_load_verify_locations(context, authority.c_str(), nullptr) != 1) {
+    return tls_failure("authority_file", authority, "holds no certificate in PEM format");
+  }
+  return cluster.revoked_file.empty() ? Status{} : load_revocations(cluster.revoked_file, context);
+}
+
+/// The expiries of the node's chain, if other nodes would accept it.
+Result<std::vector<Expiry>> check_own_chain(const config::ClusterOptions& cluster,
+                                            const std::string& common_name, SSL_CTX* context) {
+  const std::string setting = "certificate_file " + cluster.certificate_file;
+  X509* const own = SSL_CTX_get0_certificate(context);
+  if (const std::string found = common_name_of(own); found != common_name) {
+    return Error{setting + ": its common name is \"" + found + "\", expected \"" + common_name +
+                 "\": [cluster] env and [node] name must be those that `skald cert` was given"};
+  }
+  STACK_OF(X509)* intermediates = nullptr;
+  SSL_CTX_get0_chain_certs(context, &intermediates);
+  const Result<ChainCheck> check = check_chain(own, intermediates, context);
+  if (!check) {
+    return Error{setting + ": is not a valid certificate of authority_file " +
+                 cluster.authority_file + " (" + check.error().message + ")"};
+  }
+  std::vector<Expiry> expiries;
+  const STACK_OF(X509)* chain = X509_STORE_CTX_get0_chain(check->get());
+  for (int i = 0; i < sk_X509_num(chain); ++i) {
+    const bool is_shown = i == 0 || i < X509_STORE_CTX_get_num_untrusted(check->get());
+    expiries.push_back({is_shown ? cluster.certificate_file : cluster.authority_file,
+                        expiry_of(sk_X509_value(chain, i))});
+  }
+  return expiries;
+}
+
+}  // namespace
+
+Result<NodeCertificates> load_node_certificates(const config::ClusterOptions& cluster,
+                                                const std::string& common_name) {
+  if (cluster.port == 0 || cluster.certificate_file.empty()) return NodeCertificates{};
+  ERR_clear_error();
+  const std::shared_ptr<SSL_CTX> context(SSL_CTX_new(TLS_method()), &SSL_CTX_free);
+  if (!context) return Error{"OpenSSL cannot speak TLS"};
+  SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION);
+  SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT,
+                     &refuse_revoked);
+  // A resumed session would skip the check of the certificate.
+  SSL_CTX_set_num_tickets(context.get(), 0);
+  SSL_CTX_set_session_cache_mode(context.get(), SSL_SESS_CACHE_OFF);
+  SSL_CTX_set_options(context.get(), SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION);
+  if (const Status loaded = load_node_files(cluster, context.get()); !loaded) {
+    return Error{"[cluster] " + loaded.error().message};
+  }
+  auto expiries = check_own_chain(cluster, common_name, context.get());
+  if (!expiries) return Error{"[cluster] " + expiries.error().message};
+  return NodeCertificates{context, std::move(*expiries)};
+}
+
+std::string refusal_of_node(const SSL* connection, SSL_CTX* context) {
+  const Result<ChainCheck> check = check_chain(SSL_get0_peer_certificate(connection),
+                                               SSL_get_peer_cert_chain(connection), context);
+  return check ? std::string() : check.error().message;
+}
+
+}  // namespace skald::actors::net

@@ -1,0 +1,23 @@
+// TLS between nodes: OpenSSL on a stream of KJ. Both sides show a certificate of the cluster's
+// authority (actors/net/node_certificates.h).
+//
+// KJ's own TLS is not used, because it takes no revocation lists and hides the peer's certificate.
+// All certificates share one DNS name, which the dialling side checks. Only on the RPC thread.
+#pragma once
+
+#include <kj/async-io.h>
+#include <openssl/ssl.h>
+
+#include <cstdint>
+
+#include "actors/rpc/connection.h"
+
+namespace skald::actors {
+
+enum class TlsSide : std::uint8_t { accepting, dialling };
+
+/// The stream with TLS, after the handshake; the promise is broken with the reason if that fails.
+/// The stream keeps the certificates that `context` has now.
+kj::Promise<Stream> with_tls(Stream plain, SSL_CTX* context, TlsSide side);
+
+}  // namespace skald::actors
