@@ -6,6 +6,7 @@
 #include <array>
 
 #include "actors/clock.h"
+#include "config/base/utf8.h"
 
 namespace skald::actors {
 
@@ -58,22 +59,12 @@ const char* words(End end) {
   return ".";
 }
 
-/// A byte of a UTF-8 character after its first.
-bool continues(char c) { return (static_cast<unsigned char>(c) & 0xC0U) == 0x80; }
-
-/// Characters beyond ASCII that are white space (to `\s` of a pattern too), end lines, steer
-/// terminals or turn the direction of text: U+0080 to U+00A0, U+1680, U+2000 to U+200F, U+2028 to
-/// U+202F, U+205F to U+2069, U+3000.
-bool misleads(std::string_view text) {
-  const auto byte = [text](std::size_t i) {
-    return i < text.size() ? static_cast<unsigned char>(text[i]) : 0U;
-  };
-  if (byte(0) == 0xC2) return byte(1) <= 0xA0;
-  if (byte(0) == 0xE1) return byte(1) == 0x9A && byte(2) == 0x80;
-  if (byte(0) == 0xE3) return byte(1) == 0x80 && byte(2) == 0x80;
-  if (byte(0) != 0xE2) return false;
-  return (byte(1) == 0x80 && (byte(2) <= 0x8F || (byte(2) >= 0xA8 && byte(2) <= 0xAF))) ||
-         (byte(1) == 0x81 && byte(2) >= 0x9F && byte(2) <= 0xA9);
+/// True for white space (to `\s` of a pattern too), for characters without width, and for those
+/// that steer a display.
+bool misleads(std::uint32_t code) {
+  return steers_display(code) || code == ' ' || code == 0xA0 || code == 0x1680 ||
+         (code >= 0x2000 && code <= 0x200D) || code == 0x202F ||
+         (code >= 0x205F && code <= 0x2065) || code == 0x3000;
 }
 
 /// The lines of a second about new connections, of which there may be as many as others like. Each
@@ -89,22 +80,20 @@ struct ConnectionLines {
 std::string escaped(std::string_view text) {
   static constexpr std::string_view kHex = "0123456789abcdef";
   static constexpr std::string_view kSpecial = "\\'[]<>()";
-  std::size_t shown = std::min(text.size(), kShownMax);
-  while (shown < text.size() && continues(text[shown])) --shown;  // not within a character
   std::string out;
-  bool escape = false;
-  for (std::size_t i = 0; i < shown; ++i) {
-    const auto byte = static_cast<unsigned char>(text[i]);
-    if (!continues(text[i])) {  // what follows belongs to the same character
-      escape = byte <= 0x20 || byte == 0x7F || kSpecial.find(text[i]) != std::string_view::npos ||
-               misleads(text.substr(i));
+  for (std::string_view rest = whole_characters(text, kShownMax); !rest.empty();) {
+    const Character next = character_at(rest);
+    const bool escape =
+        next.size == 0 || misleads(next.code) || kSpecial.find(rest[0]) != std::string_view::npos;
+    const std::string_view bytes = rest.substr(0, std::max<std::size_t>(next.size, 1));
+    rest.remove_prefix(bytes.size());
+    if (!escape) {
+      out += bytes;
+      continue;
     }
-    if (escape) {
-      out += "\\x";
-      out += kHex[byte >> 4];
-      out += kHex[byte & 0xF];
-    } else {
-      out += text[i];
+    for (const char c : bytes) {
+      const auto byte = static_cast<unsigned char>(c);
+      out += {'\\', 'x', kHex[byte >> 4], kHex[byte & 0xF]};
     }
   }
   if (text.size() > kShownMax) out += "...";

@@ -24,8 +24,9 @@ constexpr std::size_t kQueuedLinesMax = 8192;
 constexpr auto kWhenFull = spdlog::async_overflow_policy::overrun_oldest;
 /// How long the process waits at its end for a slow reader of the log.
 constexpr std::chrono::seconds kLastLinesGrace{3};
-/// In JSON: ends the message of a line; its fields follow. No message has it, they are escaped.
-constexpr char kFieldsFollow = '\x1e';
+/// In JSON: an event begins with its fields, between two of these. The fields hold none, because
+/// they are escaped.
+constexpr char kAroundFields = '\x1e';
 
 bool json_lines = false;            // set before any thread logs
 std::shared_ptr<LogFile> log_file;  // likewise; null: standard error
@@ -68,40 +69,44 @@ class LevelName final : public spdlog::custom_flag_formatter {
 /// Escapes text that a client chose, so that it cannot end the string around it.
 template <class Out>
 void append_json(std::string_view text, Out& out) {
-  for (const char c : text) {
+  for (const char c : config::escaped(text)) {
     if (c == '"' || c == '\\') out.push_back('\\');
-    if (static_cast<unsigned char>(c) >= 0x20) {
-      out.push_back(c);
-    } else {
-      fmt::format_to(std::back_inserter(out), "\\u{:04x}", static_cast<unsigned>(c));
-    }
+    out.push_back(c);
   }
 }
 
-/// The message as a JSON string, and the fields of an event.
-class JsonText final : public spdlog::custom_flag_formatter {
+/// The message; in JSON as a string, with the fields of an event. Every line passes here, so no
+/// text from outside can begin another line or steer the terminal of the operator.
+class Message final : public spdlog::custom_flag_formatter {
  public:
   void format(const spdlog::details::log_msg& message, const std::tm&,
               spdlog::memory_buf_t& out) override {
-    const std::string_view payload(message.payload.data(), message.payload.size());
-    const std::size_t end = std::min(payload.find(kFieldsFollow), payload.size());
+    std::string_view text(message.payload.data(), message.payload.size());
+    if (!json_lines) {
+      const std::string line = config::escaped(text);
+      return out.append(line.data(), line.data() + line.size());
+    }
+    std::string_view fields;
+    if (const std::size_t end = text.find(kAroundFields, 1);
+        text.starts_with(kAroundFields) && end != std::string_view::npos) {
+      fields = text.substr(1, end - 1);
+      text.remove_prefix(end + 1);
+    }
     out.push_back('"');
-    append_json(payload.substr(0, end), out);
+    append_json(text, out);
     out.push_back('"');
-    if (end == payload.size()) return;
-    const std::string_view fields = payload.substr(end + 1);
     out.append(fields.data(), fields.data() + fields.size());
   }
   std::unique_ptr<custom_flag_formatter> clone() const override {
-    return std::make_unique<JsonText>();
+    return std::make_unique<Message>();
   }
 };
 
 std::unique_ptr<spdlog::formatter> make_formatter() {
   auto formatter = std::make_unique<spdlog::pattern_formatter>(spdlog::pattern_time_type::utc);
-  formatter->add_flag<LevelName>('l').add_flag<JsonText>('*').set_pattern(
+  formatter->add_flag<LevelName>('l').add_flag<Message>('*').set_pattern(
       json_lines ? R"({"time":"%Y-%m-%dT%H:%M:%S.%eZ","level":"%l","node":"%n","message":%*})"
-                 : "%Y-%m-%dT%H:%M:%S.%eZ %l %v");
+                 : "%Y-%m-%dT%H:%M:%S.%eZ %l %*");
   return formatter;
 }
 
@@ -156,16 +161,18 @@ bool is_logged(LineLevel level) { return spdlog::should_log(level_of(level)); }
 
 void log_event(LineLevel level, std::string_view kind, std::string_view text,
                std::initializer_list<LineField> fields) {
-  std::string line(text);
+  std::string line;
   if (json_lines) {
-    line.push_back(kFieldsFollow);
+    line.push_back(kAroundFields);
     line.append(R"(,"event":")").append(kind).append("\"");
     for (const LineField& field : fields) {
       line.append(",\"").append(field.name).append("\":\"");
       append_json(field.value, line);
       line.append("\"");
     }
+    line.push_back(kAroundFields);
   }
+  line.append(text);
   spdlog::log(level_of(level), spdlog::string_view_t(line.data(), line.size()));
 }
 

@@ -21,7 +21,7 @@ void set_log_level(config::LogLevel level);
 using LineLevel = config::LogLevel;
 struct LineField {
   std::string_view name;
-  std::string value;  // without control characters
+  std::string value;
 };
 /// Lines that were lost because the queue was full or the disk refused them.
 std::uint64_t lines_dropped();

@@ -14,13 +14,14 @@ struct UserRow {
   std::optional<std::vector<std::string>> UserOptions::*list = nullptr;
   std::string_view allowed;
   std::string_view meaning;
+  Secret secret = Secret::no;
 };
 
 constexpr UserRow kUserRows[] = {
     {"name", &UserOptions::name, nullptr, "a string",
      "`user` or `tenant/user`, as clients send it in CONNECT"},
     {"password", &UserOptions::password, nullptr, "a string",
-     "hash of the password, printed by `skald passwd` or `mosquitto_passwd`"},
+     "hash of the password, printed by `skald passwd` or `mosquitto_passwd`", Secret::whole},
     {"tenant", &UserOptions::tenant, nullptr, "a string",
      "tenant of the user; without it, the tenant in `name`, or `default`"},
     {"publish", nullptr, &UserOptions::publish, "an array of strings",
@@ -167,7 +168,10 @@ std::string print_accounts(const Options& options) {
     out.append("\n[[user]]  # ").append(user.place.text).append("\n");
     for (const UserRow& row : kUserRows) {
       if (row.text != nullptr && !(user.*(row.text)).empty()) {
-        out.append(row.name).append(" = ").append(quoted(user.*(row.text))).append("\n");
+        out.append(row.name)
+            .append(" = ")
+            .append(quoted(concealed(user.*(row.text), row.secret)))
+            .append("\n");
       } else if (row.list != nullptr && user.*(row.list)) {
         out.append(row.name).append(" = ").append(list_text(*(user.*(row.list)))).append("\n");
       }

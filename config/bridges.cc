@@ -6,6 +6,7 @@
 #include "config/accounts.h"
 #include "config/base/text.h"
 #include "config/endpoint.h"
+#include "config/secret.h"
 
 namespace skald::config {
 namespace {
@@ -76,7 +77,8 @@ class BridgeFaults {
   void check_addresses(const BridgeOptions& bridge) {
     if (bridge.addresses.empty()) add("addresses", "must name the other broker, as host:port");
     for (const std::string& address : bridge.addresses) {
-      if (!parse_endpoint(address, 1)) add("addresses", address + " is not host:port");
+      if (parse_endpoint(address, 1)) continue;
+      add("addresses", concealed(address, Secret::in_url) + " is not host:port");
     }
   }
 

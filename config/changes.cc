@@ -69,9 +69,9 @@ std::vector<std::string> waiting_for_restart(const Options& running, const Optio
     const std::size_t count =
         std::min(count_of(running, key.section), count_of(wanted, key.section));
     for (std::size_t i = 0; i < count; ++i) {
+      if (has_same_value(key, running, wanted, i)) continue;
       const std::string now = value_text(key, running, i);
       const std::string then = value_text(key, wanted, i);
-      if (now == then) continue;
       lines.push_back(title_of(key.section) + " " + std::string(key.name) + " = " + then +
                       " (now " + now + ")");
     }

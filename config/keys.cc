@@ -4,6 +4,7 @@
 #include <type_traits>
 
 #include "config/accounts.h"
+#include "config/base/utf8.h"
 #include "config/limits.h"
 
 namespace skald::config {
@@ -61,6 +62,7 @@ constexpr std::int64_t kMaxSocketPath = 107;
 constexpr std::int64_t kLargestPacket = 268'435'455 + 5;
 
 constexpr std::string_view kForeign[] = {"refuse", "replace"};
+constexpr std::string_view kSocketAccess[] = {"everyone", "group"};
 constexpr std::string_view kProtocols[] = {"tcp", "tls", "ws", "wss"};
 constexpr std::string_view kClientCertificate[] = {"no", "optional", "required"};
 constexpr std::string_view kUserFrom[] = {"connect", "common_name", "dns_name", "email", "uri"};
@@ -96,6 +98,9 @@ constexpr Key kKeys[] = {
    "TCP port; 0 = any free port, which the log names at start", {}},
   {"listener", "backlog", in_listener<&Listener::backlog>, 1, 65535, "",
    "connections that may wait to be accepted", {}},
+  {"listener", "socket_access", in_listener<&Listener::socket_access>, 0, 0, "",
+   "users of this machine that may connect to a unix socket: all (mode 0666), or the node's user "
+   "and the group of the socket (0660)", kSocketAccess},
   {"listener", "protocol", in_listener<&Listener::protocol>, 0, 0, "",
    "plain TCP, TLS, WebSocket, or WebSocket over TLS", kProtocols},
   {"listener", "proxy", in_listener<&Listener::proxy>, 0, 1, "",
@@ -236,12 +241,13 @@ constexpr Key kKeys[] = {
   {"auth", "token_tenant", in<kAuth, &A::token_tenant>, 1, 255, "",
    "claim with the name of the tenant; without that claim: the default tenant", {}},
   {"auth", "http_url", in<kAuth, &A::http_url>, 0, 4096, "",
-   "HTTP service that is asked about each CONNECT, in the format of EMQX 5; empty = none", {}},
+   "HTTP service that is asked about each CONNECT, in the format of EMQX 5; empty = none", {},
+   Secret::in_url},
   {"auth", "http_rights_url", in<kAuth, &A::http_rights_url>, 0, 4096, "",
    "HTTP service that is asked about each topic that a client publishes or subscribes to, in the "
-   "format of EMQX 5; empty = none", {}},
+   "format of EMQX 5; empty = none", {}, Secret::in_url},
   {"auth", "http_headers", in<kAuth, &A::http_headers>, 0, 16, "Name: value",
-   "headers that go with these requests, such as a key of the service", {}},
+   "headers that go with these requests, such as a key of the service", {}, Secret::in_header},
   {"auth", "http_ca_file", in<kAuth, &A::http_ca_file>, 0, kMaxPath, "",
    "PEM file of the authorities that sign the certificates of these services; empty = those that "
    "the system trusts", {}},
@@ -358,7 +364,7 @@ constexpr Key kKeys[] = {
    "its name in the log, in metrics and in `$SYS/broker/connection/NAME/state`", {}},
   {"bridge", "addresses", in_bridge<&B::addresses>, 0, 16, "host:port",
    "the other broker; further addresses are tried in turn when one does not answer; without a "
-   "port: 1883, with `tls` 8883", {}},
+   "port: 1883, with `tls` 8883", {}, Secret::in_url},
   {"bridge", "topics", in_bridge<&B::topics>, 0, kMaxBridgeTopics, "topic",
    "what passes, as in Mosquitto's `topic` lines: PATTERN [out|in|both [QOS [LOCAL_PREFIX "
    "[REMOTE_PREFIX]]]]", {}},
@@ -371,7 +377,7 @@ constexpr Key kKeys[] = {
   {"bridge", "user", in_bridge<&B::user>, 0, 65535, "",
    "user name at the other broker; empty = none", {}},
   {"bridge", "password", in_bridge<&B::password>, 0, 65535, "",
-   "password at the other broker; empty = none", {}},
+   "password at the other broker; empty = none", {}, Secret::whole},
   {"bridge", "tls", in_bridge<&B::tls>, 0, 1, "", "connect with TLS", {}},
   {"bridge", "ca_file", in_bridge<&B::ca_file>, 0, kMaxPath, "",
    "PEM file of the authorities that sign the other broker's certificate; empty, and no "
@@ -422,6 +428,18 @@ std::string number_text(const Field& field) {
   if (auto* const* v = std::get_if<std::uint32_t*>(&field)) return std::to_string(**v);
   if (auto* const* v = std::get_if<std::int32_t*>(&field)) return std::to_string(**v);
   return std::to_string(*std::get<std::uint64_t*>(field));
+}
+
+std::string text_of(const Key& key, Options copy, std::size_t listener, Secret secret) {
+  const Field field = key.field(copy, listener);
+  if (auto* const* v = std::get_if<bool*>(&field)) return **v ? "true" : "false";
+  if (auto* const* v = std::get_if<std::string*>(&field)) return quoted(concealed(**v, secret));
+  if (const auto* v = std::get_if<ChoiceField>(&field)) return quoted(key.choices[*v->value]);
+  if (auto* const* v = std::get_if<std::vector<std::string>*>(&field)) {
+    for (std::string& one : **v) one = concealed(one, secret);
+    return list_text(**v);
+  }
+  return number_text(field);
 }
 
 }  // namespace
@@ -482,30 +500,34 @@ std::string allowed(const Key& key) {
   return text;
 }
 
-bool looks_secret(std::string_view name) {
-  static constexpr std::string_view kWords[] = {"pass",  "pwd",        "secret",
-                                                "token", "credential", "key"};
-  std::string lower(name);
-  for (char& c : lower) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  return std::any_of(std::begin(kWords), std::end(kWords), [&lower](std::string_view word) {
-    return lower.find(word) != std::string::npos;
-  });
-}
-
 std::string escaped(std::string_view text) {
-  constexpr std::string_view kHex = "0123456789ABCDEF";
   std::string out;
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    if (byte >= 0x20 && byte != 0x7f) {
-      out.push_back(c);
-      continue;
+  const auto append_hex = [&out](std::uint32_t number, int digits) {
+    while (digits-- > 0) out.push_back("0123456789ABCDEF"[(number >> (4 * digits)) & 15]);
+  };
+  while (!text.empty()) {
+    const Character next = character_at(text);
+    if (next.size == 0) {
+      out.append("\\x");
+      append_hex(static_cast<unsigned char>(text.front()), 2);
+    } else if (steers_display(next.code)) {
+      out.append("\\u");
+      append_hex(next.code, 4);
+    } else {
+      out.append(text.substr(0, next.size));
     }
-    out.append("\\u00");
-    out.push_back(kHex[byte >> 4]);
-    out.push_back(kHex[byte & 15]);
+    text.remove_prefix(std::max<std::size_t>(next.size, 1));
   }
   return out;
+}
+
+std::string escaped_lines(std::string_view text) {
+  std::string out;
+  for (std::size_t end; (end = text.find('\n')) != std::string_view::npos;) {
+    out.append(escaped(text.substr(0, end))).push_back('\n');
+    text.remove_prefix(end + 1);
+  }
+  return out + escaped(text);
 }
 
 std::string quoted(std::string_view text) {
@@ -525,13 +547,11 @@ std::string list_text(const std::vector<std::string>& list) {
 }
 
 std::string value_text(const Key& key, const Options& options, std::size_t listener) {
-  Options copy = options;
-  const Field field = key.field(copy, listener);
-  if (auto* const* v = std::get_if<bool*>(&field)) return **v ? "true" : "false";
-  if (auto* const* v = std::get_if<std::string*>(&field)) return quoted(**v);
-  if (const auto* v = std::get_if<ChoiceField>(&field)) return quoted(key.choices[*v->value]);
-  if (auto* const* v = std::get_if<std::vector<std::string>*>(&field)) return list_text(**v);
-  return number_text(field);
+  return text_of(key, options, listener, key.secret);
+}
+
+bool has_same_value(const Key& key, const Options& a, const Options& b, std::size_t listener) {
+  return text_of(key, a, listener, Secret::no) == text_of(key, b, listener, Secret::no);
 }
 
 std::string reference() {

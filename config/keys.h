@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "config/options.h"
+#include "config/secret.h"
 
 namespace skald::config {
 
@@ -35,6 +36,7 @@ struct Key {
   std::string_view unit;
   std::string_view doc;
   std::span<const std::string_view> choices;
+  Secret secret = Secret::no;
 };
 
 inline constexpr std::string_view kListenerSection = "listener";
@@ -61,25 +63,24 @@ std::size_t count_of(const Options& options, std::string_view section);
 /// "[mqtt]", "[[listener]]".
 std::string title_of(std::string_view section);
 
-/// True if the value of such a key may be a password, which must never be shown.
-bool looks_secret(std::string_view name);
-
-/// True if the value of this key is a password that is sent to somebody.
-constexpr bool is_password(std::string_view name) { return name == "password"; }
-
 /// "integer", "boolean", "string", "list" or "choice".
 std::string_view type_name(const Key& key);
 /// "an integer from 1 to 65535 (ms)", for errors and the reference.
 std::string allowed(const Key& key);
 /// The strings as a TOML array.
 std::string list_text(const std::vector<std::string>& list);
-/// The key's value in `options`, written as TOML.
+/// The key's value in `options`, written as TOML, without the part that is secret.
 std::string value_text(const Key& key, const Options& options, std::size_t listener);
+/// True if the key has the same value in both, secrets included.
+bool has_same_value(const Key& key, const Options& a, const Options& b, std::size_t listener);
 /// The reference of all keys: one Markdown table a section (docs/configuration.md holds it).
 std::string reference();
 
-/// `text` with control characters as \u00XX, so that it always fits on one line.
+/// `text` as one line that is safe on a terminal: characters for which steers_display() holds as
+/// \uXXXX, bytes that are not UTF-8 as \xXX. A second call changes nothing.
 std::string escaped(std::string_view text);
+/// Likewise, but line breaks stay. JSON stays JSON with the same meaning.
+std::string escaped_lines(std::string_view text);
 /// `text` as a TOML basic string.
 std::string quoted(std::string_view text);
 

@@ -60,6 +60,9 @@ class Faults {
       add(is_path ? "bind" : "port",
           is_path ? "another listener uses this path" : "another listener uses this port");
     }
+    if (!is_path && listener.socket_access != SocketAccess::everyone) {
+      add("socket_access", "has no effect unless bind is the path of a unix socket");
+    }
   }
 
   /// A key without effect would let an operator believe that connections are encrypted.

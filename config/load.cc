@@ -6,6 +6,7 @@
 #include "config/accounts.h"
 #include "config/api_token.h"
 #include "config/auth_check.h"
+#include "config/base/utf8.h"
 #include "config/bifromq_names.h"
 #include "config/bridges.h"
 #include "config/cluster_check.h"
@@ -33,34 +34,23 @@ std::string cut(std::string_view text) {
   return std::string(text.substr(0, kMaxShownBytes)) + (text.size() > kMaxShownBytes ? "..." : "");
 }
 
-std::string shown(const SettingValue& value) {
+std::string shown(const SettingValue& value, Secret secret) {
+  if (secret == Secret::whole) return std::string(kHidden);
   if (const auto* v = std::get_if<std::int64_t>(&value)) return std::to_string(*v);
   if (const auto* v = std::get_if<bool>(&value)) return *v ? "true" : "false";
-  if (const auto* v = std::get_if<std::string>(&value)) return quoted(cut(*v));
-  if (const auto* v = std::get_if<Untyped>(&value)) return quoted(cut(v->text));
+  if (const auto* v = std::get_if<std::string>(&value)) return quoted(cut(concealed(*v, secret)));
+  if (const auto* v = std::get_if<Untyped>(&value)) return quoted(cut(concealed(v->text, secret)));
   if (std::holds_alternative<StringList>(value)) return "an array";
-  return cut(std::get<Unusable>(value).shown);
+  return secret == Secret::no ? cut(std::get<Unusable>(value).shown) : std::string(kHidden);
 }
 
 /// Strings appear in logs, file names and printed TOML, so they must be well-formed UTF-8 without
 /// control characters.
 bool is_clean_text(std::string_view text) {
-  // The smallest character for each number of following bytes; a smaller one is not well-formed.
-  constexpr std::uint32_t kSmallest[] = {0x20, 0x80, 0x800, 0x1'0000};
   while (!text.empty()) {
-    const auto lead = static_cast<unsigned char>(text.front());
-    const std::size_t following = lead < 0x80 ? 0 : lead < 0xe0 ? 1 : lead < 0xf0 ? 2 : 3;
-    if ((lead >= 0x80 && lead < 0xc0) || lead > 0xf4 || text.size() <= following) return false;
-    std::uint32_t character = following == 0 ? lead : lead & (0x3fU >> following);
-    for (std::size_t i = 1; i <= following; ++i) {
-      const auto byte = static_cast<unsigned char>(text[i]);
-      if ((byte & 0xc0) != 0x80) return false;
-      character = (character << 6) | (byte & 0x3fU);
-    }
-    const bool surrogate = character >= 0xd800 && character <= 0xdfff;
-    if (character < kSmallest[following] || character == 0x7f || surrogate) return false;
-    if (character > 0x10'ffff) return false;
-    text.remove_prefix(following + 1);
+    const Character next = character_at(text);
+    if (next.size == 0 || next.code < 0x20 || next.code == 0x7f) return false;
+    text.remove_prefix(next.size);
   }
   return true;
 }
@@ -231,8 +221,7 @@ class Loader {
       loaded_.origins[path_of(key->section, key->name, setting.listener)] = setting.origin;
     } else {
       errors_.push_back(setting.origin + ": " + title(setting) + setting.name + " = " +
-                        (is_password(key->name) ? "..." : shown(setting.value)) + ": must be " +
-                        allowed(*key) +
+                        shown(setting.value, key->secret) + ": must be " + allowed(*key) +
                         nearest_choice(key->name, as_text(setting.value).value_or("")));
     }
   }
@@ -305,8 +294,9 @@ class Loader {
       if (!setting.name.empty()) error += " (for " + cut(setting.name) + ")";
       error += nearest_section(setting.section);
     } else {
+      const Secret secret = likely_secret(setting.name);
       error += title(setting) + "unknown key " + cut(setting.name) +
-               (looks_secret(setting.name) ? "" : " = " + shown(setting.value)) +
+               (secret == Secret::whole ? "" : " = " + shown(setting.value, secret)) +
                nearest_key(setting.section, setting.name);
     }
     errors_.push_back(error);

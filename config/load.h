@@ -55,7 +55,8 @@ struct Loaded {
 
 Result<Loaded> load(const LoadRequest& request);
 
-/// The effective configuration as TOML that loads to the same Options; each line names its origin.
+/// The effective configuration as TOML; each line names its origin. It loads to the same Options,
+/// but for secrets, which are hidden (config/secret.h).
 std::string print_config(const Loaded& loaded);
 
 /// "node.toml:12", or "default".

@@ -53,6 +53,16 @@ std::string nearest_key(std::string_view section, std::string_view name) {
   return best == nullptr ? "" : "; did you mean " + std::string(best->name) + "?";
 }
 
+Secret likely_secret(std::string_view name) {
+  if (looks_secret(name)) return Secret::whole;
+  for (const Key& key : keys()) {
+    // "headers" for "http_headers", too.
+    const bool alike = is_near(name, key.name) || (name.size() > 2 && key.name.ends_with(name));
+    if (key.secret != Secret::no && alike) return key.secret;
+  }
+  return Secret::no;
+}
+
 std::string nearest_choice(std::string_view name, std::string_view value) {
   constexpr std::pair<std::string_view, std::string_view> kProtocols[] = {
       {"websockets", "ws"}, {"websocket", "ws"}, {"mqtt", "tcp"},

@@ -11,9 +11,7 @@ void print_section(const Loaded& loaded, std::string_view section, std::size_t l
   for (const Key& key : keys()) {
     if (key.section != section) continue;
     const auto origin = loaded.origins.find(path_of(section, key.name, listener));
-    const std::string value = value_text(key, loaded.options, listener);
-    const bool hidden = is_password(key.name) && value != "\"\"";
-    out.append(key.name).append(" = ").append(hidden ? "\"(hidden)\"" : value);
+    out.append(key.name).append(" = ").append(value_text(key, loaded.options, listener));
     out.append("  # ").append(origin == loaded.origins.end() ? "default" : origin->second);
     out.append("\n");
   }

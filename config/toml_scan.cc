@@ -1,33 +1,12 @@
 #include "config/toml_scan.h"
 
-#include <array>
 #include <cstdint>
 #include <utility>
 
+#include "config/base/utf8.h"
+
 namespace skald::config {
 namespace {
-
-/// A character beyond ASCII at the head of `text`; size 0 when it is not well-formed UTF-8.
-struct Character {
-  std::uint32_t code = 0;
-  std::size_t size = 0;
-};
-
-Character character_at(std::string_view text) {
-  static constexpr std::array<std::uint32_t, 5> kSmallest = {0, 0, 0x80, 0x800, 0x1'0000};
-  const auto first = static_cast<unsigned char>(text[0]);
-  const std::size_t size = first >= 0xf0 ? 4 : first >= 0xe0 ? 3 : first >= 0xc0 ? 2 : 0;
-  if (size == 0 || first > 0xf4 || text.size() < size) return {};
-  std::uint32_t code = first & (0x7fU >> size);
-  for (std::size_t i = 1; i < size; ++i) {
-    const auto byte = static_cast<unsigned char>(text[i]);
-    if ((byte & 0xc0U) != 0x80) return {};
-    code = (code << 6) | (byte & 0x3fU);
-  }
-  const bool surrogate = code >= 0xd800 && code <= 0xdfff;
-  if (code < kSmallest[size] || surrogate || code > 0x10'ffff) return {};
-  return {code, size};
-}
 
 /// Walks through the text and knows at each byte whether it is in a string or a comment.
 class Scanner {

@@ -6,6 +6,7 @@
 #include "config/base/text.h"
 #include "config/keys.h"
 #include "config/limits.h"
+#include "config/nearest.h"
 
 namespace skald::config {
 namespace {
@@ -16,13 +17,25 @@ struct LinePlace {
   bool secret = false;  // it may hold a password
 };
 
+/// The last part of the key that the line assigns to; empty if it does not begin with a key.
+std::string_view key_of(std::string_view line) {
+  const std::size_t end = line.find_first_of(" \t=:");
+  if (end == std::string_view::npos || line.starts_with('"') || line.starts_with('\'')) return {};
+  const std::string_view name = line.substr(0, end);
+  const bool assigns = trimmed(line.substr(end)).starts_with('=');
+  if (!assigns && likely_secret(name) == Secret::no) return {};
+  return name.substr(name.rfind('.') + 1);
+}
+
 LinePlace find_place(const std::string& text, std::uint32_t line_number) {
   std::istringstream lines(text);
   LinePlace at;
   for (std::uint32_t i = 1; i <= line_number && std::getline(lines, at.line); ++i) {
     at.line = std::string(trimmed(at.line));
-    // A secret goes on in the lines after its key, in a multi-line string.
-    if (at.line.find('=') != std::string::npos || at.line.starts_with('[')) at.secret = false;
+    // A secret goes on in the lines after its key, in an array or a multi-line string.
+    const std::string_view name = key_of(at.line);
+    if (!name.empty()) at.secret = likely_secret(name) != Secret::no;
+    if (at.line.starts_with('[')) at.secret = false;
     at.secret = at.secret || looks_secret(at.line);
     if (i == line_number || at.line.empty() || at.line.front() != '[') continue;
     const std::size_t first = at.line.find_first_not_of('[');

@@ -1,7 +1,5 @@
 #include "tools/backup.h"
 
-#include <unistd.h>
-
 #include <algorithm>
 #include <chrono>
 #include <csignal>
@@ -14,7 +12,7 @@
 #include "actors/entropy.h"
 #include "config/base/hex.h"
 #include "kv/range/backup_file.h"
-#include "kv/store/files.h"
+#include "tools/new_file.h"
 
 namespace skald::tools {
 
@@ -29,49 +27,6 @@ constexpr std::uint64_t kPageBytes = 256 << 10;
 constexpr std::uint64_t kMegabyte = 1 << 20;
 
 volatile std::sig_atomic_t interrupted = 0;
-
-/// A file that gets its name when it is whole.
-class NewFile {
- public:
-  explicit NewFile(std::string path)
-      : path_(std::move(path)), part_(path_ + "." + std::to_string(getpid()) + ".part") {}
-  ~NewFile() {
-    if (file_ < 0) return;
-    files_.close(file_);
-    files_.remove(part_);
-  }
-  NewFile(const NewFile&) = delete;
-  NewFile& operator=(const NewFile&) = delete;
-
-  Status create() {
-    file_ = files_.create(part_);
-    return file_ < 0 ? Status(store::io_error(part_, "create", file_)) : Status{};
-  }
-  Status write(const std::string& bytes) {
-    const int failed = store::write_fully(files_, file_, bytes);
-    bytes_ += bytes.size();
-    return failed < 0 ? Status(store::io_error(part_, "write", failed)) : Status{};
-  }
-  Status finish() {
-    if (const int failed = files_.sync(file_); failed < 0) {
-      return store::io_error(part_, "sync", failed);
-    }
-    if (const int failed = files_.rename(part_, path_); failed < 0) {
-      return store::io_error(path_, "rename", failed);
-    }
-    files_.close(std::exchange(file_, -1));
-    const int failed = files_.sync_directory(store::directory_of(path_));
-    return failed < 0 ? Status(store::io_error(path_, "sync directory", failed)) : Status{};
-  }
-  std::uint64_t bytes() const { return bytes_; }
-
- private:
-  store::PosixFileSystem files_;
-  const std::string path_;
-  const std::string part_;
-  int file_ = -1;
-  std::uint64_t bytes_ = 0;
-};
 
 class Backup {
  public:

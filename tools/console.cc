@@ -18,6 +18,7 @@
 #include "actors/admin/answer_views.h"
 #include "actors/admin/console_client.h"
 #include "actors/admin/views.h"
+#include "config/keys.h"
 #include "tools/ctl.h"
 #include "tools/line_reader.h"
 
@@ -84,7 +85,7 @@ class Top {
         std::fprintf(stderr, "%s\n", text.error().message.c_str());
         return 1;
       }
-      std::printf("%s%s", refreshes ? "\033[H\033[2J" : "", text->c_str());
+      std::printf("%s%s", refreshes ? "\033[H\033[2J" : "", config::escaped_lines(*text).c_str());
       if (!refreshes) return 0;
       std::printf("\nEnter ends this.\n");
       std::fflush(stdout);
@@ -216,7 +217,8 @@ std::vector<std::string> completions(const std::string& before, const std::strin
   static const std::set<std::string> kOfNodes = {"actors", "drain", "remove", "transfer"};
   std::vector<std::string> words;
   const auto add = [&](const std::string& name) {
-    if (name.starts_with(word)) words.push_back(name);
+    // The line editor prints completions as they are, and clients choose their ids.
+    if (name.starts_with(word) && config::escaped(name) == name) words.push_back(name);
   };
   const std::string command = first_word(before);
   if (command.empty()) {

@@ -3,6 +3,7 @@
 #include <netdb.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cstdio>
@@ -24,6 +25,7 @@
 #include "mqtt/mosquitto/db_file.h"
 #include "tools/certificate_chain.h"
 #include "tools/import_state.h"
+#include "tools/new_file.h"
 #include "tools/service_user.h"
 #include "tools/sqlite_file.h"
 
@@ -143,31 +145,44 @@ Status check(const std::string& name, const old::Translation& made, const std::s
   return {};
 }
 
-/// A file that is there already stays, as FILE.old. The new one gets its mode and owner.
+/// The result may hold the password of a bridge, so other users never get to read it. A file that
+/// is there already stays, as FILE.old; the new one gets its owner and the rest of its mode.
 Status write_file(const std::string& path, const std::string& text) {
   struct stat before {};
   const bool replaces = stat(path.c_str(), &before) == 0;
   const std::string kept = path + ".old";
-  std::error_code failed;
-  if (replaces && fs::exists(kept)) {
-    return Error{path + " and " + kept + " exist; move one of them away"};
+  if (replaces && !S_ISREG(before.st_mode)) return Error{path + ": is not a regular file"};
+  NewFile file(path);
+  Status done = file.create();
+  if (done && replaces) {
+    done = file.share(before.st_uid, before.st_gid, before.st_mode & 0770);
+  } else if (const std::optional<gid_t> service = group_of_service(); done && service) {
+    done = file.share(geteuid(), *service, 0640);
   }
-  const std::string fresh = path + ".new";
-  std::ofstream out(fresh, std::ios::trunc);
-  out << text;
-  out.close();
-  if (!out) return Error{fresh + ": cannot be written"};
+  if (done) done = file.write(text);
+  if (!done) return done;
   if (replaces) {
-    if (chmod(fresh.c_str(), before.st_mode & 07777) != 0 ||
-        chown(fresh.c_str(), before.st_uid, before.st_gid) != 0) {
-      return Error{fresh + ": cannot get the mode and owner of " + path};
+    std::error_code failed;
+    if (fs::exists(kept, failed)) {
+      return Error{path + " and " + kept + " exist; move one of them away"};
     }
     fs::rename(path, kept, failed);
     if (failed) return Error{path + ": " + failed.message()};
     std::fprintf(stderr, "%s was there; it is %s now\n", path.c_str(), kept.c_str());
   }
-  fs::rename(fresh, path, failed);
-  return failed ? Status(Error{path + ": " + failed.message()}) : Status();
+  return file.finish();
+}
+
+/// With `> FILE` the shell has made the file, usually for everybody to read.
+Status print_result(const std::string& text) {
+  struct stat out {};
+  const bool is_open_file =
+      fstat(STDOUT_FILENO, &out) == 0 && S_ISREG(out.st_mode) && (out.st_mode & S_IRWXO) != 0;
+  if (is_open_file && fchmod(STDOUT_FILENO, out.st_mode & 0770) != 0) {
+    return Error{"standard output is a file that other users may read; use -o"};
+  }
+  const bool printed = std::fputs(text.c_str(), stdout) >= 0 && std::fflush(stdout) == 0;
+  return printed ? Status() : Status(Error{"standard output cannot be written"});
 }
 
 Status run_database(const ImportArguments& arguments, const Result<mosquitto::Database>& database) {
@@ -219,10 +234,7 @@ Status run(const ImportArguments& arguments) {
   if (const Status good = check(name, *made, request.acl_out); !good) {
     return Error{good.error().message + "\nSkald would not start with this. Nothing was written."};
   }
-  if (arguments.out.empty()) {
-    std::fputs(made->toml.c_str(), stdout);
-    return {};
-  }
+  if (arguments.out.empty()) return print_result(made->toml);
   if (!made->acl.empty()) {
     if (Status done = write_file(request.acl_out, made->acl); !done) return done;
   }
@@ -260,7 +272,7 @@ CLI::App* add_import_command(CLI::App& app, ImportArguments& arguments) {
 int run_import(const ImportArguments& arguments) {
   const Status done = run(arguments);
   if (done) return 0;
-  std::fprintf(stderr, "%s\n", done.error().message.c_str());
+  std::fprintf(stderr, "%s\n", config::escaped_lines(done.error().message).c_str());
   return 1;
 }
 

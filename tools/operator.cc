@@ -14,6 +14,7 @@
 #include "actors/admin/codec.h"
 #include "actors/admin/recovery.h"
 #include "actors/admin/views.h"
+#include "config/keys.h"
 #include "tools/trace.h"
 
 namespace skald::tools {
@@ -25,7 +26,8 @@ bool is_capital(char c) { return c >= 'A' && c <= 'Z'; }
 /// On a terminal the titles of tables are bold: lines in capitals, first or below an empty line.
 int print(const std::string& text) {
   const bool plain = isatty(STDOUT_FILENO) == 0 || std::getenv("NO_COLOR") != nullptr;
-  std::string_view rest = text;
+  const std::string safe = config::escaped_lines(text);
+  std::string_view rest = safe;
   for (bool may_be_title = true; !rest.empty();) {
     const std::string_view line = rest.substr(0, std::min(rest.find('\n'), rest.size() - 1) + 1);
     rest.remove_prefix(line.size());
@@ -352,7 +354,7 @@ void add_operator_commands(CLI::App& to, OperatorArguments& arguments) {
 
 int run_operator(const OperatorArguments& arguments, const Ask& ask, const std::string& program) {
   const auto fail = [&program](const std::string& reason) {
-    std::fprintf(stderr, "%s%s\n", program.c_str(), reason.c_str());
+    std::fprintf(stderr, "%s%s\n", program.c_str(), config::escaped_lines(reason).c_str());
     return 1;
   };
   const auto show = [&](admin::Question question, const admin::Picture& picture) {

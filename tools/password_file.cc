@@ -7,7 +7,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <cstdio>
 #include <cstring>
 #include <filesystem>
 #include <functional>
@@ -17,6 +16,7 @@
 #include "config/file.h"
 #include "mqtt/auth/directory.h"
 #include "mqtt/auth/mosquitto_files.h"
+#include "tools/new_file.h"
 
 namespace skald::tools {
 
@@ -43,7 +43,6 @@ class FolderLock {
   FolderLock& operator=(const FolderLock&) = delete;
 
   bool held() const { return held_; }
-  void sync() const { fsync(fd_); }
 
  private:
   int fd_;
@@ -76,23 +75,12 @@ Result<Lines> read_lines(const std::string& path, const std::string& user) {
 Status replace_file(const std::string& path, const std::string& text) {
   struct stat old {};
   const bool existed = stat(path.c_str(), &old) == 0;
-  const std::string next = path + ".new";
-  const int fd = open(next.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
-  if (fd < 0) return failed(path, "create a new file beside it");
+  NewFile file(path);
+  Status done = file.create();
   // Keep owner and permissions: the node may run as another user.
-  bool good = !existed || fchown(fd, old.st_uid, old.st_gid) == 0 || errno == EPERM;
-  good = good && (!existed || fchmod(fd, old.st_mode & 0777) == 0);
-  for (std::size_t at = 0; good && at < text.size();) {
-    const ssize_t n = write(fd, text.data() + at, text.size() - at);
-    good = n > 0;
-    if (good) at += static_cast<std::size_t>(n);
-  }
-  good = good && fsync(fd) == 0;
-  close(fd);
-  if (good && std::rename(next.c_str(), path.c_str()) == 0) return {};
-  const Error error = failed(path, "write");
-  unlink(next.c_str());
-  return error;
+  if (done && existed) done = file.share(old.st_uid, old.st_gid, old.st_mode & 0777);
+  if (done) done = file.write(text);
+  return done ? file.finish() : done;
 }
 
 /// Checks the file as a node would.
@@ -120,9 +108,7 @@ Status change(const std::string& named, const std::string& user, const Change& c
   if (!lines) return lines.error();
   const Result<std::string> text = changed(path.string(), *lines);
   if (!text) return text.error();
-  if (const Status done = replace_file(path.string(), *text); !done) return done;
-  lock.sync();
-  return {};
+  return replace_file(path.string(), *text);
 }
 
 }  // namespace

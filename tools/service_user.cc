@@ -60,6 +60,11 @@ std::vector<std::string> unreadable_for_service(const config::Options& options) 
   return lines;
 }
 
+std::optional<gid_t> group_of_service() {
+  const passwd* user = geteuid() == 0 ? getpwnam(kUser) : nullptr;
+  return user == nullptr ? std::nullopt : std::optional(user->pw_gid);
+}
+
 FutureOwner owner_of(const std::string& directory) {
   if (geteuid() != 0) return {};
   struct stat found {};

@@ -3,6 +3,7 @@
 
 #include <sys/types.h>
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -14,6 +15,9 @@ namespace skald::tools {
 /// One line for each file of the configuration that the user `skald`, as whom the package runs the
 /// service, cannot read. Empty if we are not root, or if there is no such user.
 std::vector<std::string> unreadable_for_service(const config::Options& options);
+
+/// The group of that user; absent in the same cases.
+std::optional<gid_t> group_of_service();
 
 /// Whom a data directory will belong to: its owner now, or the user `skald` if there is none yet.
 /// Without root's rights, nobody else than us.

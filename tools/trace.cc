@@ -12,6 +12,7 @@
 #include "actors/admin/codec.h"
 #include "actors/admin/trace_view.h"
 #include "actors/admin/views.h"
+#include "config/keys.h"
 
 namespace skald::tools {
 
@@ -74,7 +75,7 @@ class TracePrinter {
 int run_trace(const OperatorArguments& arguments, const admin::Picture& picture, const Ask& ask,
               const std::string& program) {
   const auto fail = [&program](const std::string& reason) {
-    std::fprintf(stderr, "%s%s\n", program.c_str(), reason.c_str());
+    std::fprintf(stderr, "%s%s\n", program.c_str(), config::escaped_lines(reason).c_str());
     return 1;
   };
   const bool is_client = arguments.subject == "client";

@@ -7,6 +7,7 @@
 #include "actors/admin/units.h"
 #include "actors/admin/views.h"
 #include "config/base/hex.h"
+#include "config/base/utf8.h"
 #include "config/keys.h"
 
 namespace skald::admin {
@@ -58,7 +59,7 @@ std::string expiry_of(const ClientSeen& client) {
 std::string shown(const std::string& payload, std::uint64_t bytes) {
   std::string text = escaped(payload);
   const bool is_cut = text.size() > kPayloadColumn || payload.size() < bytes;
-  if (text.size() > kPayloadColumn) text.resize(kPayloadColumn);
+  text.resize(whole_characters(text, kPayloadColumn).size());
   return is_cut ? text + "..." : text;
 }
 

@@ -10,6 +10,7 @@
 #include "actors/admin/fields.h"
 #include "config/base/coding.h"
 #include "config/base/hex.h"
+#include "config/keys.h"
 
 namespace skald::admin {
 
@@ -160,7 +161,8 @@ Result<Variant> decode_variant(std::string_view bytes) {
 std::string print(json_t* owned, std::size_t flags) {
   const std::unique_ptr<char, decltype(&std::free)> text(json_dumps(owned, flags), &std::free);
   json_decref(owned);
-  return text ? std::string(text.get()) : std::string();
+  // Jansson escapes only the controls below the space.
+  return text ? config::escaped_lines(text.get()) : std::string();
 }
 
 std::string print(json_t* owned) { return print(owned, JSON_INDENT(2)) + "\n"; }

@@ -50,9 +50,9 @@ bool is_abandoned(const sockaddr_un& address) {
   return refused;
 }
 
-/// Like a port on loopback, the socket is open to all users of the machine; rights of its directory
-/// can narrow that.
-Result<ListeningSocket> listen_on_path(const std::string& path, int backlog) {
+/// Nobody can connect before listen(), so the mode holds from the first connection on.
+Result<ListeningSocket> listen_on_path(const std::string& path, int backlog,
+                                       config::SocketAccess access) {
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
   SKALD_ASSERT(path.size() < sizeof address.sun_path);
@@ -63,9 +63,9 @@ Result<ListeningSocket> listen_on_path(const std::string& path, int backlog) {
   }
   const int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
   if (fd < 0) return failure(path, "make a socket for");
-  constexpr mode_t kEveryone = 0666;
+  const mode_t mode = access == config::SocketAccess::group ? 0660 : 0666;
   if (bind(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 ||
-      chmod(path.c_str(), kEveryone) != 0 || listen(fd, backlog) != 0) {
+      chmod(path.c_str(), mode) != 0 || listen(fd, backlog) != 0) {
     const Error error = failure(path, "listen on");
     close(fd);
     return error;
@@ -105,7 +105,6 @@ std::string name_of(const ListeningSocket& socket) {
 
 Result<ListeningSocket> listen_on(const std::string& address, std::uint16_t port,
                                   std::uint32_t backlog) {
-  if (config::is_socket_path(address)) return listen_on_path(address, static_cast<int>(backlog));
   const std::string where = address + ":" + std::to_string(port);
   addrinfo hints{};
   hints.ai_family = AF_UNSPEC;
@@ -144,7 +143,10 @@ Result<std::vector<ListeningSocket>> open_listener(const std::shared_ptr<Listene
   const config::Listener& options = listener->options();
   std::vector<ListeningSocket> open;
   if (options.bind != config::kLocalhost) {
-    auto socket = listen_on(options.bind, options.port, options.backlog);
+    auto socket =
+        config::is_socket_path(options.bind)
+            ? listen_on_path(options.bind, static_cast<int>(options.backlog), options.socket_access)
+            : listen_on(options.bind, options.port, options.backlog);
     if (!socket) return socket.error();
     open.push_back(std::move(*socket));
   } else if (Status both = listen_on_localhost(options.port, options.backlog, open); !both) {

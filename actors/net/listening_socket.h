@@ -21,7 +21,7 @@ struct ListeningSocket {
 /// "127.0.0.1:1883", or the path.
 std::string name_of(const ListeningSocket& socket);
 
-/// Binds and listens. The error names the address.
+/// Binds to a numeric address and listens. The error names the address.
 Result<ListeningSocket> listen_on(const std::string& address, std::uint16_t port,
                                   std::uint32_t backlog);
 /// The sockets of a `[[listener]]`: two for config::kLocalhost.

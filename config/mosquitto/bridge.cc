@@ -59,7 +59,7 @@ class BridgeTranslator {
   void set(const Line& line, const std::string& value) {
     const Option& known = *find_option(line.name);
     table_.set(known.key, value, line.name);
-    const bool secret = is_password(known.key);
+    const bool secret = find_key(known.section, known.key)->secret != Secret::no;
     row(line, known.fate, "[[bridge]] " + std::string(known.key) + (secret ? "" : " = " + value),
         note_of(known));
   }

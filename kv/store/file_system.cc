@@ -22,7 +22,8 @@ int PosixFileSystem::open_read(const std::string& path) {
 }
 
 int PosixFileSystem::create(const std::string& path) {
-  return or_errno(::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC, 0600));
+  return or_errno(
+      ::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0600));
 }
 
 void PosixFileSystem::close(int file) { ::close(file); }
@@ -85,7 +86,7 @@ int PosixFileSystem::list(const std::string& path, std::vector<std::string>& nam
 }
 
 int PosixFileSystem::lock(const std::string& path) {
-  const int file = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+  const int file = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
   if (file < 0) return -errno;
   // flock and not fcntl: it also conflicts with another open file of this same process.
   if (::flock(file, LOCK_EX | LOCK_NB) < 0) {

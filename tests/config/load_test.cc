@@ -232,7 +232,7 @@ const Case kBadFiles[] = {
      "node.toml:3: [[bridge]] topics: \"x up\" must have out, in or both after the pattern\n"
      "node.toml:3: [[bridge]] topics: \"a/#/b\" has # before its end"},
     {"a bridge's password is not shown", "[[bridge]]\npassword = 17",
-     "node.toml:2: [[bridge]] password = ...: must be a string of 0 to 65535 bytes"},
+     "node.toml:2: [[bridge]] password = (hidden): must be a string of 0 to 65535 bytes"},
     {"several at once, by line",
      "[mqtt]\nreceive_maximum = 0\n[node]\nloops = -1\n[log]\nformat = 'xml'\n[x]\ny = 1",
      "node.toml:2: [mqtt] receive_maximum = 0: must be an integer from 1 to 65535\n"
@@ -421,7 +421,46 @@ BOOST_AUTO_TEST_CASE(users_and_tenants) {
   BOOST_TEST(options.tenants[1].settings.get(TenantKey::total_connections) == 5);
   const Result<Loaded> again = load(from_file(print_config(*loaded)));
   BOOST_REQUIRE(again.ok());
-  BOOST_TEST((again->options == options));
+  Options hidden = options;
+  for (UserOptions& user : hidden.users) user.password = kHidden;
+  BOOST_TEST((again->options == hidden));
+}
+
+BOOST_AUTO_TEST_CASE(only_the_secret_part_is_hidden) {
+  const struct {
+    Secret secret;
+    std::string_view text;
+    std::string_view shown;
+  } kCases[] = {
+      {Secret::whole, "", ""},
+      {Secret::whole, "a", "(hidden)"},
+      {Secret::in_url, "https://b:1/c", "https://b:1/c"},
+      {Secret::in_url, "https://a:p@b/c?k=v", "https://(hidden)@b/c?(hidden)"},
+      {Secret::in_url, "https://a:p/@q@b/c", "https://(hidden)@b/c"},
+      {Secret::in_url, "https://b/c?k=v@w", "https://(hidden)"},
+      {Secret::in_url, "a:p://q@b", "(hidden)@b"},
+      {Secret::in_header, "Authorization: Basic a:b", "Authorization: (hidden)"},
+      {Secret::in_header, "Bearer a", "(hidden)"},
+  };
+  for (const auto& one : kCases) BOOST_TEST(concealed(one.text, one.secret) == one.shown);
+}
+
+BOOST_AUTO_TEST_CASE(a_hidden_value_still_counts_as_a_change) {
+  Options other;
+  other.auth.http_url = "https://a:one@b";
+  Options options = other;
+  const Key& key = *find_key("auth", "http_url");
+  BOOST_TEST(has_same_value(key, options, other, 0));
+  options.auth.http_url = "https://a:two@b";
+  BOOST_TEST(!has_same_value(key, options, other, 0));
+}
+
+BOOST_AUTO_TEST_CASE(escaped_text_cannot_steer_a_terminal) {
+  const std::string text = "a\n\x7f\xc2\x85\xe2\x80\xae\x9b\xc3\xa4\xc3";
+  const std::string rest = "\\u007F\\u0085\\u202E\\x9B\xc3\xa4\\xC3";
+  BOOST_TEST(escaped(text) == "a\\u000A" + rest);
+  BOOST_TEST(escaped_lines(text) == "a\n" + rest);
+  BOOST_TEST(escaped(escaped(text)) == escaped(text));
 }
 
 BOOST_AUTO_TEST_CASE(what_may_be_a_password_is_never_repeated) {
@@ -437,6 +476,17 @@ BOOST_AUTO_TEST_CASE(what_may_be_a_password_is_never_repeated) {
            "[[user]]\nname = 'a'\n  secret = \"hunter2\\q\"",
            "[[user]]\nname = 'a'\npassword = \"\"\"\nhunter2\\q\"\"\"",
            "[[user]]\n{ password = hunter2 }",
+           "[auth]\nhttp_url = https://a:hunter2@b/",
+           "[auth]\nhttp_url https://a:hunter2@b/",
+           "[auth]\nhttp_url = \"https://a:hunter2@b/\\t\"",
+           "[auth]\nhttp_uri = 'https://a:hunter2@b/'",
+           "[auth]\nurl = 'https://b/?a=hunter2'",
+           "[mqtt]\nhttp_rights_url = 'https://a:hunter2@b/'",
+           "[auth]\nhttp_header = 'A: hunter2'",
+           "[auth]\nhttp_headers = \"A: hunter2\\t\"",
+           "[auth]\nhttp_headers = { A = 'hunter2' }",
+           "[auth]\nhttp_headers = [\n'A: b==',\n\"B: hunter2==\\q\"]",
+           "[[bridge]]\nname = 'a'\ntopics = ['a']\naddresses = ['mqtt://a:hunter2@b']",
        }) {
     const Result<Loaded> loaded = load(from_file(text));
     BOOST_TEST_CONTEXT(text) {

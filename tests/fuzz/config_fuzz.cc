@@ -9,6 +9,7 @@
 #include "config/base/assert.h"
 #include "config/keys.h"
 #include "config/load.h"
+#include "config/secret.h"
 
 namespace skald::config {
 namespace {
@@ -41,7 +42,8 @@ void check(const std::string& input) {
   printed.file = ConfigFile{"printed.toml", print_config(*loaded)};
   const Result<Loaded> again = load(printed);
   SKALD_ASSERT(again.ok());
-  SKALD_ASSERT(again->options == loaded->options);
+  const bool hides = printed.file->text.find(kHidden) != std::string::npos;
+  SKALD_ASSERT(hides || again->options == loaded->options);
 }
 
 }  // namespace

@@ -1,0 +1,28 @@
+// The parts of a setting that no output, log line or error may repeat.
+//
+// Pure. Key::secret (config/keys.h) says it for each key.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace skald::config {
+
+enum class Secret : std::uint8_t {
+  no,
+  whole,
+  in_url,     // the user and password before the host, and the query
+  in_header,  // the value of "Name: value"
+};
+
+inline constexpr std::string_view kHidden = "(hidden)";
+
+/// `text` with kHidden in place of its secret parts. Malformed text loses more rather than less.
+/// Empty text stays empty.
+std::string concealed(std::string_view text, Secret secret);
+
+/// True if `text` has a word such as "password" or "token". For text that is no known key.
+bool looks_secret(std::string_view text);
+
+}  // namespace skald::config

@@ -1,0 +1,45 @@
+// A file that a command writes, and that gets its name only when it is whole.
+#pragma once
+
+#include <sys/types.h>
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "config/base/result.h"
+#include "kv/store/file_system.h"
+
+namespace skald::tools {
+
+/// Until finish() the file lies beside `path` under a random name that ends with ".part". It is
+/// created exclusively and with mode 0600, so no other user can redirect it by a link, or hold it
+/// open beforehand. The destructor removes a file that is not finished. Errors name the path.
+class NewFile {
+ public:
+  explicit NewFile(std::string path) : path_(std::move(path)) {}
+  ~NewFile();
+  NewFile(const NewFile&) = delete;
+  NewFile& operator=(const NewFile&) = delete;
+
+  /// Call this first.
+  Status create();
+  Status write(std::string_view bytes);
+  /// Gives the file this owner, group and mode. If we may not give it away it stays ours, and if
+  /// we may not give it to the group, its group gets no rights.
+  Status share(uid_t user, gid_t group, mode_t mode);
+  /// Syncs the file, and puts it in the place of `path` in one step.
+  Status finish();
+
+  std::uint64_t bytes() const { return bytes_; }
+
+ private:
+  store::PosixFileSystem files_;
+  const std::string path_;
+  std::string part_;
+  int file_ = -1;
+  std::uint64_t bytes_ = 0;
+};
+
+}  // namespace skald::tools
