@@ -186,7 +186,11 @@ class Backup {
 
 }  // namespace
 
-int back_up(const std::string& file, std::uint64_t megabytes, const Ask& ask) {
+int back_up(const std::string& file, std::uint64_t megabytes, bool json, const Ask& ask) {
+  if (file.empty()) {
+    std::fputs("skald ctl: the name of the file is empty\n", stderr);
+    return 1;
+  }
   for (const int signal : {SIGINT, SIGTERM, SIGHUP}) {
     std::signal(signal, [](int) { interrupted = 1; });
   }
@@ -198,8 +202,12 @@ int back_up(const std::string& file, std::uint64_t megabytes, const Ask& ask) {
     std::fprintf(stderr, "skald ctl: %s\n", done.error().message.c_str());
     return 1;
   }
-  std::printf("%s: %zu ranges, %llu bytes\n", file.c_str(), backup.ranges(),
-              static_cast<unsigned long long>(made.bytes()));
+  const auto bytes = static_cast<unsigned long long>(made.bytes());
+  if (json) {
+    std::printf("{\"ranges\": %zu, \"bytes\": %llu}\n", backup.ranges(), bytes);
+  } else {
+    std::printf("%s: %zu ranges, %llu bytes\n", file.c_str(), backup.ranges(), bytes);
+  }
   return 0;
 }
 

@@ -20,6 +20,7 @@
 #include "actors/admin/views.h"
 #include "config/keys.h"
 #include "tools/ctl.h"
+#include "tools/empty_values.h"
 #include "tools/line_reader.h"
 
 namespace skald::tools {
@@ -151,7 +152,10 @@ void add_commands(CLI::App& to, OperatorArguments& arguments) {
 }
 
 int run_one(const OperatorArguments& arguments, const Ask& ask, const std::string& program) {
-  return arguments.command == "top" ? Top(ask).run() : run_operator(arguments, ask, program);
+  if (arguments.command != "top") return run_operator(arguments, ask, program);
+  if (!arguments.json) return Top(ask).run();
+  std::fprintf(stderr, "%stop has no --json; status, actors and waits have\n", program.c_str());
+  return 1;
 }
 
 std::string first_word(const std::string& line) {
@@ -166,10 +170,11 @@ void add_line_commands(CLI::App& to, OperatorArguments& arguments) {
   add_commands(to, arguments);
   to.add_subcommand("help", "the commands; COMMAND --help tells more");
   to.add_subcommand("quit", "end the console; so does the end of input");
+  reject_empty_values(to);
 }
 
 /// One line of the user. The last `result` is the exit code of a script.
-void run_line(const std::string& line, const Ask& ask, int& result) {
+void run_line(const std::string& line, bool json, const Ask& ask, int& result) {
   OperatorArguments arguments;
   CLI::App commands("", "");
   add_line_commands(commands, arguments);
@@ -190,6 +195,7 @@ void run_line(const std::string& line, const Ask& ask, int& result) {
     result = commands.exit(error) == 0 ? 0 : 1;
     return;
   }
+  arguments.json |= json;
   result = run_one(arguments, ask, "");
 }
 
@@ -246,7 +252,8 @@ std::vector<std::string> completions(const std::string& before, const std::strin
   return words;
 }
 
-int run_lines(const Ask& ask) {
+/// `json`: for the answers to all lines.
+int run_lines(bool json, const Ask& ask) {
   Result<admin::Answer> look = ask(admin::Look{});
   const auto* picture = look ? std::get_if<admin::Picture>(&*look) : nullptr;
   if (picture == nullptr) {
@@ -265,7 +272,7 @@ int run_lines(const Ask& ask) {
   while (const std::optional<std::string> line = lines.next(prompt)) {
     const std::string word = first_word(*line);
     if (word == "quit" || word == "exit") break;
-    if (!word.empty()) run_line(*line, ask, result);
+    if (!word.empty()) run_line(*line, json, ask, result);
     std::fflush(stdout);
   }
   return result;
@@ -291,7 +298,7 @@ int run_console(const ConsoleArguments& arguments) {
     return connection->ask(std::move(question));
   };
   const int code = arguments.command.command.empty()
-                       ? run_lines(ask)
+                       ? run_lines(arguments.command.json, ask)
                        : run_one(arguments.command, ask, "skald console: ");
   std::fflush(stdout);
   // CAF's threads may still wait for a node that hangs.

@@ -92,6 +92,7 @@ CLI::App* add_ctl_command(CLI::App& app, CtlArguments& arguments) {
   CLI::App* backup =
       ctl->add_subcommand("backup", "copy sessions and retained messages into a file");
   backup->add_option("file", arguments.backup, "an older one is replaced")->required();
+  backup->callback([&arguments] { arguments.command.command = "backup"; });
   backup->add_option("--rate", arguments.backup_megabytes, "at most so many MB a second")
       ->check(CLI::Range(1, 10'000))
       ->capture_default_str();
@@ -102,8 +103,8 @@ int run_ctl(const CtlArguments& arguments) {
   const auto ask = [&arguments](admin::Question question) {
     return ask_by_socket(arguments.data, std::move(question));
   };
-  if (!arguments.backup.empty()) {
-    return back_up(arguments.backup, arguments.backup_megabytes, ask);
+  if (arguments.command.command == "backup") {
+    return back_up(arguments.backup, arguments.backup_megabytes, arguments.command.json, ask);
   }
   return run_operator(arguments.command, ask, "skald ctl: ");
 }

@@ -12,7 +12,7 @@ namespace skald::tools {
 
 struct CtlArguments {
   std::string data;
-  std::string backup;                   ///< file to write; empty: another command
+  std::string backup;                   ///< file to write
   std::uint64_t backup_megabytes = 32;  ///< a second
   OperatorArguments command;
 };

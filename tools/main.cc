@@ -26,6 +26,7 @@
 #include "tools/cert.h"
 #include "tools/console.h"
 #include "tools/ctl.h"
+#include "tools/empty_values.h"
 #include "tools/import.h"
 #include "tools/passwd.h"
 #include "tools/service_user.h"
@@ -50,11 +51,12 @@ void add_node_command(CLI::App& app, NodeArguments& arguments) {
   node->add_option("--port", arguments.port, "listen on localhost:PORT only");
   node->add_option("--data", arguments.data,
                    "directory for all state; without it, everything is in memory");
-  node->add_option("--restore", arguments.restore,
-                   "begin a new cluster with this file of `skald ctl backup`");
-  node->add_flag("--check", arguments.check, "check the configuration and exit");
+  CLI::Option* restore = node->add_option(
+      "--restore", arguments.restore, "begin a new cluster with this file of `skald ctl backup`");
+  node->add_flag("--check", arguments.check, "check the configuration and exit")->excludes(restore);
   node->add_flag("--print-config", arguments.print_config,
-                 "print the effective configuration, with the origin of each value");
+                 "print the effective configuration, with the origin of each value")
+      ->excludes(restore);
 }
 
 skald::Result<skald::config::Loaded> load(const NodeArguments& arguments) {
@@ -214,6 +216,7 @@ int main(int argc, char** argv) {
   skald::tools::ConsoleArguments console;
   const CLI::App* console_command = skald::tools::add_console_command(app, console);
   app.add_subcommand("bench", "load an MQTT broker, measure it and check what arrives");
+  skald::tools::reject_empty_values(app);
   if (argc > 1 && *argv[1] != '-' && is_unknown_command(app, argv[1])) return 1;
   try {
     app.parse(argc, argv);

@@ -182,13 +182,13 @@ std::optional<admin::Question> question_of(const OperatorArguments& arguments) {
   const std::uint64_t limit = arguments.limit;
   if (command == "clients") {
     admin::ListClients question{arguments.tenant, arguments.client, arguments.address, {}, limit};
-    if (!arguments.after.empty()) question.after = {arguments.after_tenant, arguments.after};
+    std::string tenant = arguments.after_tenant.empty() ? arguments.tenant : arguments.after_tenant;
+    if (tenant.empty()) tenant = "default";
+    if (!arguments.after.empty()) question.after = {tenant, arguments.after};
     return question;
   }
   if (command == "client") return admin::ShowClient{client, arguments.after, limit};
-  if (command == "queue") {
-    return admin::ShowQueue{client, std::strtoull(arguments.after.c_str(), nullptr, 10), limit};
-  }
+  if (command == "queue") return admin::ShowQueue{client, arguments.after_number, limit};
   if (command == "route") return admin::ShowRoute{arguments.tenant, arguments.topic, limit};
   if (command == "retained") {
     return admin::ListRetained{arguments.tenant, arguments.topic, arguments.after, limit};
@@ -210,6 +210,15 @@ std::optional<admin::Question> question_of(const OperatorArguments& arguments) {
   if (command == "fail") return admin::SetFailPoints{arguments.value};
   if (command == "log") return admin::SetLogLevel{arguments.level};
   return std::nullopt;
+}
+
+void add_clients(CLI::App& clients, OperatorArguments& arguments) {
+  clients.add_option("prefix", arguments.client, "beginning of the client id");
+  clients.add_option("--address", arguments.address, "beginning of the client's address");
+  clients
+      .add_option("--after-tenant", arguments.after_tenant,
+                  "its tenant; that of --tenant if absent")
+      ->needs("--after");
 }
 
 void add_limit(CLI::App& limit, OperatorArguments& arguments) {
@@ -241,7 +250,8 @@ void add_questions(CLI::App& to, OperatorArguments& arguments) {
     return command;
   };
   const auto paged = [&](CLI::App* command, const char* after) {
-    command->add_option("--limit", arguments.limit, "rows to show, up to 1000")
+    command->add_option("--limit", arguments.limit, "rows to show")
+        ->check(CLI::Range(1, 1000))
         ->capture_default_str();
     if (after != nullptr) command->add_option("--after", arguments.after, after);
     return command;
@@ -254,15 +264,13 @@ void add_questions(CLI::App& to, OperatorArguments& arguments) {
     of_tenant(command)->add_option("client", arguments.client, "its id")->required();
     return command;
   };
-  CLI::App* clients = paged(add("clients", "clients, and persistent sessions that are away"),
-                            "the last client of the page before");
-  of_tenant(clients, "only of this tenant")
-      ->add_option("prefix", arguments.client, "beginning of the client id");
-  clients->add_option("--address", arguments.address, "beginning of the client's address");
-  clients->add_option("--after-tenant", arguments.after_tenant, "its tenant")
-      ->capture_default_str();
+  add_clients(*of_tenant(paged(add("clients", "clients, and persistent sessions that are away"),
+                               "the last client of the page before"),
+                         "only of this tenant"),
+              arguments);
   paged(of_client(add("client", "one client and its subscriptions")), "a filter");
-  paged(of_client(add("queue", "messages that wait for a client")), "a number");
+  paged(of_client(add("queue", "messages that wait for a client")), nullptr)
+      ->add_option("--after", arguments.after_number, "the number of a message");
   of_tenant(paged(add("route", "who gets a message on a topic, and by which way"), nullptr))
       ->add_option("topic", arguments.topic, "a topic, without wildcards")
       ->required();
@@ -321,7 +329,7 @@ void add_cluster_commands(CLI::App& to, OperatorArguments& arguments) {
   drain->add_option("--rate", arguments.rate, "clients to ask a second; 0: those there may stay")
       ->check(CLI::Range(0, 100'000))
       ->capture_default_str();
-  drain->add_flag("--off", arguments.off, "the node takes clients again");
+  drain->add_flag("--off", arguments.off, "the node takes clients again")->excludes("--rate");
   const auto add_range = [&](CLI::App* command) {
     command->add_option("range", arguments.range, "its id, or the beginning of it")->required();
     return command;

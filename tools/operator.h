@@ -29,7 +29,8 @@ struct OperatorArguments {
   std::string payload;
   std::string level;
   std::string after;
-  std::string after_tenant = "default";
+  std::string after_tenant;        ///< empty: `tenant`, or the default tenant
+  std::uint64_t after_number = 0;  ///< of a queued message
   std::uint64_t limit = 100;
   std::uint64_t qos = 1;
   bool retain = false;

@@ -24,6 +24,8 @@ namespace {
 
 /// A sound number of iterations for today; the default of mosquitto_passwd, 101, is too low.
 constexpr std::uint32_t kIterations = 210'000;
+constexpr std::uint32_t kMemoryKib = 19 * 1024;
+constexpr std::uint32_t kPasses = 2;
 
 termios terminal_before{};  // used by the signal handler; there is only one standard input
 
@@ -94,6 +96,12 @@ Result<std::string> read_password(const PasswdArguments& arguments) {
 }
 
 Result<auth::PasswordHash> make_hash(const PasswdArguments& arguments) {
+  const bool for_mosquitto = !arguments.file.empty() && is_for_mosquitto(arguments.file);
+  if (for_mosquitto && (arguments.memory_kib || arguments.passes)) {
+    return Error{arguments.file +
+                 ": Mosquitto can read this file, so it gets a PBKDF2 hash; --memory and --passes "
+                 "are for Argon2id"};
+  }
   Result<std::string> password = read_password(arguments);
   if (!password) return password.error();
   if (password->empty()) return Error{"an empty password protects nothing"};
@@ -104,11 +112,11 @@ Result<auth::PasswordHash> make_hash(const PasswdArguments& arguments) {
   if (arguments.scram) {
     return auth::PasswordHash::scram(*password, salt, auth::kScramIterations);
   }
-  const bool for_mosquitto = !arguments.file.empty() && is_for_mosquitto(arguments.file);
   if (arguments.pbkdf2 || for_mosquitto)
     return auth::PasswordHash::pbkdf2(*password, salt, kIterations);
-  return auth::PasswordHash::argon2id(
-      *password, salt, {.memory_kib = arguments.memory_kib, .passes = arguments.passes});
+  return auth::PasswordHash::argon2id(*password, salt,
+                                      {.memory_kib = arguments.memory_kib.value_or(kMemoryKib),
+                                       .passes = arguments.passes.value_or(kPasses)});
 }
 
 /// Makes a [[user]] table, and checks that it loads again.
@@ -150,17 +158,24 @@ CLI::App* add_passwd_command(CLI::App& app, PasswdArguments& arguments) {
   command->add_option("user", arguments.user, "user, or tenant/user")->required();
   command->add_option("--file", arguments.file,
                       "password file to change; without it, a [[user]] table is printed");
-  command->add_flag("--delete", arguments.remove, "delete the user from the file");
-  command->add_flag("--stdin", arguments.from_stdin, "read the password from standard input");
-  command->add_flag(
+  CLI::Option* remove =
+      command->add_flag("--delete", arguments.remove, "delete the user from the file");
+  command->add_flag("--stdin", arguments.from_stdin, "read the password from standard input")
+      ->excludes(remove);
+  CLI::Option* pbkdf2 = command->add_flag(
       "--pbkdf2", arguments.pbkdf2,
       "make a hash that Mosquitto can read, too; the default for a file that it can read");
-  command->add_flag("--scram", arguments.scram,
-                    "make keys for logins by SCRAM-SHA-256; the password itself works, too");
-  command->add_option("--memory", arguments.memory_kib, "memory for the hash, in KiB")
-      ->check(CLI::Range(8, 1 << 20));
+  CLI::Option* scram =
+      command->add_flag("--scram", arguments.scram,
+                        "make keys for logins by SCRAM-SHA-256; the password itself works, too");
+  pbkdf2->excludes(remove, scram);
+  scram->excludes(remove);
+  command->add_option("--memory", arguments.memory_kib, "memory for an Argon2id hash, in KiB")
+      ->check(CLI::Range(8, 1 << 20))
+      ->excludes(remove, pbkdf2, scram);
   command->add_option("--passes", arguments.passes, "passes over that memory")
-      ->check(CLI::Range(1, 64));
+      ->check(CLI::Range(1, 64))
+      ->excludes(remove, pbkdf2, scram);
   return command;
 }
 

@@ -3,6 +3,7 @@
 
 #include <CLI/CLI.hpp>
 #include <cstdint>
+#include <optional>
 #include <string>
 
 namespace skald::tools {
@@ -14,8 +15,8 @@ struct PasswdArguments {
   bool remove = false;
   bool pbkdf2 = false;
   bool scram = false;
-  std::uint32_t memory_kib = 19 * 1024;
-  std::uint32_t passes = 2;
+  std::optional<std::uint32_t> memory_kib;  // of Argon2id, like `passes`
+  std::optional<std::uint32_t> passes;
 };
 
 CLI::App* add_passwd_command(CLI::App& app, PasswdArguments& arguments);

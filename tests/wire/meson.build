@@ -13,7 +13,8 @@ foreach name : ['protocol_test', 'socket_test', 'listener_test', 'proxies_test',
                 'transports_test', 'browser_test', 'import_test', 'moved_test', 'bridge_test',
                 'backup_test', 'upgrade_test', 'totals_test', 'trace_test', 'drain_test',
                 'limits_test', 'clock_test', 'waits_test', 'members_test', 'origin_test',
-                'roles_test', 'membership_tls_test', 'printed_text_test', 'created_files_test']
+                'roles_test', 'membership_tls_test', 'printed_text_test', 'created_files_test',
+                'options_test']
   test('wire-' + name.split('_')[0], find_program('python3'),
     args: [files(name + '.py'), skald_program], suite: ['wire', 'caf'], timeout: 600)
 endforeach

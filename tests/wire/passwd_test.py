@@ -32,7 +32,7 @@ def test_the_passwd_command_keeps_a_file():
         equal(os.stat(path).st_mode & 0o777, 0o600, "its mode")
         os.chmod(path, 0o640)
         equal(passwd("acme/eve", *fast, password="two")[0], 0)
-        equal(passwd("bob", *fast, "--pbkdf2", password="three")[0], 0)
+        equal(passwd("bob", "--file", path, "--pbkdf2", password="three")[0], 0)
         equal(os.stat(path).st_mode & 0o777, 0o640, "its mode stays")
         with open(path, encoding="utf-8") as file:
             lines = file.read().splitlines()

@@ -15,6 +15,7 @@
 #include "tools/bench/payload.h"
 #include "tools/bench/process_stats.h"
 #include "tools/bench/report.h"
+#include "tools/empty_values.h"
 
 namespace skald::bench {
 namespace {
@@ -142,6 +143,57 @@ void fill_in_defaults(Options& options, const Counts& counts) {
   }
 }
 
+/// A warning and not an error: scripts give one set of options to runs of all modes.
+void warn_of_unused_options(const CLI::App& app, const Options& options) {
+  const Mode mode = options.mode;
+  const bool conn = mode == Mode::conn;
+  const bool publishes = !conn && mode != Mode::sub;
+  const bool subscribes =
+      conn ? !options.topic.empty() || !options.filter.empty() : mode != Mode::pub;
+  const bool more = options.more_filters != 0;
+  const bool timed = options.messages == 0;
+  const bool v5 = options.version == codec::Version::v5;
+  const std::string in_mode = std::string("in mode ") + mode_name(mode);
+  const struct {
+    const char* name;
+    bool used;
+    std::string otherwise;
+  } rows[] = {
+      {"--session-expiry", v5, "without -V 5"},
+      {"--topic-aliases", v5, "without -V 5"},
+      {"--reconnects", conn, in_mode},
+      {"--publishers", publishes || (conn && app.count("--subscribers") == 0), in_mode},
+      {"--subscribers", mode != Mode::pair && mode != Mode::pub, in_mode},
+      {"--topic", publishes || options.filter.empty(), in_mode + " with --filter"},
+      {"--topics", !conn, in_mode},
+      {"--topics", options.topic.empty() || options.topic.find("%t") != std::string::npos,
+       "without %t in the topic"},
+      {"--retain", publishes, in_mode},
+      {"--more-filters", mode != Mode::sub, in_mode},
+      {"--more-filter", more, "without --more-filters"},
+      {"--filter", mode != Mode::pub, in_mode},
+      {"--group", mode == Mode::shared, in_mode},
+      {"--qos", publishes || subscribes || more, in_mode + " without a filter"},
+      {"--sub-qos", subscribes || more, in_mode + " without a filter"},
+      {"--size", !conn, in_mode},
+      {"--rate", publishes, in_mode},
+      {"--window", more || (publishes && options.qos != codec::QoS::at_most_once),
+       "without publishers of QoS 1 or 2"},
+      {"--burst", publishes, in_mode},
+      {"--duration", timed, "with --count"},
+      {"--warmup", timed, "with --count"},
+      {"--count", publishes, in_mode},
+      {"--drain", publishes, in_mode},
+      {"--linger", publishes, in_mode},
+      {"--run-id", !conn, in_mode},
+  };
+  for (const auto& row : rows) {
+    if (row.used || app.count(row.name) == 0) continue;
+    std::fprintf(stderr, "skald bench: warning: %s has no effect %s\n", row.name,
+                 row.otherwise.c_str());
+  }
+}
+
 int report(const Options& options, const Outcome& outcome) {
   const std::string json = to_json(options, outcome);
   if (options.json_path == "-") {
@@ -170,12 +222,14 @@ int bench_main(int argc, char** argv) {
   add_connection_options(app, options);
   add_traffic_options(app, options, counts);
   add_run_options(app, options);
+  tools::reject_empty_values(app);
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {
     return app.exit(error) == 0 ? 0 : 2;
   }
   fill_in_defaults(options, counts);
+  warn_of_unused_options(app, options);
   const Result<Outcome> outcome = run(options);
   if (!outcome.ok()) {
     std::fprintf(stderr, "skald bench: %s\n", outcome.error().message.c_str());
