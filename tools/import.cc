@@ -92,7 +92,7 @@ void print_rows(const std::vector<old::Row>& rows) {
       {old::Fate::taken, "Taken"},
       {old::Fate::other, "Taken, with another name or meaning"},
       {old::Fate::missing, "MISSING"},
-      {old::Fate::guards, "REFUSED, because it would protect less than before"}};
+      {old::Fate::guards, "REFUSED, because it would be more open than before, or of no use"}};
   std::size_t place = 0;
   std::size_t line = 0;
   for (const old::Row& row : rows) {
@@ -107,29 +107,26 @@ void print_rows(const std::vector<old::Row>& rows) {
       std::string text = row.now;
       if (!row.note.empty())
         text += (text.empty() ? "" : "  (") + row.note + (text.empty() ? "" : ")");
-      std::fprintf(stderr, "  %-*s  %-*s  %s\n", static_cast<int>(place), row.place.c_str(),
-                   static_cast<int>(line), row.old.c_str(), text.c_str());
+      std::fprintf(stderr, "  %-*s  %-*s  %s\n", static_cast<int>(place),
+                   config::escaped(row.place).c_str(), static_cast<int>(line), row.old.c_str(),
+                   config::escaped(text).c_str());
     }
     if (begun) std::fputc('\n', stderr);
   }
 }
 
 /// The node's own checks, with the files that the result names.
-Status check(const std::string& name, const old::Translation& made, const std::string& acl_out) {
+Status check(const std::string& name, const old::Translation& made) {
   config::LoadRequest request;
   request.file = config::ConfigFile{name, made.toml};
   const auto loaded = config::load(request);
   if (!loaded) return loaded.error();
-  const auto read = [&](const std::string& path) {
-    return !made.acl.empty() && path == acl_out ? Result<std::string>(made.acl)
-                                                : config::read_account_file(path);
-  };
-  const auto users = auth::load_directory(loaded->options, read, 0, 0);
+  const auto users = auth::load_directory(loaded->options, config::read_account_file, 0, 0);
   if (!users) return users.error();
   std::vector<std::string> warnings = loaded->warnings;
   warnings.insert(warnings.end(), (*users)->warnings().begin(), (*users)->warnings().end());
   const std::string& passwords = loaded->options.auth.password_file;
-  const auto listed = read(passwords);
+  const auto listed = config::read_account_file(passwords);
   const auto accounts = auth::parse_password_file(passwords, listed ? *listed : std::string());
   for (const auth::Account& account : accounts ? *accounts : std::vector<auth::Account>()) {
     if (account.login.find('/') == std::string::npos) continue;
@@ -187,7 +184,13 @@ Status print_result(const std::string& text) {
 
 Status run_database(const ImportArguments& arguments, const Result<mosquitto::Database>& database) {
   if (!database) return database.error();
+  if (!arguments.out.empty() || !arguments.from.empty()) {
+    return Error{arguments.file + " is a database; --out and --from are for mosquitto.conf"};
+  }
   config::LoadRequest request;
+  if (!arguments.data.empty()) {
+    request.overrides.push_back({"--data", "node", "data_dir", arguments.data});
+  }
   if (arguments.config.empty()) {
     return Error{
         "say with --config which configuration the node has: the sessions belong to its "
@@ -209,6 +212,10 @@ Status run(const ImportArguments& arguments) {
   }
   auto file = config::read_config_file(arguments.file);
   if (!file) return file.error();
+  if (!arguments.config.empty()) {
+    return Error{arguments.file +
+                 " is not a database, so --config has no use; -o names the file to write"};
+  }
   const fs::path path = fs::absolute(arguments.file);
   file->name = path.filename().string();
   const auto lines = old::read_lines(*file, [&path](const std::string& folder) {
@@ -218,26 +225,18 @@ Status run(const ImportArguments& arguments) {
   const bool first_version = arguments.from.starts_with("1");
   const auto broker = old::understand(*lines, first_version);
   if (!broker) return broker.error();
-  old::Request request{.first_version = first_version,
-                       .data_dir = fs::absolute(arguments.data).lexically_normal().string(),
-                       .without = {arguments.without.begin(), arguments.without.end()},
-                       .read = config::read_account_file,
-                       .resolve = resolve,
-                       .chain = chain_file};
-  if (!arguments.out.empty()) {
-    request.acl_out = fs::absolute(arguments.out).replace_extension(".acl").string();
+  old::Request request{.first_version = first_version, .resolve = resolve, .chain = chain_file};
+  if (!arguments.data.empty()) {
+    request.data_dir = fs::absolute(arguments.data).lexically_normal().string();
   }
   const auto made = old::translate(*broker, request);
   if (!made) return made.error();
   print_rows(made->rows);
   const std::string name = arguments.out.empty() ? "skald.toml" : arguments.out;
-  if (const Status good = check(name, *made, request.acl_out); !good) {
+  if (const Status good = check(name, *made); !good) {
     return Error{good.error().message + "\nSkald would not start with this. Nothing was written."};
   }
   if (arguments.out.empty()) return print_result(made->toml);
-  if (!made->acl.empty()) {
-    if (Status done = write_file(request.acl_out, made->acl); !done) return done;
-  }
   if (Status done = write_file(arguments.out, made->toml); !done) return done;
   std::fprintf(stderr, "Written: %s. Stop Mosquitto, then: skald node --config %s\n", name.c_str(),
                name.c_str());
@@ -255,17 +254,19 @@ CLI::App* add_import_command(CLI::App& app, ImportArguments& arguments) {
           "mosquitto.conf; or mosquitto.db or its SQLite database, with sessions and messages")
       ->required();
   command->add_option("-o,--out", arguments.out, "file to write; without it, to standard output");
-  command
-      ->add_option("--data", arguments.data, "directory for Skald's state, if Mosquitto kept any")
-      ->capture_default_str();
+  command->add_option("--data", arguments.data,
+                      "directory for Skald's state; without it /var/lib/skald if Mosquitto kept "
+                      "any, and for a database that of --config");
   command->add_option("--config", arguments.config,
                       "with mosquitto.db: the configuration of the node, which may run");
   command
-      ->add_option("--from", arguments.from,
-                   "version of Mosquitto: 1.x let everybody in who was not told otherwise")
-      ->capture_default_str();
-  command->add_option("--without", arguments.without,
-                      "do without the protection of this option, which Skald does not have");
+      ->add_option(
+          "--from", arguments.from,
+          "version of Mosquitto, 2 if absent: 1.x let everybody in who was not told otherwise")
+      ->check([](const std::string& version) {
+        const std::string major = version.substr(0, version.find('.'));
+        return std::string(major == "1" || major == "2" ? "" : "must be like 1, 1.6 or 2.0");
+      });
   return command;
 }
 

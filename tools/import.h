@@ -3,17 +3,16 @@
 
 #include <CLI/CLI.hpp>
 #include <string>
-#include <vector>
 
 namespace skald::tools {
 
+/// Empty: the option was not given.
 struct ImportArguments {
   std::string file;
   std::string out;
   std::string config;
-  std::string data = "/var/lib/skald";
-  std::string from = "2";
-  std::vector<std::string> without;
+  std::string data;
+  std::string from;
 };
 
 CLI::App* add_import_command(CLI::App& app, ImportArguments& arguments);

@@ -380,7 +380,8 @@ Status move_all(const Database& database, const config::Options& options) {
 
 Status import_state(const Database& database, const config::Options& options) {
   const std::string& directory = options.node.data_dir;
-  if (directory.empty()) return Error{"the configuration has no [node] data_dir to import into"};
+  if (directory.empty())
+    return Error{"the configuration has no [node] data_dir to import into; say --data"};
   if (ask_by_socket(directory, admin::Look{})) return move_all(database, options);
   std::error_code failed;
   if (fs::exists(directory, failed) && !fs::is_empty(directory, failed)) {

@@ -9,6 +9,7 @@
 #include "config/bridges.h"
 #include "config/endpoint.h"
 #include "config/keys.h"
+#include "config/load.h"
 #include "config/mosquitto/options.h"
 
 namespace skald::config::mosquitto {
@@ -16,29 +17,74 @@ namespace {
 
 constexpr std::uint16_t kDefaultPort = 1883;  // of Mosquitto, also with TLS
 
+/// Why the node would refuse the table; empty if it would not.
+std::string fault_of(const Table& table) {
+  LoadRequest request;
+  request.file = ConfigFile{"skald.toml", table.text()};
+  const Result<Loaded> loaded = load(request);
+  if (loaded) return {};
+  // The first error, without its line in a file that nobody sees.
+  const std::string first = loaded.error().message.substr(0, loaded.error().message.find('\n'));
+  return first.substr(first.find(' ') + 1);
+}
+
+/// A `topic` line in the words of `topics`: without a comment, with the direction in lower case.
+std::string topic_text(const Line& line) {
+  constexpr std::size_t kWords = 5;
+  const std::vector<std::string_view> words = words_of(line.rest);
+  std::string text;
+  for (std::size_t i = 0; i < std::min(words.size(), kWords); ++i) {
+    std::string word(words[i]);
+    if (i > 1 && word.starts_with('#')) break;
+    for (char& c : word) c = i == 1 && c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+    text.append(text.empty() ? "" : " ").append(word);
+  }
+  return text;
+}
+
+/// Mosquitto takes the port from behind the last colon, also of an IPv6 address.
+std::optional<Endpoint> endpoint_of(std::string_view word) {
+  const std::size_t last = word.rfind(':');
+  if (word.find(':') == last || word.starts_with('[')) return parse_endpoint(word, kDefaultPort);
+  return parse_endpoint("[" + std::string(word).insert(last, "]"), kDefaultPort);
+}
+
 class BridgeTranslator {
  public:
-  BridgeTranslator(const OldBridge& old, std::vector<Row>& rows) : old_(old), rows_(rows) {}
+  explicit BridgeTranslator(const OldBridge& old) : old_(old) {}
 
-  std::optional<Table> run() {
+  std::optional<Table> run(std::vector<Row>& rows) {
     table_.set("name", quoted(name()), "connection");
+    for (const Line& line : old_.lines) last_[line.name] = line;
     for (const Line& line : old_.lines) option(line);
-    if (addresses_.empty()) refuse("it has no address");
-    if (topics_.empty()) refuse("it has no topic that can be taken");
-    const std::string title = "connection " + old_.name;
-    if (!refused_.empty()) {
-      rows_.push_back({Fate::missing, old_.place, escaped(title), "", "left out: " + refused_});
-      return std::nullopt;
-    }
     table_.set("addresses", list_text(addresses_), "address");
     table_.set("topics", list_text(topics_), "topic");
-    if (tells_remote_) table_.set("tell_remote", "true", "notifications");
-    rows_.push_back({Fate::taken, old_.place, escaped(title), "[[bridge]] name = " + quoted(name()),
-                     "stop Mosquitto's bridge before this one starts"});
-    return std::move(table_);
+    if (notifies() && !is_on(find("notifications_local_only"))) {
+      table_.set("tell_remote", "true", "notifications");
+    }
+    const auto refuses = [](const Row& row) { return row.fate == Fate::guards; };
+    if (const std::string fault = fault_of(table_); !fault.empty()) {
+      rows_.push_back({Fate::guards, old_.place, title(), title() + " is left out", fault});
+    }
+    const bool left_out = std::any_of(rows_.begin(), rows_.end(), refuses);
+    if (left_out) {
+      std::erase_if(rows_, [](const Row& row) {
+        return row.fate != Fate::guards && row.fate != Fate::missing;
+      });
+    } else {
+      state_topic();
+      rows_.push_back({Fate::taken, old_.place, title(), "[[bridge]] name = " + quoted(name()),
+                       "stop Mosquitto's bridge before this one starts"});
+    }
+    rows.insert(rows.end(), rows_.begin(), rows_.end());
+    return left_out ? std::nullopt : std::optional(std::move(table_));
   }
 
  private:
+  const Line* find(std::string_view name) const { return find_line(last_, name); }
+  bool notifies() const { return find("notifications") == nullptr || is_on(find("notifications")); }
+  std::string title() const { return escaped("connection " + old_.name); }
+
   /// It becomes a level of a topic.
   std::string name() const {
     std::string made = old_.name.substr(0, 64);
@@ -46,10 +92,6 @@ class BridgeTranslator {
       if (c == '/' || c == '+' || c == '#') c = '-';
     }
     return made;
-  }
-
-  void refuse(const std::string& why) {
-    if (refused_.empty()) refused_ = why;
   }
 
   void row(const Line& line, Fate fate, std::string now, std::string note) {
@@ -67,31 +109,55 @@ class BridgeTranslator {
   void option(const Line& line) {
     const Option& known = *find_option(line.name);
     const std::string word = line.word();
-    if (line.name == "address" || line.name == "addresses") {
-      addresses(line);
-    } else if (line.name == "topic") {
-      topic(line);
-    } else if (line.name == "notifications" || line.name == "notifications_local_only") {
-      tells_remote_ &= is_on(&line) == (line.name == "notifications");
-    } else if (line.name == "bridge_insecure") {
-      set(line, is_on(&line) ? "false" : "true");
-    } else if (line.name == "bridge_protocol_version") {
-      set(line, word == "mqttv50" ? "\"5\"" : "\"3.1.1\"");
-    } else if (line.name == "keepalive_interval") {
-      set(line, number(word, 5, 65'535));
-    } else if (line.name == "restart_timeout") {
-      set(line, number(words_of(line.rest).back(), 1, 3600));
-    } else if (known.fate == Fate::guards) {
-      row(line, Fate::missing, "", note_of(known));
-      refuse(line.name + " has no counterpart");
+    if (protects(known, word)) {
+      row(line, Fate::guards, title() + " is left out", note_of(known));
     } else if (known.key.empty()) {
-      row(line, known.fate, "", note_of(known));
-    } else {
-      set(line, quoted(line.rest));
-      if (known.key == "ca_file" || known.key == "certificate_file") {
-        table_.set("tls", "true", line.name);
-      }
+      const bool harmless = known.fate == Fate::guards;
+      row(line, harmless ? Fate::needless : known.fate, "", harmless ? "as here" : note_of(known));
+    } else if (known.key == "addresses") {
+      addresses(line);
+    } else if (known.key == "topics") {
+      topic(line);
+    } else if (known.key == "tls") {
+      if (is_on(&line)) set(line, "true");  // `false` leaves it to the other lines
+    } else if (known.key == "check_host") {
+      set(line, is_on(&line) ? "false" : "true");
+    } else if (known.key == "protocol") {
+      set(line, word == "mqttv50" ? "\"5\"" : "\"3.1.1\"");
+    } else if (known.key == "session_expiry_s" && word == "0") {
+      table_.set("clean_start", "true", line.name);
+      row(line, known.fate, "[[bridge]] clean_start = true", "");
+    } else if (known.key != "tell_remote" && known.key != "state_topic") {  // see run()
+      plain(line, *find_key(known.section, known.key));
     }
+  }
+
+  /// A value that means the same here.
+  void plain(const Line& line, const Key& key) {
+    if (type_name(key) == "boolean") return set(line, is_on(&line) ? "true" : "false");
+    if (type_name(key) == "integer") {
+      // `restart_timeout BASE CAP`: the cap.
+      const std::vector<std::string_view> words = words_of(line.rest);
+      const bool has_cap =
+          line.name == "restart_timeout" && words.size() > 1 && !words[1].starts_with('#');
+      return set(line, number(words[has_cap ? 1 : 0], key.min, key.max));
+    }
+    set(line, quoted(line.rest));
+    if (key.name == "ca_file" || key.name == "ca_dir" || key.name == "certificate_file") {
+      table_.set("tls", "true", line.name);
+    }
+  }
+
+  /// Requires: the table has no fault so far. A topic that Skald refuses does not cost the bridge.
+  void state_topic() {
+    const Line* line = find("notification_topic");
+    if (line == nullptr) return;
+    if (!notifies()) return row(*line, Fate::needless, "", "`notifications` is false");
+    Table tried = table_;
+    tried.set("state_topic", quoted(line->rest), "");
+    const std::string fault = fault_of(tried);
+    if (!fault.empty()) return row(*line, Fate::missing, "", fault);
+    set(*line, quoted(line->rest));
   }
 
   static std::string number(std::string_view word, std::int64_t least, std::int64_t most) {
@@ -103,20 +169,16 @@ class BridgeTranslator {
   void addresses(const Line& line) {
     for (const std::string_view word : words_of(line.rest)) {
       if (word.starts_with('#')) break;
-      if (const auto endpoint = parse_endpoint(word, kDefaultPort)) {
+      if (const auto endpoint = endpoint_of(word)) {
         addresses_.push_back(to_string(*endpoint));
       } else {
-        row(line, Fate::missing, "", std::string(word) + " is no address");
+        row(line, Fate::missing, "", concealed(word, Secret::in_url) + " is no address");
       }
     }
   }
 
   void topic(const Line& line) {
-    constexpr std::size_t kWords = 5;  // what follows is a comment
-    std::string text;
-    std::vector<std::string_view> words = words_of(line.rest);
-    words.resize(std::min(words.size(), kWords));
-    for (const std::string_view word : words) text.append(text.empty() ? "" : " ").append(word);
+    const std::string text = topic_text(line);
     const Result<BridgeTopic> read = parse_bridge_topic(text);
     if (read) {
       topics_.push_back(text);
@@ -126,18 +188,17 @@ class BridgeTranslator {
   }
 
   const OldBridge& old_;
-  std::vector<Row>& rows_;
+  LineMap last_;
+  std::vector<Row> rows_;
   Table table_{"[[bridge]]"};
   std::vector<std::string> addresses_;
   std::vector<std::string> topics_;
-  bool tells_remote_ = true;
-  std::string refused_;
 };
 
 }  // namespace
 
 std::optional<Table> translate_bridge(const OldBridge& old, std::vector<Row>& rows) {
-  return BridgeTranslator(old, rows).run();
+  return BridgeTranslator(old).run(rows);
 }
 
 }  // namespace skald::config::mosquitto

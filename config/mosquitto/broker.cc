@@ -2,36 +2,41 @@
 
 #include <algorithm>
 #include <charconv>
+#include <set>
 #include <utility>
 
+#include "config/base/text.h"
 #include "config/keys.h"
 #include "config/mosquitto/options.h"
+#include "config/mosquitto/plugin.h"
+#include "config/mosquitto/result.h"
 
 namespace skald::config::mosquitto {
 namespace {
 
-constexpr std::string_view kRepeated[] = {"auth_plugin", "global_plugin", "log_dest",
-                                          "log_type",    "plugin",        "websockets_origin"};
+constexpr std::string_view kRepeated = "log_dest log_type websockets_origin";
 /// Options of logins that make Mosquitto open the default listener; the others do not.
-constexpr std::string_view kOpening[] = {"auth_plugin", "password_file", "plugin", "psk_file"};
+constexpr std::string_view kOpening = "password_file psk_file";
 /// Options of listeners that do not.
-constexpr std::string_view kQuiet[] = {"http_dir", "max_topic_alias", "max_topic_alias_broker",
-                                       "websockets_origin"};
-constexpr std::string_view kFlags[] = {"allow_anonymous",
-                                       "allow_zero_length_clientid",
-                                       "connection_messages",
-                                       "per_listener_settings",
-                                       "persistence",
-                                       "require_certificate",
-                                       "retain_available",
-                                       "retained_persistence",
-                                       "use_identity_as_username",
-                                       "use_subject_as_username",
-                                       "use_username_as_clientid"};
+constexpr std::string_view kQuiet =
+    "http_dir max_topic_alias max_topic_alias_broker websockets_origin";
+/// Options of 2.1 that it refuses unless a listener stands before them.
+constexpr std::string_view kNeedListener =
+    "accept_protocol_versions enable_proxy_protocol listener_allow_anonymous "
+    "listener_auto_id_prefix plugin_use proxy_protocol_v2_require_tls";
+constexpr std::string_view kLoadPlugin = "auth_plugin global_plugin plugin plugin_load";
+constexpr std::string_view kFlags =
+    "allow_anonymous allow_zero_length_clientid bridge_insecure bridge_outgoing_retain "
+    "bridge_require_ocsp bridge_tls_use_os_certs cleansession connection_messages "
+    "listener_allow_anonymous notifications notifications_local_only per_listener_settings "
+    "persistence proxy_protocol_v2_require_tls require_certificate retain_available "
+    "retained_persistence use_identity_as_username use_subject_as_username "
+    "use_username_as_clientid";
 
-template <std::size_t kSize>
-bool is_one_of(const std::string_view (&names)[kSize], std::string_view name) {
-  return std::find(std::begin(names), std::end(names), name) != std::end(names);
+/// `names` are separated by spaces.
+bool is_one_of(std::string_view names, std::string_view name) {
+  const std::vector<std::string_view> words = words_of(names);
+  return std::find(words.begin(), words.end(), name) != words.end();
 }
 
 void set(LineMap& lines, const Line& line) {
@@ -54,37 +59,136 @@ class Understanding {
     if (is_flag && word != "true" && word != "false" && word != "1" && word != "0") {
       return fail(line, "must be true or false");
     }
+    if (needs_version_2(line.name, word)) {
+      if (first_version_) fail(line, "Mosquitto 1.x does not know this, so --from 1 is wrong");
+      broker_.may_be_version_1 = false;
+    }
     if (line.name == "per_listener_settings") return per_listener(line);
     if (line.name == "listener") return listener(line);
-    if (line.name == "port" || line.name == "bind_address") return set(default_.options, line);
-    if (line.name == "connection") {
-      broker_.bridges.push_back({line.place, word, {}});
-    } else if (option->group == Group::bridge) {
-      if (!broker_.bridges.empty()) broker_.bridges.back().lines.push_back(line);
-    } else if (option->group == Group::broker) {
-      set(broker_.options, line);
-    } else if (option->group == Group::login) {
-      has_logins_ = true;
-      set(broker_.per_listener ? current(line).options : logins_, line);
-    } else {
-      set(current(line).options, line);
-    }
+    if (line.name == "port" || line.name == "bind_address") return default_address(line);
+    if (is_one_of(kLoadPlugin, line.name)) return load_plugin(line);
+    if (option->name == "plugin_opt_" || option->name == "auth_opt_") return plugin_option(line);
+    if (option->group == Group::bridge) return bridge(line);
+    if (option->group == Group::broker) return set(broker_.options, line);
+    has_logins_ |= option->group == Group::login;
+    if (option->group == Group::login && !broker_.per_listener) return set(logins_, line);
+    const std::size_t index = listener_of(line);
+    if (line.name == "plugin_use") return use_plugin(line, index);
+    // With settings for each listener the two are one option, and the later line counts.
+    if (line.name == "allow_anonymous") at(index).options.erase("listener_allow_anonymous");
+    set(at(index).options, line);
   }
 
   Result<OldBroker> take() {
-    open_default();
-    for (OldListener& one : broker_.listeners) {
-      if (!broker_.per_listener) one.options.insert(logins_.begin(), logins_.end());
+    if (!errors_.empty()) return Error{errors_};
+    const bool has_default = open_default();
+    for (std::size_t i = 0; i < broker_.listeners.size(); ++i) finish(i);
+    if (has_default) {
+      finish(kDefault);
+      broker_.listeners.push_back(std::move(default_));
+    }
+    for (const LoadedPlugin& one : plugins_) {
+      if (!one.guards) broker_.settled.push_back(one.plugin.line);
     }
     if (errors_.empty()) return std::move(broker_);
     return Error{errors_};
   }
 
  private:
-  /// The listener that options of this file belong to.
-  OldListener& current(const Line& line) {
-    const auto at = current_.find(line.file);
-    return at == current_.end() ? default_ : broker_.listeners[at->second];
+  /// In place of the index of a listener.
+  static constexpr std::size_t kDefault = ~std::size_t{0};
+  static constexpr std::size_t kAll = kDefault - 1;
+
+  /// Mosquitto begins each file without a listener, a bridge or a plug-in.
+  struct Current {
+    std::size_t listener = kDefault;
+    bool behind_port = false;  // `port` or `bind_address` has come since the last `listener`
+    std::optional<std::size_t> bridge;
+    std::optional<std::size_t> plugin;
+  };
+
+  struct LoadedPlugin {
+    Plugin plugin;
+    std::set<std::size_t> listeners{};
+    bool guards = false;  // some listener is left out for it
+  };
+
+  OldListener& at(std::size_t index) {
+    return index == kDefault ? default_ : broker_.listeners[index];
+  }
+
+  /// The listener that the line belongs to.
+  std::size_t listener_of(const Line& line) {
+    const Current& current = current_[line.file];
+    if (current.listener == kDefault) {
+      if (is_one_of(kNeedListener, line.name) && !current.behind_port) {
+        fail(line, "needs a listener before it");
+      }
+    } else if (current.behind_port && !first_version_) {
+      // 2.0 stays with the last `listener`, and 2.1 turns to the default one.
+      at(current.listener).unclear = default_.unclear = line;
+    }
+    return current.listener;
+  }
+
+  void default_address(const Line& line) {
+    current_[line.file].behind_port = true;
+    set(default_.options, line);
+  }
+
+  void bridge(const Line& line) {
+    std::optional<std::size_t>& current = current_[line.file].bridge;
+    if (line.name == "connection") {
+      current = broker_.bridges.size();
+      broker_.bridges.push_back({line.place, line.word(), {}});
+    } else if (current) {
+      broker_.bridges[*current].lines.push_back(line);
+    } else {
+      fail(line, "needs a connection before it, in the same file");
+    }
+  }
+
+  void load_plugin(const Line& line) {
+    current_[line.file].plugin = plugins_.size();
+    plugins_.push_back({.plugin = plugin_of(line)});
+    if (line.name == "plugin_load") return;
+    has_logins_ |= line.name != "global_plugin";
+    const bool for_one = broker_.per_listener && line.name != "global_plugin";
+    plugins_.back().listeners.insert(for_one ? listener_of(line) : kAll);
+  }
+
+  void use_plugin(const Line& line, std::size_t listener) {
+    for (std::size_t i = 0; i < plugins_.size(); ++i) {
+      if (plugins_[i].plugin.name != line.rest) continue;
+      current_[line.file].plugin = i;
+      plugins_[i].listeners.insert(listener);
+      return;
+    }
+    fail(line, "no plugin_load before it has this name");
+  }
+
+  void plugin_option(const Line& line) {
+    const std::optional<std::size_t> current = current_[line.file].plugin;
+    if (!current) return fail(line, "needs a plug-in before it, in the same file");
+    plugins_[*current].plugin.options.push_back(line);
+  }
+
+  /// Gives the listener the logins of the broker, and the options that its plug-ins stand for.
+  void finish(std::size_t index) {
+    LineMap& options = at(index).options;
+    options.insert(logins_.begin(), logins_.end());
+    for (LoadedPlugin& one : plugins_) {
+      if (!one.listeners.contains(index) && !one.listeners.contains(kAll)) continue;
+      if (const std::optional<Line> older = older_option(one.plugin)) {
+        if (older->name == "persistence") {
+          set(broker_.options, *older);
+          continue;
+        }
+        if (options.emplace(older->name, *older).first->second.rest == older->rest) continue;
+      }
+      one.guards = true;
+      set(options, one.plugin.line);
+    }
   }
 
   void per_listener(const Line& line) {
@@ -104,7 +208,8 @@ class Understanding {
       if (made.host.starts_with('#')) made.host.clear();
     }
     if (line.word() == "0" && made.host.empty()) fail(line, "port 0 needs the path of a socket");
-    current_[line.file] = broker_.listeners.size();
+    current_[line.file].listener = broker_.listeners.size();
+    current_[line.file].behind_port = false;
     broker_.listeners.push_back(std::move(made));
   }
 
@@ -116,8 +221,8 @@ class Understanding {
     return number;
   }
 
-  /// Mosquitto opens its default listener when an option is meant for it.
-  void open_default() {
+  /// True if Mosquitto opens its default listener: when an option is meant for it, or no other.
+  bool open_default() {
     if (const Line* line = find_line(default_.options, "port")) default_.port = port(*line);
     if (const Line* line = find_line(default_.options, "bind_address")) default_.host = line->rest;
     const auto opens = [](const auto& one) {
@@ -133,28 +238,34 @@ class Understanding {
       if (find_option(line.name)->group == Group::login) return is_one_of(kOpening, line.name);
       return !is_one_of(kQuiet, line.name);
     };
+    std::string asked;  // the place
     const auto why = std::find_if(default_.options.begin(), default_.options.end(), opens);
-    const bool asked = why != default_.options.end();
-    if (!asked && !broker_.listeners.empty()) return;
-    broker_.local_only = !asked && !first_version_;
+    if (why != default_.options.end()) asked = why->second.place;
+    for (const LoadedPlugin& one : plugins_) {
+      if (asked.empty() && one.listeners.contains(kDefault)) asked = one.plugin.line.place;
+    }
+    if (asked.empty() && !broker_.listeners.empty()) return false;
+    broker_.local_only = asked.empty() && !first_version_;
     default_.implied = !default_.options.contains("port");
-    default_.place = asked ? why->second.place : "default";
-    if (broker_.local_only) default_.host = kLocalhost;
-    broker_.listeners.push_back(std::move(default_));
+    default_.place = asked.empty() ? "default" : asked;
+    // Without any address 2.0.20 serves this machine only, whatever else is asked; 2.0.11 did not.
+    const bool no_address = default_.implied && default_.host.empty() && broker_.listeners.empty();
+    if (no_address && !first_version_) default_.host = kLocalhost;
+    return true;
   }
 
   void fail(const Line& line, std::string_view what) {
-    errors_.append(errors_.empty() ? "" : "\n")
-        .append(escaped(line.place + ": " + line.name + " "));
-    errors_.append(looks_secret(line.name) ? "" : escaped(line.rest) + ": ").append(what);
+    errors_.append(errors_.empty() ? "" : "\n").append(escaped(line.place)).append(": ");
+    errors_.append(shown(line)).append(": ").append(what);
   }
 
   bool first_version_;
   bool has_logins_ = false;
   OldBroker broker_;
   OldListener default_;
-  LineMap logins_;                              // for all listeners
-  std::map<std::size_t, std::size_t> current_;  // by file
+  LineMap logins_;                          // for all listeners
+  std::map<std::size_t, Current> current_;  // by file
+  std::vector<LoadedPlugin> plugins_;
   std::string errors_;
 };
 
@@ -164,6 +275,17 @@ Result<OldBroker> understand(const std::vector<Line>& lines, bool first_version)
   Understanding reader(first_version);
   for (const Line& line : lines) reader.line(line);
   return reader.take();
+}
+
+std::string versions_of(const OldListener& listener) {
+  const Line* line = find_line(listener.options, "accept_protocol_versions");
+  std::string listed = line == nullptr ? "3 4 5" : line->rest;
+  std::replace(listed.begin(), listed.end(), ',', ' ');
+  std::string versions;
+  for (const char* version : {"3", "4", "5"}) {
+    if (is_one_of(listed, version)) versions += version;
+  }
+  return versions;
 }
 
 const Line* find_line(const LineMap& lines, std::string_view name) {

@@ -53,7 +53,8 @@ class LineReader {
       if (!included) folder(line);  // Mosquitto ignores it in an included file
     } else if (find_option(line.name) == nullptr) {
       const std::string shown = line.name.substr(0, kMaxShownBytes);
-      errors_.push_back(place + ": " + shown + ": Mosquitto has no such option" +
+      errors_.push_back(place + ": " + shown +
+                        ": no such option is known, and it may protect any listener" +
                         (shown.find('\t') == std::string::npos
                              ? ""
                              : "; put a space instead of the tab behind its name"));

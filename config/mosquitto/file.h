@@ -31,7 +31,7 @@ using Include = std::function<Result<std::vector<ConfigFile>>(const std::string&
 /// Case-insensitive, and of two names that differ only in case the one with capitals first.
 void sort_included(std::vector<std::string>& names);
 
-/// Fails with all lines that Mosquitto does not know, either.
+/// Fails with all lines whose option is unknown.
 Result<std::vector<Line>> read_lines(const ConfigFile& file, const Include& include);
 
 }  // namespace skald::config::mosquitto

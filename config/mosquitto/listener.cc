@@ -3,14 +3,17 @@
 #include <algorithm>
 #include <utility>
 
+#include "config/endpoint.h"
 #include "config/keys.h"
 #include "config/listeners.h"
 
 namespace skald::config::mosquitto {
 namespace {
 
-/// Without these a listener cannot be opened at all, or its clients could not connect.
-constexpr std::string_view kEssential[] = {"capath", "psk_hint", "tls_engine", "tls_keyform"};
+bool speaks_mqtt(const OldListener& listener) {
+  const Line* protocol = find_line(listener.options, "protocol");
+  return protocol == nullptr || protocol->word() == "mqtt" || protocol->word() == "websockets";
+}
 
 class ListenerTranslator {
  public:
@@ -21,15 +24,16 @@ class ListenerTranslator {
   NewListener take() {
     const std::string name =
         old_.implied ? "the default listener" : "listener " + std::to_string(old_.port);
-    name_ = old_.host.empty() ? name : name + " " + old_.host;
-    guards(broker_.options);
-    guards(old_.options);
-    check();
-    if (made_.left_out) return std::move(made_);
-    address();
-    tls();
-    if (made_.left_out) return std::move(made_);
-    web();
+    made_.name = escaped(old_.host.empty() ? name : name + " " + old_.host);
+    using Step = void (ListenerTranslator::*)();
+    using T = ListenerTranslator;
+    for (const Step step : {&T::check_protocol, &T::check_guards, &T::check_certificates,
+                            &T::check_logins, &T::address, &T::tls, &T::web, &T::proxy}) {
+      if (!made_.left_out) (this->*step)();
+    }
+    if (made_.left_out) {
+      std::erase_if(made_.rows, [](const Row& row) { return row.fate != Fate::guards; });
+    }
     return std::move(made_);
   }
 
@@ -41,64 +45,85 @@ class ListenerTranslator {
   void leave_out(const Line* line, std::string why) {
     made_.left_out = true;
     made_.rows.push_back({Fate::guards, line == nullptr ? old_.place : line->place,
-                          line == nullptr ? name_ : shown(*line), name_ + " is left out",
+                          line == nullptr ? made_.name : shown(*line), made_.name + " is left out",
                           std::move(why)});
   }
 
-  /// Whether the line keeps clients out that Skald would let in.
-  bool protects(const Line& line) const {
-    if (line.name == "allow_zero_length_clientid") return !is_on(&line);
-    if (line.name == "use_username_as_clientid") return is_on(&line);
-    if (line.name == "use_subject_as_username") {
-      return is_on(&line) && !on("use_identity_as_username");
+  void check_protocol() {
+    const Line* protocol = find("protocol");
+    if (!speaks_mqtt(old_)) {
+      return leave_out(protocol,
+                       "it is not for MQTT; Skald has a page and an API of its own, see "
+                       "docs/api.md");
     }
-    if (line.name == "tls_version") return line.word() == "tlsv1.3";
-    if (line.name == "tls_keyform") return line.word() == "engine";
-    if (line.name == "capath") return on("require_certificate") && find("cafile") == nullptr;
-    return true;
-  }
-
-  void guards(const LineMap& lines) {
-    for (const auto& [name, line] : lines) {
-      const Option* option = find_option(name);
-      if (option->fate != Fate::guards) continue;
-      if (!protects(line)) {
-        made_.rows.push_back({Fate::needless, line.place, shown(line), "",
-                              name == "tls_version" ? note_of(*option) : "as here"});
+    if (old_.unclear) {
+      return leave_out(&*old_.unclear,
+                       "behind `port` or `bind_address`, Mosquitto 2.0 and 2.1 give this line to "
+                       "different listeners; write those two before the first `listener`, with "
+                       "the lines that are meant for them");
+    }
+    // The versions are a setting of the whole node.
+    const std::string own = versions_of(old_);
+    for (const OldListener& other : broker_.listeners) {
+      if (!speaks_mqtt(other) || versions_of(other).find_first_not_of(own) == std::string::npos) {
         continue;
       }
-      const bool essential =
-          std::find(std::begin(kEssential), std::end(kEssential), name) != std::end(kEssential);
-      if (essential || !request_.without.contains(name)) {
-        leave_out(&line,
-                  note_of(*option) + (essential ? "" : "; or give it up: --without " + name));
-      } else {
-        made_.rows.push_back({Fate::missing, line.place, shown(line), "", "given up, as you said"});
+      return leave_out(find("accept_protocol_versions"),
+                       "another listener takes more versions of MQTT, and Skald has one setting "
+                       "for all");
+    }
+  }
+
+  /// True if the line would protect, but other lines keep it from having any effect.
+  bool is_overruled(const Line& line) const {
+    if (line.name == "use_subject_as_username") return on("use_identity_as_username");
+    return line.name == "capath" && (!on("require_certificate") || find("cafile") != nullptr);
+  }
+
+  void check_guards() {
+    for (const LineMap* lines : {&broker_.options, &old_.options}) {
+      for (const auto& [name, line] : *lines) {
+        const Option& option = *find_option(name);
+        if (option.fate != Fate::guards) continue;
+        if (protects(option, line.word()) && !is_overruled(line)) {
+          leave_out(&line, note_of(option));
+        } else if (name == "capath" && on("require_certificate")) {
+          made_.rows.push_back({Fate::missing, line.place, shown(line), "", note_of(option)});
+        } else {
+          made_.rows.push_back({Fate::needless, line.place, shown(line), "", "as here"});
+        }
       }
     }
   }
 
-  /// What looks as if it protected, but does not in Mosquitto, or lets nobody in there.
-  void check() {
+  /// Lines that look as if they protected, but do not in Mosquitto, or let nobody in there.
+  void check_certificates() {
     const Line* certificate = find("certfile");
     const Line* key = find("keyfile");
+    const Line* proxy = find("enable_proxy_protocol");
+    const bool asks = on("require_certificate");
     if ((certificate == nullptr) != (key == nullptr)) {
       leave_out(certificate == nullptr ? key : certificate,
-                "without both certfile and keyfile Mosquitto does not encrypt; add the other one, "
-                "or take this one away");
-    } else if (on("require_certificate") && certificate == nullptr) {
+                "without both certfile and keyfile Mosquitto does not encrypt; add the other one");
+    } else if (proxy != nullptr && !has_tls() && (asks || on("use_identity_as_username"))) {
+      leave_out(proxy, "Skald does not take a client's certificate from the proxy");
+    } else if (asks && certificate == nullptr) {
       leave_out(find("require_certificate"),
-                "without certfile and keyfile Mosquitto asks for no certificate; add them, or take "
-                "this line away");
-    } else if (on("require_certificate") && find("cafile") == nullptr &&
-               find("capath") == nullptr) {
+                "without certfile and keyfile Mosquitto asks for no certificate; add them");
+    } else if (asks && find("cafile") == nullptr) {
       leave_out(find("require_certificate"), "without a cafile no client can connect");
     }
-    if (!made_.left_out && logins_.nobody()) {
-      leave_out(nullptr,
-                "nobody can log in there: it has neither allow_anonymous true nor a password_file. "
-                "If it ran with Mosquitto 1.x, say --from 1");
+  }
+
+  void check_logins() {
+    if (!logins_.nobody()) return;
+    std::string why =
+        "nobody can log in there: it has no password_file, and takes no anonymous clients";
+    // Only where the version alone decides.
+    if (broker_.may_be_version_1 && logins_of(broker_, old_, true).anonymous) {
+      why += ". Mosquitto 1.x let everybody in there; if `mosquitto -h` shows 1.x, say --from 1";
     }
+    leave_out(nullptr, std::move(why));
   }
 
   void set(std::string_view key, std::string value, const Line* line, std::string note = "") {
@@ -110,31 +135,52 @@ class ListenerTranslator {
     made_.table.set(key, std::move(value), std::move(origin));
   }
 
-  void address() {
-    const Line* domain = find("socket_domain");
-    const bool four = domain != nullptr && domain->word() == "ipv4";
-    std::string bind = old_.host;
-    if (bind.empty()) {
-      if (domain != nullptr && !four) {
-        return leave_out(domain, "`::` takes IPv4, too; write an address behind the port");
-      }
-      bind = four ? "0.0.0.0" : "::";
-    } else if (bind != kLocalhost && !is_socket_path(bind)) {
-      const std::string numeric = request_.resolve(bind);
-      if (numeric.empty()) return leave_out(nullptr, "no address is known for " + bind);
-      bind = numeric;
+  /// The value of `bind`, or why Skald would listen on more than Mosquitto did.
+  Result<std::string> bind() const {
+    if (old_.port == 0) {
+      if (is_socket_path(old_.host)) return old_.host;
+      return Error{"write the whole path of the socket"};
     }
-    made_.table.set("bind", quoted(bind), old_.place);
-    std::string now = "[[listener]] bind = " + quoted(bind);
-    if (!is_socket_path(bind)) {
+    const Line* domain = find("socket_domain");
+    const std::string family = domain == nullptr ? "" : domain->word();
+    // Listeners for WebSockets take the name of an interface, too.
+    if (old_.host == kLocalhost || old_.host == "lo") {
+      if (family.empty()) return std::string(kLocalhost);
+      return std::string(family == "ipv4" ? "127.0.0.1" : "::1");
+    }
+    if (old_.host.empty() && family.empty()) return std::string("::");
+    const std::string all = family == "ipv4" ? "0.0.0.0" : "::";
+    const std::string numeric = old_.host.empty() ? all : request_.resolve(old_.host);
+    const bool six = numeric.find(':') != std::string::npos;
+    if (!is_address(numeric) || family == (six ? "ipv4" : "ipv6")) {
+      return Error{"no address is known for " + old_.host};
+    }
+    if (six && numeric.find_first_not_of(":0") == std::string::npos) {
+      return Error{"it takes IPv6 only, and Skald's `::` takes IPv4, too; name one IPv6 address"};
+    }
+    return numeric;
+  }
+
+  void address() {
+    const Result<std::string> bound = bind();
+    if (!bound) return leave_out(nullptr, bound.error().message);
+    made_.table.set("bind", quoted(*bound), old_.place);
+    std::string now = "[[listener]] bind = " + quoted(*bound);
+    std::string note;
+    if (is_socket_path(*bound)) {
+      made_.table.set("socket_access", quoted("group"), "as Mosquitto's sockets");
+      note = "its clients need the group of the node, as they needed that of Mosquitto";
+    } else {
       made_.table.set("port", std::to_string(old_.port), "");
       now += ", port = " + std::to_string(old_.port);
     }
-    const char* note = !old_.implied || broker_.local_only || old_.place == "default"
-                           ? ""
-                           : "this line stands before the first `listener`, so Mosquitto opens its "
-                             "default listener, too; delete it if nobody uses that";
-    made_.rows.push_back({Fate::other, old_.place, name_, now, note});
+    if (old_.implied && old_.place != "default" && find("bind_address") == nullptr) {
+      note = old_.host.empty()
+                 ? "this line stands before the first `listener`, so Mosquitto opens its default "
+                   "listener, too; delete it if nobody uses that"
+                 : "without a `listener` line, newer versions of Mosquitto serve this machine only";
+    }
+    made_.rows.push_back({Fate::other, old_.place, made_.name, now, note});
   }
 
   void tls() {
@@ -167,11 +213,16 @@ class ListenerTranslator {
     }
   }
 
+  void proxy() {
+    if (const Line* line = find("enable_proxy_protocol")) {
+      set("proxy", "true", line, note_of(*find_option(line->name)));
+    }
+  }
+
   const OldBroker& broker_;
   const OldListener& old_;
   const OldLogins& logins_;
   const Request& request_;
-  std::string name_;
   NewListener made_;
 };
 

@@ -3,7 +3,7 @@
 // Pure.
 #pragma once
 
-#include <optional>
+#include <string>
 #include <vector>
 
 #include "config/mosquitto/broker.h"
@@ -14,6 +14,7 @@
 namespace skald::config::mosquitto {
 
 struct NewListener {
+  std::string name;  // "listener 1883", for rows
   Table table{"[[listener]]"};
   std::vector<Row> rows;
   bool left_out = false;  // `rows` says why

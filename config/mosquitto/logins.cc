@@ -1,7 +1,6 @@
 #include "config/mosquitto/logins.h"
 
 #include <algorithm>
-#include <set>
 
 namespace skald::config::mosquitto {
 namespace {
@@ -11,36 +10,11 @@ std::string rest_of(const OldListener& listener, std::string_view name) {
   return line == nullptr ? "" : line->rest;
 }
 
-std::string listed(const std::set<std::string>& files) {
-  std::string text;
-  for (const std::string& file : files) {
-    text.append(text.empty() ? "" : ", ").append(file.empty() ? "none" : file);
-  }
-  return text;
-}
-
-Status join_acl(const std::vector<OldLogins>& listeners, Logins& joined) {
-  std::set<std::string> for_anonymous;
-  std::set<std::string> for_users;
-  for (const OldLogins& one : listeners) {
-    if (one.anonymous) for_anonymous.insert(one.acl_file);
-    if (one.certified || !one.password_file.empty()) for_users.insert(one.acl_file);
-  }
-  std::set<std::string> all = for_anonymous;
-  all.insert(for_users.begin(), for_users.end());
-  if (all.size() <= 1) {
-    if (!all.empty()) joined.acl_file = *all.begin();
-    return {};
-  }
-  const bool free = for_anonymous == std::set<std::string>{""};
-  if (!free || for_users.size() != 1) {
-    return Error{"the listeners have different ACL files (" + listed(all) +
-                 "), and Skald has one for all: write one file for all users, and give it to each "
-                 "listener"};
-  }
-  joined.acl_file = *for_users.begin();
-  joined.merge_acl = true;
-  return {};
+/// The value of `anonymous` that lets in the same clients, with no more rights.
+std::string anonymous_of(const AccountFiles& files, const OldLogins& listener) {
+  if (!listener.anonymous) return {};
+  if (listener.is_free() && !files.acl_file.empty()) return "unrestricted";
+  return listener.password_file == files.password_file ? "allow" : "always";
 }
 
 }  // namespace
@@ -55,64 +29,62 @@ OldLogins logins_of(const OldBroker& broker, const OldListener& listener, bool f
     logins.password_file.clear();
     return logins;
   }
-  // For this machine alone, Mosquitto lets anonymous clients in even if it was told not to. That is
-  // repeated only where nobody could log in otherwise.
-  const Line* told = find_line(listener.options, "allow_anonymous");
-  const bool ignored = broker.local_only && logins.password_file.empty();
-  const bool by_default = broker.local_only || (first_version && logins.password_file.empty());
-  logins.anonymous = told == nullptr || ignored ? by_default : is_on(told);
+  const Line* told = find_line(listener.options, "listener_allow_anonymous");
+  if (told == nullptr) told = find_line(listener.options, "allow_anonymous");
+  const bool has_users = !logins.password_file.empty() || listener.options.contains("psk_file");
+  const bool by_default = broker.local_only || (first_version && !has_users);
+  logins.anonymous = told == nullptr ? by_default : is_on(told);
   return logins;
 }
 
-Result<Logins> join(const OldBroker& broker, const std::vector<OldLogins>& listeners) {
-  Logins joined;
-  std::set<std::string> passwords;
+AccountFiles files_of(const std::vector<OldLogins>& listeners) {
+  AccountFiles files;
   for (const OldLogins& one : listeners) {
-    if (!one.password_file.empty()) passwords.insert(one.password_file);
+    if (files.acl_file.empty()) files.acl_file = one.acl_file;
   }
-  if (passwords.size() > 1) {
-    return Error{"the listeners have different password files (" + listed(passwords) +
-                 "), and Skald has one for all: users of one listener could log in at another. Put "
-                 "all users into one file if they may, or run a node for each listener"};
+  // A free listener can do without its passwords, so the others choose first.
+  for (const bool of_free : {false, true}) {
+    for (const OldLogins& one : listeners) {
+      const bool fits = one.acl_file == files.acl_file || (one.acl_file.empty() && !of_free);
+      if (files.password_file.empty() && one.is_free() == of_free && fits) {
+        files.password_file = one.password_file;
+      }
+    }
   }
-  if (!passwords.empty()) joined.password_file = *passwords.begin();
-  if (const Status acl = join_acl(listeners, joined); !acl) return acl.error();
-  // One rule for all listeners, if there is one. A later listener would get it, too, so a broker
-  // for this machine only gets none.
-  joined.anonymous.resize(listeners.size());
-  const auto alike = [&](const OldLogins& one) {
-    return one.certified || (one.anonymous && one.password_file == joined.password_file);
-  };
-  const auto is_anonymous = [](const OldLogins& one) { return one.anonymous; };
-  if (std::none_of(listeners.begin(), listeners.end(), is_anonymous)) return joined;
-  if (!broker.local_only && std::all_of(listeners.begin(), listeners.end(), alike)) {
-    joined.allow_anonymous = true;
-    return joined;
-  }
-  if (broker.local_only && joined.password_file.empty()) return joined;  // as without a file
-  for (std::size_t i = 0; i < listeners.size(); ++i) {
-    if (!listeners[i].anonymous) continue;
-    const bool names_count = listeners[i].password_file == joined.password_file;
-    joined.anonymous[i] = names_count ? "allow" : "always";
-  }
-  return joined;
+  return files;
 }
 
-std::string with_free_anonymous(std::string_view acl) {
-  std::string out =
-      "# Made by `skald import`: anonymous clients may do everything, as on their listener of\n"
-      "# Mosquitto. The rest is the old file.\ntopic readwrite #\ntopic readwrite $SYS/#\n";
-  bool named = false;  // `topic` lines before the first `user` are for anonymous clients
-  while (!acl.empty()) {
-    const std::size_t end = acl.find('\n');
-    const std::string_view line = acl.substr(0, end);
-    acl.remove_prefix(end == std::string_view::npos ? acl.size() : end + 1);
-    const std::size_t begin = std::min(line.find_first_not_of(" \t"), line.size());
-    const std::string_view text = line.substr(begin);
-    named = named || text.starts_with("user");
-    if (named || !text.starts_with("topic")) out.append(line).append("\n");
+std::string conflict(const AccountFiles& files, const OldLogins& listener) {
+  const auto other = [](std::string_view kind, const std::string& own, const std::string& shared) {
+    return "its " + std::string(kind) + " is " + own + ", and Skald has one for all listeners, " +
+           shared + "; import it from a file of its own, for a node of its own";
+  };
+  if (!listener.acl_file.empty() && listener.acl_file != files.acl_file) {
+    return other("ACL file", listener.acl_file, files.acl_file);
   }
-  return out;
+  const bool needs_passwords = !listener.password_file.empty() && !listener.is_free();
+  if (needs_passwords && listener.password_file != files.password_file) {
+    return other("password file", listener.password_file, files.password_file);
+  }
+  return {};
+}
+
+AnonymousKeys anonymous_keys(const OldBroker& broker, const AccountFiles& files,
+                             const std::vector<OldLogins>& listeners) {
+  AnonymousKeys keys{.of_listener = std::vector<std::string>(listeners.size())};
+  const auto alike = [&files](const OldLogins& one) {
+    return one.certified || anonymous_of(files, one) == "allow";
+  };
+  const auto is_anonymous = [](const OldLogins& one) { return one.anonymous; };
+  if (std::none_of(listeners.begin(), listeners.end(), is_anonymous)) return keys;
+  if (broker.local_only && files.password_file.empty()) return keys;  // as Skald does by itself
+  // One rule for all listeners, if there is one. A later listener would get it, too, so a broker
+  // for this machine only gets none.
+  keys.everywhere = !broker.local_only && std::all_of(listeners.begin(), listeners.end(), alike);
+  for (std::size_t i = 0; i < listeners.size() && !keys.everywhere; ++i) {
+    keys.of_listener[i] = anonymous_of(files, listeners[i]);
+  }
+  return keys;
 }
 
 }  // namespace skald::config::mosquitto

@@ -1,16 +1,13 @@
 // Who may connect to which listener of Mosquitto, and how that is said here.
 //
 // Pure. Mosquitto may have a password file and an ACL file for each listener; here there is one of
-// each. Files that differ are merged only where nobody gets in, or may do something, that could not
-// before. Otherwise the import is refused.
+// each. A listener with another file is left out: with merged files, the users of one listener
+// could log in at another.
 #pragma once
 
-#include <functional>
-#include <optional>
 #include <string>
 #include <vector>
 
-#include "config/base/result.h"
 #include "config/mosquitto/broker.h"
 
 namespace skald::config::mosquitto {
@@ -23,22 +20,30 @@ struct OldLogins {
   std::string acl_file;       // empty: everybody may do everything
 
   bool nobody() const { return !anonymous && !certified && password_file.empty(); }
+  bool is_free() const { return anonymous && acl_file.empty(); }  // anybody may do everything
 };
 
 OldLogins logins_of(const OldBroker& broker, const OldListener& listener, bool first_version);
 
-/// The logins of all listeners together.
-struct Logins {
+/// The files of the node; empty: none.
+struct AccountFiles {
   std::string password_file;
   std::string acl_file;
-  bool merge_acl = false;                // `acl_file`, but anonymous clients may do everything
-  bool allow_anonymous = false;          // on each listener
-  std::vector<std::string> anonymous{};  // for each listener: the value of its key, or empty
 };
 
-Result<Logins> join(const OldBroker& broker, const std::vector<OldLogins>& listeners);
+/// The first files that the listeners have.
+AccountFiles files_of(const std::vector<OldLogins>& listeners);
+/// Why the listener cannot be served with these files; empty if it can.
+std::string conflict(const AccountFiles& files, const OldLogins& listener);
 
-/// An ACL file that says the same about users, and lets anonymous clients do everything.
-std::string with_free_anonymous(std::string_view acl);
+/// The keys for clients that do not log in.
+struct AnonymousKeys {
+  bool everywhere = false;                 // `[mqtt] allow_anonymous`
+  std::vector<std::string> of_listener{};  // the value of `anonymous` for each one, or empty
+};
+
+/// Requires: no listener has a conflict() with `files`.
+AnonymousKeys anonymous_keys(const OldBroker& broker, const AccountFiles& files,
+                             const std::vector<OldLogins>& listeners);
 
 }  // namespace skald::config::mosquitto

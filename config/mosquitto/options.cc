@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <utility>
+#include <vector>
 
+#include "config/base/text.h"
 #include "config/keys.h"
 
 namespace skald::config::mosquitto {
@@ -11,8 +13,13 @@ namespace {
 constexpr std::int64_t kNoInflightLimit = 65'535;
 constexpr std::int64_t kNoQueueLimit = 68'719'476'736;
 constexpr std::string_view kPlugin =
-    "tokens, an HTTP service or a password file say who clients are ([logins.md](logins.md)); the "
-    "users and roles of the dynamic security plug-in become a password file and an ACL file";
+    "of the plug-ins only `password-file`, `acl-file` and `persist-sqlite` are taken, one of each; "
+    "in place of another one, write its users into a `password_file` and their rights into an "
+    "`acl_file`, or see [logins.md](logins.md) for tokens and HTTP services";
+constexpr std::string_view kCiphers = "Skald cannot narrow the ciphers that OpenSSL offers";
+constexpr std::string_view kUnknown = "the import does not know this option, which may protect";
+constexpr std::string_view kOff = "false 0";
+constexpr std::string_view kUpToTls12 = "tlsv1 tlsv1.1 tlsv1.2";
 constexpr std::string_view kOfPlugin = "belongs to its plug-in";
 constexpr std::string_view kEngine = "write the key into a PEM file";
 
@@ -34,8 +41,7 @@ constexpr Option kOptions[] = {
   {"enable_control_api", Group::broker, Fate::missing, "", "", "there is no `$CONTROL`"},
   {"global_max_clients", Group::broker, Fate::missing, "", "",
    "`TotalPersistentSessions` and `TotalConnections` in `[tenant.default]`"},
-  {"global_max_connections", Group::broker, Fate::missing, "", "",
-   "`TotalConnections` in `[tenant.default]`"},
+  {"global_max_connections", Group::broker, Fate::other, "tenant.default", "TotalConnections", ""},
   {"include_dir", Group::broker, Fate::taken, "", "",
    "its `*.conf` files are read in Mosquitto's order; the result is one file"},
   {"log_dest", Group::broker, Fate::other, "log", "file",
@@ -60,6 +66,7 @@ constexpr Option kOptions[] = {
    "`[node] queue_memory_bytes` limits the queues, `MemoryMax=` of systemd the process"},
   {"message_size_limit", Group::broker, Fate::other, "tenant.default", "MaxUserPayloadBytes",
    "a larger payload ends the connection; Mosquitto drops the message"},
+  {"packet_buffer_size", Group::broker, Fate::needless, "", "", "a request may have 16 KiB"},
   {"per_listener_settings", Group::broker, Fate::other, "listener", "anonymous",
    "each listener has its own rule for anonymous clients; there is one password file and one ACL "
    "file for all"},
@@ -74,6 +81,8 @@ constexpr Option kOptions[] = {
   {"queue_qos0_messages", Group::broker, Fate::missing, "", "",
    "publish with QoS 1 what a client must get that is away"},
   {"retain_available", Group::broker, Fate::taken, "mqtt", "retain_available", ""},
+  {"retain_expiry_interval", Group::broker, Fate::needless, "", "",
+   "expired retained messages are never delivered"},
   {"retained_persistence", Group::broker, Fate::other, "node", "data_dir",
    "the old name of `persistence`"},
   {"retry_interval", Group::broker, Fate::needless, "", "", "Mosquitto ignores it, too"},
@@ -92,7 +101,7 @@ constexpr Option kOptions[] = {
   {"allow_anonymous", Group::login, Fate::taken, "mqtt", "allow_anonymous",
    "where it is for some listeners only: `anonymous` of these"},
   {"allow_zero_length_clientid", Group::login, Fate::guards, "", "",
-   "`true` is what Skald does; `false` would keep clients without an id out"},
+   "`true` is what Skald does; `false` keeps clients without an id out", 0, "true 1"},
   {"auth_opt_", Group::login, Fate::needless, "", "", kOfPlugin},
   {"auth_plugin", Group::login, Fate::guards, "", "", kPlugin},
   {"auth_plugin_deny_special_chars", Group::login, Fate::needless, "", "", kOfPlugin},
@@ -100,14 +109,25 @@ constexpr Option kOptions[] = {
   {"global_plugin", Group::login, Fate::guards, "", "", kPlugin},
   {"password_file", Group::login, Fate::taken, "auth", "password_file", "the same file, unchanged"},
   {"plugin", Group::login, Fate::guards, "", "", kPlugin},
+  {"plugin_load", Group::login, Fate::guards, "", "", kPlugin},
   {"plugin_opt_", Group::login, Fate::needless, "", "", kOfPlugin},
   {"psk_file", Group::login, Fate::needless, "", "", "see `psk_hint`"},
 
+  {"accept_protocol_versions", Group::listener, Fate::other, "tenant.default", "MQTT3Enabled",
+   "and `MQTT4Enabled`, `MQTT5Enabled`; a listener that takes fewer versions than another is "
+   "refused"},
   {"bind_address", Group::listener, Fate::other, "listener", "bind", ""},
   {"bind_interface", Group::listener, Fate::guards, "", "", "name the address of that interface"},
+  {"enable_proxy_protocol", Group::listener, Fate::other, "listener", "proxy",
+   "only proxies on this machine are believed until `proxy_from` names yours"},
   {"http_dir", Group::listener, Fate::missing, "", "",
    "let a web server serve the pages ([operations.md](operations.md#tls-browsers-and-proxies))"},
   {"listener", Group::listener, Fate::other, "listener", "port", "and `bind` for its address"},
+  {"listener_allow_anonymous", Group::listener, Fate::other, "listener", "anonymous",
+   "for this listener, in place of `allow_anonymous`"},
+  {"listener_auto_id_prefix", Group::listener, Fate::needless, "", "",
+   "ids that Skald assigns name the node"},
+  {"listener_", Group::listener, Fate::guards, "", "", kUnknown},
   {"max_connections", Group::listener, Fate::other, "tenant.default", "TotalConnections",
    "the sum of all listeners, if each of them has a limit"},
   {"max_qos", Group::listener, Fate::other, "tenant.default", "MaximumQoS",
@@ -120,27 +140,27 @@ constexpr Option kOptions[] = {
    "the old name of `max_qos`"},
   {"mount_point", Group::listener, Fate::guards, "", "",
    "give its users a tenant of their own: name them `tenant/user` ([tenants.md](tenants.md))"},
+  {"plugin_use", Group::listener, Fate::other, "", "", "see `plugin_load`"},
   {"port", Group::listener, Fate::other, "listener", "port", ""},
   {"protocol", Group::listener, Fate::other, "listener", "protocol",
-   "`mqtt` is \"tcp\" or \"tls\", `websockets` is \"ws\" or \"wss\""},
+   "`mqtt` is \"tcp\" or \"tls\", `websockets` is \"ws\" or \"wss\"; `http_api` is refused: "
+   "Skald's page and API are those of `[admin]` ([api.md](api.md))"},
+  {"proxy_protocol_v2_require_tls", Group::listener, Fate::guards, "", "",
+   "Skald does not ask the proxy whether the client spoke TLS", 0, kOff},
   {"socket_domain", Group::listener, Fate::other, "listener", "bind",
    "`ipv4`: `0.0.0.0`; `ipv6` without an address: refused, because `::` takes IPv4, too"},
   {"use_username_as_clientid", Group::listener, Fate::guards, "", "",
-   "a client id belongs to the user that has its session, see `[auth] foreign_session`"},
+   "a client id belongs to the user that has its session, see `[auth] foreign_session`", 0, kOff},
   {"websockets_origin", Group::listener, Fate::other, "listener", "origins", ""},
 
-  {"accept_protocol_versions", Group::listener, Fate::missing, "", "",
-   "`MQTT3Enabled`, `MQTT4Enabled` and `MQTT5Enabled` in `[tenant.default]`"},
   {"cafile", Group::tls, Fate::other, "listener", "client_ca_file",
    "only with `require_certificate true`"},
   {"capath", Group::tls, Fate::guards, "", "",
    "one file with all authorities as `cafile`: `cat DIRECTORY/*.pem > authorities.pem`"},
   {"certfile", Group::tls, Fate::other, "listener", "certificate_file",
    "with the certificates that lead to its authority, as in `fullchain.pem`"},
-  {"ciphers", Group::tls, Fate::missing, "", "",
-   "Skald offers what OpenSSL thinks secure, for TLS 1.2 and 1.3"},
-  {"ciphers_tls1.3", Group::tls, Fate::missing, "", "",
-   "Skald offers what OpenSSL thinks secure, for TLS 1.2 and 1.3"},
+  {"ciphers", Group::tls, Fate::guards, "", "", kCiphers, 0, "DEFAULT"},
+  {"ciphers_tls1.3", Group::tls, Fate::guards, "", "", kCiphers},
   {"crlfile", Group::tls, Fate::other, "listener", "revoked_file", ""},
   {"dhparamfile", Group::tls, Fate::needless, "", "", "keys are exchanged by elliptic curves"},
   {"disable_client_cert_date_checks", Group::tls, Fate::missing, "", "",
@@ -152,24 +172,27 @@ constexpr Option kOptions[] = {
    "`true` is \"required\""},
   {"tls_engine", Group::tls, Fate::guards, "", "", kEngine},
   {"tls_engine_kpass_sha1", Group::tls, Fate::needless, "", "", "see `tls_engine`"},
-  {"tls_keyform", Group::tls, Fate::guards, "", "", kEngine},
+  {"tls_keyform", Group::tls, Fate::guards, "", "", kEngine, 0, "pem"},
   {"tls_version", Group::tls, Fate::guards, "", "",
-   "Skald serves TLS 1.2 and 1.3; a listener for `tlsv1.3` alone is refused"},
+   "Skald serves TLS 1.2 and 1.3; a listener for `tlsv1.3` alone is refused", 0, kUpToTls12},
   {"use_identity_as_username", Group::tls, Fate::other, "listener", "user_from",
    "`true` is \"common_name\""},
   {"use_subject_as_username", Group::tls, Fate::guards, "", "",
-   "`use_identity_as_username`: the common name alone"},
+   "`use_identity_as_username`: the common name alone", 0, kOff},
 
   {"address", Group::bridge, Fate::other, "bridge", "addresses", "port 1883 is written out"},
   {"addresses", Group::bridge, Fate::other, "bridge", "addresses",
    "tried in turn, from the first on"},
-  {"bridge_alpn", Group::bridge, Fate::missing, "", "", ""},
+  {"bridge_alpn", Group::bridge, Fate::missing, "", "",
+   "use a port of the other broker that needs no ALPN, usually 8883"},
   {"bridge_attempt_unsubscribe", Group::bridge, Fate::needless, "", "", ""},
-  {"bridge_bind_address", Group::bridge, Fate::missing, "", "", "the system chooses the address"},
+  {"bridge_bind_address", Group::bridge, Fate::guards, "", "",
+   "Skald cannot keep a bridge to one address of this machine"},
   {"bridge_cafile", Group::bridge, Fate::other, "bridge", "ca_file", "with `tls = true`"},
-  {"bridge_capath", Group::bridge, Fate::guards, "", "",
-   "one file with all authorities as `bridge_cafile`"},
+  {"bridge_capath", Group::bridge, Fate::other, "bridge", "ca_dir", "with `tls = true`"},
   {"bridge_certfile", Group::bridge, Fate::other, "bridge", "certificate_file", ""},
+  {"bridge_ciphers", Group::bridge, Fate::guards, "", "", kCiphers, 0, "DEFAULT"},
+  {"bridge_ciphers_tls1.3", Group::bridge, Fate::guards, "", "", kCiphers},
   {"bridge_identity", Group::bridge, Fate::guards, "", "",
    "there is no TLS with pre-shared keys; use certificates"},
   {"bridge_insecure", Group::bridge, Fate::other, "bridge", "check_host", "`true` is `false`"},
@@ -177,29 +200,38 @@ constexpr Option kOptions[] = {
   {"bridge_max_packet_size", Group::bridge, Fate::needless, "", "",
    "an MQTT 5 broker tells its limit"},
   {"bridge_max_topic_alias", Group::bridge, Fate::needless, "", "", ""},
-  {"bridge_outgoing_retain", Group::bridge, Fate::missing, "", "",
-   "messages stay retained at the other broker"},
+  {"bridge_outgoing_retain", Group::bridge, Fate::other, "bridge", "outgoing_retain", ""},
   {"bridge_protocol_version", Group::bridge, Fate::other, "bridge", "protocol",
    "without it the newest that the other broker takes"},
   {"bridge_psk", Group::bridge, Fate::guards, "", "",
    "there is no TLS with pre-shared keys; use certificates"},
+  {"bridge_receive_maximum", Group::bridge, Fate::other, "bridge", "max_inflight",
+   "in both directions"},
+  {"bridge_reload_type", Group::bridge, Fate::needless, "", "", ""},
   {"bridge_require_ocsp", Group::bridge, Fate::guards, "", "",
-   "Skald does not ask whether a certificate has been revoked"},
-  {"bridge_tls_version", Group::bridge, Fate::needless, "", "", "TLS 1.2 or 1.3"},
-  {"bridge_", Group::bridge, Fate::missing, "", "", ""},
-  {"cleansession", Group::bridge, Fate::needless, "", "",
-   "both brokers keep messages for `session_expiry_s`"},
+   "Skald does not ask whether a certificate has been revoked", 0, kOff},
+  {"bridge_session_expiry_interval", Group::bridge, Fate::other, "bridge", "session_expiry_s",
+   "at both brokers; 0 is `clean_start = true`"},
+  {"bridge_tcp_keepalive", Group::bridge, Fate::needless, "", "", "`keep_alive_s` tests the link"},
+  {"bridge_tcp_user_timeout", Group::bridge, Fate::needless, "", "",
+   "`keep_alive_s` tests the link"},
+  {"bridge_tls_use_os_certs", Group::bridge, Fate::other, "bridge", "tls",
+   "beside `bridge_cafile` or `bridge_capath`, only these are trusted"},
+  {"bridge_tls_version", Group::bridge, Fate::guards, "", "",
+   "Skald speaks TLS 1.2 and 1.3; a bridge for `tlsv1.3` alone is refused", 0, kUpToTls12},
+  {"bridge_", Group::bridge, Fate::guards, "", "", kUnknown},
+  {"cleansession", Group::bridge, Fate::other, "bridge", "clean_start",
+   "messages of this node wait for the link all the same"},
   {"clientid", Group::bridge, Fate::other, "bridge", "client_id", "an old name"},
   {"connection", Group::bridge, Fate::other, "bridge", "name", ""},
   {"idle_timeout", Group::bridge, Fate::needless, "", "", "a bridge stays connected"},
   {"keepalive_interval", Group::bridge, Fate::other, "bridge", "keep_alive_s", ""},
   {"local_cleansession", Group::bridge, Fate::needless, "", "",
-   "both brokers keep messages for `session_expiry_s`"},
+   "messages of this node always wait for the link"},
   {"local_clientid", Group::bridge, Fate::needless, "", "", ""},
   {"local_password", Group::bridge, Fate::needless, "", "", "a bridge needs no login at its node"},
   {"local_username", Group::bridge, Fate::needless, "", "", "a bridge needs no login at its node"},
-  {"notification_topic", Group::bridge, Fate::missing, "", "",
-   "the state is at `$SYS/broker/connection/NAME/state`"},
+  {"notification_topic", Group::bridge, Fate::other, "bridge", "state_topic", ""},
   {"notifications", Group::bridge, Fate::other, "bridge", "tell_remote",
    "this node always has the state"},
   {"notifications_local_only", Group::bridge, Fate::other, "bridge", "tell_remote",
@@ -221,6 +253,15 @@ constexpr Option kOptions[] = {
   {"username", Group::bridge, Fate::other, "bridge", "user", "an old name"},
 };
 // clang-format on
+
+/// Beginnings of the names of options that came with Mosquitto 2.0 or 2.1.
+constexpr std::string_view kSinceVersion2 =
+    "accept_protocol_versions bridge_bind_address bridge_ciphers bridge_max_ "
+    "bridge_outgoing_retain bridge_receive_maximum bridge_reload_type "
+    "bridge_session_expiry_interval bridge_tcp_ bridge_tls_use_os_certs ciphers_tls1.3 "
+    "disable_client_cert_date_checks enable_ global_ listener_ local_cleansession max_qos "
+    "max_topic_alias_broker packet_buffer_size plugin proxy_ retain_expiry_interval "
+    "websockets_origin";
 
 /// "`max_inflight` of `[mqtt]`", or what has no key.
 std::string place_of(const Option& option) {
@@ -250,6 +291,20 @@ const Option* find_option(std::string_view name) {
     return o.name == name || (o.name.ends_with('_') && name.starts_with(o.name));
   });
   return found == std::end(kOptions) ? nullptr : found;
+}
+
+bool protects(const Option& option, std::string_view value) {
+  const std::vector<std::string_view> harmless = words_of(option.harmless);
+  return option.fate == Fate::guards &&
+         std::find(harmless.begin(), harmless.end(), value) == harmless.end();
+}
+
+bool needs_version_2(std::string_view name, std::string_view value) {
+  const std::vector<std::string_view> newer = words_of(kSinceVersion2);
+  return std::any_of(newer.begin(), newer.end(),
+                     [name](std::string_view one) { return name.starts_with(one); }) ||
+         (name == "listener" && value == "0") || (name == "protocol" && value == "http_api") ||
+         (name == "bridge_protocol_version" && value == "mqttv50");
 }
 
 std::string note_of(const Option& option) {

@@ -1,7 +1,7 @@
 // Every option of mosquitto.conf, and what becomes of it here.
 //
 // Pure data. `skald import`, docs/mosquitto.md and the errors about unknown keys are made from this
-// table. It has the options of Mosquitto 2.0, and those that 1.x had or 2.1 has besides.
+// table. It has the options of Mosquitto 2.1, and those that older versions had besides.
 #pragma once
 
 #include <cstdint>
@@ -24,24 +24,31 @@ enum class Fate : std::uint8_t {
   taken,
   other,     // it has another name here, or another meaning
   needless,  // Skald does it anyway, or has no use for it
-  missing,   // Skald cannot do it; nobody gets more rights by that
-  guards,    // it keeps clients out, and Skald cannot do that: what it protects is left out
+  missing,   // Skald cannot do it; nobody gets in or gets more rights by that
+  guards,    // it may protect, and Skald cannot do the same: its listener or bridge is left out
 };
 
 struct Option {
   std::string_view name;
   Group group = Group::broker;
-  Fate fate = Fate::missing;
+  Fate fate = Fate::guards;
   std::string_view section;  // here: "mqtt"; empty if no single key stands for it
   std::string_view key;
   std::string_view note;  // the difference, or what to do instead
   /// The value of a number for which Mosquitto writes 0: "no limit".
   std::int64_t for_zero = 0;
+  /// Of Fate::guards: the values, separated by spaces, with which it protects nothing.
+  std::string_view harmless{};
 };
 
 std::span<const Option> options();
-/// Null if Mosquitto has no such option, either. `plugin_opt_x` is found as `plugin_opt_`.
+/// Null if it is unknown. `plugin_opt_x` is found as `plugin_opt_`.
 const Option* find_option(std::string_view name);
+/// True if the option with this value is of Fate::guards. A value that is unknown counts as one
+/// that protects.
+bool protects(const Option& option, std::string_view value);
+/// True if Mosquitto 1.x did not have the option, or this value of it.
+bool needs_version_2(std::string_view name, std::string_view value);
 
 /// The note for a terminal: without links of Markdown.
 std::string note_of(const Option& option);

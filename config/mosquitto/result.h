@@ -22,7 +22,8 @@ struct Row {
   std::string note;  // the difference, or what to do instead
 };
 
-/// The line as a row may show it. Options of plug-ins often hold passwords, so only their names.
+/// The line as a row may show it. Of options that hold a password, or may hold one because they are
+/// unknown (those of plug-ins, too), only the name.
 std::string shown(const Line& line);
 
 /// One table of the new file. A key that is set again has its last value.

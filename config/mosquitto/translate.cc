@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <charconv>
+#include <map>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "config/keys.h"
@@ -31,10 +33,10 @@ std::optional<std::int64_t> number_of(const Line& line) {
 std::optional<std::int64_t> duration_of(const Line& line) {
   constexpr std::int64_t kDay = 86'400;
   constexpr std::pair<char, std::int64_t> kUnits[] = {
-      {'h', 3600}, {'d', kDay}, {'w', 7 * kDay}, {'m', 30 * kDay}, {'y', 365 * kDay}};
+      {'s', 1}, {'h', 3600}, {'d', kDay}, {'w', 7 * kDay}, {'m', 30 * kDay}, {'y', 365 * kDay}};
   const std::optional<std::int64_t> number = number_of(line);
   for (const auto& [unit, seconds] : kUnits) {
-    if (number && *number > 0 && *number < 10'000 && line.word().back() == unit) {
+    if (number && *number > 0 && *number < 1'000'000'000 && line.word().back() == unit) {
       return *number * seconds;
     }
   }
@@ -61,10 +63,13 @@ class Translator {
   Result<Translation> run() {
     listeners();
     if (new_.empty()) return refused();
-    const Result<Logins> logins = join(broker_, logins_);
-    if (!logins) return logins.error();
-    if (Status joined = use(*logins); !joined) return joined.error();
+    logins();
+    if (!request_.data_dir.empty()) node_.set("data_dir", quoted(request_.data_dir), "--data");
     for (const auto& [name, line] : broker_.options) option(line);
+    for (const Line& line : broker_.settled) {
+      row(Fate::needless, line.place, shown(line), "", "built in here, or used by no listener");
+    }
+    large_payloads();
     sums();
     for (const OldBridge& bridge : broker_.bridges) {
       if (auto table = translate_bridge(bridge, made_.rows)) bridges_.push_back(std::move(*table));
@@ -81,88 +86,97 @@ class Translator {
   }
 
   void listeners() {
+    std::vector<NewListener> made;
+    std::vector<OldLogins> logins;
+    std::vector<OldLogins> possible;
     for (const OldListener& old : broker_.listeners) {
-      const OldLogins logins = logins_of(broker_, old, request_.first_version);
-      NewListener made = translate_listener(broker_, old, logins, request_);
-      made_.rows.insert(made_.rows.end(), made.rows.begin(), made.rows.end());
-      if (made.left_out) continue;
-      new_.push_back(std::move(made.table));
+      logins.push_back(logins_of(broker_, old, request_.first_version));
+      made.push_back(translate_listener(broker_, old, logins.back(), request_));
+      if (!made.back().left_out) possible.push_back(logins.back());
+    }
+    files_ = files_of(possible);
+    for (std::size_t i = 0; i < made.size(); ++i) {
+      const OldListener& old = broker_.listeners[i];
+      const std::string& name = made[i].name;
+      if (const std::string why = conflict(files_, logins[i]); !made[i].left_out && !why.empty()) {
+        row(Fate::guards, old.place, name, name + " is left out", why);
+        continue;
+      }
+      made_.rows.insert(made_.rows.end(), made[i].rows.begin(), made[i].rows.end());
+      if (made[i].left_out) continue;
+      if (logins[i].acl_file != files_.acl_file && !logins[i].is_free()) {
+        row(Fate::missing, old.place, name, "",
+            "its users could do everything; here the ACL file holds for them, too");
+      }
+      new_.push_back(std::move(made[i].table));
       old_.push_back(&old);
-      logins_.push_back(logins);
+      logins_.push_back(logins[i]);
     }
   }
 
   Error refused() const {
     std::string why = "no listener can be taken:";
     for (const Row& row : made_.rows) {
-      if (row.fate != Fate::guards) continue;
-      why.append("\n").append(row.place).append(": ").append(row.old).append(": ");
-      why.append(row.note);
+      const std::string line = "\n" + row.place + ": " + row.old + ": " + row.note;
+      if (why.find(line) == std::string::npos) why += line;
     }
     return Error{why};
   }
 
-  Status use(const Logins& logins) {
-    const auto set = [this](std::string_view key, const std::string& value) {
-      auth_.set(key, quoted(value), std::string(key));
-    };
-    for (std::size_t i = 0; i < new_.size(); ++i) {
-      if (!logins.anonymous[i].empty()) {
-        new_[i].set("anonymous", quoted(logins.anonymous[i]), "allow_anonymous");
-      }
+  void logins() {
+    const AnonymousKeys anonymous = anonymous_keys(broker_, files_, logins_);
+    if (anonymous.everywhere) mqtt_.set("allow_anonymous", "true", "allow_anonymous");
+    if (!files_.password_file.empty()) {
+      auth_.set("password_file", quoted(files_.password_file), "password_file");
     }
-    if (logins.allow_anonymous) mqtt_.set("allow_anonymous", "true", "allow_anonymous");
-    if (!logins.password_file.empty()) set("password_file", logins.password_file);
-    if (logins.merge_acl) {
-      if (request_.acl_out.empty()) {
-        return Error{
-            "the listeners have different permissions, so an ACL file must be written: "
-            "say where the result goes with -o"};
-      }
-      const Result<std::string> acl = request_.read(logins.acl_file);
-      if (!acl) return acl.error();
-      made_.acl = with_free_anonymous(*acl);
-      set("acl_file", request_.acl_out);
-    } else if (!logins.acl_file.empty()) {
-      set("acl_file", logins.acl_file);
-    }
-    login_rows(logins);
-    return {};
-  }
-
-  void login_rows(const Logins& logins) {
+    if (!files_.acl_file.empty()) auth_.set("acl_file", quoted(files_.acl_file), "acl_file");
     std::set<std::string> told;  // the same line may be in each listener
     for (std::size_t i = 0; i < old_.size(); ++i) {
+      std::string key = anonymous.everywhere ? "[mqtt] allow_anonymous = true" : "";
+      if (const std::string& own = anonymous.of_listener[i]; !own.empty()) {
+        new_[i].set("anonymous", quoted(own), "allow_anonymous");
+        key = "[[listener]] anonymous = " + quoted(own);
+      }
       for (const auto& [name, line] : old_[i]->options) {
-        const Option* option = find_option(name);
-        if (option->group != Group::login || option->fate == Fate::guards) continue;
-        if (!told.insert(line.place).second) continue;
-        std::string now;
-        std::string note(option->fate == Fate::taken ? "" : note_of(*option));
-        if (name == "allow_anonymous" && !is_on(&line)) {
-          note = kAsHere;
-        } else if (name == "allow_anonymous" && logins.allow_anonymous) {
-          now = "[mqtt] allow_anonymous = true";
-        } else if (name == "allow_anonymous" && !logins.anonymous[i].empty()) {
-          now = "[[listener]] anonymous = " + quoted(logins.anonymous[i]);
-        } else if (name == "acl_file" && logins.merge_acl) {
-          now = "[auth] acl_file = " + quoted(request_.acl_out);
-          note = "a copy in which anonymous clients may do everything, as on their own listener";
-        } else if (!option->key.empty() && name != "allow_anonymous") {
-          now = "[auth] " + name + " = " + quoted(line.rest);
-          const bool believed =
-              name == "acl_file" && logins.password_file.empty() && logins_[i].anonymous;
-          if (believed)
-            note = "without passwords names are not believed: `user` lines have no effect";
+        const bool overruled =
+            name == "allow_anonymous" && old_[i]->options.contains("listener_allow_anonymous");
+        if (is_login(line) && !overruled && told.insert(line.place).second) {
+          login_row(line, key, logins_[i]);
         }
-        row(option->fate, line.place, shown(line), now, note);
       }
     }
+  }
+
+  static bool is_login(const Line& line) {
+    const Option& option = *find_option(line.name);
+    return (option.group == Group::login && option.fate != Fate::guards) ||
+           line.name == "listener_allow_anonymous";
+  }
+
+  /// `anonymous_key`: the setting that lets the listener's anonymous clients in.
+  void login_row(const Line& line, const std::string& anonymous_key, const OldLogins& logins) {
+    const Option& option = *find_option(line.name);
+    const auto tell = [&](Fate fate, std::string now, std::string note) {
+      row(fate, line.place, shown(line), std::move(now), std::move(note));
+    };
+    if (line.name.ends_with("allow_anonymous")) {
+      const bool needs_key = is_on(&line) && !anonymous_key.empty();
+      return tell(option.fate, needs_key ? anonymous_key : "", needs_key ? "" : kAsHere);
+    }
+    if (option.key.empty()) return tell(option.fate, "", note_of(option));
+    if (line.name == "password_file" && line.rest != files_.password_file) {
+      return tell(Fate::needless, "", "no client needs a password there");
+    }
+    const bool believed =
+        line.name == "acl_file" && logins.password_file.empty() && logins.anonymous;
+    tell(option.fate, "[auth] " + line.name + " = " + quoted(line.rest),
+         believed ? "without passwords names are not believed: `user` lines have no effect" : "");
   }
 
   void option(const Line& line) {
     const Option& option = *find_option(line.name);
-    if (option.fate == Fate::guards) return;  // told with the listeners
+    // These are told with the listeners.
+    if (option.fate == Fate::guards || line.name == "global_max_connections") return;
     // Of the flags that are missing here, only one is on by default.
     const bool wanted = line.name == "connection_messages" ? !is_on(&line) : line.word() != "false";
     if (option.fate == Fate::missing && (!wanted || line.word() == "0")) {
@@ -207,9 +221,26 @@ class Translator {
     set(table, title, key.name, std::to_string(near), line, note);
   }
 
+  /// A `message_size_limit` asks for payloads of that size, which Skald's defaults may not carry.
+  void large_payloads() {
+    constexpr std::int64_t kBesidePayload = 128 << 10;  // the topic and properties
+    const Line* limit = find_line(broker_.options, "message_size_limit");
+    const std::int64_t payload = limit == nullptr ? 0 : number_of(*limit).value_or(0);
+    const MqttOptions usual;
+    const std::pair<std::string_view, std::uint64_t> needs[] = {
+        {"max_packet_size", usual.max_packet_size}, {"max_queued_bytes", usual.max_queued_bytes}};
+    for (const auto& [name, by_default] : needs) {
+      const std::int64_t most = find_key("mqtt", name)->max;
+      const std::int64_t size = std::min(payload, most - kBesidePayload) + kBesidePayload;
+      if (broker_.options.contains(name) || std::cmp_less_equal(size, by_default)) continue;
+      set(mqtt_, "[mqtt]", name, std::to_string(size), *limit, "room for such a payload");
+    }
+  }
+
   void persistence(const Line& line) {
     if (!is_on(&line)) return row(Fate::taken, line.place, shown(line), "", kAsHere);
-    set(node_, "[node]", "data_dir", quoted(request_.data_dir), line,
+    const std::string directory = request_.data_dir.empty() ? "/var/lib/skald" : request_.data_dir;
+    set(node_, "[node]", "data_dir", quoted(directory), line,
         "retained messages and sessions stay behind: see `skald import mosquitto.db`");
   }
 
@@ -225,6 +256,7 @@ class Translator {
   void sums() {
     connections();
     qualities();
+    versions();
     for (const OldListener* old : old_) {
       for (const auto& [name, line] : old->options) listener_option(line);
     }
@@ -241,10 +273,27 @@ class Translator {
       sum += number;
       if (number > 0) last = limit;
     }
-    if (last == nullptr) return;
-    if (!all) return row(Fate::missing, last->place, shown(*last), "", std::string(kOneOfSeveral));
-    set(tenant_, "[tenant.default]", "TotalConnections", std::to_string(sum), *last,
-        old_.size() > 1 ? "the sum of all listeners" : "");
+    if (last != nullptr && !all) {
+      row(Fate::missing, last->place, shown(*last), "", std::string(kOneOfSeveral));
+    }
+    const Line* global = find_line(broker_.options, "global_max_connections");
+    const std::int64_t most = global == nullptr ? -1 : number_of(*global).value_or(-1);
+    if (most > 0 && (!all || most <= sum)) {
+      set(tenant_, "[tenant.default]", "TotalConnections", std::to_string(most), *global, "");
+    } else if (all) {
+      set(tenant_, "[tenant.default]", "TotalConnections", std::to_string(sum), *last,
+          old_.size() > 1 ? "the sum of all listeners" : "");
+    }
+  }
+
+  /// All listeners that were taken have the same.
+  void versions() {
+    const OldListener& first = *old_.front();
+    for (const char version : {'3', '4', '5'}) {
+      if (versions_of(first).find(version) != std::string::npos) continue;
+      set(tenant_, "[tenant.default]", std::string("MQTT") + version + "Enabled", "false",
+          *find_line(first.options, "accept_protocol_versions"), "");
+    }
   }
 
   void qualities() {
@@ -280,12 +329,9 @@ class Translator {
     std::string out = "# Made by `skald import` from Mosquitto's configuration.\n";
     for (const Row& row : made_.rows) {
       if (row.fate != Fate::missing && row.fate != Fate::guards) continue;
-      out.append("# NOT TAKEN: ")
-          .append(row.old)
-          .append(" (")
-          .append(escaped(row.place))
-          .append("): ");
-      out.append(row.note).append("\n");
+      const std::string left_out = row.now.empty() ? "" : row.now + ": ";
+      out += escaped("# NOT TAKEN: " + row.old + " (" + row.place + "): " + left_out + row.note);
+      out += "\n";
     }
     if (!node_.empty()) out.append("\n").append(node_.text());
     for (const Table& listener : new_) out.append("\n").append(listener.text());
@@ -302,6 +348,7 @@ class Translator {
   std::string errors_;
   std::vector<const OldListener*> old_;  // those that were taken
   std::vector<OldLogins> logins_;
+  AccountFiles files_;
   std::vector<Table> new_;
   std::vector<Table> bridges_;
   std::map<std::string, std::int64_t> aliases_;  // the most of all listeners

@@ -1,11 +1,11 @@
 // Turns an understood mosquitto.conf into skald.toml.
 //
-// Pure. Security is never weakened silently: a listener whose protection has no counterpart here is
-// left out, and if no listener remains there is no result.
+// Pure. The result is never more open than the original: a listener or bridge whose protection has
+// no counterpart here is left out, and if no listener remains there is no result. No field of the
+// request gives up a protection.
 #pragma once
 
 #include <functional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -16,13 +16,9 @@
 namespace skald::config::mosquitto {
 
 struct Request {
-  bool first_version = false;               // the file was written for Mosquitto 1.x
-  std::string data_dir = "/var/lib/skald";  // if Mosquitto kept its state
-  /// Where a changed ACL file can be put; empty: nowhere.
-  std::string acl_out{};
-  /// Names of options whose protection the operator gives up.
-  std::set<std::string, std::less<>> without{};
-  std::function<Result<std::string>(const std::string& path)> read{};
+  bool first_version = false;  // the file was written for Mosquitto 1.x
+  /// Empty: /var/lib/skald if Mosquitto kept its state, otherwise none.
+  std::string data_dir{};
   /// The numeric address of a host name; empty if it has none.
   std::function<std::string(const std::string& host)> resolve{};
   /// The file that holds the server's certificate with those that lead to its authority. Mosquitto
@@ -33,11 +29,10 @@ struct Request {
 
 struct Translation {
   std::string toml;
-  std::string acl;  // for `acl_out`; empty: the old file serves
   std::vector<Row> rows;
 };
 
-/// Fails if no listener could be taken, or if listeners contradict each other.
+/// Fails if no listener could be taken, or if a value is malformed.
 Result<Translation> translate(const OldBroker& broker, const Request& request);
 
 }  // namespace skald::config::mosquitto

@@ -82,7 +82,7 @@ BOOST_AUTO_TEST_CASE(connections_of_mosquitto_become_bridges) {
 
   old.lines.push_back(line("bridge_psk", "17"));  // there is no such protection here
   BOOST_TEST(!mosquitto::translate_bridge(old, rows).has_value());
-  BOOST_TEST(rows.back().note.find("left out") != std::string::npos);
+  BOOST_TEST(rows.back().now.find("left out") != std::string::npos);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

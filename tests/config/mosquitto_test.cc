@@ -16,12 +16,7 @@ namespace skald::config::mosquitto {
 namespace {
 
 Request usual_request() {
-  return {.acl_out = "/new.acl",
-          .without = {},
-          .read = [](const std::string&) -> Result<std::string> {
-            return std::string("topic read open\nuser bob\ntopic readwrite #\n");
-          },
-          .resolve = [](const std::string& host) { return host == "nowhere" ? "" : host; },
+  return {.resolve = [](const std::string& host) { return host == "nowhere" ? "" : host; },
           .chain = [](const std::string& certificate, const std::string&) -> Result<std::string> {
             return certificate;
           }};
@@ -58,6 +53,9 @@ std::string import_of(const std::string& text, const Request& request = usual_re
 }
 
 const std::string kOpen = "allow_anonymous true\n";
+const std::string kBridge = "connection b\naddress far\ntopic a\n";
+const std::string kListener = "[[listener]] | bind = \"::\" | port = ";
+const std::string kNone = "no listener can be taken:\n";
 
 BOOST_AUTO_TEST_CASE(the_table_names_real_keys_once) {
   std::set<std::string_view> names;
@@ -84,7 +82,16 @@ BOOST_AUTO_TEST_CASE(listeners_are_those_that_mosquitto_opens) {
       // An option before the first listener opens the default one, too.
       {"max_connections 5\nlistener 2000\n" + kOpen, all + "2000 | " + all + "1883" + open},
       {"max_connections -1\nlistener 2000\n" + kOpen, all + "2000" + open},
-      {"listener 0 /run/m.sock\n" + kOpen, "[[listener]] | bind = \"/run/m.sock\"" + open},
+      {"listener 0 /run/m.sock\n" + kOpen,
+       "[[listener]] | bind = \"/run/m.sock\" | socket_access = \"group\"" + open},
+      // Without any address, only 2.0.11 served other machines.
+      {"max_connections -1\nprotocol websockets\n" + kOpen,
+       "[[listener]] | bind = \"localhost\" | port = 1883 | protocol = \"ws\"" + open},
+      {"listener 2000 lo\nsocket_domain ipv4\n" + kOpen,
+       "[[listener]] | bind = \"127.0.0.1\" | port = 2000" + open},
+      {"listener 2000\nenable_proxy_protocol 2\n" + kOpen, all + "2000 | proxy = true" + open},
+      {"listener 2000\nlistener 2001\nprotocol http_api\nhttp_dir /d\n" + kOpen,
+       all + "2000" + open},
       {"listener 2000\nsocket_domain ipv4\n" + kOpen,
        "[[listener]] | bind = \"0.0.0.0\" | port = 2000" + open},
       {"listener 2000\nprotocol websockets\nwebsockets_origin https://a\n" + kOpen,
@@ -129,6 +136,21 @@ BOOST_AUTO_TEST_CASE(limits_keep_their_meaning) {
   BOOST_TEST(rest("max_connections 9\nmax_qos 1\nmessage_size_limit 100\n") ==
              "allow_anonymous = true | [tenant.default] | MaxUserPayloadBytes = 100 | "
              "TotalConnections = 9 | MaximumQoS = 1");
+  BOOST_TEST(rest("persistent_client_expiration 90s\n") ==
+             "allow_anonymous = true | v3_session_expiry_s = 90");
+  BOOST_TEST(
+      rest("global_max_connections 5\nmax_connections 9\naccept_protocol_versions 4,5\n") ==
+      "allow_anonymous = true | [tenant.default] | TotalConnections = 5 | MQTT3Enabled = false");
+  BOOST_TEST(rest("message_size_limit 20000000\n") ==
+             "allow_anonymous = true | max_packet_size = 20131072 | [tenant.default] | "
+             "MaxUserPayloadBytes = 20000000");
+  BOOST_TEST(
+      rest("message_size_limit 268435455\n") ==
+      "allow_anonymous = true | max_packet_size = 268435460 | max_queued_bytes = 268566527 | "
+      "[tenant.default] | MaxUserPayloadBytes = 268435455");
+  BOOST_TEST(rest("message_size_limit 20000000\nmax_packet_size 1000\n") ==
+             "allow_anonymous = true | max_packet_size = 1000 | [tenant.default] | "
+             "MaxUserPayloadBytes = 20000000");
   BOOST_TEST(rest("max_queued_messages many\n") ==
              "m.conf:3: max_queued_messages many: Mosquitto does not understand this value");
 }
@@ -146,6 +168,17 @@ BOOST_AUTO_TEST_CASE(no_protection_is_lost_silently) {
                                "require_certificate true",
                                "certfile /c",
                                "socket_domain ipv6",
+                               "socket_domain other",
+                               "protocol http_api",
+                               "protocol other",
+                               "listener_of_tomorrow 1",
+                               "global_plugin /p.so",
+                               "proxy_protocol_v2_require_tls true",
+                               "enable_proxy_protocol 2\nrequire_certificate true",
+                               "enable_proxy_protocol 2\nuse_identity_as_username true",
+                               "certfile /c\nkeyfile /k\nciphers HIGH",
+                               "certfile /c\nkeyfile /k\nciphers_tls1.3 TLS_AES_256_GCM_SHA384",
+                               "certfile /c\nkeyfile /k\ntls_version tlsv1.4",
                                "certfile /c\nkeyfile /k\nuse_subject_as_username true",
                                "certfile /c\nkeyfile /k\ntls_version tlsv1.3",
                                "certfile /c\nkeyfile /k\nrequire_certificate true\ncapath /d"};
@@ -160,15 +193,126 @@ BOOST_AUTO_TEST_CASE(no_protection_is_lost_silently) {
         two.starts_with(of_all ? "no listener" : "[[listener]] | bind = \"::\" | port = 2001"),
         line + ": " + two);
   }
-  Request request = usual_request();
-  request.without = {"mount_point", "psk_hint"};
-  BOOST_TEST(
-      import_of("listener 2000\nmount_point a/\n" + kOpen, request).starts_with("[[listener]]"));
-  BOOST_TEST(import_of("listener 2000\npsk_hint a\n" + kOpen, request).starts_with("no listener"));
+  for (const std::string address : {"2000 ::", "2000 nowhere", "2000 /run/s", "0 localhost"}) {
+    BOOST_TEST(import_of("listener " + address + "\n" + kOpen).starts_with(kNone), address);
+  }
+  BOOST_TEST(import_of("listener 2000\naccept_protocol_versions 5\nlistener 2001\n" + kOpen) ==
+             kListener + "2001 | [mqtt] | allow_anonymous = true");
+  // Versions differ in the listener that they give the last line to.
+  BOOST_TEST(import_of(kOpen + "listener 2000\nport 2001\nmount_point a/\n").starts_with(kNone));
+}
+
+/// Each option that guards, with a value that nobody knows, whatever version the operator names.
+BOOST_AUTO_TEST_CASE(a_value_that_is_unknown_protects) {
+  for (const Option& option : options()) {
+    if (option.fate != Fate::guards || option.name == "capath") continue;
+    const std::string name = std::string(option.name) + (option.name.ends_with('_') ? "x" : "");
+    const std::string use = name == "plugin_load" ? "plugin_use other\n" : "";
+    const std::string text = "listener 2000\n" + kOpen + kBridge + name + " other\n" + use;
+    for (const bool first_version : {false, true}) {
+      Request request = usual_request();
+      request.first_version = first_version;
+      const std::string made = import_of(text, request);
+      const char* table = option.group == Group::bridge ? "[[bridge]]" : "[[listener]]";
+      BOOST_TEST(made.find(table) == std::string::npos, name + ": " + made);
+    }
+  }
+}
+
+BOOST_AUTO_TEST_CASE(no_hint_leads_past_a_plugin) {
+  const std::string text = "auth_plugin /go.so\nauth_opt_a b\nlistener 1883\nlistener 1884\n";
+  Request first = usual_request();
+  first.first_version = true;
+  for (const std::string& refused : {import_of(text), import_of(text, first)}) {
+    BOOST_TEST(refused.starts_with(kNone), refused);
+    BOOST_TEST(refused.find("--") == std::string::npos, refused);
+  }
+  // The hint about 1.x is for files that may be of 1.x, and where it alone decides.
+  BOOST_TEST(import_of("listener 2000\n").find("--from 1") != std::string::npos);
+  for (const std::string line : {"allow_anonymous false", "psk_file /k", "max_qos 1"}) {
+    BOOST_TEST(import_of("listener 2000\n" + line).find("--from") == std::string::npos, line);
+  }
+  BOOST_TEST(import_of("listener 2000\nmax_qos 1\n", first) ==
+             "m.conf:2: max_qos 1: Mosquitto 1.x does not know this, so --from 1 is wrong");
+}
+
+BOOST_AUTO_TEST_CASE(plugins_and_listeners_of_version_2_1) {
+  const std::string load =
+      "plugin_load users /lib/mosquitto_password_file.so\nplugin_opt_password_file /p\n"
+      "plugin_load rights /lib/mosquitto_acl_file.so\nplugin_opt_acl_file /a\n"
+      "plugin_load other /lib/other.so\n";
+  const std::string both = "listener 2000\nplugin_use users\nplugin_use rights\n";
+  const std::string files = " | [auth] | password_file = \"/p\" | acl_file = \"/a\"";
+  const struct {
+    std::string text;
+    std::string result;
+  } kCases[] = {
+      {load + both, kListener + "2000" + files},
+      {load + both + "listener 2001\nplugin_use users\nplugin_use other\n",
+       kListener + "2000" + files},
+      {load + both + "listener 2001\nlistener_allow_anonymous true\n",
+       kListener + "2000 | " + kListener + "2001 | anonymous = \"unrestricted\"" + files},
+      {kOpen + "listener 2000\nlistener 2001\nlistener_allow_anonymous false\n",
+       kListener + "2000 | [mqtt] | allow_anonymous = true"},
+      {kOpen + "password_file /p\nlistener 2000\nlistener 2001\nlistener_allow_anonymous false\n",
+       kListener + "2000 | anonymous = \"allow\" | " + kListener +
+           "2001 | [auth] | password_file = \"/p\""},
+      {kOpen +
+           "global_plugin /lib/mosquitto_persist_sqlite.so\nplugin_opt_sync full\nlistener 2000\n",
+       "[node] | data_dir = \"/var/lib/skald\" | " + kListener +
+           "2000 | [mqtt] | allow_anonymous = true"},
+  };
+  for (const auto& one : kCases) BOOST_TEST(import_of(one.text) == one.result, one.text);
+  const std::string refused[] = {
+      "acl_file /b\n" + load + both,
+      kOpen + "plugin /lib/mosquitto_acl_file.so\nplugin_opt_other /a\nlistener 2000\n",
+      // A global plug-in is for all listeners, wherever it stands.
+      "per_listener_settings true\nlistener 2000\n" + kOpen +
+          "listener 2001\nglobal_plugin /p.so\n"};
+  for (const std::string& text : refused) BOOST_TEST(import_of(text).starts_with(kNone), text);
+}
+
+BOOST_AUTO_TEST_CASE(bridges_keep_their_protection_and_their_meaning) {
+  const std::string head = "[[listener]] | bind = \"localhost\" | port = 1883";
+  const std::string name = head + " | [[bridge]] | name = \"b\" | ";
+  const std::string rest = "addresses = [\"far:1883\"] | topics = [\"a\"] | tell_remote = true";
+  const struct {
+    std::string lines;
+    std::string keys;
+  } kCases[] = {
+      {"bridge_tls_use_os_certs true", "tls = true | "},
+      {"bridge_cafile /a\nbridge_tls_use_os_certs false", "ca_file = \"/a\" | tls = true | "},
+      {"bridge_capath /d\nbridge_tls_version tlsv1.2", "ca_dir = \"/d\" | tls = true | "},
+      {"bridge_require_ocsp false", ""},
+      {"bridge_outgoing_retain false", "outgoing_retain = false | "},
+      {"cleansession true", "clean_start = true | "},
+      {"bridge_session_expiry_interval 0", "clean_start = true | "},
+      {"bridge_session_expiry_interval 60", "session_expiry_s = 60 | "},
+      {"bridge_receive_maximum 7", "max_inflight = 7 | "},
+      {"restart_timeout 5 40 600", "retry_max_s = 40 | "},
+      {"notification_topic $SYS/elsewhere", ""},
+  };
+  for (const auto& one : kCases) {
+    BOOST_TEST(import_of(kBridge + one.lines) == name + one.keys + rest, one.lines);
+  }
+  BOOST_TEST(import_of(kBridge + "notification_topic up") ==
+             name + rest + " | state_topic = \"up\"");
+  BOOST_TEST(import_of("connection b\naddress fd00::1:8883\ntopic a BOTH 1 # note\n"
+                       "notifications false\nnotification_topic up") ==
+             name + "addresses = [\"[fd00::1]:8883\"] | topics = [\"a both 1\"]");
+  for (const char* line :
+       {"bridge_tls_version tlsv1.3", "bridge_require_ocsp true", "bridge_keyfile /k"}) {
+    BOOST_TEST(import_of(kBridge + line) == head, line);
+  }
+  BOOST_TEST(import_of(kBridge + "bridge_tls_use_os_certs yes") ==
+             "m.conf:4: bridge_tls_use_os_certs yes: must be true or false");
+  BOOST_TEST(import_of("bridge_cafile /a\n" + kBridge) ==
+             "m.conf:1: bridge_cafile /a: needs a connection before it, in the same file");
 }
 
 BOOST_AUTO_TEST_CASE(nobody_gets_in_who_could_not_before) {
-  BOOST_TEST(import_of("listener 2000\n").starts_with("no listener can be taken"));
+  BOOST_TEST(import_of("listener 2000\n").starts_with(kNone));
+  BOOST_TEST(import_of("allow_anonymous false\n").starts_with(kNone));
   Request first = usual_request();
   first.first_version = true;
   const std::string open = "[[listener]] | bind = \"::\" | port = 1883 | [mqtt] | ";
@@ -188,29 +332,37 @@ BOOST_AUTO_TEST_CASE(settings_of_listeners) {
       "[[listener]] | bind = \"127.0.0.1\" | port = 1883 | anonymous = \"always\" | [[listener]] | "
       "bind = \"::\" | port = 2000 | [auth] | password_file = \"/p\"";
   BOOST_TEST(import_of(each + local + "listener 2000\npassword_file /p\n") == before);
-  const auto made =
-      import_text(each + local + "listener 2000\npassword_file /p\nacl_file /a\n", usual_request());
-  BOOST_REQUIRE(made.ok());
-  BOOST_TEST(made->toml.find("acl_file = \"/new.acl\"") != std::string::npos);
-  BOOST_TEST(made->acl.find("topic readwrite #\ntopic readwrite $SYS/#\nuser bob\n") !=
-             std::string::npos);
-  const std::string two = "listener 2000\npassword_file /p\nlistener 2001\npassword_file /q\n";
-  BOOST_TEST(import_of(each + two).starts_with("the listeners have different password files"));
-  const std::string rights =
-      "listener 2000\npassword_file /p\nacl_file /a\nlistener 2001\npassword_file /p\n";
-  BOOST_TEST(import_of(each + rights).starts_with("the listeners have different ACL files"));
+  // A free listener beside one with an ACL file, with users or without.
+  const std::string unrestricted =
+      "[[listener]] | bind = \"127.0.0.1\" | port = 1883 | anonymous = \"unrestricted\" | " +
+      kListener;
+  BOOST_TEST(import_of(each + local + "listener 2000\npassword_file /p\nacl_file /a\n") ==
+             unrestricted + "2000 | [auth] | password_file = \"/p\" | acl_file = \"/a\"");
+  BOOST_TEST(import_of(each + local + "listener 2000\nacl_file /a\n" + kOpen) ==
+             unrestricted + "2000 | anonymous = \"allow\" | [auth] | acl_file = \"/a\"");
+  // Files are never merged: the listener with the second one is left out.
+  const std::string first = each + "listener 2000\npassword_file /p\nacl_file /a\nlistener 2001\n";
+  const std::string files = " | [auth] | password_file = \"/p\" | acl_file = \"/a\"";
+  for (const char* second : {"password_file /q\nacl_file /a", "password_file /p\nacl_file /b",
+                             "allow_anonymous true\nacl_file /b", "password_file /q"}) {
+    BOOST_TEST(import_of(first + second) == kListener + "2000" + files, second);
+  }
+  // Users without an ACL file get that of the others, which only takes rights away.
+  BOOST_TEST(import_of(first + "password_file /p") ==
+             kListener + "2000 | " + kListener + "2001" + files);
   BOOST_TEST(import_of("password_file /p\n" + each) ==
              "m.conf:2: per_listener_settings true: must stand before passwords, permissions and "
              "plug-ins");
 }
 
 BOOST_AUTO_TEST_CASE(lines_that_mosquitto_refuses) {
-  BOOST_TEST(import_of(" # x\nlistener\t1\nfoo 1\nport\n") ==
-             "m.conf:1: #: Mosquitto has no such option\n"
-             "m.conf:2: listener\\u00091: Mosquitto has no such option; put a space instead of the "
-             "tab behind its name\n"
-             "m.conf:3: foo: Mosquitto has no such option\n"
-             "m.conf:4: port has no value");
+  BOOST_TEST(
+      import_of(" # x\nlistener\t1\nfoo 1\nport\n") ==
+      "m.conf:1: #: no such option is known, and it may protect any listener\n"
+      "m.conf:2: listener\\u00091: no such option is known, and it may protect any listener; "
+      "put a space instead of the tab behind its name\n"
+      "m.conf:3: foo: no such option is known, and it may protect any listener\n"
+      "m.conf:4: port has no value");
   BOOST_TEST(import_of("include_dir /x\n") == "m.conf:1: include_dir: no such folder");
   BOOST_TEST(import_of("allow_anonymous True\nlistener 99999\nlistener 0\n") ==
              "m.conf:1: allow_anonymous True: must be true or false\n"
@@ -227,10 +379,11 @@ BOOST_AUTO_TEST_CASE(included_files_have_their_order) {
 }
 
 BOOST_AUTO_TEST_CASE(no_password_is_shown) {
-  const auto made = import_text("listener 2000\n" + kOpen +
-                                    "connection cloud\naddress far:8883\nremote_password geheim\n"
-                                    "topic # out\n",
-                                usual_request());
+  const auto made =
+      import_text("listener 2000\n" + kOpen +
+                      "connection cloud\naddress far:8883\nremote_password geheim\n"
+                      "topic # out\nconnection other\naddress a:geheim@far\nbridge_secret geheim\n",
+                  usual_request());
   BOOST_REQUIRE(made.ok());
   std::string all;
   for (const Row& row : made->rows) all += row.old + row.now + row.note;

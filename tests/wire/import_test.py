@@ -1,4 +1,4 @@
-"""skald import: ten configurations of Mosquitto, as people have them. The same clients use the old
+"""skald import: configurations of Mosquitto, as people have them. The same clients use the old
 broker, where it is installed, and then the node that the import has made."""
 import os
 import shutil
@@ -9,7 +9,7 @@ import time
 import harness
 from certificates import Authority
 from harness import (PATIENCE, Broker, Skip, brokers, check, equal, folder, free_ports, have, main,
-                     until)
+                     memory, until)
 from listener_test import WebClient
 from mqtt import connect, publish, suback, subscribe
 
@@ -194,7 +194,6 @@ def test_cloud_edge():
         check(not site.pub(site.ports[0], *secure), "an anonymous client gets in")
     table = moves("edge.conf", use, before=make_chain)
     check("fullchain.pem" in table, table)
-    check("ciphers" in table.split("MISSING")[1], table)
 
 
 @OWN
@@ -210,7 +209,60 @@ def test_rights_of_listeners():
         site.pub(here, topic="any/else/end", message="end")
         equal(site.sub(here, topic="any/else/#"), "end")
     table = moves("rights.conf", use)
-    check('anonymous = "always"' in table and "skald.acl" in table, table)
+    check('anonymous = "unrestricted"' in table, table)
+
+
+@OWN
+def test_a_free_listener_beside_anonymous_visitors():
+    def use(site):
+        visitors, own = site.ports[:2]
+        site.passes(own, topic="any/where")
+        site.pub(visitors, topic="public/a", message="not allowed")
+        site.pub(own, topic="public/end", message="end")
+        equal(site.sub(visitors, topic="public/#"), "end")
+        equal(site.sub(visitors, "-t", "public/end", topic="any/where"), "end")
+        equal(os.stat(site.path("mqtt.sock")).st_mode & 0o007, 0, "rights of other users")
+    moves("controller.conf", use)
+
+
+@OWN
+def test_a_dashboard_is_no_listener():
+    def use(site):
+        site.passes(site.ports[0])
+        check(not listening(site.ports[1]), "the port of the dashboard is open")
+    table = moves("dashboard.conf", use, old=False)
+    check("protocol http_api" in table.split("REFUSED")[1], table)
+
+
+@OWN
+@memory(128)
+def test_version_2_1():
+    def use(site):
+        users, visitors = site.ports[:2]
+        site.passes(users, *alice(), topic="public/a")
+        check(not site.pub(users), "an anonymous client gets in")
+        site.pub(visitors, *alice(), topic="public/b/1", message="not allowed")
+        site.pub(users, *alice(), topic="public/b/2", message="end")
+        equal(site.sub(visitors, topic="public/b/#"), "end")
+        site.write("large", "x" * 17_000_000)
+        done = run(have("mosquitto_pub"), "-p", str(users), *alice(), "-q", "1", "-t", "large",
+                   "-f", site.path("large"))
+        equal(done.returncode, 0, done.stderr)
+    moves("newest.conf", use, old=False)
+
+
+@OWN
+def test_a_bridge_keeps_its_tls():
+    with folder() as place, socket.create_server(("127.0.0.1", 0)) as far:
+        site = Site(place)
+        site.write("mosquitto.conf", f"listener {site.ports[0]} 127.0.0.1\nallow_anonymous true\n"
+                   f"connection far\naddress 127.0.0.1:{far.getsockname()[1]}\ntopic a\n"
+                   "remote_username a\nremote_password geheim\nbridge_tls_use_os_certs true\n")
+        equal(site.convert()[0], 0)
+        far.settimeout(PATIENCE)
+        with Moved(site), far.accept()[0] as link:
+            link.settimeout(PATIENCE)
+            equal(link.recv(1), b"\x16", "the first byte of a TLS handshake")
 
 
 @OWN
@@ -275,19 +327,17 @@ def test_a_folder_of_files():
 
 
 @OWN
-def test_plugins():
-    with folder() as place:
-        site = Site(place)
-        site.take("plugin.conf")
-        code, error = site.convert()
-        equal(code, 1, error)
-        check("--without plugin" in error, error)
-        check(not os.path.exists(site.path("skald.toml")), "something was written")
-
-    def use(site):
-        site.passes(site.ports[0], *alice())
-        check(not site.pub(site.ports[0]), "an anonymous client gets in")
-    moves("plugin.conf", use, "--without", "plugin", old=False)
+def test_no_option_leads_past_a_plugin():
+    for name, option in (("plugin.conf", "plugin"), ("addon.conf", "auth_plugin")):
+        with folder() as place:
+            site = Site(place)
+            site.take(name)
+            without = ("--without", option)
+            for arguments in ((), ("--from", "1"), without, (*without, "--from", "1")):
+                code, error = site.convert(*arguments)
+                equal(code, 1, error)
+                check(not os.path.exists(site.path("skald.toml")), f"written with {arguments}")
+            check("write its users into a `password_file`" in site.convert()[1], "the way out")
 
 
 @OWN
