@@ -23,6 +23,7 @@ REFUSED = (
     ("passwd bob --pbkdf2 --scram", "excludes"),
     ("passwd bob --file of-mosquitto --memory 64", "--memory"),
     ("passwd bob --file of-mosquitto --passes 1", "--passes"),
+    *((f"cert --revoke a.pem {other}", "excludes") for other in ("--env Prod", "--days 1", "a")),
     ("import old.conf --config node.toml", "--config"),
     ("import old.conf --from 10", "--from"),
     ("import old.db --config node.toml --out new", "--out"),
@@ -50,7 +51,7 @@ UNUSED = (
 ALWAYS = {
     "": "--version",
     "node": "--config --port --data",
-    "cert": "--dir --env --days",
+    "cert": "--dir",
     "token": "--role",
     "import": "--data",
     "ctl": "--json --tenant --address --seconds --qos --retain --yes",
