@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "actors/token_checker.h"
 #include "config/base/assert.h"
 #include "mqtt/auth/service.h"
 #include "mqtt/broker/answer_time.h"
@@ -27,7 +28,8 @@ auth::Gate::Options options_of(const config::Options& options) {
           .max_failures_address = options.auth.max_failures_address,
           .queue_max = options.auth.hash_queue,
           .remember_ms = std::uint64_t{options.auth.remember_logins_s} * 1000,
-          .patience_ms = broker::answer_time_ms(options.mqtt)};
+          .patience_ms = broker::answer_time_ms(options.mqtt),
+          .questions_max = options.auth.http_requests};
 }
 
 void count(AuthCounters& counters, LoginResult result) {
@@ -40,12 +42,38 @@ void count(AuthCounters& counters, LoginResult result) {
   if (result == LoginResult::unavailable) spdlog::error("cannot verify a password: out of memory?");
 }
 
-std::uint64_t question_of(std::uint64_t id) { return id & ((std::uint64_t{1} << 48) - 1); }
-const caf::actor& asker_of(const NodeState& node, std::uint64_t id) {
-  return node.post_offices[id >> 48];
+/// `done` is called on the thread of the HTTP client.
+void post(GatekeeperState& state, http::Client::Request request) {
+  // A reload may have done away with the service.
+  if (request.url.empty()) return request.done({});
+  state.http->post(std::move(request));
 }
 
-/// Hashers get to work, loops their answers.
+void ask_about_login(Gatekeeper* self, auth::Login login) {
+  std::string question = login.question;
+  auto done = [gatekeeper = caf::actor_cast<caf::actor>(self),
+               login = std::move(login)](const http::Client::Response& response) {
+    caf::anon_send(gatekeeper,
+                   LoginTold{login, auth::read_login_answer(response.status, response.body,
+                                                            login.user_name, Clock::wall_ms())});
+  };
+  post(self->state, {http::Client::Kind::login, self->state.options.http_url, std::move(question),
+                     std::move(done)});
+}
+
+void ask_about_rights(Gatekeeper* self, const NodeState& node, const ServiceQuestion& question) {
+  using Kind = http::Client::Kind;
+  auto done = [asker = node.post_offices[broker::asking_loop(question.id)],
+               token = broker::token_of(question.id),
+               use = question.use](const http::Client::Response& response) {
+    const auth::ServiceResult result = auth::read_rights_answer(response.status, response.body);
+    caf::anon_send(asker, RightsTold{token, use, result, response.lasts_ms});
+  };
+  post(self->state, {question.use.renewal ? Kind::renewal : Kind::packet,
+                     self->state.options.http_rights_url, question.body, std::move(done)});
+}
+
+/// Hashers and the service get to work, loops their answers.
 void go_on(Gatekeeper* self, NodeState& node) {
   GatekeeperState& state = self->state;
   while (!state.idle.empty()) {
@@ -54,22 +82,34 @@ void go_on(Gatekeeper* self, NodeState& node) {
     self->send(state.idle.back(), Credentials{std::move(*login)});
     state.idle.pop_back();
   }
+  while (std::optional<auth::Login> login = state.gate->next_question(node.clock.now_ms())) {
+    ask_about_login(self, std::move(*login));
+  }
   for (const auth::Gate::Answer& answer : state.gate->answers()) {
     count(node.auth_counters, answer.result);
-    self->send(asker_of(node, answer.id), CredentialVerdict{question_of(answer.id), answer.result});
+    self->send(node.post_offices[broker::asking_loop(answer.id)],
+               CredentialVerdict{broker::token_of(answer.id), answer.result});
   }
   node.auth_counters.waiting.store(state.gate->waiting(), std::memory_order_relaxed);
   node.auth_counters.remembered.store(state.gate->remembered(), std::memory_order_relaxed);
 }
 
-const auth::ConnectVerdict kTokensBusy{codec::ReasonCode::server_busy, nullptr,
-                                       "too many tokens to check"};
+void take_answer(Gatekeeper* self, NodeState& node, const LoginTold& told) {
+  const std::uint64_t id = told.login.id;
+  if (self->state.gate->told(told.login, told.answer.result, node.clock.now_ms())) {
+    if (told.answer.result == auth::ServiceResult::deny) ++node.auth_counters.failures;
+    self->send(node.post_offices[broker::asking_loop(id)],
+               Vouched{broker::token_of(id), told.answer});
+  }
+  go_on(self, node);
+}
 
 void take_token(Gatekeeper* self, NodeState& node, const TokenCheck& wanted) {
   std::atomic<std::uint64_t>& waiting = node.auth_counters.token_bytes;
   if (waiting.load(std::memory_order_relaxed) + wanted.token.size() > kTokenBytesMax) {
     ++node.auth_counters.refused_busy;
-    self->send(asker_of(node, wanted.id), Vouched{question_of(wanted.id), kTokensBusy});
+    self->send(node.post_offices[broker::asking_loop(wanted.id)],
+               Vouched{broker::token_of(wanted.id), kTokensBusy});
     return;
   }
   waiting.fetch_add(wanted.token.size(), std::memory_order_relaxed);
@@ -91,31 +131,6 @@ void set_options(Gatekeeper* self, NodeState& node, const config::Options& optio
   }
 }
 
-/// The answer comes on the thread of the HTTP client.
-void ask_service(Gatekeeper* self, NodeState& node, const ServiceQuestion& question) {
-  const config::AuthOptions& options = self->state.options;
-  const std::string& url = question.about_topic ? options.http_rights_url : options.http_url;
-  const caf::actor asker = asker_of(node, question.id);
-  http::Client::Done done;
-  if (question.about_topic) {
-    done = [asker, id = question.id, use = question.use](long status, const std::string& body) {
-      caf::anon_send(asker,
-                     RightsTold{question_of(id), use, auth::read_rights_answer(status, body)});
-    };
-  } else {
-    done = [asker, id = question.id, user = question.user_name, &node](long status,
-                                                                       const std::string& body) {
-      auth::LoginAnswer answer = auth::read_login_answer(status, body, user, Clock::wall_ms());
-      if (answer.result == auth::ServiceResult::deny) ++node.auth_counters.failures;
-      const bool ignored = answer.result == auth::ServiceResult::ignore;
-      caf::anon_send(asker, Vouched{question_of(id), auth::verdict_of(std::move(answer)), ignored});
-    };
-  }
-  // A reload may have done away with the service.
-  if (url.empty()) return done(0, {});
-  self->state.http->post({.url = url, .body = question.body, .done = std::move(done)});
-}
-
 }  // namespace
 
 caf::behavior hasher(caf::event_based_actor*, AuthCounters* counters) {
@@ -124,21 +139,6 @@ caf::behavior hasher(caf::event_based_actor*, AuthCounters* counters) {
     HashDone done{wanted.login, wanted.login.hash.matches(wanted.login.password)};
     --counters->running;
     return done;
-  }};
-}
-
-caf::behavior token_checker(caf::event_based_actor* self, NodeState* node) {
-  return {[self, node](const TokenCheck& wanted) {
-    AuthCounters& counters = node->auth_counters;
-    auth::ConnectVerdict verdict = kTokensBusy;
-    if (node->clock.now_ms() < wanted.until_ms) {
-      verdict = wanted.rules->check(wanted.token, Clock::wall_ms());
-      ++(verdict.identity ? counters.tokens : counters.failures);
-    } else {
-      ++counters.refused_busy;
-    }
-    counters.token_bytes.fetch_sub(wanted.token.size(), std::memory_order_relaxed);
-    self->send(asker_of(*node, wanted.id), Vouched{question_of(wanted.id), std::move(verdict)});
   }};
 }
 
@@ -159,30 +159,32 @@ caf::behavior gatekeeper(Gatekeeper* self, NodeState* node) {
     self->state.idle.push_back(
         self->spawn<caf::detached + caf::linked>(hasher, &node->auth_counters));
   }
-  return {[self, node](const Credentials& wanted) {
-            self->state.gate->take(wanted.login, node->clock.now_ms());
-            go_on(self, *node);
-          },
-          [self, node](const TokenCheck& wanted) { take_token(self, *node, wanted); },
-          [self, node](const ServiceQuestion& question) { ask_service(self, *node, question); },
-          [self, node](const ClientLeft& left) {
-            if (left.ended) {
-              self->state.gate->drop(left.id);
-            } else {
-              self->state.gate->postpone(left.id);
-            }
-            node->auth_counters.waiting.store(self->state.gate->waiting(),
-                                              std::memory_order_relaxed);
-          },
-          [self, node](const HashDone& done) {
-            self->state.idle.push_back(caf::actor_cast<caf::actor>(self->current_sender()));
-            self->state.gate->compared(done.login, done.match, node->clock.now_ms());
-            go_on(self, *node);
-          },
-          [self, node](const NewRules& rules) {
-            self->state.gate->set_options(options_of(*rules.options));
-            set_options(self, *node, *rules.options);
-          }};
+  return {
+      [self, node](const Credentials& wanted) {
+        self->state.gate->take(wanted.login, node->clock.now_ms());
+        go_on(self, *node);
+      },
+      [self, node](const TokenCheck& wanted) { take_token(self, *node, wanted); },
+      [self, node](const ServiceQuestion& question) { ask_about_rights(self, *node, question); },
+      [self, node](const LoginTold& told) { take_answer(self, *node, told); },
+      [self, node](const ClientLeft& left) {
+        if (left.ended) {
+          self->state.gate->drop(left.id);
+        } else {
+          self->state.gate->postpone(left.id);
+        }
+        node->auth_counters.waiting.store(self->state.gate->waiting(), std::memory_order_relaxed);
+      },
+      [self, node](const HashDone& done) {
+        self->state.idle.push_back(caf::actor_cast<caf::actor>(self->current_sender()));
+        self->state.gate->compared(done.login, done.match, node->clock.now_ms());
+        go_on(self, *node);
+      },
+      [self, node](const NewRules& rules) {
+        self->state.gate->set_options(options_of(*rules.options));
+        set_options(self, *node, *rules.options);
+        self->send(self->state.token_checker, rules);
+      }};
 }
 
 }  // namespace skald::actors

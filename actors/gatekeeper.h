@@ -2,8 +2,8 @@
 //
 // The gatekeeper runs on CAF's workers and only calls the gate. Each hasher has a thread of its
 // own: verifying a password takes tens of milliseconds, and would delay routes and sessions on a
-// worker. So has the token checker: a token takes up to half a millisecond, and must not wait
-// behind passwords. Loops never wait; they get a CredentialVerdict, Vouched or RightsTold.
+// worker. So has the token checker (token_checker.h). Loops never wait; they get a
+// CredentialVerdict, Vouched or RightsTold.
 #pragma once
 
 #include <caf/actor.hpp>
@@ -21,7 +21,7 @@
 
 namespace skald::actors {
 
-/// Handles Credentials, TokenCheck, ServiceQuestion, ClientLeft, HashDone and NewRules.
+/// Handles Credentials, TokenCheck, ServiceQuestion, ClientLeft, HashDone, LoginTold and NewRules.
 struct GatekeeperState {
   static inline const char* name = "gatekeeper";
 
@@ -40,8 +40,5 @@ caf::behavior gatekeeper(GatekeeperActor* self, NodeState* node);
 /// Handles Credentials; answers with HashDone. (CAF 0.17 dereferences a null pointer to start a
 /// function actor without arguments, which UBSan reports.)
 caf::behavior hasher(caf::event_based_actor* self, AuthCounters* counters);
-
-/// Handles TokenCheck; answers the loop that asked with Vouched.
-caf::behavior token_checker(caf::event_based_actor* self, NodeState* node);
 
 }  // namespace skald::actors

@@ -32,7 +32,7 @@ actors_lib = static_library('skald_actors', fail_point_sources,
         'net/connection_actor.cc', 'node.cc', 'node_lines.cc', 'queue_memory.cc',
         'route_keeper_actor.cc', 'rules_in_force.cc', 'service_manager.cc',
         'signals.cc', 'store/background.cc',
-        'store/log_writer.cc', 'store/make_host.cc', 'store/open_stores.cc'),
+        'store/log_writer.cc', 'store/make_host.cc', 'store/open_stores.cc', 'token_checker.cc'),
   include_directories: root, implicit_include_directories: false,
   cpp_pch: 'pch/actors_pch.h', cpp_args: ['-DCAF_ENABLE_TYPE_ID_CHECKS', version_argument],
   dependencies: actors_dependencies, override_options: units)

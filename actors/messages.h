@@ -293,6 +293,16 @@ struct HashDone {
   auth::Login login;
   auth::PasswordHash::Match match = auth::PasswordHash::Match::failed;
 };
+/// HTTP client -> gatekeeper: the service's answer about a login.
+struct LoginTold {
+  auth::Login login;
+  auth::LoginAnswer answer;
+};
+/// HTTP client -> token checker: the answer of `auth.token_jwks_url`.
+struct KeysFetched {
+  long status = 0;
+  std::string body;
+};
 /// Node -> post offices and gatekeeper: the rules of a reload. Post office -> node: it holds.
 struct NewRules {
   auth::DirectoryRef users;
@@ -321,6 +331,8 @@ CAF_ADD_TYPE_ID(skald, (skald::actors::Handover))
 CAF_ADD_TYPE_ID(skald, (skald::actors::CreditReturn))
 CAF_ADD_TYPE_ID(skald, (skald::actors::Credentials))
 CAF_ADD_TYPE_ID(skald, (skald::actors::HashDone))
+CAF_ADD_TYPE_ID(skald, (skald::actors::LoginTold))
+CAF_ADD_TYPE_ID(skald, (skald::actors::KeysFetched))
 CAF_ADD_TYPE_ID(skald, (skald::actors::ClientLeft))
 CAF_ADD_TYPE_ID(skald, (skald::actors::CredentialVerdict))
 CAF_ADD_TYPE_ID(skald, (skald::actors::TokenCheck))
@@ -392,6 +404,8 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::Handover)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::CreditReturn)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::Credentials)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::HashDone)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::LoginTold)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::KeysFetched)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::ClientLeft)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::CredentialVerdict)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::TokenCheck)

@@ -32,7 +32,9 @@ void check_auth(Loaded& loaded, std::vector<std::string>& errors) {
     return origin_of(loaded.origins, kAuthSection, key) + ": [auth] " + std::string(key);
   };
   const std::pair<std::string_view, const std::string&> urls[] = {
-      {"http_url", auth.http_url}, {"http_rights_url", auth.http_rights_url}};
+      {"http_url", auth.http_url},
+      {"http_rights_url", auth.http_rights_url},
+      {"token_jwks_url", auth.token_jwks_url}};
   for (const auto& [key, url] : urls) {
     if (url.empty()) continue;
     const bool plain = url.starts_with(kPlainHttp);
@@ -41,10 +43,19 @@ void check_auth(Loaded& loaded, std::vector<std::string>& errors) {
       continue;
     }
     const std::string host(host_of(url));
-    if (plain && key == "http_url" && host != kLocalhost && !is_loopback(host)) {
+    if (!plain || host == kLocalhost || is_loopback(host)) continue;
+    if (key == "http_url") {
       loaded.warnings.push_back(place(key) + ": passwords go to " + host +
                                 " without encryption; use https://");
+    } else if (key == "token_jwks_url") {
+      loaded.warnings.push_back(place(key) + ": anybody on the way to " + host +
+                                " can replace the keys; use https://");
     }
+  }
+  if (!auth.token_jwks_url.empty() && auth.token_audience.empty()) {
+    loaded.warnings.push_back(place("token_jwks_url") +
+                              ": tokens that the issuer has made for other services count, too; "
+                              "set token_audience");
   }
   for (const std::string& header : auth.http_headers) {
     if (header.find(':') == std::string::npos || header.starts_with(':')) {

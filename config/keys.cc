@@ -129,7 +129,8 @@ constexpr Key kKeys[] = {
    "subject alternative name of a kind), which needs no password", kUserFrom},
   {"listener", "anonymous", in_listener<&Listener::anonymous>, 0, 0, "",
    "clients without a user name: as `mqtt.allow_anonymous` says, or allowed on this listener; "
-   "\"always\": all clients of this listener are anonymous, whatever name they send",
+   "\"always\": all clients of this listener are anonymous, whatever name they send; "
+   "\"unrestricted\": like that, and they may do everything in the default tenant",
    kAnonymous},
   {"listener", "path", in_listener<&Listener::path>, 0, 1024, "",
    "the only path that WebSocket clients may ask for, as `/mqtt`; empty = any", {}},
@@ -229,9 +230,12 @@ constexpr Key kKeys[] = {
    "\"refuse\" it (0x87), or \"replace\" the session; a clean start always replaces an offline one",
    kForeign},
   {"auth", "token_file", in<kAuth, &A::token_file>, 0, kMaxPath, "",
-   "keys of the issuer of JSON Web Tokens, which clients may then send as their password: a public "
-   "key or certificate in PEM, a JWK set, or a secret; SIGHUP reads it anew; empty = no tokens",
+   "keys of the issuer of JSON Web Tokens, which clients may then send as their password: public "
+   "keys or certificates in PEM, a JWK set, or a secret; SIGHUP reads it anew; empty = none",
    {}},
+  {"auth", "token_jwks_url", in<kAuth, &A::token_jwks_url>, 0, 4096, "",
+   "address of the issuer's JWK set, beside or in place of `token_file`; fetched every 5 minutes, "
+   "at SIGHUP, and when a token names an unknown key; empty = none", {}, Secret::in_url},
   {"auth", "token_issuer", in<kAuth, &A::token_issuer>, 0, 1024, "",
    "the only issuer (`iss`) whose tokens count; empty = any", {}},
   {"auth", "token_audience", in<kAuth, &A::token_audience>, 0, 1024, "",
@@ -239,7 +243,8 @@ constexpr Key kKeys[] = {
   {"auth", "token_user", in<kAuth, &A::token_user>, 1, 255, "",
    "claim with the name of the user", {}},
   {"auth", "token_tenant", in<kAuth, &A::token_tenant>, 1, 255, "",
-   "claim with the name of the tenant; without that claim: the default tenant", {}},
+   "claim with the name of the tenant; without that claim: the tenant of the user of that name, or "
+   "the default tenant", {}},
   {"auth", "http_url", in<kAuth, &A::http_url>, 0, 4096, "",
    "HTTP service that is asked about each CONNECT, in the format of EMQX 5; empty = none", {},
    Secret::in_url},
@@ -249,14 +254,16 @@ constexpr Key kKeys[] = {
   {"auth", "http_headers", in<kAuth, &A::http_headers>, 0, 16, "Name: value",
    "headers that go with these requests, such as a key of the service", {}, Secret::in_header},
   {"auth", "http_ca_file", in<kAuth, &A::http_ca_file>, 0, kMaxPath, "",
-   "PEM file of the authorities that sign the certificates of these services; empty = those that "
-   "the system trusts", {}},
+   "PEM file of the authorities that sign the certificates of these services and of "
+   "`token_jwks_url`; empty = those that the system trusts", {}},
   {"auth", "http_timeout_ms", in<kAuth, &A::http_timeout_ms>, 10, 60'000, "ms",
    "how long a service may take to answer; then nothing is allowed", {}},
   {"auth", "http_requests", in<kAuth, &A::http_requests>, 1, 1024, "",
-   "requests at a time; further ones wait", {}},
+   "requests at a time for logins, as many for topics, and as many for renewals; "
+   "further ones wait", {}},
   {"auth", "http_remember_s", in<kAuth, &A::http_remember_s>, 0, 86'400, "s",
-   "how long an answer counts without another request; 0 = never", {}},
+   "how long an answer counts without another request; 0 = each login is asked about, and an "
+   "answer about a topic counts for one second", {}},
 
   {"admin", "bind", in<kAdmin, &D::bind>, 1, 64, "",
    "address of the HTTP endpoint; `/metrics`, `/livez` and `/readyz` ask for no password", {}},

@@ -14,7 +14,8 @@ namespace {
 bool says_who(const Options& options, const Listener& listener) {
   return options.mqtt.allow_anonymous || listener.anonymous != Anonymous::standard ||
          !options.users.empty() || !options.auth.password_file.empty() ||
-         !options.auth.token_file.empty() || !options.auth.http_url.empty() ||
+         !options.auth.token_file.empty() || !options.auth.token_jwks_url.empty() ||
+         !options.auth.http_url.empty() ||
          (listener.client_certificate == ClientCertificate::required &&
           listener.user_from != UserFrom::connect);
 }

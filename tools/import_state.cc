@@ -176,17 +176,17 @@ class StateMover {
 
   /// As whom the node knows the owner of the session.
   auth::IdentityRef owner_of(const StoredSession& session) const {
-    const auto anonymous = [&session](const config::Listener& listener) {
-      return listener.port == session.port && listener.anonymous == config::Anonymous::always;
+    const auto is_on = [&](config::Anonymous kind) {
+      return std::ranges::any_of(options_.listeners, [&](const config::Listener& listener) {
+        return listener.port == session.port && listener.anonymous == kind;
+      });
     };
-    const bool nameless =
-        std::any_of(options_.listeners.begin(), options_.listeners.end(), anonymous);
-    if (session.user.empty() || nameless) return users_.anonymous();
+    if (is_on(config::Anonymous::unrestricted)) return users_.unrestricted();
+    if (session.user.empty() || is_on(config::Anonymous::always)) return users_.anonymous();
     const auth::Account* account = users_.by_login(session.user);
-    auth::IdentityRef identity =
-        account != nullptr ? account->identity : users_.certified(session.user);
-    if (identity == nullptr && users_.may_be_vouched(auth::kDefaultTenant, session.user)) {
-      identity = auth::vouched_identity({.tenant = {}, .user = session.user});
+    auth::IdentityRef identity = account != nullptr ? account->identity : nullptr;
+    for (const auth::Voucher voucher : {auth::kByCertificate, auth::kByToken, auth::kByService}) {
+      if (!identity) identity = users_.identify({.credential = voucher, .user = session.user});
     }
     return identity != nullptr ? identity : users_.anonymous();  // names are not believed there
   }

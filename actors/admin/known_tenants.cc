@@ -23,8 +23,7 @@ Status check_tenant_exists(const std::string& tenant, const NodeState& node) {
 
 Status check_tenant_may_exist(const std::string& tenant, const NodeState& node) {
   const auto rules = node.tenant_rules.newest();
-  const bool may_come =
-      rules && auth::is_tenant_name(tenant) && rules->users->may_be_vouched(tenant, "");
+  const bool may_come = rules && auth::is_tenant_name(tenant) && rules->users->has_vouchers();
   return may_come ? Status{} : check_tenant_exists(tenant, node);
 }
 

@@ -16,6 +16,8 @@ constexpr int kWakeMs = 200;  // what waits is looked at so often
 
 std::uint64_t now_ms() { return Clock::monotonic_us() / 1000; }
 
+std::size_t index_of(Client::Kind kind) { return static_cast<std::size_t>(kind); }
+
 void* make_multi() {
   static const CURLcode ready = curl_global_init(CURL_GLOBAL_DEFAULT);
   SKALD_ASSERT(ready == CURLE_OK);
@@ -77,25 +79,28 @@ void Client::post(Request request) {
   const std::size_t size = request.body.size();
   {
     const std::lock_guard lock(mutex_);
-    if (waiting_bytes_ + size <= kWaitingMax) {
-      waiting_bytes_ += size;
+    std::size_t& bytes = waiting_bytes_[index_of(request.kind)];
+    if (bytes + size <= kWaitingMax) {
+      bytes += size;
       news_.push_back({std::move(request), now_ms() + timeout_ms_});
       if (news_.size() == 1) curl_multi_wakeup(multi_);
       return;
     }
   }
   ++counters_.refused;
-  request.done(0, {});
+  request.done({});
 }
 
 void Client::run() {
   while (!stopping_) {
     take_news();
-    start_some();
+    for (const Kind kind : {Kind::login, Kind::packet, Kind::renewal}) start_some(kind);
+    counters_.waiting = waiting();
+    counters_.running = running_.size();
     int left = 0;
     curl_multi_perform(multi_, &left);
-    if (finish_some() && !waiting_.empty()) continue;  // there is room
-    curl_multi_poll(multi_, nullptr, 0, waiting_.empty() ? 5 * kWakeMs : kWakeMs, nullptr);
+    if (finish_some() && waiting() > 0) continue;  // there is room
+    curl_multi_poll(multi_, nullptr, 0, waiting() == 0 ? 5 * kWakeMs : kWakeMs, nullptr);
   }
 }
 
@@ -121,36 +126,47 @@ void Client::take_news() {
     }
     curl_slist_free_all(std::exchange(headers_, headers));
   }
-  for (Waiting& one : news) waiting_.push_back(std::move(one));
+  for (Waiting& one : news) waiting_[index_of(one.request.kind)].push_back(std::move(one));
 }
 
-void Client::start_some() {
+std::size_t Client::waiting() const {
+  std::size_t count = 0;
+  for (const std::deque<Waiting>& queue : waiting_) count += queue.size();
+  return count;
+}
+
+void Client::start_some(Kind kind) {
+  std::deque<Waiting>& queue = waiting_[index_of(kind)];
+  if (queue.empty()) return;
+  auto running = static_cast<std::size_t>(
+      std::count_if(running_.begin(), running_.end(),
+                    [kind](const auto& one) { return one->request.kind == kind; }));
   std::size_t taken = 0;
-  while (!waiting_.empty()) {
-    Waiting& next = waiting_.front();
-    const bool late = now_ms() >= next.until_ms;
-    if (!late && running_.size() >= options_.requests) break;
-    Request request = std::move(next.request);
-    waiting_.pop_front();
+  while (!queue.empty()) {
+    const bool late = now_ms() >= queue.front().until_ms;
+    if (!late && running >= options_.requests) break;
+    Request request = std::move(queue.front().request);
+    queue.pop_front();
     taken += request.body.size();
+    if (answer_from_memory(request)) continue;
     if (late) {
       ++counters_.refused;
-      request.done(0, {});
-    } else if (!answer_from_memory(request)) {
+      request.done({});
+    } else {
       start(std::move(request));
+      ++running;
     }
   }
-  counters_.waiting = waiting_.size();
-  counters_.running = running_.size();
   const std::lock_guard lock(mutex_);
-  waiting_bytes_ -= taken;
+  waiting_bytes_[index_of(kind)] -= taken;
 }
 
 bool Client::answer_from_memory(const Request& request) {
-  const auth::RememberedAnswer* answer = memory_.find(request.url, request.body, now_ms());
+  const std::uint64_t now = now_ms();
+  const auth::RememberedAnswer* answer = memory_.find(request.url, request.body, now);
   if (answer == nullptr) return false;
   ++counters_.remembered;
-  request.done(answer->status, answer->body);
+  request.done({answer->status, answer->body, answer->until_ms - now});
   return true;
 }
 
@@ -162,8 +178,10 @@ void Client::start(Request request) {
     SKALD_ASSERT(curl_easy_setopt(handle, option, value) == CURLE_OK);
   };
   set(CURLOPT_URL, exchange->request.url.c_str());
-  set(CURLOPT_POSTFIELDSIZE, static_cast<long>(exchange->request.body.size()));
-  set(CURLOPT_POSTFIELDS, exchange->request.body.c_str());
+  if (!exchange->request.body.empty()) {
+    set(CURLOPT_POSTFIELDSIZE, static_cast<long>(exchange->request.body.size()));
+    set(CURLOPT_POSTFIELDS, exchange->request.body.c_str());
+  }
   set(CURLOPT_HTTPHEADER, headers_);
   set(CURLOPT_WRITEFUNCTION, &Exchange::take);
   set(CURLOPT_WRITEDATA, exchange.get());
@@ -205,7 +223,7 @@ bool Client::finish_some() {
     if (status == 200 || status == 204) {
       memory_.add(request.url, request.body, status, exchange->answer, now_ms());
     }
-    request.done(status, exchange->answer);
+    request.done({status, exchange->answer, std::uint64_t{options_.remember_s} * 1000});
   }
   return ended;
 }

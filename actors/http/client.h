@@ -1,10 +1,12 @@
-// POSTs JSON to HTTP services, on a thread of its own, and hands out what they answer.
+// Sends requests to HTTP services, on a thread of its own, and hands out what they answer.
 //
 // Made for services that decide about clients: it never waits for one of them while others could be
 // asked, gives up after a time, and remembers answers for a while. What waits is bounded by
 // kWaitingMax; what is beyond it, or too late, gets status 0 at once, as everything that fails.
+// Each kind of request has its own queue and limits, so that a flood of one kind delays no other.
 #pragma once
 
+#include <array>
 #include <atomic>
 #include <cstdint>
 #include <deque>
@@ -35,22 +37,29 @@ class Client {
  public:
   struct Options {
     std::uint32_t timeout_ms = 3000;  // also for what waits
-    std::uint32_t requests = 32;      // at a time
+    std::uint32_t requests = 32;      // at a time, of each kind
     std::uint32_t remember_s = 0;     // answers of status 200 and 204
     std::string ca_file{};            // empty: the authorities that the system trusts
     std::vector<std::string> headers{};
 
     bool operator==(const Options&) const = default;
   };
-  /// On the client's thread. `status`: of HTTP; 0: no answer.
-  using Done = std::function<void(long status, const std::string& body)>;
+  enum class Kind : std::uint8_t { login, packet, renewal };
+  struct Response {
+    long status = 0;  // of HTTP; 0: no answer
+    std::string body{};
+    std::uint64_t lasts_ms = 0;  // the rest of `remember_s`
+  };
+  /// On the client's thread.
+  using Done = std::function<void(const Response&)>;
   struct Request {
+    Kind kind = Kind::login;
     std::string url;
-    std::string body;
+    std::string body;  // JSON, for a POST; empty: a GET
     Done done;
   };
 
-  static constexpr std::size_t kWaitingMax = 16 << 20;  // bytes
+  static constexpr std::size_t kWaitingMax = 16 << 20;  // bytes, of each kind
   static constexpr std::size_t kAnswerMax = 64 * 1024;
 
   /// `secret`: random bytes, for the memory of answers. `counters` outlives the client.
@@ -72,9 +81,12 @@ class Client {
     std::uint64_t until_ms = 0;
   };
 
+  static constexpr std::size_t kKinds = 3;
+
   void run();
   void take_news();
-  void start_some();
+  void start_some(Kind kind);
+  std::size_t waiting() const;
   void start(Request request);
   bool finish_some();
   bool answer_from_memory(const Request& request);
@@ -85,13 +97,13 @@ class Client {
   std::mutex mutex_;  // guards the next four
   std::vector<Waiting> news_;
   std::unique_ptr<Options> new_options_;
-  std::size_t waiting_bytes_ = 0;
+  std::array<std::size_t, kKinds> waiting_bytes_{};
   std::uint32_t timeout_ms_;
 
   // Of the thread.
   Options options_;
   auth::AnswerMemory memory_;
-  std::deque<Waiting> waiting_;
+  std::array<std::deque<Waiting>, kKinds> waiting_;
   std::vector<std::unique_ptr<Exchange>> running_;
   curl_slist* headers_ = nullptr;
 

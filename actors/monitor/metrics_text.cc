@@ -442,11 +442,17 @@ void add_logins(const NodeFacts& facts, Families& out) {
               facts.logins.refused_busy);
   out.counter("skald_logins_remembered_total",
               "logins recognised without verifying the password again", facts.logins.remembered);
-  out.gauge("skald_logins_waiting", "passwords that wait to be verified", facts.logins.waiting);
+  out.gauge("skald_logins_waiting", "logins that wait for a password check or for the HTTP service",
+            facts.logins.waiting);
   out.gauge("skald_logins_running", "passwords that are being verified", facts.logins.running);
   out.counter("skald_logins_by_token_total", "logins with a JSON Web Token", facts.logins.tokens);
   out.gauge("skald_tokens_waiting_bytes", "JSON Web Tokens that wait to be checked",
             facts.logins.token_bytes);
+  out.counter("skald_token_key_fetches_total", "requests for the keys at auth.token_jwks_url",
+              facts.logins.key_fetches);
+  out.counter("skald_token_key_fetch_failures_total",
+              "such requests that brought no key set; the known keys stay",
+              facts.logins.key_fetch_failures);
   out.counter("skald_auth_http_requests_total", "requests to the HTTP services of [auth]",
               facts.logins.http_requests);
   out.counter("skald_auth_http_failures_total", "such requests without an answer in time",

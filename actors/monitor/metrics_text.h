@@ -36,6 +36,8 @@ struct AuthFigures {
   std::uint64_t http_refused = 0;
   std::uint64_t http_waiting = 0;
   std::uint64_t http_running = 0;
+  std::uint64_t key_fetches = 0;
+  std::uint64_t key_fetch_failures = 0;
 };
 struct ProcessFigures {
   double cpu_s = 0;

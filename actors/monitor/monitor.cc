@@ -351,11 +351,14 @@ NodeFacts Monitor::facts(bool ready) const {
   facts.queue_memory = node_.queue_memory.kept;
   facts.queue_memory_max = node_.queue_memory.max;
   facts.events = events_.counts();
-  facts.logins = {logins.failures,      logins.limited,         logins.refused_busy,
-                  logins.remembered,    logins.waiting,         logins.running,
-                  logins.tokens,        logins.token_bytes,     logins.http.requests,
-                  logins.http.failures, logins.http.remembered, logins.http.refused,
-                  logins.http.waiting,  logins.http.running};
+  facts.logins = {logins.failures,        logins.limited,
+                  logins.refused_busy,    logins.remembered,
+                  logins.waiting,         logins.running,
+                  logins.tokens,          logins.token_bytes,
+                  logins.http.requests,   logins.http.failures,
+                  logins.http.remembered, logins.http.refused,
+                  logins.http.waiting,    logins.http.running,
+                  logins.key_fetches,     logins.key_fetch_failures};
   if (node_.all_up && node_.network != nullptr) facts.peers = node_.network->figures();
   facts.bridges = node_.bridges.all();
   std::uint64_t any = 0;

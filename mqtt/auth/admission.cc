@@ -5,8 +5,11 @@ namespace skald::auth {
 Admission examine(const Directory& directory, const codec::Connect& connect, const Origin& origin,
                   bool asked) {
   Admission result;
-  if (origin.certified_user) {
-    result.identity = directory.certified(*origin.certified_user);
+  if (origin.certified_user || origin.anonymous == config::Anonymous::unrestricted) {
+    result.identity =
+        origin.certified_user
+            ? directory.identify({.credential = kByCertificate, .user = *origin.certified_user})
+            : directory.unrestricted();
     if (result.identity != nullptr) result.outcome = Admission::Outcome::admit;
     return result;
   }

@@ -1,8 +1,7 @@
-// Decides which user a client is and what it may do. Loops ask only through this interface.
+// Decides which user a client is. Loops ask only through this interface.
 //
-// CONNECT may be answered later, through the callback, on the loop's thread. Questions about
-// permissions are answered at once, by the newest rules. Any doubt or failure refuses. Each loop
-// has its own authority.
+// CONNECT may be answered later, through the callback, on the loop's thread. Any doubt or failure
+// keeps the client out. Each loop has its own authority. Its rights are for the Judge (judge.h).
 #pragma once
 
 #include <cstdint>
@@ -13,8 +12,7 @@
 #include <string_view>
 
 #include "config/options.h"
-#include "mqtt/auth/rights.h"
-#include "mqtt/auth/told_rights.h"
+#include "mqtt/auth/identity.h"
 #include "mqtt/codec/packets.h"
 #include "mqtt/codec/types.h"
 
@@ -29,12 +27,6 @@ struct Origin {
   std::optional<std::string> certified_user{};
 };
 
-/// In place of a hash of the password: who says that a client is this user.
-enum Voucher : std::uint64_t { kByCertificate = 1, kByToken = 2, kByService = 3, kByNode = 4 };
-
-/// The user of the bridges of a node, which may do everything within their tenant. Nobody can log
-/// in with this name.
-inline constexpr std::string_view kBridgeUser = "$bridge";
 /// Client ids of bridges begin so. Other clients may not use them: a clean start would end the
 /// session of a bridge that is away, with all messages that wait for it.
 inline constexpr std::string_view kBridgeClients = "$bridge/";
@@ -42,29 +34,12 @@ inline constexpr std::string_view kBridgeClients = "$bridge/";
 /// goes on with a subscription identifier or 0, `/`, and the id of the client that has the queue.
 inline constexpr std::string_view kQueueClients = "$bridge/$queue/";
 
-/// The identity of a client. Immutable; shared by all clients of a user.
-struct Identity {
-  std::string tenant;
-  std::string user;              // empty: anonymous
-  std::uint64_t credential = 0;  // changes with the password, or one of Voucher; not a secret
-  GivenRulesRef given{};         // null: those of its user
-};
-using IdentityRef = std::shared_ptr<const Identity>;
-
 struct ConnectVerdict {
   codec::ReasonCode reason = codec::ReasonCode::not_authorized;
   IdentityRef identity;        // set when reason is success
   const char* why = "";        // a literal for the log, when the reason does not say it all
   std::uint64_t lasts_ms = 0;  // then the connection ends; 0: it may stay for ever
   std::string data{};          // of an exchange, for the client: v5's Authentication Data
-};
-
-/// A client's identity and permissions; its connection keeps them.
-struct Access {
-  IdentityRef identity;
-  RightsRef rights;  // renewed by Authority::may when the rules have changed
-  /// Set while an HTTP service decides about the client's topics.
-  std::shared_ptr<ToldRights> told{};
 };
 
 class Authority {
@@ -84,10 +59,6 @@ class Authority {
   virtual void forget(std::uint64_t question) = 0;
   /// The client has closed its side, and only its earlier packets remain: serve others first.
   virtual void postpone(std::uint64_t question) = 0;
-  /// True if the client may publish to a topic, subscribe to a filter (without $share/), or receive
-  /// a message. Wills are checked as publishes, at CONNECT and when they are published.
-  virtual bool may(Access& access, Action action, std::string_view client_id,
-                   std::string_view topic) = 0;
 };
 
 }  // namespace skald::auth

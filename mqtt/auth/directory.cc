@@ -1,8 +1,5 @@
 #include "mqtt/auth/directory.h"
 
-#include <openssl/evp.h>
-#include <openssl/hmac.h>
-
 #include <algorithm>
 #include <utility>
 
@@ -12,8 +9,6 @@ namespace skald::auth {
 
 namespace {
 
-constexpr std::size_t kMaxTenantBytes = 64;
-constexpr std::size_t kMaxUserBytes = 65'535;
 constexpr std::size_t kMaxWarnings = 20;
 
 std::string user_key(std::string_view tenant, std::string_view user) {
@@ -31,63 +26,25 @@ std::uint64_t hash_of(std::string_view text, std::uint64_t seed) {
   return hash ^ (hash >> 32);
 }
 
+bool is_vouched(std::uint64_t credential) {
+  return credential == kByCertificate || credential == kByToken || credential == kByService;
+}
+
 }  // namespace
-
-bool is_tenant_name(std::string_view name) {
-  if (name.empty() || name.size() > kMaxTenantBytes) return false;
-  if (name.front() == '-' || name.front() == '.') return false;
-  return std::all_of(name.begin(), name.end(), [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_' ||
-           c == '-' || c == '.';
-  });
-}
-
-std::string spelled_out(std::string_view login) {
-  if (login.find('/') != std::string_view::npos) return std::string(login);
-  return std::string(kDefaultTenant).append("/").append(login);
-}
 
 Result<IdentityRef> make_identity(std::string_view login, std::string_view tenant,
                                   const PasswordHash& password) {
-  std::string_view user = login;
-  std::string_view named = tenant;
-  if (const std::size_t slash = login.find('/'); slash != std::string_view::npos) {
-    named = login.substr(0, slash);
-    user = login.substr(slash + 1);
-    if (!tenant.empty() && tenant != named) {
+  Claims claims = claims_of_login(login);
+  claims.credential = hash_of(password.text(), 0);
+  if (!tenant.empty()) {
+    if (claims.tenant && *claims.tenant != tenant) {
       return Error{"the name and the entry give different tenants"};
     }
+    claims.tenant = tenant;
   }
-  if (named.empty() && user.size() == login.size()) named = kDefaultTenant;
-  if (!is_tenant_name(named)) {
-    return Error{
-        "the tenant must be 1 to 64 letters, digits, _, - or ., beginning with none of the "
-        "last two"};
-  }
-  if (user.empty()) return Error{"the user name is empty"};
-  if (user == kBridgeUser) return Error{"this user name is reserved for bridges of the node"};
-  return IdentityRef(
-      std::make_shared<const Identity>(Identity{.tenant = std::string(named),
-                                                .user = std::string(user),
-                                                .credential = hash_of(password.text(), 0)}));
-}
-
-IdentityRef vouched_identity(Identity identity) {
-  if (identity.tenant.empty()) identity.tenant = kDefaultTenant;
-  if (!is_tenant_name(identity.tenant) || identity.user.size() > kMaxUserBytes) return nullptr;
-  if (identity.user.find('\0') != std::string::npos) return nullptr;
-  if (identity.user == kBridgeUser) return nullptr;
-  return std::make_shared<const Identity>(std::move(identity));
-}
-
-IdentityRef own_identity(std::string tenant, std::string user) {
-  static const auto everything =
-      std::make_shared<const GivenRules>(GivenRules{.sets = {RuleSet{.everything = true}}});
-  if (tenant.empty()) tenant = kDefaultTenant;
-  return std::make_shared<const Identity>(Identity{.tenant = std::move(tenant),
-                                                   .user = std::move(user),
-                                                   .credential = kByNode,
-                                                   .given = everything});
+  Result<Identity> identity = make_identity(std::move(claims));
+  if (!identity) return identity.error();
+  return IdentityRef(std::make_shared<const Identity>(std::move(*identity)));
 }
 
 Result<DirectoryRef> Directory::make(DirectorySource source) {
@@ -97,6 +54,13 @@ Result<DirectoryRef> Directory::make(DirectorySource source) {
   if (!errors.empty()) return Error{std::move(errors)};
   if (!made->has_accounts() && made->is_guarded()) made->warn("the password file has no users");
   if (made->source_.access_list) made->assign_access();
+  made->scram_keyring_ = ScramKeyring(made->source_.accounts, made->source_.seed);
+  if (made->source_.unrestricted_listeners) {
+    made->unrestricted_ =
+        std::make_shared<const Identity>(Identity{.tenant = std::string(kDefaultTenant),
+                                                  .user = std::string(kUnrestrictedUser),
+                                                  .given = all_rights()});
+  }
   return DirectoryRef(made);
 }
 
@@ -173,47 +137,58 @@ const Account& Directory::decoy(std::string_view login) const {
   return source_.accounts[hash_of(login, source_.seed) % source_.accounts.size()];
 }
 
-ScramKeys Directory::made_up_keys(std::string_view login) const {
-  // Iterations as most users have them: those of the first one with SCRAM keys.
-  ScramKeys keys{.iterations = kScramIterations, .salt = {}, .stored_key = {}, .server_key = {}};
-  for (const Account& account : source_.accounts) {
-    if (account.password.kind() != PasswordHash::Kind::scram_sha256) continue;
-    keys.iterations = account.password.scram().iterations;
-    break;
+bool Directory::accepts(std::uint64_t voucher) const {
+  if (voucher == kByCertificate) return source_.certified_users;
+  if (voucher == kByToken) return source_.tokens != nullptr;
+  return voucher == kByService && source_.login_service;
+}
+
+IdentityRef Directory::identify(Claims claims) const {
+  if (!accepts(claims.credential)) return nullptr;
+  std::string bare_name;
+  if (!claims.tenant) {
+    bare_name = claims.user;
+    // The operator's own authority signs certificates. Elsewhere a name does not choose a tenant.
+    const Claims written = claims_of_login(bare_name);
+    if (!written.tenant) {
+      if (const Account* account = by_login(bare_name)) claims.tenant = account->identity->tenant;
+    } else if (claims.credential == kByCertificate) {
+      claims.tenant = written.tenant;
+      claims.user = written.user;
+    }
   }
-  const auto make = [&](std::string_view part, std::size_t size) {
-    const std::string key = std::to_string(source_.seed);
-    std::string made(EVP_MAX_MD_SIZE, '\0');
-    const std::string text = std::string(part).append(login);
-    SKALD_ASSERT(HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()),
-                      reinterpret_cast<const unsigned char*>(text.data()), text.size(),
-                      reinterpret_cast<unsigned char*>(made.data()), nullptr) != nullptr);
-    made.resize(size);
-    return made;
-  };
-  keys.salt = make("salt ", PasswordHash::kSaltBytes);
-  keys.stored_key = make("stored ", 32);
-  keys.server_key = make("server ", 32);
-  return keys;
+  Result<Identity> identity = make_identity(std::move(claims));
+  if (!identity) return nullptr;
+  identity->bare_name = std::move(bare_name);
+  return std::make_shared<const Identity>(std::move(*identity));
+}
+
+ConnectVerdict Directory::verdict_on(const LoginAnswer& answer) const {
+  using codec::ReasonCode;
+  SKALD_ASSERT(answer.result != ServiceResult::ignore);
+  if (answer.result == ServiceResult::failed) {
+    return {ReasonCode::server_unavailable, nullptr, answer.why};
+  }
+  if (answer.result == ServiceResult::deny) return {answer.reason, nullptr, answer.why};
+  IdentityRef identity = identify(answer.claims);
+  if (identity) return {ReasonCode::success, std::move(identity), "", answer.claims.lasts_ms};
+  return {ReasonCode::not_authorized, nullptr,
+          accepts(answer.claims.credential) ? "the tenant or user of the login is not a valid name"
+                                            : "the source of the login is no longer configured"};
 }
 
 bool Directory::is_stale(const Identity& identity, bool loopback) const {
   if (identity.credential == kByNode) return false;
-  if (identity.credential == kByCertificate) return !source_.certified_users;
-  if (identity.credential == kByToken) return source_.tokens == nullptr;
-  if (identity.credential == kByService) return !source_.login_service;
+  if (is_vouched(identity.credential)) {
+    if (identity.bare_name.empty()) return !accepts(identity.credential);
+    const IdentityRef now =
+        identify({.credential = identity.credential, .user = identity.bare_name});
+    return now == nullptr || now->tenant != identity.tenant;
+  }
   if (identity.user.empty()) return !admits_anonymous(loopback);
+  if (identity.user == kUnrestrictedUser) return unrestricted_ == nullptr;
   const Account* account = by_user(identity.tenant, identity.user);
   return account == nullptr || account->identity->credential != identity.credential;
-}
-
-IdentityRef Directory::certified(const std::string& name) const {
-  if (!source_.certified_users) return nullptr;
-  const Result<IdentityRef> named = make_identity(name, "", PasswordHash());
-  if (!named) return nullptr;
-  Identity identity = **named;
-  identity.credential = kByCertificate;
-  return std::make_shared<const Identity>(std::move(identity));
 }
 
 bool Directory::restricts() const {
@@ -224,10 +199,15 @@ bool Directory::restricts() const {
 
 std::vector<const RuleSet*> Directory::rules_of_unlisted(const Identity& identity) const {
   if (!source_.certified_users && !has_vouchers()) return {};
+  // A user that has been removed does not get the rights of users that were never listed. Of a
+  // session without a connection the credential is not known.
+  if (identity.credential != 0 && is_stale(identity, false)) return {};
   if (!source_.access_list) return {&everything_};
   const AccessList& list = *source_.access_list;
   auto own = list.users.find(identity.tenant + "/" + identity.user);
-  if (own == list.users.end() && identity.tenant == kDefaultTenant) {
+  // The name alone may stand for a user of another tenant.
+  if (own == list.users.end() && identity.tenant == kDefaultTenant &&
+      !claims_of_login(identity.user).tenant && by_login(identity.user) == nullptr) {
     own = list.users.find(identity.user);
   }
   if (own == list.users.end()) return {&list.everyone};
@@ -246,7 +226,9 @@ std::vector<const RuleSet*> Directory::rules_of(const Identity& identity) const 
 
 std::vector<const RuleSet*> Directory::rules_of_user(const Identity& identity) const {
   const Account* account = nullptr;
-  if (identity.user == kBridgeUser) return {&everything_};  // of its session, while it is away
+  // For their sessions, while they are away.
+  if (identity.user == kBridgeUser) return {&everything_};
+  if (identity.user == kUnrestrictedUser && unrestricted_) return {&everything_};
   if (!identity.user.empty()) {
     account = by_user(identity.tenant, identity.user);
     if (account == nullptr) return rules_of_unlisted(identity);

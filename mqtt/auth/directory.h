@@ -18,22 +18,14 @@
 
 #include "config/base/result.h"
 #include "mqtt/auth/authority.h"
+#include "mqtt/auth/identity.h"
+#include "mqtt/auth/login_answer.h"
 #include "mqtt/auth/password.h"
 #include "mqtt/auth/rights.h"
+#include "mqtt/auth/scram_keyring.h"
 #include "mqtt/auth/token.h"
 
 namespace skald::auth {
-
-inline constexpr std::string_view kDefaultTenant = "default";
-
-/// True for 1 to 64 letters, digits, `_`, `-` and `.`, not beginning with `-` or `.`. Tenant names
-/// appear in keys, metrics and log lines.
-bool is_tenant_name(std::string_view name);
-
-/// `login` with the tenant that the text names, or "default": "bob" becomes "default/bob", whether
-/// or not bob exists, and whatever his tenant is. Limits on failed logins, and turns in the queue,
-/// use this name, because their effects must not reveal which users exist.
-std::string spelled_out(std::string_view login);
 
 struct Account {
   std::string origin;  // "node.toml:12": where it is told
@@ -65,11 +57,12 @@ struct DirectorySource {
   /// rules of its own may do.
   bool certified_users = false;
   bool anonymous_listeners = false;  // some listener lets anonymous clients in, whatever else holds
-  TokenRulesRef tokens{};            // null: tokens are passwords like others
-  bool login_service = false;        // an HTTP service is asked about each client
-  bool rights_service = false;       // and about each topic
-  std::uint64_t seed = 0;            // see decoy()
-  std::uint64_t version = 0;         // version of this snapshot, for Rights
+  bool unrestricted_listeners = false;  // some listener has `anonymous = "unrestricted"`
+  TokenRulesRef tokens{};               // null: tokens are passwords like others
+  bool login_service = false;           // an HTTP service is asked about each client
+  bool rights_service = false;          // and about each topic
+  std::uint64_t seed = 0;               // see decoy()
+  std::uint64_t version = 0;            // version of this snapshot, for Rights
 };
 
 class Directory {
@@ -84,8 +77,7 @@ class Directory {
   /// long as for a known one. Always the same account for one name. Requires: has_accounts().
   const Account& decoy(std::string_view login) const;
 
-  /// SCRAM keys for a name that has none. Always the same for one name, and no password fits.
-  ScramKeys made_up_keys(std::string_view login) const;
+  const ScramKeyring& scram_keyring() const { return scram_keyring_; }
 
   /// True if some user belongs to this tenant.
   bool has_tenant(std::string_view tenant) const { return tenants_.contains(tenant); }
@@ -96,24 +88,28 @@ class Directory {
   bool admits_anonymous(bool loopback) const {
     return source_.allow_anonymous || (loopback && !is_guarded());
   }
-  /// The identity of a user that a certificate names; null if it may not log in.
-  IdentityRef certified(const std::string& name) const;
+  /// The identity of a client that a certificate, a token or a service names. If the source names
+  /// no tenant, the account with that login name gives it. Null: the names are invalid, or the
+  /// source is not configured.
+  IdentityRef identify(Claims claims) const;
+  /// Requires: the answer is not `ignore`.
+  ConnectVerdict verdict_on(const LoginAnswer& answer) const;
   const TokenRulesRef& tokens() const { return source_.tokens; }
   bool has_login_service() const { return source_.login_service; }
   bool has_rights_service() const { return source_.rights_service; }
-  /// True if a token or a service may name this user, which no account lists. Its permissions are
-  /// known only while it is connected.
-  bool may_be_vouched(std::string_view tenant, std::string_view user) const {
-    return has_vouchers() && by_user(tenant, user) == nullptr;
-  }
+  /// True if tokens or a service name users, in any tenant and with rules that no file has.
+  bool has_vouchers() const { return source_.tokens || source_.login_service; }
   /// The identity of all anonymous clients.
   const IdentityRef& anonymous() const { return anonymous_; }
-  /// True if this user no longer exists, or its password has changed.
+  /// The identity of all clients of unrestricted listeners; null if there is no such listener.
+  const IdentityRef& unrestricted() const { return unrestricted_; }
+  /// True if this user no longer exists, or its password or tenant has changed.
   bool is_stale(const Identity& identity, bool loopback) const;
 
   /// True if this user can still log in, and so return to its session.
   bool knows(std::string_view tenant, std::string_view user) const {
     if (user.empty()) return source_.anonymous_listeners || admits_anonymous(true);
+    if (user == kUnrestrictedUser) return unrestricted_ != nullptr;
     return user == kBridgeUser || source_.certified_users || has_vouchers() ||
            by_user(tenant, user) != nullptr;
   }
@@ -127,7 +123,7 @@ class Directory {
 
  private:
   explicit Directory(DirectorySource source) : source_(std::move(source)) {}
-  bool has_vouchers() const { return source_.tokens || source_.login_service; }
+  bool accepts(std::uint64_t voucher) const;
   void index(std::string& errors);
   void assign_access();
   std::vector<const RuleSet*> rules_of_user(const Identity& identity) const;
@@ -138,6 +134,8 @@ class Directory {
   RuleSet everything_{.everything = true};
   IdentityRef anonymous_ = std::make_shared<const Identity>(
       Identity{.tenant = std::string(kDefaultTenant), .user = {}, .credential = 0});
+  IdentityRef unrestricted_;
+  ScramKeyring scram_keyring_;
   absl::flat_hash_map<std::string, std::size_t> by_login_;
   absl::flat_hash_map<std::string, std::size_t> by_user_;  // tenant, NUL, user
   std::set<std::string, std::less<>> tenants_;
@@ -150,12 +148,5 @@ using DirectoryRef = std::shared_ptr<const Directory>;
 /// is wrong with the names.
 Result<IdentityRef> make_identity(std::string_view login, std::string_view tenant,
                                   const PasswordHash& password);
-/// The identity of a client that the node itself has connected: a bridge, a command of an operator.
-/// It may do everything in its tenant. `tenant`: a valid name; empty: the default one. `user`: for
-/// `skald import`, the user whose session it begins; empty: an anonymous one.
-IdentityRef own_identity(std::string tenant, std::string user = std::string(kBridgeUser));
-/// The identity of a user that a token or a service names. Without a tenant it belongs to the
-/// default one; a `/` in the user's name means nothing. Null if a name is invalid.
-IdentityRef vouched_identity(Identity identity);
 
 }  // namespace skald::auth

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <bit>
 #include <string>
+#include <utility>
 
 #include "config/base/random.h"
 
@@ -16,6 +17,8 @@ constexpr char kUser = 'u';
 constexpr char kAddress = 'a';
 constexpr char kAnyTenant = 't';
 constexpr char kFriend = 'f';
+constexpr char kCrowd = 'c';
+constexpr char kWrong = 'w';
 constexpr std::uint64_t kFirstBlockMs = 1000;
 
 /// An Internet provider gives each customer a whole /64 of IPv6.
@@ -39,7 +42,9 @@ std::string_view tenant_of(std::string_view name) {
 FailureLimiter::FailureLimiter(const Options& options)
     : options_(options),
       places_(std::bit_ceil(std::max(options.places, kWays))),
-      friends_(places_.size()) {}
+      friends_(places_.size()),
+      crowds_(places_.size()),
+      wrong_(places_.size()) {}
 
 void FailureLimiter::set_limits(std::uint32_t by_user, std::uint32_t by_address) {
   options_.by_user = by_user;
@@ -69,11 +74,20 @@ const FailureLimiter::Place* FailureLimiter::find(const Table& table, std::uint6
   return found == first + kWays ? nullptr : &*found;
 }
 
+FailureLimiter::Place* FailureLimiter::find(Table& table, std::uint64_t key) {
+  return const_cast<Place*>(find(std::as_const(table), key));
+}
+
+std::uint64_t FailureLimiter::key_of_login(std::string_view name, std::string_view network,
+                                           Fingerprint login) const {
+  return Random(key_of(kWrong, name, network) + login).next() | 1;
+}
+
 const FailureLimiter::Place* FailureLimiter::find_friend(std::string_view name,
                                                          std::string_view network,
                                                          std::uint64_t now_ms) const {
   const Place* found = find(friends_, key_of(kFriend, name, network));
-  return found != nullptr && now_ms < found->friend_ms + kFriendMs ? found : nullptr;
+  return found != nullptr && now_ms < found->used_ms + kFriendMs ? found : nullptr;
 }
 
 std::uint32_t FailureLimiter::faded(const Place& place, std::uint64_t now_ms) const {
@@ -85,7 +99,7 @@ std::uint32_t FailureLimiter::faded(const Place& place, std::uint64_t now_ms) co
 FailureLimiter::Place& FailureLimiter::take(Table& table, std::uint64_t key, std::uint64_t now_ms) {
   const auto first = table.begin() + static_cast<std::ptrdiff_t>(neighbourhood(table, key));
   const auto worth = [this, now_ms](const Place& place) {
-    return std::pair(place.friend_ms, faded(place, now_ms));
+    return std::pair(place.used_ms, faded(place, now_ms));
   };
   auto least = first;
   for (auto place = first; place != first + kWays; ++place) {
@@ -96,56 +110,83 @@ FailureLimiter::Place& FailureLimiter::take(Table& table, std::uint64_t key, std
   return *least;
 }
 
+/// `limit`: 0 for none.
+bool FailureLimiter::blocks(const Place* place, std::uint32_t limit, std::uint64_t now_ms) const {
+  if (place == nullptr || limit == 0 || place->count < limit) return false;
+  const std::uint32_t doublings = std::min<std::uint32_t>(place->count - limit, 20);
+  return now_ms < place->last_ms + std::min(options_.max_block_ms, kFirstBlockMs << doublings);
+}
+
 bool FailureLimiter::blocks_strangers(std::string_view name, std::string_view address,
                                       std::uint64_t now_ms) const {
-  const auto holds = [this, now_ms](std::uint64_t key) {
-    const Place* place = find(places_, key);
-    return place != nullptr && now_ms < place->blocked_until_ms;
+  const auto holds = [this, now_ms](std::uint64_t key, std::uint32_t limit) {
+    return blocks(find(places_, key), limit, now_ms);
   };
-  if (options_.by_user != 0 && holds(key_of(kUser, name))) return true;
+  if (holds(key_of(kUser, name), options_.by_user)) return true;
   if (options_.by_address == 0) return false;
   const std::string network = network_of(address);
-  return holds(key_of(kAddress, tenant_of(name), network)) ||
-         holds(key_of(kAnyTenant, {}, network));
+  const Place* crowd = find(crowds_, key_of(kCrowd, {}, network));
+  const std::uint32_t more = crowd == nullptr ? 0 : crowd->count / 2;
+  return holds(key_of(kAddress, tenant_of(name), network), options_.by_address + more) ||
+         holds(key_of(kAnyTenant, {}, network), options_.by_address * kAllTenants + more);
 }
 
 bool FailureLimiter::blocked(std::string_view name, std::string_view address,
                              std::uint64_t now_ms) const {
   if (const Place* known = find_friend(name, network_of(address), now_ms)) {
-    const bool limited = options_.by_user != 0 || options_.by_address != 0;
-    return limited && now_ms < known->blocked_until_ms;
+    return blocks(known, options_.by_user != 0 ? options_.by_user : options_.by_address, now_ms);
   }
   return blocks_strangers(name, address, now_ms);
 }
 
-void FailureLimiter::count(Place& place, std::uint32_t limit, std::uint64_t now_ms) const {
+void FailureLimiter::count(Place& place, std::uint64_t now_ms) const {
   place.count = faded(place, now_ms) + 1;
   place.last_ms = now_ms;
-  if (place.count < limit) return;
-  const std::uint32_t doublings = std::min<std::uint32_t>(place.count - limit, 20);
-  place.blocked_until_ms = now_ms + std::min(options_.max_block_ms, kFirstBlockMs << doublings);
 }
 
-void FailureLimiter::count_stranger(std::uint64_t key, std::uint32_t limit, std::uint64_t now_ms) {
-  if (limit != 0) count(take(places_, key, now_ms), limit, now_ms);
-}
-
-void FailureLimiter::failed(std::string_view name, std::string_view address, std::uint64_t now_ms) {
+bool FailureLimiter::comes_again(std::string_view name, std::string_view address, Fingerprint login,
+                                 std::uint64_t now_ms) {
   const std::string network = network_of(address);
-  if (find_friend(name, network, now_ms) != nullptr) {
-    const std::uint32_t limit = options_.by_user != 0 ? options_.by_user : options_.by_address;
-    Place& place = take(friends_, key_of(kFriend, name, network), now_ms);
-    if (limit != 0) count(place, limit, now_ms);
-    return;
+  Place* wrong = find(wrong_, key_of_login(name, network, login));
+  if (wrong == nullptr) return false;
+  wrong->used_ms = now_ms;
+  if (std::exchange(wrong->count, 0) == 0) return true;
+  Place* place = find(places_, key_of(kAddress, tenant_of(name), network));
+  if (place != nullptr && place->count > 0) --place->count;
+  return true;
+}
+
+void FailureLimiter::failed(std::string_view name, std::string_view address, std::uint64_t now_ms,
+                            std::optional<Fingerprint> login) {
+  if (login == kHidden && options_.by_user == 0) login.reset();  // only the address limits it
+  const std::string network = network_of(address);
+  const bool is_known = find_friend(name, network, now_ms) != nullptr;
+  const bool repeats = login && find(wrong_, key_of_login(name, network, *login)) != nullptr;
+  if (login && !repeats) {
+    Place& wrong = take(wrong_, key_of_login(name, network, *login), now_ms);
+    wrong.used_ms = now_ms;
+    wrong.count = is_known ? 0 : 1;
   }
-  count_stranger(key_of(kUser, name), options_.by_user, now_ms);
-  count_stranger(key_of(kAddress, tenant_of(name), network), options_.by_address, now_ms);
-  count_stranger(key_of(kAnyTenant, {}, network), options_.by_address * kAllTenants, now_ms);
+  if (repeats && login != kHidden) return;
+  if (is_known) return count(take(friends_, key_of(kFriend, name, network), now_ms), now_ms);
+  if (options_.by_user != 0) count(take(places_, key_of(kUser, name), now_ms), now_ms);
+  if (repeats || options_.by_address == 0) return;
+  count(take(places_, key_of(kAddress, tenant_of(name), network), now_ms), now_ms);
+  count(take(places_, key_of(kAnyTenant, {}, network), now_ms), now_ms);
 }
 
 void FailureLimiter::succeeded(std::string_view name, std::string_view address,
-                               std::uint64_t now_ms) {
-  take(friends_, key_of(kFriend, name, network_of(address)), now_ms).friend_ms = now_ms;
+                               std::uint64_t now_ms, std::optional<Fingerprint> login) {
+  const std::string network = network_of(address);
+  if (Place* wrong = login ? find(wrong_, key_of_login(name, network, *login)) : nullptr) {
+    *wrong = Place();  // the user has been added since
+  }
+  if (find_friend(name, network, now_ms) == nullptr) {
+    Place& crowd = take(crowds_, key_of(kCrowd, {}, network), now_ms);
+    crowd.used_ms = now_ms;
+    if (crowd.count < friends_.size()) ++crowd.count;
+  }
+  take(friends_, key_of(kFriend, name, network), now_ms).used_ms = now_ms;
 }
 
 }  // namespace skald::auth

@@ -13,12 +13,19 @@
 // first time, and guesses are limited everywhere. A successful login clears no count: otherwise
 // strangers could find out which names are in use.
 //
+// Many devices may share an address, behind a load balancer or a NAT, and some of them have wrong
+// logins. A wrong login that comes again is a device and no guess: it never counts again, and the
+// address gets back what its first try has cost within the tenant. It does not get that back over
+// all tenants, so a guesser that sends each guess twice reaches that limit. And both limits of an
+// address grow by one for every two names that are known there.
+//
 // Tables have a fixed size. When a bucket is full, a new name replaces the lowest count in it, so
 // that a flood of made-up names does not displace one under attack. A newly known name replaces the
 // one that was away longest. Only right passwords make a name known.
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -44,8 +51,20 @@ class FailureLimiter {
   /// Like blocked(), but as if the name were unknown at this address.
   bool blocks_strangers(std::string_view name, std::string_view address,
                         std::uint64_t now_ms) const;
-  void failed(std::string_view name, std::string_view address, std::uint64_t now_ms);
-  void succeeded(std::string_view name, std::string_view address, std::uint64_t now_ms);
+  /// Tells the logins of one name apart: a few bits of a digest, too few to find the password from.
+  using Fingerprint = std::uint32_t;
+  /// SCRAM does not show whether two tries have the same password. Each counts for the name; for
+  /// the address they are one login.
+  static constexpr Fingerprint kHidden = ~Fingerprint{0};
+
+  /// Call it when a login comes, before blocked(). True if the same one has failed before.
+  bool comes_again(std::string_view name, std::string_view address, Fingerprint login,
+                   std::uint64_t now_ms);
+  /// Without `login`, the failure is never taken for a repetition.
+  void failed(std::string_view name, std::string_view address, std::uint64_t now_ms,
+              std::optional<Fingerprint> login = std::nullopt);
+  void succeeded(std::string_view name, std::string_view address, std::uint64_t now_ms,
+                 std::optional<Fingerprint> login = std::nullopt);
   /// Changes the limits; counts stay.
   void set_limits(std::uint32_t by_user, std::uint32_t by_address);
 
@@ -55,8 +74,7 @@ class FailureLimiter {
   struct Place {
     std::uint64_t key = 0;  // 0: empty
     std::uint64_t last_ms = 0;
-    std::uint64_t blocked_until_ms = 0;
-    std::uint64_t friend_ms = 0;  // time of its last success
+    std::uint64_t used_ms = 0;  // its last success, or repetition; the oldest is replaced first
     std::uint32_t count = 0;
   };
   using Table = std::vector<Place>;
@@ -65,16 +83,21 @@ class FailureLimiter {
   static std::size_t neighbourhood(const Table& table, std::uint64_t key);
   /// Null if absent.
   static const Place* find(const Table& table, std::uint64_t key);
+  static Place* find(Table& table, std::uint64_t key);
+  std::uint64_t key_of_login(std::string_view name, std::string_view network,
+                             Fingerprint login) const;
   const Place* find_friend(std::string_view name, std::string_view network,
                            std::uint64_t now_ms) const;
   Place& take(Table& table, std::uint64_t key, std::uint64_t now_ms);
   std::uint32_t faded(const Place& place, std::uint64_t now_ms) const;
-  void count(Place& place, std::uint32_t limit, std::uint64_t now_ms) const;
-  void count_stranger(std::uint64_t key, std::uint32_t limit, std::uint64_t now_ms);
+  void count(Place& place, std::uint64_t now_ms) const;
+  bool blocks(const Place* place, std::uint32_t limit, std::uint64_t now_ms) const;
 
   Options options_;
   Table places_;
   Table friends_;
+  Table crowds_;  // by address; count: the names that have become known there
+  Table wrong_;   // by name, address and fingerprint; count: 1 until the address has it back
 };
 
 }  // namespace skald::auth

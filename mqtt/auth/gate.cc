@@ -29,12 +29,20 @@ LoginMemory::Digest Gate::wrong(const Login& login) const {
   return wrong_.digest({"wrong", login.name, std::to_string(login.rules), login.password});
 }
 
+FailureLimiter::Fingerprint Gate::fingerprint(const Login& login) const {
+  if (login.proved) return FailureLimiter::kHidden;
+  constexpr std::uint64_t kValues = 1 << 20;
+  return static_cast<FailureLimiter::Fingerprint>(
+      wrong_.digest({"fingerprint", login.name, login.password, login.question})[0] % kValues);
+}
+
 /// Returns true if the login was answered without verifying the password.
 bool Gate::settle(const Login& login, std::uint64_t now_ms) {
   if (limiter_.blocked(login.name, login.address, now_ms)) {
     answer(login, LoginResult::limited);
     return true;
   }
+  if (!login.question.empty()) return false;  // the service may change its mind at any time
   if (right_.has(right(login), now_ms) && login.known) {
     limiter_.succeeded(login.name, login.address, now_ms);
     answer(login, LoginResult::yes);
@@ -59,24 +67,63 @@ void Gate::judge_exchange(const Login& login, std::uint64_t now_ms) {
   if (limiter_.blocked(login.name, login.address, now_ms)) {
     answer(login, LoginResult::limited);
   } else if (login.known && *login.proved) {
-    limiter_.succeeded(login.name, login.address, now_ms);
+    limiter_.succeeded(login.name, login.address, now_ms, fingerprint(login));
     answer(login, LoginResult::yes);
   } else {
     refuse(login, now_ms);
-    limiter_.failed(login.name, login.address, now_ms);
+    limiter_.failed(login.name, login.address, now_ms, fingerprint(login));
   }
 }
 
 void Gate::take(Login login, std::uint64_t now_ms) {
+  const bool has_failed =
+      limiter_.comes_again(login.name, login.address, fingerprint(login), now_ms);
   if (login.proved) return judge_exchange(login, now_ms);
   if (settle(login, now_ms)) return;
   login.deadline_ms = now_ms + options_.patience_ms;
-  const std::optional<Login> gives_way = queue_.push(std::move(login), options_.queue_max);
+  const bool for_service = !login.question.empty();
+  LoginQueue& queue = for_service ? service_queue_ : queue_;
+  const std::size_t max = for_service ? kServiceQueueMax : options_.queue_max;
+  if (has_failed && queue.size() >= max) return answer(login, LoginResult::busy);
+  const std::uint64_t id = login.id;
+  const std::optional<Login> gives_way = queue.push(std::move(login), max);
   if (gives_way) answer(*gives_way, LoginResult::busy);
+  if (has_failed) queue.postpone(id);  // it does not count, so it must not cost others their turn
 }
 
-std::optional<Login> Gate::next(std::uint64_t now_ms) {
-  while (std::optional<Login> login = queue_.pop()) {
+void Gate::drop(std::uint64_t id) {
+  queue_.drop(id);
+  service_queue_.drop(id);
+}
+
+void Gate::postpone(std::uint64_t id) {
+  queue_.postpone(id);
+  service_queue_.postpone(id);
+}
+
+std::optional<Login> Gate::next(std::uint64_t now_ms) { return next_of(queue_, now_ms); }
+
+std::optional<Login> Gate::next_question(std::uint64_t now_ms) {
+  if (questions_ >= options_.questions_max) return std::nullopt;
+  std::optional<Login> login = next_of(service_queue_, now_ms);
+  if (login) ++questions_;
+  return login;
+}
+
+bool Gate::told(const Login& login, ServiceResult result, std::uint64_t now_ms) {
+  --questions_;
+  if (result == ServiceResult::allow) {
+    limiter_.succeeded(login.name, login.address, now_ms, fingerprint(login));
+  }
+  if (result != ServiceResult::deny) return true;
+  const bool hidden = limiter_.blocks_strangers(login.name, login.address, now_ms);  // see refuse()
+  if (hidden) answer(login, LoginResult::limited);
+  limiter_.failed(login.name, login.address, now_ms, fingerprint(login));
+  return !hidden;
+}
+
+std::optional<Login> Gate::next_of(LoginQueue& queue, std::uint64_t now_ms) {
+  while (std::optional<Login> login = queue.pop()) {
     if (now_ms >= login->deadline_ms) {
       answer(*login, LoginResult::busy);
     } else if (settle(*login, now_ms)) {
@@ -95,12 +142,12 @@ void Gate::compared(const Login& login, PasswordHash::Match match, std::uint64_t
     answer(login, LoginResult::unavailable);
   } else if (login.known && match == PasswordHash::Match::yes) {
     right_.add(right(login), now_ms);
-    limiter_.succeeded(login.name, login.address, now_ms);
+    limiter_.succeeded(login.name, login.address, now_ms, fingerprint(login));
     answer(login, LoginResult::yes);
   } else {
     refuse(login, now_ms);  // before it counts: the failure that reaches the limit is still heard
     wrong_.add(wrong(login), now_ms);
-    limiter_.failed(login.name, login.address, now_ms);
+    limiter_.failed(login.name, login.address, now_ms, fingerprint(login));
   }
 }
 

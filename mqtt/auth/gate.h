@@ -6,6 +6,8 @@
 // logins whose result is remembered (login_memory.h). So clients that all return after a network
 // cut are back at once. A device that repeats an outdated password costs no time, and does not
 // count as a guess. Limits on failures come first: a client that they refuse learns nothing.
+//
+// Logins that an HTTP service decides have the same limits, and a queue of their own.
 #pragma once
 
 #include <cstdint>
@@ -13,9 +15,11 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "mqtt/auth/failure_limiter.h"
+#include "mqtt/auth/login_answer.h"
 #include "mqtt/auth/login_memory.h"
 #include "mqtt/auth/login_queue.h"
 
@@ -38,12 +42,15 @@ class Gate {
     std::size_t queue_max = 1;
     std::uint64_t remember_ms = 0;
     std::uint64_t patience_ms = 0;  // longest time that a client waits
+    std::size_t questions_max = 1;  // logins that are with the HTTP service at a time
   };
   /// True if the tenant accepts connections now.
   using TenantOpen = std::function<bool(std::string_view tenant)>;
 
   static constexpr std::size_t kRemembered = 64 * 1024;  // right ones
   static constexpr std::size_t kRememberedWrong = 16 * 1024;
+
+  static constexpr std::size_t kServiceQueueMax = 10'000;
 
   /// `secret`: 32 random bytes.
   Gate(const Options& options, std::uint64_t seed, const std::string& secret, TenantOpen open);
@@ -52,12 +59,16 @@ class Gate {
 
   void take(Login login, std::uint64_t now_ms);
   /// The connection has ended.
-  void drop(std::uint64_t id) { queue_.drop(id); }
+  void drop(std::uint64_t id);
   /// The client has closed its side, but sent more than CONNECT before.
-  void postpone(std::uint64_t id) { queue_.postpone(id); }
+  void postpone(std::uint64_t id);
   /// The login whose password to verify now. Call this when a hash thread is idle.
   std::optional<Login> next(std::uint64_t now_ms);
   void compared(const Login& login, PasswordHash::Match match, std::uint64_t now_ms);
+  /// The login to ask the HTTP service about now. told() must follow.
+  std::optional<Login> next_question(std::uint64_t now_ms);
+  /// True if the client is to get the service's answer; otherwise the gate answers it.
+  bool told(const Login& login, ServiceResult result, std::uint64_t now_ms);
 
   struct Answer {
     std::uint64_t id = 0;
@@ -65,10 +76,12 @@ class Gate {
   };
   /// The decisions since the last call.
   std::vector<Answer> answers() { return std::exchange(answers_, {}); }
-  std::size_t waiting() const { return queue_.size(); }
+  std::size_t waiting() const { return queue_.size() + service_queue_.size(); }
   std::uint64_t remembered() const { return remembered_; }
 
  private:
+  std::optional<Login> next_of(LoginQueue& queue, std::uint64_t now_ms);
+  FailureLimiter::Fingerprint fingerprint(const Login& login) const;
   bool settle(const Login& login, std::uint64_t now_ms);
   void judge_exchange(const Login& login, std::uint64_t now_ms);
   void refuse(const Login& login, std::uint64_t now_ms);
@@ -82,6 +95,8 @@ class Gate {
   LoginMemory right_;
   LoginMemory wrong_;
   LoginQueue queue_;
+  LoginQueue service_queue_;
+  std::size_t questions_ = 0;
   std::vector<Answer> answers_;
   std::uint64_t remembered_ = 0;
 };

@@ -12,26 +12,19 @@ namespace skald::auth {
 namespace {
 
 constexpr std::string_view kLiteral = "eq ";
-constexpr std::array<std::pair<std::string_view, std::string_view>, 2> kNames = {
-    {{"${clientid}", "%c"}, {"${username}", "%u"}}};
+const RuleSet kNoRules{.dialect = Dialect::emqx};
 
-/// The filter as Skald writes it; absent if Skald cannot say the same.
-std::optional<std::string> translated(std::string_view topic) {
-  const bool literal = topic.starts_with(kLiteral);
-  if (literal) topic.remove_prefix(kLiteral.size());
-  std::string filter(topic);
-  if (literal) {
-    const bool misread = filter.find("%c") != std::string::npos ||  //
-                         filter.find("%u") != std::string::npos;
-    return misread ? std::nullopt : std::optional(filter);
+/// Absent if the topic has a placeholder that Skald does not know.
+std::optional<Rule> rule_of(std::string_view topic, bool deny) {
+  if (topic.starts_with(kLiteral)) {
+    return Rule{
+        .filter = std::string(topic.substr(kLiteral.size())), .deny = deny, .literal = true};
   }
-  for (const auto& [theirs, ours] : kNames) {
-    for (std::size_t at = 0; (at = filter.find(theirs, at)) != std::string::npos;) {
-      filter.replace(at, theirs.size(), ours);
-    }
+  for (std::size_t at = 0; (at = topic.find("${", at)) != std::string_view::npos; ++at) {
+    const std::string_view rest = topic.substr(at);
+    if (!rest.starts_with(kEmqxClientId) && !rest.starts_with(kEmqxUserName)) return std::nullopt;
   }
-  if (filter.find("${") != std::string::npos) return std::nullopt;
-  return filter;
+  return Rule{.filter = std::string(topic), .deny = deny};
 }
 
 void add_to(RuleSet& set, std::string_view action, const Rule& rule) {
@@ -45,18 +38,18 @@ void add_to(RuleSet& set, std::string_view action, const Rule& rule) {
 Result<GivenRules> read_lists(const json_t* acl) {
   constexpr std::array<std::pair<const char*, std::string_view>, 3> kLists = {
       {{"pub", "publish"}, {"sub", "subscribe"}, {"all", "all"}}};
-  GivenRules given{.sets = {RuleSet{}}, .complete = true};
+  GivenRules given{.sets = {kNoRules}, .complete = true};
   std::size_t count = 0;
   for (const auto& [name, action] : kLists) {
-    const json_t* list = json_object_get(acl, name);
+    const json_t* list = member_of(acl, name);
     if (list == nullptr) continue;
     if (!json_is_array(list)) return Error{"`pub`, `sub` and `all` must be lists"};
     for (std::size_t i = 0; i < json_array_size(list); ++i) {
       if (++count > kMaxGivenRules) return Error{"too many permissions"};
-      const std::optional<std::string> filter = translated(text_of(json_array_get(list, i)));
-      if (!filter) continue;
-      if (!rule_problem(*filter).empty()) return Error{"not a topic filter: " + *filter};
-      add_to(given.sets.front(), action, {.filter = *filter});
+      const std::optional<Rule> rule = rule_of(text_of(json_array_get(list, i)), false);
+      if (!rule) continue;
+      if (!rule_problem(rule->filter).empty()) return Error{"not a topic filter: " + rule->filter};
+      add_to(given.sets.front(), action, *rule);
     }
   }
   return given;
@@ -68,6 +61,7 @@ bool is_conditional(const json_t* rule) {
   const char* name = nullptr;
   json_t* value = nullptr;
   json_object_foreach(const_cast<json_t*>(rule), name, value) {
+    if (json_is_null(value)) continue;
     if (std::find(kKnown.begin(), kKnown.end(), name) == kKnown.end()) return true;
   }
   return false;
@@ -76,7 +70,7 @@ bool is_conditional(const json_t* rule) {
 /// [{"permission": ..., "action": ..., "topic": ...}, ...]
 Result<GivenRules> read_rules(const json_t* acl) {
   if (json_array_size(acl) > kMaxGivenRules) return Error{"too many permissions"};
-  GivenRules given{.sets = {RuleSet{}}, .complete = false};
+  GivenRules given{.sets = {kNoRules}, .complete = false};
   bool allowed_before = false;
   for (std::size_t i = 0; i < json_array_size(acl); ++i) {
     const json_t* rule = json_array_get(acl, i);
@@ -89,14 +83,14 @@ Result<GivenRules> read_rules(const json_t* acl) {
       return Error{"`action` must be publish, subscribe or all"};
     }
     const bool deny = permission == "deny";
-    const std::optional<std::string> filter = translated(text_of(json_object_get(rule, "topic")));
-    if (!deny && (!filter || is_conditional(rule))) continue;
-    if (!filter) return Error{"a denied `topic` has an unknown placeholder"};
-    if (!rule_problem(*filter).empty()) return Error{"not a topic filter: " + *filter};
+    const std::optional<Rule> read = rule_of(text_of(json_object_get(rule, "topic")), deny);
+    if (!deny && (!read || is_conditional(rule))) continue;
+    if (!read) return Error{"a denied `topic` has an unknown placeholder"};
+    if (!rule_problem(read->filter).empty()) return Error{"not a topic filter: " + read->filter};
     // Within a set denying rules win, wherever they stand.
-    if (deny && allowed_before) given.sets.emplace_back();
+    if (deny && allowed_before) given.sets.push_back(kNoRules);
     allowed_before = !deny;
-    add_to(given.sets.back(), action, {.filter = *filter, .deny = deny});
+    add_to(given.sets.back(), action, *read);
   }
   return given;
 }

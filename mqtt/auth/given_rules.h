@@ -6,6 +6,7 @@
 //   {"pub": ["a/${clientid}"], "sub": ["b/#"], "all": ["c"]}         nothing else is allowed
 //   [{"permission": "allow", "action": "publish", "topic": "a"}]     the first that fits decides
 //
+// A topic that begins with `eq ` is literal (Rule::literal).
 // If no rule of the second form fits a topic, the ACL file decides; without one, it is refused.
 // Conditions that Skald does not know (`qos`, `retain`, `ipaddr`, ...) never widen a permission: an
 // allowing rule with one counts for nothing, a denying one always.

@@ -25,7 +25,10 @@ RightsRef Judge::compile(const Identity& identity, std::string_view client_id) {
     return std::make_shared<const Rights>(rules, identity.user, client_id, version_,
                                           ++last_serial_);
   };
-  if (own || identity.given) return make();
+  // The rules of a user that no account lists depend on its credential, too.
+  const bool by_name = identity.credential == 0 ||
+                       (directory_ && directory_->by_user(identity.tenant, identity.user));
+  if (own || identity.given || !by_name) return make();
   std::string key = identity.tenant;
   key.push_back('\0');
   RightsRef& shared = by_user_[key.append(identity.user)];
@@ -62,8 +65,25 @@ bool Judge::look_up(Access& access, Action action, std::string_view client_id,
   return verdict.allowed;
 }
 
-bool Judge::may(const Identity& identity, Action action, std::string_view client_id,
-                std::string_view topic) {
+Decision Judge::decide_slowly(Access& access, Action action, std::string_view client_id,
+                              std::string_view topic, std::uint64_t now_ms) {
+  const auto by_rules = [&] { return look_up(access, action, client_id, topic); };
+  if (access.service) return access.service->decide(action, topic, now_ms, by_rules);
+  return by_rules() ? Decision::allowed : Decision::denied;
+}
+
+Decision Judge::decide(const Identity& identity, Action action, std::string_view client_id,
+                       std::string_view topic) {
+  if (!knows_absent_clients()) return Decision::unknown;
+  return files_allow(identity, action, client_id, topic) ? Decision::allowed : Decision::denied;
+}
+
+bool Judge::knows_absent_clients() const {
+  return !directory_ || (!directory_->has_vouchers() && !directory_->has_rights_service());
+}
+
+bool Judge::files_allow(const Identity& identity, Action action, std::string_view client_id,
+                        std::string_view topic) {
   return compile(identity, client_id)->allows(action, topic);
 }
 

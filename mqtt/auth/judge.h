@@ -1,4 +1,5 @@
-// Answers a loop's questions about permissions: compiled rules, and a small cache of results.
+// Decides all of a loop's questions of rights: publish, subscribe and receive, for every source of
+// identity.
 //
 // Pure; owned by the loop. For a client that may do everything, a question costs one comparison.
 // For others, it looks into a table of kVerdicts recent results, and only then at the rules. Rules
@@ -8,14 +9,24 @@
 #include <absl/container/flat_hash_map.h>
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "mqtt/auth/authority.h"
+#include "mqtt/auth/decision.h"
 #include "mqtt/auth/directory.h"
+#include "mqtt/auth/service_rights.h"
 
 namespace skald::auth {
+
+/// A client's identity and permissions; its connection keeps them.
+struct Access {
+  IdentityRef identity;
+  RightsRef rights;  // renewed by the judge when the rules have changed
+  /// Set while an HTTP service decides about the client's topics.
+  std::shared_ptr<ServiceRights> service{};
+};
 
 class Judge {
  public:
@@ -27,18 +38,30 @@ class Judge {
   /// The present rules; null: nobody may do anything.
   const DirectoryRef& directory() const { return directory_; }
 
-  bool may(Access& access, Action action, std::string_view client_id, std::string_view topic) {
+  /// `topic`: a topic name, or for Action::subscribe a filter without $share/. A will is decided as
+  /// a publish. The result is `unknown` only with Access::service.
+  Decision decide(Access& access, Action action, std::string_view client_id, std::string_view topic,
+                  std::uint64_t now_ms) {
     // Nearly every message takes this path.
-    if (access.rights && access.rights->version() == version_ && access.rights->everything()) {
-      return true;
+    if (access.rights && access.rights->version() == version_ && access.rights->everything() &&
+        !access.service) {
+      return Decision::allowed;
     }
-    return look_up(access, action, client_id, topic);
+    return decide_slowly(access, action, client_id, topic, now_ms);
   }
-  /// The compiled permissions. If `everything()` is true, may() need not be called at all.
-  const Rights& rights_of(Access& access, std::string_view client_id);
-  /// For a client that is not connected, such as when its will is due. Uses the newest rules.
-  bool may(const Identity& identity, Action action, std::string_view client_id,
-           std::string_view topic);
+  /// For a session without a connection, of which only tenant and user are known. The result is
+  /// `unknown` if tokens or services give rights, because any user may have come with its own.
+  Decision decide(const Identity& identity, Action action, std::string_view client_id,
+                  std::string_view topic);
+  /// False if decide() would always answer `unknown` for sessions without a connection.
+  bool knows_absent_clients() const;
+  /// What the rules of the files say, whatever tokens and services might.
+  bool files_allow(const Identity& identity, Action action, std::string_view client_id,
+                   std::string_view topic);
+  /// False if decide() would allow the client everything, and need not be called.
+  bool restricts(Access& access, std::string_view client_id) {
+    return access.service || !rights_of(access, client_id).everything();
+  }
 
   struct Counters {
     std::uint64_t judged = 0;  // not answered by the cache
@@ -54,6 +77,9 @@ class Judge {
     std::string topic;
   };
 
+  Decision decide_slowly(Access& access, Action action, std::string_view client_id,
+                         std::string_view topic, std::uint64_t now_ms);
+  const Rights& rights_of(Access& access, std::string_view client_id);
   bool look_up(Access& access, Action action, std::string_view client_id, std::string_view topic);
   RightsRef compile(const Identity& identity, std::string_view client_id);
 

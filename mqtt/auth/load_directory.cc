@@ -42,16 +42,21 @@ class Loader {
     source.access_list = std::move(*list);
   }
 
-  void token_file(const config::AuthOptions& auth) {
-    if (auth.token_file.empty()) return;
-    const Result<std::string> text = read_(auth.token_file);
-    if (!text) return fail("[auth] token_file", text.error().message);
-    Result<TokenRulesRef> rules = TokenRules::make(*text, {.issuer = auth.token_issuer,
-                                                           .audience = auth.token_audience,
-                                                           .user_claim = auth.token_user,
-                                                           .tenant_claim = auth.token_tenant});
-    if (!rules) return fail("[auth] token_file", auth.token_file + ": " + rules.error().message);
-    source.tokens = std::move(*rules);
+  void tokens(const config::AuthOptions& auth) {
+    if (auth.token_file.empty() && auth.token_jwks_url.empty()) return;
+    KeySet keys;
+    if (!auth.token_file.empty()) {
+      const Result<std::string> text = read_(auth.token_file);
+      if (!text) return fail("[auth] token_file", text.error().message);
+      Result<KeySet> read = KeySet::of_file(*text);
+      if (!read) return fail("[auth] token_file", auth.token_file + ": " + read.error().message);
+      keys = std::move(*read);
+    }
+    source.tokens = std::make_shared<const TokenRules>(
+        std::move(keys), TokenRules::Options{.issuer = auth.token_issuer,
+                                             .audience = auth.token_audience,
+                                             .user_claim = auth.token_user,
+                                             .tenant_claim = auth.token_tenant});
   }
 
   const std::string& errors() const { return errors_; }
@@ -116,6 +121,9 @@ Result<DirectoryRef> load_directory(const config::Options& options, const ReadFi
   loader.source.anonymous_listeners = std::any_of(
       options.listeners.begin(), options.listeners.end(),
       [](const auto& listener) { return listener.anonymous != config::Anonymous::standard; });
+  loader.source.unrestricted_listeners = std::any_of(
+      options.listeners.begin(), options.listeners.end(),
+      [](const auto& listener) { return listener.anonymous == config::Anonymous::unrestricted; });
   loader.source.login_service = !options.auth.http_url.empty();
   loader.source.rights_service = !options.auth.http_rights_url.empty();
   loader.source.seed = seed;
@@ -124,7 +132,7 @@ Result<DirectoryRef> load_directory(const config::Options& options, const ReadFi
   loader.tenants(options);
   loader.password_file(options.auth.password_file);
   loader.acl_file(options.auth.acl_file);
-  loader.token_file(options.auth);
+  loader.tokens(options.auth);
   if (!loader.errors().empty()) return Error{loader.errors()};
   return Directory::make(std::move(loader.source));
 }

@@ -1,8 +1,9 @@
 // Logins that wait for their password to be verified, and the order in which that happens.
 //
 // Pure. Tenants are served in turn, each in order of arrival, so many clients of one tenant delay
-// another tenant by only one check. A login whose client has closed its side waits until nobody
-// else does. At the limit, the last login of the tenant with the most is dropped.
+// another tenant by only one check. A login whose client has closed its side, or that has failed
+// before, waits until nobody else does. At the limit, the last login of the tenant with the most is
+// dropped.
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
@@ -29,6 +30,8 @@ struct Login {
   std::uint64_t rules = 0;  // version of the directory that `hash` is of
   std::uint64_t deadline_ms = 0;
   std::optional<bool> proved{};  // by an exchange: there is nothing to compare
+  std::string question{};        // not empty: for the HTTP service, in place of a comparison
+  std::string user_name{};       // with `question`: as the client calls itself
 };
 
 class LoginQueue {

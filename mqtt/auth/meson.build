@@ -6,9 +6,10 @@ jansson = dependency('jansson')
 gsasl = dependency('libgsasl')
 auth_lib = static_library('skald_auth',
   files('admission.cc', 'answer_memory.cc', 'base64.cc', 'directory.cc', 'failure_limiter.cc',
-        'filters.cc', 'gate.cc', 'given_rules.cc', 'judge.cc', 'load_directory.cc',
-        'login_memory.cc', 'login_queue.cc', 'mosquitto_files.cc', 'password.cc', 'rights.cc',
-        'scram.cc', 'service.cc', 'token.cc'),
+        'filters.cc', 'gate.cc', 'given_rules.cc', 'identity.cc', 'judge.cc', 'jwks_cache.cc',
+        'key_set.cc', 'load_directory.cc', 'login_answer.cc', 'login_memory.cc', 'login_queue.cc',
+        'mosquitto_files.cc', 'password.cc', 'rights.cc', 'scram.cc', 'scram_keyring.cc',
+        'service.cc', 'service_rights.cc', 'token.cc'),
   include_directories: root, implicit_include_directories: false,
   dependencies: [config, codec, topic, absl_hash, absl_map, argon2, crypto, gsasl, jansson,
     rhonabwy],

@@ -11,11 +11,20 @@ namespace {
 
 using namespace std::string_view_literals;
 
-constexpr std::string_view kClientId = "%c";
-constexpr std::string_view kUserName = "%u";
+/// How a dialect writes the client id and the user name.
+struct Placeholders {
+  std::string_view client_id;
+  std::string_view user;
 
-bool is_placeholder(std::string_view text) {
-  return text.starts_with(kClientId) || text.starts_with(kUserName);
+  bool occur_in(std::string_view text) const {
+    return text.find(client_id) != std::string_view::npos ||
+           text.find(user) != std::string_view::npos;
+  }
+};
+
+Placeholders placeholders_of(Dialect dialect) {
+  if (dialect == Dialect::emqx) return {kEmqxClientId, kEmqxUserName};
+  return {"%c", "%u"};
 }
 
 bool holds_wildcard(std::string_view name) {
@@ -30,37 +39,39 @@ bool is_harmless(std::string_view name, bool at_start) {
 
 /// The filter with its placeholders replaced. Absent when a name cannot be used there; `bad_at`
 /// then tells the position.
-std::optional<std::string> substituted(std::string_view filter, std::string_view user,
-                                       std::string_view client_id, std::size_t& bad_at) {
+std::optional<std::string> substituted(std::string_view filter, const Placeholders& marks,
+                                       std::string_view user, std::string_view client_id,
+                                       std::size_t& bad_at) {
   std::string out;
   for (std::size_t at = 0; at < filter.size();) {
     const std::string_view rest = filter.substr(at);
-    if (!is_placeholder(rest)) {
+    const bool is_client = rest.starts_with(marks.client_id);
+    if (!is_client && !rest.starts_with(marks.user)) {
       out.push_back(rest.front());
       ++at;
       continue;
     }
-    const std::string_view name = rest.starts_with(kClientId) ? client_id : user;
+    const std::string_view name = is_client ? client_id : user;
     if (!is_harmless(name, out.empty())) {
       bad_at = at;
       return std::nullopt;
     }
     out.append(name);  // placeholders inside a name are not replaced
-    at += kClientId.size();
+    at += (is_client ? marks.client_id : marks.user).size();
   }
   return out;
 }
 
 /// The filter with everything from the level at position `at` on replaced by `#`. Placeholders
 /// before that level become `+`, so that the rule stays broad enough.
-std::string widened(std::string_view filter, std::size_t at) {
+std::string widened(std::string_view filter, const Placeholders& marks, std::size_t at) {
   const std::size_t slash = filter.substr(0, at).rfind('/');
   if (slash == std::string_view::npos) return "#";
   std::string out;
   std::string_view rest = filter.substr(0, slash);
   for (bool more = true; more;) {
     const std::string_view level = topic::next_level(rest, more);
-    out.append(level.find('%') == std::string_view::npos ? level : "+"sv).append("/");
+    out.append(marks.occur_in(level) ? "+"sv : level).append("/");
   }
   return out + "#";
 }
@@ -68,22 +79,18 @@ std::string widened(std::string_view filter, std::size_t at) {
 }  // namespace
 
 std::string_view rule_problem(std::string_view filter) {
-  std::string plain(filter);
-  for (std::size_t at = 0; (at = plain.find('%', at)) != std::string::npos; ++at) {
-    if (is_placeholder(std::string_view(plain).substr(at)))
-      plain.replace(at, kClientId.size(), "x");
-  }
-  if (plain.starts_with("$share/")) return "rules are about topics: leave $share/<group>/ out";
-  const topic::Refusal refusal = topic::check_plain_filter(plain);
+  if (filter.starts_with("$share/")) return "rules are about topics: leave $share/<group>/ out";
+  const topic::Refusal refusal = topic::check_plain_filter(filter);
   return refusal == topic::Refusal::none ? std::string_view{} : topic::to_string(refusal);
 }
 
 bool depends_on_client(const RuleSet& rules, std::string_view client_id) {
   if (rules.dialect == Dialect::topic_lines) return false;
   if (rules.dialect == Dialect::pattern_lines && holds_wildcard(client_id)) return true;
+  const std::string_view mark = placeholders_of(rules.dialect).client_id;
   for (const auto* list : {&rules.publish, &rules.subscribe, &rules.receive}) {
     for (const Rule& rule : *list) {
-      if (rule.filter.find(kClientId) != std::string::npos) return true;
+      if (rule.filter.find(mark) != std::string::npos) return true;
     }
   }
   return false;
@@ -99,29 +106,37 @@ Rights::Rights(std::span<const RuleSet* const> rules, std::string_view user,
     const auto made = [&](const std::vector<Rule>& list) {
       return compiled(list, set->dialect, user, client_id);
     };
-    Stage stage{.by_overlap = set->dialect != Dialect::skald,
+    Stage stage{.by_overlap = patterns || set->dialect == Dialect::topic_lines,
                 .publish = made(set->publish),
                 .subscribe = made(set->subscribe),
                 .receive = made(set->receive)};
     // A subscription may be wider than a denied filter, but denied messages must not be delivered.
     stage.receive.deny.insert(stage.receive.deny.end(), stage.subscribe.deny.begin(),
                               stage.subscribe.deny.end());
+    // A client that may subscribe to exactly one filter gets all messages that match it.
+    stage.receive.allow.insert(stage.receive.allow.end(), stage.receive.allow_exactly.begin(),
+                               stage.receive.allow_exactly.end());
     stages_.push_back(std::move(stage));
   }
 }
 
 Rights::Filters Rights::compiled(const std::vector<Rule>& rules, Dialect dialect,
                                  std::string_view user, std::string_view client_id) {
+  const Placeholders marks = placeholders_of(dialect);
   Filters made;
   for (const Rule& rule : rules) {
+    if (rule.literal && holds_wildcard(rule.filter)) {
+      (rule.deny ? made.deny_exactly : made.allow_exactly).push_back(rule.filter);
+      continue;
+    }
     std::optional<std::string> filter = rule.filter;
-    if (dialect != Dialect::topic_lines) {
-      const bool about_users = rule.filter.find(kUserName) != std::string::npos;
+    if (dialect != Dialect::topic_lines && !rule.literal) {
+      const bool about_users = rule.filter.find(marks.user) != std::string::npos;
       if (dialect == Dialect::pattern_lines && user.empty() && about_users) continue;
       std::size_t bad_at = 0;
-      filter = substituted(rule.filter, user, client_id, bad_at);
+      filter = substituted(rule.filter, marks, user, client_id, bad_at);
       if (!filter && !rule.deny) continue;
-      if (!filter) filter = widened(rule.filter, bad_at);
+      if (!filter) filter = widened(rule.filter, marks, bad_at);
     }
     (rule.deny ? made.deny : made.allow).push_back(std::move(*filter));
   }
@@ -131,9 +146,8 @@ Rights::Filters Rights::compiled(const std::vector<Rule>& rules, Dialect dialect
 bool Rights::matched(Filters Stage::*filters, std::string_view topic) const {
   const auto matches = [topic](const std::string& filter) { return topic::matches(filter, topic); };
   for (const Stage& stage : stages_) {
-    const auto& [allow, deny] = stage.*filters;
-    if (std::any_of(deny.begin(), deny.end(), matches)) return false;
-    if (std::any_of(allow.begin(), allow.end(), matches)) return true;
+    if (std::ranges::any_of((stage.*filters).deny, matches)) return false;
+    if (std::ranges::any_of((stage.*filters).allow, matches)) return true;
   }
   return false;
 }
@@ -143,13 +157,16 @@ bool Rights::matched(Filters Stage::*filters, std::string_view topic) const {
 /// share at least one topic with it; then only allowed messages are delivered.
 bool Rights::may_subscribe(std::string_view filter) const {
   for (const Stage& stage : stages_) {
-    const auto& [allow, deny] = stage.subscribe;
+    const Filters& rules = stage.subscribe;
+    const auto equals = [filter](const std::string& one) { return one == filter; };
     const auto denies = [filter](const std::string& one) { return covers(one, filter); };
     const auto allows = [filter, &stage](const std::string& one) {
       return stage.by_overlap ? overlaps(one, filter) : covers(one, filter);
     };
-    if (std::any_of(deny.begin(), deny.end(), denies)) return false;
-    if (std::any_of(allow.begin(), allow.end(), allows)) return true;
+    if (std::ranges::any_of(rules.deny, denies)) return false;
+    if (std::ranges::any_of(rules.deny_exactly, equals)) return false;
+    if (std::ranges::any_of(rules.allow, allows)) return true;
+    if (std::ranges::any_of(rules.allow_exactly, equals)) return true;
   }
   return false;
 }

@@ -21,8 +21,10 @@ namespace skald::auth {
 enum class Action : std::uint8_t { publish, subscribe, receive };
 
 struct Rule {
-  std::string filter;  // without $share/; %c and %u not yet replaced
+  std::string filter;  // without $share/; placeholders not yet replaced
   bool deny = false;
+  /// EMQX's `eq`: the rule is about this very text. Its wildcards and placeholders are characters.
+  bool literal = false;
 
   bool operator==(const Rule&) const = default;
 };
@@ -30,8 +32,9 @@ struct Rule {
 /// The source of rules. Rules from Mosquitto's ACL files keep Mosquitto's meaning: a filter that
 /// shares a topic with a rule may be subscribed to; `%c` and `%u` are plain text in `topic` lines;
 /// `pattern` lines give nothing to names with `+` or `#`, and those with `%u` do not apply to
-/// anonymous clients.
-enum class Dialect : std::uint8_t { skald, topic_lines, pattern_lines };
+/// anonymous clients. In the rules of tokens and services the placeholders are EMQX's,
+/// `${clientid}` and `${username}`, and `%c` and `%u` are plain text.
+enum class Dialect : std::uint8_t { skald, topic_lines, pattern_lines, emqx };
 
 struct RuleSet {
   bool everything = false;  // no restrictions
@@ -51,6 +54,9 @@ struct GivenRules {
   bool operator==(const GivenRules&) const = default;
 };
 using GivenRulesRef = std::shared_ptr<const GivenRules>;
+
+inline constexpr std::string_view kEmqxClientId = "${clientid}";
+inline constexpr std::string_view kEmqxUserName = "${username}";
 
 /// The problem with a filter in a rule; empty if it is valid.
 std::string_view rule_problem(std::string_view filter);
@@ -76,6 +82,9 @@ class Rights {
   struct Filters {
     std::vector<std::string> allow;
     std::vector<std::string> deny;
+    // Literal rules with wildcards: they are about subscriptions to exactly these filters.
+    std::vector<std::string> allow_exactly;
+    std::vector<std::string> deny_exactly;
   };
   /// The compiled form of one RuleSet.
   struct Stage {

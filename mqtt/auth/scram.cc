@@ -36,12 +36,9 @@ bool ScramLogin::tell_keys() {
   const char* name = gsasl_property_fast(session_, GSASL_AUTHID);
   if (name == nullptr) return false;
   name_ = name;
-  account_ = users_->by_login(name_);
-  if (account_ != nullptr && account_->password.kind() != PasswordHash::Kind::scram_sha256) {
-    account_ = nullptr;
-  }
-  const ScramKeys keys =
-      account_ != nullptr ? account_->password.scram() : users_->made_up_keys(name_);
+  const ScramKeyring::Entry entry = users_->scram_keyring().find(name_);
+  account_ = entry.account;
+  const ScramKeys& keys = entry.keys;
   const auto set = [this](Gsasl_property property, const std::string& value) {
     return gsasl_property_set(session_, property, value.c_str()) == GSASL_OK;
   };

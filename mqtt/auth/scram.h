@@ -1,8 +1,7 @@
 // Logins by SCRAM-SHA-256 (RFC 5802, RFC 7677), in which the password never leaves the client.
 //
 // A cover of libgsasl, pure but for the nonces that it makes. A step takes microseconds. Names that
-// do not exist, or have no SCRAM keys, go through the same steps as others; the keys that are made
-// up for them are always the same for one name.
+// do not exist, or have no SCRAM keys, go through the same steps as others (scram_keyring.h).
 #pragma once
 
 #include <cstdint>

@@ -1,12 +1,9 @@
 #include "mqtt/auth/service.h"
 
-#include <algorithm>
 #include <cstdlib>
 #include <memory>
 #include <utility>
 
-#include "mqtt/auth/directory.h"
-#include "mqtt/auth/given_rules.h"
 #include "mqtt/auth/json.h"
 
 namespace skald::auth {
@@ -40,10 +37,6 @@ ServiceResult result_of(long status, const json_t* object) {
   return result == "ignore" ? ServiceResult::ignore : ServiceResult::failed;
 }
 
-LoginAnswer failed(const char* why) {
-  return {.result = ServiceResult::failed, .identity = nullptr, .why = why};
-}
-
 }  // namespace
 
 std::string login_question(const codec::Connect& connect, const Origin& origin) {
@@ -61,6 +54,7 @@ std::string rights_question(const Identity& identity, std::string_view client_id
   const Json question(json_object());
   put(question.get(), "clientid", client_id);
   if (!identity.user.empty()) put(question.get(), "username", identity.user);
+  put(question.get(), "tenant", identity.tenant);
   put(question.get(), "peerhost", address);
   put(question.get(), "proto_name", "MQTT");
   put(question.get(), "action", use.action == Action::publish ? "publish" : "subscribe");
@@ -71,44 +65,25 @@ std::string rights_question(const Identity& identity, std::string_view client_id
 LoginAnswer read_login_answer(long status, std::string_view body, const std::string& user,
                               std::uint64_t now_ms) {
   const Json answer = parse_json(body);
-  LoginAnswer read{.result = result_of(status, answer.get()), .identity = nullptr};
-  if (read.result == ServiceResult::failed) {
-    return failed(status == 0 ? "the HTTP service does not answer"
-                              : "the HTTP service gives no answer that can be understood");
+  const ServiceResult result = result_of(status, answer.get());
+  if (result == ServiceResult::failed) {
+    return {result, status == 0 ? "the HTTP service does not answer"
+                                : "the HTTP service gives no answer that can be understood"};
   }
-  if (read.result == ServiceResult::deny) read.why = "refused by the HTTP service";
-  if (read.result != ServiceResult::allow) return read;
-  const json_t* attributes = json_object_get(answer.get(), "client_attrs");
-  Identity identity{.tenant = std::string(text_of(json_object_get(attributes, "tenant"))),
-                    .user = user,
-                    .credential = kByService};
-  if (json_is_true(json_object_get(answer.get(), "is_superuser"))) {
-    identity.given =
-        std::make_shared<const GivenRules>(GivenRules{.sets = {RuleSet{.everything = true}}});
-  } else if (const json_t* acl = json_object_get(answer.get(), "acl")) {
-    Result<GivenRulesRef> given = read_given_rules(acl);
-    if (!given) return failed("the HTTP service gives permissions (acl) that cannot be read");
-    identity.given = std::move(*given);
+  if (result != ServiceResult::allow) {
+    return {result, "refused by the HTTP service", codec::ReasonCode::bad_user_name_or_password};
   }
-  if (const json_t* expires = json_object_get(answer.get(), "expire_at")) {
-    constexpr double kEndOfTime = 1e11;  // in seconds: the year 5138
-    const double at_ms = std::min(json_number_value(expires), kEndOfTime) * 1000;
-    if (!(at_ms > static_cast<double>(now_ms))) {
-      return {ServiceResult::deny, nullptr, 0, "the HTTP service names a time that is over"};
-    }
-    read.lasts_ms = static_cast<std::uint64_t>(at_ms) - now_ms;
+  const json_t* attributes = member_of(answer.get(), "client_attrs");
+  if (attributes != nullptr && !json_is_object(attributes)) {
+    return {ServiceResult::deny, "the HTTP service gives client_attrs that are no object"};
   }
-  read.identity = vouched_identity(std::move(identity));
-  if (!read.identity) return failed("the HTTP service names a tenant that is not a valid name");
-  return read;
-}
-
-ConnectVerdict verdict_of(LoginAnswer answer) {
-  const codec::ReasonCode reason =
-      answer.result == ServiceResult::allow  ? codec::ReasonCode::success
-      : answer.result == ServiceResult::deny ? codec::ReasonCode::bad_user_name_or_password
-                                             : codec::ReasonCode::server_unavailable;
-  return {reason, std::move(answer.identity), answer.why, answer.lasts_ms};
+  const bool is_superuser = json_is_true(member_of(answer.get(), "is_superuser"));
+  return read_claims(
+      {.credential = kByService, .user = user, .rules = is_superuser ? all_rights() : nullptr},
+      {.tenant = member_of(attributes, "tenant"),
+       .acl = is_superuser ? nullptr : member_of(answer.get(), "acl"),
+       .end = member_of(answer.get(), "expire_at")},
+      now_ms);
 }
 
 ServiceResult read_rights_answer(long status, std::string_view body) {

@@ -10,7 +10,8 @@
 #include <string_view>
 
 #include "mqtt/auth/authority.h"
-#include "mqtt/auth/told_rights.h"
+#include "mqtt/auth/login_answer.h"
+#include "mqtt/auth/service_rights.h"
 #include "mqtt/codec/packets.h"
 
 namespace skald::auth {
@@ -22,18 +23,10 @@ std::string login_question(const codec::Connect& connect, const Origin& origin);
 std::string rights_question(const Identity& identity, std::string_view client_id,
                             std::string_view address, const TopicUse& use);
 
-struct LoginAnswer {
-  ServiceResult result = ServiceResult::failed;
-  IdentityRef identity;        // of allow
-  std::uint64_t lasts_ms = 0;  // see ConnectVerdict
-  const char* why = "";        // a literal for the log
-};
 /// `status`: of HTTP; 0: no answer came. `user`: as the client calls itself; empty: it has no name.
 /// `now_ms`: by the wall clock.
 LoginAnswer read_login_answer(long status, std::string_view body, const std::string& user,
                               std::uint64_t now_ms);
-/// Of an answer that is not `ignore`; that one leaves the client to Skald.
-ConnectVerdict verdict_of(LoginAnswer answer);
 ServiceResult read_rights_answer(long status, std::string_view body);
 
 }  // namespace skald::auth

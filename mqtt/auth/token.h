@@ -1,19 +1,17 @@
-// Checks JSON Web Tokens (RFC 7519) that clients send as their password, and what they say.
+// Checks JSON Web Tokens (RFC 7519) that clients send as their password, and reads their claims.
 //
-// Pure: keys and time come by arguments. Accepts signatures by HS, RS and ES algorithms, each only
-// with a key of its own kind: a public RSA key never serves as the secret of an HS algorithm. Keys
-// and addresses inside a token are ignored. A check takes up to 0.5 ms, which is too long for a
-// loop. Only one thread at a time may use the rules: librhonabwy does not say that it allows more.
+// Pure: keys and time come by arguments. A check takes up to 0.5 ms, which is too long for a loop.
+// Only one thread at a time may check tokens (key_set.h).
 #pragma once
 
 #include <cstdint>
 #include <memory>
 #include <string>
 #include <string_view>
-#include <vector>
+#include <utility>
 
-#include "config/base/result.h"
-#include "mqtt/auth/authority.h"
+#include "mqtt/auth/key_set.h"
+#include "mqtt/auth/login_answer.h"
 
 namespace skald::auth {
 
@@ -25,31 +23,21 @@ class TokenRules {
     std::string user_claim = "sub";
     std::string tenant_claim = "tenant";
   };
-  static constexpr std::size_t kMaxKeys = 64;
-  /// For HS algorithms, in bytes. Whoever sees a token can try shorter ones.
-  static constexpr std::size_t kLeastSecret = 32;
 
-  /// `keys`: a public key or certificate in PEM, a JWK, a JWK set, or else a secret.
-  static Result<std::shared_ptr<const TokenRules>> make(std::string_view keys, Options options);
-
-  ~TokenRules();
-  TokenRules(const TokenRules&) = delete;
-  TokenRules& operator=(const TokenRules&) = delete;
+  /// `keys`: of `auth.token_file`; perhaps none.
+  TokenRules(KeySet keys, Options options) : keys_(std::move(keys)), options_(std::move(options)) {}
 
   /// True if a password is probably meant as a token.
   static bool looks_like_token(std::string_view password);
+  /// The result is `ignore` if the token's key is neither among its own keys nor among `fetched`.
   /// `now_ms`: by the wall clock, which issuers use, too.
-  ConnectVerdict check(const std::string& token, std::uint64_t now_ms) const;
+  LoginAnswer check(const std::string& token, const KeySet& fetched, std::uint64_t now_ms) const;
 
  private:
-  struct Key;
+  LoginAnswer read(std::string_view payload, std::uint64_t now_ms) const;
 
-  explicit TokenRules(Options options);
-  Status add(std::string_view keys);
-  ConnectVerdict judge(std::string_view claims, std::uint64_t now_ms) const;
-
+  KeySet keys_;
   Options options_;
-  std::vector<Key> keys_;
 };
 using TokenRulesRef = std::shared_ptr<const TokenRules>;
 

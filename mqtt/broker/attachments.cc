@@ -352,7 +352,31 @@ void Attachments::detach(Connection& actor, bool stopping) {
     detach.expiry_s = session.changed_expiry_s();
     detach.sent_up_to = session.sent_up_to();
   }
+  if (detach.why != inbox::Detach::Why::clean && !may_leave_will(actor)) {
+    detach.why = inbox::Detach::Why::clean;
+  }
   departures_.leave(actor.session_id, std::move(detach));
+}
+
+/// Rights of tokens and services are known only while there is a connection, so its end is the last
+/// look at them. The Detach waits for an answer of the service.
+bool Attachments::may_leave_will(Connection& client) {
+  if (!client.will_topic) return true;
+  const auto refuse = [this, tenant = client.identity()->tenant, topic = *client.will_topic] {
+    loop_.figures.done(EventKind::will_dist_error, tenant, topic);
+  };
+  const std::uint64_t session = client.session_id;
+  const auth::Decision right =
+      loop_.rights.decide_will(client, [this, session, refuse](bool allowed) {
+        if (!allowed) {
+          refuse();
+          departures_.drop_will(session);
+        }
+        departures_.release(session);
+      });
+  if (right == auth::Decision::unknown) departures_.hold(session);
+  if (right == auth::Decision::denied) refuse();
+  return right != auth::Decision::denied;
 }
 
 }  // namespace skald::broker

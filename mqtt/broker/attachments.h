@@ -75,6 +75,7 @@ class Attachments {
   void grant(std::uint64_t session, const inbox::SessionState* state);
   void overtaken(Connection& actor);
   void refuse_waiting();
+  bool may_leave_will(Connection& client);
 
   LoopState& loop_;
   InboxCalls& inbox_;

@@ -79,9 +79,8 @@ void Broker::take_options(const config::Options& options) {
   tenant_limits_.set(options);
   stored_limits_.set(options);
   attachments_.set_foreign_session(options.auth.foreign_session);
-  loop_.authority.set_remember_s(options.auth.http_remember_s);
   const bool restricts = loop_.authority.directory().restricts();
-  loop_.dispatch.judge_inboxes(restricts ? &loop_.authority : nullptr);
+  loop_.dispatch.judge_inboxes(restricts ? &loop_.rights : nullptr);
 }
 
 void Broker::tick(std::uint64_t now_us) {
@@ -95,6 +94,11 @@ void Broker::tick(std::uint64_t now_us) {
   loop_.dispatch.back_pressure().tick(loop_.now_ms);
   loop_.dispatch.tick(loop_.now_ms);
   loop_.tick_traces();
+  loop_.rights.tick();
+  for (const session::SharedMessage& message : std::exchange(loop_.workspace.denied_shared, {})) {
+    loop_.dispatch.redispatch(message, loop_.now_ms);
+    publishes_.insert_unawaited();
+  }
   if (subscriptions_.size() == 0 && feeds_.empty()) loop_.dispatch.watch_live(false);
   inbox_.tick(now_us);
   held_.tick(now_us);
@@ -143,16 +147,9 @@ void Broker::add(Connection& connection) {
   if (stopping_) connection.close(ReasonCode::server_shutting_down, End::shutting_down);
 }
 
-bool Broker::may_publish_will(Connection& session, std::string_view topic) {
-  const Session& core = session.session();
-  const std::string_view client_id = core.state() == Session::State::connecting
-                                         ? std::string_view(core.connect_packet().client_id)
-                                         : std::string_view(core.client_id());
-  return loop_.authority.may(session.access(), auth::Action::publish, client_id, topic);
-}
-
 void Broker::on_rules(const auth::DirectoryRef& users, const config::Options& options) {
   loop_.authority.set_directory(users);
+  loop_.rights.set_rules(users);
   take_options(options);
   for (Connection* actor : connections_.all()) {
     if (actor->close_if_revoked() || !actor->identity() || actor->buried) continue;
@@ -163,9 +160,10 @@ void Broker::on_rules(const auth::DirectoryRef& users, const config::Options& op
       continue;
     }
     Session& session = actor->session();
-    loop_.authority.choose_judge(actor->access());
+    loop_.rights.take(*actor);
     if (session.state() == Session::State::connected) tenant_limits_.renew(session);
-    session.set_restricted(loop_.authority.is_restricted(actor->access(), session.client_id()));
+    session.set_restricted(loop_.rights.restricts(*actor));
+    actor->rights_known();
   }
 }
 
@@ -201,7 +199,7 @@ void Broker::accept_session(Connection& actor, const inbox::SessionState* state)
     actor.durable->stuck = stuck;
     actor.durable->subscriptions.insert(state->subscriptions.begin(), state->subscriptions.end());
   }
-  session.set_restricted(loop_.authority.is_restricted(actor.access(), session.client_id()));
+  session.set_restricted(loop_.rights.restricts(actor));
   loop_.dispatch.add(session, actor.session_id);
   loop_.node.journal.accepted(loop_.now_ms, actor, actor.identity()->user, clean);
   if (state == nullptr) return;
@@ -247,8 +245,10 @@ void Broker::session_over(Connection& actor) {
 void Broker::publish(Connection& from) {
   Session& session = from.session();
   mqtt::PublicationView& publication = loop_.workspace.publication;
-  if (!loop_.authority.may(from.access(), auth::Action::publish, session.client_id(),
-                           publication.topic)) {
+  const auth::Decision right = loop_.rights.decide(from.access(), auth::Action::publish,
+                                                   session.client_id(), publication.topic);
+  if (right != auth::Decision::allowed) {
+    if (right == auth::Decision::unknown) return from.close_without_rights();
     loop_.figures.refused(EventKind::pub_action_disallow, session.tenant(), from,
                           publication.topic);
     publishes_.refuse(from, ReasonCode::not_authorized, "the client has no right to publish it");

@@ -71,6 +71,7 @@ class Broker {
   dispatch::Dispatch& dispatch() { return loop_.dispatch; }
   TimingWheel& wheel() { return connections_.wheel(); }
   LoopAuthority& authority() { return loop_.authority; }
+  LoopRights& rights() { return loop_.rights; }
   const config::Options& options() const { return loop_.node.options; }
   /// Where the connections read to.
   char* read_buffer() { return read_buffer_.get(); }
@@ -86,7 +87,6 @@ class Broker {
   void subscribe(Connection& from);
   void attach_session(Connection& connection) { attachments_.attach(connection); }
   codec::ReasonCode enter_tenant(Connection& actor) { return tenant_limits_.enter(actor); }
-  bool may_publish_will(Connection& connection, std::string_view topic);
   /// CONNACK for a session whose client id was granted.
   void accept_session(Connection& connection, const inbox::SessionState* state);
   /// The session took bytes or acks: its publishers may go on.
@@ -118,7 +118,7 @@ class Broker {
   void on_credit(const dispatch::Credit& credit) { loop_.hear(credit); }
   void on_verdict(const CredentialVerdict& verdict) { loop_.authority.on_verdict(verdict); }
   void on_vouched(const Vouched& vouched) { loop_.authority.on_vouched(vouched); }
-  void on_told(const RightsTold& told) { loop_.authority.on_told(told); }
+  void on_told(const RightsTold& told) { loop_.rights.on_told(told); }
   void on_sys(const SysUpdate& update) { sys_.update(update); }
   /// After a reload: clients that are not known any more have to go; for the others the new rules
   /// hold at once.

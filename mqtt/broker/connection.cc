@@ -109,7 +109,8 @@ void Connection::process_aside() {
 void Connection::ended() {
   bool waits = phase_ == Phase::open && must_wait();
   // A password is not compared for a client that is gone and wants nothing but to be let in.
-  if ((question_ != 0 || kept_out_) && input_.empty()) waits = false;
+  const bool will_waits = awaits_rights_ && session_.state() == Session::State::connecting;
+  if ((question_ != 0 || kept_out_ || will_waits) && input_.empty()) waits = false;
   if (!waits) {
     lost();
     return;
@@ -134,8 +135,8 @@ void Connection::lost() {
 void Connection::process(std::string_view in) {
   processing_ = true;
   while (!in.empty()) {
-    if (access_.told) [[unlikely]]
-      ask_about(in);
+    if (access_.service && !has_rights_for(in)) [[unlikely]]
+      break;
     const Session::Step step = session_.receive(in, broker_.now_ms());
     in.remove_prefix(step.consumed);
     if (!carry_out(step)) break;

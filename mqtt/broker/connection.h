@@ -13,6 +13,7 @@
 #include <string_view>
 
 #include "mqtt/auth/authority.h"
+#include "mqtt/auth/judge.h"
 #include "mqtt/broker/durable_session.h"
 #include "mqtt/broker/pace.h"
 #include "mqtt/broker/peer.h"
@@ -80,6 +81,11 @@ class Connection {
   void released();
   /// DISCONNECT with `reason` (v5), flush, end.
   void close(codec::ReasonCode reason, session::End end, const char* why = "");
+  /// The HTTP service gives no answer about a packet: the end, without an ack, so that the client
+  /// sends it again.
+  void close_without_rights();
+  /// Its will, its next packet or its messages, if they have waited for rights, are tried again.
+  void rights_known();
   /// By the broker's burial, once.
   void end();
   /// The second is over in which it was to send or to get no more: true when it may again.
@@ -98,6 +104,11 @@ class Connection {
   bool has_input() const { return !input_.empty(); }
   session::Session& session() { return session_; }
   const session::Session& session() const { return session_; }
+  /// Before the session is attached: as in CONNECT, perhaps empty.
+  const std::string& client_id() const {
+    const bool has_own = session_id == 0 && session_.state() == session::Session::State::connecting;
+    return has_own ? session_.connect_packet().client_id : session_.client_id();
+  }
   const Peer& peer() const { return peer_; }
   const auth::IdentityRef& identity() const { return access_.identity; }
   auth::Access& access() { return access_; }
@@ -133,6 +144,8 @@ class Connection {
   std::uint16_t takeovers = 0;    // in a row that led here: see mqtt/inbox/duel.h
   std::uint32_t subscribing = 0;  // SUBSCRIBE packets whose routes are awaited
   inbox::Incarnation incarnation = 0;
+  std::uint64_t rights_asker = 0;           // of LoopRights
+  std::unique_ptr<std::string> will_topic;  // see LoopRights::decides_wills_early()
   std::shared_ptr<DurableSession> durable;  // of a persistent session only
 
  private:
@@ -160,7 +173,7 @@ class Connection {
   void log_in();
   void on_verdict(const auth::ConnectVerdict& verdict);
   void enter();
-  void ask_about(std::string_view in);
+  bool has_rights_for(std::string_view in);
   void forget_question();
   void read_on();
   void set_reading(bool reading);
@@ -176,15 +189,16 @@ class Connection {
   Peer peer_;
   Phase phase_ = Phase::open;
   bool reading_ = true;
-  bool watched_ = true;       // the wire is read: reading_, unless the client rests
-  bool writing_ = false;      // it awaits room on the wire, or rests
-  bool owed_ = false;         // the wire has not taken all that it was given
-  bool aside_ = false;        // what comes belongs behind input_
-  bool read_enough_ = false;  // InBoundBandWidth: not read until rested()
-  bool sent_enough_ = false;  // OutBoundBandWidth: nothing is written until rested()
-  bool kept_out_ = false;     // by something that passes: tried again when the timer fires
-  bool ended_early_ = false;  // the client closed while what it had sent must wait
-  bool was_probe_ = false;
+  bool watched_ = true;            // the wire is read: reading_, unless the client rests
+  bool writing_ = false;           // it awaits room on the wire, or rests
+  bool owed_ = false;              // the wire has not taken all that it was given
+  bool aside_ = false;             // what comes belongs behind input_
+  bool read_enough_ = false;       // InBoundBandWidth: not read until rested()
+  bool sent_enough_ = false;       // OutBoundBandWidth: nothing is written until rested()
+  bool kept_out_ = false;          // by something that passes: tried again when the timer fires
+  bool ended_early_ = false;       // the client closed while what it had sent must wait
+  bool awaits_rights_ = false;     // its CONNECT or its next packet, of the HTTP service
+  bool was_probe_ = false;         // see was_probe()
   bool processing_ = false;        // inside process(): a flush must not end the connection under it
   std::size_t scan_ = 0;           // see Session::receive_past_block
   std::size_t aside_counted_ = 0;  // in Workspace::aside_bytes
@@ -193,7 +207,6 @@ class Connection {
   Pace out_;
   auth::Access access_;
   std::uint64_t question_ = 0;         // of the authority, while it is open: who is this?
-  std::uint64_t rights_question_ = 0;  // likewise: may it do what its next packet says?
   std::uint64_t expires_ms_ = kNever;  // its login
   std::unique_ptr<Exchange> exchange_;
 };

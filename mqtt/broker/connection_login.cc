@@ -17,6 +17,8 @@ using session::Session;
 
 namespace {
 
+constexpr const char* kNoAnswerAboutRights = "the HTTP service about rights does not answer";
+
 /// Why a CONNECT that the authority refused is over.
 End end_of(codec::ReasonCode reason) {
   switch (reason) {
@@ -69,10 +71,11 @@ void Connection::log_in() {
 
 void Connection::forget_question() {
   std::uint64_t none = 0;
-  for (std::uint64_t* open :
-       {&question_, &rights_question_, exchange_ ? &exchange_->question : &none}) {
+  for (std::uint64_t* open : {&question_, exchange_ ? &exchange_->question : &none}) {
     if (*open != 0) broker_.authority().forget(std::exchange(*open, 0));
   }
+  awaits_rights_ = false;
+  broker_.rights().forget(*this);
 }
 
 void Connection::on_verdict(const auth::ConnectVerdict& verdict) {
@@ -85,25 +88,16 @@ void Connection::on_verdict(const auth::ConnectVerdict& verdict) {
   }
   if (exchange_) exchange_->answer = verdict.data;
   access_.identity = verdict.identity;
+  access_.rights = nullptr;  // of an earlier try
   expires_ms_ = verdict.lasts_ms == 0 ? kNever : broker_.now_ms() + verdict.lasts_ms;
   if (const codec::ReasonCode reason = broker_.enter_tenant(*this); codec::is_error(reason)) {
     refuse(reason, end_of(reason), "a limit of the tenant");
     return;
   }
-  broker_.authority().choose_judge(access_);
-  const codec::Connect& connect = session_.connect_packet();
-  if (access_.told && connect.will) {
-    question_ =
-        broker_.authority().ask_rights(access_, connect.client_id, peer_.address,
-                                       {{auth::Action::publish, connect.will->topic}}, [this] {
-                                         question_ = 0;
-                                         enter();
-                                       });
-  }
-  if (question_ == 0) enter();
+  broker_.rights().take(*this);
+  enter();
 }
 
-/// Requires: what it may do with the topic of its will is known.
 void Connection::enter() {
   const bool reserved = session_.connect_packet().client_id.starts_with(auth::kBridgeClients);
   if (reserved && !peer_.bridge_tenant) {
@@ -112,7 +106,17 @@ void Connection::enter() {
   }
   fills_queue = session_.connect_packet().client_id.starts_with(auth::kQueueClients);
   const auto& will = session_.connect_packet().will;
-  const bool allowed = !will || broker_.may_publish_will(*this, will->topic);
+  if (will && access_.service) {
+    const auth::TopicUse use{.topic = will->topic};
+    const LoopRights::Wait wait = broker_.rights().await(*this, {&use, 1});
+    awaits_rights_ = wait == LoopRights::Wait::goes_on;
+    if (wait == LoopRights::Wait::in_vain) {
+      refuse(codec::ReasonCode::server_unavailable, End::server_busy, kNoAnswerAboutRights);
+    }
+    if (wait != LoopRights::Wait::over) return;
+  }
+  const bool allowed = !will || broker_.rights().decide(access_, auth::Action::publish, client_id(),
+                                                        will->topic) == auth::Decision::allowed;
   if (!allowed && will->topic.starts_with(topic::kBridgeStates)) {
     // Every bridge of Mosquitto has this will, and `topic readwrite #` does not allow it. Mosquitto
     // lets such a bridge in, too.
@@ -121,6 +125,9 @@ void Connection::enter() {
     refuse(codec::ReasonCode::not_authorized, End::not_authorized,
            "not authorized for the will's topic");
     return;
+  }
+  if (will && broker_.rights().decides_wills_early()) {
+    will_topic = std::make_unique<std::string>(will->topic);
   }
   broker_.attach_session(*this);
 }
@@ -186,20 +193,36 @@ void Connection::on_authenticated(const auth::ConnectVerdict& verdict) {
 
 // -- topics that an HTTP service decides about
 
-/// Where an HTTP service decides about topics, it is asked before the packet at the head of `in`
-/// takes effect. Until it has answered, the packet waits with all that follow.
-void Connection::ask_about(std::string_view in) {
-  if (rights_question_ != 0 || session_.state() != Session::State::connected) return;
-  Session::Topics topics = session_.topics_of(in);
+/// The service is asked before the packet at the head of `in` takes effect. False: the packet has
+/// to wait with all that follow, or the connection has ended.
+bool Connection::has_rights_for(std::string_view in) {
+  if (session_.state() != Session::State::connected) return true;
+  const Session::Topics topics = session_.topics_of(in);
+  if (topics.names.empty()) return true;
+  if (session_.publish_blocked()) return false;  // asked when it may go on
   std::vector<auth::TopicUse> uses;
   const auth::Action action = topics.published ? auth::Action::publish : auth::Action::subscribe;
-  for (std::string& name : topics.names) uses.push_back({action, std::move(name)});
-  rights_question_ = broker_.authority().ask_rights(
-      access_, session_.client_id(), peer_.address, std::move(uses), [this] {
-        rights_question_ = 0;
-        broker_.dispatch().back_pressure().let_go(session_);
-      });
-  if (rights_question_ != 0) broker_.dispatch().back_pressure().hold(session_);
+  for (const std::string& name : topics.names) uses.push_back({action, name});
+  const LoopRights::Wait wait = broker_.rights().await(*this, uses);
+  if (wait == LoopRights::Wait::in_vain) close_without_rights();
+  if (wait == LoopRights::Wait::goes_on) {
+    awaits_rights_ = true;
+    broker_.dispatch().back_pressure().hold(session_);
+  }
+  return wait == LoopRights::Wait::over;
+}
+
+void Connection::rights_known() {
+  const bool has_waited = std::exchange(awaits_rights_, false);
+  if (session_.state() == Session::State::connecting && has_waited) return enter();
+  if (session_.state() != Session::State::connected) return;
+  if (has_waited) broker_.dispatch().back_pressure().let_go(session_);
+  session_.rights_known();
+  broker_.dispatch().mark_dirty(session_);
+}
+
+void Connection::close_without_rights() {
+  close(codec::ReasonCode::server_busy, End::server_busy, kNoAnswerAboutRights);
 }
 
 }  // namespace skald::broker

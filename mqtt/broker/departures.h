@@ -33,6 +33,7 @@ class Departures {
   void leave(std::uint64_t session, std::optional<inbox::Detach> detach) {
     carry_out(session, gate_.leave(session, std::move(detach)));
   }
+  void drop_will(std::uint64_t session) { gate_.drop_will(session); }
   /// The facts about a displaced connection that the next one is told.
   struct Displaced {
     std::string address;

@@ -110,8 +110,7 @@ void HeldPublishes::publish_will(RangeId range, const inbox::PublishWill& will) 
   const InsertWait wait{
       .session = kWillSession | ++last_will_, .intent_range = range, .intent = will.intent};
   const auth::Identity identity{std::string(will.publication->tenant()), will.user};
-  if (!loop_.authority.may_publish_later(identity, will.name.client_id,
-                                         will.publication->topic())) {
+  if (!loop_.rights.may_publish_will(identity, will.name.client_id, will.publication->topic())) {
     loop_.figures.done(EventKind::will_dist_error, identity.tenant, will.publication->topic());
     parts_.publishes.settle(wait, ReasonCode::not_authorized);
     return;

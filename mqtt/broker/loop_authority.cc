@@ -1,11 +1,9 @@
 #include "mqtt/broker/loop_authority.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "mqtt/auth/service.h"
 #include "mqtt/broker/answer_time.h"
-#include "mqtt/broker/connection.h"
 #include "mqtt/broker/loop_state.h"
 
 namespace skald::broker {
@@ -36,9 +34,8 @@ auth::ConnectVerdict verdict_of(auth::LoginResult result) {
 
 }  // namespace
 
-LoopAuthority::LoopAuthority(LoopState& loop) : loop_(loop), index_(loop.index) {
-  judge_.set_directory(loop.node.users);
-}
+LoopAuthority::LoopAuthority(LoopState& loop)
+    : loop_(loop), index_(loop.index), directory_(loop.node.users) {}
 
 std::uint64_t LoopAuthority::on_connect(const codec::Connect& connect, const auth::Origin& origin,
                                         OnConnect done) {
@@ -52,7 +49,7 @@ std::uint64_t LoopAuthority::on_connect(const codec::Connect& connect, const aut
     waiting.done = std::move(done);
     waiting.login = std::make_unique<Login>();
     waiting.login->origin = origin;
-    waiting.exchange = std::make_unique<auth::ScramLogin>(scram_, judge_.directory());
+    waiting.exchange = std::make_unique<auth::ScramLogin>(scram_, directory_);
     go_on(token, connect.authentication_data.value_or(""));
     return waiting_.contains(token) ? token : 0;
   }
@@ -86,9 +83,14 @@ bool LoopAuthority::ask(std::uint64_t token, const codec::Connect& connect,
     waiting.login->connect.user_name = connect.user_name;
     waiting.login->connect.password = connect.password;
     waiting.login->origin = origin;
-    loop_.ready.questions.push_back({.id = id_of(token),
-                                     .body = auth::login_question(connect, origin),
-                                     .user_name = connect.user_name.value_or("")});
+    const std::string user_name = connect.user_name.value_or("");
+    // Without a user name, the service can tell clients apart only by their ids.
+    hand_to_gate({.id = id_of(token),
+                  .name = auth::spelled_out(user_name.empty() ? connect.client_id : user_name),
+                  .address = origin.address,
+                  .question = auth::login_question(connect, origin),
+                  .user_name = user_name},
+                 nullptr);
   } else {
     check_password(token, connect, origin, admission);
   }
@@ -140,12 +142,13 @@ void LoopAuthority::hand_to_gate(auth::Login login, const auth::Identity* identi
   const std::string tenant = login.name.substr(0, login.name.find('/'));
   // All made-up tenants share one turn, or they would have nearly all.
   if (directory().has_tenant(tenant)) login.tenant = tenant;
-  login.paced = !login.tenant.empty() && (identity == nullptr || identity->tenant == login.tenant);
+  // The service may name any tenant.
+  login.paced = !login.tenant.empty() && login.question.empty() &&
+                (identity == nullptr || identity->tenant == login.tenant);
   loop_.ready.logins.push_back(std::move(login));
 }
 
 void LoopAuthority::forget(std::uint64_t question) {
-  if (asked_.erase(question) != 0) return;
   waiting_.erase(question);
   loop_.ready.left.push_back({id_of(question), true});
 }
@@ -176,79 +179,17 @@ void LoopAuthority::on_vouched(const Vouched& vouched) {
   if (found == waiting_.end()) return;
   const Waiting asked = std::move(found->second);
   waiting_.erase(found);
-  if (vouched.ignored) {
+  if (vouched.answer.result == auth::ServiceResult::ignore) {
     const auto& [connect, origin] = *asked.login;
     ask(vouched.token, connect, origin, auth::examine(directory(), connect, origin, true),
         asked.done);
     return;
   }
-  auth::ConnectVerdict answer = vouched.verdict;
-  // The rules may have changed meanwhile.
-  if (answer.identity && directory().is_stale(*answer.identity, false)) {
-    answer = {.reason = ReasonCode::not_authorized, .identity = nullptr};
+  const auth::ConnectVerdict verdict = directory().verdict_on(vouched.answer);
+  if (vouched.answer.result == auth::ServiceResult::allow && !verdict.identity) {
+    ++loop_.ready.failed_logins;
   }
-  asked.done(answer);
-}
-
-// -- topics that an HTTP service decides about
-
-void LoopAuthority::choose_judge(auth::Access& access) const {
-  const bool asks = directory().has_rights_service() && !access.identity->given;
-  if (!asks) {
-    access.told = nullptr;
-  } else if (!access.told) {
-    access.told = std::make_shared<auth::ToldRights>();
-  }
-}
-
-std::uint64_t LoopAuthority::ask_rights(const auth::Access& access, std::string_view client_id,
-                                        std::string_view address, std::vector<auth::TopicUse> uses,
-                                        std::function<void()> done) {
-  if (uses.size() > auth::ToldRights::kMaxAsked) uses.resize(auth::ToldRights::kMaxAsked);
-  std::erase_if(uses, [&](const auto& use) { return access.told->is_known(use, loop_.now_ms); });
-  if (uses.empty()) return 0;
-  const std::uint64_t token = ++last_token_;
-  for (auth::TopicUse& use : uses) {
-    std::string body = auth::rights_question(*access.identity, client_id, address, use);
-    loop_.ready.questions.push_back(
-        {.id = id_of(token), .body = std::move(body), .about_topic = true, .use = std::move(use)});
-  }
-  asked_.emplace(token, Asked{uses.size(), access.told, std::move(done)});
-  return token;
-}
-
-void LoopAuthority::on_told(const RightsTold& told) {
-  const auto found = asked_.find(told.token);
-  if (found == asked_.end()) return;
-  constexpr std::uint64_t kLeastMs = 1000;  // for the packet that waits
-  const std::uint64_t lasts_ms =
-      told.result == auth::ServiceResult::failed ? kLeastMs : std::max(remember_ms_, kLeastMs);
-  found->second.told->add(told.use, told.result, loop_.now_ms + lasts_ms);
-  if (--found->second.left > 0) return;
-  const std::function<void()> done = std::move(found->second.done);
-  asked_.erase(found);
-  done();
-}
-
-bool LoopAuthority::may_as_told(auth::Access& access, auth::Action action,
-                                std::string_view client_id, std::string_view topic) {
-  // As in EMQX, messages are not judged again: the subscription was.
-  if (action == auth::Action::receive) return true;
-  const auth::ServiceResult result = access.told->of(action, topic);
-  if (result == auth::ServiceResult::ignore) return judge_.may(access, action, client_id, topic);
-  return result == auth::ServiceResult::allow;
-}
-
-bool LoopAuthority::may_receive(const session::Session& session, std::string_view topic) {
-  return judge_.may(Connection::of(session).access(), auth::Action::receive, session.client_id(),
-                    topic);
-}
-
-bool LoopAuthority::may_receive(std::string_view tenant, std::string_view user,
-                                std::string_view client_id, std::string_view topic) {
-  if (is_told_elsewhere(tenant, user)) return true;
-  const auth::Identity identity{.tenant = std::string(tenant), .user = std::string(user)};
-  return judge_.may(identity, auth::Action::receive, client_id, topic);
+  asked.done(verdict);
 }
 
 }  // namespace skald::broker

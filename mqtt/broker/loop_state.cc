@@ -33,8 +33,9 @@ LoopState::LoopState(const Node& of, std::uint16_t loop, mqtt::TimeMs now)
       dispatch(dispatch_options(node, index), workspace, node.receivers),
       figures(node.shared, node.journal, now_ms),
       authority(*this),
+      rights(*this),
       tracer(now_ms) {
-  workspace.receive_rights = &authority;
+  workspace.receive_rights = &rights;
 }
 
 void LoopState::flush_pressed(Session& publisher) {

@@ -8,6 +8,7 @@
 
 #include "mqtt/broker/loop_authority.h"
 #include "mqtt/broker/loop_figures.h"
+#include "mqtt/broker/loop_rights.h"
 #include "mqtt/broker/node.h"
 #include "mqtt/broker/ready.h"
 #include "mqtt/dispatch/dispatch.h"
@@ -57,6 +58,7 @@ class LoopState {
   Ready ready;  // what has gathered since the last take_ready()
   LoopFigures figures;
   LoopAuthority authority;
+  LoopRights rights;
   trace::Tracer tracer;  // the workspace has it while there is a trace
 
  private:

@@ -17,8 +17,8 @@
 #include "kv/route/router.h"
 #include "mqtt/auth/authority.h"
 #include "mqtt/auth/gate.h"
+#include "mqtt/auth/service_rights.h"
 #include "mqtt/auth/token.h"
-#include "mqtt/auth/told_rights.h"
 #include "mqtt/dispatch/node_routes.h"
 #include "mqtt/dist/types.h"
 #include "mqtt/inbox/session.h"
@@ -132,6 +132,14 @@ struct Evicted {
 
 // -- with the gatekeeper --------------------------------------------------------------------------
 
+/// The id of a loop's question to the gatekeeper. Answers go to that loop, and name the token.
+constexpr std::uint64_t question_id(std::uint16_t loop, std::uint64_t token) {
+  return (std::uint64_t{loop} << 48) | token;
+}
+constexpr std::size_t asking_loop(std::uint64_t question) { return question >> 48; }
+constexpr std::uint64_t token_of(std::uint64_t question) {
+  return question & ((std::uint64_t{1} << 48) - 1);
+}
 /// Broker -> gatekeeper: the client has closed its side; `ended`: nobody waits for the answer.
 struct ClientLeft {
   std::uint64_t id = 0;
@@ -149,25 +157,23 @@ struct TokenCheck {
   auth::TokenRulesRef rules;
   mqtt::TimeMs until_ms = 0;  // the client waits no longer
 };
-/// Broker -> gatekeeper: to be asked of an HTTP service, about a CONNECT or a topic.
+/// Broker -> gatekeeper: to be asked of the HTTP service about rights.
 struct ServiceQuestion {
   std::uint64_t id = 0;  // like auth::Login::id
   std::string body;
-  bool about_topic = false;
-  auth::TopicUse use{};     // of a topic
-  std::string user_name{};  // of a CONNECT
+  auth::TopicUse use;
 };
-/// Token checker or HTTP service -> broker.
+/// Token checker or gatekeeper -> broker: what a token or the HTTP service says about a login.
 struct Vouched {
   std::uint64_t token = 0;
-  auth::ConnectVerdict verdict;
-  bool ignored = false;  // the service has no opinion
+  auth::LoginAnswer answer;
 };
 /// HTTP service -> broker.
 struct RightsTold {
   std::uint64_t token = 0;
   auth::TopicUse use;
   auth::ServiceResult result = auth::ServiceResult::failed;
+  std::uint64_t lasts_ms = 0;  // the rest of `http_remember_s`
 };
 
 // -- with the monitor -----------------------------------------------------------------------------

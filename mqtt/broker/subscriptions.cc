@@ -164,8 +164,13 @@ ReasonCode Subscriptions::judge(Connection& from, const topic::Filter& parsed,
   if (subscription_id != 0 && !session.limits().subscription_ids_available) {
     return ReasonCode::subscription_identifiers_not_supported;
   }
-  if (!loop_.authority.may(from.access(), auth::Action::subscribe, session.client_id(),
-                           parsed.filter)) {
+  const auth::Decision right = loop_.rights.decide(from.access(), auth::Action::subscribe,
+                                                   session.client_id(), parsed.filter);
+  if (right == auth::Decision::unknown) {
+    from.close_without_rights();
+    return ReasonCode::unspecified_error;
+  }
+  if (right == auth::Decision::denied) {
     loop_.figures.refused(EventKind::sub_action_disallow, session.tenant(), from, parsed.filter);
     return ReasonCode::not_authorized;
   }

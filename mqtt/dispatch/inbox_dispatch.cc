@@ -26,7 +26,7 @@ void Dispatch::bar_members(SharedTarget& target, std::string_view tenant, std::s
     const auto* member = std::get_if<dist::InboxMember>(&(*target.group)[i]);
     if (member == nullptr || !member->inbox.user) continue;
     const dist::InboxReceiver& inbox = member->inbox;
-    if (!inbox_rights_->may_receive(tenant, *inbox.user, inbox.inbox, topic)) {
+    if (!inbox_rights_->may_take(tenant, *inbox.user, inbox.inbox, topic)) {
       target.barred.push_back(inbox.inbox);
     }
   }

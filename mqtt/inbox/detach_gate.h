@@ -31,6 +31,11 @@ class DetachGate {
   /// The connection is over. No Detach: its inbox does not know it.
   Next leave(std::uint64_t session, std::optional<Detach> detach);
   Next detached(std::uint64_t session);
+  /// The will of a connection that is over and held is not to be published.
+  void drop_will(std::uint64_t session) {
+    const auto found = leaving_.find(session);
+    if (found != leaving_.end()) found->second.detach.why = Detach::Why::clean;
+  }
 
   /// `owner` wants the session, or has taken it. `connected`: leave() is still to come.
   Next evict(std::uint64_t session, const Owner& owner, bool connected);

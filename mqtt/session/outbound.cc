@@ -42,7 +42,7 @@ bool Session::behind() const {
 }
 
 bool Session::has_room(QoS qos) const {
-  if (output_.size() > limits_->output_high_water_bytes) return false;
+  if (awaits_rights_ || output_.size() > limits_->output_high_water_bytes) return false;
   if (qos == QoS::at_most_once) return !slow_ || !behind();
   if (persistent_) return has_stored_room() && !persistent_->out.behind();
   return window_.open() < window_.size() && (!queue_ || queue_->messages.empty());
@@ -61,11 +61,17 @@ bool Session::is_beyond(const Backlog& backlog) const {
 
 Session::Outcome Session::deliver(WireForms& forms, const Delivery& delivery) {
   if (state_ != State::connected) return Outcome::dropped;
-  if (!may_receive(forms.publication().topic)) [[unlikely]] {
-    lose(kNotAuthorized, forms.publication());
-    return Outcome::dropped;
-  }
   const QoS qos = std::min(forms.publication().info.qos, delivery.granted);
+  if (restricted_) [[unlikely]] {
+    const auth::Decision right = right_to(forms.publication().topic);
+    if (right == auth::Decision::denied) {
+      lose(kNotAuthorized, forms.publication());
+      return Outcome::dropped;
+    }
+    if (right == auth::Decision::unknown || (queue_ && queue_->at_most_once > 0)) {
+      return enqueue(forms, delivery, qos);
+    }
+  }
   const std::size_t limit = limits_->output_max_bytes;
   if (qos == QoS::at_most_once) {
     const bool must_drop = (slow_ && behind()) || output_.size() > limit;
@@ -184,7 +190,7 @@ void Session::use_alias(codec::PublishHead& head, std::size_t payload) {
 Session::Outcome Session::enqueue(WireForms& forms, const Delivery& delivery, QoS qos) {
   mqtt::PublicationView& publication = forms.publication();
   const Limits& limits = *limits_;
-  SKALD_ASSERT(!persistent_);
+  SKALD_ASSERT(!persistent_ || qos == QoS::at_most_once);
   if (!queue_) queue_ = std::make_unique<Queue>();
   const bool limited =
       !delivery.owed && (slow_ || (delivery.group != nullptr && !delivery.on_its_way));
@@ -197,6 +203,7 @@ Session::Outcome Session::enqueue(WireForms& forms, const Delivery& delivery, Qo
     return Outcome::dropped;
   }
   const mqtt::PublicationRef& shared = publication.share();
+  if (qos == QoS::at_most_once) ++queue_->at_most_once;
   queue_->bytes += bytes;
   workspace_->queued_bytes += bytes;
   queue_->messages.push_back(
@@ -210,7 +217,9 @@ Session::Outcome Session::enqueue(WireForms& forms, const Delivery& delivery, Qo
   if (is_traced()) [[unlikely]] {
     tell_tracer({.what = trace::What::queued,
                  .message = publication,
-                 .reason = "the client has not taken or acknowledged earlier messages"});
+                 .reason = awaits_rights_
+                               ? "the HTTP service is asked about the client's rights"
+                               : "the client has not taken or acknowledged earlier messages"});
   }
   return Outcome::queued;
 }
@@ -223,12 +232,18 @@ void Session::pump(mqtt::TimeMs now_ms) {
     const std::size_t bytes = next.publication->size_bytes() + sizeof(Queued);
     const mqtt::PublicationInfo& info = next.publication->info();
     if (info.expiry_ms != 0 && info.expiry_ms <= now_ms) {
-      lose(kExpired, *next.publication);                   // [MQTT-3.3.2-5]
-    } else if (!may_receive(next.publication->topic())) {  // rights may have gone since
+      lose(kExpired, *next.publication);  // [MQTT-3.3.2-5]
+    } else if (const auth::Decision right = right_to(next.publication->topic());
+               right != auth::Decision::allowed) {  // rights may have gone since
+      if (right == auth::Decision::unknown) return;
       lose(kNotAuthorized, *next.publication);
+      if (next.group) {
+        workspace_->denied_shared.push_back({next.publication, next.group, next.redispatches + 1});
+      }
     } else {
-      const std::uint16_t packet_id = window_.take(next.qos);
-      if (packet_id == 0) return;
+      const bool has_id = next.qos != QoS::at_most_once;
+      const std::uint16_t packet_id = has_id ? window_.take(next.qos) : 0;
+      if (has_id && packet_id == 0) return;
       mqtt::PublicationView publication = mqtt::PublicationView::of(next.publication);
       workspace_->queue_forms.reset(publication, now_ms);
       const Delivery delivery{.granted = next.qos,
@@ -236,11 +251,12 @@ void Session::pump(mqtt::TimeMs now_ms) {
                               .subscription_ids = next.subscription_ids,
                               .group = next.group ? &next.group : nullptr};
       if (!send(workspace_->queue_forms, delivery, next.qos, packet_id)) {
-        window_.release(packet_id);
+        if (has_id) window_.release(packet_id);
       } else if (next.group && next.qos == QoS::at_least_once) {
         window_.keep(packet_id, {next.publication, next.group, next.redispatches});
       }
     }
+    if (next.qos == QoS::at_most_once) --queue_->at_most_once;
     queue_->bytes -= bytes;
     workspace_->queued_bytes -= bytes;
     queue_->messages.pop_front();

@@ -147,7 +147,8 @@ Session::Topics Session::topics_of(std::string_view in) const {
     codec::DecodeError error;
     if (!codec::decode_publish(found.frame, version_, publish, scratch, error)) return {};
     if (!publish.topic.empty()) return {true, {std::string(publish.topic)}};
-    const bool is_set = aliases_ && publish.topic_alias <= aliases_->in.size();
+    const bool is_set =
+        aliases_ && publish.topic_alias != 0 && publish.topic_alias <= aliases_->in.size();
     return {true, {is_set ? aliases_->in[publish.topic_alias - 1U] : std::string()}};
   }
   if (found.frame.type() != PacketType::subscribe) return {};

@@ -185,6 +185,8 @@ class Session {
   /// While set, Workspace::receive_rights is asked about each message, when it comes and again when
   /// it leaves the queue.
   void set_restricted(bool restricted) { restricted_ = restricted; }
+  /// Messages that have waited for a decision about rights go on with the next flush.
+  void rights_known() { awaits_rights_ = false; }
   /// While set, QoS 0 messages are dropped as long as the session is behind.
   void set_slow(bool slow) { slow_ = slow; }
   bool slow() const { return slow_; }
@@ -302,8 +304,10 @@ class Session {
   const std::string& client_id() const { return client_id_; }
   std::string_view tenant() const { return tenant_; }
   const mqtt::Publisher& publisher() const { return publisher_; }
+  /// False if a message of this topic would be dropped for lack of rights.
   bool may_receive(std::string_view topic) const {
-    return !restricted_ || workspace_->receive_rights->may_receive(*this, topic);
+    return !restricted_ ||
+           workspace_->receive_rights->decide_delivery(*this, topic) != auth::Decision::denied;
   }
   /// Somebody traces a client or a topic on this loop: tell_tracer() of what happens.
   bool is_traced() const { return workspace_->tracer != nullptr; }
@@ -375,6 +379,7 @@ class Session {
   struct Queue {
     std::deque<Queued> messages;
     std::size_t bytes = 0;
+    std::size_t at_most_once = 0;  // QoS 0 waits here only for a decision about rights
   };
   struct Aliases {
     std::vector<std::string> in;                          // [alias - 1], empty: unset
@@ -398,6 +403,12 @@ class Session {
   void on_pubcomp(std::uint16_t packet_id, mqtt::TimeMs now_ms);
   Step on_control(const codec::Frame& frame, mqtt::TimeMs now_ms);
   Step on_connect(codec::Connect connect);
+  auth::Decision right_to(std::string_view topic) {
+    if (!restricted_) return auth::Decision::allowed;
+    const auth::Decision decision = workspace_->receive_rights->decide_delivery(*this, topic);
+    awaits_rights_ |= decision == auth::Decision::unknown;
+    return decision;
+  }
   codec::ReasonCode judge_connect();
   codec::ReasonCode judge_will(const codec::Will& will) const;
   void tell_limits(codec::Connack& connack);
@@ -448,6 +459,7 @@ class Session {
   bool rate_held_ = false;  // its publishes were not taken for a while
   bool slow_ = false;
   bool restricted_ = false;
+  bool awaits_rights_ = false;  // a message waits, because its right is unknown
   bool bridge_ = false;
   bool has_special_share_ = false;  // see special_share; stays set
   bool clean_start_ : 1 = true;

@@ -94,7 +94,9 @@ Stored Session::send_stored(WireForms& forms, const Delivery& delivery, Seq seq)
     out.skip_to(seq + 1);
     return Stored::seen;
   }
-  if (!may_receive(forms.publication().topic)) {
+  if (const auth::Decision right = right_to(forms.publication().topic);
+      right != auth::Decision::allowed) {
+    if (right == auth::Decision::unknown) return Stored::no_room;  // it stays in the inbox
     lose(kNotAuthorized, forms.publication());
     finish_unsent(seq);
     return Stored::finished;
@@ -138,7 +140,7 @@ bool Session::has_stored_room() const {
 }
 
 std::optional<Fetch> Session::take_fetch(mqtt::TimeMs now_ms) {
-  if (state_ != State::connected || !persistent_) return std::nullopt;
+  if (state_ != State::connected || !persistent_ || awaits_rights_) return std::nullopt;
   StoredFlow& out = persistent_->out;
   const std::size_t room = limits_->output_high_water_bytes / 2;
   if (out.reading() || !out.behind() || output_.size() > room / 2 || !out.worth_reading(now_ms)) {

@@ -5,7 +5,9 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
+#include "mqtt/auth/decision.h"
 #include "mqtt/codec/decoder.h"
 #include "mqtt/codec/packets.h"
 #include "mqtt/publication.h"
@@ -62,7 +64,8 @@ class Session;
 class ReceiveRights {
  public:
   virtual ~ReceiveRights() = default;
-  virtual bool may_receive(const Session& session, std::string_view topic) = 0;
+  /// After `unknown`, Session::rights_known() is called when it is worth asking again.
+  virtual auth::Decision decide_delivery(const Session& session, std::string_view topic) = 0;
 };
 
 /// The workspace that all sessions of a loop share: limits, spare buffers, counters, and the place
@@ -80,6 +83,9 @@ struct Workspace {
   std::size_t aside_bytes = 0;        // of clients that are read on for their acks
   std::size_t queued_bytes = 0;       // in the queues of sessions that end with their connection
   std::size_t queued_bytes_max = SIZE_MAX;
+  /// Messages of groups that were queued for a member that may not have them. The broker's tick
+  /// gives them to other members.
+  std::vector<SharedMessage> denied_shared;
   WireForms queue_forms;  // for what leaves a session's queue
   std::string properties_scratch;
   std::string encode_scratch;

@@ -5,6 +5,7 @@
 
 #include "mqtt/auth/admission.h"
 #include "mqtt/auth/judge.h"
+#include "tests/auth/rights_of.h"
 
 namespace skald::auth {
 namespace {
@@ -127,8 +128,72 @@ BOOST_AUTO_TEST_CASE(users_of_certificates) {
   }
   // Without such listeners they are strangers again.
   const DirectoryRef later = directory_of({.accounts = {account("bob")}});
-  BOOST_TEST(later->is_stale(*directory->certified("other"), false));
-  BOOST_TEST(later->is_stale(*directory->certified("bob"), false));
+  BOOST_TEST(later->is_stale(*directory->identify({.credential = kByCertificate, .user = "other"}),
+                             false));
+  BOOST_TEST(
+      later->is_stale(*directory->identify({.credential = kByCertificate, .user = "bob"}), false));
+}
+
+/// Certificates, tokens and services get their identity by the same rules.
+BOOST_AUTO_TEST_CASE(claims_of_every_source) {
+  const RuleSet own{.publish = {{.filter = "bob/#"}}};
+  const auto with = [](std::vector<Account> accounts) {
+    return directory_of(
+        {.accounts = std::move(accounts),
+         .certified_users = true,
+         .tokens = std::make_shared<const TokenRules>(KeySet(), TokenRules::Options{}),
+         .login_service = true});
+  };
+  const DirectoryRef users = with({account("bob", "x", "home", own)});
+  const DirectoryRef without_bob = with({});
+  const DirectoryRef with_eve = with({account("eve", "x", "home", own)});
+  struct Case {
+    std::optional<std::string> tenant;
+    std::string user;
+    std::string is;  // empty: refused
+  };
+  const Case cases[] = {{{}, "bob", "home bob"},
+                        {"home", "bob", "home bob"},
+                        {"other", "bob", "other bob"},
+                        {{}, "eve", "default eve"},
+                        {{}, "spiffe://example.org/a", "default spiffe://example.org/a"},
+                        {"", "bob", ""},
+                        {"a b", "bob", ""},
+                        {{}, "$bridge", ""},
+                        {"home", "$unrestricted", ""},
+                        {{}, std::string("a\0b", 3), ""}};
+  for (const Voucher voucher : {kByCertificate, kByToken, kByService}) {
+    const auto identify = [&](std::optional<std::string> tenant, const std::string& user) {
+      return users->identify({.credential = voucher, .tenant = std::move(tenant), .user = user});
+    };
+    for (const Case& one : cases) {
+      const IdentityRef got = identify(one.tenant, one.user);
+      BOOST_TEST((got ? got->tenant + " " + got->user : "") == one.is, voucher << one.user);
+    }
+    const IdentityRef bob = identify({}, "bob");
+    BOOST_TEST((*users->rules_of(*bob).at(0) == own));
+    BOOST_TEST(identify({}, "home/bob")->tenant ==
+               (voucher == kByCertificate ? "home" : "default"));
+    // Without his account he is not a user of "home" that may do everything.
+    BOOST_TEST(without_bob->is_stale(*bob, false));
+    BOOST_TEST(without_bob->rules_of(*bob).empty());
+    BOOST_TEST(with_eve->is_stale(*identify({}, "eve"), false));
+  }
+  BOOST_TEST(without_bob->rules_of(*users->by_login("bob")->identity).empty());
+}
+
+BOOST_AUTO_TEST_CASE(rules_of_another_tenants_user_are_not_borrowed) {
+  AccessList list;
+  for (const char* name : {"bob", "work/kim"}) {
+    list.users.emplace(name, AccessList::User{.origin = "acl", .rules = {.publish = {{"#"}}}});
+  }
+  const DirectoryRef users = directory_of(
+      {.accounts = {account("bob", "x", "home")}, .access_list = list, .login_service = true});
+  for (const char* name : {"bob", "work/kim"}) {
+    const IdentityRef other =
+        users->identify({.credential = kByService, .tenant = "default", .user = name});
+    BOOST_TEST(users->rules_of(*other).size() == 1U, name);  // only the `pattern` lines
+  }
 }
 
 BOOST_AUTO_TEST_CASE(names_and_passwords) {
@@ -183,7 +248,7 @@ BOOST_AUTO_TEST_CASE(names_that_cannot_be) {
   BOOST_TEST(!make_identity("/bob", "", hash).ok());
   BOOST_TEST(!make_identity("$bridge", "", hash).ok());  // only bridges of the node
   BOOST_TEST(!make_identity("acme/$bridge", "", hash).ok());
-  BOOST_TEST(vouched_identity({.tenant = "acme", .user = "$bridge"}) == nullptr);
+  BOOST_TEST(!make_identity("$unrestricted", "", hash).ok());
   const auto twice = Directory::make({.accounts = {account("bob"), account("bob")}});
   BOOST_REQUIRE(!twice.ok());
   const auto same =
@@ -214,9 +279,9 @@ BOOST_AUTO_TEST_CASE(whose_rules_count) {
   Judge judge;
   const auto may = [&judge](const Identity& who, std::string_view topic) {
     Access access{.identity = std::make_shared<const Identity>(who), .rights = nullptr};
-    const bool once = judge.may(access, Action::publish, "c1", topic);
-    BOOST_TEST(judge.may(access, Action::publish, "c1", topic) == once);  // from the cache
-    BOOST_TEST(judge.may(who, Action::publish, "c1", topic) == once);     // not connected
+    const bool once = allows(judge, access, Action::publish, "c1", topic);
+    BOOST_TEST(allows(judge, access, Action::publish, "c1", topic) == once);   // from the cache
+    BOOST_TEST(judge.files_allow(who, Action::publish, "c1", topic) == once);  // not connected
     return once;
   };
   const Identity bob{.tenant = "default", .user = "bob"};
@@ -253,20 +318,20 @@ BOOST_AUTO_TEST_CASE(new_rules_hold_at_once_and_rights_are_shared) {
   Access one{bob, nullptr};
   Access two{bob, nullptr};
   for (int i = 0; i < 100; ++i) {
-    BOOST_TEST(judge.may(one, Action::publish, "c1", "a"));
-    BOOST_TEST(judge.may(two, Action::publish, "c2", "a"));
+    BOOST_TEST(allows(judge, one, Action::publish, "c1", "a"));
+    BOOST_TEST(allows(judge, two, Action::publish, "c2", "a"));
   }
   BOOST_TEST(judge.counters().compiled == 1U);
   BOOST_TEST(judge.counters().judged == 1U);
   judge.set_directory(with("b", 2));
-  BOOST_TEST(!judge.may(one, Action::publish, "c1", "a"));
-  BOOST_TEST(judge.may(two, Action::publish, "c2", "b"));
+  BOOST_TEST(!allows(judge, one, Action::publish, "c1", "a"));
+  BOOST_TEST(allows(judge, two, Action::publish, "c2", "b"));
   judge.set_directory(with("dev/%c", 3));
-  BOOST_TEST(judge.may(one, Action::publish, "c1", "dev/c1"));
-  BOOST_TEST(!judge.may(two, Action::publish, "c2", "dev/c1"));
-  BOOST_TEST(judge.may(two, Action::publish, "c2", "dev/c2"));
+  BOOST_TEST(allows(judge, one, Action::publish, "c1", "dev/c1"));
+  BOOST_TEST(!allows(judge, two, Action::publish, "c2", "dev/c1"));
+  BOOST_TEST(allows(judge, two, Action::publish, "c2", "dev/c2"));
   const std::string deep = "dev/" + std::string(Judge::kMaxCachedTopic, 'x');
-  BOOST_TEST(!judge.may(two, Action::publish, "c2", deep));
+  BOOST_TEST(!allows(judge, two, Action::publish, "c2", deep));
 }
 
 BOOST_AUTO_TEST_CASE(unknown_names_cost_what_known_ones_do) {
@@ -311,7 +376,7 @@ BOOST_AUTO_TEST_CASE(acl_lines_find_their_user_in_either_spelling) {
   judge.set_directory(directory);
   const auto may = [&](const char* login, const char* topic) {
     Access access{directory->by_login(login)->identity, nullptr};
-    return judge.may(access, Action::publish, "c1", topic);
+    return allows(judge, access, Action::publish, "c1", topic);
   };
   BOOST_TEST(!may("bob", "a"));
   BOOST_TEST(!may("bob", "b"));
@@ -332,8 +397,8 @@ BOOST_AUTO_TEST_CASE(a_client_with_a_wildcard_does_not_share_its_users_rights) {
   for (const bool again : {false, true}) {
     Access plain{bob, nullptr};
     Access wild{bob, nullptr};
-    BOOST_TEST(judge.may(plain, Action::publish, "c1", "all"));
-    BOOST_TEST(!judge.may(wild, Action::publish, "c+", "all"));
+    BOOST_TEST(allows(judge, plain, Action::publish, "c1", "all"));
+    BOOST_TEST(!allows(judge, wild, Action::publish, "c+", "all"));
     BOOST_TEST(judge.counters().compiled == (again ? 3U : 2U));
   }
 }

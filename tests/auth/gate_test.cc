@@ -195,6 +195,77 @@ BOOST_AUTO_TEST_CASE(an_old_password_keeps_nobody_out) {
   BOOST_TEST(scene.is(kim, LoginResult::yes));
 }
 
+/// All behind one address, on a node that has just started. A client that is kept out is tried
+/// again each second; a refused one comes again after five. Returns the seconds until all are in.
+int seconds_until_all_are_in(int good, int bad, int seconds_ahead) {
+  Scene scene;
+  struct Device {
+    std::string name;
+    bool is_good = false;
+    std::uint64_t due = 0;
+    std::uint64_t id = 0;
+  };
+  std::vector<Device> devices;  // those with wrong logins always come first
+  for (int i = 0; i < bad; ++i) devices.push_back({"t/" + std::to_string(i) + "/nobody"});
+  const std::uint64_t began = scene.now + seconds_ahead * 1000ULL;
+  for (int i = 0; i < good; ++i) devices.push_back({"t/" + std::to_string(i), true, began});
+  for (int left = good; left > 0 && scene.now < began + 600'000;) {
+    for (Device& device : devices) {
+      if (device.id == 0 && device.due <= scene.now) {
+        device.id = scene.take(device.name, device.is_good ? "right" : "wrong");
+      }
+      if (!scene.told.contains(device.id)) continue;
+      const LoginResult result = scene.told[std::exchange(device.id, 0)];
+      left -= result == LoginResult::yes ? 1 : 0;
+      device.due = result == LoginResult::yes
+                       ? ~std::uint64_t{0}
+                       : scene.now + (result == LoginResult::no ? 5000 : 1000);
+    }
+    if (scene.compare().empty()) scene.now += 100;
+  }
+  return static_cast<int>((scene.now - began) / 1000);
+}
+
+BOOST_AUTO_TEST_CASE(devices_that_repeat_one_wrong_login_cost_others_no_turn) {
+  BOOST_TEST(seconds_until_all_are_in(150, 40, 0) < 30);
+  BOOST_TEST(seconds_until_all_are_in(150, 40, 60) < 6);  // 30 ms for each
+}
+
+BOOST_AUTO_TEST_CASE(a_guesser_that_repeats_its_guesses_is_stopped) {
+  Scene scene;
+  for (int i = 0; i < 1000; ++i) {
+    for (int again = 0; again < 2; ++again) {
+      scene.take("t/" + std::to_string(i), "guess");
+      scene.compare();
+    }
+  }
+  BOOST_TEST(scene.comparisons <= 10 * 10 + 1);
+}
+
+BOOST_AUTO_TEST_CASE(logins_by_a_service_have_the_same_limits) {
+  Gate::Options options = kOptions;
+  options.questions_max = 4;
+  Scene scene(options);
+  for (int i = 0; i < 300; ++i) {
+    const std::string name = "default/" + std::to_string(i);
+    scene.gate.take({.id = ++scene.last, .name = name, .address = "192.0.2.1", .question = name},
+                    scene.now);
+  }
+  BOOST_TEST(scene.compare() == "");  // none of them is for a hasher
+  int asked = 0;
+  for (bool more = true; more;) {
+    std::vector<Login> open;
+    while (std::optional<Login> login = scene.gate.next_question(scene.now)) open.push_back(*login);
+    BOOST_TEST(open.size() <= 4U);
+    for (const Login& login : open) scene.gate.told(login, ServiceResult::deny, scene.now);
+    asked += static_cast<int>(open.size());
+    more = !open.empty();
+  }
+  BOOST_TEST(asked == 12);
+  scene.learn();
+  BOOST_TEST(scene.is(scene.last, LoginResult::limited));
+}
+
 BOOST_AUTO_TEST_CASE(guesses_are_stopped_and_learn_nothing) {
   Scene scene;
   const std::uint64_t bob = scene.take("t/bob");

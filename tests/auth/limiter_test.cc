@@ -76,6 +76,25 @@ BOOST_AUTO_TEST_CASE(a_success_elsewhere_changes_nothing_for_strangers) {
   BOOST_TEST(limiter.blocked("t/nobody", "203.0.113.1", 1));
 }
 
+BOOST_AUTO_TEST_CASE(an_address_with_many_users_may_have_more_failures) {
+  FailureLimiter limiter({.by_user = 0, .by_address = 2});
+  for (int i = 0; i < 100; ++i) limiter.succeeded("t/" + std::to_string(i % 20), "192.0.2.1", 1);
+  for (int i = 0; i < 11; ++i) limiter.failed("t/eve", "192.0.2.1", 1);
+  BOOST_TEST(!limiter.blocked("t/kim", "192.0.2.1", 1));
+  limiter.failed("t/eve", "192.0.2.1", 1);
+  BOOST_TEST(limiter.blocked("t/kim", "192.0.2.1", 1));
+}
+
+BOOST_AUTO_TEST_CASE(wrong_logins_by_scram_count_once_for_an_address) {
+  FailureLimiter limiter({.by_user = 5, .by_address = 2});
+  for (int i = 0; i < 5; ++i) limiter.failed("t/bob", "192.0.2.1", 1, FailureLimiter::kHidden);
+  BOOST_TEST(limiter.blocked("t/bob", "192.0.2.1", 1));
+  BOOST_TEST(!limiter.blocked("t/kim", "192.0.2.1", 1));
+  limiter.set_limits(0, 2);  // then nothing else limits guesses
+  limiter.failed("t/bob", "192.0.2.1", 1, FailureLimiter::kHidden);
+  BOOST_TEST(limiter.blocked("t/kim", "192.0.2.1", 1));
+}
+
 BOOST_AUTO_TEST_CASE(addresses_of_one_network) {
   FailureLimiter limiter({.by_user = 0, .by_address = 2});
   limiter.failed("a", "2001:db8:0:1::1", 1);

@@ -101,6 +101,38 @@ BOOST_AUTO_TEST_CASE(damaged_steps) {
   }
 }
 
+BOOST_AUTO_TEST_CASE(salts_do_not_tell_which_users_exist) {
+  const auto directory = [](int count, std::uint64_t seed) {
+    std::vector<Account> accounts;
+    for (int i = 0; i < count; ++i) {
+      const std::string name = "u" + std::to_string(i);
+      const PasswordHash hash =
+          *PasswordHash::scram("x", std::string(40, 's') + name.back(), 1 + i);
+      accounts.push_back({name, name, *make_identity(name, i == 0 ? "home" : "", hash), hash, {}});
+    }
+    return *Directory::make({.accounts = std::move(accounts), .seed = seed});
+  };
+  const DirectoryRef here = directory(20, 1);
+  const DirectoryRef other_node = directory(20, 2);
+  const DirectoryRef one_more = directory(21, 1);
+  int changed = 0;
+  for (int i = 0; i < 200; ++i) {
+    const std::string name = i < 20 ? "u" + std::to_string(i) : "nobody" + std::to_string(i);
+    const auto salt = [](const DirectoryRef& users, const std::string& login) {
+      return users->scram_keyring().find(login).keys.salt;
+    };
+    BOOST_TEST(salt(here, name).size() == 41U);
+    BOOST_TEST(salt(here, name) == salt(other_node, name));
+    BOOST_TEST(salt(here, name) == salt(here, "default/" + name));
+    BOOST_TEST(salt(here, name) != salt(here, "home/" + name));
+    changed += salt(here, name) != salt(one_more, name) ? 1 : 0;
+  }
+  BOOST_TEST(changed < 60);
+  BOOST_TEST(here->scram_keyring().find("u0").account != nullptr);
+  BOOST_TEST(here->scram_keyring().find("default/u0").account == nullptr);
+  BOOST_TEST(here->scram_keyring().find("default/u1").account != nullptr);
+}
+
 /// The same keys serve CONNECT with a password.
 BOOST_AUTO_TEST_CASE(keys_as_a_password_hash) {
   const auto made = PasswordHash::scram("pencil", "0123456789abcdef", 4096);

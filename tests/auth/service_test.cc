@@ -5,12 +5,17 @@
 #include "mqtt/auth/answer_memory.h"
 #include "mqtt/auth/directory.h"
 #include "mqtt/auth/judge.h"
+#include "tests/auth/rights_of.h"
 
 namespace skald::auth {
 namespace {
 
 constexpr std::uint64_t kNow = 1'700'000'000'000;
 const Origin kRemote{.address = "192.0.2.1", .loopback = false};
+
+ConnectVerdict verdict_on(const LoginAnswer& answer) {
+  return (*Directory::make({.login_service = true}))->verdict_on(answer);
+}
 
 BOOST_AUTO_TEST_CASE(questions_have_the_names_of_emqx) {
   codec::Connect connect;
@@ -24,8 +29,8 @@ BOOST_AUTO_TEST_CASE(questions_have_the_names_of_emqx) {
              R"("proto_name":"MQTT"})");
   const Identity bob{.tenant = "default", .user = "bob"};
   BOOST_TEST(rights_question(bob, "d", "192.0.2.1", {Action::subscribe, "a/#"}) ==
-             R"({"clientid":"d","username":"bob","peerhost":"192.0.2.1","proto_name":"MQTT",)"
-             R"("action":"subscribe","topic":"a/#"})");
+             R"({"clientid":"d","username":"bob","tenant":"default","peerhost":"192.0.2.1",)"
+             R"("proto_name":"MQTT","action":"subscribe","topic":"a/#"})");
 }
 
 BOOST_AUTO_TEST_CASE(answers_about_logins) {
@@ -50,25 +55,35 @@ BOOST_AUTO_TEST_CASE(answers_about_logins) {
       {429, "", ServiceResult::failed},
       {500, R"({"result": "allow"})", ServiceResult::failed},
       {0, R"({"result": "allow"})", ServiceResult::failed},
-      {200, R"({"result": "allow", "acl": 7})", ServiceResult::failed},
-      {200, R"({"result": "allow", "client_attrs": {"tenant": "a b"}})", ServiceResult::failed},
+      // A claim that is null is absent; one that is present and invalid refuses.
+      {200, R"({"result": "allow", "acl": null, "expire_at": null, "client_attrs": null})",
+       ServiceResult::allow},
+      {200, R"({"result": "allow", "acl": 7})", ServiceResult::deny},
+      {200, R"({"result": "allow", "client_attrs": "home"})", ServiceResult::deny},
+      {200, R"({"result": "allow", "client_attrs": {"tenant": "a b"}})", ServiceResult::deny},
+      {200, R"({"result": "allow", "client_attrs": {"tenant": 42}})", ServiceResult::deny},
+      {200, R"({"result": "allow", "client_attrs": {"tenant": ""}})", ServiceResult::deny},
       {200, R"({"result": "allow", "expire_at": 1700000000})", ServiceResult::deny},
       {200, R"({"result": "allow", "expire_at": "never"})", ServiceResult::deny},
   };
   for (const Case& one : cases) {
     BOOST_TEST_CONTEXT(one.status << " " << one.body) {
       const LoginAnswer answer = read_login_answer(one.status, one.body, "bob", kNow);
-      BOOST_TEST((answer.result == one.result));
-      BOOST_TEST((answer.identity != nullptr) == (one.result == ServiceResult::allow));
+      BOOST_TEST((answer.result == ServiceResult::ignore) == (one.result == ServiceResult::ignore));
+      if (answer.result == ServiceResult::ignore) continue;
+      const ConnectVerdict verdict = verdict_on(answer);
+      BOOST_TEST((verdict.identity != nullptr) == (one.result == ServiceResult::allow));
+      BOOST_TEST((verdict.reason == codec::ReasonCode::server_unavailable) ==
+                 (one.result == ServiceResult::failed));
     }
   }
 }
 
 BOOST_AUTO_TEST_CASE(what_an_answer_gives) {
-  const LoginAnswer answer = read_login_answer(
+  const ConnectVerdict answer = verdict_on(read_login_answer(
       200, R"({"result": "allow", "is_superuser": false, "client_attrs": {"tenant": "home"},
                "expire_at": 1700000060, "acl": {"pub": ["up"]}})",
-      "other/bob", kNow);
+      "other/bob", kNow));
   BOOST_REQUIRE(answer.identity != nullptr);
   BOOST_TEST(answer.identity->tenant == "home");
   BOOST_TEST(answer.identity->user == "other/bob");  // a name chooses no tenant
@@ -77,12 +92,12 @@ BOOST_AUTO_TEST_CASE(what_an_answer_gives) {
     Judge judge;
     judge.set_directory(*Directory::make({.login_service = true, .version = 1}));
     Access access{.identity = identity, .rights = {}};
-    return judge.may(access, Action::publish, "c", topic);
+    return allows(judge, access, Action::publish, "c", topic);
   };
   BOOST_TEST(may(answer.identity, "up"));
   BOOST_TEST(!may(answer.identity, "down"));
-  const LoginAnswer root = read_login_answer(
-      200, R"({"result": "allow", "is_superuser": true, "acl": {"pub": ["up"]}})", "root", kNow);
+  const ConnectVerdict root = verdict_on(read_login_answer(
+      200, R"({"result": "allow", "is_superuser": true, "acl": {"pub": ["up"]}})", "root", kNow));
   BOOST_TEST(may(root.identity, "down"));
 }
 
@@ -110,22 +125,6 @@ BOOST_AUTO_TEST_CASE(remembered_answers_are_bounded) {
   }
   BOOST_TEST(there >= fit / 2);
   BOOST_TEST(there <= fit);
-}
-
-BOOST_AUTO_TEST_CASE(told_rights) {
-  ToldRights told;
-  const TopicUse a{Action::publish, "a"};
-  BOOST_TEST(!told.is_known(a, 0));
-  told.add(a, ServiceResult::allow, 100);
-  BOOST_TEST(told.is_known(a, 99));
-  BOOST_TEST(!told.is_known(a, 100));
-  BOOST_TEST((told.of(Action::publish, "a") == ServiceResult::allow));
-  BOOST_TEST((told.of(Action::subscribe, "a") == ServiceResult::failed));
-  for (std::size_t i = 0; i < ToldRights::kMax; ++i) {
-    told.add({Action::publish, std::to_string(i)}, ServiceResult::deny, 100);
-  }
-  BOOST_TEST(!told.is_known(a, 0));
-  BOOST_TEST(told.is_known({Action::publish, "0"}, 0));
 }
 
 }  // namespace

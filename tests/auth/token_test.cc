@@ -8,6 +8,8 @@
 #include "mqtt/auth/directory.h"
 #include "mqtt/auth/json.h"
 #include "mqtt/auth/judge.h"
+#include "mqtt/auth/jwks_cache.h"
+#include "tests/auth/rights_of.h"
 
 namespace skald::auth {
 namespace {
@@ -34,6 +36,16 @@ struct Pair {
     BOOST_REQUIRE_EQUAL(r_jwk_generate_key_pair(one, two, type, bits, id), RHN_OK);
   }
   std::string published() const { return text(r_jwk_export_to_json_str(open.get(), 0)); }
+  std::string pem() const {
+    std::string out(4096, '\0');
+    std::size_t size = out.size();
+    BOOST_REQUIRE_EQUAL(
+        r_jwk_export_to_pem_der(open.get(), R_FORMAT_PEM,
+                                reinterpret_cast<unsigned char*>(out.data()), &size, 0),
+        RHN_OK);
+    out.resize(size);
+    return out;
+  }
 
   Json closed;
   Json open;
@@ -66,13 +78,18 @@ std::string sign(const std::string& claims) {
 }
 
 TokenRulesRef rules(const std::string& keys, TokenRules::Options options = {}) {
-  const auto made = TokenRules::make(keys, std::move(options));
+  Result<KeySet> made = KeySet::of_file(keys);
   BOOST_REQUIRE_MESSAGE(made.ok(), (made.ok() ? "" : made.error().message));
-  return *made;
+  return std::make_shared<const TokenRules>(std::move(*made), std::move(options));
+}
+
+ConnectVerdict verdict_on(const TokenRulesRef& rules, const std::string& token) {
+  return (*Directory::make({.tokens = rules}))
+      ->verdict_on(JwksCache().check(*rules, token, 0, kNow));
 }
 
 std::string why(const TokenRulesRef& rules, const std::string& token) {
-  const ConnectVerdict verdict = rules->check(token, kNow);
+  const ConnectVerdict verdict = verdict_on(rules, token);
   BOOST_TEST((verdict.identity == nullptr) == (*verdict.why != '\0'));
   return verdict.why;
 }
@@ -113,16 +130,7 @@ BOOST_AUTO_TEST_CASE(unsigned_and_confused_tokens) {
   BOOST_TEST(why(by_secret, sign(claims, R_JWA_ALG_NONE, nullptr)) ==
              "the token is damaged or not signed");
   // The public key, which everybody has, as a secret.
-  const std::string pem = [&rsa] {
-    std::string out(4096, '\0');
-    std::size_t size = out.size();
-    BOOST_REQUIRE_EQUAL(
-        r_jwk_export_to_pem_der(rsa.open.get(), R_FORMAT_PEM,
-                                reinterpret_cast<unsigned char*>(out.data()), &size, 0),
-        RHN_OK);
-    out.resize(size);
-    return out;
-  }();
+  const std::string pem = rsa.pem();
   const TokenRulesRef by_rsa = rules(pem);
   BOOST_TEST(why(by_rsa, sign(claims, R_JWA_ALG_RS256, rsa.closed.get())) == "");
   BOOST_TEST(why(by_rsa, sign(claims, R_JWA_ALG_HS256, secret_key(pem).get())) ==
@@ -164,7 +172,63 @@ BOOST_AUTO_TEST_CASE(ids_and_extensions) {
              "the token has extensions that are not known");
 }
 
+BOOST_AUTO_TEST_CASE(keys_without_an_id_serve_tokens_that_have_one) {
+  const Pair rsa(R_KEY_TYPE_RSA, 2048);
+  const Pair curve(R_KEY_TYPE_EC, 256);
+  const TokenRulesRef both = rules("# two keys\n" + rsa.pem() + curve.pem());
+  const std::string claims = R"({"sub": "bob"})";
+  BOOST_TEST(why(both, sign(claims, R_JWA_ALG_RS256, rsa.closed.get(), "2026-a")) == "");
+  BOOST_TEST(why(both, sign(claims, R_JWA_ALG_ES256, curve.closed.get(), "2026-b")) == "");
+  BOOST_TEST(why(rules(kSecret), sign(claims, R_JWA_ALG_HS256, secret_key(kSecret).get(), "x")) ==
+             "");
+}
+
+BOOST_AUTO_TEST_CASE(keys_from_an_address) {
+  const Pair one(R_KEY_TYPE_EC, 256, "one");
+  const Pair two(R_KEY_TYPE_EC, 256, "two");
+  const TokenRules no_file(KeySet(), {});
+  JwksCache cache;
+  std::uint64_t now = 1000;
+  const auto check = [&](const Pair& pair, const char* id) {
+    const std::string token = sign(R"({"sub": "bob"})", R_JWA_ALG_ES256, pair.closed.get(), id);
+    return cache.check(no_file, token, now, kNow).result;
+  };
+  const auto serve = [&](long status, const std::string& keys) {
+    BOOST_REQUIRE(cache.take_fetch(now));
+    BOOST_TEST(!cache.take_fetch(now));  // one at a time
+    return cache.fetched(status, R"({"keys": [)" + keys + "]}", now).ok();
+  };
+  cache.set_url("https://issuer.example/keys");
+  BOOST_TEST((check(one, "one") == ServiceResult::failed));  // not denied: the key may come
+  BOOST_TEST(serve(200, one.published()));
+  BOOST_TEST((check(one, "one") == ServiceResult::allow));
+  BOOST_TEST((check(two, "one") == ServiceResult::deny));
+  BOOST_TEST(!cache.take_fetch(now));
+  // The issuer has a new key.
+  BOOST_TEST((check(two, "two") == ServiceResult::failed));
+  BOOST_TEST(serve(200, one.published() + "," + two.published()));
+  BOOST_TEST((check(two, "two") == ServiceResult::allow));
+  // Made-up ids cause one fetch in a pause.
+  BOOST_TEST((check(two, "three") == ServiceResult::deny));
+  BOOST_TEST(!cache.take_fetch(now + JwksCache::kPauseMs));
+  // A failure keeps the keys; the next set replaces them, and its secrets do not count.
+  now += JwksCache::kRefreshMs;
+  BOOST_TEST(!serve(503, ""));
+  BOOST_TEST((check(one, "one") == ServiceResult::allow));
+  BOOST_TEST((check(two, "three") == ServiceResult::failed));
+  BOOST_TEST(!cache.take_fetch(now));
+  now += JwksCache::kPauseMs;
+  const std::string secret = text(r_jwk_export_to_json_str(secret_key(kSecret).get(), 0));
+  BOOST_TEST(serve(200, secret + R"(, {"kty": "unknown"}, )" + two.published()));
+  BOOST_TEST(cache.size() == 1U);
+  BOOST_TEST((check(one, "one") != ServiceResult::allow));
+  BOOST_TEST((check(two, "two") == ServiceResult::allow));
+  cache.set_url("https://other.example/keys");
+  BOOST_TEST((check(two, "two") == ServiceResult::failed));
+}
+
 BOOST_AUTO_TEST_CASE(claims_decide) {
+  const std::string kBadName = "the tenant or user of the login is not a valid name";
   const TokenRulesRef any = rules(kSecret);
   const TokenRulesRef strict = rules(kSecret, {.issuer = "us", .audience = "mqtt"});
   struct Case {
@@ -175,14 +239,21 @@ BOOST_AUTO_TEST_CASE(claims_decide) {
   const Case cases[] = {
       {any, R"({"sub": "bob", "exp": 1700000001})", ""},
       {any, R"({"sub": "bob", "exp": 1700000000})", "the token has expired"},
-      {any, R"({"sub": "bob", "exp": "soon"})", "the token's times are damaged"},
-      {any, R"({"sub": "bob", "exp": -1})", "the token's times are damaged"},
+      {any, R"({"sub": "bob", "exp": "soon"})", "the end of the login is not a time"},
+      {any, R"({"sub": "bob", "exp": -1})", "the end of the login is not a time"},
       {any, R"({"sub": "bob", "nbf": 1700000030})", ""},
       {any, R"({"sub": "bob", "nbf": 1700000090})", "the token is not valid yet"},
       {any, R"({"tenant": "home"})", "the token names no user"},
       {any, R"({"sub": 7})", "the token names no user"},
-      {any, R"({"sub": "bob", "tenant": "a/b"})", "the token's tenant or user is not a valid name"},
-      {any, R"({"sub": "bob", "acl": 7})", "the token's permissions (acl) cannot be read"},
+      {any, R"({"sub": "bob", "tenant": "a/b"})", kBadName},
+      {any, R"({"sub": "bob", "tenant": 42})", kBadName},
+      {any, R"({"sub": "bob", "tenant": ["home"]})", kBadName},
+      {any, R"({"sub": "bob", "tenant": ""})", kBadName},
+      {any, R"({"sub": "bob", "tenant": false})", kBadName},
+      {any, R"({"sub": "bob", "tenant": null, "acl": null, "exp": null, "nbf": null})", ""},
+      {any, R"({"sub": "bob", "nbf": 0})", ""},
+      {any, R"({"sub": "bob", "nbf": "now"})", "the beginning of the token is not a time"},
+      {any, R"({"sub": "bob", "acl": 7})", "the permissions of the login (acl) cannot be read"},
       {any, "[]", "the token holds no claims"},
       {any, "text", "the token holds no claims"},
       {strict, R"({"sub": "bob", "aud": "mqtt"})", "the token is of another issuer"},
@@ -194,7 +265,7 @@ BOOST_AUTO_TEST_CASE(claims_decide) {
     BOOST_TEST_CONTEXT(one.claims) { BOOST_TEST(why(one.rules, sign(one.claims)) == one.why); }
   }
   const ConnectVerdict bob =
-      any->check(sign(R"({"sub": "team/bob", "tenant": "home", "exp": 1700000005.5})"), kNow);
+      verdict_on(any, sign(R"({"sub": "team/bob", "tenant": "home", "exp": 1700000005.5})"));
   BOOST_REQUIRE(bob.identity != nullptr);
   BOOST_TEST(bob.identity->tenant == "home");
   BOOST_TEST(bob.identity->user == "team/bob");
@@ -214,10 +285,12 @@ BOOST_AUTO_TEST_CASE(keys_that_are_refused) {
       {closed, "holds a private key: give Skald the public one only"},
       {R"({"keys": []})", "holds no key for HS, RS or ES algorithms"},
       {"-----BEGIN PUBLIC KEY-----\nAAAA\n-----END PUBLIC KEY-----\n",
-       "holds no public key in PEM format that can be read"},
+       "holds a block in PEM format that is no public key and no certificate"},
+      {R"({"keys": [)" + pair.published() + ",]}", "is not a JWK or a JWK set in valid JSON"},
+      {"[" + pair.published() + "]", "is not a JWK or a JWK set in valid JSON"},
   };
   for (const Case& one : cases) {
-    const auto made = TokenRules::make(one.keys, {});
+    const auto made = KeySet::of_file(one.keys);
     BOOST_REQUIRE(!made.ok());
     BOOST_TEST(made.error().message == one.error);
   }
@@ -232,7 +305,7 @@ BOOST_AUTO_TEST_CASE(tokens_in_a_directory) {
   BOOST_TEST((examine(directory, connect, here).outcome == Admission::Outcome::refuse));
   connect.password = sign(R"({"sub": "bob"})");
   BOOST_TEST((examine(directory, connect, here).outcome == Admission::Outcome::check_token));
-  const IdentityRef bob = directory.tokens()->check(*connect.password, kNow).identity;
+  const IdentityRef bob = verdict_on(directory.tokens(), *connect.password).identity;
   BOOST_TEST(!directory.is_stale(*bob, false));
   BOOST_TEST((*Directory::make({}))->is_stale(*bob, true));
   BOOST_TEST(directory.knows("default", "bob"));
@@ -244,9 +317,9 @@ bool may(const std::string& acl, Action action, std::string_view topic,
   judge.set_directory(
       *Directory::make({.access_list = std::move(list), .tokens = rules(kSecret), .version = 1}));
   const std::string claims = R"({"sub": "bob", "acl": )" + acl + "}";
-  Access access{.identity = rules(kSecret)->check(sign(claims), kNow).identity, .rights = {}};
+  Access access{.identity = verdict_on(rules(kSecret), sign(claims)).identity, .rights = {}};
   BOOST_REQUIRE(access.identity != nullptr);
-  return judge.may(access, action, "dev1", topic);
+  return allows(judge, access, action, "dev1", topic);
 }
 
 BOOST_AUTO_TEST_CASE(permissions_as_lists) {
@@ -261,6 +334,28 @@ BOOST_AUTO_TEST_CASE(permissions_as_lists) {
   BOOST_TEST(!may(acl, Action::subscribe, "down/#"));
   BOOST_TEST(may(acl, Action::publish, "both"));
   BOOST_TEST(may(acl, Action::subscribe, "both"));
+}
+
+BOOST_AUTO_TEST_CASE(literal_permissions) {
+  const std::string room = R"([{"permission": "allow", "action": "all", "topic": "eq room/#"}])";
+  BOOST_TEST(!may(room, Action::publish, "room/door"));
+  BOOST_TEST(may(room, Action::subscribe, "room/#"));
+  BOOST_TEST(!may(room, Action::subscribe, "room/door"));
+  BOOST_TEST(may(room, Action::receive, "room/door"));
+  const std::string not_all = R"([{"permission": "deny", "action": "all", "topic": "eq #"},
+                                  {"permission": "allow", "action": "all", "topic": "#"}])";
+  BOOST_TEST(!may(not_all, Action::subscribe, "#"));
+  BOOST_TEST(may(not_all, Action::subscribe, "room/#"));
+  BOOST_TEST(may(not_all, Action::receive, "room/door"));
+  BOOST_TEST(may(not_all, Action::publish, "room/door"));
+  const std::string names =
+      R"({"pub": ["a/%c", "b/%u", "eq c/${clientid}", "eq d/%c"], "sub": null})";
+  for (const char* topic : {"a/%c", "b/%u", "c/${clientid}", "d/%c"}) {
+    BOOST_TEST(may(names, Action::publish, topic), topic);
+  }
+  for (const char* topic : {"a/dev1", "b/bob", "c/dev1", "d/dev1"}) {
+    BOOST_TEST(!may(names, Action::publish, topic), topic);
+  }
 }
 
 BOOST_AUTO_TEST_CASE(permissions_in_order) {

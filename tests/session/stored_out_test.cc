@@ -186,7 +186,9 @@ BOOST_AUTO_TEST_CASE(a_full_socket_is_no_room) {
 BOOST_AUTO_TEST_CASE(finished_unsent) {
   class Rights : public ReceiveRights {
    public:
-    bool may_receive(const Session&, std::string_view) override { return may; }
+    auth::Decision decide_delivery(const Session&, std::string_view) override {
+      return may ? auth::Decision::allowed : auth::Decision::denied;
+    }
     bool may = true;
   };
   struct Case {

@@ -123,8 +123,37 @@ BOOST_AUTO_TEST_CASE(queue_limits) {
 /// Rights that change while messages wait.
 struct Rights final : ReceiveRights {
   std::string forbidden;
-  bool may_receive(const Session&, std::string_view topic) override { return topic != forbidden; }
+  std::string unknown;
+  auth::Decision decide_delivery(const Session&, std::string_view topic) override {
+    if (topic == unknown) return auth::Decision::unknown;
+    return topic == forbidden ? auth::Decision::denied : auth::Decision::allowed;
+  }
 };
+
+BOOST_AUTO_TEST_CASE(messages_of_unknown_right_wait_in_their_order) {
+  Workspace workspace;
+  Rights rights;
+  workspace.receive_rights = &rights;
+  Peer peer(workspace, Version::v5);
+  peer.connect();
+  peer.session.set_restricted(true);
+  const auto send = [&peer](const std::string& topic, const char* payload, codec::QoS qos) {
+    return peer.deliver({.topic = topic, .payload = payload, .qos = qos}, {.granted = qos});
+  };
+  rights.unknown = "a";
+  BOOST_TEST((send("a", "1", codec::QoS::at_most_once) == Outcome::queued));
+  BOOST_TEST((send("a", "2", kQoS1) == Outcome::queued));
+  BOOST_TEST(!peer.session.drained(0));
+  rights.unknown = "";
+  BOOST_TEST((send("a", "3", codec::QoS::at_most_once) == Outcome::queued));  // behind the first
+  peer.session.rights_known();
+  BOOST_TEST(peer.session.drained(0));
+  const Lines got = peer.received();
+  BOOST_REQUIRE_EQUAL(got.size(), 3U);
+  for (std::size_t i = 0; i < 3; ++i) BOOST_TEST(got[i].ends_with("a=" + std::to_string(i + 1)));
+  BOOST_TEST((send("a", "4", codec::QoS::at_most_once) == Outcome::sent));
+  BOOST_TEST(workspace.queued_bytes == 0U);
+}
 
 BOOST_AUTO_TEST_CASE(rights_are_asked_when_a_message_comes_and_when_it_leaves_the_queue) {
   Workspace workspace;

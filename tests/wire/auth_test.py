@@ -3,6 +3,7 @@ import functools
 import os
 import re
 import signal
+import socket
 import subprocess
 import time
 
@@ -537,6 +538,34 @@ def test_settings_without_effect_are_told_at_the_start():
     with Guarded(user("bob") + '[tenant.acme]\nprofile = "bifromq"\n') as broker:
         broker.wait_for_log(r"\[tenant.acme\]: these settings have no effect.*ByPassPermCheckError")
         quiet(broker.user("bob"))
+
+
+@OWN
+def test_an_unrestricted_listener_beside_an_acl_file():
+    with folder() as place:
+        path = os.path.join(place, "free")
+        listener = f'[[listener]]\nbind = "{path}"\nanonymous = "unrestricted"\n'
+        config = "[mqtt]\nallow_anonymous = true\n" + listener
+        with Guarded(config, acl="topic write up\n") as broker:
+            until(lambda: os.path.exists(path), "the socket")
+            guest = broker.user(None, "guest")
+
+            def free(name, **options):
+                one = broker.socket()
+                one.socket.close()
+                one.socket, one.early = socket.socket(socket.AF_UNIX), []
+                one.socket.connect(path)
+                equal(one.ask(connect(name, user_name="any", **options)).reason, 0, "CONNACK")
+                return one
+
+            persistent = {"clean": False, "properties": prop(0x11, 60)}
+            away = free("away", **persistent)
+            away.exchange(subscribe(1, ("#", 1)), suback(1, 1))
+            away.close()
+            sends(guest, "other", NOT_AUTHORIZED)
+            broker.refused(NOT_AUTHORIZED, None, client="away", **persistent)
+            sends(free("writer"), "other", 0)
+            equal(free("away", **persistent).next().topic, "other", "a queued message")
 
 
 if __name__ == "__main__":

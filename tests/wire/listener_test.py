@@ -174,6 +174,25 @@ def is_let_in(broker, authority, own):
         return False
 
 
+@OWN
+def test_a_spiffe_name_is_a_user():
+    name = "spiffe://example.org/ns/home/sensor"
+    with folder() as place:
+        authority = Authority(place)
+        listener = tls_listener(
+            authority, f'client_certificate = "required"\nclient_ca_file = "{authority.file}"\n'
+            'user_from = "uri"\n')
+        pathlib.Path(place, "acl").write_text(f"user {name}\ntopic write allowed\n", "ascii")
+        with Listening(listener, rest=f'[auth]\nacl_file = "{place}/acl"\n') as broker:
+            own = authority.sign("other", f"DNS:sensor.example.org,URI:{name}")
+            client = is_let_in(broker, authority, own)
+            check(client, "it is refused")
+            broker.wait_for_log(f"u'{name}'")
+            for topic, reason in (("allowed", 0x10), ("other", 0x87)):
+                client.exchange(publish(topic, b"x", 1, 7), puback(7, reason))
+            check(not is_let_in(broker, authority, authority.sign("no-uri")), "without a URI")
+
+
 def join(path, *files):
     """Writes the files one after the other; `path` may be one of them."""
     text = "".join(pathlib.Path(file).read_text(encoding="ascii") for file in files)

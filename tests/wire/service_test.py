@@ -4,9 +4,9 @@ import json
 import threading
 import time
 
-from auth_test import BAD_PASSWORD, NOT_AUTHORIZED, Guarded, quiet, sends, subscribes, user
-from harness import brokers, check, elapse, equal, main
-from mqtt import PINGREQ, PINGRESP, connect, publish, puback, suback, subscribe
+from auth_test import BAD_PASSWORD, NOT_AUTHORIZED, Guarded, gets, quiet, sends, subscribes, user
+from harness import brokers, check, elapse, equal, main, until
+from mqtt import PINGREQ, PINGRESP, connect, prop, publish, puback, suback, subscribe
 
 OWN = brokers(None)
 
@@ -22,9 +22,15 @@ class Service:
 
         class Handler(http.server.BaseHTTPRequestHandler):
             protocol_version = "HTTP/1.1"
+            disable_nagle_algorithm = True
+
+            def do_GET(self):
+                self.serve(None)
 
             def do_POST(self):
-                body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+                self.serve(json.loads(self.rfile.read(int(self.headers["Content-Length"]))))
+
+            def serve(self, body):
                 service.questions.append((self.path, body, dict(self.headers)))
                 answer = service.answers[self.path](body)
                 if answer is None:
@@ -41,7 +47,10 @@ class Service:
             def log_message(self, *_):
                 pass
 
-        self.server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
+        class Server(http.server.ThreadingHTTPServer):
+            request_queue_size = 128
+
+        self.server = Server(("127.0.0.1", 0), Handler)
         self.server.daemon_threads = True
         self.url = f"http://127.0.0.1:{self.server.server_address[1]}"
         threading.Thread(target=self.server.serve_forever, daemon=True).start()
@@ -161,7 +170,6 @@ def test_the_service_decides_about_topics():
             sends(bob, "up/1", 0x10)
             sends(bob, "publish/1", 0x10)
             sends(bob, "subscribe/1", NOT_AUTHORIZED)
-            sends(bob, "broken/1", NOT_AUTHORIZED)
             sends(bob, "local/1", 0x10)
             subscribes(bob, "subscribe/#", 0)
             subscribes(bob, "publish/#", refused)
@@ -169,7 +177,7 @@ def test_the_service_decides_about_topics():
             will = broker.login("bob", client="w", version=version, will=("no", b"", 0, False, b""))
             equal(will.connack.reason, NOT_AUTHORIZED if version == 5 else 5, "a will")
             quiet(broker.user("bob", "w", version, will=("up/will", b"", 0, False, b"")))
-        equal({"clientid": "bob5", "username": "bob", "peerhost": "127.0.0.1",
+        equal({"clientid": "bob5", "username": "bob", "tenant": "default", "peerhost": "127.0.0.1",
                "proto_name": "MQTT", "action": "publish", "topic": "up/1"} in
               service.asked("/rights"), True, "the question")
         count = len(service.asked("/rights"))
@@ -196,6 +204,117 @@ def test_order_while_the_service_thinks():
         gone.send(publish("slow/3", b"last", 1, 1), b"\xe0\0")
         gone.close()
         bob.expect(publish("slow/3", b"last"))
+
+
+def allow(_):
+    return {"result": "allow"}
+
+
+@OWN
+def test_no_ack_without_an_answer_about_rights():
+    with Service(allow, topics) as service, Guarded(service.config()) as broker:
+        clients = [broker.user("bob", f"bob{i}", version) for i, version in enumerate((4, 5, 5))]
+        clients[0].send(publish("broken/1", b"x", 1, 1, 4))
+        clients[1].send(publish("broken/2", b"x", 2, 1))
+        clients[2].send(subscribe(1, "broken/3"))
+        clients.append(broker.knock("bob", will=("broken/4", b"", 0, False, b"")))
+        for client in clients[:3]:
+            client.expect_end(0x89)
+        clients[3].expect_end()
+        for number in range(1, 5):
+            asked = [one for one in service.asked("/rights") if one["topic"] == f"broken/{number}"]
+            check(2 <= len(asked) <= 7, f"asked again, each second: {len(asked)}")
+        broker.wait_for_log("the HTTP service about rights does not answer")
+
+
+@OWN
+def test_a_right_that_is_taken_away_ends_without_a_reload():
+    secret = ["allow"]
+
+    def rights(question):
+        watched = question["username"] == "bob" and question["topic"] == "secret/#"
+        return {"result": secret[0] if watched else "allow"}
+
+    with Service(allow, rights) as service, \
+            Guarded(service.config("http_remember_s = 1\n")) as broker:
+        admin = broker.user("admin", "admin")
+        persistent = {"clean": False, "properties": prop(0x11, 60)}
+        bobs = [broker.user("bob", "live"), broker.user("bob", "kept", **persistent)]
+        for bob in bobs:
+            subscribes(bob, "secret/#", 0)
+            subscribes(bob, "mark", 0)
+        for result, topics_that_arrive in (("deny", []), ("allow", ["secret/1"]), ("deny", [])):
+            secret[0] = result
+            elapse(1.2)  # the answers grow stale
+            sends(admin, "secret/1", 0)
+            sends(admin, "mark", 0)
+            for bob in bobs:
+                gets(bob, *topics_that_arrive, "mark")
+        bob = broker.user("bob", "kept", **persistent)
+        subscribes(bob, "secret/#", NOT_AUTHORIZED)
+        sends(admin, "secret/1", 0)
+        sends(admin, "mark", 0)
+        gets(bob, "mark")
+
+
+@OWN
+def test_tenants_do_not_share_answers():
+    def login(question):
+        return {"result": "allow", "client_attrs": {"tenant": question["password"]}}
+
+    def rights(question):
+        return 403 if question.get("tenant") == "b" else 204
+
+    with Service(login, rights) as service, Guarded(service.config()) as broker:
+        sends(broker.user("bob", "same", password="a"), "up", 0x10)
+        sends(broker.user("bob", "same", password="b"), "up", NOT_AUTHORIZED)
+
+
+@OWN
+def test_a_subscribe_with_many_filters():
+    with Service(allow, allow) as service, Guarded(service.config()) as broker:
+        bob = broker.user("bob", "bob")
+        bob.exchange(subscribe(1, *[f"f/{i}/#" for i in range(300)]), suback(1, *[0] * 300))
+        sends(bob, "f/0/x", 0)
+        gets(bob, "f/0/x")
+
+
+@OWN
+def test_strangers_are_limited_and_delay_no_question_of_rights():
+    def login(question):
+        return {"bob": {"result": "allow"}, "slow": None}.get(question["username"], 403)
+
+    with Service(login, allow) as service:
+        config = service.config("http_requests = 4\nhttp_timeout_ms = 20000\n")
+        with Guarded(config.replace("address = 0", "address = 10")) as broker:
+            bob = broker.user("bob", "bob")
+            for i in range(10):
+                broker.refused(BAD_PASSWORD, f"stranger{i}", "guess")
+            strangers = [broker.knock(f"stranger{i}", "guess") for i in range(10, 300)]
+            for stranger in strangers:
+                stranger.receive()
+            asked = len(service.asked("/login"))
+            check(asked < 30, f"{asked} logins were asked about")
+            broker.reload(config)
+            for i in range(20):
+                broker.knock("slow", client=f"slow{i}")
+            until(lambda: len(service.asked("/login")) >= asked + 4, "logins that hang")
+            sends(bob, "up", 0x10)
+
+
+@OWN
+def test_claims_that_are_null_or_invalid():
+    answers = {"nulls": {"acl": None, "expire_at": None, "client_attrs": None},
+               "number": {"client_attrs": {"tenant": 42}},
+               "empty": {"client_attrs": {"tenant": ""}}}
+
+    def login(question):
+        return {"result": "allow", **answers[question["username"]]}
+
+    with Service(login) as service, Guarded(service.config()) as broker:
+        broker.refused(NOT_AUTHORIZED, "number")
+        broker.refused(NOT_AUTHORIZED, "empty")
+        quiet(broker.user("nulls"))
 
 
 @OWN

@@ -8,7 +8,8 @@ import subprocess
 import time
 
 from auth_test import BAD_PASSWORD, NOT_AUTHORIZED, Guarded, quiet, sends, subscribes, user
-from harness import brokers, equal, folder, have, main
+from harness import brokers, check, equal, folder, have, main, until
+from service_test import Service
 
 OWN = brokers(None)
 SECRET = "a secret that has more than 32 bytes"
@@ -70,6 +71,7 @@ def test_tokens_that_are_refused():
                 (token(exp=int(time.time()) - 1, **good), "the token has expired"),
                 (token(nbf=int(time.time()) + 3600, **good), "the token is not valid yet"),
                 (token(sub="bob", iss="them"), "the token is of another issuer"),
+                (token(tenant=42, **good), "the tenant or user of the login is not a valid name"),
                 (token(iss="us"), "the token names no user")):
             for version, reason in ((5, NOT_AUTHORIZED), (4, 5)):
                 broker.refused(reason, "bob", bad, version, "bad")
@@ -105,22 +107,56 @@ def test_a_reload_brings_new_keys():
         quiet(broker.user("", "kept", password=token(other, sub="bob")))
 
 
+class RsaKey:
+    def __init__(self, place, name):
+        self.name, self.file = name, os.path.join(place, name)
+        self.openssl("genrsa", "-out", self.file, "2048")
+        self.pem = self.openssl("rsa", "-in", self.file, "-pubout").decode()
+        modulus = self.openssl("rsa", "-in", self.file, "-noout", "-modulus").decode().split("=")[1]
+        self.jwk = {"kty": "RSA", "kid": name, "e": "AQAB", "n": encode(bytes.fromhex(modulus))}
+
+    @staticmethod
+    def openssl(*arguments, text=""):
+        return subprocess.run([have("openssl"), *arguments], input=text.encode(), check=True,
+                              capture_output=True).stdout
+
+    def token(self, **head):
+        head = json.dumps({"alg": "RS256", "kid": self.name, **head})
+        text = encode(head.encode()) + "." + encode(b'{"sub":"bob"}')
+        return text + "." + encode(self.openssl("dgst", "-sha256", "-sign", self.file, text=text))
+
+
 @OWN
-def test_a_public_key_in_pem():
-    openssl = have("openssl")
+def test_public_keys_in_pem():
     with folder() as place:
-        closed, public = os.path.join(place, "closed.pem"), os.path.join(place, "public.pem")
-        subprocess.run([openssl, "genrsa", "-out", closed, "2048"], check=True, capture_output=True)
-        subprocess.run([openssl, "rsa", "-in", closed, "-pubout", "-out", public], check=True,
-                       capture_output=True)
-        with open(public, encoding="ascii") as file:
-            key = file.read()
-        text = encode(b'{"alg":"RS256"}') + "." + encode(b'{"sub":"bob"}')
-        signature = subprocess.run([openssl, "dgst", "-sha256", "-sign", closed], check=True,
-                                   input=text.encode(), capture_output=True).stdout
-        with Issued(secret=key) as broker:
-            quiet(broker.user("", "rsa", password=text + "." + encode(signature)))
-            broker.refused(NOT_AUTHORIZED, "", token(key, sub="bob"), 5, "confused")
+        one, two = RsaKey(place, "one"), RsaKey(place, "two")
+        with Issued(secret=one.pem + two.pem) as broker:
+            for key in (one, two):
+                quiet(broker.user("", key.name, password=key.token()))
+            broker.refused(NOT_AUTHORIZED, "", token(one.pem + two.pem, sub="bob"), 5, "confused")
+
+
+@OWN
+def test_keys_from_the_address_of_the_issuer():
+    with folder() as place, Service(None) as issuer:
+        one, two = RsaKey(place, "one"), RsaKey(place, "two")
+        published = [one.jwk]
+        issuer.answers["/keys"] = lambda _: {"keys": published} if published else 503
+        config = f'[auth]\ntoken_jwks_url = "{issuer.url}/keys"\nhttp_headers = ["X-Key: 7"]\n'
+        with Guarded(config) as broker:
+            quiet(broker.user("", "one", password=one.token()))
+            check("X-Key" not in issuer.questions[0][2], "no header of the services")
+            published[:] = [two.jwk]
+            quiet(broker.user("", "two", password=two.token()))
+            began, made_up = time.monotonic(), one.token(kid="made up")
+            broker.refused(NOT_AUTHORIZED, "", one.token(), 5, "withdrawn")
+            for _ in range(30):
+                broker.refused(NOT_AUTHORIZED, "", made_up, 5, "made up")
+            check(len(issuer.questions) <= 3 + (time.monotonic() - began) / 5, "few requests")
+            published.clear()
+            broker.reload(config)
+            until(lambda: broker.logged("token_jwks_url: cannot fetch keys: .* 503"), "a warning")
+            quiet(broker.user("", "kept", password=two.token()))
 
 
 if __name__ == "__main__":

@@ -1,0 +1,34 @@
+// Checks JSON Web Tokens, and fetches the keys of their issuer as mqtt/auth/jwks_cache.h decides.
+//
+// It has a thread of its own: a token takes up to half a millisecond, and must not wait behind
+// passwords. The gatekeeper starts it, and limits the tokens that wait for it.
+#pragma once
+
+#include <caf/event_based_actor.hpp>
+#include <caf/stateful_actor.hpp>
+#include <memory>
+
+#include "actors/http/client.h"
+#include "actors/messages.h"
+#include "actors/node_state.h"
+#include "mqtt/auth/jwks_cache.h"
+
+namespace skald::actors {
+
+inline const auth::LoginAnswer kTokensBusy{auth::ServiceResult::failed, "too many tokens to check"};
+
+/// Handles TokenCheck, KeysFetched, NewRules and Tick; answers the loop that asked with Vouched.
+struct TokenCheckerState {
+  static inline const char* name = "token checker";
+
+  auth::JwksCache keys;
+  bool ticks = false;
+  bool failing = false;  // it is logged once
+  http::Counters counters;
+  /// Not the gatekeeper's, because the headers for the services must not reach the issuer.
+  std::unique_ptr<http::Client> http;
+};
+using TokenCheckerActor = caf::stateful_actor<TokenCheckerState>;
+caf::behavior token_checker(TokenCheckerActor* self, NodeState* node);
+
+}  // namespace skald::actors

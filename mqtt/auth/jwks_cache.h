@@ -1,0 +1,48 @@
+// The keys that an issuer publishes at `auth.token_jwks_url`, and when to fetch them again.
+//
+// Pure: the shell fetches, and passes the time. Keys are fetched at the start and each kRefreshMs,
+// so that a key that the issuer has withdrawn stops counting. A token with an unknown key causes a
+// fetch, because the issuer may have a new one; but only once in kPauseMs, because anybody can send
+// such tokens. When a fetch fails, the old keys stay.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "config/base/result.h"
+#include "mqtt/auth/key_set.h"
+#include "mqtt/auth/token.h"
+
+namespace skald::auth {
+
+class JwksCache {
+ public:
+  static constexpr std::uint64_t kRefreshMs = 300'000;
+  static constexpr std::uint64_t kPauseMs = 5'000;  // also after a failure
+
+  /// At the start and at each reload, which fetches again. Empty: there is no such address.
+  void set_url(const std::string& url);
+  const std::string& url() const { return url_; }
+
+  /// As TokenRules::check(). While the token's key may still come, the result is `failed`, so that
+  /// the client is tried again; it is never `ignore`.
+  LoginAnswer check(const TokenRules& rules, const std::string& token, std::uint64_t now_ms,
+                    std::uint64_t wall_ms);
+  /// True if url() is to be fetched now. Then fetched() must follow.
+  bool take_fetch(std::uint64_t now_ms);
+  /// `status`: of HTTP; 0: no answer. The error is for the log.
+  Status fetched(long status, std::string_view body, std::uint64_t now_ms);
+  std::size_t size() const { return keys_.size(); }
+
+ private:
+  std::string url_;
+  std::optional<std::string> fetching_;  // the address, while a fetch is under way
+  KeySet keys_;
+  bool failing_ = false;
+  std::uint64_t due_ms_ = 0;
+  std::uint64_t pause_until_ms_ = 0;  // for fetches that tokens cause
+};
+
+}  // namespace skald::auth

@@ -1,0 +1,43 @@
+// What a token or an HTTP service says about a login, and the reading of its claims from JSON.
+//
+// Pure. A claim that is missing or `null` is absent. A claim that is present and invalid refuses
+// the client: ignoring it would put the client into the default tenant, or give it wider rights.
+#pragma once
+
+#include <cstdint>
+
+#include "mqtt/auth/identity.h"
+#include "mqtt/codec/types.h"
+
+struct json_t;
+
+namespace skald::auth {
+
+enum class ServiceResult : std::uint8_t {
+  allow,
+  deny,
+  ignore,  // the source has no opinion, and leaves the question to the next one
+  failed,  // no answer that can be understood: may pass by itself
+};
+
+struct LoginAnswer {
+  ServiceResult result = ServiceResult::failed;
+  const char* why = "";                                          // a literal for the log
+  codec::ReasonCode reason = codec::ReasonCode::not_authorized;  // of deny
+  Claims claims{};                                               // of allow
+};
+
+/// The members of a token or of an answer that are claims. Null: absent.
+struct JsonClaims {
+  const json_t* tenant = nullptr;
+  const json_t* acl = nullptr;  // given_rules.h
+  const json_t* end = nullptr;  // seconds since 1970
+};
+
+/// Adds `json` to `claims`. The result is allow or deny. `now_ms`: by the wall clock.
+LoginAnswer read_claims(Claims claims, const JsonClaims& json, std::uint64_t now_ms);
+
+/// A time in seconds, perhaps with a fraction (RFC 7519 2), in milliseconds; 0: it is no such time.
+std::uint64_t numeric_date_ms(const json_t* seconds);
+
+}  // namespace skald::auth

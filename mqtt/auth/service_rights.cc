@@ -1,0 +1,149 @@
+#include "mqtt/auth/service_rights.h"
+
+#include <algorithm>
+
+#include "config/base/assert.h"
+#include "mqtt/topic/topic.h"
+
+namespace skald::auth {
+
+namespace {
+
+absl::string_view as_key(std::string_view text) { return {text.data(), text.size()}; }
+
+Decision decision_of(ServiceResult result, absl::FunctionRef<bool()> by_rules) {
+  if (result == ServiceResult::failed) return Decision::unknown;
+  const bool allowed =
+      result == ServiceResult::ignore ? by_rules() : result == ServiceResult::allow;
+  return allowed ? Decision::allowed : Decision::denied;
+}
+
+}  // namespace
+
+bool ServiceRights::renew(const TopicUse& use, std::uint64_t now_ms) {
+  Answer& answer = answers_of(use.action)[use.topic];
+  if (now_ms < answer.until_ms) return true;
+  if (!std::exchange(answer.asked, true)) wanted_.push_back(use);
+  return false;
+}
+
+ServiceRights::Wait ServiceRights::await(std::span<const TopicUse> uses, std::uint64_t now_ms) {
+  if (!waits_since_ms_) make_room();
+  // An answer that was fresh when the wait began stays so. Otherwise a packet with many filters
+  // might never have all of its answers at once.
+  const std::uint64_t since_ms = waits_since_ms_.value_or(now_ms);
+  bool complete = true;
+  for (const TopicUse& use : uses) complete &= renew(use, since_ms);
+  const bool has_failed = paused_until_ms_ > since_ms;
+  if (complete || (has_failed && now_ms >= since_ms + kPatienceMs)) {
+    waits_since_ms_.reset();
+    return complete ? Wait::over : Wait::in_vain;
+  }
+  waits_since_ms_ = since_ms;
+  return Wait::goes_on;
+}
+
+Decision ServiceRights::decide(Action action, std::string_view topic, std::uint64_t now_ms,
+                               absl::FunctionRef<bool()> by_rules) {
+  if (action == Action::receive) return decide_delivery(topic, now_ms, by_rules);
+  const Answers& answers = answers_of(action);
+  const auto found = answers.find(as_key(topic));
+  return found == answers.end() ? Decision::unknown : decision_of(found->second.result, by_rules);
+}
+
+/// `failed`: the service must be asked first.
+ServiceResult ServiceRights::for_delivery(std::string_view filter, std::uint64_t now_ms) const {
+  const auto found = filters_.find(as_key(filter));
+  if (found == filters_.end()) return ServiceResult::failed;
+  const bool counts = now_ms < std::max(found->second.until_ms, stale_counts_until_ms_);
+  return counts ? found->second.result : ServiceResult::failed;
+}
+
+/// One subscription that allows the message is enough.
+Decision ServiceRights::decide_delivery(std::string_view topic, std::uint64_t now_ms,
+                                        absl::FunctionRef<bool()> by_rules) {
+  const auto by = [&](std::string_view filter) {
+    return decision_of(for_delivery(filter, now_ms), by_rules);
+  };
+  // Most messages are decided here, without a look at each subscription.
+  if (by(topic) == Decision::allowed) return Decision::allowed;
+  if (!last_filter_.empty() && topic::matches(last_filter_, topic) &&
+      by(last_filter_) == Decision::allowed) {
+    return Decision::allowed;
+  }
+  bool matched = false;
+  bool allowed = false;
+  std::vector<std::string_view> unknown;
+  subscriptions_([&](std::string_view filter) {
+    if (allowed || !topic::matches(filter, topic)) return;
+    matched = true;
+    const Decision decision = by(filter);
+    allowed = decision == Decision::allowed;
+    if (allowed) last_filter_ = filter;
+    if (decision == Decision::unknown) unknown.push_back(filter);
+  });
+  if (allowed) return Decision::allowed;
+  // The client has unsubscribed since the message was queued: ask about its topic.
+  if (!matched && by(topic) == Decision::unknown) unknown.push_back(topic);
+  if (unknown.empty()) return Decision::denied;
+  if (!waits_since_ms_) make_room();
+  std::sort(unknown.begin(), unknown.end());
+  for (const std::string_view filter : unknown) {
+    if (wanted_.size() >= kSpareAnswers) break;  // waiting messages ask again after the answers
+    renew({.action = Action::subscribe, .topic = std::string(filter), .renewal = true}, now_ms);
+  }
+  return Decision::unknown;
+}
+
+/// Forgets answers that no subscription and no question needs, if there are too many.
+void ServiceRights::make_room() {
+  const auto is_answered = [](const auto& entry) { return !entry.second.asked; };
+  if (publishes_.size() > kSpareAnswers) absl::erase_if(publishes_, is_answered);
+  if (filters_.size() <= filters_max_) return;
+  Answers kept;
+  subscriptions_([&](std::string_view filter) {
+    if (const auto found = filters_.find(as_key(filter)); found != filters_.end()) {
+      kept.insert(*found);
+    }
+  });
+  absl::erase_if(filters_, is_answered);
+  filters_.merge(kept);
+  filters_max_ = 2 * filters_.size() + kSpareAnswers;
+}
+
+std::vector<TopicUse> ServiceRights::take_questions(std::uint64_t now_ms) {
+  std::vector<TopicUse> questions;
+  for (; now_ms >= paused_until_ms_ && open_ < kOpenMax && !wanted_.empty(); ++open_) {
+    questions.push_back(std::move(wanted_.front()));
+    wanted_.pop_front();
+  }
+  return questions;
+}
+
+void ServiceRights::answered(const TopicUse& use, ServiceResult result, std::uint64_t lasts_ms,
+                             std::uint64_t now_ms) {
+  SKALD_ASSERT(open_ > 0);
+  --open_;
+  const std::uint64_t until_ms = now_ms + std::max(lasts_ms, kLeastMs);
+  Answer& answer = answers_of(use.action)[use.topic];
+  answer.asked = false;
+  if (result != ServiceResult::failed) {
+    answer = {.result = result, .until_ms = until_ms};
+    return;
+  }
+  paused_until_ms_ = now_ms + kRetryMs;
+  if (use.renewal && answer.result != ServiceResult::failed) stale_counts_until_ms_ = until_ms;
+  // The packet and the messages that still wait will want their questions again.
+  for (const TopicUse& later : std::exchange(wanted_, {})) {
+    answers_of(later.action)[later.topic].asked = false;
+  }
+}
+
+void ServiceRights::expire() {
+  stale_counts_until_ms_ = 0;
+  for (Answers* answers : {&publishes_, &filters_}) {
+    for (auto& [topic, answer] : *answers) answer.until_ms = 0;
+  }
+}
+
+}  // namespace skald::auth

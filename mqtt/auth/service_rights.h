@@ -1,0 +1,108 @@
+// The answers of the HTTP service `auth.http_rights_url` for one client, and its open questions.
+//
+// Pure: callers pass the time, and take the questions to the service. A packet waits until each of
+// its topics has a fresh answer. A message is delivered by the answers about the subscriptions that
+// it matches, and waits while these are renewed. So a right that the service takes away ends when
+// its answer is stale, and a resumed session has no rights until the service has confirmed them.
+//
+// A failure of the service is no answer: the question is asked again after kRetryMs. Only a
+// subscription that was answered on this connection keeps its last answer meanwhile, so that an
+// outage of the service does not stop all deliveries.
+#pragma once
+
+#include <absl/container/flat_hash_map.h>
+#include <absl/functional/function_ref.h>
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "mqtt/auth/decision.h"
+#include "mqtt/auth/login_answer.h"
+#include "mqtt/auth/rights.h"
+
+namespace skald::auth {
+
+struct TopicUse {
+  Action action = Action::publish;  // or subscribe
+  std::string topic;
+  bool renewal = false;  // no packet of the client waits for the answer
+
+  bool operator==(const TopicUse&) const = default;
+};
+
+class ServiceRights {
+ public:
+  /// Answers that are kept beside those about the client's subscriptions.
+  static constexpr std::size_t kSpareAnswers = 128;
+  /// Questions of one client that are with the service at a time.
+  static constexpr std::size_t kOpenMax = 16;
+  static constexpr std::uint64_t kRetryMs = 1000;
+  /// A packet gives up when it has waited so long and the service has failed.
+  static constexpr std::uint64_t kPatienceMs = 5000;
+  /// An answer counts at least so long, so that waiting messages can use it.
+  static constexpr std::uint64_t kLeastMs = 1000;
+
+  /// Calls its argument with the filter of each subscription of the client, without $share/.
+  using Subscriptions = std::function<void(absl::FunctionRef<void(std::string_view)>)>;
+
+  explicit ServiceRights(Subscriptions subscriptions) : subscriptions_(std::move(subscriptions)) {}
+
+  enum class Wait : std::uint8_t { over, goes_on, in_vain };
+  /// For the client's next packet. Call it with the same `uses` until the result is not `goes_on`.
+  /// After `over`, decide() knows each of them.
+  Wait await(std::span<const TopicUse> uses, std::uint64_t now_ms);
+
+  /// `by_rules`: whether Skald's own rules allow it; they decide where the service says `ignore`.
+  /// Publishes and subscriptions are decided by the last answer, however old.
+  Decision decide(Action action, std::string_view topic, std::uint64_t now_ms,
+                  absl::FunctionRef<bool()> by_rules);
+  /// True if the use has a fresh answer. Otherwise it becomes a question.
+  bool renew(const TopicUse& use, std::uint64_t now_ms);
+
+  /// The questions to ask now. answered() must follow for each.
+  std::vector<TopicUse> take_questions(std::uint64_t now_ms);
+  /// `lasts_ms`: how long the answer is fresh.
+  void answered(const TopicUse& use, ServiceResult result, std::uint64_t lasts_ms,
+                std::uint64_t now_ms);
+  /// True if no question waits or is open.
+  bool is_idle() const { return wanted_.empty() && open_ == 0; }
+  /// After a failure, nothing is asked before this time.
+  std::uint64_t paused_until_ms() const { return paused_until_ms_; }
+  /// Makes all answers stale.
+  void expire();
+  std::size_t size() const { return publishes_.size() + filters_.size(); }
+
+ private:
+  struct Answer {
+    ServiceResult result = ServiceResult::failed;  // the last one; failed: there was none
+    bool asked = false;                            // a question waits or is open
+    std::uint64_t until_ms = 0;
+  };
+  using Answers = absl::flat_hash_map<std::string, Answer>;
+
+  Answers& answers_of(Action action) { return action == Action::publish ? publishes_ : filters_; }
+  ServiceResult for_delivery(std::string_view filter, std::uint64_t now_ms) const;
+  Decision decide_delivery(std::string_view topic, std::uint64_t now_ms,
+                           absl::FunctionRef<bool()> by_rules);
+  void make_room();
+
+  Subscriptions subscriptions_;
+  Answers publishes_;
+  Answers filters_;
+  std::size_t filters_max_ = kSpareAnswers;
+  std::string last_filter_;  // it allowed the last message, and is tried first
+  std::deque<TopicUse> wanted_;
+  std::size_t open_ = 0;
+  std::optional<std::uint64_t> waits_since_ms_;  // the client's next packet
+  std::uint64_t paused_until_ms_ = 0;
+  std::uint64_t stale_counts_until_ms_ = 0;  // for deliveries, after a renewal has failed
+};
+
+}  // namespace skald::auth

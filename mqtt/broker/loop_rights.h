@@ -1,0 +1,93 @@
+// The rights of one loop's clients: the judge, and the questions to an HTTP service that it needs.
+//
+// A part of the loop's broker. Open questions are bounded by the connections of the loop, each of
+// which has auth::ServiceRights::kOpenMax at most.
+#pragma once
+
+#include <absl/container/flat_hash_map.h>
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "mqtt/auth/judge.h"
+#include "mqtt/broker/messages.h"
+#include "mqtt/dispatch/inbox_rights.h"
+#include "mqtt/session/session.h"
+
+namespace skald::broker {
+
+class Connection;
+class LoopState;
+
+class LoopRights final : public session::ReceiveRights, public dispatch::InboxRights {
+ public:
+  using Wait = auth::ServiceRights::Wait;
+
+  /// `loop` outlives it.
+  explicit LoopRights(LoopState& loop);
+
+  void set_rules(auth::DirectoryRef directory);
+  /// Chooses whether the HTTP service decides about the client. Call it after its login, and after
+  /// set_rules(); then earlier answers of the service are stale.
+  void take(Connection& client);
+  /// The connection is over.
+  void forget(Connection& client);
+  /// False: the client may do everything.
+  bool restricts(Connection& client);
+
+  /// See auth::Judge::decide(). After await(), publish and subscribe are never `unknown`.
+  auth::Decision decide(auth::Access& access, auth::Action action, std::string_view client_id,
+                        std::string_view topic) {
+    return judge_.decide(access, action, client_id, topic, now_ms_);
+  }
+  /// Asks the service about the topics of the client's next packet. After `goes_on`,
+  /// Connection::rights_known() is called when it is worth trying again. Requires: Access::service.
+  Wait await(Connection& client, std::span<const auth::TopicUse> uses);
+  auth::Decision decide_delivery(const session::Session& session, std::string_view topic) override;
+
+  /// Decides about the will of a connection that has ended. After `unknown`, `done` is called once,
+  /// within a second. If the service has not answered by then, its last answer holds. Requires:
+  /// Connection::will_topic.
+  auth::Decision decide_will(Connection& client, std::function<void(bool allowed)> done);
+  /// Whether decide_will() is the last look at a will, because may_publish_will() cannot tell.
+  bool decides_wills_early() const { return !judge_.knows_absent_clients(); }
+  /// For a will that is due.
+  bool may_publish_will(const auth::Identity& identity, std::string_view client_id,
+                        std::string_view topic);
+  bool may_receive(std::string_view tenant, std::string_view user, std::string_view client_id,
+                   std::string_view topic) override;
+  bool may_take(std::string_view tenant, std::string_view user, std::string_view client_id,
+                std::string_view topic) override;
+
+  void on_told(const RightsTold& told);
+  /// Asks again after failures of the service.
+  void tick();
+
+ private:
+  /// A client with open questions, or one that pauses after a failure.
+  struct Asker {
+    auth::Access access;
+    std::string client_id;
+    std::string address;
+    std::function<void()> wake;
+    bool hurries = false;  // it is woken after kRetryMs, with or without an answer
+  };
+
+  void ask(Connection& client);
+  void send(std::uint64_t id, Asker& asker);
+  void go_on(std::uint64_t id, bool wakes);
+
+  LoopState& loop_;
+  const mqtt::TimeMs& now_ms_;  // the loop's
+  auth::Judge judge_;
+  absl::flat_hash_map<std::uint64_t, Asker> askers_;
+  std::deque<std::pair<mqtt::TimeMs, std::uint64_t>> paused_;  // until when, and which asker
+  std::uint64_t last_id_ = 0;
+};
+
+}  // namespace skald::broker

@@ -1,0 +1,18 @@
+// Asks a judge about a client without an HTTP service, for which every right is known.
+#pragma once
+
+#include <boost/test/unit_test.hpp>
+#include <string_view>
+
+#include "mqtt/auth/judge.h"
+
+namespace skald::auth {
+
+inline bool allows(Judge& judge, Access& access, Action action, std::string_view client_id,
+                   std::string_view topic) {
+  const Decision decision = judge.decide(access, action, client_id, topic, 0);
+  BOOST_TEST((decision != Decision::unknown));
+  return decision == Decision::allowed;
+}
+
+}  // namespace skald::auth

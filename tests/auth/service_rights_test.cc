@@ -1,0 +1,105 @@
+#include "mqtt/auth/service_rights.h"
+
+#include <boost/test/unit_test.hpp>
+#include <string>
+#include <vector>
+
+namespace skald::auth {
+namespace {
+
+using Wait = ServiceRights::Wait;
+constexpr std::uint64_t kLastsMs = 60'000;
+
+struct Asking {
+  /// Answers all questions that are asked now; how many.
+  std::size_t answer(ServiceResult result) {
+    const std::vector<TopicUse> questions = rights.take_questions(now);
+    for (const TopicUse& use : questions) rights.answered(use, result, kLastsMs, now);
+    return questions.size();
+  }
+  Decision delivery(std::string_view topic, bool by_rules = false) {
+    return rights.decide(Action::receive, topic, now, [by_rules] { return by_rules; });
+  }
+
+  std::vector<std::string> filters;
+  ServiceRights rights{[this](absl::FunctionRef<void(std::string_view)> visit) {
+    for (const std::string& filter : filters) visit(filter);
+  }};
+  std::uint64_t now = 1000;
+};
+
+BOOST_FIXTURE_TEST_CASE(a_packet_asks_again_and_then_gives_up, Asking) {
+  const std::vector<TopicUse> uses = {{Action::publish, "a"}};
+  const std::uint64_t began = now;
+  for (; now < began + ServiceRights::kPatienceMs; now += ServiceRights::kRetryMs) {
+    BOOST_TEST((rights.await(uses, now) == Wait::goes_on));
+    BOOST_TEST(answer(ServiceResult::failed) == 1U);
+    BOOST_TEST((rights.await(uses, now) == Wait::goes_on));
+    BOOST_TEST(answer(ServiceResult::failed) == 0U);  // not at once
+    BOOST_TEST(
+        (rights.decide(Action::publish, "a", now, [] { return true; }) == Decision::unknown));
+  }
+  BOOST_TEST((rights.await(uses, now) == Wait::in_vain));
+}
+
+BOOST_FIXTURE_TEST_CASE(a_packet_with_many_filters_gets_all_its_answers, Asking) {
+  std::vector<TopicUse> uses;
+  for (int i = 0; i < 1000; ++i) uses.push_back({Action::subscribe, std::to_string(i)});
+  BOOST_TEST((rights.await(uses, now) == Wait::goes_on));
+  while (!rights.is_idle()) {
+    BOOST_REQUIRE(answer(ServiceResult::allow) <= ServiceRights::kOpenMax);
+    now += kLastsMs / 2;  // the first answers are stale before the last one comes
+  }
+  BOOST_TEST((rights.await(uses, now) == Wait::over));
+  BOOST_TEST(
+      (rights.decide(Action::subscribe, "0", now, [] { return false; }) == Decision::allowed));
+}
+
+BOOST_FIXTURE_TEST_CASE(deliveries_follow_the_answers_about_their_subscriptions, Asking) {
+  filters = {"a/#"};
+  BOOST_TEST((delivery("a/1") == Decision::unknown));
+  BOOST_TEST(answer(ServiceResult::failed) == 1U);
+  BOOST_TEST((delivery("a/1") == Decision::unknown));  // a resumed session has no last answer
+  now += ServiceRights::kRetryMs;
+  BOOST_TEST(answer(ServiceResult::allow) == 1U);
+  BOOST_TEST((delivery("a/1") == Decision::allowed));
+  now += kLastsMs;
+  BOOST_TEST((delivery("a/1") == Decision::unknown));
+  BOOST_TEST(answer(ServiceResult::failed) == 1U);
+  BOOST_TEST((delivery("a/1") == Decision::allowed));  // the last answer holds in an outage
+  now += kLastsMs;
+  BOOST_TEST((delivery("a/1") == Decision::unknown));
+  BOOST_TEST(answer(ServiceResult::ignore) == 1U);
+  BOOST_TEST((delivery("a/1", true) == Decision::allowed));
+  BOOST_TEST((delivery("a/1", false) == Decision::denied));
+  rights.expire();
+  BOOST_TEST((delivery("a/1", true) == Decision::unknown));
+  BOOST_TEST(answer(ServiceResult::deny) == 1U);
+  BOOST_TEST((delivery("a/1", true) == Decision::denied));
+  filters.emplace_back("+/1");
+  BOOST_TEST((delivery("a/1") == Decision::unknown));
+  BOOST_TEST(answer(ServiceResult::allow) == 1U);
+  BOOST_TEST((delivery("a/1") == Decision::allowed));
+  BOOST_TEST((delivery("a/2") == Decision::denied));
+  // Queued before an UNSUBSCRIBE.
+  BOOST_TEST((delivery("b/2") == Decision::unknown));
+  BOOST_TEST(rights.take_questions(now).at(0).topic == "b/2");
+}
+
+BOOST_FIXTURE_TEST_CASE(answers_are_bounded_and_those_of_subscriptions_stay, Asking) {
+  filters = {"kept/#"};
+  BOOST_TEST((delivery("kept/1") == Decision::unknown));
+  answer(ServiceResult::allow);
+  for (int i = 0; i < 5000; ++i) {
+    const std::vector<TopicUse> uses = {
+        {i % 2 ? Action::publish : Action::subscribe, std::to_string(i)}};
+    BOOST_REQUIRE((rights.await(uses, now) == Wait::goes_on));
+    answer(ServiceResult::deny);
+    BOOST_REQUIRE((rights.await(uses, now) == Wait::over));
+    BOOST_REQUIRE(rights.size() <= 2 * ServiceRights::kSpareAnswers + 4);
+  }
+  BOOST_TEST((delivery("kept/1") == Decision::allowed));
+}
+
+}  // namespace
+}  // namespace skald::auth
