@@ -12,6 +12,7 @@
 #include "actors/admin/known_tenants.h"
 #include "actors/admin/tenant_limits.h"
 #include "actors/cluster/limit_settings.h"
+#include "actors/entropy.h"
 #include "actors/fail_points.h"
 #include "actors/logging.h"
 #include "config/base/assert.h"
@@ -210,7 +211,7 @@ void AdminActor::command(std::uint64_t asker, const admin::Question& question) {
     if (topic::check_name(publish->topic) != topic::Refusal::none || publish->qos > 2) {
       return answer(asker, admin::Refused{"this is no topic name, or no quality of service"});
     }
-    return run_errand(asker, publish->tenant, admin::Errand(*publish, asker));
+    return run_errand(asker, publish->tenant, admin::Errand(*publish, random_u64()));
   }
   if (const auto* end = std::get_if<admin::EndSession>(&question)) {
     if (end->name.id.empty()) return answer(asker, admin::Refused{"a client id is missing"});

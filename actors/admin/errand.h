@@ -19,7 +19,7 @@ namespace skald::admin {
 
 class Errand {
  public:
-  /// `number`: unique among those under way.
+  /// `number`: goes into its client id, which no client of any node may have.
   Errand(const Publish& command, std::uint64_t number);
   explicit Errand(const EndSession& command);
 

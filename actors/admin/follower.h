@@ -24,7 +24,7 @@ class Follower {
   static constexpr std::uint64_t kPerSecondMax = 100;
   static constexpr std::uint32_t kPacketMax = 1 << 20;
 
-  /// `number`: unique among those that follow.
+  /// `number`: goes into its client id, which no client of any node may have.
   Follower(FollowTopic question, std::uint64_t number);
 
   /// Bytes for the node.

@@ -7,6 +7,7 @@
 
 #include "actors/admin/codec.h"
 #include "actors/clock.h"
+#include "actors/entropy.h"
 #include "config/base/assert.h"
 
 namespace skald::actors {
@@ -45,7 +46,7 @@ void LiveMessages::begin(std::uint64_t number, int fd, const admin::FollowTopic&
                          const config::ApiToken& token) {
   auto fresh = std::unique_ptr<Stream>(
       new Stream{this, number, bufferevent_socket_new(base_, fd, BEV_OPT_CLOSE_ON_FREE),
-                 admin::Follower(question, number), token.hash, 0});
+                 admin::Follower(question, random_u64()), token.hash, 0});
   SKALD_ASSERT(fresh->events != nullptr);
   Stream& stream = *fresh;
   streams_[number] = std::move(fresh);
