@@ -10,12 +10,12 @@ publication_lib = static_library('skald_publication',
   override_options: units)
 publication = declare_dependency(link_with: publication_lib, dependencies: [codec])
 
-subdir('bridge')
 subdir('dist')
 subdir('inbox')
 subdir('retain')
 subdir('share')
 subdir('auth')
+subdir('bridge')
 subdir('trace')
 subdir('session')
 subdir('tenant')

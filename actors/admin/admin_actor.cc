@@ -262,6 +262,7 @@ void AdminActor::complete() {
   add_lives(lives_);
   std::ranges::stable_sort(picture_.ranges, {}, &admin::RangeSeen::store);
   picture_.waits = waits();
+  picture_.bridge_troubles = node_.bridges.troubles();
   awaited_ = 0;
   ++round_;  // what comes late does not count
   for (const std::uint64_t asker : std::exchange(asking_, {})) answer(asker, picture_);

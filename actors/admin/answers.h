@@ -59,7 +59,8 @@ struct Picture {
       waits;                    ///< what keeps this node from serving its clients; empty: nothing
   std::vector<NodeSeen> nodes;  ///< this one included
   std::vector<RangeSeen> ranges;
-  std::vector<std::string> balancers_off;  ///< "inbox.range_leader"; of this node
+  std::vector<std::string> balancers_off;    ///< "inbox.range_leader"; of this node
+  std::vector<std::string> bridge_troubles;  ///< "cloud: down: ..."; of this node
 };
 
 /// A client and its session.

@@ -296,6 +296,7 @@ void fields(Visitor& visit, Picture& it) {
   visit("nodes", it.nodes);
   visit("ranges", it.ranges);
   visit("balancers_off", it.balancers_off);
+  visit("bridge_troubles", it.bridge_troubles);
 }
 
 template <class Visitor>

@@ -158,6 +158,7 @@ std::string status_text(const Picture& picture) {
   for (const std::string& name : picture.balancers_off) {
     line("balancer", config::escaped(name) + " is switched off");
   }
+  for (const std::string& what : picture.bridge_troubles) line("bridge", config::escaped(what));
   return text;
 }
 

@@ -1,10 +1,12 @@
-// The figures of all bridges of a node, for its metrics.
+// The figures of all bridges of a node, for its metrics and its status.
 #pragma once
 
 #include <cstdint>
 #include <map>
 #include <mutex>
 #include <string>
+#include <utility>
+#include <vector>
 
 namespace skald::actors {
 
@@ -15,6 +17,11 @@ struct BridgeFigures {
   std::uint64_t received = 0;
   std::uint64_t sent_dropped = 0;
   std::uint64_t received_dropped = 0;
+  std::uint64_t sent_set_aside = 0;
+  std::uint64_t received_set_aside = 0;
+  std::uint64_t sent_stuck = 0;  // 1 or 0
+  std::uint64_t received_stuck = 0;
+  std::vector<std::string> troubles{};  // for operators
 };
 
 /// Any thread.
@@ -32,9 +39,40 @@ class BridgeBoard {
     const std::lock_guard lock(mutex_);
     return figures_;
   }
+  /// Those of all bridges, each after its name.
+  std::vector<std::string> troubles() const {
+    const std::lock_guard lock(mutex_);
+    std::vector<std::string> all;
+    for (const auto& [name, figures] : figures_) {
+      for (const std::string& what : figures.troubles) all.push_back(name + ": " + what);
+    }
+    return all;
+  }
+
+  /// For the other nodes: the names of all bridges, each between two slashes.
+  std::string names() const {
+    const std::lock_guard lock(mutex_);
+    std::string all(1, '/');
+    for (const auto& [name, figures] : figures_) all.append(name).push_back('/');
+    return all;
+  }
+  /// The other node that runs the cluster's bridges, and its names(); empty: there is none.
+  void set_runner(std::string node, std::string names) {
+    const std::lock_guard lock(mutex_);
+    runner_ = std::move(node);
+    names_of_runner_ = std::move(names);
+  }
+  /// The name of that node if it does not know this bridge; otherwise empty.
+  std::string runner_without(const std::string& bridge) const {
+    const std::lock_guard lock(mutex_);
+    const bool knows = names_of_runner_.find('/' + bridge + '/') != std::string::npos;
+    return knows ? std::string() : runner_;
+  }
 
  private:
   mutable std::mutex mutex_;
+  std::string runner_;
+  std::string names_of_runner_;
   std::map<std::string, BridgeFigures> figures_;
 };
 

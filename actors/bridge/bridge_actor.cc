@@ -75,6 +75,7 @@ void BridgeActor::tick() {
     core_->tick(now_ms());
   } else {
     core_->stop();
+    core_->stand_by(node_.bridges.runner_without(core_->settings().options.name), now_ms());
   }
   settle();
   report();
@@ -148,12 +149,18 @@ bool BridgeActor::read(Side side) {
 void BridgeActor::report() {
   const bridge::Passage& out = core_->passage(Side::local);
   const bridge::Passage& in = core_->passage(Side::remote);
-  node_.bridges.set(core_->settings().options.name, {.up = core_->is_up(),
-                                                     .connects = core_->connects(),
-                                                     .sent = out.passed,
-                                                     .received = in.passed,
-                                                     .sent_dropped = out.dropped,
-                                                     .received_dropped = in.dropped});
+  node_.bridges.set(core_->settings().options.name,
+                    {.up = core_->is_up(),
+                     .connects = core_->connects(),
+                     .sent = out.passed,
+                     .received = in.passed,
+                     .sent_dropped = out.dropped,
+                     .received_dropped = in.dropped,
+                     .sent_set_aside = out.set_aside,
+                     .received_set_aside = in.set_aside,
+                     .sent_stuck = core_->is_stuck(Side::local) ? 1U : 0U,
+                     .received_stuck = core_->is_stuck(Side::remote) ? 1U : 0U,
+                     .troubles = core_->troubles()});
   card().say(core_->settings().options.name + (core_->is_up() ? ": connected" : ": not connected"));
 }
 

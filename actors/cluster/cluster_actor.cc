@@ -429,8 +429,7 @@ void ClusterActor::balance() {
     count_voters(store, *view, *voters);
     if (store == StoreKind::inbox) {
       warn_if_not_spared(*view);
-      const range::Descriptor* first = view->landscape->find("");
-      node_.leads_bridges = first != nullptr && view->leader_of(first->id) == view->self;
+      place_bridges(*view);
     }
     for (const Balancer& one : kind.balancers) {
       const bool is_on = is_switched_on(store, one);
@@ -469,6 +468,22 @@ std::vector<balancers::StoreSeen> ClusterActor::stores_seen(StoreKind of) const 
                       .is_replaced = silent >= gossip::Members::kDeadUs && has_successor(node)});
   }
   return stores;
+}
+
+/// The leader of the first inbox range runs the bridges. Each node tells which ones it has.
+void ClusterActor::place_bridges(const balancers::View& inboxes) {
+  constexpr std::string_view kKey = "bridges";
+  if (node_.all_up) gossip_.set(kKey, node_.bridges.names());
+  const range::Descriptor* first = inboxes.landscape->find("");
+  const auto is_leader = [&](NodeId node) {
+    return first != nullptr && inboxes.leader_of(first->id) == store_of(node);
+  };
+  node_.leads_bridges = is_leader(self_.node);
+  for (const auto& [node, peer] : peers_) {
+    const gossip::Entry* names = is_leader(node) ? gossip_.registry().find(node, kKey) : nullptr;
+    if (names != nullptr) return node_.bridges.set_runner(peer.says.name, names->value);
+  }
+  node_.bridges.set_runner({}, {});
 }
 
 void ClusterActor::warn_if_not_spared(const balancers::View& inboxes) {

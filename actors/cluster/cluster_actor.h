@@ -91,6 +91,7 @@ class ClusterActor final : public Pinned {
   std::vector<balancers::Balancer> balancers_for(StoreKind store);
   void make_balancers();
   void balance();
+  void place_bridges(const balancers::View& inboxes);
   std::vector<balancers::StoreSeen> stores_seen(StoreKind of) const;
   void warn_if_not_spared(const balancers::View& inboxes);
   bool has_successor(NodeId node) const;

@@ -387,7 +387,7 @@ void add_bridges(const NodeFacts& facts, Families& out) {
   out.begin("skald_bridge_connects_total", "times that the bridge came up", true);
   for (const auto& [name, bridge] : facts.bridges) out.value({{"bridge", name}}, bridge.connects);
   const auto both = [&](const char* name, const char* help, auto sent, auto received) {
-    out.begin(name, help, true);
+    out.begin(name, help, std::string_view(name).ends_with("_total"));
     for (const auto& [bridge, figures] : facts.bridges) {
       out.value({{"bridge", bridge}, {"direction", "out"}}, figures.*sent);
       out.value({{"bridge", bridge}, {"direction", "in"}}, figures.*received);
@@ -399,6 +399,11 @@ void add_bridges(const NodeFacts& facts, Families& out) {
        "messages that the bridge dropped: refused or too large at the other side, under no topic "
        "of the bridge any more, or QoS 0 while the other side was slow",
        &BridgeFigures::sent_dropped, &BridgeFigures::received_dropped);
+  both("skald_bridge_set_aside_total",
+       "of those, messages that the receiving broker refused by closing the connection",
+       &BridgeFigures::sent_set_aside, &BridgeFigures::received_set_aside);
+  both("skald_bridge_stuck", "1 while the oldest message has made no progress for 30 s",
+       &BridgeFigures::sent_stuck, &BridgeFigures::received_stuck);
 }
 
 /// Adds the totals that a tenant's table limits.

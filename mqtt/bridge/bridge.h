@@ -12,11 +12,14 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "config/base/random.h"
+#include "mqtt/bridge/dialects.h"
 #include "mqtt/bridge/hello.h"
 #include "mqtt/bridge/relay.h"
 #include "mqtt/bridge/settings.h"
@@ -36,12 +39,17 @@ class Bridge {
  public:
   /// How long a broker may take for a connection and its CONNACK.
   static constexpr std::uint64_t kAnswerMs = 20'000;
+  /// A request that has waited for so long is reported as stuck.
+  static constexpr std::uint64_t kStuckMs = 30'000;
 
   Bridge(Settings settings, std::uint64_t seed);
 
   /// This process runs the bridge from now on, until stop().
   void start(std::uint64_t now_ms);
   void stop();
+  /// Instead of tick(), while it is stopped. `runner`: the node that runs the cluster's bridges, if
+  /// its configuration lacks this one; otherwise empty.
+  void stand_by(const std::string& runner, std::uint64_t now_ms);
   /// Several times a second.
   void tick(std::uint64_t now_ms);
 
@@ -61,9 +69,13 @@ class Bridge {
 
   const Settings& settings() const { return settings_; }
   /// Messages pass in both directions.
-  bool is_up() const { return phase_ == Phase::up && awaited_subacks_ == 0; }
+  bool is_up() const { return phase_ == Phase::up && announced_; }
   std::uint64_t connects() const { return connects_; }
   const Passage& passage(Side from) const { return relay_.passage(from); }
+  /// The oldest request of the direction that begins at `from` has waited for kStuckMs.
+  bool is_stuck(Side from) const { return !stuck_[other(from)].empty(); }
+  /// For operators, a line each: why the bridge is down, or stuck, and refused filters.
+  std::vector<std::string> troubles() const;
   std::vector<Line> take_lines() { return std::exchange(lines_, {}); }
 
  private:
@@ -81,16 +93,26 @@ class Bridge {
   };
 
   void enter(Phase phase, std::uint64_t deadline_ms);
-  void take(Side side, const codec::Frame& frame, std::uint64_t now_ms);
+  /// False: the packet has to wait.
+  bool take(Side side, const codec::Frame& frame, std::uint64_t now_ms);
   void on_connack(Side side, const codec::Frame& frame, std::uint64_t now_ms);
+  void greeting_failed(bool ruled_out, const std::string& why, std::uint64_t now_ms);
   void on_remote(const codec::Connack& connack, std::uint64_t now_ms);
   void on_local(const codec::Connack& connack, std::uint64_t now_ms);
   void on_control(Side side, const codec::Frame& frame, std::uint64_t now_ms);
-  void on_suback(Side side, const codec::Suback& suback);
-  void tell_up();
-  void subscribe(Side side);
+  void on_disconnect(Side side, const codec::Frame& frame, std::uint64_t now_ms);
+  void on_suback(Side side, const codec::Frame& frame, std::uint64_t now_ms);
+  void hung_up(Side side, const std::string& why, std::uint64_t now_ms);
+  /// Sends the bridge's own requests whose turn has come.
+  void go_on(std::uint64_t now_ms);
+  void subscribe(Side side, std::uint64_t now_ms);
+  void announce(std::uint64_t now_ms);
+  void tell_up(Side side, std::uint64_t now_ms);
+  void ping(Side side);
   void keep_alive(std::uint64_t now_ms);
   void check_releasing(std::uint64_t now_ms);
+  void check_backlog(std::uint64_t now_ms);
+  void check_stuck(Side to, std::uint64_t now_ms);
   void note_refusals(std::uint64_t now_ms);
   void send(Side side, const codec::ControlPacket& packet);
   void say_goodbye(Side side);
@@ -100,28 +122,36 @@ class Bridge {
   void log(bool warning, const std::string& text);
 
   const Settings settings_;
-  const std::vector<Dialect> dialects_;
+  Dialects dialects_;
   Random random_;
   Relay relay_;
   Phase phase_ = Phase::stopped;
   std::uint64_t deadline_ms_ = 0;  // of the phase
   std::size_t address_ = 0;
-  std::size_t dialect_ = 0;
-  bool dialect_proven_ = false;  // the other broker has accepted it once
   Both<Link> links_;
-  Both<bool> greeted_;  // its CONNACK has come
+  Both<bool> greeted_;       // its CONNACK has come
+  Both<bool> fresh_;         // a CONNACK since the last time in Phase::up has told of no session
+  Both<bool> lost_;          // the same, until the other side has been asked for retained messages
+  Both<bool> waits_;         // its next packet waits for its turn
+  Both<bool> owed_state_;    // it has not been told yet that the bridge is up
+  Both<std::string> stuck_;  // the report about the requests to this side
+  Both<std::uint64_t> stuck_line_ms_;  // when it was logged
+  std::string round_why_;  // the first refusal in this round of dialects that names a reason
   std::uint16_t receive_maximum_ = 65535;
   std::uint16_t keep_alive_s_ = 0;
-  std::uint64_t up_ms_ = 0;    // since when
-  std::uint64_t ping_ms_ = 0;  // when the last PINGREQ was sent
+  std::optional<std::uint32_t> granted_expiry_s_;  // by the other broker
+  std::uint64_t up_ms_ = 0;                        // since when
+  std::uint64_t ping_ms_ = 0;  // when the last PINGREQ of the keep-alive was sent
   bool heard_ = false;         // from the other broker since then
-  std::size_t awaited_subacks_ = 0;
-  bool subscribed_ = false;    // at the other broker, in a session that is still there
+  bool announced_ = false;     // that this connection is up
   bool tell_next_ = false;     // that the bridge is down, before the next attempt
   bool state_told_ = false;    // the state topic of this node has been set since the start
   unsigned failures_ = 0;      // since the last time that the bridge was up for a while
   std::uint64_t connects_ = 0;
-  std::string last_why_;
+  std::optional<std::uint64_t> orphan_ms_;  // since when stand_by() has named a runner
+  std::string orphan_;                      // the report about that
+  std::string why_down_;                    // the last reason; it stays while the bridge is up
+  std::string last_why_;                    // that was logged
   std::uint64_t last_why_ms_ = 0;
   std::uint64_t last_refusal_ms_ = 0;
   std::vector<Line> lines_;

@@ -23,21 +23,6 @@ codec::Will down_at(const std::string& topic) {
 
 }  // namespace
 
-std::vector<Dialect> dialects_of(config::BridgeProtocol protocol) {
-  constexpr Dialect kNew{codec::Version::v5, false};
-  constexpr Dialect kOld{codec::Version::v311, true};
-  constexpr Dialect kPlain{codec::Version::v311, false};
-  switch (protocol) {
-    case config::BridgeProtocol::v5:
-      return {kNew};
-    case config::BridgeProtocol::v311:
-      return {kOld, kPlain};
-    case config::BridgeProtocol::newest:
-      break;
-  }
-  return {kNew, kOld, kPlain};
-}
-
 codec::Connect hello_to_remote(const Settings& settings, const Dialect& dialect) {
   const config::BridgeOptions& options = settings.options;
   codec::Connect connect;
@@ -48,7 +33,10 @@ codec::Connect hello_to_remote(const Settings& settings, const Dialect& dialect)
   connect.client_id = settings.remote_client_id();
   if (!options.user.empty()) connect.user_name = options.user;
   if (!options.password.empty()) connect.password = options.password;
-  if (options.tell_remote) connect.will = down_at(settings.remote_state_topic());
+  if (options.tell_remote) {
+    connect.will = down_at(settings.remote_state_topic());
+    connect.will->retain = options.outgoing_retain;
+  }
   connect.session_expiry_s = options.clean_start ? 0 : options.session_expiry_s;
   connect.receive_maximum = std::min(options.max_inflight, settings.receive_maximum);
   connect.maximum_packet_size = settings.max_packet_size;
@@ -69,33 +57,18 @@ codec::Connect hello_to_node(const Settings& settings, std::uint16_t receive_max
 codec::Connect hello_of_teller(const Settings& settings) {
   codec::Connect connect;
   connect.version = codec::Version::v5;
-  connect.client_id = settings.local_client_id() + ".state";
+  connect.client_id = settings.teller_client_id();
   return connect;
 }
 
-std::vector<codec::Subscribe> subscriptions_of(const std::vector<TopicMap::Wanted>& wanted) {
-  constexpr std::size_t kAtOnce = 8;
-  std::vector<codec::Subscribe> packets;
-  std::uint16_t id = 65535;
-  for (std::size_t i = 0; i < wanted.size(); ++i) {
-    if (i % kAtOnce == 0) packets.emplace_back().packet_id = id--;
-    packets.back().entries.push_back({wanted[i].filter,
-                                      {.qos = wanted[i].qos,
-                                       .no_local = true,
-                                       .retain_as_published = true,
-                                       .retain_handling = codec::RetainHandling::send_if_new}});
-  }
-  return packets;
-}
-
-void tell_state(const std::string& topic, bool up, codec::QoS qos, codec::Version version,
+void tell_state(const std::string& topic, bool up, codec::QoS qos, const Link& link,
                 std::string& out) {
   codec::PublishHead head;
   head.topic = topic;
   head.packet_id = 1;
   head.qos = qos;
-  head.retain = true;
-  codec::encode_publish_head(head, 1, version, out);
+  head.retain = link.retains;
+  codec::encode_publish_head(head, 1, link.version, out);
   out.push_back(up ? '1' : '0');
 }
 

@@ -1,8 +1,11 @@
 #include "mqtt/bridge/relay.h"
 
 #include <algorithm>
+#include <functional>
+#include <optional>
 #include <utility>
 
+#include "mqtt/bridge/loose_fields.h"
 #include "mqtt/codec/encoder.h"
 #include "mqtt/codec/reasons.h"
 
@@ -30,14 +33,44 @@ bool fits(const codec::PublishHead& head, std::size_t payload_size, const Link& 
          codec::publish_size(head, payload_size, link.version) <= link.max_packet;
 }
 
+/// No message of QoS 0 comes again, so those of one topic count as one request.
+Request request_of(const codec::PublishHead& head, std::string_view payload) {
+  const bool acked = head.qos != QoS::at_most_once;
+  const std::uint64_t content = acked ? std::hash<std::string_view>{}(payload) : 0;
+  return Request::of(Request::Kind::message, acked ? head.packet_id : std::uint16_t{0}, head.topic,
+                     2 * content + (head.retain ? 1 : 0));
+}
+
+std::string message_on(std::string_view topic) {
+  return Request::of(Request::Kind::message, 0, topic).text();
+}
+
 }  // namespace
 
-void Relay::begin(const Both<Link>& links) {
+Relay::Relay(const Settings& settings)
+    : topics_(settings.topics),
+      state_topic_(settings.local_state_topic()),
+      watches_(Watch(settings.options.set_aside_after), Watch(settings.options.set_aside_after)),
+      subscribers_(Subscriber(Side::local, topics_.subscriptions(Side::local)),
+                   Subscriber(Side::remote, topics_.subscriptions(Side::remote))) {}
+
+void Relay::forget() {
+  knows_held_ = false;
+  retained_.forget();
+  for (const Side side : {Side::local, Side::remote}) {
+    watches_[side].forget();
+    subscribers_[side].forget();
+    lowered_[side].reset();
+  }
+}
+
+void Relay::begin(const Both<Link>& links, std::uint64_t now_ms) {
   links_ = links;
   for (const Side side : {Side::local, Side::remote}) {
     if (!knows_held_) held_[side].set();
     releasing_[side].reset();
-    lowered_[side].reset();
+    received_[side].clear();
+    watches_[side].begin(now_ms);
     if (links[side].fresh) {
       held_[side].reset();
     } else if (links[other(side)].fresh) {
@@ -45,6 +78,8 @@ void Relay::begin(const Both<Link>& links) {
     }
   }
   knows_held_ = true;
+  if (links[Side::remote].fresh) retained_.forget();
+  retained_.begin(watches_[Side::remote].pongs(), now_ms);
 }
 
 void Relay::release(Side side) {
@@ -57,47 +92,72 @@ void Relay::release(Side side) {
   }
 }
 
-std::string Relay::take(Side from, const codec::Frame& frame) {
-  if (frame.type() == PacketType::publish) return publish(from, frame);
-  const codec::Version version = links_[from].version;
-  std::uint16_t id = 0;
-  ReasonCode reason = ReasonCode::success;
-  if (codec::decode_plain_ack(frame, version, id, reason)) {
-    return acked(from, frame.type(), id, reason);
+/// Only the packet id and the reason code of an ack are read. Brokers send codes that the standard
+/// does not allow there, and would send them again on each connection.
+Relay::Outcome Relay::take(Side from, const codec::Frame& frame, bool may_wait,
+                           std::uint64_t now_ms) {
+  const Arrival arrival{from, may_wait, now_ms};
+  if (frame.type() == PacketType::publish) return publish(arrival, frame);
+  const std::uint16_t id = number_at(frame.body, 0);
+  if (id == 0) return {.trouble = std::string(name_of(from)) + " sends an ack without a packet id"};
+  if (frame.type() == PacketType::pubrel) return released(arrival, id);
+  if (frame.type() == PacketType::pubcomp) {
+    completed(from, id);
+    return {};
   }
-  const auto decoded = codec::decode_control(frame, version);
-  const auto* packet = std::get_if<codec::ControlPacket>(&decoded);
-  const auto* ack = packet == nullptr ? nullptr : std::get_if<codec::Ack>(packet);
-  if (ack != nullptr) return acked(from, ack->type, ack->packet_id, ack->reason);
-  const auto* error = std::get_if<codec::DecodeError>(&decoded);
-  return std::string(name_of(from)) +
-         " sends what is no MQTT: " + (error == nullptr ? "packet out of place" : error->message);
+  const bool has_reason = links_[from].version == codec::Version::v5 && frame.body.size() > 2;
+  return acked(from, frame.type(), id, has_reason ? reason_of(frame.body[2]) : ReasonCode::success);
 }
 
 // -- messages
 
-std::string Relay::publish(Side from, const codec::Frame& frame) {
+Relay::Outcome Relay::publish(const Arrival& arrival, const codec::Frame& frame) {
+  const Side from = arrival.from;
   codec::PublishView message;
   codec::DecodeError error;
   subscription_ids_.clear();
   if (!codec::decode_server_publish(frame, links_[from].version, message, scratch_,
                                     subscription_ids_, error)) {
-    return std::string(name_of(from)) + " sends what is no MQTT: " + error.message;
+    return drop_malformed(from, frame, error.message);
   }
-  const std::optional<std::string> topic = topics_.translate(from, message.topic);
-  if (topic) {
-    pass_on(from, message, *topic);
-  } else {
-    ++passages_[from].dropped;
+  const std::optional<TopicMap::Translation> name = topics_.translate(from, message.topic);
+  if (from == Side::local && message.retain) retained_.retained_seen(arrival.now_ms);
+  const bool stale = from == Side::local && message.retain && message.qos == QoS::at_most_once &&
+                     retained_.is_stale(message.topic, message.payload);
+  if (stale || subscribers_[from].is_copy(message.topic, subscription_ids_)) {
     acknowledge(from, message);
+  } else if (!name) {
+    drop(from, message, "no line of `topics` passes " + message_on(message.topic));
+  } else if (name->topic.empty()) {
+    drop(from, message, message_on(message.topic) + " has no topic without its prefix");
+  } else if (from == Side::remote && name->topic == state_topic_) {
+    drop(from, message, message_on(message.topic) + " would replace the state of the bridge");
+  } else {
+    return pass_on(arrival, message, *name);
   }
   return {};
 }
 
-void Relay::pass_on(Side from, const codec::PublishView& message, const std::string& topic) {
+/// The broker would repeat it for ever, so it gets an ack if it has a packet id.
+Relay::Outcome Relay::drop_malformed(Side from, const codec::Frame& frame, const char* why) {
+  std::string text = std::string(name_of(from)) + " sends a malformed message: " + why;
+  codec::PublishView message;
+  message.qos = static_cast<QoS>(frame.flags() >> 1 & 3);
+  message.packet_id = number_at(frame.body, 2 + std::size_t{number_at(frame.body, 0)});
+  if (message.qos != QoS::at_most_once &&
+      (message.qos > QoS::exactly_once || message.packet_id == 0)) {
+    return {.trouble = std::move(text)};
+  }
+  drop(from, message, std::move(text));
+  return {};
+}
+
+Relay::Outcome Relay::pass_on(const Arrival& arrival, const codec::PublishView& message,
+                              const TopicMap::Translation& name) {
+  const Side from = arrival.from;
   const Side to = other(from);
   const Link& link = links_[to];
-  const codec::PublishHead head{.topic = topic,
+  const codec::PublishHead head{.topic = name.topic,
                                 .forward_properties = message.forward_properties,
                                 .subscription_ids = {},
                                 .message_expiry_s = message.message_expiry_s,
@@ -105,55 +165,108 @@ void Relay::pass_on(Side from, const codec::PublishView& message, const std::str
                                 .qos = std::min(message.qos, link.max_qos),
                                 .dup = message.dup && link.max_qos != QoS::at_most_once,
                                 .retain = message.retain && link.retains};
-  const bool large = !fits(head, message.payload.size(), link);
-  const bool late = message.qos == QoS::at_most_once && out_[to].size() > kOutputHigh;
-  if (large) refusal_ = std::string(name_of(to)) + " takes no message as large as one that came";
-  if (large || late) {
-    ++passages_[from].dropped;
-    return acknowledge(from, message);
+  Request request = request_of(head, message.payload);
+  if (!fits(head, message.payload.size(), link)) {
+    drop(from, message, request.text() + " is too large for " + name_of(to));
+    return {};
   }
+  if (message.qos == QoS::at_most_once && out_[to].size() > kOutputHigh) {
+    ++passages_[from].dropped;
+    return {};
+  }
+  if (watches_[to].is_set_aside(request, arrival.now_ms)) {
+    ++passages_[from].set_aside;
+    drop(from, message, request.text() + " is set aside");
+    return {};
+  }
+  if (arrival.may_wait && !watches_[to].admits(request, arrival.now_ms)) return {.waits = true};
+  watches_[to].sent(std::move(request), arrival.now_ms);
   ++passages_[from].passed;
   codec::encode_publish_head(head, message.payload.size(), link.version, out_[to]);
   out_[to].append(message.payload);
-  if (message.qos == QoS::exactly_once) {
-    (head.qos == QoS::exactly_once ? held_ : lowered_)[to].set(message.packet_id);
-  }
+  of_qos_2_[to][message.packet_id] = message.qos == QoS::exactly_once;
+  lowered_[to].reset(message.packet_id);
+  if (head.qos == QoS::exactly_once) held_[to].set(message.packet_id);
   if (head.qos == QoS::at_most_once) acknowledge(from, message);
+  if (message.retain) remember_retained(from, message, name);
+  return {};
 }
 
-/// The message goes no further. To the PUBREL of a QoS 2 message the receiver answers as to any
-/// that it does not know.
+void Relay::remember_retained(Side from, const codec::PublishView& message,
+                              const TopicMap::Translation& name) {
+  if (from == Side::remote) return retained_.replaced(name.topic);
+  if (message.qos != QoS::at_most_once || !name.two_way) return retained_.replaced(message.topic);
+  retained_.passed(message.topic, message.payload, watches_[Side::remote].confirm());
+}
+
+void Relay::drop(Side from, const codec::PublishView& message, std::string why) {
+  ++passages_[from].dropped;
+  refusal_ = std::move(why);
+  acknowledge(from, message);
+}
+
+/// The message goes no further. Its PUBREL passes if the receiver may hold the id from an earlier
+/// try.
 void Relay::acknowledge(Side from, const codec::PublishView& message) {
   if (message.qos == QoS::at_least_once) send(from, PacketType::puback, message.packet_id);
-  if (message.qos == QoS::exactly_once) send(from, PacketType::pubrec, message.packet_id);
+  if (message.qos != QoS::exactly_once) return;
+  lowered_[other(from)][message.packet_id] = !held_[other(from)][message.packet_id];
+  send(from, PacketType::pubrec, message.packet_id);
 }
 
 // -- acks
 
-std::string Relay::acked(Side from, PacketType type, std::uint16_t id, ReasonCode reason) {
+Relay::Outcome Relay::released(const Arrival& arrival, std::uint16_t id) {
+  const Side to = other(arrival.from);
+  Request request = Request::of(Request::Kind::release, id, {}, id);
+  if (links_[to].max_qos != QoS::exactly_once || lowered_[to][id] ||
+      watches_[to].is_set_aside(request, arrival.now_ms)) {
+    send(arrival.from, PacketType::pubcomp, id);
+    return {};
+  }
+  if (arrival.may_wait && !watches_[to].admits(request, arrival.now_ms)) return {.waits = true};
+  if (auto topic = received_[to].extract(id)) request.name = std::move(topic.mapped());
+  watches_[to].sent(std::move(request), arrival.now_ms);
+  send(to, PacketType::pubrel, id);
+  return {};
+}
+
+void Relay::completed(Side from, std::uint16_t id) {
+  held_[from].reset(id);
+  watches_[from].answered(Request::Kind::release, id);
+  if (!releasing_[from][id]) send(other(from), PacketType::pubcomp, id);
+  releasing_[from].reset(id);
+}
+
+/// PUBACK or PUBREC.
+Relay::Outcome Relay::acked(Side from, PacketType type, std::uint16_t id, ReasonCode reason) {
   const Side to = other(from);
-  if (type == PacketType::pubrel) {
-    const bool takes = links_[to].max_qos == QoS::exactly_once;
-    takes ? send(to, type, id) : send(from, PacketType::pubcomp, id);
-    return {};
-  }
-  if (type == PacketType::pubcomp) {
-    held_[from].reset(id);
-    if (!releasing_[from][id]) send(to, type, id);
-    releasing_[from].reset(id);
-    return {};
-  }
-  if (codec::is_error(reason)) {
-    refusal_ = std::string(name_of(from)) + " refuses a message: " + codec::name(reason);
-    if (may_change_its_mind(reason)) return std::exchange(refusal_, {});
+  const bool refused = codec::is_error(reason);
+  const auto refusal = [&](std::string_view what) {
+    return std::string(name_of(from)).append(" refuses ").append(what) + ": " + codec::name(reason);
+  };
+  if (refused && may_change_its_mind(reason)) return {.trouble = refusal("a message")};
+  std::string topic = watches_[from].answered(Request::Kind::message, id);
+  if (refused) {
+    refusal_ = refusal(message_on(topic));
     ++passages_[to].dropped;
-    held_[from].reset(id);
   }
-  if (type == PacketType::puback && lowered_[from][id]) {
-    lowered_[from].reset(id);
+  // RabbitMQ answers QoS 2 with PUBACK, and MQTT 3.1.1 cannot tell that beforehand.
+  const bool ends_here = refused || type == PacketType::puback;
+  if (ends_here) held_[from].reset(id);
+  if (of_qos_2_[from][id]) {
+    lowered_[from][id] = ends_here;
+    if (!ends_here) received_[from][id] = std::move(topic);
     type = PacketType::pubrec;
+  } else if (type == PacketType::pubrec && !topic.empty()) {  // to a message of QoS 1
+    releasing_[from][id] = !refused;
+    if (!refused) send(from, PacketType::pubrel, id);
+    type = PacketType::puback;
   }
-  send(to, type, id, codec::is_error(reason) ? reason : ReasonCode::success);
+  if (refused && !codec::reason_allowed(type, static_cast<std::uint8_t>(reason))) {
+    reason = ReasonCode::unspecified_error;
+  }
+  send(to, type, id, refused ? reason : ReasonCode::success);
   return {};
 }
 

@@ -1,4 +1,4 @@
-// Carries messages between the two sides of a bridge without remembering any of them.
+// Carries messages between the two sides of a bridge without storing any of them.
 //
 // Pure. A message keeps its packet id, and each step of its handshake is passed on: PUBACK, PUBREC,
 // PUBREL and PUBCOMP come from the broker at the other end, never from the bridge. So the two
@@ -14,30 +14,28 @@
 #include <bitset>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
+#include "mqtt/bridge/retained_sync.h"
+#include "mqtt/bridge/settings.h"
 #include "mqtt/bridge/side.h"
+#include "mqtt/bridge/subscriber.h"
 #include "mqtt/bridge/topic_map.h"
+#include "mqtt/bridge/watch.h"
 #include "mqtt/codec/decoder.h"
 #include "mqtt/codec/packets.h"
 
 namespace skald::bridge {
 
-/// The connection to one broker, as its CONNACK describes it.
-struct Link {
-  codec::Version version = codec::Version::v5;
-  bool fresh = false;  // the broker had no session of this client
-  std::uint32_t max_packet = codec::kMaxVarint + 5;
-  codec::QoS max_qos = codec::QoS::exactly_once;
-  bool retains = true;
-};
-
 /// Messages of one direction.
 struct Passage {
   std::uint64_t passed = 0;
   std::uint64_t dropped = 0;
+  std::uint64_t set_aside = 0;  // of those dropped
 };
 
 class Relay {
@@ -45,42 +43,70 @@ class Relay {
   /// Bytes that wait for a side, above which QoS 0 messages to it are dropped.
   static constexpr std::size_t kOutputHigh = 4 << 20;
 
-  explicit Relay(TopicMap topics) : topics_(std::move(topics)) {}
+  explicit Relay(const Settings& settings);
 
-  const TopicMap& topics() const { return topics_; }
-
-  /// Another process may have carried messages meanwhile: any id may be held.
-  void forget() { knows_held_ = false; }
+  /// Another process may have run the bridge meanwhile: any id may be held.
+  void forget();
   /// Both brokers have accepted their client.
-  void begin(const Both<Link>& links);
+  void begin(const Both<Link>& links, std::uint64_t now_ms);
   /// Ids are being released at `side`: no messages for it may be handed in.
   bool is_releasing(Side side) const { return releasing_[side].any(); }
   /// The broker does not answer for ids that it does not know.
   void give_up_releasing(Side side) { releasing_[side].reset(); }
 
-  /// Takes a PUBLISH or one of the four acks. Empty: done. Otherwise the reason why the connections
-  /// have to end: the message is not acknowledged, so the sender repeats it.
-  std::string take(Side from, const codec::Frame& frame);
+  struct Outcome {
+    /// The packet is not taken: it waits for its turn at the receiver (Watch::admits).
+    bool waits = false;
+    /// Not empty: the reason why the connections have to end. The message is not acknowledged, so
+    /// the sender repeats it.
+    std::string trouble{};
+  };
+  /// Takes a PUBLISH or one of the four acks. `may_wait` false: it is taken in any case.
+  Outcome take(Side from, const codec::Frame& frame, bool may_wait, std::uint64_t now_ms);
 
   std::string& output(Side side) { return out_[side]; }
   const std::string& output(Side side) const { return out_[side]; }
   /// Of the messages from `side`.
   const Passage& passage(Side from) const { return passages_[from]; }
-  /// The last reason why a broker did not want a message; empty: none since the last call.
+  /// Why the last message was dropped; empty: none since the last call.
   std::string take_refusal() { return std::exchange(refusal_, {}); }
+
+  /// Of the requests to `side`.
+  Watch& watch(Side side) { return watches_[side]; }
+  const Watch& watch(Side side) const { return watches_[side]; }
+  Subscriber& subscriber(Side side) { return subscribers_[side]; }
+  const Subscriber& subscriber(Side side) const { return subscribers_[side]; }
+  RetainedSync& retained() { return retained_; }
 
  private:
   using Ids = std::bitset<65536>;
+  /// The packet that take() works on.
+  struct Arrival {
+    Side from = Side::local;
+    bool may_wait = true;
+    std::uint64_t now_ms = 0;
+  };
 
-  std::string publish(Side from, const codec::Frame& frame);
-  void pass_on(Side from, const codec::PublishView& message, const std::string& topic);
+  Outcome publish(const Arrival& arrival, const codec::Frame& frame);
+  Outcome drop_malformed(Side from, const codec::Frame& frame, const char* why);
+  Outcome pass_on(const Arrival& arrival, const codec::PublishView& message,
+                  const TopicMap::Translation& name);
+  void remember_retained(Side from, const codec::PublishView& message,
+                         const TopicMap::Translation& name);
+  void drop(Side from, const codec::PublishView& message, std::string why);
   void acknowledge(Side from, const codec::PublishView& message);
-  std::string acked(Side from, codec::PacketType type, std::uint16_t id, codec::ReasonCode reason);
+  Outcome released(const Arrival& arrival, std::uint16_t id);
+  void completed(Side from, std::uint16_t id);
+  Outcome acked(Side from, codec::PacketType type, std::uint16_t id, codec::ReasonCode reason);
   void send(Side to, codec::PacketType type, std::uint16_t id,
             codec::ReasonCode reason = codec::ReasonCode::success);
   void release(Side side);
 
   const TopicMap topics_;
+  const std::string state_topic_;  // at the node
+  Both<Watch> watches_;
+  Both<Subscriber> subscribers_;
+  RetainedSync retained_;
   Both<Link> links_;
   Both<std::string> out_;
   Both<Passage> passages_;
@@ -91,8 +117,12 @@ class Relay {
   Both<Ids> held_{};
   bool knows_held_ = false;
   Both<Ids> releasing_;
-  /// By receiver: ids of QoS 2 messages that it got with QoS 1, because it takes no more.
+  /// By receiver: ids whose last message came with QoS 2.
+  Both<Ids> of_qos_2_;
+  /// By receiver: ids of QoS 2 messages that it does not hold, so the bridge answers their PUBREL.
   Both<Ids> lowered_;
+  /// By receiver: topics of QoS 2 messages between PUBREC and PUBREL, for the log.
+  Both<std::map<std::uint16_t, std::string>> received_;
 };
 
 }  // namespace skald::bridge

@@ -5,14 +5,10 @@
 #include "mqtt/topic/topic.h"
 
 namespace skald::bridge {
-namespace {
 
-std::string state_topic(const config::BridgeOptions& options, const std::string& name) {
-  if (!options.state_topic.empty()) return options.state_topic;
-  return std::string(topic::kBridgeStates) + name + "/state";
+std::string state_topic_of(std::string_view name) {
+  return std::string(topic::kBridgeStates).append(name).append("/state");
 }
-
-}  // namespace
 
 Settings Settings::of(const config::BridgeOptions& options, const config::MqttOptions& mqtt) {
   Settings made{.options = options,
@@ -25,9 +21,12 @@ Settings Settings::of(const config::BridgeOptions& options, const config::MqttOp
   return made;
 }
 
-std::string Settings::local_state_topic() const { return state_topic(options, options.name); }
+std::string Settings::local_state_topic() const {
+  return options.state_topic.empty() ? state_topic_of(options.name) : options.state_topic;
+}
+
 std::string Settings::remote_state_topic() const {
-  return state_topic(options, remote_client_id());
+  return options.state_topic.empty() ? state_topic_of(remote_client_id()) : options.state_topic;
 }
 
 }  // namespace skald::bridge

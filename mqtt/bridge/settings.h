@@ -3,12 +3,16 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "config/bridges.h"
 #include "config/options.h"
 
 namespace skald::bridge {
+
+/// $SYS/broker/connection/NAME/state
+std::string state_topic_of(std::string_view name);
 
 struct Settings {
   config::BridgeOptions options;
@@ -21,6 +25,8 @@ struct Settings {
 
   /// At the own node. No other client can have it: see auth::kBridgeClients.
   std::string local_client_id() const { return "$bridge/" + options.name; }
+  /// Of the connection that tells the node that the bridge is down.
+  std::string teller_client_id() const { return local_client_id() + "/state"; }
   const std::string& remote_client_id() const {
     return options.client_id.empty() ? options.name : options.client_id;
   }

@@ -4,6 +4,9 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <utility>
+
+#include "mqtt/codec/types.h"
 
 namespace skald::bridge {
 
@@ -20,11 +23,24 @@ constexpr const char* name_of(Side side) {
 template <class T>
 class Both {
  public:
+  Both() = default;
+  Both(T local, T remote) : values_{std::move(local), std::move(remote)} {}
+
   T& operator[](Side side) { return values_[static_cast<std::size_t>(side)]; }
   const T& operator[](Side side) const { return values_[static_cast<std::size_t>(side)]; }
 
  private:
   std::array<T, 2> values_{};
+};
+
+/// The connection to one broker, as its CONNACK describes it.
+struct Link {
+  codec::Version version = codec::Version::v5;
+  bool fresh = false;  // the broker had no session of this client
+  std::uint32_t max_packet = codec::kMaxVarint + 5;
+  codec::QoS max_qos = codec::QoS::exactly_once;
+  bool retains = true;
+  bool takes_subscription_ids = true;
 };
 
 }  // namespace skald::bridge

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "mqtt/auth/filters.h"
 #include "mqtt/topic/topic.h"
 
 namespace skald::bridge {
@@ -17,6 +18,13 @@ TopicMap::TopicMap(const std::vector<config::BridgeTopic>& topics) {
           {one.remote_filter(), qos, one.remote_prefix, one.local_prefix});
     }
   }
+  for (Rule& out : rules_[Side::local]) {
+    for (Rule& in : rules_[Side::remote]) {
+      if (out.taken != in.given || out.given != in.taken) continue;
+      if (!auth::overlaps(out.filter, in.given + in.filter.substr(in.taken.size()))) continue;
+      out.two_way = in.two_way = true;
+    }
+  }
 }
 
 std::vector<TopicMap::Wanted> TopicMap::subscriptions(Side side) const {
@@ -25,20 +33,21 @@ std::vector<TopicMap::Wanted> TopicMap::subscriptions(Side side) const {
     const auto known = std::find_if(wanted.begin(), wanted.end(),
                                     [&rule](const auto& one) { return one.filter == rule.filter; });
     if (known == wanted.end()) {
-      wanted.push_back({rule.filter, rule.qos});
+      wanted.push_back({rule.filter, rule.qos, rule.two_way});
     } else {
       known->qos = std::max(known->qos, rule.qos);
+      known->two_way |= rule.two_way;
     }
   }
   return wanted;
 }
 
-std::optional<std::string> TopicMap::translate(Side from, std::string_view topic) const {
+std::optional<TopicMap::Translation> TopicMap::translate(Side from, std::string_view topic) const {
   for (const Rule& rule : rules_[from]) {
     // `a/#` matches `a`, too, which is shorter than the prefix `a/`.
     if (!topic.starts_with(rule.taken) || !topic::matches(rule.filter, topic)) continue;
-    std::string name = rule.given;
-    return name.append(topic.substr(rule.taken.size()));
+    return Translation{std::string(rule.given).append(topic.substr(rule.taken.size())),
+                       rule.two_way};
   }
   return std::nullopt;
 }

@@ -22,16 +22,20 @@ class TopicMap {
   struct Wanted {
     std::string filter;
     codec::QoS qos = codec::QoS::at_most_once;
+    bool two_way = false;  // some of its topics also pass in the other direction
 
     bool operator==(const Wanted&) const = default;
   };
   /// The subscriptions at `side`: each filter once, with the highest QoS.
   std::vector<Wanted> subscriptions(Side side) const;
 
-  /// The topic at the other side of a message that came from `from`, by the first line that
-  /// matches. Absent: no line lets it pass, for example because a subscription of an earlier
-  /// configuration is still there.
-  std::optional<std::string> translate(Side from, std::string_view topic) const;
+  struct Translation {
+    std::string topic;  // at the other side; empty if the topic was nothing but the prefix
+    bool two_way = false;
+  };
+  /// For a message that came from `from`, by the first line that matches. Absent: no line lets it
+  /// pass, for example because a subscription of an earlier configuration is still there.
+  std::optional<Translation> translate(Side from, std::string_view topic) const;
 
  private:
   struct Rule {
@@ -39,6 +43,7 @@ class TopicMap {
     codec::QoS qos;
     std::string taken;  // prefix at this side
     std::string given;  // prefix at the other side
+    bool two_way = false;
   };
 
   Both<std::vector<Rule>> rules_;  // by the side that messages come from

@@ -1,4 +1,4 @@
-broker_dependencies = [config, store, range, route, landscape, lives, auth, dist,
+broker_dependencies = [config, store, range, route, landscape, lives, auth, bridge, dist,
   inbox, retain, dispatch, session, tenant, trace]
 broker_sources = files('attachments.cc', 'broker.cc', 'connection.cc', 'connection_login.cc',
   'connections.cc', 'deaf_clients.cc', 'departures.cc', 'events.cc', 'fed_memory.cc',

@@ -26,6 +26,14 @@ constexpr mqtt::TimeMs kChangedMs = 5000;
 /// Topics that are looked at again. Beyond that, a session may miss one as described at Changed.
 constexpr std::size_t kChangedMax = 10'000;
 
+/// The session does not want this message from the feed.
+bool is_left_out(const Session& session, const mqtt::PublicationInfo& info,
+                 const retain::Feed::Wanted& wanted) {
+  // Of this client, whichever session it was published in [MQTT-3.8.3-3].
+  if (wanted.no_local && info.publisher.life == session.publisher().life) return true;
+  return wanted.only_qos_0 && std::min(wanted.qos, info.qos) != codec::QoS::at_most_once;
+}
+
 /// False: there is nothing to feed. Most subscriptions of a fleet have no wildcard.
 bool may_match(const std::shared_ptr<const retain::RetainSnapshot>& retained,
                std::string_view tenant, std::string_view filter) {
@@ -186,11 +194,9 @@ bool RetainedFeeds::feed(Session& session, Owed& owed) {
     watch_changed(session, feed);
     if (message == nullptr) return !feed.empty() && token == 0;
     const retain::Feed::Wanted& wanted = feed.head();
-    // Of this client, whichever session it was published in [MQTT-3.8.3-3].
-    const bool own =
-        wanted.no_local && (*message)->info().publisher.life == session.publisher().life;
-    if (own || loop_.dispatch.live_memory().knows(session.number, wanted.filter, **message,
-                                                  wanted.live_mark)) {
+    if (is_left_out(session, (*message)->info(), wanted) ||
+        loop_.dispatch.live_memory().knows(session.number, wanted.filter, **message,
+                                           wanted.live_mark)) {
       continue;
     }
     if (!session.may_receive((*message)->topic())) {
@@ -258,8 +264,7 @@ void RetainedFeeds::feed_changed() {
 bool RetainedFeeds::feed_changed(Session& session, const mqtt::PublicationRef& message,
                                  const retain::Feed::Wanted& wanted) {
   const mqtt::PublicationInfo& info = message->info();
-  const bool own = wanted.no_local && info.publisher.life == session.publisher().life;
-  if (own || !session.may_receive(message->topic()) ||
+  if (is_left_out(session, info, wanted) || !session.may_receive(message->topic()) ||
       loop_.dispatch.live_memory().knows(session.number, wanted.filter, *message,
                                          wanted.live_mark)) {
     return true;

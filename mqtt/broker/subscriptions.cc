@@ -244,15 +244,16 @@ void Subscriptions::want_retained(const topic::Filter& parsed,
                                   const Session::Subscription& subscription, bool replaced,
                                   std::uint32_t entry, PendingAck& pending) const {
   const auto handling = subscription.options.retain_handling;
-  if (handling != codec::RetainHandling::send &&
-      (handling != codec::RetainHandling::send_if_new || replaced)) {
-    return;
-  }
+  const bool again = handling == codec::RetainHandling::send_if_new && replaced;
+  // A bridge of this node that returns gets the retained messages that its queue has not kept.
+  const bool is_bridge = pending.name.client_id.starts_with(auth::kBridgeClients);
+  if (handling == codec::RetainHandling::do_not_send || (again && !is_bridge)) return;
   pending.wants.push_back({.wanted = {.filter = std::string(parsed.filter),
                                       .qos = subscription.options.qos,
                                       .subscription_id = subscription.id,
                                       .no_local = subscription.options.no_local,
-                                      .live_mark = loop_.dispatch.live_memory().mark()},
+                                      .live_mark = loop_.dispatch.live_memory().mark(),
+                                      .only_qos_0 = again},
                            .entry = entry});
 }
 

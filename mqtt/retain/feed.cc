@@ -6,6 +6,9 @@
 namespace skald::retain {
 
 void Feed::add(Wanted wanted, SnapshotRef from) {
+  for (const Waiting& one : line_) {  // the rest of that one is still owed
+    if (one.wanted.filter == wanted.filter) wanted.only_qos_0 &= one.wanted.only_qos_0;
+  }
   cancel(wanted.filter);
   line_.push_back({.wanted = std::move(wanted), .from = std::move(from)});
 }

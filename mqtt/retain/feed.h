@@ -37,6 +37,7 @@ class Feed {
     std::uint32_t limit = 0;      // most messages; 0: all
     mqtt::TimeMs until_ms = 0;    // a feed that begins again: later ones came live; 0: has no end
     std::uint64_t live_mark = 0;  // dispatch::LiveMemory::mark() when the client subscribed
+    bool only_qos_0 = false;      // skip messages that a persistent session has had by its queue
   };
 
   using SnapshotRef = std::shared_ptr<const RetainSnapshot>;

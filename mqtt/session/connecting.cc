@@ -101,8 +101,11 @@ void Session::accept(const Identity& identity, mqtt::TimeMs now_ms, const Resume
   SKALD_ASSERT(state_ == State::connecting);
   if (identity.limits != nullptr) limits_ = identity.limits;
   const Limits& limits = *limits_;
-  window_.set_size(is_v5() ? std::min(connect_->receive_maximum, limits.max_inflight)
-                           : limits.max_inflight);
+  // 3.x cannot tell its window. A bridge of Mosquitto keeps 20 messages of QoS 2, and acknowledges
+  // further ones without keeping them.
+  constexpr std::uint16_t kOfMosquitto = 20;
+  const std::uint16_t untold = bridge_ ? kOfMosquitto : limits.max_inflight;
+  window_.set_size(std::min(is_v5() ? connect_->receive_maximum : untold, limits.max_inflight));
   alias_maximum_out_ = std::min(connect_->topic_alias_maximum, limits.topic_alias_maximum_out);
   tenant_ = identity.tenant;
   publisher_ = identity.publisher;

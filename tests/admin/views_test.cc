@@ -75,6 +75,8 @@ BOOST_AUTO_TEST_CASE(status_names_what_the_node_waits_for) {
   BOOST_TEST(status_text(picture).find("waiting\\u001B[31m for node2") != std::string::npos);
   picture.balancers_off = {"inbox.range_leader"};
   BOOST_TEST(status_text(picture).find("range_leader is switched off") != std::string::npos);
+  picture.bridge_troubles = {"cloud: down"};
+  BOOST_TEST(status_text(picture).find("bridge    cloud: down\n") != std::string::npos);
 }
 
 BOOST_AUTO_TEST_CASE(nodes_are_found_by_name_address_or_id) {

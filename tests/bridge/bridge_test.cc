@@ -1,10 +1,10 @@
 // How a bridge connects, what it says about itself, and what it does with messages that one side
 // does not want.
-#include <algorithm>
 #include <boost/test/unit_test.hpp>
 #include <string>
 #include <vector>
 
+#include "mqtt/bridge/state_guard.h"
 #include "tests/bridge/world.h"
 
 namespace skald::bridge {
@@ -13,12 +13,6 @@ namespace {
 using codec::QoS;
 using codec::ReasonCode;
 using codec::Version;
-
-bool logged(const World& world, const std::string& part) {
-  return std::any_of(world.lines.begin(), world.lines.end(), [&part](const Line& line) {
-    return line.text.find(part) != std::string::npos;
-  });
-}
 
 BOOST_AUTO_TEST_SUITE(bridge)
 
@@ -35,15 +29,15 @@ BOOST_AUTO_TEST_CASE(both_sessions_are_persistent_and_nothing_comes_back) {
   const auto& there = world.brokers[Side::remote].subscriptions;
   BOOST_REQUIRE_EQUAL(here.size(), 2);
   BOOST_REQUIRE_EQUAL(there.size(), 2);
-  BOOST_TEST(here[0].filter == "here/a/#");
-  BOOST_TEST(there[0].filter == "there/a/#");
-  BOOST_TEST(there[1].filter == "b/+");
-  BOOST_TEST((there[1].options.qos == QoS::exactly_once));
-  for (const auto& entry : {here[0], there[0]}) {
+  BOOST_TEST(here[1].filter == "here/a/#");
+  BOOST_TEST(there[1].filter == "there/a/#");
+  BOOST_TEST(there[0].filter == "b/+");
+  BOOST_TEST((there[0].options.qos == QoS::exactly_once));
+  for (const auto& entry : {here[1], there[1]}) {
     BOOST_TEST(entry.options.no_local);
     BOOST_TEST(entry.options.retain_as_published);
   }
-  BOOST_TEST(logged(world, "Bridge cloud: connected to first:1883 with MQTT 5"));
+  BOOST_TEST(world.logged("Bridge cloud: connected to first:1883 with MQTT 5"));
 }
 
 BOOST_AUTO_TEST_CASE(topics_get_the_prefix_of_the_other_side) {
@@ -75,12 +69,12 @@ BOOST_AUTO_TEST_CASE(it_speaks_the_newest_version_that_the_other_broker_takes) {
 BOOST_AUTO_TEST_CASE(the_state_topic_tells_0_until_the_first_connection) {
   Settings settings = settings_of({"# both"});
   World world(settings);
-  world.step();
-  world.cut(Side::remote);
-  for (int i = 0; i < 15; ++i) world.step();
+  world.link_works = false;
+  world.pass(3000);
   const std::vector<std::string> down = {"0"};
   BOOST_TEST(world.brokers[Side::local].states == down);
-  BOOST_TEST(logged(world, "Bridge cloud: down: the other broker: cut"));
+  BOOST_TEST(world.logged("Bridge cloud: down: the other broker: no route"));
+  world.link_works = true;
   world.settle();
   const std::vector<std::string> up = {"0", "1"};
   BOOST_TEST(world.brokers[Side::local].states == up);
@@ -102,7 +96,7 @@ BOOST_AUTO_TEST_CASE(a_message_that_is_refused_for_good_does_not_stop_the_others
   BOOST_TEST(remote.published[0].payload == "3");
   BOOST_TEST(world.bridge().passage(Side::local).dropped == 2);
   BOOST_TEST(world.brokers[Side::local].idle());
-  BOOST_TEST(logged(world, "not_authorized"));
+  BOOST_TEST(world.logged("not_authorized"));
 }
 
 BOOST_AUTO_TEST_CASE(a_full_broker_gets_the_message_again_later) {
@@ -113,7 +107,7 @@ BOOST_AUTO_TEST_CASE(a_full_broker_gets_the_message_again_later) {
   world.brokers[Side::local].offer({"x", "1", QoS::at_least_once});
   world.run(100);
   BOOST_TEST(remote.published.empty());
-  BOOST_TEST(logged(world, "the other broker refuses a message: quota_exceeded"));
+  BOOST_TEST(world.logged("the other broker refuses a message: quota_exceeded"));
   remote.answer = ReasonCode::success;
   world.settle();
   BOOST_REQUIRE_EQUAL(remote.published.size(), 1);
@@ -130,7 +124,9 @@ BOOST_AUTO_TEST_CASE(a_broker_without_qos_2_gets_qos_1) {
 }
 
 BOOST_AUTO_TEST_CASE(a_silent_broker_is_given_up) {
-  Bridge bridge(settings_of({"# out"}), 1);
+  Settings settings = settings_of({"# out"});
+  settings.options.protocol = config::BridgeProtocol::v5;
+  Bridge bridge(settings, 1);
   bridge.start(0);
   BOOST_TEST(bridge.wants(Side::remote));
   BOOST_TEST(!bridge.wants(Side::local));
@@ -154,6 +150,31 @@ BOOST_AUTO_TEST_CASE(a_stranger_at_the_other_end_does_no_harm) {
     bridge.received(Side::remote, answer, 0);
     BOOST_TEST(bridge.wants(Side::remote) == answer.starts_with(connack));
   }
+}
+
+BOOST_AUTO_TEST_CASE(a_bridge_that_no_node_runs_says_so) {
+  Bridge bridge(settings_of({"# out"}), 1);
+  bridge.stand_by("node2", 0);
+  BOOST_TEST(bridge.troubles().empty());  // node2 may be about to reload
+  for (const std::uint64_t now_ms : {5000U, 6000U}) bridge.stand_by("node2", now_ms);
+  BOOST_TEST(bridge.troubles().at(0).starts_with("does not run: the node node2 "));
+  BOOST_TEST(bridge.take_lines().size() == 1U);
+  bridge.stand_by("", 7000);
+  BOOST_TEST(bridge.troubles().empty());
+}
+
+BOOST_AUTO_TEST_CASE(only_a_bridge_writes_its_state) {
+  StateGuard guard;
+  guard.set({settings_of({"# out"}).options});
+  const std::string cloud = state_topic_of("cloud");
+  BOOST_TEST(guard.allows("default", "$bridge/cloud", cloud));
+  BOOST_TEST(!guard.allows("default", "cloud", cloud));
+  BOOST_TEST(!guard.allows("default", "$bridge/other", cloud));
+  BOOST_TEST(guard.allows("home", "cloud", cloud));
+  BOOST_TEST(guard.allows("default", "far", state_topic_of("far")));
+  BOOST_TEST(!guard.allows("default", "near", state_topic_of("far")));
+  BOOST_TEST(!guard.allows("default", "far", state_topic_of("far") + "/more"));
+  BOOST_TEST(guard.allows("default", "far", "state"));
 }
 
 BOOST_AUTO_TEST_CASE(a_stopped_bridge_wants_nothing) {

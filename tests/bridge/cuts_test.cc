@@ -113,6 +113,7 @@ BOOST_AUTO_TEST_CASE(a_sender_without_its_session_begins_anew) {
     for (std::size_t at = 10; at < 60; at += 7) {
       World world(settings_of({"out/# out 2", "in/# in 2"}), at);
       offer(world, QoS::exactly_once);
+      BOOST_TEST_INFO_SCOPE(name_of(loser) << " after " << at << " steps");
       world.run(at);
       world.brokers[loser].lose_session();
       world.cut(loser);

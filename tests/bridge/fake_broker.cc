@@ -15,10 +15,13 @@ using codec::ReasonCode;
 void FakeBroker::accept() {
   cut();
   connected_ = true;
+  ++connections;
 }
 
 void FakeBroker::cut() {
-  connected_ = greeted_ = false;
+  connected_ = closes_ = greeted_ = false;
+  std::erase_if(queue_,
+                [](const Message& one) { return one.qos == QoS::at_most_once && one.retain; });
   output_.clear();
 }
 
@@ -28,10 +31,25 @@ void FakeBroker::lose_session() {
   open_.clear();
   queue_.clear();
   held_.clear();
+  subscriptions.clear();
   last_id_ = 0;
 }
 
+void FakeBroker::route(const Message& message) {
+  if (message.retain) retained[message.topic] = {message, false};
+  for (const auto& entry : subscriptions) offer_to(entry, message);
+}
+
+/// A copy for each subscription, as Mosquitto does.
+void FakeBroker::offer_to(const codec::Subscribe::Entry& entry, Message message) {
+  message.qos = std::min(message.qos, entry.options.qos);
+  message.subscription_id = subscription_ids_[entry.filter];
+  const bool kept = greeted_ || message.qos != QoS::at_most_once;
+  if (kept && topic::matches(entry.filter, message.topic)) offer(std::move(message));
+}
+
 void FakeBroker::take(std::string_view packet) {
+  if (closes_) return;
   const codec::FrameResult next = codec::next_frame(packet, packet.size());
   BOOST_REQUIRE(next.status == codec::FrameStatus::complete);
   if (next.frame.type() == PacketType::publish) return on_publish(next.frame);
@@ -42,19 +60,52 @@ void FakeBroker::take(std::string_view packet) {
   BOOST_REQUIRE(greeted_);
   if (const auto* ack = std::get_if<codec::Ack>(&control)) on_ack(*ack);
   if (std::holds_alternative<codec::Pingreq>(control)) send(codec::Pingresp{});
-  if (const auto* subscribe = std::get_if<codec::Subscribe>(&control)) {
-    codec::Suback suback;
-    suback.packet_id = subscribe->packet_id;
-    for (const auto& entry : subscribe->entries) {
-      subscriptions.push_back(entry);
-      suback.reasons.push_back(static_cast<ReasonCode>(entry.options.qos));
-    }
-    send(suback);
+  if (const auto* subscribe = std::get_if<codec::Subscribe>(&control)) on_subscribe(*subscribe);
+  if (const auto* gone = std::get_if<codec::Unsubscribe>(&control)) {
+    unsubscribe(gone->filters.at(0));
+    send(codec::Unsuback{gone->packet_id, {ReasonCode::success}, {}, {}});
+  }
+}
+
+void FakeBroker::unsubscribe(const std::string& filter) {
+  std::erase_if(subscriptions, [&filter](const auto& one) { return one.filter == filter; });
+}
+
+void FakeBroker::on_subscribe(const codec::Subscribe& subscribe) {
+  const codec::Subscribe::Entry& entry = subscribe.entries.at(0);
+  closes_ = entry.filter == closes_at_filter;
+  if (entry.filter == refuses_filter) {
+    return send(codec::Suback{subscribe.packet_id, {ReasonCode::unspecified_error}, {}, {}});
+  }
+  if (closes_) return;
+  const bool known =
+      std::ranges::count(subscriptions, entry.filter, &codec::Subscribe::Entry::filter) > 0;
+  unsubscribe(entry.filter);
+  subscriptions.push_back(entry);
+  subscription_ids_[entry.filter] = subscribe.subscription_id;
+  send(codec::Suback{subscribe.packet_id, {static_cast<ReasonCode>(entry.options.qos)}, {}, {}});
+  const codec::RetainHandling handling = entry.options.retain_handling;
+  if (handling == codec::RetainHandling::do_not_send) return;
+  for (const auto& [name, one] : retained) {
+    const bool again = known && handling == codec::RetainHandling::send_if_new;
+    const bool qos_0 = std::min(one.message.qos, entry.options.qos) == QoS::at_most_once;
+    if (again && !(repeats_only_qos_0 && qos_0)) continue;
+    if (!one.of_client || !entry.options.no_local) offer_to(entry, one.message);
   }
 }
 
 void FakeBroker::on_connect(const codec::Connect& connect) {
   hello = connect;
+  closes_ = closes_next > 0;
+  if (closes_) {
+    --closes_next;
+    return;
+  }
+  if (const std::optional<std::string> bytes = greets ? greets(connect) : std::nullopt) {
+    closes_ = !bytes->empty();
+    if (closes_) output_.push_back(*bytes);
+    return;
+  }
   codec::Connack connack;
   if (connect.version > newest || (connect.bridge && !takes_bridge_bit)) {
     connack.reason = ReasonCode::unsupported_protocol_version;
@@ -62,9 +113,13 @@ void FakeBroker::on_connect(const codec::Connect& connect) {
     return send(connack);
   }
   greeted_ = true;
-  const bool teller = connect.session_expiry_s == 0 && connect.version == codec::Version::v5;
+  const bool teller = connect.client_id.ends_with("/state");
   serves_ = !teller;
   if (teller) return send(connack);  // another client; its session ends with the connection
+  if (connect.clean_start) {
+    has_session_ = false;
+    subscriptions.clear();
+  }
   connack.session_present = has_session_;
   connack.maximum_qos = max_qos;
   has_session_ = true;
@@ -86,23 +141,34 @@ void FakeBroker::on_publish(const codec::Frame& frame) {
   std::string scratch;
   codec::DecodeError error;
   BOOST_REQUIRE(codec::decode_publish(frame, version(), message, scratch, error));
+  const Message got{std::string(message.topic), std::string(message.payload), message.qos,
+                    message.retain};
+  closes_ = closes_at && closes_at(got);
+  if (closes_ || got.topic == ignores_topic) return;
+  if (pubrecs_qos_1 && message.qos == QoS::at_least_once) message.qos = QoS::exactly_once;
+  if (pubacks_qos_2) message.qos = std::min(message.qos, QoS::at_least_once);
   if (message.topic.starts_with(topic::kBridgeStates)) {
     states.emplace_back(message.payload);
   } else if (answer == ReasonCode::success &&
              (message.qos != QoS::exactly_once || held_.insert(message.packet_id).second)) {
-    published.push_back(
-        {std::string(message.topic), std::string(message.payload), message.qos, message.retain});
+    published.push_back(got);
+    if (got.retain) retained[got.topic] = {got, true};
   }
   if (message.qos == QoS::at_most_once) return;
   codec::Ack ack;
   ack.type = message.qos == QoS::at_least_once ? PacketType::puback : PacketType::pubrec;
   ack.packet_id = message.packet_id;
-  ack.reason = answer;
-  send(ack);
+  if (!codec::is_error(answer)) return send(ack);
+  // By hand, because the encoder knows which codes are allowed.
+  output_.push_back({static_cast<char>(static_cast<unsigned>(ack.type) << 4), 3,
+                     static_cast<char>(ack.packet_id >> 8), static_cast<char>(ack.packet_id),
+                     static_cast<char>(answer)});
 }
 
 void FakeBroker::on_ack(const codec::Ack& ack) {
   if (ack.type == PacketType::pubrel) {
+    closes_ = pubacks_qos_2;
+    if (closes_) return;
     codec::Ack done;
     done.type = PacketType::pubcomp;
     done.packet_id = ack.packet_id;
@@ -126,7 +192,7 @@ void FakeBroker::on_ack(const codec::Ack& ack) {
 
 void FakeBroker::work() {
   const std::uint16_t most = std::min(window, hello ? hello->receive_maximum : window);
-  while (greeted_ && serves_ && !queue_.empty() && open_.size() < most) {
+  while (greeted_ && !closes_ && serves_ && !queue_.empty() && open_.size() < most) {
     Open open{.message = queue_.front()};
     queue_.pop_front();
     if (open.message.qos != QoS::at_most_once) open.id = ++last_id_;
@@ -142,6 +208,8 @@ void FakeBroker::send(const Open& open, bool dup) {
   head.qos = open.message.qos;
   head.dup = dup;
   head.retain = open.message.retain;
+  const std::uint32_t& id = open.message.subscription_id;
+  head.subscription_ids = {&id, id == 0 ? 0U : 1U};
   std::string& packet = output_.emplace_back();
   codec::encode_publish_head(head, open.message.payload.size(), version(), packet);
   packet += open.message.payload;

@@ -1,5 +1,6 @@
 #include "tests/bridge/world.h"
 
+#include <algorithm>
 #include <boost/test/unit_test.hpp>
 
 namespace skald::bridge {
@@ -22,6 +23,7 @@ Settings settings_of(std::vector<std::string> topics) {
 
 World::World(Settings settings, std::uint64_t seed)
     : settings_(std::move(settings)), random_(seed) {
+  brokers[Side::local].repeats_only_qos_0 = true;
   restart_bridge();
 }
 
@@ -55,6 +57,9 @@ void World::connect_or_close(Side side) {
     to_broker_[side].clear();
     to_bridge_[side].clear();
     brokers[side].cut();
+  } else if (side == Side::remote && !link_works) {
+    cut(side);
+    bridge_->closed(side, "no route", now_ms);
   } else if (!connected_[side]) {
     connected_[side] = true;
     brokers[side].accept();
@@ -81,6 +86,10 @@ bool World::move(Side side) {
   collect(side);
   FakeBroker& broker = brokers[side];
   broker.work();
+  if (broker.closes() && broker.output().empty() && bridge_->reads(side)) {
+    cut(side);
+    return true;
+  }
   const bool may_come = !broker.output().empty() || !to_bridge_[side].empty();
   const bool comes = may_come && bridge_->reads(side);
   if (!to_broker_[side].empty() && (!comes || random_.one_in(2))) {
@@ -114,6 +123,15 @@ bool World::step() {
 
 void World::run(std::size_t steps) {
   for (std::size_t i = 0; i < steps; ++i) step();
+}
+
+void World::pass(std::uint64_t ms) {
+  for (const std::uint64_t end_ms = now_ms + ms; now_ms < end_ms;) step();
+}
+
+bool World::logged(const std::string& part) const {
+  return std::ranges::any_of(
+      lines, [&part](const Line& line) { return line.text.find(part) != std::string::npos; });
 }
 
 void World::settle() {

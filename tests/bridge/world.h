@@ -19,6 +19,7 @@ class World {
   /// Moves one packet, or lets time pass when there is none. False after many idle steps.
   bool step();
   void run(std::size_t steps);
+  void pass(std::uint64_t ms);
   /// Until nothing has moved for a while.
   void settle();
   /// `arrives`: what was under way to the broker still gets there.
@@ -27,6 +28,8 @@ class World {
   void restart_bridge();
 
   Bridge& bridge() { return *bridge_; }
+  bool logged(const std::string& part) const;
+  bool link_works = true;  // to the other broker
   std::uint64_t now_ms = 1'000'000;
   Both<FakeBroker> brokers;
   std::vector<Line> lines;

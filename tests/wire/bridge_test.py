@@ -18,8 +18,8 @@ TOPICS = ["sensors/# out 2", "commands/# in 2 here/ there/", "both/# both 1"]
 
 
 class Mosquitto:
-    def __init__(self, place, more="allow_anonymous true"):
-        self.port, self.path = free_ports(1)[0], os.path.join(place, "mosquitto.conf")
+    def __init__(self, place, more="allow_anonymous true", port=None):
+        self.port, self.path = port or free_ports(1)[0], os.path.join(place, "mosquitto.conf")
         os.chmod(place, 0o755)
         with open(self.path, "w", encoding="utf-8") as file:
             file.write(f"user root\nlistener {self.port} 127.0.0.1\npersistence true\n"

@@ -237,6 +237,14 @@ class Client:
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.port = self.socket.getsockname()[1]
 
+    @classmethod
+    def of(cls, accepted):
+        """The server's end of a connection, for tests that play a broker."""
+        made = cls.__new__(cls)
+        made.version, made.data, made.ended, made.socket = 5, bytearray(), False, accepted
+        accepted.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        return made
+
     def send(self, *packets):
         """False when the broker has closed the connection meanwhile."""
         try:

@@ -92,3 +92,10 @@ groups:
         annotations:
           summary: "The bridge {{ $labels.bridge }} is not connected"
           description: "Its messages wait. `$SYS/broker/connection/NAME/state` and the log have more."
+      - alert: SkaldBridgeStuck
+        expr: max by (bridge) (skald_bridge_stuck) == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "A message of the bridge {{ $labels.bridge }} makes no progress"
+          description: "`skald ctl status` and the log name its topic and the cause."

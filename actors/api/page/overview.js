@@ -62,6 +62,7 @@ function troubles(status, figures, waits) {
     const link = wait.what === "client" ? to("clients", {prefix: wait.name}) : undefined;
     found.push(["warn", `${wait.name} has waited for ${duration(wait.waits_ms / 1000)}: ${wait.reason}`, link]);
   }
+  for (const trouble of status.bridge_troubles) found.push(["warn", `Bridge ${trouble}`]);
   for (const balancer of status.balancers_off) found.push(["note", `The balancer ${balancer} is switched off.`]);
   return found;
 }

@@ -1,0 +1,46 @@
+#include "mqtt/bridge/retained_sync.h"
+
+#include <functional>
+
+namespace skald::bridge {
+namespace {
+
+/// The node does not say when its queue is empty. A pause of this length stands for that.
+constexpr std::uint64_t kQuietMs = 500;
+/// Later retained messages are live traffic, which may never pause.
+constexpr std::uint64_t kReplayMs = 10'000;
+/// A link that is always full must not keep the bridge from subscribing.
+constexpr std::uint64_t kCatchUpMaxMs = 60'000;
+
+std::size_t hash_of(std::string_view text) { return std::hash<std::string_view>{}(text); }
+
+}  // namespace
+
+void RetainedSync::begin(std::uint64_t pongs, std::uint64_t now_ms) {
+  std::erase_if(passed_, [pongs](const auto& one) { return one.second.pong > pongs; });
+  began_ms_ = busy_ms_ = now_ms;
+  caught_up_ = false;
+}
+
+void RetainedSync::retained_seen(std::uint64_t now_ms) {
+  if (now_ms - began_ms_ < kReplayMs) busy_ms_ = now_ms;
+}
+
+void RetainedSync::tick(std::uint64_t now_ms) {
+  caught_up_ |= now_ms - busy_ms_ >= kQuietMs || now_ms - began_ms_ >= kCatchUpMaxMs;
+}
+
+bool RetainedSync::is_stale(std::string_view topic, std::string_view payload) const {
+  if (caught_up_) return false;
+  const auto found = passed_.find(hash_of(topic));
+  return found != passed_.end() && found->second.payload == hash_of(payload);
+}
+
+void RetainedSync::passed(std::string_view topic, std::string_view payload, std::uint64_t pong) {
+  const std::size_t key = hash_of(topic);
+  if (passed_.size() < kTopicsMax || passed_.contains(key)) passed_[key] = {hash_of(payload), pong};
+}
+
+void RetainedSync::replaced(std::string_view topic) { passed_.erase(hash_of(topic)); }
+
+}  // namespace skald::bridge

@@ -1,0 +1,33 @@
+#include "mqtt/bridge/state_guard.h"
+
+#include "mqtt/auth/authority.h"
+#include "mqtt/auth/identity.h"
+#include "mqtt/bridge/settings.h"
+
+namespace skald::bridge {
+
+void StateGuard::set(const std::vector<config::BridgeOptions>& bridges) {
+  owned_.clear();
+  for (const config::BridgeOptions& options : bridges) {
+    const Settings settings = Settings::of(options, {});
+    owned_.push_back({options.tenant.empty() ? std::string(auth::kDefaultTenant) : options.tenant,
+                      settings.local_state_topic(), settings.local_client_id(),
+                      settings.teller_client_id()});
+  }
+}
+
+bool StateGuard::allows(std::string_view tenant, std::string_view client_id,
+                        std::string_view topic) const {
+  if (ignores(topic)) return true;
+  bool is_owned = false;
+  for (const Owned& one : owned_) {
+    if (one.tenant != tenant || one.topic != topic) continue;
+    if (client_id == one.client_id || client_id == one.teller_id) return true;
+    is_owned = true;
+  }
+  if (is_owned) return false;
+  // Only the node's own clients have such ids: operators, and bridges that carry these topics.
+  return client_id.starts_with(auth::kBridgeClients) || topic == state_topic_of(client_id);
+}
+
+}  // namespace skald::bridge

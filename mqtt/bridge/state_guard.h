@@ -1,0 +1,37 @@
+// Decides which client may publish below $SYS/broker/connection/, where bridges tell their state.
+//
+// Pure. The state of a bridge of this node belongs to that bridge. A bridge of another broker is a
+// client like any other, which MQTT 5 does not even mark: so each client may tell the state under
+// its own client id, and no other. The client's rights have to allow it, too.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "config/options.h"
+#include "mqtt/topic/topic.h"
+
+namespace skald::bridge {
+
+class StateGuard {
+ public:
+  /// At the start and after a reload.
+  void set(const std::vector<config::BridgeOptions>& bridges);
+
+  /// True for all topics that the guard does not judge.
+  static bool ignores(std::string_view topic) { return !topic.starts_with(topic::kBridgeStates); }
+  bool allows(std::string_view tenant, std::string_view client_id, std::string_view topic) const;
+
+ private:
+  struct Owned {
+    std::string tenant;
+    std::string topic;
+    std::string client_id;
+    std::string teller_id;
+  };
+
+  std::vector<Owned> owned_;
+};
+
+}  // namespace skald::bridge

@@ -1,0 +1,156 @@
+#include "mqtt/bridge/subscriber.h"
+
+#include <algorithm>
+#include <functional>
+
+#include "mqtt/auth/filters.h"
+#include "mqtt/topic/topic.h"
+
+namespace skald::bridge {
+
+using codec::RetainHandling;
+
+Subscriber::Subscriber(Side side, std::vector<TopicMap::Wanted> wanted) : side_(side) {
+  std::ranges::stable_sort(wanted, std::greater{}, &TopicMap::Wanted::qos);
+  for (TopicMap::Wanted& one : wanted) filters_.push_back({std::move(one)});
+  if (side == Side::remote) find_overlaps();  // the node sends one copy anyway
+}
+
+void Subscriber::find_overlaps() {
+  // Identifiers depend on all filters. So those of messages that have waited since an earlier
+  // configuration are unknown, and these messages pass.
+  std::string all;
+  for (const Filter& one : filters_) all.append(one.wanted.filter).push_back('\0');
+  const std::size_t first_id = 1 + std::hash<std::string>{}(all) % (codec::kMaxVarint / 2);
+  for (std::size_t i = 0; i < filters_.size(); ++i) {
+    Filter& one = filters_[i];
+    for (std::size_t k = 0; k < filters_.size(); ++k) {
+      TopicMap::Wanted& wide = filters_[k].wanted;
+      if (k == i || !auth::overlaps(wide.filter, one.wanted.filter)) continue;
+      one.id = static_cast<std::uint32_t>(first_id + i);
+      if (wide.qos < one.wanted.qos || !auth::covers(wide.filter, one.wanted.filter)) continue;
+      one.covered_by.push_back(k);
+      wide.two_way |= one.wanted.two_way;
+    }
+  }
+}
+
+void Subscriber::forget() {
+  for (Filter& one : filters_) one.state = State::unknown;
+}
+
+void Subscriber::begin(const Both<Link>& links, bool other_lost) {
+  links_ = links;
+  other_lost_ = other_lost;
+  plan_.clear();
+  open_.clear();
+  needless_.clear();
+  packet_id_ = 0;
+  for (Filter& one : filters_) {
+    one.planned = one.refused = false;
+    if (links[side_].fresh) one.state = State::absent;
+  }
+  plan();
+}
+
+bool Subscriber::is_covered(const Filter& filter) const {
+  return std::ranges::any_of(filter.covered_by,
+                             [this](std::size_t wide) { return !filters_[wide].refused; });
+}
+
+void Subscriber::plan() {
+  for (std::size_t i = 0; i < filters_.size(); ++i) {
+    if (!is_covered(filters_[i]) && !std::exchange(filters_[i].planned, true)) plan(i);
+  }
+  std::stable_partition(plan_.begin(), plan_.end(),
+                        [this](const Step& step) { return !filters_[step.filter].wanted.two_way; });
+}
+
+void Subscriber::plan(std::size_t index) {
+  const Filter& filter = filters_[index];
+  const Link& link = links_[side_];
+  const bool v5 = link.version == codec::Version::v5;
+  codec::SubscriptionOptions options{.qos = filter.wanted.qos,
+                                     .no_local = true,
+                                     .retain_as_published = true,
+                                     .retain_handling = retain_handling(filter)};
+  // An MQTT 3 broker sends all retained messages again for each SUBSCRIBE.
+  const bool all_again = options.retain_handling == RetainHandling::send;
+  if (!v5 && !all_again && filter.state == State::granted) return;
+  const auto add = [&](const codec::SubscriptionOptions& with) {
+    codec::Subscribe& packet = plan_.emplace_back(Step{index}).packet;
+    packet.packet_id = --packet_id_;  // far from the ids of messages, which begin with 1
+    packet.subscription_id = v5 && link.takes_subscription_ids ? filter.id : 0;
+    packet.entries.push_back({filter.wanted.filter, with});
+  };
+  if (v5 && all_again && filter.wanted.two_way && !link.fresh) {
+    // No Local would hide the retained messages that came from the other side, which may have lost
+    // them, or replaced them with older ones that have waited here.
+    options.no_local = false;
+    add(options);
+    options.no_local = true;
+    options.retain_handling = RetainHandling::do_not_send;
+  }
+  add(options);
+}
+
+RetainHandling Subscriber::retain_handling(const Filter& filter) const {
+  if (!links_[other(side_)].retains) {  // there they would be new messages each time
+    return links_[side_].fresh ? RetainHandling::send : RetainHandling::do_not_send;
+  }
+  if (other_lost_) return RetainHandling::send;
+  // No session keeps messages of QoS 0. The node sends just those again (broker/subscriptions.cc);
+  // the other broker can only send all, which a filter of QoS 2 does not allow.
+  const bool repeats = side_ == Side::remote && filter.wanted.qos != codec::QoS::exactly_once;
+  return repeats ? RetainHandling::send : RetainHandling::send_if_new;
+}
+
+const codec::Subscribe* Subscriber::next(bool caught_up) const {
+  if (plan_.empty()) return nullptr;
+  const Step& step = plan_.front();
+  const bool waits = side_ == Side::remote && filters_[step.filter].wanted.two_way && !caught_up;
+  return waits ? nullptr : &step.packet;
+}
+
+void Subscriber::sent() {
+  open_[plan_.front().packet.packet_id] = plan_.front().filter;
+  plan_.pop_front();
+}
+
+std::string Subscriber::answered(std::uint16_t packet_id, bool granted) {
+  const auto found = open_.extract(packet_id);
+  if (found.empty()) return {};
+  Filter& filter = filters_[found.mapped()];
+  filter.state = granted ? State::granted : State::absent;
+  filter.refused = !granted;
+  if (!granted) plan();  // the filters that it would have covered
+  for (Filter& one : filters_) {
+    if (!granted || one.planned || one.state == State::absent) continue;
+    if (std::ranges::count(one.covered_by, found.mapped()) == 0) continue;
+    one.state = State::absent;
+    needless_.push_back({--packet_id_, {one.wanted.filter}, {}});
+  }
+  return filter.wanted.filter;
+}
+
+std::vector<std::string> Subscriber::refused() const {
+  std::vector<std::string> all;
+  for (const Filter& one : filters_) {
+    if (one.refused) all.push_back(one.wanted.filter);
+  }
+  return all;
+}
+
+bool Subscriber::is_copy(std::string_view topic,
+                         std::span<const std::uint32_t> subscription_ids) const {
+  if (subscription_ids.empty()) return false;
+  bool first_is_missing = false;
+  for (const Filter& one : filters_) {
+    if (one.id == 0) continue;
+    if (std::ranges::count(subscription_ids, one.id) > 0) return first_is_missing;
+    first_is_missing |= one.state == State::granted && topic::matches(one.wanted.filter, topic);
+  }
+  return false;
+}
+
+}  // namespace skald::bridge

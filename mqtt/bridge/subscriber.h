@@ -1,0 +1,87 @@
+// The subscriptions of a bridge at one broker: which SUBSCRIBE packets a connection sends, and
+// which retained messages they ask for (docs/bridges.md, "Retained messages").
+//
+// Pure. Each filter has a packet of its own, so that a refusal concerns one filter.
+//
+// A broker may send a copy of a message for each filter that matches [MQTT-3.3.4]. So a filter is
+// left out while another one covers it with at least its QoS. Filters that still overlap carry
+// subscription identifiers, and only the copy for the first of them passes.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "mqtt/bridge/side.h"
+#include "mqtt/bridge/topic_map.h"
+#include "mqtt/codec/packets.h"
+
+namespace skald::bridge {
+
+class Subscriber {
+ public:
+  Subscriber(Side side, std::vector<TopicMap::Wanted> wanted);
+
+  /// Another process may have subscribed meanwhile.
+  void forget();
+  /// Plans the packets of a connection. `other_lost`: the broker at the other side has lost its
+  /// session, and perhaps its retained messages, too.
+  void begin(const Both<Link>& links, bool other_lost);
+
+  /// The packet to send next; null: none now. `caught_up`: see RetainedSync.
+  const codec::Subscribe* next(bool caught_up) const;
+  /// The packet of next() is on its way.
+  void sent();
+  /// Returns the filter; empty if no SUBSCRIBE with this id awaits its answer.
+  std::string answered(std::uint16_t packet_id, bool granted);
+  /// For filters that the session may still have, although another one covers them. Each once.
+  std::vector<codec::Unsubscribe> take_needless() { return std::exchange(needless_, {}); }
+
+  /// All packets are answered.
+  bool is_done() const { return plan_.empty() && open_.empty(); }
+  /// Only packets are left that wait for `caught_up`.
+  bool only_waits() const { return open_.empty() && next(false) == nullptr; }
+  /// Filters that this connection could not subscribe to.
+  std::vector<std::string> refused() const;
+
+  /// True if the broker sends this message once more, for a filter that comes first.
+  bool is_copy(std::string_view topic, std::span<const std::uint32_t> subscription_ids) const;
+
+ private:
+  enum class State : std::uint8_t { unknown, absent, granted };
+  struct Filter {
+    TopicMap::Wanted wanted;
+    std::vector<std::size_t> covered_by{};
+    std::uint32_t id = 0;          // subscription identifier; 0: it overlaps with no other filter
+    State state = State::unknown;  // in the session at the broker
+    bool planned = false;          // on this connection
+    bool refused = false;          // likewise
+  };
+  struct Step {
+    std::size_t filter = 0;
+    codec::Subscribe packet{};
+  };
+
+  void find_overlaps();
+  bool is_covered(const Filter& filter) const;
+  void plan();
+  void plan(std::size_t filter);
+  codec::RetainHandling retain_handling(const Filter& filter) const;
+
+  const Side side_;
+  std::vector<Filter> filters_;  // the highest QoS first
+  Both<Link> links_;
+  bool other_lost_ = false;
+  std::deque<Step> plan_;                      // two-way filters last
+  std::map<std::uint16_t, std::size_t> open_;  // filters by packet id
+  std::uint16_t packet_id_ = 0;
+  std::vector<codec::Unsubscribe> needless_;
+};
+
+}  // namespace skald::bridge

@@ -1,0 +1,213 @@
+#include "mqtt/bridge/watch.h"
+
+#include <algorithm>
+#include <functional>
+
+#include "config/keys.h"
+
+namespace skald::bridge {
+namespace {
+
+constexpr std::size_t kNameBytes = 200;
+/// A broker may answer a PINGREQ first, and close for the PUBLISH before it a little later.
+constexpr std::uint64_t kLateCloseMs = 200;
+/// A refusal comes at once. A later close is the link's.
+constexpr std::uint64_t kRefusesWithinMs = 10'000;
+/// A connection that has lasted so long was not closed for a request that each connection repeats.
+constexpr std::uint64_t kSoundMs = 30'000;
+/// One at a time is slow, and the sender drops messages of QoS 0 that wait for too long.
+constexpr std::size_t kCarefulWithoutAckMax = 1000;
+
+bool is_message(const Request& request) {
+  return request.kind == Request::Kind::message || request.kind == Request::Kind::release;
+}
+
+}  // namespace
+
+Request Request::of(Kind kind, std::uint16_t id, std::string_view name, std::uint64_t content) {
+  constexpr std::uint64_t kOdd = 0x9E3779B97F4A7C15;
+  const std::uint64_t digest =
+      (std::hash<std::string_view>{}(name)*kOdd + content) * kOdd + static_cast<unsigned>(kind);
+  std::size_t size = std::min(name.size(), kNameBytes);
+  while (size > 0 && size < name.size() && (name[size] & 0xC0) == 0x80) --size;  // stay UTF-8
+  return {.kind = kind, .id = id, .digest = digest, .name = std::string(name.substr(0, size))};
+}
+
+std::string Request::text() const {
+  const std::string shown = '"' + config::escaped(name) + '"';
+  switch (kind) {
+    case Kind::message:
+      return "the message on " + shown;
+    case Kind::release:
+      return name.empty() ? "the PUBREL of a message" : "the PUBREL of the message on " + shown;
+    case Kind::filter:
+      return "the subscription to " + shown;
+    case Kind::state:
+      break;
+  }
+  return "the bridge's state on " + shown;
+}
+
+// -- connections
+
+void Watch::begin(std::uint64_t now_ms) { began_ms_ = now_ms; }
+
+std::optional<Request> Watch::closed(std::uint64_t now_ms) {
+  if (!began_ms_) return std::nullopt;
+  std::optional<Request> aside;
+  if (last_refused_ && now_ms - last_refused_->since_ms < kRefusesWithinMs) {
+    while (limit_ != 0 && !aside) {
+      if (strike(*last_refused_, now_ms)) aside = last_refused_;
+    }
+  } else if (open_.size() + unconfirmed_ == 1) {
+    const Request& alone = open_.empty() ? last_without_ack_ : open_.begin()->second;
+    if (now_ms - alone.since_ms < kRefusesWithinMs && strike(alone, now_ms)) aside = alone;
+  } else if (next_ && is_idle()) {
+    suspects_.erase(next_->digest);
+  }
+  const bool young = now_ms - *began_ms_ < kSoundMs;
+  const std::size_t messages =
+      open_.size() + (young ? std::min(2 * without_ack_, kCarefulWithoutAckMax) : 0);
+  const bool otherwise =
+      (young && told_state_) || (careful_otherwise_ && !is_idle()) ||
+      std::ranges::any_of(open_, [](const auto& one) { return !is_message(one.second); });
+  end();
+  careful_messages_ = messages;
+  careful_otherwise_ = otherwise;
+  if (aside && carried_ && carried_->digest == aside->digest) carried_.reset();
+  return aside;
+}
+
+void Watch::end() {
+  if (!began_ms_) return;
+  if (const Request* waiting = oldest(); waiting != nullptr && !carried_) carried_ = *waiting;
+  began_ms_.reset();
+  open_.clear();
+  next_.reset();
+  last_refused_.reset();
+  careful_messages_ = without_ack_ = unconfirmed_ = 0;
+  careful_otherwise_ = alone_ = told_state_ = urgent_ = false;
+  confirming_pong_ = 0;
+  pings_ = pongs_;
+}
+
+void Watch::tick(std::uint64_t now_ms) {
+  if (!began_ms_) return;
+  settle_unconfirmed(now_ms);
+  constexpr std::uint64_t kAsksWithinMs =
+      2000;  // otherwise the request was dropped while it waited
+  if (next_ && !alone_ && now_ms - next_->asked_ms >= kAsksWithinMs) next_.reset();
+  if (now_ms - *began_ms_ >= kSoundMs) careful_messages_ = 0;
+  // A sender repeats its oldest request first. This one has expired, or its session is gone.
+  constexpr std::uint64_t kRepeatedWithinMs = 5000;
+  if (!carried_ || next_ || now_ms - *began_ms_ < kRepeatedWithinMs) return;
+  const auto is_carried = [this](const auto& one) { return one.second.digest == carried_->digest; };
+  if (std::ranges::none_of(open_, is_carried)) carried_.reset();
+}
+
+bool Watch::strike(const Request& request, std::uint64_t now_ms) {
+  if (suspects_.size() >= kSuspectsMax && !suspects_.contains(request.digest)) {
+    suspects_.erase(std::ranges::min_element(suspects_, {},
+                                             [](const auto& one) { return one.second.struck_ms; }));
+  }
+  Suspect& suspect = suspects_[request.digest];
+  suspect = {suspect.strikes + 1, now_ms, now_ms - request.since_ms};
+  return is_set_aside(request, now_ms);
+}
+
+// -- requests
+
+bool Watch::is_set_aside(const Request& request, std::uint64_t now_ms) const {
+  const auto suspect = suspects_.find(request.digest);
+  return limit_ != 0 && suspect != suspects_.end() && suspect->second.strikes >= limit_ &&
+         now_ms - suspect->second.struck_ms < kAsideMs;
+}
+
+bool Watch::goes_alone(const Request& request) const {
+  const bool careful = is_message(request) ? careful_messages_ > 0 : careful_otherwise_;
+  return careful || suspects_.contains(request.digest);
+}
+
+bool Watch::admits(const Request& request, std::uint64_t now_ms) {
+  if (alone_ || (next_ && next_->digest != request.digest)) return false;
+  if (!goes_alone(request)) return true;
+  if (!next_) next_ = Turn{request.digest};
+  next_->asked_ms = now_ms;
+  if (unconfirmed_ > 0) urgent_ = true;
+  if (!is_idle()) return false;
+  const auto suspect = suspects_.find(request.digest);
+  if (suspect == suspects_.end()) return true;
+  if (!next_->idle_since_ms) next_->idle_since_ms = now_ms;
+  // One strike says little: each cut of a busy link finds some request in flight.
+  const std::uint64_t proof_ms = suspect->second.strikes > 1 ? 2 * suspect->second.lasted_ms : 0;
+  return now_ms - *next_->idle_since_ms >= kLateCloseMs + proof_ms;
+}
+
+void Watch::sent(Request request, std::uint64_t now_ms) {
+  alone_ |= goes_alone(request);
+  if (next_ && next_->digest == request.digest) next_.reset();
+  if (is_message(request) && careful_messages_ > 0) --careful_messages_;
+  request.since_ms = now_ms;
+  if (request.id != 0) {
+    const auto key = std::pair(request.kind, request.id);
+    open_.try_emplace(key, std::move(request));
+    return;
+  }
+  told_state_ |= request.kind == Request::Kind::state;
+  urgent_ |= alone_ || request.kind == Request::Kind::state;
+  ++unconfirmed_;
+  if (is_message(request)) ++without_ack_;
+  confirming_pong_ = pings_ + 1;
+  last_without_ack_ = std::move(request);
+}
+
+std::string Watch::answered(Request::Kind kind, std::uint16_t id) {
+  auto found = open_.extract({kind, id});
+  if (found.empty()) return {};
+  clear(found.mapped());
+  return std::move(found.mapped().name);
+}
+
+void Watch::refused(Request::Kind kind, std::uint16_t id, std::uint64_t now_ms) {
+  if (const auto found = open_.find({kind, id}); found != open_.end()) {
+    last_refused_ = found->second;
+    last_refused_->since_ms = now_ms;
+  }
+  answered(kind, id);
+}
+
+void Watch::clear(const Request& request) {
+  suspects_.erase(request.digest);
+  if (carried_ && carried_->digest == request.digest) carried_.reset();
+  if (is_idle()) alone_ = false;
+}
+
+const Request* Watch::oldest() const {
+  const auto found =
+      std::ranges::min_element(open_, {}, [](const auto& one) { return one.second.since_ms; });
+  return found == open_.end() ? nullptr : &found->second;
+}
+
+// -- requests without an ack
+
+std::uint64_t Watch::confirm() {
+  urgent_ = true;
+  return confirming_pong_;
+}
+
+void Watch::ponged(std::uint64_t now_ms) {
+  if (pongs_ < pings_) ++pongs_;
+  settle_unconfirmed(now_ms);
+}
+
+void Watch::settle_unconfirmed(std::uint64_t now_ms) {
+  if (unconfirmed_ == 0 || pongs_ < confirming_pong_) return;
+  const Request& last = last_without_ack_;
+  const bool doubted = last.kind == Request::Kind::state || suspects_.contains(last.digest);
+  if (doubted && now_ms - last.since_ms < kLateCloseMs) return;
+  unconfirmed_ = 0;
+  urgent_ = false;
+  clear(last);
+}
+
+}  // namespace skald::bridge

@@ -1,0 +1,132 @@
+// Watches the requests that a bridge has sent to one broker: tells which one has waited longest,
+// and finds a request that the broker refuses by closing the connection.
+//
+// Pure. Closing is the only refusal that MQTT 3.1.1 has, and it looks like a broken link. The
+// sender repeats the request on each connection, so nothing behind it would ever pass.
+//
+// 1. After a close, the next connection sends the suspects one at a time.
+// 2. A close with one request alone in flight is a *strike* against that request. An answer clears
+//    its strikes.
+// 3. Before a request with strikes is sent, the idle link has to last twice as long as it lasted
+//    with the request. A close in that time clears the strikes, because the link is at fault.
+// 4. After `limit` strikes the request is *set aside* for kAsideMs. Then it gets one more try.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <utility>
+
+namespace skald::bridge {
+
+struct Request {
+  enum class Kind : std::uint8_t {
+    message,  // PUBLISH
+    release,  // PUBREL
+    filter,   // SUBSCRIBE
+    state,    // PUBLISH of the bridge's own state
+  };
+
+  /// `content`: tells it from other requests of this kind and name.
+  static Request of(Kind kind, std::uint16_t id, std::string_view name, std::uint64_t content = 0);
+  /// For the log: `the message on "a/b"`.
+  std::string text() const;
+
+  Kind kind = Kind::message;
+  std::uint16_t id = 0;        // 0: it has no ack; the answer to a later PINGREQ stands for one
+  std::uint64_t digest = 0;    // the same each time that the request is repeated
+  std::string name;            // beginning of the topic or filter
+  std::uint64_t since_ms = 0;  // when it was sent
+};
+
+class Watch {
+ public:
+  static constexpr std::uint64_t kAsideMs = 600'000;
+  /// Requests with strikes. Beyond that, the one with the oldest strike is forgotten.
+  static constexpr std::size_t kSuspectsMax = 1000;
+
+  /// `limit` 0: nothing is ever set aside.
+  explicit Watch(unsigned limit) : limit_(limit) {}
+
+  /// Another process may have run the bridge meanwhile.
+  void forget() { carried_.reset(); }
+  /// A connection begins to carry requests.
+  void begin(std::uint64_t now_ms);
+  /// The broker, or the link, has ended it. Returns the request that is set aside now, if any.
+  /// end() has to follow.
+  std::optional<Request> closed(std::uint64_t now_ms);
+  /// It is over, whichever side has ended it.
+  void end();
+  void tick(std::uint64_t now_ms);
+
+  bool is_set_aside(const Request& request, std::uint64_t now_ms) const;
+  /// False: the request has to wait, and all others with it. Ask again after an answer or a tick.
+  bool admits(const Request& request, std::uint64_t now_ms);
+  void sent(Request request, std::uint64_t now_ms);
+  /// Returns the name of the request; empty if no such request is in flight.
+  std::string answered(Request::Kind kind, std::uint16_t id);
+  /// Like answered(), for a refusal. RabbitMQ also closes after it has refused a filter: then the
+  /// request is set aside at once.
+  void refused(Request::Kind kind, std::uint16_t id, std::uint64_t now_ms);
+
+  /// The last request without an ack should be confirmed soon. Returns the value of pongs() that
+  /// confirms it.
+  std::uint64_t confirm();
+  bool wants_ping() const { return urgent_ && pings_ == pongs_ && pings_ < confirming_pong_; }
+  void pinged() { ++pings_; }
+  void ponged(std::uint64_t now_ms);
+  /// Only grows.
+  std::uint64_t pongs() const { return pongs_; }
+
+  std::size_t in_flight() const { return open_.size(); }
+  /// The oldest request with an ack that is in flight; null: none.
+  const Request* oldest() const;
+  /// The same, but since_ms is that of its first try, and it stays while the link is down.
+  const Request* longest_waiting() const { return carried_ ? &*carried_ : oldest(); }
+
+ private:
+  struct Suspect {
+    unsigned strikes = 0;
+    std::uint64_t struck_ms = 0;  // when last
+    std::uint64_t lasted_ms = 0;  // from sending to that close
+  };
+  struct Turn {
+    std::uint64_t digest = 0;
+    std::uint64_t asked_ms = 0;  // when last
+    std::optional<std::uint64_t> idle_since_ms{};
+  };
+
+  bool goes_alone(const Request& request) const;
+  bool is_idle() const { return open_.empty() && unconfirmed_ == 0; }
+  void settle_unconfirmed(std::uint64_t now_ms);
+  void clear(const Request& request);
+  bool strike(const Request& request, std::uint64_t now_ms);
+
+  const unsigned limit_;
+  std::unordered_map<std::uint64_t, Suspect> suspects_;  // by digest
+  std::optional<Request> carried_;  // the oldest one that an earlier connection left unanswered
+  /// For the next connection, and then for this one: messages to send alone.
+  std::size_t careful_messages_ = 0;
+  bool careful_otherwise_ = false;  // filters and the state go alone
+  std::uint64_t pings_ = 0;
+  std::uint64_t pongs_ = 0;
+
+  // Of one connection.
+  std::optional<std::uint64_t> began_ms_;
+  std::map<std::pair<Request::Kind, std::uint16_t>, Request> open_;
+  bool alone_ = false;           // the request in flight is to stay alone
+  std::optional<Turn> next_;     // the request that waits to go alone
+  std::size_t without_ack_ = 0;  // requests that were sent without an ack
+  std::size_t unconfirmed_ = 0;  // of those
+  Request last_without_ack_;
+  std::optional<Request> last_refused_;  // since_ms: when it was refused
+  bool told_state_ = false;
+  std::uint64_t confirming_pong_ = 0;
+  bool urgent_ = false;  // do not wait for the PINGREQ of the keep-alive
+};
+
+}  // namespace skald::bridge
