@@ -1,0 +1,166 @@
+"""The brokers that a bridge is tried with: how each one is installed, set up and run."""
+import json
+import os
+import shutil
+import signal
+import socket
+import subprocess
+
+from harness import check, free_ports, until
+
+HERE = os.path.dirname(os.path.abspath(__file__))
+START_S = 240
+
+
+def install(*command, **variables):
+    if not shutil.which(command[0]):
+        raise SystemExit(f"{command[0]} is needed to install a broker")
+    subprocess.run(command, check=True, env=os.environ | variables, stdout=subprocess.DEVNULL)
+
+
+def conda(home, package):
+    install("micromamba", "create", "-y", "-q", "-p", home, "-c", "conda-forge", package)
+
+
+class Program:
+    """Runs in the folder `place`, where its log is, too."""
+
+    def __init__(self, place):
+        self.place, self.port = place, free_ports(1)[0]
+        self.variables, self.command, self.process = {}, [], None
+        os.makedirs(place)
+
+    def write(self, name, text):
+        with open(os.path.join(self.place, name), "w", encoding="utf-8") as file:
+            file.write(text)
+        return file.name
+
+    def listens(self):
+        check(self.process.poll() is None, f"{self.command[0]} has ended; see {self.place}/log")
+        with socket.socket() as probe:
+            return probe.connect_ex(("127.0.0.1", self.port)) == 0
+
+    def start(self):
+        with open(os.path.join(self.place, "log"), "ab") as log:
+            self.process = subprocess.Popen(self.command, cwd=self.place, stdout=log, stderr=log,
+                                            stdin=subprocess.DEVNULL, start_new_session=True,
+                                            env=os.environ | self.variables)
+        until(self.listens, f"{self.command[0]} listens", START_S)
+
+    def stop(self):
+        """In order: most brokers write their sessions to the disk only then."""
+        self.process.terminate()
+        self.process.wait(START_S)
+
+    def kill(self):
+        if self.process and self.process.poll() is None:
+            os.killpg(self.process.pid, signal.SIGKILL)
+            self.process.wait()
+
+    def close(self):
+        self.kill()
+
+
+class Other(Program):
+    """`home`: where it is installed."""
+
+    title = ""
+    protocols = ("5", "3.1.1")
+    refused = None  # (topic, payload) of a message that it does not take
+    more_topics = []  # lines of the bridge
+    advice = "nothing"
+
+
+class Mosquitto(Other):
+    title = "Mosquitto 2.0.20"
+    refused = ("out/large", "x" * 2000)
+    advice = "`persistence true` there"
+
+    @staticmethod
+    def install(home):
+        conda(home, "mosquitto=2.0.20")
+
+    def __init__(self, home, place):
+        super().__init__(place)
+        self.command = [f"{home}/sbin/mosquitto", "-c", self.write(
+            "mosquitto.conf", f"user root\nlistener {self.port} 127.0.0.1\nallow_anonymous true\n"
+            "persistence true\nmessage_size_limit 1000\n")]
+
+
+class RabbitMq(Other):
+    title = "RabbitMQ 4.2.5"
+    refused = ("out/secret", "x")
+    more_topics = ["secret/# in 1"]
+    advice = "`mqtt.max_session_expiry_interval_seconds` there: its default is one day"
+
+    @staticmethod
+    def install(home):
+        conda(home, "rabbitmq-server=4.2.5")
+
+    def __init__(self, home, place):
+        super().__init__(place)
+        guest, allowed = {"user": "guest", "vhost": "/"}, "^(?!.*secret)"
+        definitions = self.write("definitions.json", json.dumps({
+            "vhosts": [{"name": "/"}],
+            "users": [{"name": "guest", "password": "guest", "tags": []}],
+            "permissions": [guest | {"configure": ".*", "read": ".*", "write": ".*"}],
+            "topic_permissions": [
+                guest | {"exchange": "amq.topic", "read": allowed, "write": allowed}]}))
+        self.names = Program(os.path.join(place, "epmd"))  # else Erlang leaves one running
+        self.names.command = [f"{home}/bin/epmd", "-address", "127.0.0.1", "-port",
+                              str(self.names.port)]
+        self.names.start()
+        self.command = [f"{home}/lib/rabbitmq/sbin/rabbitmq-server"]
+        self.variables = {
+            "PATH": f"{home}/bin:{os.environ['PATH']}", "HOME": place,
+            "ERL_EPMD_PORT": str(self.names.port), "RABBITMQ_NODENAME": "far@localhost",
+            "RABBITMQ_DIST_PORT": str(free_ports(1)[0]),
+            "RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS":
+                "+sbwt none +sbwtdcpu none +sbwtdio none -start_epmd false "
+                "-kernel inet_dist_use_interface {127,0,0,1}",
+            "RABBITMQ_MNESIA_BASE": f"{place}/data", "RABBITMQ_LOG_BASE": place,
+            "RABBITMQ_ENABLED_PLUGINS_FILE": self.write("plugins", "[rabbitmq_mqtt].\n"),
+            "RABBITMQ_CONFIG_FILE": self.write(
+                "rabbitmq.conf", f"listeners.tcp = none\nload_definitions = {definitions}\n"
+                f"mqtt.listeners.tcp.1 = 127.0.0.1:{self.port}\n")}
+
+    def close(self):
+        self.kill()
+        self.names.kill()
+
+
+class Nats(Other):
+    title = "nats-server 2.15.3"
+    protocols = ("newest",)
+    refused = ("out/two words", "x")
+    advice = "JetStream there; no spaces in topics"
+
+    @staticmethod
+    def install(home):
+        install("go", "install", "github.com/nats-io/nats-server/v2@v2.15.3", GOBIN=home)
+
+    def __init__(self, home, place):
+        super().__init__(place)
+        self.command = [f"{home}/nats-server", "-c", self.write(
+            "nats.conf", f'server_name: far\nlisten: "127.0.0.1:{free_ports(1)[0]}"\n'
+            f'jetstream {{ store_dir: "{place}/data" }}\n'
+            f'mqtt {{ listen: "127.0.0.1:{self.port}" }}\n')]
+
+
+class Artemis(Other):
+    title = "ActiveMQ Artemis 2.57.0"
+    advice = "`session_expiry_s` of at most 24 days, the default"
+
+    @staticmethod
+    def install(home):
+        install("mvn", "-q", "-B", "-f", f"{HERE}/pom.xml", "dependency:copy-dependencies",
+                f"-DoutputDirectory={home}")
+        install("javac", "-cp", f"{home}/*", "-d", home, f"{HERE}/Artemis.java")
+
+    def __init__(self, home, place):
+        super().__init__(place)
+        self.command = ["java", "-Xmx256m", "-XX:TieredStopAtLevel=1", "-cp", f"{home}:{home}/*",
+                        "Artemis", str(self.port)]
+
+
+OTHERS = {"mosquitto": Mosquitto, "rabbitmq": RabbitMq, "nats": Nats, "artemis": Artemis}
