@@ -78,7 +78,7 @@ Broker::Broker(const Node& node, std::uint16_t loop, mqtt::TimeMs now_ms)
 void Broker::take_options(const config::Options& options) {
   tenant_limits_.set(options);
   stored_limits_.set(options);
-  bridge_states_.set(options.bridges);
+  loop_.rights.set_bridges(options.bridges);
   attachments_.set_foreign_session(options.auth.foreign_session);
   const bool restricts = loop_.authority.directory().restricts();
   loop_.dispatch.judge_inboxes(restricts ? &loop_.rights : nullptr);
@@ -254,12 +254,6 @@ void Broker::publish(Connection& from) {
                           publication.topic);
     publishes_.refuse(from, ReasonCode::not_authorized, "the client has no right to publish it");
     return;
-  }
-  if (!bridge::StateGuard::ignores(publication.topic) &&
-      !bridge_states_.allows(session.tenant(), session.client_id(), publication.topic)) {
-    loop_.figures.refused(EventKind::pub_action_disallow, session.tenant(), from,
-                          publication.topic);
-    return publishes_.refuse(from, ReasonCode::not_authorized, "it is the state of another bridge");
   }
   if (session.limits().metered && !tenant_limits_.within_rates(publication)) [[unlikely]] {
     loop_.figures.refused(EventKind::out_of_tenant_resource, session.tenant(), from,

@@ -15,7 +15,6 @@
 #include <memory>
 #include <string_view>
 
-#include "mqtt/bridge/state_guard.h"
 #include "mqtt/broker/attachments.h"
 #include "mqtt/broker/connections.h"
 #include "mqtt/broker/deaf_clients.h"
@@ -86,7 +85,6 @@ class Broker {
   void burst_done(Connection& from);
   /// SUBSCRIBE or UNSUBSCRIBE: the packet of the workspace.
   void subscribe(Connection& from);
-  const bridge::StateGuard& bridge_states() const { return bridge_states_; }
   void attach_session(Connection& connection) { attachments_.attach(connection); }
   codec::ReasonCode enter_tenant(Connection& actor) { return tenant_limits_.enter(actor); }
   /// CONNACK for a session whose client id was granted.
@@ -200,7 +198,6 @@ class Broker {
   HeldPublishes held_;
   Subscriptions subscriptions_;
 
-  bridge::StateGuard bridge_states_;
   Drain drain_;
   std::unique_ptr<char[]> read_buffer_;
   mqtt::TimeMs last_tick_ms_ = 0;

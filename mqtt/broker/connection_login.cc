@@ -115,11 +115,8 @@ void Connection::enter() {
     }
     if (wait != LoopRights::Wait::over) return;
   }
-  const bool allowed =
-      !will ||
-      (broker_.bridge_states().allows(access_.identity->tenant, client_id(), will->topic) &&
-       broker_.rights().decide(access_, auth::Action::publish, client_id(), will->topic) ==
-           auth::Decision::allowed);
+  const bool allowed = !will || broker_.rights().decide(access_, auth::Action::publish, client_id(),
+                                                        will->topic) == auth::Decision::allowed;
   if (!allowed && will->topic.starts_with(topic::kBridgeStates)) {
     // Every bridge of Mosquitto has this will, and `topic readwrite #` does not allow it. Mosquitto
     // lets such a bridge in, too.

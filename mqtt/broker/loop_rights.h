@@ -13,8 +13,10 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "mqtt/auth/judge.h"
+#include "mqtt/bridge/state_guard.h"
 #include "mqtt/broker/messages.h"
 #include "mqtt/dispatch/inbox_rights.h"
 #include "mqtt/session/session.h"
@@ -32,6 +34,9 @@ class LoopRights final : public session::ReceiveRights, public dispatch::InboxRi
   explicit LoopRights(LoopState& loop);
 
   void set_rules(auth::DirectoryRef directory);
+  void set_bridges(const std::vector<config::BridgeOptions>& bridges) {
+    bridge_states_.set(bridges);
+  }
   /// Chooses whether the HTTP service decides about the client. Call it after its login, and after
   /// set_rules(); then earlier answers of the service are stale.
   void take(Connection& client);
@@ -43,6 +48,10 @@ class LoopRights final : public session::ReceiveRights, public dispatch::InboxRi
   /// See auth::Judge::decide(). After await(), publish and subscribe are never `unknown`.
   auth::Decision decide(auth::Access& access, auth::Action action, std::string_view client_id,
                         std::string_view topic) {
+    if (action == auth::Action::publish && !bridge::StateGuard::ignores(topic) &&
+        !bridge_states_.allows(access.identity->tenant, client_id, topic)) [[unlikely]] {
+      return auth::Decision::denied;
+    }
     return judge_.decide(access, action, client_id, topic, now_ms_);
   }
   /// Asks the service about the topics of the client's next packet. After `goes_on`,
@@ -85,6 +94,7 @@ class LoopRights final : public session::ReceiveRights, public dispatch::InboxRi
   LoopState& loop_;
   const mqtt::TimeMs& now_ms_;  // the loop's
   auth::Judge judge_;
+  bridge::StateGuard bridge_states_;
   absl::flat_hash_map<std::uint64_t, Asker> askers_;
   std::deque<std::pair<mqtt::TimeMs, std::uint64_t>> paused_;  // until when, and which asker
   std::uint64_t last_id_ = 0;
