@@ -158,16 +158,19 @@ bool FailureLimiter::comes_again(std::string_view name, std::string_view address
 
 void FailureLimiter::failed(std::string_view name, std::string_view address, std::uint64_t now_ms,
                             std::optional<Fingerprint> login) {
-  if (login == kHidden && options_.by_user == 0) login.reset();  // only the address limits it
+  const Fingerprint print = login.value_or(0);
+  // Without a limit by name, only the address limits guesses by SCRAM.
+  const bool is_kept = login.has_value() && (print != kHidden || options_.by_user != 0);
   const std::string network = network_of(address);
   const bool is_known = find_friend(name, network, now_ms) != nullptr;
-  const bool repeats = login && find(wrong_, key_of_login(name, network, *login)) != nullptr;
-  if (login && !repeats) {
-    Place& wrong = take(wrong_, key_of_login(name, network, *login), now_ms);
+  const std::uint64_t key = key_of_login(name, network, print);
+  const bool repeats = is_kept && find(wrong_, key) != nullptr;
+  if (is_kept && !repeats) {
+    Place& wrong = take(wrong_, key, now_ms);
     wrong.used_ms = now_ms;
     wrong.count = is_known ? 0 : 1;
   }
-  if (repeats && login != kHidden) return;
+  if (repeats && print != kHidden) return;
   if (is_known) return count(take(friends_, key_of(kFriend, name, network), now_ms), now_ms);
   if (options_.by_user != 0) count(take(places_, key_of(kUser, name), now_ms), now_ms);
   if (repeats || options_.by_address == 0) return;
