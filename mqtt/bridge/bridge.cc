@@ -25,9 +25,11 @@ constexpr std::uint64_t kRefusalLineMs = 60 * kSecond;
 /// A broker that does not answer for unknown packet ids is not waited for any longer.
 constexpr std::uint64_t kReleaseMs = 30 * kSecond;
 
-/// A request without an answer for so long is repeated, which takes a new connection.
-constexpr std::uint64_t kRepeatMs = 2 * Bridge::kStuckMs;
-/// The bridge counts as up after so long, even if two-way filters still wait for RetainedSync.
+/// A request that the broker has read so long ago, and not answered, is repeated. That takes a new
+/// connection.
+constexpr std::uint64_t kRepeatMs = 30 * kSecond;
+/// A resumed session counts as up after so long, even if two-way filters still wait for
+/// RetainedSync.
 constexpr std::uint64_t kAnnounceMs = 2 * kSecond;
 /// Nodes that start or reload together tell each other of their bridges within this time.
 constexpr std::uint64_t kOrphanMs = 3 * kSecond;
@@ -148,7 +150,10 @@ void Bridge::tick(std::uint64_t now_ms) {
     if (now_ms - up_ms_ >= kStableMs) failures_ = 0;
     for (const Side side : {Side::local, Side::remote}) {
       const Request* oldest = relay_.watch(side).oldest();
-      if (oldest == nullptr || now_ms - oldest->since_ms < kRepeatMs) continue;
+      if (oldest == nullptr || now_ms - oldest->since_ms < kStuckMs) continue;
+      // On a slow link the request may still be on its way. A later PINGRESP shows that it is not.
+      if (!relay_.watch(side).has_ping_behind(*oldest)) ping(side);
+      if (oldest->overtaken_ms == 0 || now_ms - oldest->overtaken_ms < kRepeatMs) continue;
       return down(std::string(name_of(side)) + " does not answer " + oldest->text(), now_ms);
     }
     check_releasing(now_ms);
@@ -255,7 +260,7 @@ void Bridge::connected(Side side, std::uint64_t now_ms) {
     send(side, hello_to_node(settings_, receive_maximum_));
     enter(Phase::greeting_local, now_ms + kAnswerMs);
   } else {
-    send(side, hello_of_teller(settings_));
+    send(side, hello_to_node(settings_, 1));
     enter(Phase::greeting_teller, now_ms + kAnswerMs);
   }
 }
@@ -269,11 +274,12 @@ void Bridge::closed(Side side, const std::string& why, std::uint64_t now_ms) {
 
 /// The broker, or the link, has ended the connection.
 void Bridge::hung_up(Side side, const std::string& why, std::uint64_t now_ms) {
+  const std::uint64_t strikes = relay_.watch(side).strikes();
   if (const std::optional<Request> aside = relay_.watch(side).closed(now_ms)) {
     log(true, aside->text() + " is set aside: " + name_of(side) +
                   " has refused it by closing the connection");
-    failures_ = 0;
   }
+  if (relay_.watch(side).strikes() != strikes) failures_ = 0;  // all others wait for the next try
   down(why, now_ms);
 }
 
@@ -285,7 +291,7 @@ void Bridge::down(const std::string& why, std::uint64_t now_ms) {
     say_goodbye(side);
     relay_.watch(side).end();
   }
-  if (told) return rest(now_ms, 0);
+  if (told) return rest(now_ms, next_pause_ms());
   const std::size_t address = was_up ? 0 : (address_ + 1) % settings_.options.addresses.size();
   if (std::exchange(address_, address) != address) dialects_.forget();
   dialects_.rewind();
@@ -298,7 +304,7 @@ void Bridge::down(const std::string& why, std::uint64_t now_ms) {
     last_why_ms_ = now_ms;
   }
   tell_next_ = !state_told_;
-  rest(now_ms, next_pause_ms());
+  rest(now_ms, tell_next_ ? 0 : next_pause_ms());
 }
 
 void Bridge::rest(std::uint64_t now_ms, std::uint64_t pause_ms) {
@@ -345,9 +351,10 @@ std::size_t Bridge::received(Side side, std::string_view in, std::uint64_t now_m
 bool Bridge::take(Side side, const codec::Frame& frame, std::uint64_t now_ms) {
   const codec::PacketType type = frame.type();
   if (phase_ == Phase::telling) {
-    state_told_ = type == codec::PacketType::puback;
+    if (type != codec::PacketType::puback) return true;  // messages stay in the session
+    state_told_ = true;
     say_goodbye(side);
-    rest(now_ms, 0);
+    rest(now_ms, next_pause_ms());
   } else if (phase_ != Phase::up) {
     on_connack(side, frame, now_ms);
   } else if (type < codec::PacketType::publish || type > codec::PacketType::pubcomp) {
@@ -391,13 +398,24 @@ void Bridge::on_connack(Side side, const codec::Frame& frame, std::uint64_t now_
     return fail(ruled_out, what);
   }
   greeted_[side] = true;
-  if (phase_ == Phase::greeting_teller) {
-    tell_state(settings_.local_state_topic(), false, codec::QoS::at_least_once, Link{},
-               relay_.output(side));
-    return enter(Phase::telling, now_ms + kAnswerMs);
-  }
   fresh_[side] |= !connack.session_present;
+  if (phase_ == Phase::greeting_teller) return on_teller(now_ms);
   remote ? on_remote(connack, now_ms) : on_local(connack, now_ms);
+}
+
+/// The PUBACK of the state comes after all SUBACKs.
+void Bridge::on_teller(std::uint64_t now_ms) {
+  Both<Link> links;
+  links[Side::remote].retains = settings_.options.outgoing_retain;
+  Subscriber subscriber(Side::local, TopicMap(settings_.topics).subscriptions(Side::local));
+  // Of a new session, the first connection that passes messages asks for the retained ones.
+  subscriber.begin(links,
+                   fresh_[Side::local] ? Subscriber::Replay::none : Subscriber::Replay::missed);
+  for (; subscriber.next(true) != nullptr; subscriber.sent())
+    send(Side::local, *subscriber.next(true));
+  tell_state(settings_.local_state_topic(), false, codec::QoS::at_least_once, Link{},
+             relay_.output(Side::local));
+  enter(Phase::telling, now_ms + kAnswerMs);
 }
 
 void Bridge::greeting_failed(bool ruled_out, const std::string& why, std::uint64_t now_ms) {
@@ -447,7 +465,11 @@ void Bridge::on_local(const codec::Connack& connack, std::uint64_t now_ms) {
   fresh_ = {};
   relay_.begin(links_, now_ms);
   for (const Side side : {Side::local, Side::remote}) {
-    relay_.subscriber(side).begin(links_, lost_[other(side)]);
+    // With `clean_start` the other broker has lost nothing but the session.
+    const bool is_wanted = side == Side::local && settings_.options.clean_start;
+    relay_.subscriber(side).begin(links_, !lost_[other(side)] ? Subscriber::Replay::missed
+                                          : is_wanted         ? Subscriber::Replay::own
+                                                              : Subscriber::Replay::all);
   }
 }
 
@@ -501,6 +523,9 @@ void Bridge::on_suback(Side side, const codec::Frame& frame, std::uint64_t now_m
 // -- the bridge's own requests
 
 void Bridge::go_on(std::uint64_t now_ms) {
+  if (relay_.retained().is_caught_up() && relay_.retained().take_conflict()) {
+    relay_.subscriber(Side::remote).replay_two_way();
+  }
   for (const Side side : {Side::local, Side::remote}) subscribe(side, now_ms);
   announce(now_ms);
   for (const Side side : {Side::local, Side::remote}) {
@@ -530,7 +555,8 @@ void Bridge::subscribe(Side side, std::uint64_t now_ms) {
 void Bridge::announce(std::uint64_t now_ms) {
   if (announced_ || !relay_.subscriber(Side::local).is_done()) return;
   const Subscriber& remote = relay_.subscriber(Side::remote);
-  if (!remote.is_done() && !(remote.only_waits() && now_ms - up_ms_ >= kAnnounceMs)) return;
+  const bool has_session = !links_[Side::remote].fresh && remote.only_waits();
+  if (!remote.is_done() && !(has_session && now_ms - up_ms_ >= kAnnounceMs)) return;
   announced_ = state_told_ = true;
   owed_state_ = {true, settings_.options.tell_remote};
   ++connects_;

@@ -87,7 +87,9 @@ class Bridge {
     calling_local,
     greeting_local,
     up,
-    calling_teller,  // after the first failure since the start: tell that the bridge is down
+    // After the first failure since the start: subscribe at the node, so that messages wait there,
+    // and tell that the bridge is down.
+    calling_teller,
     greeting_teller,
     telling,
   };
@@ -99,6 +101,7 @@ class Bridge {
   void greeting_failed(bool ruled_out, const std::string& why, std::uint64_t now_ms);
   void on_remote(const codec::Connack& connack, std::uint64_t now_ms);
   void on_local(const codec::Connack& connack, std::uint64_t now_ms);
+  void on_teller(std::uint64_t now_ms);
   void on_control(Side side, const codec::Frame& frame, std::uint64_t now_ms);
   void on_disconnect(Side side, const codec::Frame& frame, std::uint64_t now_ms);
   void on_suback(Side side, const codec::Frame& frame, std::uint64_t now_ms);

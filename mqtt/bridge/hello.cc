@@ -54,13 +54,6 @@ codec::Connect hello_to_node(const Settings& settings, std::uint16_t receive_max
   return connect;
 }
 
-codec::Connect hello_of_teller(const Settings& settings) {
-  codec::Connect connect;
-  connect.version = codec::Version::v5;
-  connect.client_id = settings.teller_client_id();
-  return connect;
-}
-
 void tell_state(const std::string& topic, bool up, codec::QoS qos, const Link& link,
                 std::string& out) {
   codec::PublishHead head;

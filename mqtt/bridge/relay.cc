@@ -37,8 +37,11 @@ bool fits(const codec::PublishHead& head, std::size_t payload_size, const Link& 
 Request request_of(const codec::PublishHead& head, std::string_view payload) {
   const bool acked = head.qos != QoS::at_most_once;
   const std::uint64_t content = acked ? std::hash<std::string_view>{}(payload) : 0;
-  return Request::of(Request::Kind::message, acked ? head.packet_id : std::uint16_t{0}, head.topic,
-                     2 * content + (head.retain ? 1 : 0));
+  Request request = Request::of(Request::Kind::message, acked ? head.packet_id : std::uint16_t{0},
+                                head.topic, 2 * content + (head.retain ? 1 : 0));
+  request.retains = head.retain;
+  request.bytes = head.topic.size() + payload.size();
+  return request;
 }
 
 std::string message_on(std::string_view topic) {
@@ -157,6 +160,11 @@ Relay::Outcome Relay::pass_on(const Arrival& arrival, const codec::PublishView& 
   const Side from = arrival.from;
   const Side to = other(from);
   const Link& link = links_[to];
+  // It crosses a value of the node, which replaces it at the other broker: so it must not replace
+  // that value here.
+  const bool is_overtaken = from == Side::remote && message.retain && name.two_way &&
+                            (watches_[from].retains(message.topic) ||
+                             retained_.is_on_its_way(name.topic, watches_[from].pongs()));
   const codec::PublishHead head{.topic = name.topic,
                                 .forward_properties = message.forward_properties,
                                 .subscription_ids = {},
@@ -164,13 +172,15 @@ Relay::Outcome Relay::pass_on(const Arrival& arrival, const codec::PublishView& 
                                 .packet_id = message.packet_id,
                                 .qos = std::min(message.qos, link.max_qos),
                                 .dup = message.dup && link.max_qos != QoS::at_most_once,
-                                .retain = message.retain && link.retains};
+                                .retain = message.retain && link.retains && !is_overtaken};
   Request request = request_of(head, message.payload);
   if (!fits(head, message.payload.size(), link)) {
     drop(from, message, request.text() + " is too large for " + name_of(to));
     return {};
   }
   if (message.qos == QoS::at_most_once && out_[to].size() > kOutputHigh) {
+    // Nothing would send a retained value again.
+    if (message.retain && from == Side::local && arrival.may_wait) return {.waits = true};
     ++passages_[from].dropped;
     return {};
   }
@@ -188,15 +198,16 @@ Relay::Outcome Relay::pass_on(const Arrival& arrival, const codec::PublishView& 
   lowered_[to].reset(message.packet_id);
   if (head.qos == QoS::exactly_once) held_[to].set(message.packet_id);
   if (head.qos == QoS::at_most_once) acknowledge(from, message);
-  if (message.retain) remember_retained(from, message, name);
+  if (message.retain && !is_overtaken) remember_retained(from, message, name);
   return {};
 }
 
 void Relay::remember_retained(Side from, const codec::PublishView& message,
                               const TopicMap::Translation& name) {
+  if (name.two_way) retained_.crossed(from, from == Side::local ? message.topic : name.topic);
   if (from == Side::remote) return retained_.replaced(name.topic);
-  if (message.qos != QoS::at_most_once || !name.two_way) return retained_.replaced(message.topic);
-  retained_.passed(message.topic, message.payload, watches_[Side::remote].confirm());
+  if (message.qos != QoS::at_most_once) return retained_.replaced(message.topic);
+  retained_.passed(message.topic, message.payload, watches_[Side::remote].confirm(name.two_way));
 }
 
 void Relay::drop(Side from, const codec::PublishView& message, std::string why) {

@@ -8,7 +8,7 @@ namespace {
 /// The node does not say when its queue is empty. A pause of this length stands for that.
 constexpr std::uint64_t kQuietMs = 500;
 /// Later retained messages are live traffic, which may never pause.
-constexpr std::uint64_t kReplayMs = 10'000;
+constexpr std::uint64_t kReplayMs = 1000;
 /// A link that is always full must not keep the bridge from subscribing.
 constexpr std::uint64_t kCatchUpMaxMs = 60'000;
 
@@ -28,6 +28,7 @@ void RetainedSync::retained_seen(std::uint64_t now_ms) {
 
 void RetainedSync::tick(std::uint64_t now_ms) {
   caught_up_ |= now_ms - busy_ms_ >= kQuietMs || now_ms - began_ms_ >= kCatchUpMaxMs;
+  if (caught_up_) early_.clear();
 }
 
 bool RetainedSync::is_stale(std::string_view topic, std::string_view payload) const {
@@ -39,6 +40,16 @@ bool RetainedSync::is_stale(std::string_view topic, std::string_view payload) co
 void RetainedSync::passed(std::string_view topic, std::string_view payload, std::uint64_t pong) {
   const std::size_t key = hash_of(topic);
   if (passed_.size() < kTopicsMax || passed_.contains(key)) passed_[key] = {hash_of(payload), pong};
+}
+
+void RetainedSync::crossed(Side from, std::string_view topic) {
+  if (caught_up_ || early_.size() >= kTopicsMax) return;
+  has_conflict_ |= early_.try_emplace(hash_of(topic), from).first->second != from;
+}
+
+bool RetainedSync::is_on_its_way(std::string_view topic, std::uint64_t pongs) const {
+  const auto found = passed_.find(hash_of(topic));
+  return found != passed_.end() && found->second.pong > pongs;
 }
 
 void RetainedSync::replaced(std::string_view topic) { passed_.erase(hash_of(topic)); }

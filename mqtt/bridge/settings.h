@@ -25,8 +25,6 @@ struct Settings {
 
   /// At the own node. No other client can have it: see auth::kBridgeClients.
   std::string local_client_id() const { return "$bridge/" + options.name; }
-  /// Of the connection that tells the node that the bridge is down.
-  std::string teller_client_id() const { return local_client_id() + "/state"; }
   const std::string& remote_client_id() const {
     return options.client_id.empty() ? options.name : options.client_id;
   }

@@ -11,8 +11,7 @@ void StateGuard::set(const std::vector<config::BridgeOptions>& bridges) {
   for (const config::BridgeOptions& options : bridges) {
     const Settings settings = Settings::of(options, {});
     owned_.push_back({options.tenant.empty() ? std::string(auth::kDefaultTenant) : options.tenant,
-                      settings.local_state_topic(), settings.local_client_id(),
-                      settings.teller_client_id()});
+                      settings.local_state_topic(), settings.local_client_id()});
   }
 }
 
@@ -22,7 +21,7 @@ bool StateGuard::allows(std::string_view tenant, std::string_view client_id,
   bool is_owned = false;
   for (const Owned& one : owned_) {
     if (one.tenant != tenant || one.topic != topic) continue;
-    if (client_id == one.client_id || client_id == one.teller_id) return true;
+    if (client_id == one.client_id) return true;
     is_owned = true;
   }
   if (is_owned) return false;

@@ -28,7 +28,6 @@ class StateGuard {
     std::string tenant;
     std::string topic;
     std::string client_id;
-    std::string teller_id;
   };
 
   std::vector<Owned> owned_;

@@ -39,9 +39,9 @@ void Subscriber::forget() {
   for (Filter& one : filters_) one.state = State::unknown;
 }
 
-void Subscriber::begin(const Both<Link>& links, bool other_lost) {
+void Subscriber::begin(const Both<Link>& links, Replay replay) {
   links_ = links;
-  other_lost_ = other_lost;
+  replay_ = replay;
   plan_.clear();
   open_.clear();
   needless_.clear();
@@ -51,6 +51,17 @@ void Subscriber::begin(const Both<Link>& links, bool other_lost) {
     if (links[side_].fresh) one.state = State::absent;
   }
   plan();
+}
+
+void Subscriber::replay_two_way() {
+  const Replay before = std::exchange(replay_, Replay::all);
+  for (std::size_t i = 0; i < filters_.size(); ++i) {
+    const Filter& one = filters_[i];
+    if (!one.planned || !one.wanted.two_way || one.wanted.qos == codec::QoS::exactly_once) continue;
+    std::erase_if(plan_, [i](const Step& step) { return step.filter == i; });
+    plan(i);
+  }
+  replay_ = before;
 }
 
 bool Subscriber::is_covered(const Filter& filter) const {
@@ -83,9 +94,8 @@ void Subscriber::plan(std::size_t index) {
     packet.subscription_id = v5 && link.takes_subscription_ids ? filter.id : 0;
     packet.entries.push_back({filter.wanted.filter, with});
   };
-  if (v5 && all_again && filter.wanted.two_way && !link.fresh) {
-    // No Local would hide the retained messages that came from the other side, which may have lost
-    // them, or replaced them with older ones that have waited here.
+  if (v5 && all_again && replay_ == Replay::all && filter.wanted.two_way && !link.fresh) {
+    // No Local would hide the retained messages that came from the other side, which has lost them.
     options.no_local = false;
     add(options);
     options.no_local = true;
@@ -95,13 +105,14 @@ void Subscriber::plan(std::size_t index) {
 }
 
 RetainHandling Subscriber::retain_handling(const Filter& filter) const {
-  if (!links_[other(side_)].retains) {  // there they would be new messages each time
-    return links_[side_].fresh ? RetainHandling::send : RetainHandling::do_not_send;
-  }
-  if (other_lost_) return RetainHandling::send;
+  if (replay_ == Replay::none) return RetainHandling::do_not_send;
+  if (links_[side_].fresh || replay_ == Replay::all) return RetainHandling::send;
+  // There they would be new messages each time.
+  if (!links_[other(side_)].retains) return RetainHandling::do_not_send;
+  if (replay_ == Replay::own) return RetainHandling::send;
   // No session keeps messages of QoS 0. The node sends just those again (broker/subscriptions.cc);
-  // the other broker can only send all, which a filter of QoS 2 does not allow.
-  const bool repeats = side_ == Side::remote && filter.wanted.qos != codec::QoS::exactly_once;
+  // the other broker can only send all, which would push live messages of QoS 1 out of its queue.
+  const bool repeats = side_ == Side::remote && filter.wanted.qos == codec::QoS::at_most_once;
   return repeats ? RetainHandling::send : RetainHandling::send_if_new;
 }
 

@@ -30,9 +30,17 @@ class Subscriber {
 
   /// Another process may have subscribed meanwhile.
   void forget();
-  /// Plans the packets of a connection. `other_lost`: the broker at the other side has lost its
-  /// session, and perhaps its retained messages, too.
-  void begin(const Both<Link>& links, bool other_lost);
+  /// The retained messages that a connection asks for.
+  enum class Replay : std::uint8_t {
+    none,
+    missed,  // those that no session keeps
+    own,     // all but those that the bridge has brought
+    all,     // the broker at the other side has lost its session, and perhaps its data
+  };
+  /// Plans the packets of a connection.
+  void begin(const Both<Link>& links, Replay replay);
+  /// Asks for all retained messages of two-way filters, but of those that promise one copy.
+  void replay_two_way();
 
   /// The packet to send next; null: none now. `caught_up`: see RetainedSync.
   const codec::Subscribe* next(bool caught_up) const;
@@ -77,7 +85,7 @@ class Subscriber {
   const Side side_;
   std::vector<Filter> filters_;  // the highest QoS first
   Both<Link> links_;
-  bool other_lost_ = false;
+  Replay replay_ = Replay::missed;
   std::deque<Step> plan_;                      // two-way filters last
   std::map<std::uint16_t, std::size_t> open_;  // filters by packet id
   std::uint16_t packet_id_ = 0;

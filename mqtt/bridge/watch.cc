@@ -61,13 +61,17 @@ std::optional<Request> Watch::closed(std::uint64_t now_ms) {
     }
   } else if (open_.size() + unconfirmed_ == 1) {
     const Request& alone = open_.empty() ? last_without_ack_ : open_.begin()->second;
-    if (now_ms - alone.since_ms < kRefusesWithinMs && strike(alone, now_ms)) aside = alone;
+    const bool counts = now_ms - alone.since_ms < kRefusesWithinMs && now_ms >= flaps_until_ms_;
+    if (counts && strike(alone, now_ms)) aside = alone;
   } else if (next_ && is_idle()) {
-    suspects_.erase(next_->digest);
+    std::erase_if(suspects_, [this](const auto& one) { return one.second.strikes < limit_; });
+    flaps_until_ms_ = now_ms + kFlapsMs;
   }
   const bool young = now_ms - *began_ms_ < kSoundMs;
+  // One cut says too little to slow down messages of QoS 0, which no sender repeats.
+  const bool again = std::exchange(ended_young_, young) && young;
   const std::size_t messages =
-      open_.size() + (young ? std::min(2 * without_ack_, kCarefulWithoutAckMax) : 0);
+      open_.size() + (again ? std::min(2 * without_ack_, kCarefulWithoutAckMax) : 0);
   const bool otherwise =
       (young && told_state_) || (careful_otherwise_ && !is_idle()) ||
       std::ranges::any_of(open_, [](const auto& one) { return !is_message(one.second); });
@@ -85,7 +89,7 @@ void Watch::end() {
   open_.clear();
   next_.reset();
   last_refused_.reset();
-  careful_messages_ = without_ack_ = unconfirmed_ = 0;
+  careful_messages_ = without_ack_ = unconfirmed_ = unpinged_bytes_ = 0;
   careful_otherwise_ = alone_ = told_state_ = urgent_ = false;
   confirming_pong_ = 0;
   pings_ = pongs_;
@@ -97,7 +101,7 @@ void Watch::tick(std::uint64_t now_ms) {
   constexpr std::uint64_t kAsksWithinMs =
       2000;  // otherwise the request was dropped while it waited
   if (next_ && !alone_ && now_ms - next_->asked_ms >= kAsksWithinMs) next_.reset();
-  if (now_ms - *began_ms_ >= kSoundMs) careful_messages_ = 0;
+  if (now_ms - *began_ms_ >= kSoundMs) flaps_until_ms_ = careful_messages_ = 0;
   // A sender repeats its oldest request first. This one has expired, or its session is gone.
   constexpr std::uint64_t kRepeatedWithinMs = 5000;
   if (!carried_ || next_ || now_ms - *began_ms_ < kRepeatedWithinMs) return;
@@ -110,6 +114,7 @@ bool Watch::strike(const Request& request, std::uint64_t now_ms) {
     suspects_.erase(std::ranges::min_element(suspects_, {},
                                              [](const auto& one) { return one.second.struck_ms; }));
   }
+  ++strikes_;
   Suspect& suspect = suspects_[request.digest];
   suspect = {suspect.strikes + 1, now_ms, now_ms - request.since_ms};
   return is_set_aside(request, now_ms);
@@ -139,7 +144,7 @@ bool Watch::admits(const Request& request, std::uint64_t now_ms) {
   if (suspect == suspects_.end()) return true;
   if (!next_->idle_since_ms) next_->idle_since_ms = now_ms;
   // One strike says little: each cut of a busy link finds some request in flight.
-  const std::uint64_t proof_ms = suspect->second.strikes > 1 ? 2 * suspect->second.lasted_ms : 0;
+  const std::uint64_t proof_ms = suspect->second.strikes > 1 ? 8 * suspect->second.lasted_ms : 0;
   return now_ms - *next_->idle_since_ms >= kLateCloseMs + proof_ms;
 }
 
@@ -148,6 +153,7 @@ void Watch::sent(Request request, std::uint64_t now_ms) {
   if (next_ && next_->digest == request.digest) next_.reset();
   if (is_message(request) && careful_messages_ > 0) --careful_messages_;
   request.since_ms = now_ms;
+  request.pings = pings_;
   if (request.id != 0) {
     const auto key = std::pair(request.kind, request.id);
     open_.try_emplace(key, std::move(request));
@@ -156,6 +162,7 @@ void Watch::sent(Request request, std::uint64_t now_ms) {
   told_state_ |= request.kind == Request::Kind::state;
   urgent_ |= alone_ || request.kind == Request::Kind::state;
   ++unconfirmed_;
+  unpinged_bytes_ += request.bytes;
   if (is_message(request)) ++without_ack_;
   confirming_pong_ = pings_ + 1;
   last_without_ack_ = std::move(request);
@@ -182,6 +189,11 @@ void Watch::clear(const Request& request) {
   if (is_idle()) alone_ = false;
 }
 
+bool Watch::retains(std::string_view topic) const {
+  return std::ranges::any_of(
+      open_, [topic](const auto& one) { return one.second.retains && one.second.name == topic; });
+}
+
 const Request* Watch::oldest() const {
   const auto found =
       std::ranges::min_element(open_, {}, [](const auto& one) { return one.second.since_ms; });
@@ -190,13 +202,16 @@ const Request* Watch::oldest() const {
 
 // -- requests without an ack
 
-std::uint64_t Watch::confirm() {
-  urgent_ = true;
+std::uint64_t Watch::confirm(bool soon) {
+  urgent_ |= soon;
   return confirming_pong_;
 }
 
 void Watch::ponged(std::uint64_t now_ms) {
   if (pongs_ < pings_) ++pongs_;
+  for (auto& [key, request] : open_) {
+    if (request.overtaken_ms == 0 && pongs_ > request.pings) request.overtaken_ms = now_ms;
+  }
   settle_unconfirmed(now_ms);
 }
 

@@ -7,8 +7,10 @@
 // 1. After a close, the next connection sends the suspects one at a time.
 // 2. A close with one request alone in flight is a *strike* against that request. An answer clears
 //    its strikes.
-// 3. Before a request with strikes is sent, the idle link has to last twice as long as it lasted
-//    with the request. A close in that time clears the strikes, because the link is at fault.
+// 3. Before a request with strikes is sent, the idle link has to last eight times as long as it
+//    lasted with the request. A close in that time shows that the link flaps: it clears all
+// strikes,
+//    and there are no new ones for kFlapsMs, or until a connection has lasted for 30 s.
 // 4. After `limit` strikes the request is *set aside* for kAsideMs. Then it gets one more try.
 #pragma once
 
@@ -41,11 +43,16 @@ struct Request {
   std::uint64_t digest = 0;    // the same each time that the request is repeated
   std::string name;            // beginning of the topic or filter
   std::uint64_t since_ms = 0;  // when it was sent
+  bool retains = false;
+  std::size_t bytes = 0;
+  std::uint64_t pings = 0;         // that were sent before it
+  std::uint64_t overtaken_ms = 0;  // when a later PINGREQ was answered; 0: none was
 };
 
 class Watch {
  public:
   static constexpr std::uint64_t kAsideMs = 600'000;
+  static constexpr std::uint64_t kFlapsMs = 300'000;
   /// Requests with strikes. Beyond that, the one with the oldest strike is forgotten.
   static constexpr std::size_t kSuspectsMax = 1000;
 
@@ -73,15 +80,28 @@ class Watch {
   /// request is set aside at once.
   void refused(Request::Kind kind, std::uint16_t id, std::uint64_t now_ms);
 
-  /// The last request without an ack should be confirmed soon. Returns the value of pongs() that
-  /// confirms it.
-  std::uint64_t confirm();
-  bool wants_ping() const { return urgent_ && pings_ == pongs_ && pings_ < confirming_pong_; }
-  void pinged() { ++pings_; }
+  /// Returns the value of pongs() that confirms the last request without an ack. `soon`: do not
+  /// wait for the PINGREQ of the keep-alive.
+  std::uint64_t confirm(bool soon);
+  /// Also between messages without an ack, so that a slow link shows that it is alive.
+  bool wants_ping() const {
+    constexpr std::size_t kBetweenPings = 64 << 10;
+    return (urgent_ && pings_ == pongs_ && pings_ < confirming_pong_) ||
+           unpinged_bytes_ >= kBetweenPings;
+  }
+  void pinged() {
+    ++pings_;
+    unpinged_bytes_ = 0;
+  }
+  bool has_ping_behind(const Request& request) const { return pings_ > request.pings; }
   void ponged(std::uint64_t now_ms);
   /// Only grows.
   std::uint64_t pongs() const { return pongs_; }
 
+  /// Only grows.
+  std::uint64_t strikes() const { return strikes_; }
+  /// True if a retained message on this topic awaits its ack.
+  bool retains(std::string_view topic) const;
   std::size_t in_flight() const { return open_.size(); }
   /// The oldest request with an ack that is in flight; null: none.
   const Request* oldest() const;
@@ -112,16 +132,20 @@ class Watch {
   /// For the next connection, and then for this one: messages to send alone.
   std::size_t careful_messages_ = 0;
   bool careful_otherwise_ = false;  // filters and the state go alone
+  std::uint64_t flaps_until_ms_ = 0;
+  std::uint64_t strikes_ = 0;
+  bool ended_young_ = false;  // the last connection
   std::uint64_t pings_ = 0;
   std::uint64_t pongs_ = 0;
 
   // Of one connection.
   std::optional<std::uint64_t> began_ms_;
   std::map<std::pair<Request::Kind, std::uint16_t>, Request> open_;
-  bool alone_ = false;           // the request in flight is to stay alone
-  std::optional<Turn> next_;     // the request that waits to go alone
-  std::size_t without_ack_ = 0;  // requests that were sent without an ack
-  std::size_t unconfirmed_ = 0;  // of those
+  bool alone_ = false;              // the request in flight is to stay alone
+  std::optional<Turn> next_;        // the request that waits to go alone
+  std::size_t without_ack_ = 0;     // requests that were sent without an ack
+  std::size_t unconfirmed_ = 0;     // of those
+  std::size_t unpinged_bytes_ = 0;  // of those, since the last PINGREQ
   Request last_without_ack_;
   std::optional<Request> last_refused_;  // since_ms: when it was refused
   bool told_state_ = false;

@@ -113,9 +113,6 @@ void FakeBroker::on_connect(const codec::Connect& connect) {
     return send(connack);
   }
   greeted_ = true;
-  const bool teller = connect.client_id.ends_with("/state");
-  serves_ = !teller;
-  if (teller) return send(connack);  // another client; its session ends with the connection
   if (connect.clean_start) {
     has_session_ = false;
     subscriptions.clear();
@@ -192,7 +189,7 @@ void FakeBroker::on_ack(const codec::Ack& ack) {
 
 void FakeBroker::work() {
   const std::uint16_t most = std::min(window, hello ? hello->receive_maximum : window);
-  while (greeted_ && !closes_ && serves_ && !queue_.empty() && open_.size() < most) {
+  while (greeted_ && !closes_ && !queue_.empty() && open_.size() < most) {
     Open open{.message = queue_.front()};
     queue_.pop_front();
     if (open.message.qos != QoS::at_most_once) open.id = ++last_id_;

@@ -99,7 +99,6 @@ class FakeBroker {
   bool connected_ = false;
   bool closes_ = false;
   bool greeted_ = false;
-  bool serves_ = false;  // the queue is for this client
   bool has_session_ = false;
   std::deque<std::string> output_;
   std::deque<Message> queue_;

@@ -118,6 +118,35 @@ BOOST_AUTO_TEST_CASE(a_link_that_flaps_drops_nothing) {
   }
 }
 
+BOOST_AUTO_TEST_CASE(a_link_that_flaps_at_random_drops_nothing) {
+  for (std::uint64_t seed = 1; seed <= 8; ++seed) {
+    World world(settings_of({"# out 1"}), seed);
+    Random random(seed);
+    world.brokers[Side::remote].ignores_topic = "large";  // no connection lasts long enough for it
+    world.brokers[Side::local].offer({"large", "1", QoS::at_least_once});
+    for (int cuts = 0; cuts < 150; ++cuts) {
+      while (!world.brokers[Side::local].connected()) world.step();
+      do {
+        world.pass(100);
+      } while (random.between(1, 10) != 1);
+      world.cut(Side::remote);
+      world.step();
+    }
+    BOOST_TEST(world.bridge().passage(Side::local).set_aside == 0U, "seed " << seed);
+  }
+}
+
+BOOST_AUTO_TEST_CASE(messages_wait_for_a_bridge_that_has_never_connected) {
+  World world(settings_of({"# out 2"}));
+  world.link_works = false;
+  world.pass(500);
+  world.brokers[Side::local].route({"t", "early"});
+  world.pass(10'000);
+  world.link_works = true;
+  world.settle();
+  BOOST_TEST(topics_at(world.brokers[Side::remote]) == Texts{"t"});
+}
+
 BOOST_AUTO_TEST_CASE(a_refused_retained_message_of_qos_0_does_not_end_each_connection) {
   World world(settings_of({"# out 0"}));
   world.brokers[Side::remote].closes_at = [](const Message& one) { return one.topic == "b"; };

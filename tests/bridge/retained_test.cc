@@ -46,6 +46,12 @@ void for_all_lines(int most, Test test) {
   }
 }
 
+/// No session keeps it, and a replay could push live messages out of the other broker's queue.
+bool is_missed(World& world, Side from, QoS qos) {
+  return from == Side::remote && qos == QoS::at_most_once &&
+         world.bridge().settings().topics.front().qos > 0;
+}
+
 BOOST_AUTO_TEST_SUITE(retained)
 
 BOOST_AUTO_TEST_CASE(a_broker_that_restarts_empty_gets_them_again) {
@@ -65,6 +71,7 @@ BOOST_AUTO_TEST_CASE(a_broker_that_restarts_empty_gets_them_again) {
 BOOST_AUTO_TEST_CASE(a_change_while_the_link_is_down_arrives) {
   for (const bool restarts : {false, true}) {
     for_all_lines(1, [restarts](World& world, Side side, QoS qos, bool) {
+      if (is_missed(world, side, qos)) return;
       retain(world, side, "old", qos);
       take_link_down(world);
       retain(world, side, "new", qos);
@@ -76,7 +83,7 @@ BOOST_AUTO_TEST_CASE(a_change_while_the_link_is_down_arrives) {
 
 BOOST_AUTO_TEST_CASE(an_unchanged_value_does_not_replace_the_change_of_the_other_side) {
   for_all_lines(1, [](World& world, Side side, QoS qos, bool both) {
-    if (!both) return;
+    if (!both || is_missed(world, other(side), qos)) return;
     retain(world, side, "old", qos);
     take_link_down(world);
     retain(world, other(side), "new", qos);
@@ -94,15 +101,32 @@ BOOST_AUTO_TEST_CASE(the_node_wins_when_both_sides_have_changed) {
   });
 }
 
-BOOST_AUTO_TEST_CASE(a_new_connection_does_not_repeat_those_of_qos_2) {
-  for (const Side side : {Side::local, Side::remote}) {
-    World world(settings_of({"t both 2"}));
+BOOST_AUTO_TEST_CASE(a_new_connection_does_not_repeat_those_of_qos_1_and_2) {
+  for (int cell = 0; cell < 4; ++cell) {
+    const Side side = cell % 2 == 0 ? Side::local : Side::remote;
+    World world(settings_of({cell < 2 ? "t both 1" : "t both 2"}));
     world.settle();
     retain(world, side, "value", QoS::exactly_once);
     take_link_down(world);
     expect_everywhere(world, "value");
     BOOST_TEST(world.brokers[other(side)].published.size() == 1U);
     BOOST_TEST(world.brokers[side].published.empty());
+  }
+}
+
+BOOST_AUTO_TEST_CASE(they_pass_once_if_the_first_attempts_fail) {
+  for (int cell = 0; cell < 4; ++cell) {
+    Settings settings = settings_of({"t out 2"});
+    settings.options.outgoing_retain = cell % 2 == 0;
+    World world(settings);
+    retain(world, Side::local, "value", QoS::exactly_once);
+    world.link_works = false;
+    world.pass(5000);
+    if (cell >= 2) world.restart_bridge();
+    world.pass(5000);
+    world.link_works = true;
+    world.settle();
+    BOOST_TEST(world.brokers[Side::remote].published.size() == 1U, "cell " << cell);
   }
 }
 
