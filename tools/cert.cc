@@ -122,12 +122,19 @@ int run_cert(const CertArguments& arguments) {
   if (mkdir(arguments.directory.c_str(), 0700) != 0 && errno != EEXIST) {
     return complain(arguments.directory + ": " + std::strerror(errno));
   }
+  const bool had_authority = exists(arguments.directory + "/authority.pem");
   const Result<Certificate> authority = authority_of(arguments);
   if (!authority) return complain(authority.error().message);
   if (const std::string list = list_in(arguments.directory); !exists(list)) {
     const Status written = write_list(list, *authority, {});
     if (!written) return complain(written.error().message);
     std::printf("%s  the revoked certificates, none so far: give it to each node\n", list.c_str());
+    if (had_authority) {
+      std::fprintf(stderr,
+                   "warning: %s was missing. If the nodes have a list of this authority, "
+                   "copy that here: the new one would let revoked nodes in again\n",
+                   list.c_str());
+    }
   }
   for (const std::string& node : arguments.nodes) {
     if (node.empty() || node.find('/') != std::string::npos || node == "authority") {
@@ -136,6 +143,10 @@ int run_cert(const CertArguments& arguments) {
     const auto certificate = make_node_certificate(*authority, arguments.env, node, arguments.days);
     if (!certificate) return complain(certificate.error().message);
     const std::string path = arguments.directory + "/" + node;
+    if (exists(path + ".key")) {
+      return complain(path + ".key is there already: to renew it, move it and " + node +
+                      ".pem away");
+    }
     const Status written = write_both(path, *certificate);
     if (!written) return complain(written.error().message);
     std::printf("%s.pem, %s.key  for %s\n", path.c_str(), path.c_str(), node.c_str());

@@ -15,11 +15,13 @@
 
 #include "actors/cluster/balancer_library.h"
 #include "actors/fail_points.h"
+#include "actors/net/node_certificates.h"
 #include "actors/node.h"
 #include "actors/store/restore.h"
 #include "config/file.h"
 #include "config/keys.h"
 #include "config/load.h"
+#include "gossip/hello.h"
 #include "mqtt/auth/load_directory.h"
 #include "mqtt/tenant/limits.h"
 #include "tools/bench/cli.h"
@@ -145,6 +147,13 @@ int run_node(const NodeArguments& arguments) {
       std::fprintf(stderr, "%s\n", skald::config::escaped(line).c_str());
     }
     if (!unreadable.empty()) return 1;
+    const skald::config::ClusterOptions& cluster = loaded->options.cluster;
+    const auto certificates = skald::actors::net::load_node_certificates(
+        cluster, skald::gossip::common_name(cluster.env, loaded->options.node.name));
+    if (!certificates) {
+      std::fprintf(stderr, "%s\n", skald::config::escaped(certificates.error().message).c_str());
+      return 1;
+    }
   }
   if (arguments.check || arguments.print_config) {
     for (const std::string& line : loaded->warnings) {

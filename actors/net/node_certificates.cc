@@ -30,6 +30,22 @@ Result<ChainCheck> check_chain(X509* certificate, STACK_OF(X509) * intermediates
   return Error{X509_verify_cert_error_string(X509_STORE_CTX_get_error(check.get()))};
 }
 
+/// True if an authority of `chain` has signed one of the lists. All authorities that `skald cert`
+/// makes have the same name, and the list of another one would revoke nothing.
+bool has_list_of(const STACK_OF(X509) * chain, X509_STORE_CTX* check) {
+  bool found = false;
+  for (int i = 0; i < sk_X509_num(chain); ++i) {
+    const X509* authority = sk_X509_value(chain, i);
+    STACK_OF(X509_CRL)* lists = X509_STORE_CTX_get1_crls(check, X509_get_subject_name(authority));
+    for (int k = 0; k < sk_X509_CRL_num(lists); ++k) {
+      found |= X509_CRL_verify(sk_X509_CRL_value(lists, k), X509_get0_pubkey(authority)) == 1;
+    }
+    sk_X509_CRL_pop_free(lists, X509_CRL_free);
+  }
+  ERR_clear_error();
+  return found;
+}
+
 Status load_node_files(const config::ClusterOptions& cluster, SSL_CTX* context) {
   if (Status own = load_identity(cluster.certificate_file, cluster.key_file, context); !own)
     return own;
@@ -59,8 +75,12 @@ Result<std::vector<Expiry>> check_own_chain(const config::ClusterOptions& cluste
     return Error{setting + ": is not a valid certificate of authority_file " +
                  cluster.authority_file + " (" + check.error().message + ")"};
   }
-  std::vector<Expiry> expiries;
   const STACK_OF(X509)* chain = X509_STORE_CTX_get0_chain(check->get());
+  if (!cluster.revoked_file.empty() && !has_list_of(chain, check->get())) {
+    return Error{"revoked_file " + cluster.revoked_file +
+                 ": holds no revocation list of the authority that has signed " + setting};
+  }
+  std::vector<Expiry> expiries;
   for (int i = 0; i < sk_X509_num(chain); ++i) {
     const bool is_shown = i == 0 || i < X509_STORE_CTX_get_num_untrusted(check->get());
     expiries.push_back({is_shown ? cluster.certificate_file : cluster.authority_file,

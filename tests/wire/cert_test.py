@@ -69,7 +69,7 @@ def test_no_file_is_replaced_and_names_must_fit():
         key = read(place, "node1.key")
         code, _, error = cert(place, "node1")
         equal(code, 1)
-        check("node1.key: File exists" in error, error)
+        check("node1.key is there already" in error, error)
         equal(read(place, "node1.key"), key)
         for name, reason in (("x" * 60, "64 bytes"), ("a/b", "cannot be the name"),
                              ("authority", "cannot be the name")):

@@ -131,6 +131,15 @@ def test_a_revoked_node_is_cut_off_and_its_name_stays_free():
         for node in cluster.nodes[:2]:
             node.wait_for_log("lost node3 .*: its certificate is refused now: certificate revoked")
             check(not losses(node, "node[12]"), "the other connection stays")
+        # The list of another authority would revoke nothing.
+        skald(cluster.place, "skald cert --dir other node1")
+        honest_list = (cluster.files / "revoked.pem").read_bytes()
+        shutil.copy(f"{cluster.place}/other/revoked.pem", cluster.files)
+        cluster.nodes[0].process.send_signal(signal.SIGHUP)
+        cluster.nodes[0].wait_for_log("is kept: .* holds no revocation list of the authority")
+        checked = skald(cluster.place, f"skald node --check --config {cluster.config(0)}", True)
+        check("revoked_file" in checked, "--check reads the certificates")
+        (cluster.files / "revoked.pem").write_bytes(honest_list)
         cluster.kill(2)
         shutil.rmtree(cluster.data(2))
         thief = cluster.start(2)
@@ -174,8 +183,9 @@ def test_the_authority_changes_in_three_reloads():
         cluster.start_all()
         skald(cluster.place, "skald cert --dir new --env Prod node1 node2")
         new = pathlib.Path(cluster.place, "new")
-        with open(cluster.files / "authority.pem", "a", encoding="ascii") as both:
-            both.write((new / "authority.pem").read_text("ascii"))
+        for name in ("authority.pem", "revoked.pem"):
+            with open(cluster.files / name, "a", encoding="ascii") as both:
+                both.write((new / name).read_text("ascii"))
         cluster.reload(0, 1)
         for step in ("node*", "*.pem"):
             check(not losses(cluster.nodes[0], "node2"), "the connection stays so far")
