@@ -110,6 +110,10 @@ class ListenerTranslator {
     } else if (asks && certificate == nullptr) {
       leave_out(find("require_certificate"),
                 "without certfile and keyfile Mosquitto asks for no certificate; add them");
+    } else if (logins_.certified && !asks) {
+      leave_out(find("use_identity_as_username"),
+                "without `require_certificate true` Mosquitto asks for no certificate, so nobody "
+                "can log in there; add it");
     } else if (asks && find("cafile") == nullptr) {
       leave_out(find("require_certificate"), "without a cafile no client can connect");
     }
@@ -196,9 +200,7 @@ class ListenerTranslator {
     set("certificate_file", quoted(*certificate), find("certfile"),
         *certificate == find("certfile")->rest ? "" : "with those that lead to its authority");
     set("key_file", quoted(find("keyfile")->rest), find("keyfile"));
-    const bool asked = on("require_certificate") || logins_.certified;
-    if (!asked) return;
-    if (authority == nullptr) return leave_out(nullptr, "without a cafile no client can connect");
+    if (!on("require_certificate")) return;  // check_certificates() has seen to the cafile
     set("client_certificate", quoted("required"), find("require_certificate"));
     set("client_ca_file", quoted(authority->rest), authority);
     if (const Line* revoked = find("crlfile")) set("revoked_file", quoted(revoked->rest), revoked);

@@ -176,6 +176,7 @@ BOOST_AUTO_TEST_CASE(no_protection_is_lost_silently) {
                                "proxy_protocol_v2_require_tls true",
                                "enable_proxy_protocol 2\nrequire_certificate true",
                                "enable_proxy_protocol 2\nuse_identity_as_username true",
+                               "certfile /c\nkeyfile /k\ncafile /a\nuse_identity_as_username true",
                                "certfile /c\nkeyfile /k\nciphers HIGH",
                                "certfile /c\nkeyfile /k\nciphers_tls1.3 TLS_AES_256_GCM_SHA384",
                                "certfile /c\nkeyfile /k\ntls_version tlsv1.4",
