@@ -39,6 +39,12 @@ Result<GivenRules> read_lists(const json_t* acl) {
   constexpr std::array<std::pair<const char*, std::string_view>, 3> kLists = {
       {{"pub", "publish"}, {"sub", "subscribe"}, {"all", "all"}}};
   GivenRules given{.sets = {kNoRules}, .complete = true};
+  const auto is_there = [acl](const auto& list) {
+    return json_object_get(acl, list.first) != nullptr;
+  };
+  if (json_object_size(acl) > 0 && std::ranges::none_of(kLists, is_there)) {
+    return Error{"has none of `pub`, `sub` and `all`"};
+  }
   std::size_t count = 0;
   for (const auto& [name, action] : kLists) {
     const json_t* list = member_of(acl, name);

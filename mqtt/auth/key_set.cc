@@ -1,12 +1,16 @@
 #include "mqtt/auth/key_set.h"
 
+#include <openssl/err.h>
+#include <openssl/x509.h>
 #include <rhonabwy.h>
 
 #include <algorithm>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "config/base/free_by.h"
+#include "mqtt/auth/base64.h"
 #include "mqtt/auth/json.h"
 
 namespace skald::auth {
@@ -21,6 +25,31 @@ using Jws = std::unique_ptr<jws_t, FreeBy<r_jws_free>>;
 
 const unsigned char* bytes_of(std::string_view text) {
   return reinterpret_cast<const unsigned char*>(text.data());
+}
+
+/// True for a public key or a certificate in DER.
+bool is_public_der(std::string_view bytes) {
+  using PublicKey = std::unique_ptr<EVP_PKEY, FreeBy<EVP_PKEY_free>>;
+  const auto size = static_cast<long>(bytes.size());
+  const unsigned char* at[] = {bytes_of(bytes), bytes_of(bytes), bytes_of(bytes)};
+  const bool is_public = PublicKey(d2i_PUBKEY(nullptr, &at[0], size)) ||
+                         PublicKey(d2i_PublicKey(EVP_PKEY_RSA, nullptr, &at[1], size)) ||
+                         std::unique_ptr<X509, FreeBy<X509_free>>(d2i_X509(nullptr, &at[2], size));
+  ERR_clear_error();
+  return is_public;
+}
+
+/// True for forms of public keys that are not read here, and for their addresses. As a secret, such
+/// a text would let anybody make tokens.
+bool is_public(std::string_view text) {
+  for (const std::string_view mark : {"ssh-rsa ", "ssh-ed25519 ", "ecdsa-sha2-", "BEGIN ",
+                                      "\"kty\"", "<RSAKeyValue>", "http://", "https://"}) {
+    if (text.find(mark) != std::string_view::npos) return true;
+  }
+  std::string letters(text);
+  std::erase_if(letters, [](char c) { return c == ' ' || c == '\r' || c == '\n' || c == '"'; });
+  const std::optional<std::string> decoded = from_base64(letters);
+  return is_public_der(text) || (decoded && is_public_der(*decoded));
 }
 
 enum class Family : std::uint8_t { none, secret, rsa, curve };
@@ -108,13 +137,6 @@ Result<KeySet> KeySet::of_file(std::string_view text) {
   KeySet set;
   const Json json = parse_json(text);
   const bool is_pem = text.find(kPemBegin) != std::string_view::npos;
-  // The text of a damaged JWK set is public, and must not become a secret.
-  const std::size_t first = text.find_first_not_of(" \t\r\n\xEF\xBB\xBF");
-  const bool looks_like_json = first != std::string_view::npos && text[first] == '{' &&
-                               text.find("\"kty\"") != std::string_view::npos;
-  if (json_is_array(json.get()) || (looks_like_json && !json)) {
-    return Error{"is not a JWK or a JWK set in valid JSON"};
-  }
   const Status added = json_is_object(json.get()) ? set.add_json(json.get())
                        : is_pem                   ? set.add_pem(text)
                                                   : set.add_secret(text);
@@ -164,7 +186,7 @@ Status KeySet::add_pem(std::string_view text) {
     if (r_jwk_import_from_pem_der(jwk.get(),
                                   certificate ? R_X509_TYPE_CERTIFICATE : R_X509_TYPE_PUBKEY,
                                   R_FORMAT_PEM, bytes_of(block), block.size()) != RHN_OK) {
-      return Error{"holds a block in PEM format that is no public key and no certificate"};
+      return Error{"holds a block in PEM format that is no valid PUBLIC KEY or CERTIFICATE"};
     }
     // PEM has no ids. The library makes one up, which no token has.
     json_object_del(jwk.get(), "kid");
@@ -174,6 +196,9 @@ Status KeySet::add_pem(std::string_view text) {
 }
 
 Status KeySet::add_secret(std::string_view secret) {
+  if (is_public(secret)) {
+    return Error{"looks like a public key or its address, but is neither PEM nor a valid JWK set"};
+  }
   while (secret.ends_with('\n') || secret.ends_with('\r')) secret.remove_suffix(1);
   if (secret.empty()) return Error{"is empty"};  // the library cannot import it
   const Json jwk(json_object());

@@ -5,6 +5,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "mqtt/auth/admission.h"
+#include "mqtt/auth/base64.h"
 #include "mqtt/auth/directory.h"
 #include "mqtt/auth/json.h"
 #include "mqtt/auth/judge.h"
@@ -254,6 +255,8 @@ BOOST_AUTO_TEST_CASE(claims_decide) {
       {any, R"({"sub": "bob", "nbf": 0})", ""},
       {any, R"({"sub": "bob", "nbf": "now"})", "the beginning of the token is not a time"},
       {any, R"({"sub": "bob", "acl": 7})", "the permissions of the login (acl) cannot be read"},
+      {any, R"({"sub": "bob", "acl": {"publish": ["a"]}})",
+       "the permissions of the login (acl) cannot be read"},
       {any, "[]", "the token holds no claims"},
       {any, "text", "the token holds no claims"},
       {strict, R"({"sub": "bob", "aud": "mqtt"})", "the token is of another issuer"},
@@ -275,19 +278,29 @@ BOOST_AUTO_TEST_CASE(claims_decide) {
 BOOST_AUTO_TEST_CASE(keys_that_are_refused) {
   const Pair pair(R_KEY_TYPE_EC, 256);
   const std::string closed = text(r_jwk_export_to_json_str(pair.closed.get(), 0));
+  const std::string public_text =
+      "looks like a public key or its address, but is neither PEM nor a valid JWK set";
+  std::string bare = pair.pem();
+  bare = bare.substr(bare.find('\n'), bare.find("-----END") - bare.find('\n'));
+  std::erase(bare, '\n');
   struct Case {
     std::string keys;
     std::string error;
   };
   const Case cases[] = {
       {"", "is empty"},
+      // A public text must never become the secret.
+      {bare, public_text},
+      {*from_base64(bare), public_text},
+      {"ssh-rsa " + kSecret + " issuer", public_text},
+      {"https://issuer.example.org/realms/home/certs", public_text},
       {"short", "a secret must have 32 bytes at least: make one with `openssl rand -hex 32`"},
       {closed, "holds a private key: give Skald the public one only"},
       {R"({"keys": []})", "holds no key for HS, RS or ES algorithms"},
       {"-----BEGIN PUBLIC KEY-----\nAAAA\n-----END PUBLIC KEY-----\n",
-       "holds a block in PEM format that is no public key and no certificate"},
-      {R"({"keys": [)" + pair.published() + ",]}", "is not a JWK or a JWK set in valid JSON"},
-      {"[" + pair.published() + "]", "is not a JWK or a JWK set in valid JSON"},
+       "holds a block in PEM format that is no valid PUBLIC KEY or CERTIFICATE"},
+      {R"({"keys": [)" + pair.published() + ",]}", public_text},
+      {"[" + pair.published() + "]", public_text},
   };
   for (const Case& one : cases) {
     const auto made = KeySet::of_file(one.keys);
