@@ -3,6 +3,7 @@
 #include <spdlog/spdlog.h>
 #include <unistd.h>
 
+#include <atomic>
 #include <caf/send.hpp>
 #include <string>
 #include <utility>
@@ -42,31 +43,48 @@ void count(AuthCounters& counters, LoginResult result) {
   if (result == LoginResult::unavailable) spdlog::error("cannot verify a password: out of memory?");
 }
 
+/// For an answer that is of no use. Logs once in kLineMs for all loops.
+void note_failure(NodeState& node, const char* key, const http::Client::Response& response) {
+  constexpr std::uint64_t kLineMs = 10'000;
+  static std::atomic<std::uint64_t> next_line_ms{0};
+  if (response.status != 0) ++node.auth_counters.http.failures;  // the client counts the others
+  const std::uint64_t now_ms = node.clock.now_ms();
+  if (now_ms < next_line_ms.load(std::memory_order_relaxed)) return;
+  next_line_ms.store(now_ms + kLineMs, std::memory_order_relaxed);
+  const std::string what = response.status == 0 ? std::string("no answer: ") + response.error
+                           : response.status == 200
+                               ? "the answer is no JSON with the result allow, deny or ignore"
+                               : "the answer has the status " + std::to_string(response.status);
+  spdlog::warn("[auth] {}: {}", key, what);
+}
+
 /// `done` is called on the thread of the HTTP client.
 void post(GatekeeperState& state, http::Client::Request request) {
   // A reload may have done away with the service.
-  if (request.url.empty()) return request.done({});
+  if (request.url.empty()) return request.done({.error = "it is no longer configured"});
   state.http->post(std::move(request));
 }
 
-void ask_about_login(Gatekeeper* self, auth::Login login) {
+void ask_about_login(Gatekeeper* self, NodeState& node, auth::Login login) {
   std::string question = login.question;
-  auto done = [gatekeeper = caf::actor_cast<caf::actor>(self),
+  auto done = [gatekeeper = caf::actor_cast<caf::actor>(self), &node,
                login = std::move(login)](const http::Client::Response& response) {
-    caf::anon_send(gatekeeper,
-                   LoginTold{login, auth::read_login_answer(response.status, response.body,
-                                                            login.user_name, Clock::wall_ms())});
+    const auth::LoginAnswer answer =
+        auth::read_login_answer(response.status, response.body, login.user_name, Clock::wall_ms());
+    if (answer.result == auth::ServiceResult::failed) note_failure(node, "http_url", response);
+    caf::anon_send(gatekeeper, LoginTold{login, answer});
   };
   post(self->state, {http::Client::Kind::login, self->state.options.http_url, std::move(question),
                      std::move(done)});
 }
 
-void ask_about_rights(Gatekeeper* self, const NodeState& node, const ServiceQuestion& question) {
+void ask_about_rights(Gatekeeper* self, NodeState& node, const ServiceQuestion& question) {
   using Kind = http::Client::Kind;
-  auto done = [asker = node.post_offices[broker::asking_loop(question.id)],
+  auto done = [&node, asker = node.post_offices[broker::asking_loop(question.id)],
                token = broker::token_of(question.id),
                use = question.use](const http::Client::Response& response) {
     const auth::ServiceResult result = auth::read_rights_answer(response.status, response.body);
+    if (result == auth::ServiceResult::failed) note_failure(node, "http_rights_url", response);
     caf::anon_send(asker, RightsTold{token, use, result, response.lasts_ms});
   };
   post(self->state, {question.use.renewal ? Kind::renewal : Kind::packet,
@@ -83,7 +101,7 @@ void go_on(Gatekeeper* self, NodeState& node) {
     state.idle.pop_back();
   }
   while (std::optional<auth::Login> login = state.gate->next_question(node.clock.now_ms())) {
-    ask_about_login(self, std::move(*login));
+    ask_about_login(self, node, std::move(*login));
   }
   for (const auth::Gate::Answer& answer : state.gate->answers()) {
     count(node.auth_counters, answer.result);

@@ -156,7 +156,7 @@ class Node {
     bridges_.set(*rules.options, acceptor_);
     spdlog::info("reload: {} users, {} tenants", rules.users->size(),
                  rules.options->tenants.size());
-    log_who_is_let_in(*rules.users, *rules.options);
+    log_who_is_let_in(*rules.users, state_.options);  // its listeners are those of the start
   }
 
   bool lives() const { return state_.lives(); }

@@ -37,18 +37,22 @@ void log_who_is_let_in(const auth::Directory& users, const config::Options& opti
         "there are users, but only clients on this machine can connect: to serve others, "
         "set bind = \"0.0.0.0\" in [[listener]]");
   }
+  const char* elsewhere = "";
   for (const config::Listener& listener : options.listeners) {
     if (listener.anonymous == config::Anonymous::standard) continue;
-    spdlog::info("anonymous clients may connect to {}:{}: [[listener]] anonymous", listener.bind,
-                 listener.port);
+    const bool is_free = listener.anonymous == config::Anonymous::unrestricted;
+    spdlog::info("anonymous clients may connect to {}:{}{}: [[listener]] anonymous", listener.bind,
+                 listener.port, is_free ? " and do everything" : "");
+    elsewhere = "elsewhere, ";
   }
   if (users.admits_anonymous(false)) {
     spdlog::info("anonymous clients may connect from anywhere: [mqtt] allow_anonymous = true");
   } else if (users.admits_anonymous(true)) {
-    spdlog::info("anonymous clients may connect from this machine only: there are no users");
+    spdlog::info("{}anonymous clients may connect from this machine only: there are no users",
+                 elsewhere);
   } else {
-    spdlog::info("anonymous clients are refused, from this machine, too: there are {} users",
-                 users.size());
+    spdlog::info("{}anonymous clients are refused, from this machine, too: there are {} users",
+                 elsewhere, users.size());
   }
 }
 

@@ -57,6 +57,17 @@ void check_auth(Loaded& loaded, std::vector<std::string>& errors) {
                               ": tokens that the issuer has made for other services count, too; "
                               "set token_audience");
   }
+  for (const Listener& listener : loaded.options.listeners) {
+    const bool any_page = has_websocket(listener.protocol) && listener.origins.empty();
+    const bool is_open = !is_loopback(listener.bind) || listener.proxy || listener.forwarded_for;
+    if (listener.anonymous != Anonymous::unrestricted || (!is_open && !any_page)) continue;
+    loaded.warnings.push_back(
+        "[[listener]] anonymous = \"unrestricted\" on port " + std::to_string(listener.port) +
+        ": " +
+        (is_open ? "clients of other machines" : "pages of any web site in a local browser") +
+        " may do everything there without a login; " +
+        (is_open ? "bind it to localhost" : "set origins"));
+  }
   for (const std::string& header : auth.http_headers) {
     if (header.find(':') == std::string::npos || header.starts_with(':')) {
       errors.push_back(place("http_headers") + ": each must be \"Name: value\"");

@@ -12,6 +12,8 @@ namespace skald::actors::http {
 
 namespace {
 
+/// Then the client that waits for the answer has probably gone.
+constexpr std::uint64_t kInLineMs = 30'000;
 constexpr int kWakeMs = 200;  // what waits is looked at so often
 
 std::uint64_t now_ms() { return Clock::monotonic_us() / 1000; }
@@ -126,7 +128,15 @@ void Client::take_news() {
     }
     curl_slist_free_all(std::exchange(headers_, headers));
   }
-  for (Waiting& one : news) waiting_[index_of(one.request.kind)].push_back(std::move(one));
+  for (Waiting& one : news) {
+    const std::size_t kind = index_of(one.request.kind);
+    if (!answer_from_memory(one.request)) {
+      waiting_[kind].push_back(std::move(one));
+      continue;
+    }
+    const std::lock_guard lock(mutex_);
+    waiting_bytes_[kind] -= one.request.body.size();
+  }
 }
 
 std::size_t Client::waiting() const {
@@ -143,7 +153,10 @@ void Client::start_some(Kind kind) {
                     [kind](const auto& one) { return one->request.kind == kind; }));
   std::size_t taken = 0;
   while (!queue.empty()) {
-    const bool late = now_ms() >= queue.front().until_ms;
+    const std::uint64_t until_ms = queue.front().until_ms;
+    const bool is_silent = now_ms() >= answered_ms_[index_of(kind)] + options_.timeout_ms;
+    const bool is_given_up = kind != Kind::renewal && now_ms() >= until_ms + kInLineMs;
+    const bool late = (is_silent && now_ms() >= until_ms) || is_given_up;
     if (!late && running >= options_.requests) break;
     Request request = std::move(queue.front().request);
     queue.pop_front();
@@ -215,6 +228,7 @@ bool Client::finish_some() {
     long status = 0;
     if (result == CURLE_OK) {
       curl_easy_getinfo(exchange->handle, CURLINFO_RESPONSE_CODE, &status);
+      answered_ms_[index_of(exchange->request.kind)] = now_ms();
     } else {
       ++counters_.failures;
       exchange->answer.clear();
@@ -223,7 +237,8 @@ bool Client::finish_some() {
     if (status == 200 || status == 204) {
       memory_.add(request.url, request.body, status, exchange->answer, now_ms());
     }
-    request.done({status, exchange->answer, std::uint64_t{options_.remember_s} * 1000});
+    request.done({status, exchange->answer, std::uint64_t{options_.remember_s} * 1000,
+                  curl_easy_strerror(result)});
   }
   return ended;
 }

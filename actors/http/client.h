@@ -4,6 +4,8 @@
 // asked, gives up after a time, and remembers answers for a while. What waits is bounded by
 // kWaitingMax; what is beyond it, or too late, gets status 0 at once, as everything that fails.
 // Each kind of request has its own queue and limits, so that a flood of one kind delays no other.
+// A request that waits in line at a service that answers is not late: that would look like an
+// outage.
 #pragma once
 
 #include <array>
@@ -36,7 +38,7 @@ struct Counters {
 class Client {
  public:
   struct Options {
-    std::uint32_t timeout_ms = 3000;  // also for what waits
+    std::uint32_t timeout_ms = 3000;  // also for a queue that gets no answers
     std::uint32_t requests = 32;      // at a time, of each kind
     std::uint32_t remember_s = 0;     // answers of status 200 and 204
     std::string ca_file{};            // empty: the authorities that the system trusts
@@ -48,7 +50,8 @@ class Client {
   struct Response {
     long status = 0;  // of HTTP; 0: no answer
     std::string body{};
-    std::uint64_t lasts_ms = 0;  // the rest of `remember_s`
+    std::uint64_t lasts_ms = 0;                     // the rest of `remember_s`
+    const char* error = "too many questions wait";  // a literal; of status 0
   };
   /// On the client's thread.
   using Done = std::function<void(const Response&)>;
@@ -104,6 +107,7 @@ class Client {
   Options options_;
   auth::AnswerMemory memory_;
   std::array<std::deque<Waiting>, kKinds> waiting_;
+  std::array<std::uint64_t, kKinds> answered_ms_{};  // when the service last answered
   std::vector<std::unique_ptr<Exchange>> running_;
   curl_slist* headers_ = nullptr;
 

@@ -460,7 +460,8 @@ void add_logins(const NodeFacts& facts, Families& out) {
               facts.logins.key_fetch_failures);
   out.counter("skald_auth_http_requests_total", "requests to the HTTP services of [auth]",
               facts.logins.http_requests);
-  out.counter("skald_auth_http_failures_total", "such requests without an answer in time",
+  out.counter("skald_auth_http_failures_total",
+              "such requests without an answer in time that can be used",
               facts.logins.http_failures);
   out.counter("skald_auth_http_remembered_total", "questions answered without another request",
               facts.logins.http_remembered);

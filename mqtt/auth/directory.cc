@@ -52,7 +52,8 @@ Result<DirectoryRef> Directory::make(DirectorySource source) {
   std::string errors;
   made->index(errors);
   if (!errors.empty()) return Error{std::move(errors)};
-  if (!made->has_accounts() && made->is_guarded()) made->warn("the password file has no users");
+  if (!made->has_accounts() && made->source_.users_meant)
+    made->warn("the password file has no users");
   if (made->source_.access_list) made->assign_access();
   made->scram_keyring_ = ScramKeyring(made->source_.accounts, made->source_.seed);
   if (made->source_.unrestricted_listeners) {

@@ -19,6 +19,7 @@ constexpr char kAnyTenant = 't';
 constexpr char kFriend = 'f';
 constexpr char kCrowd = 'c';
 constexpr char kWrong = 'w';
+constexpr char kVariants = 'v';
 constexpr std::uint64_t kFirstBlockMs = 1000;
 
 /// An Internet provider gives each customer a whole /64 of IPv6.
@@ -80,7 +81,7 @@ FailureLimiter::Place* FailureLimiter::find(Table& table, std::uint64_t key) {
 
 std::uint64_t FailureLimiter::key_of_login(std::string_view name, std::string_view network,
                                            Fingerprint login) const {
-  return Random(key_of(kWrong, name, network) + login).next() | 1;
+  return Random(key_of(kWrong, name, network) + login.password).next() | 1;
 }
 
 const FailureLimiter::Place* FailureLimiter::find_friend(std::string_view name,
@@ -144,47 +145,59 @@ void FailureLimiter::count(Place& place, std::uint64_t now_ms) const {
   place.last_ms = now_ms;
 }
 
-bool FailureLimiter::comes_again(std::string_view name, std::string_view address, Fingerprint login,
-                                 std::uint64_t now_ms) {
+FailureLimiter::Seen FailureLimiter::comes(std::string_view name, std::string_view address,
+                                           Fingerprint login, std::uint64_t now_ms) {
   const std::string network = network_of(address);
   Place* wrong = find(wrong_, key_of_login(name, network, login));
-  if (wrong == nullptr) return false;
+  if (wrong == nullptr) return Seen::never;
   wrong->used_ms = now_ms;
-  if (std::exchange(wrong->count, 0) == 0) return true;
-  Place* place = find(places_, key_of(kAddress, tenant_of(name), network));
-  if (place != nullptr && place->count > 0) --place->count;
-  return true;
+  if (std::exchange(wrong->count, 0) != 0) {
+    Place* place = find(places_, key_of(kAddress, tenant_of(name), network));
+    if (place != nullptr && place->count > 0) --place->count;
+  }
+  if (login.password != Fingerprint::kHidden) {
+    return wrong->rest == login.rest ? Seen::same : Seen::variant;
+  }
+  // The tries of a known name count for itself, and the failures of others do not block it.
+  return find_friend(name, network, now_ms) != nullptr ? Seen::never : Seen::variant;
+}
+
+bool FailureLimiter::blocks_variants(std::string_view address, std::uint64_t now_ms) const {
+  return blocks(find(places_, key_of(kVariants, {}, network_of(address))), options_.by_address,
+                now_ms);
 }
 
 void FailureLimiter::failed(std::string_view name, std::string_view address, std::uint64_t now_ms,
-                            std::optional<Fingerprint> login) {
-  const Fingerprint print = login.value_or(0);
-  // Without a limit by name, only the address limits guesses by SCRAM.
-  const bool is_kept = login.has_value() && (print != kHidden || options_.by_user != 0);
+                            const Fingerprint* login) {
   const std::string network = network_of(address);
   const bool is_known = find_friend(name, network, now_ms) != nullptr;
-  const std::uint64_t key = key_of_login(name, network, print);
-  const bool repeats = is_kept && find(wrong_, key) != nullptr;
-  if (is_kept && !repeats) {
+  const bool is_hidden = login != nullptr && login->password == Fingerprint::kHidden;
+  const auto count_for = [&](std::uint64_t key) { count(take(places_, key, now_ms), now_ms); };
+  bool repeats = false;
+  if (login != nullptr) {
+    const std::uint64_t key = key_of_login(name, network, *login);
+    repeats = find(wrong_, key) != nullptr;
     Place& wrong = take(wrong_, key, now_ms);
     wrong.used_ms = now_ms;
-    wrong.count = is_known ? 0 : 1;
+    if (!repeats) wrong.count = is_known ? 0 : 1;
+    const bool differs = std::exchange(wrong.rest, login->rest) != login->rest;
+    if (repeats && (is_hidden ? !is_known : differs)) count_for(key_of(kVariants, {}, network));
   }
-  if (repeats && print != kHidden) return;
+  if (repeats && !is_hidden) return;
   if (is_known) return count(take(friends_, key_of(kFriend, name, network), now_ms), now_ms);
-  if (options_.by_user != 0) count(take(places_, key_of(kUser, name), now_ms), now_ms);
+  if (options_.by_user != 0) count_for(key_of(kUser, name));
   if (repeats || options_.by_address == 0) return;
-  count(take(places_, key_of(kAddress, tenant_of(name), network), now_ms), now_ms);
-  count(take(places_, key_of(kAnyTenant, {}, network), now_ms), now_ms);
+  count_for(key_of(kAddress, tenant_of(name), network));
+  count_for(key_of(kAnyTenant, {}, network));
 }
 
 void FailureLimiter::succeeded(std::string_view name, std::string_view address,
-                               std::uint64_t now_ms, std::optional<Fingerprint> login) {
+                               std::uint64_t now_ms, const Fingerprint* login, bool proved) {
   const std::string network = network_of(address);
   if (Place* wrong = login ? find(wrong_, key_of_login(name, network, *login)) : nullptr) {
     *wrong = Place();  // the user has been added since
   }
-  if (find_friend(name, network, now_ms) == nullptr) {
+  if (proved && find_friend(name, network, now_ms) == nullptr) {
     Place& crowd = take(crowds_, key_of(kCrowd, {}, network), now_ms);
     crowd.used_ms = now_ms;
     if (crowd.count < friends_.size()) ++crowd.count;

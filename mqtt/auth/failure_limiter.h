@@ -19,13 +19,16 @@
 // all tenants, so a guesser that sends each guess twice reaches that limit. And both limits of an
 // address grow by one for every two names that are known there.
 //
+// A login that may be either, a device or the next guess, is a *variant*: the same password with
+// another client id, or any further try by SCRAM. Variants have a limit of their own for each
+// address, which blocks only variants.
+//
 // Tables have a fixed size. When a bucket is full, a new name replaces the lowest count in it, so
 // that a flood of made-up names does not displace one under attack. A newly known name replaces the
 // one that was away longest. Only right passwords make a name known.
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -51,20 +54,27 @@ class FailureLimiter {
   /// Like blocked(), but as if the name were unknown at this address.
   bool blocks_strangers(std::string_view name, std::string_view address,
                         std::uint64_t now_ms) const;
-  /// Tells the logins of one name apart: a few bits of a digest, too few to find the password from.
-  using Fingerprint = std::uint32_t;
-  /// SCRAM does not show whether two tries have the same password. Each counts for the name; for
-  /// the address they are one login.
-  static constexpr Fingerprint kHidden = ~Fingerprint{0};
+  /// Tells the logins of one name apart: a few bits of digests, too few to find the password from.
+  struct Fingerprint {
+    /// SCRAM does not show whether two tries have the same password.
+    static constexpr std::uint32_t kHidden = ~std::uint32_t{0};
 
-  /// Call it when a login comes, before blocked(). True if the same one has failed before.
-  bool comes_again(std::string_view name, std::string_view address, Fingerprint login,
-                   std::uint64_t now_ms);
+    std::uint32_t password = 0;
+    std::uint32_t rest = 0;  // whatever else an HTTP service is told
+  };
+  enum class Seen : std::uint8_t { never, same, variant };
+
+  /// Call it when a login comes, before blocked(). Tells whether it has failed before.
+  Seen comes(std::string_view name, std::string_view address, Fingerprint login,
+             std::uint64_t now_ms);
+  /// For a variant, beside blocked().
+  bool blocks_variants(std::string_view address, std::uint64_t now_ms) const;
   /// Without `login`, the failure is never taken for a repetition.
   void failed(std::string_view name, std::string_view address, std::uint64_t now_ms,
-              std::optional<Fingerprint> login = std::nullopt);
+              const Fingerprint* login = nullptr);
+  /// `proved`: with a secret. Guests do not raise the limits of their address.
   void succeeded(std::string_view name, std::string_view address, std::uint64_t now_ms,
-                 std::optional<Fingerprint> login = std::nullopt);
+                 const Fingerprint* login = nullptr, bool proved = true);
   /// Changes the limits; counts stay.
   void set_limits(std::uint32_t by_user, std::uint32_t by_address);
 
@@ -76,6 +86,7 @@ class FailureLimiter {
     std::uint64_t last_ms = 0;
     std::uint64_t used_ms = 0;  // its last success, or repetition; the oldest is replaced first
     std::uint32_t count = 0;
+    std::uint32_t rest = 0;  // of a wrong login: see Fingerprint
   };
   using Table = std::vector<Place>;
 

@@ -30,15 +30,22 @@ LoginMemory::Digest Gate::wrong(const Login& login) const {
 }
 
 FailureLimiter::Fingerprint Gate::fingerprint(const Login& login) const {
-  if (login.proved) return FailureLimiter::kHidden;
+  if (login.proved) return {FailureLimiter::Fingerprint::kHidden, 0};
   constexpr std::uint64_t kValues = 1 << 20;
-  return static_cast<FailureLimiter::Fingerprint>(
-      wrong_.digest({"fingerprint", login.name, login.password, login.question})[0] % kValues);
+  const auto bits = [&](std::string_view part) {
+    return static_cast<std::uint32_t>(wrong_.digest({"bits", login.name, part})[0] % kValues);
+  };
+  return {bits(login.password), login.question.empty() ? 0 : bits(login.question)};
+}
+
+bool Gate::is_blocked(const Login& login, std::uint64_t now_ms) const {
+  return limiter_.blocked(login.name, login.address, now_ms) ||
+         (login.is_variant && limiter_.blocks_variants(login.address, now_ms));
 }
 
 /// Returns true if the login was answered without verifying the password.
 bool Gate::settle(const Login& login, std::uint64_t now_ms) {
-  if (limiter_.blocked(login.name, login.address, now_ms)) {
+  if (is_blocked(login, now_ms)) {
     answer(login, LoginResult::limited);
     return true;
   }
@@ -64,20 +71,22 @@ void Gate::refuse(const Login& login, std::uint64_t now_ms) {
 
 /// Guesses count as those of passwords do.
 void Gate::judge_exchange(const Login& login, std::uint64_t now_ms) {
-  if (limiter_.blocked(login.name, login.address, now_ms)) {
+  if (is_blocked(login, now_ms)) {
     answer(login, LoginResult::limited);
   } else if (login.known && *login.proved) {
-    limiter_.succeeded(login.name, login.address, now_ms, fingerprint(login));
+    limiter_.succeeded(login.name, login.address, now_ms, &login.fingerprint);
     answer(login, LoginResult::yes);
   } else {
     refuse(login, now_ms);
-    limiter_.failed(login.name, login.address, now_ms, fingerprint(login));
+    limiter_.failed(login.name, login.address, now_ms, &login.fingerprint);
   }
 }
 
 void Gate::take(Login login, std::uint64_t now_ms) {
-  const bool has_failed =
-      limiter_.comes_again(login.name, login.address, fingerprint(login), now_ms);
+  login.fingerprint = fingerprint(login);
+  const auto seen = limiter_.comes(login.name, login.address, login.fingerprint, now_ms);
+  const bool has_failed = seen != FailureLimiter::Seen::never;
+  login.is_variant = seen == FailureLimiter::Seen::variant;
   if (login.proved) return judge_exchange(login, now_ms);
   if (settle(login, now_ms)) return;
   login.deadline_ms = now_ms + options_.patience_ms;
@@ -113,12 +122,13 @@ std::optional<Login> Gate::next_question(std::uint64_t now_ms) {
 bool Gate::told(const Login& login, ServiceResult result, std::uint64_t now_ms) {
   --questions_;
   if (result == ServiceResult::allow) {
-    limiter_.succeeded(login.name, login.address, now_ms, fingerprint(login));
+    limiter_.succeeded(login.name, login.address, now_ms, &login.fingerprint,
+                       !login.password.empty());
   }
   if (result != ServiceResult::deny) return true;
   const bool hidden = limiter_.blocks_strangers(login.name, login.address, now_ms);  // see refuse()
   if (hidden) answer(login, LoginResult::limited);
-  limiter_.failed(login.name, login.address, now_ms, fingerprint(login));
+  limiter_.failed(login.name, login.address, now_ms, &login.fingerprint);
   return !hidden;
 }
 
@@ -142,12 +152,12 @@ void Gate::compared(const Login& login, PasswordHash::Match match, std::uint64_t
     answer(login, LoginResult::unavailable);
   } else if (login.known && match == PasswordHash::Match::yes) {
     right_.add(right(login), now_ms);
-    limiter_.succeeded(login.name, login.address, now_ms, fingerprint(login));
+    limiter_.succeeded(login.name, login.address, now_ms, &login.fingerprint);
     answer(login, LoginResult::yes);
   } else {
     refuse(login, now_ms);  // before it counts: the failure that reaches the limit is still heard
     wrong_.add(wrong(login), now_ms);
-    limiter_.failed(login.name, login.address, now_ms, fingerprint(login));
+    limiter_.failed(login.name, login.address, now_ms, &login.fingerprint);
   }
 }
 

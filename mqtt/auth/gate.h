@@ -82,6 +82,7 @@ class Gate {
  private:
   std::optional<Login> next_of(LoginQueue& queue, std::uint64_t now_ms);
   FailureLimiter::Fingerprint fingerprint(const Login& login) const;
+  bool is_blocked(const Login& login, std::uint64_t now_ms) const;
   bool settle(const Login& login, std::uint64_t now_ms);
   void judge_exchange(const Login& login, std::uint64_t now_ms);
   void refuse(const Login& login, std::uint64_t now_ms);

@@ -14,6 +14,7 @@
 #include <optional>
 #include <string>
 
+#include "mqtt/auth/failure_limiter.h"
 #include "mqtt/auth/password.h"
 
 namespace skald::auth {
@@ -32,6 +33,9 @@ struct Login {
   std::optional<bool> proved{};  // by an exchange: there is nothing to compare
   std::string question{};        // not empty: for the HTTP service, in place of a comparison
   std::string user_name{};       // with `question`: as the client calls itself
+  // Set by the gate.
+  FailureLimiter::Fingerprint fingerprint{};
+  bool is_variant = false;
 };
 
 class LoginQueue {

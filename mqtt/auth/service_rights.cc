@@ -3,11 +3,12 @@
 #include <algorithm>
 
 #include "config/base/assert.h"
-#include "mqtt/topic/topic.h"
 
 namespace skald::auth {
 
 namespace {
+
+constexpr std::size_t kRenewalsMax = 1000;
 
 absl::string_view as_key(std::string_view text) { return {text.data(), text.size()}; }
 
@@ -55,7 +56,7 @@ Decision ServiceRights::decide(Action action, std::string_view topic, std::uint6
 ServiceResult ServiceRights::for_delivery(std::string_view filter, std::uint64_t now_ms) const {
   const auto found = filters_.find(as_key(filter));
   if (found == filters_.end()) return ServiceResult::failed;
-  const bool counts = now_ms < std::max(found->second.until_ms, stale_counts_until_ms_);
+  const bool counts = now_ms < std::max(found->second.until_ms, found->second.outage_until_ms);
   return counts ? found->second.result : ServiceResult::failed;
 }
 
@@ -65,34 +66,37 @@ Decision ServiceRights::decide_delivery(std::string_view topic, std::uint64_t no
   const auto by = [&](std::string_view filter) {
     return decision_of(for_delivery(filter, now_ms), by_rules);
   };
-  // Most messages are decided here, without a look at each subscription.
-  if (by(topic) == Decision::allowed) return Decision::allowed;
-  if (!last_filter_.empty() && topic::matches(last_filter_, topic) &&
-      by(last_filter_) == Decision::allowed) {
-    return Decision::allowed;
-  }
   bool matched = false;
   bool allowed = false;
   std::vector<std::string_view> unknown;
-  subscriptions_([&](std::string_view filter) {
-    if (allowed || !topic::matches(filter, topic)) return;
+  subscriptions_(topic, [&](std::string_view filter) {
+    if (allowed) return;
     matched = true;
     const Decision decision = by(filter);
     allowed = decision == Decision::allowed;
-    if (allowed) last_filter_ = filter;
     if (decision == Decision::unknown) unknown.push_back(filter);
   });
   if (allowed) return Decision::allowed;
   // The client has unsubscribed since the message was queued: ask about its topic.
-  if (!matched && by(topic) == Decision::unknown) unknown.push_back(topic);
+  if (!matched) {
+    if (const Decision decision = by(topic); decision != Decision::unknown) return decision;
+    unknown.push_back(topic);
+  }
   if (unknown.empty()) return Decision::denied;
   if (!waits_since_ms_) make_room();
-  std::sort(unknown.begin(), unknown.end());
-  for (const std::string_view filter : unknown) {
-    if (wanted_.size() >= kSpareAnswers) break;  // waiting messages ask again after the answers
-    renew({.action = Action::subscribe, .topic = std::string(filter), .renewal = true}, now_ms);
+  for (const std::string_view filter : unknown) renew_filter(filter, now_ms);
+  // The next message waits, too. Ask about all subscriptions at once: otherwise a long queue would
+  // leave at one message for each round trip.
+  if (const auto renewed_ms = std::exchange(renewed_ms_, std::nullopt);
+      renewed_ms && now_ms < *renewed_ms + kLeastMs) {
+    subscriptions_({}, [&](std::string_view filter) { renew_filter(filter, now_ms); });
   }
   return Decision::unknown;
+}
+
+void ServiceRights::renew_filter(std::string_view filter, std::uint64_t now_ms) {
+  if (wanted_.size() >= kRenewalsMax) return;  // waiting messages ask again after the answers
+  renew({.action = Action::subscribe, .topic = std::string(filter), .renewal = true}, now_ms);
 }
 
 /// Forgets answers that no subscription and no question needs, if there are too many.
@@ -101,7 +105,7 @@ void ServiceRights::make_room() {
   if (publishes_.size() > kSpareAnswers) absl::erase_if(publishes_, is_answered);
   if (filters_.size() <= filters_max_) return;
   Answers kept;
-  subscriptions_([&](std::string_view filter) {
+  subscriptions_({}, [&](std::string_view filter) {
     if (const auto found = filters_.find(as_key(filter)); found != filters_.end()) {
       kept.insert(*found);
     }
@@ -124,15 +128,15 @@ void ServiceRights::answered(const TopicUse& use, ServiceResult result, std::uin
                              std::uint64_t now_ms) {
   SKALD_ASSERT(open_ > 0);
   --open_;
-  const std::uint64_t until_ms = now_ms + std::max(lasts_ms, kLeastMs);
   Answer& answer = answers_of(use.action)[use.topic];
   answer.asked = false;
   if (result != ServiceResult::failed) {
-    answer = {.result = result, .until_ms = until_ms};
+    answer = {.result = result, .until_ms = now_ms + std::max(lasts_ms, kLeastMs)};
+    if (use.renewal && is_idle()) renewed_ms_ = now_ms;
     return;
   }
   paused_until_ms_ = now_ms + kRetryMs;
-  if (use.renewal && answer.result != ServiceResult::failed) stale_counts_until_ms_ = until_ms;
+  if (use.renewal) answer.outage_until_ms = now_ms + kOutageMs;
   // The packet and the messages that still wait will want their questions again.
   for (const TopicUse& later : std::exchange(wanted_, {})) {
     answers_of(later.action)[later.topic].asked = false;
@@ -140,9 +144,8 @@ void ServiceRights::answered(const TopicUse& use, ServiceResult result, std::uin
 }
 
 void ServiceRights::expire() {
-  stale_counts_until_ms_ = 0;
   for (Answers* answers : {&publishes_, &filters_}) {
-    for (auto& [topic, answer] : *answers) answer.until_ms = 0;
+    for (auto& [topic, answer] : *answers) answer.until_ms = answer.outage_until_ms = 0;
   }
 }
 

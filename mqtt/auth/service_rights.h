@@ -42,15 +42,19 @@ class ServiceRights {
   /// Answers that are kept beside those about the client's subscriptions.
   static constexpr std::size_t kSpareAnswers = 128;
   /// Questions of one client that are with the service at a time.
-  static constexpr std::size_t kOpenMax = 16;
+  static constexpr std::size_t kOpenMax = 8;
   static constexpr std::uint64_t kRetryMs = 1000;
+  /// When the renewal of an answer has failed, that answer counts so long for deliveries.
+  static constexpr std::uint64_t kOutageMs = 10'000;
   /// A packet gives up when it has waited so long and the service has failed.
   static constexpr std::uint64_t kPatienceMs = 5000;
   /// An answer counts at least so long, so that waiting messages can use it.
   static constexpr std::uint64_t kLeastMs = 1000;
 
-  /// Calls its argument with the filter of each subscription of the client, without $share/.
-  using Subscriptions = std::function<void(absl::FunctionRef<void(std::string_view)>)>;
+  /// Calls its second argument with the filter, without $share/, of each subscription of the client
+  /// that matches the topic; of each subscription, if the topic is empty.
+  using Subscriptions =
+      std::function<void(std::string_view, absl::FunctionRef<void(std::string_view)>)>;
 
   explicit ServiceRights(Subscriptions subscriptions) : subscriptions_(std::move(subscriptions)) {}
 
@@ -84,6 +88,7 @@ class ServiceRights {
     ServiceResult result = ServiceResult::failed;  // the last one; failed: there was none
     bool asked = false;                            // a question waits or is open
     std::uint64_t until_ms = 0;
+    std::uint64_t outage_until_ms = 0;
   };
   using Answers = absl::flat_hash_map<std::string, Answer>;
 
@@ -91,18 +96,18 @@ class ServiceRights {
   ServiceResult for_delivery(std::string_view filter, std::uint64_t now_ms) const;
   Decision decide_delivery(std::string_view topic, std::uint64_t now_ms,
                            absl::FunctionRef<bool()> by_rules);
+  void renew_filter(std::string_view filter, std::uint64_t now_ms);
   void make_room();
 
   Subscriptions subscriptions_;
   Answers publishes_;
   Answers filters_;
   std::size_t filters_max_ = kSpareAnswers;
-  std::string last_filter_;  // it allowed the last message, and is tried first
   std::deque<TopicUse> wanted_;
   std::size_t open_ = 0;
   std::optional<std::uint64_t> waits_since_ms_;  // the client's next packet
   std::uint64_t paused_until_ms_ = 0;
-  std::uint64_t stale_counts_until_ms_ = 0;  // for deliveries, after a renewal has failed
+  std::optional<std::uint64_t> renewed_ms_;  // when the last renewal was answered
 };
 
 }  // namespace skald::auth

@@ -361,7 +361,7 @@ void Attachments::detach(Connection& actor, bool stopping) {
 /// Rights of tokens and services are known only while there is a connection, so its end is the last
 /// look at them. The Detach waits for an answer of the service.
 bool Attachments::may_leave_will(Connection& client) {
-  if (!client.will_topic) return true;
+  if (!client.will_topic || !loop_.rights.decides_wills_early()) return true;
   const auto refuse = [this, tenant = client.identity()->tenant, topic = *client.will_topic] {
     loop_.figures.done(EventKind::will_dist_error, tenant, topic);
   };

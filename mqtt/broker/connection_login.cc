@@ -126,7 +126,7 @@ void Connection::enter() {
            "not authorized for the will's topic");
     return;
   }
-  if (will && broker_.rights().decides_wills_early()) {
+  if (will) {
     will_topic = std::make_unique<std::string>(will->topic);
   }
   broker_.attach_session(*this);

@@ -84,9 +84,13 @@ bool LoopAuthority::ask(std::uint64_t token, const codec::Connect& connect,
     waiting.login->connect.password = connect.password;
     waiting.login->origin = origin;
     const std::string user_name = connect.user_name.value_or("");
-    // Without a user name, the service can tell clients apart only by their ids.
+    // Without a user name, the service can tell clients apart only by their ids. No user's name
+    // has a NUL.
+    const std::string name =
+        user_name.empty() ? std::string(1, '\0') + connect.client_id : user_name;
     hand_to_gate({.id = id_of(token),
-                  .name = auth::spelled_out(user_name.empty() ? connect.client_id : user_name),
+                  .name = auth::spelled_out(name),
+                  .password = connect.password.value_or(""),
                   .address = origin.address,
                   .question = auth::login_question(connect, origin),
                   .user_name = user_name},

@@ -1,6 +1,7 @@
 #include "mqtt/broker/loop_rights.h"
 
 #include <memory>
+#include <vector>
 
 #include "mqtt/auth/service.h"
 #include "mqtt/broker/connection.h"
@@ -16,11 +17,44 @@ namespace {
 
 using FilterVisitor = absl::FunctionRef<void(std::string_view)>;
 
-void visit_subscriptions(const Connection& client, FilterVisitor visit) {
-  const auto visit_all = [visit](const auto& subscriptions) {
-    for (const auto& [filter, subscription] : subscriptions) {
-      visit(filter.starts_with('$') ? topic::parse_filter(filter, {}).filter : filter);
+/// Walks the sorted filters as a trie, so that the cost does not grow with their number.
+template <class Subscriptions>
+void visit_plain_matches(const Subscriptions& sorted, std::string_view name, FilterVisitor visit) {
+  const auto try_filter = [&](const std::string& filter) {
+    const auto found = sorted.find(filter);
+    if (found != sorted.end() && topic::matches(filter, name)) visit(found->first);
+  };
+  std::vector<std::pair<std::string, std::string_view>> open = {{"", name}};  // prefix, rest
+  while (!open.empty()) {
+    auto [prefix, rest] = std::move(open.back());
+    open.pop_back();
+    try_filter(prefix + "#");
+    bool more = true;
+    const std::string_view level = topic::next_level(rest, more);
+    for (const std::string_view word : {level, std::string_view("+")}) {
+      std::string path = std::string(prefix).append(word);
+      const auto next = sorted.lower_bound(path);
+      if (next == sorted.end() || !next->first.starts_with(path)) continue;
+      if (more) {
+        open.emplace_back(path + "/", rest);
+      } else {
+        try_filter(path);
+        try_filter(path + "/#");
+      }
     }
+  }
+}
+
+/// See auth::ServiceRights::Subscriptions.
+void visit_subscriptions(const Connection& client, std::string_view name, FilterVisitor visit) {
+  const auto visit_all = [&](const auto& sorted) {
+    const std::string first = name.empty() ? "" : "$share/";
+    for (auto at = sorted.lower_bound(first); at != sorted.end() && at->first.starts_with(first);
+         ++at) {
+      const std::string_view filter = topic::parse_filter(at->first, {}).filter;
+      if (name.empty() || topic::matches(filter, name)) visit(filter);
+    }
+    if (!name.empty()) visit_plain_matches(sorted, name, visit);
   };
   if (client.durable) visit_all(client.durable->subscriptions);
   if (const auto* transient = client.session().subscriptions()) visit_all(*transient);
@@ -49,7 +83,9 @@ void LoopRights::take(Connection& client) {
     access.service->expire();
   } else {
     access.service = std::make_shared<auth::ServiceRights>(
-        [&client](FilterVisitor visit) { visit_subscriptions(client, visit); });
+        [&client](std::string_view name, FilterVisitor visit) {
+          visit_subscriptions(client, name, visit);
+        });
   }
 }
 
@@ -85,7 +121,7 @@ Decision LoopRights::decide_will(Connection& client, std::function<void(bool)> d
     return was_allowed ? Decision::allowed : Decision::denied;
   }
   // The question outlives the connection.
-  access.service = std::make_shared<auth::ServiceRights>([](FilterVisitor) {});
+  access.service = std::make_shared<auth::ServiceRights>([](std::string_view, FilterVisitor) {});
   access.service->renew(will, now_ms_);
   const std::uint64_t id = ++last_id_;
   auto wake = [this, id, access, client_id = client.client_id(), will, was_allowed,

@@ -31,6 +31,7 @@ char first_byte(QoS qos, const Delivery& delivery) {
 /// what waits here is in memory.
 constexpr std::uint32_t kBehindMessages = 500;
 constexpr std::size_t kBehindBytes = 8 * 1024 * 1024;
+constexpr mqtt::TimeMs kDeniedMovesMs = 60'000;
 
 }  // namespace
 
@@ -62,16 +63,12 @@ bool Session::is_beyond(const Backlog& backlog) const {
 Session::Outcome Session::deliver(WireForms& forms, const Delivery& delivery) {
   if (state_ != State::connected) return Outcome::dropped;
   const QoS qos = std::min(forms.publication().info.qos, delivery.granted);
-  if (restricted_) [[unlikely]] {
-    const auth::Decision right = right_to(forms.publication().topic);
-    if (right == auth::Decision::denied) {
-      lose(kNotAuthorized, forms.publication());
-      return Outcome::dropped;
-    }
-    if (right == auth::Decision::unknown || (queue_ && queue_->at_most_once > 0)) {
-      return enqueue(forms, delivery, qos);
-    }
+  const auth::Decision right = right_to(forms.publication().topic);
+  if (right == auth::Decision::denied) [[unlikely]] {
+    lose(kNotAuthorized, forms.publication());
+    return Outcome::dropped;
   }
+  const bool is_held = right == auth::Decision::unknown;
   const std::size_t limit = limits_->output_max_bytes;
   if (qos == QoS::at_most_once) {
     const bool must_drop = (slow_ && behind()) || output_.size() > limit;
@@ -79,10 +76,12 @@ Session::Outcome Session::deliver(WireForms& forms, const Delivery& delivery) {
       lose(kQos0Slow, forms.publication());
       return Outcome::dropped;
     }
+    if (is_held || (queue_ && queue_->at_most_once > 0)) [[unlikely]]
+      return enqueue(forms, delivery, qos);
     return send(forms, delivery, qos, 0) ? Outcome::sent : Outcome::dropped;
   }
   // A shut window, earlier messages waiting, or a socket far behind: take a place in the queue.
-  if ((queue_ && !queue_->messages.empty()) || output_.size() > limit) {
+  if (is_held || (queue_ && !queue_->messages.empty()) || output_.size() > limit) {
     return enqueue(forms, delivery, qos);
   }
   const std::uint16_t packet_id = window_.take(qos);
@@ -195,22 +194,27 @@ Session::Outcome Session::enqueue(WireForms& forms, const Delivery& delivery, Qo
   const bool limited =
       !delivery.owed && (slow_ || (delivery.group != nullptr && !delivery.on_its_way));
   const std::size_t bytes = publication.size_bytes() + sizeof(Queued);
+  // A broadcast may wait for the rights of all its receivers at once. They share one copy.
+  const mqtt::PublicationRef& shared = publication.share();
+  const bool is_charged = awaits_rights_ && workspace_->last_held == &*shared;
+  const std::size_t charged = is_charged ? sizeof(Queued) : bytes;
   if ((limited && queue_->messages.size() >= limits.max_queued_messages) ||
       queue_->bytes + bytes > limits.max_queued_bytes ||
-      workspace_->queued_bytes + bytes > workspace_->queued_bytes_max) {
+      workspace_->queued_bytes + charged > workspace_->queued_bytes_max) {
     lose(kQueueFull, publication);
     workspace_->most_affected.add(tenant_, client_id_);
     return Outcome::dropped;
   }
-  const mqtt::PublicationRef& shared = publication.share();
+  if (awaits_rights_) workspace_->last_held = &*shared;
   if (qos == QoS::at_most_once) ++queue_->at_most_once;
   queue_->bytes += bytes;
-  workspace_->queued_bytes += bytes;
+  workspace_->queued_bytes += charged;
   queue_->messages.push_back(
       {.publication = shared,
        .group = delivery.group != nullptr ? *delivery.group : GroupKeyRef{},
        .subscription_ids = {delivery.subscription_ids.begin(), delivery.subscription_ids.end()},
        .redispatches = delivery.redispatches,
+       .charged = static_cast<std::uint32_t>(charged),
        .qos = qos,
        .retain = delivery.retain});
   ++counters_->deliveries_queued;
@@ -238,7 +242,11 @@ void Session::pump(mqtt::TimeMs now_ms) {
       if (right == auth::Decision::unknown) return;
       lose(kNotAuthorized, *next.publication);
       if (next.group) {
-        workspace_->denied_shared.push_back({next.publication, next.group, next.redispatches + 1});
+        // Many members may have lost their right, so this is not counted as a move, until the
+        // message is so old that it might go round for ever.
+        const bool counts = next.redispatches == 0 || now_ms >= info.stamp_ms + kDeniedMovesMs;
+        workspace_->denied_shared.push_back(
+            {next.publication, next.group, next.redispatches + (counts ? 1 : 0)});
       }
     } else {
       const bool has_id = next.qos != QoS::at_most_once;
@@ -258,7 +266,7 @@ void Session::pump(mqtt::TimeMs now_ms) {
     }
     if (next.qos == QoS::at_most_once) --queue_->at_most_once;
     queue_->bytes -= bytes;
-    workspace_->queued_bytes -= bytes;
+    workspace_->queued_bytes -= next.charged;
     queue_->messages.pop_front();
   }
 }
@@ -294,11 +302,11 @@ std::vector<SharedMessage> Session::take_unfinished_shared() {
   });
   if (queue_) {
     for (Queued& queued : queue_->messages) {
+      workspace_->queued_bytes -= queued.charged;
       if (!queued.group) continue;
       judge({std::move(queued.publication), queued.group, queued.redispatches}, queued.qos,
             share::Stage::unsent);
     }
-    workspace_->queued_bytes -= queue_->bytes;
     queue_.reset();
   }
   return unfinished;

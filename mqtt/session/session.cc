@@ -157,7 +157,11 @@ Session::Topics Session::topics_of(std::string_view in) const {
   const auto* subscribe = packet ? std::get_if<codec::Subscribe>(packet) : nullptr;
   Topics topics;
   if (subscribe == nullptr) return topics;
-  for (const codec::Subscribe::Entry& entry : subscribe->entries) {
+  // Further filters are refused without a look at rights.
+  const std::size_t count =
+      std::min<std::size_t>(subscribe->entries.size(), limits_->max_filters_per_subscribe);
+  for (std::size_t i = 0; i < count; ++i) {
+    const codec::Subscribe::Entry& entry = subscribe->entries[i];
     const topic::Filter parsed = topic::parse_filter(entry.filter);
     if (parsed.ok()) topics.names.emplace_back(parsed.filter);
   }

@@ -373,6 +373,7 @@ class Session {
     GroupKeyRef group;
     std::vector<std::uint32_t> subscription_ids;
     std::uint32_t redispatches;
+    std::uint32_t charged;  // bytes in Workspace::queued_bytes
     codec::QoS qos;
     bool retain;
   };

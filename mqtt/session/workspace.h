@@ -83,6 +83,7 @@ struct Workspace {
   std::size_t aside_bytes = 0;        // of clients that are read on for their acks
   std::size_t queued_bytes = 0;       // in the queues of sessions that end with their connection
   std::size_t queued_bytes_max = SIZE_MAX;
+  const mqtt::Publication* last_held = nullptr;  // see Session::enqueue(); only compared
   /// Messages of groups that were queued for a member that may not have them. The broker's tick
   /// gives them to other members.
   std::vector<SharedMessage> denied_shared;

@@ -85,13 +85,27 @@ BOOST_AUTO_TEST_CASE(an_address_with_many_users_may_have_more_failures) {
   BOOST_TEST(limiter.blocked("t/kim", "192.0.2.1", 1));
 }
 
-BOOST_AUTO_TEST_CASE(wrong_logins_by_scram_count_once_for_an_address) {
-  FailureLimiter limiter({.by_user = 5, .by_address = 2});
-  for (int i = 0; i < 5; ++i) limiter.failed("t/bob", "192.0.2.1", 1, FailureLimiter::kHidden);
-  BOOST_TEST(limiter.blocked("t/bob", "192.0.2.1", 1));
-  BOOST_TEST(!limiter.blocked("t/kim", "192.0.2.1", 1));
-  limiter.set_limits(0, 2);  // then nothing else limits guesses
-  limiter.failed("t/bob", "192.0.2.1", 1, FailureLimiter::kHidden);
+BOOST_AUTO_TEST_CASE(variants_of_a_wrong_login_block_only_variants) {
+  using Fingerprint = FailureLimiter::Fingerprint;
+  for (const std::uint32_t password : {Fingerprint::kHidden, 7U}) {  // by SCRAM; new client ids
+    FailureLimiter limiter({.by_user = 0, .by_address = 3});
+    for (std::uint32_t i = 0; i < 4; ++i) {
+      const Fingerprint login{password, password == 7 ? i : 0};
+      const FailureLimiter::Seen seen = limiter.comes("t/bob", "192.0.2.1", login, 1);
+      BOOST_TEST((seen == (i == 0 ? FailureLimiter::Seen::never : FailureLimiter::Seen::variant)));
+      BOOST_TEST(!limiter.blocks_variants("192.0.2.1", 1));
+      limiter.failed("t/bob", "192.0.2.1", 1, &login);
+    }
+    BOOST_TEST(limiter.blocks_variants("192.0.2.1", 1));
+    BOOST_TEST(!limiter.blocked("t/kim", "192.0.2.1", 1));
+  }
+}
+
+BOOST_AUTO_TEST_CASE(guests_do_not_raise_the_limits_of_their_address) {
+  FailureLimiter limiter({.by_user = 0, .by_address = 2});
+  for (int i = 0; i < 100; ++i)
+    limiter.succeeded(std::to_string(i), "192.0.2.1", 1, nullptr, false);
+  for (int i = 0; i < 2; ++i) limiter.failed("t/eve", "192.0.2.1", 1);
   BOOST_TEST(limiter.blocked("t/kim", "192.0.2.1", 1));
 }
 

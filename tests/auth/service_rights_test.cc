@@ -4,6 +4,8 @@
 #include <string>
 #include <vector>
 
+#include "mqtt/topic/topic.h"
+
 namespace skald::auth {
 namespace {
 
@@ -22,9 +24,12 @@ struct Asking {
   }
 
   std::vector<std::string> filters;
-  ServiceRights rights{[this](absl::FunctionRef<void(std::string_view)> visit) {
-    for (const std::string& filter : filters) visit(filter);
-  }};
+  ServiceRights rights{
+      [this](std::string_view name, absl::FunctionRef<void(std::string_view)> visit) {
+        for (const std::string& filter : filters) {
+          if (name.empty() || topic::matches(filter, name)) visit(filter);
+        }
+      }};
   std::uint64_t now = 1000;
 };
 
@@ -84,6 +89,28 @@ BOOST_FIXTURE_TEST_CASE(deliveries_follow_the_answers_about_their_subscriptions,
   // Queued before an UNSUBSCRIBE.
   BOOST_TEST((delivery("b/2") == Decision::unknown));
   BOOST_TEST(rights.take_questions(now).at(0).topic == "b/2");
+}
+
+BOOST_FIXTURE_TEST_CASE(a_failure_prolongs_only_its_own_answer, Asking) {
+  filters = {"a", "b"};
+  for (const std::string& name : filters) BOOST_TEST((delivery(name) == Decision::unknown));
+  answer(ServiceResult::allow);
+  now += kLastsMs;
+  BOOST_TEST((delivery("a") == Decision::unknown));
+  answer(ServiceResult::failed);
+  BOOST_TEST((delivery("a") == Decision::allowed));
+  BOOST_TEST((delivery("b") == Decision::unknown));
+  now += ServiceRights::kOutageMs;
+  BOOST_TEST((delivery("a") == Decision::unknown));
+}
+
+BOOST_FIXTURE_TEST_CASE(a_long_queue_does_not_ask_filter_by_filter, Asking) {
+  for (int i = 0; i < 200; ++i) filters.push_back(std::to_string(i));
+  BOOST_TEST((delivery("0") == Decision::unknown));
+  BOOST_TEST(answer(ServiceResult::allow) == 1U);
+  BOOST_TEST((delivery("1") == Decision::unknown));
+  while (!rights.is_idle()) answer(ServiceResult::allow);
+  for (const std::string& name : filters) BOOST_TEST((delivery(name) == Decision::allowed));
 }
 
 BOOST_FIXTURE_TEST_CASE(answers_are_bounded_and_those_of_subscriptions_stay, Asking) {

@@ -146,12 +146,14 @@ BOOST_AUTO_TEST_CASE(messages_of_unknown_right_wait_in_their_order) {
   BOOST_TEST(!peer.session.drained(0));
   rights.unknown = "";
   BOOST_TEST((send("a", "3", codec::QoS::at_most_once) == Outcome::queued));  // behind the first
+  peer.session.set_restricted(false);                                         // by a reload
+  BOOST_TEST((send("a", "4", codec::QoS::at_most_once) == Outcome::queued));
   peer.session.rights_known();
   BOOST_TEST(peer.session.drained(0));
   const Lines got = peer.received();
-  BOOST_REQUIRE_EQUAL(got.size(), 3U);
-  for (std::size_t i = 0; i < 3; ++i) BOOST_TEST(got[i].ends_with("a=" + std::to_string(i + 1)));
-  BOOST_TEST((send("a", "4", codec::QoS::at_most_once) == Outcome::sent));
+  BOOST_REQUIRE_EQUAL(got.size(), 4U);
+  for (std::size_t i = 0; i < 4; ++i) BOOST_TEST(got[i].ends_with("a=" + std::to_string(i + 1)));
+  BOOST_TEST((send("a", "5", codec::QoS::at_most_once) == Outcome::sent));
   BOOST_TEST(workspace.queued_bytes == 0U);
 }
 
