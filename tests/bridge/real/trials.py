@@ -62,13 +62,13 @@ class Trials:
         self.subscribers = {way: Subscriber(self.target[way], f"{way}/#") for way in WAYS}
         self.number, self.sent, self.faults = 0, {}, []
 
-    def publish(self, levels, retained_qos):
+    def publish(self, levels):
         self.number += 1
         for way in WAYS:
             self.sent[way] = {f"{way} {self.number} {qos} {index}": qos
                               for index in range(COUNT) for qos in levels}
             messages = [(f"{way}/x", text, qos, False) for text, qos in self.sent[way].items()]
-            messages.append((f"kept/{way}", f"kept {self.number}", retained_qos, True))
+            messages += [(f"kept{qos}/{way}", f"kept {self.number}", qos, True) for qos in (0, 1)]
             publish_all(self.source[way], messages)
 
     def flows(self):
@@ -111,23 +111,28 @@ class Trials:
                 for all_of, own, what in zip((lost, twice), ours, ("lost", "twice")) if all_of]
 
     def retained(self, way):
-        topic, value = f"kept/{way}", f"kept {self.number}"
-        if holds_within(RETAINED_S, lambda: retained(self.target[way], topic) == value):
+        """One value on a line of QoS 0, which has to be asked for, and one of QoS 1."""
+        topics, value = [f"kept{qos}/{way}" for qos in (0, 1)], f"kept {self.number}"
+
+        def missing():
+            return [topic for topic in topics if retained(self.target[way], topic) != value]
+
+        if holds_within(RETAINED_S, lambda: not missing()):
             return []
-        carried = self.link.records[way].retained.get(topic) == value
-        asked = any(packet.endswith(b"kept/#") for packet in self.link.asked)
-        by_skald = not carried if way == "out" else carried or not asked
+        carried = [self.link.records[way].retained.get(topic) == value for topic in missing()]
+        asked = any(packet.endswith(b"kept0/#") for packet in self.link.asked)
+        by_skald = not all(carried) if way == "out" else any(carried) or not asked
         return [self.note(f"{way}: retained value missing", by_skald)]
 
     def steady(self):
-        self.publish((0, 1, 2), 1)
+        self.publish((0, 1, 2))
         return self.judge()
 
     def accident(self, happen):
         """Messages wait at both ends; it happens while they are in flight."""
         self.link.cut()
         until(lambda: self.node.metric("skald_bridge_up") == 0, "the bridge is down")
-        self.publish((1, 2), 0)
+        self.publish((1, 2))
         self.link.asked.clear()
         self.link.mend(publishes=COUNT)
         until(self.link.stalls, "stuck: the messages that wait do not pass", STUCK_S)
@@ -169,7 +174,8 @@ def row(program, kind, home, protocol, place):
         far = stack.enter_context(contextlib.closing(kind(home, f"{place}/far")))
         far.start()
         link = stack.enter_context(contextlib.closing(Link(far.port)))
-        topics = ["out/# out 2", "in/# in 2", "kept/# both 1", *kind.more_topics]
+        topics = ["out/# out 2", "in/# in 2", "kept0/# both 0", "kept1/# both 1",
+                  *kind.more_topics]
         node = stack.enter_context(contextlib.closing(Node(
             program, f"{place}/node", f'name = "far"\naddresses = ["127.0.0.1:{link.port}"]\n'
             f'protocol = "{protocol}"\nretry_max_s = 1\ntopics = {topics}\n')))
