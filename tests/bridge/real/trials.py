@@ -138,6 +138,10 @@ class Trials:
         until(self.link.stalls, "stuck: the messages that wait do not pass", STUCK_S)
         happen()
         self.link.cut()
+        # QoS 0 that was in flight may be lost. The bridge has to ask for the value again, and the
+        # other broker to send it.
+        self.link.records["in"].retained.pop("kept0/in", None)
+        self.link.asked.clear()
         self.link.mend()
         return self.judge()
 
