@@ -37,18 +37,12 @@
 #include "config/file.h"
 #include "kv/store/data_directory.h"
 #include "kv/store/files.h"
+#include "kv/timing.h"
 #include "mqtt/auth/load_directory.h"
 
 namespace skald::actors {
 
 namespace {
-
-/// A node that cannot renew its life keeps its clients for so long, in case it can again.
-constexpr std::uint64_t kKeepClientsUs = 5'000'000;
-/// So long at most a stopping node waits for others to lead its ranges. Its stores give up sooner.
-constexpr std::uint64_t kHandOverUs = 5'000'000;
-/// A new cluster serves without the copies of its ranges after so long.
-constexpr std::uint64_t kWaitForVotersUs = 10'000'000;
 
 caf::actor_system_config& configure(caf::actor_system_config& config, std::size_t workers) {
   config.add_message_types<caf::id_block::skald>();
@@ -184,7 +178,7 @@ class Node {
   bool must_begin_anew() const {
     const std::uint64_t until_us = state_.life_until_us;
     return state_.life_ended ||
-           (until_us != 0 && Clock::monotonic_us() > until_us + kKeepClientsUs);
+           (until_us != 0 && Clock::monotonic_us() > until_us + timing::kKeepClientsUs);
   }
 
   /// For the log.
@@ -368,7 +362,7 @@ class Node {
   /// What a client is told is kept has to survive the loss of a node, also in the first second of a
   /// cluster. A removed node waits for ever: with other removed ones it could have a majority.
   bool wait_for_voters() {
-    const std::uint64_t give_up_us = Clock::monotonic_us() + kWaitForVotersUs;
+    const std::uint64_t give_up_us = Clock::monotonic_us() + timing::kWaitForVotersUs;
     while (state_.network != nullptr && (!state_.ranges_have_voters || state_.is_removed)) {
       membership_.watch_directory();
       if (told_to_end()) return false;
@@ -376,7 +370,7 @@ class Node {
         spdlog::warn(
             "cluster: some ranges still have too few voters after {} s; this node serves, but no "
             "other node may stop or lose its disk now (`skald ctl ranges` shows the voters)",
-            kWaitForVotersUs / 1'000'000);
+            timing::kWaitForVotersUs / 1'000'000);
         return true;
       }
       core_.take_mail(
@@ -431,7 +425,7 @@ class Node {
     if (state_.network == nullptr) return;
     core_.send(state_.cluster, HandOver{});
     for (const caf::actor& store : stores()) core_.send(store, HandOver{});
-    const std::uint64_t give_up_us = Clock::monotonic_us() + kHandOverUs;
+    const std::uint64_t give_up_us = Clock::monotonic_us() + timing::kAwaitHandOverUs;
     for (std::size_t left = std::size(kStoreKinds) + 1;
          left > 0 && Clock::monotonic_us() < give_up_us;) {
       core_.take_mail(std::chrono::milliseconds(20), [&left](HandedOver) { --left; });
@@ -441,7 +435,7 @@ class Node {
   /// Sessions detach from their inboxes on the way out. The node waits for that only while it can
   /// be committed; otherwise the state is as after a crash. Nothing of an ended life is committed.
   bool stop_post_offices() {
-    const std::uint64_t patience_us = must_begin_anew() ? 0 : kKeepClientsUs;
+    const std::uint64_t patience_us = must_begin_anew() ? 0 : timing::kKeepClientsUs;
     const std::uint64_t give_up_us = Clock::monotonic_us() + patience_us;
     return core_.stop(state_.post_offices, [this, give_up_us] {
       watch_disk();

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "kv/timing.h"
+
 namespace skald::balancers {
 
 namespace {
@@ -75,7 +77,7 @@ std::vector<landscape::KnownNode> Removals::take_gone(
       continue;
     }
     const std::uint64_t since_us = empty_since_us_.try_emplace(one.node, now_us).first->second;
-    if (connected.contains(one.node) && now_us - since_us < kPartingUs) continue;
+    if (connected.contains(one.node) && now_us - since_us < timing::kPartingUs) continue;
     gone_.insert(one.node);
     gone.push_back(one);
   }

@@ -37,9 +37,6 @@ bool has_replicas(range::StoreId store, const Ranges& ranges);
 /// Bound: landscape::kRemovedMax.
 class Removals {
  public:
-  /// A node without replicas may close its clients and end its connections by itself for so long.
-  static constexpr std::uint64_t kPartingUs = 10'000'000;
-
   explicit Removals(std::vector<landscape::KnownNode> known) : all_(std::move(known)) {}
 
   /// Returns true if some are new: they have to be stored, and the other nodes told.

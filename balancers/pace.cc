@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "kv/timing.h"
+
 namespace skald::balancers {
 
 namespace {
@@ -26,8 +28,9 @@ bool Pace::may_leave(const Command& command, std::uint64_t now_us) {
   const bool is_same = is_same_wish(last->second.command, command);
   const bool has_waited = now_us - last->second.at_us >= last->second.wait_us;
   if (!has_waited && (is_same || !last->second.is_answered)) return false;
-  const std::uint64_t wait_us =
-      is_same ? std::min(2 * last->second.wait_us, kAgainMaxUs) : kAgainUs;
+  const std::uint64_t wait_us = is_same
+                                    ? std::min(2 * last->second.wait_us, timing::kBalanceAgainMaxUs)
+                                    : timing::kBalanceAgainUs;
   last->second = {command, now_us, wait_us};
   return true;
 }

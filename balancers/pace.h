@@ -13,14 +13,12 @@
 #include <vector>
 
 #include "balancers/view.h"
+#include "kv/timing.h"
 
 namespace skald::balancers {
 
 class Pace {
  public:
-  static constexpr std::uint64_t kAgainUs = 5'000'000;
-  static constexpr std::uint64_t kAgainMaxUs = 600'000'000;
-
   explicit Pace(std::uint64_t patience_us) : patience_us_(patience_us) {}
 
   /// Those of `plan` that are to leave now, for ranges that `view.self` leads.
@@ -36,7 +34,7 @@ class Pace {
   struct Asked {
     Command command;
     std::uint64_t at_us = 0;
-    std::uint64_t wait_us = kAgainUs;
+    std::uint64_t wait_us = timing::kBalanceAgainUs;
     bool is_answered = false;
   };
 

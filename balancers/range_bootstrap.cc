@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "kv/timing.h"
+
 namespace skald::balancers {
 namespace {
 
@@ -30,7 +32,7 @@ const Peer* find(const BootstrapView& view, const std::string& endpoint) {
 }
 
 bool is_recent(const BootstrapView& view, const Peer& peer) {
-  return view.now_us - peer.heard_us < kAnswerUs;
+  return view.now_us - peer.heard_us < timing::kFoundingAnswerUs;
 }
 
 /// The cluster of the first seed that has one, otherwise of any node that called.
@@ -49,9 +51,9 @@ BootstrapPlan wait(std::string for_what) { return {Action::kWait, {}, std::move(
 
 /// Alone with its decision: unless a cluster calls first.
 BootstrapPlan found_later(const BootstrapView& view) {
-  if (view.now_us - view.started_us >= kWaitForCallUs) return {Action::kFound, {}, {}, {}};
+  if (view.now_us - view.started_us >= timing::kWaitForCallUs) return {Action::kFound, {}, {}, {}};
   return wait("no cluster has called yet; founding one " +
-              std::to_string(kWaitForCallUs / 1'000'000) + " s after the start");
+              std::to_string(timing::kWaitForCallUs / 1'000'000) + " s after the start");
 }
 
 BootstrapPlan found_with_seeds(const BootstrapView& view) {

@@ -47,11 +47,6 @@ struct BootstrapPlan {
   std::vector<std::string> conflicts;
 };
 
-/// Answers older than this do not count towards founding.
-inline constexpr std::uint64_t kAnswerUs = 5'000'000;
-/// A node that may found by itself first waits so long to be called by a cluster.
-inline constexpr std::uint64_t kWaitForCallUs = 10'000'000;
-
 BootstrapPlan range_bootstrap(const BootstrapView& view);
 
 }  // namespace skald::balancers

@@ -4,6 +4,8 @@
 #include <map>
 #include <set>
 
+#include "kv/timing.h"
+
 namespace skald::balancers {
 namespace {
 
@@ -62,7 +64,7 @@ std::set<StoreId> choose_voters(const Picture& picture, std::uint32_t wanted) {
     }
     if (candidate == candidates.end()) continue;
     const bool learns = picture.now.learners.contains(*candidate);
-    const std::uint64_t patience_us = learns ? kToLearnerUs : kToNewCopyUs;
+    const std::uint64_t patience_us = learns ? timing::kToLearnerUs : timing::kToNewCopyUs;
     if (!leaves && picture.silent_us.at(voter) < patience_us) continue;
     voters.erase(voter);
     voters.insert(*candidate++);
@@ -147,7 +149,7 @@ std::optional<range::ChangeReplicas> replica_cnt(const range::Descriptor& range,
   Picture picture{range.id, standing_of(range), {}, {}};
   if (picture.now.is_changing) return std::nullopt;
   for (const StoreSeen& seen : stores) {
-    picture.silent_us[seen.store] = seen.is_replaced ? kToNewCopyUs : seen.silent_us;
+    picture.silent_us[seen.store] = seen.is_replaced ? timing::kToNewCopyUs : seen.silent_us;
     if (seen.leaves) picture.leaving.insert(seen.store);
   }
   spare_those_that_decline(picture, stores, wanted);

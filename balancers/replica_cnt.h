@@ -32,10 +32,6 @@ std::size_t voters_among(const range::Descriptor& range, const std::set<range::S
 bool survives_a_loss(const range::Descriptor& range, const ReplicaCount& wanted, std::size_t nodes,
                      const std::set<range::StoreId>& stores);
 
-/// The seat of a dead voter goes to a learner, and if there is none to a new copy.
-inline constexpr std::uint64_t kToLearnerUs = 10'000'000;
-inline constexpr std::uint64_t kToNewCopyUs = 300'000'000;
-
 /// The command for the range's leader; nothing if the range is as it should be, or cannot be
 /// changed now. `stores`: one for each node of the cluster, dead ones included.
 std::optional<range::ChangeReplicas> replica_cnt(const range::Descriptor& range,

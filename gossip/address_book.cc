@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "kv/timing.h"
+
 namespace skald::gossip {
 
 void AddressBook::add(const config::Endpoint& address, bool learned, std::uint64_t now_us) {
@@ -30,7 +32,8 @@ std::vector<config::Endpoint> AddressBook::due(std::uint64_t now_us,
       entry.failures = 0;
       entry.next_us = now_us;
       entry.answered_us = now_us;
-    } else if (!entry.calling && entry.learned && now_us - entry.answered_us > kForgetUs) {
+    } else if (!entry.calling && entry.learned &&
+               now_us - entry.answered_us > timing::kForgetAddressUs) {
       one = entries_.erase(one);
       continue;
     } else if (!entry.calling && now_us >= entry.next_us) {
@@ -53,13 +56,14 @@ void AddressBook::called(const config::Endpoint& address, Outcome outcome, NodeI
     entry.node = outcome == Outcome::met ? node : NodeId();
   }
   if (outcome == Outcome::itself) {
-    entry.next_us = now_us + kItselfRetryUs;
+    entry.next_us = now_us + timing::kCallItselfUs;
   } else if (outcome == Outcome::refused) {
-    entry.next_us = now_us + jitter(kRefusedRetryUs);
+    entry.next_us = now_us + jitter(timing::kCallRefusedUs);
   } else {
     // Also after `met`: it may be lost again before due() sees it connected.
     const std::uint64_t doublings = std::min<std::uint64_t>(entry.failures++, 10);
-    entry.next_us = now_us + jitter(std::min(kFirstRetryUs << doublings, kLastRetryUs));
+    entry.next_us =
+        now_us + jitter(std::min(timing::kCallAgainUs << doublings, timing::kCallAgainMaxUs));
   }
 }
 

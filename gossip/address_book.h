@@ -4,7 +4,7 @@
 // Pure: the time comes in with each call. Addresses come from the configuration, and from other
 // nodes (`learned`), so one living seed is enough to meet everybody.
 //
-// Bounds: kMaxAddresses; a learned address that did not answer for kForgetUs is forgotten.
+// Bounds: kMaxAddresses; a learned address that did not answer for kForgetAddressUs is forgotten.
 #pragma once
 
 #include <cstdint>
@@ -22,12 +22,6 @@ namespace skald::gossip {
 class AddressBook {
  public:
   static constexpr std::size_t kMaxAddresses = 1000;
-  static constexpr std::uint64_t kForgetUs = 3'600'000'000;
-  static constexpr std::uint64_t kFirstRetryUs = 50'000;
-  static constexpr std::uint64_t kLastRetryUs = 2'000'000;
-  /// Only an operator, or an address that moves, changes these.
-  static constexpr std::uint64_t kRefusedRetryUs = 5'000'000;
-  static constexpr std::uint64_t kItselfRetryUs = 60'000'000;
 
   enum class Outcome : std::uint8_t {
     met,      ///< `node` is there; it is not called while it is connected

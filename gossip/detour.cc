@@ -3,10 +3,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "kv/timing.h"
+
 namespace skald::gossip {
 
 void Detour::choose(std::uint64_t now_us) {
-  std::erase_if(answered_us_, [&](const auto& one) { return now_us - one.second > kFreshUs; });
+  std::erase_if(answered_us_,
+                [&](const auto& one) { return now_us - one.second > timing::kRelayFreshUs; });
   if (answered_us_.contains(via_)) return;
   if (via_) gap_ = now_us;  // the users of this end hear of the other way anyhow
   const auto latest =
@@ -16,7 +19,7 @@ void Detour::choose(std::uint64_t now_us) {
 
 bool Detour::relayed(NodeId via, std::optional<std::uint64_t> silent_us, std::uint64_t now_us) {
   // Without a connection, only answers keep a known way: they show that it works from here, too.
-  if (silent_us ? *silent_us < kDoubtUs : static_cast<bool>(via_)) return false;
+  if (silent_us ? *silent_us < timing::kRelayDoubtUs : static_cast<bool>(via_)) return false;
   answered(via, now_us);
   choose(now_us);
   return true;
@@ -35,20 +38,20 @@ void Detour::heard_of_gap(std::uint64_t gap) {
 bool Detour::take_loss(std::uint64_t now_us) {
   if (!has_lost_frames_ || now_us < repeat_us_) return false;
   has_lost_frames_ = false;
-  repeat_us_ = now_us + kRepeatUs;
+  repeat_us_ = now_us + timing::kRelayRepeatUs;
   return true;
 }
 
 Detour::Step Detour::tick(std::optional<std::uint64_t> silent_us,
                           const std::vector<NodeId>& neighbours, std::uint64_t now_us) {
-  if (silent_us && *silent_us < kDoubtUs) {
+  if (silent_us && *silent_us < timing::kRelayDoubtUs) {
     answered_us_.clear();
     via_ = {};
     since_us_.reset();
     asked_us_.reset();
     gap_ = 0;
     has_lost_frames_ = false;
-    if (now_us - broken_us_ >= kCalmUs) patience_us_ = kBrokenUs;
+    if (now_us - broken_us_ >= timing::kRelayCalmUs) patience_us_ = timing::kRelayBrokenUs;
     return {};
   }
   if (!since_us_) since_us_ = now_us;
@@ -57,11 +60,13 @@ Detour::Step Detour::tick(std::optional<std::uint64_t> silent_us,
   if (silent_us && *silent_us >= patience_us_ && via_) {
     step.is_broken = true;
     broken_us_ = now_us;
-    patience_us_ = std::min(2 * patience_us_, kBrokenMaxUs);
+    patience_us_ = std::min(2 * patience_us_, timing::kRelayBrokenMaxUs);
   }
   step.has_lost_frames = take_loss(now_us);
-  const bool is_tired = !via_ && now_us - *since_us_ >= kTiredUs;
-  if (asked_us_ && now_us - *asked_us_ < (is_tired ? kAskRarelyUs : kAskUs)) return step;
+  const bool is_tired = !via_ && now_us - *since_us_ >= timing::kRelayTiredUs;
+  if (asked_us_ &&
+      now_us - *asked_us_ < (is_tired ? timing::kRelayAskRarelyUs : timing::kRelayAskUs))
+    return step;
   asked_us_ = now_us;
   if (via_) {
     step.ask.push_back(via_);

@@ -5,14 +5,14 @@
 // goes to the node by way of a neighbour, and its answer shows that this way works in both
 // directions. A connection that leads nowhere is ended when the node answers by another way; then
 // nothing that was sent over it can arrive after newer messages. A link that is only slow would be
-// ended again and again; therefore each time within kCalmUs waits twice as long.
+// ended again and again; therefore each time within kRelayCalmUs waits twice as long.
 //
 // Users of a connection rely on this: when it loses frames, both ends hear of it. A detour keeps
 // that rule. The node in the middle tells the sender when it may have lost frames. Then, and when
 // it takes another way, the sender has a *gap*, which it names to the other end with each question.
 //
 // Bounds: kAskedMax neighbours are tried at a time, and only once a second when none has led there
-// for kTiredUs, as when the node is dead.
+// for kRelayTiredUs, as when the node is dead.
 #pragma once
 
 #include <cstddef>
@@ -22,23 +22,13 @@
 #include <vector>
 
 #include "config/base/ids.h"
+#include "kv/timing.h"
 
 namespace skald::gossip {
 
 class Detour {
  public:
-  /// Idle nodes send each other something every 100 ms, and answer within 100 ms.
-  static constexpr std::uint64_t kDoubtUs = 260'000;
-  static constexpr std::uint64_t kBrokenUs = 400'000;
-  static constexpr std::uint64_t kBrokenMaxUs = 1'200'000;
-  static constexpr std::uint64_t kCalmUs = 30'000'000;
-  static constexpr std::uint64_t kAskUs = 100'000;
-  static constexpr std::uint64_t kFreshUs = 1'000'000;
-  static constexpr std::uint64_t kTiredUs = 5'000'000;
-  static constexpr std::uint64_t kAskRarelyUs = 1'000'000;
   static constexpr std::size_t kAskedMax = 3;
-  /// Users repeat what was under way after each gap, which an overloaded way must survive.
-  static constexpr std::uint64_t kRepeatUs = 500'000;
 
   struct Step {
     std::vector<NodeId> ask;  ///< a question is to go by way of each
@@ -71,12 +61,12 @@ class Detour {
   void choose(std::uint64_t now_us);
   bool take_loss(std::uint64_t now_us);
 
-  std::map<NodeId, std::uint64_t> answered_us_;  // by way; of the last kFreshUs
+  std::map<NodeId, std::uint64_t> answered_us_;  // by way; of the last kRelayFreshUs
   NodeId via_;
   std::optional<std::uint64_t> since_us_;  // the node has not answered itself
   std::optional<std::uint64_t> asked_us_;
   std::size_t next_ = 0;  // neighbour to be tried
-  std::uint64_t patience_us_ = kBrokenUs;
+  std::uint64_t patience_us_ = timing::kRelayBrokenUs;
   std::uint64_t broken_us_ = 0;  // when a connection was last found to be
   std::uint64_t gap_ = 0;        // the latest one of this end, named by its time
   std::uint64_t their_gap_ = 0;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <iterator>
 
+#include "kv/timing.h"
+
 namespace skald::gossip {
 namespace {
 
@@ -45,7 +47,7 @@ void Gossip::tick(const Nodes& hears, std::uint64_t now_us) {
   hears_ = hears;
   set(kHears, encode(hears_));
   for (const NodeId node : added) ask(node);
-  if (now_us - round_us_ >= kRoundUs && !hears_.empty()) {
+  if (now_us - round_us_ >= timing::kGossipRoundUs && !hears_.empty()) {
     round_us_ = now_us;
     ask(*std::next(hears_.begin(), static_cast<std::ptrdiff_t>(random_.below(hears_.size()))));
   }
@@ -60,7 +62,7 @@ void Gossip::look_who_is_alive(std::uint64_t now_us) {
   }
   members_.update(hears, now_us);
   for (const auto& [node, says] : hears) {
-    if (members_.silent_us(node, now_us) >= kForgetUs) forget(node);
+    if (members_.silent_us(node, now_us) >= timing::kForgetNodeUs) forget(node);
   }
 }
 

@@ -7,7 +7,7 @@
 // everybody.
 //
 // Pure. One a node, owned by the cluster actor, which feeds it and carries out its Ready. A node
-// that nobody has heard for kForgetUs is forgotten.
+// that nobody has heard for kForgetNodeUs is forgotten.
 #pragma once
 
 #include <cstdint>
@@ -37,8 +37,6 @@ struct Message {
 
 class Gossip {
  public:
-  static constexpr std::uint64_t kRoundUs = 500'000;
-  static constexpr std::uint64_t kForgetUs = 7 * 24 * 3'600'000'000ULL;
   /// Of entries in one message, about.
   static constexpr std::size_t kMessageBytes = 1 << 20;
 

@@ -2,10 +2,10 @@
 
 #include <algorithm>
 
+#include "kv/timing.h"
+
 namespace skald::gossip {
 namespace {
-
-constexpr std::uint64_t kMaxClockDifferenceMs = 500;
 
 std::string hex(std::uint64_t number) {
   constexpr char kDigits[] = "0123456789abcdef";
@@ -60,7 +60,7 @@ bool is_outdated(const Hello& node, const Hello& witness) {
 }
 
 bool takes_time_of(const Hello& ours, const Hello& theirs) {
-  return theirs.has_life && !ours.has_life && apart(ours, theirs) > kMaxClockDifferenceMs;
+  return theirs.has_life && !ours.has_life && apart(ours, theirs) > timing::kMaxClockDifferenceMs;
 }
 
 std::string common_name(const std::string& env, const std::string& node) {
@@ -85,7 +85,7 @@ std::vector<Difference> differences(const Hello& ours, const Hello& theirs) {
   // A hello that has waited, in the network or during a standstill, looks like a clock that is
   // behind. So only the node whose own clock is behind tells of the difference.
   const std::uint64_t ms = theirs.clock_ms > ours.clock_ms ? apart(ours, theirs) : 0;
-  if (ms > kMaxClockDifferenceMs) {
+  if (ms > timing::kMaxClockDifferenceMs) {
     found.push_back({"clock", "has a clock that is " + std::to_string(ms) +
                                   " ms ahead of that of this node: set both by NTP"});
   }

@@ -15,6 +15,7 @@
 #include <string_view>
 
 #include "config/base/ids.h"
+#include "kv/timing.h"
 
 namespace skald::gossip {
 
@@ -22,10 +23,6 @@ using Nodes = std::set<NodeId>;
 
 class Members {
  public:
-  /// Silent for longer: dead. A node tells that it hears another one until a second after the last
-  /// sign, so this makes five.
-  static constexpr std::uint64_t kDeadUs = 4'000'000;
-
   explicit Members(NodeId self) : self_(self) {}
 
   /// `hears`: for each node whom it hears, by its own word; that of this node is current. Nodes of
@@ -35,7 +32,7 @@ class Members {
   /// How long no live node has heard it; 0: it is heard. Unknown nodes are silent for ever.
   std::uint64_t silent_us(NodeId node, std::uint64_t now_us) const;
   bool is_dead(NodeId node, std::uint64_t now_us) const {
-    return silent_us(node, now_us) >= kDeadUs;
+    return silent_us(node, now_us) >= timing::kDeadUs;
   }
   void forget(NodeId node) { heard_.erase(node); }
 

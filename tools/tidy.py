@@ -20,9 +20,16 @@ LAYERS = {
     "actors": {"config", "kv", "gossip", "balancers", "mqtt", "actors"},
     "tools": {"config", "kv", "gossip", "balancers", "mqtt", "actors", "tools"},
 }
+FOR_ALL_LAYERS = {"kv/timing.h"}  # but config/; it includes nothing of ours
 CORES = ["config/*", "kv/*", "gossip/*", "balancers/*", "mqtt/*"]
 CODE = [*CORES, "actors/*", "tools/*", "tests/*"]
 WITH_TESTS = ["kv", "gossip", "balancers", "mqtt"]
+# Shells whose times no other node depends on: towards operators and other programs, and of the
+# process itself.
+OWN_TIMES = [f"actors/{name}" for name in (
+    "admin/*", "api/*", "bridge/*", "http/*", "monitor/*", "net/*", "connection_log.*",
+    "core_actors.cc", "logging.cc", "node_state.h", "rules_in_force.cc", "loop/loop_survey.cc",
+    "cluster/balancer_library.cc", "store/log_writer.cc", "store/store_survey.cc")]
 
 Ban = collections.namedtuple("Ban", "rule pattern where but instead")
 # Patterns are searched line by line, with comments and the insides of strings blanked.
@@ -47,6 +54,9 @@ BANS = [
         "cores are single-threaded values; share by publishing snapshots, from actors/"),
     Ban("clock", r"#include <(chrono|ctime|time\.h|sys/time\.h)>|\b(clock_gettime|gettimeofday)\b",
         CORES, ["kv/store/*env*"], "take ticks or stamps by arguments"),
+    Ban("timeout", r"\bconstexpr .*(\bk\w*(?<!Per)(Us|Ms|Ticks)(\[\w*\])? *[={][^;]*\b\d|"
+        r"\b(chrono::\w+|timeval|Duration) k\w+)", ["actors/*"], OWN_TIMES,
+        "a timeout of the cluster belongs in kv/timing.h"),
     Ban("random", r"\b(random_device|mt19937|s?rand\(|default_random_engine|drand48)", CODE,
         ["tools/*", "actors/*"], "use skald::Random (config/base/random.h), seeded by the caller"),
     Ban("environment", r"\bgetenv\b|\benviron\b", CODE, ["tools/*", "tests/*"],
@@ -269,6 +279,8 @@ class Tidy:
                 continue
             if target not in self.files and target.removesuffix(".h") not in self.files:
                 self.complain("include-path", path, number, f"{target}: write it from the root")
+            if target in FOR_ALL_LAYERS and layer != "config":
+                continue
             if layer in LAYERS and target.split("/")[0] not in LAYERS[layer]:
                 self.complain("layer", path, number, f"{layer}/ must not know {target}")
 

@@ -6,6 +6,7 @@
 #include <type_traits>
 
 #include "actors/admin/trace_marks.h"
+#include "kv/timing.h"
 
 namespace skald::admin {
 
@@ -241,7 +242,7 @@ void Gatherings::lost(NodeId node) {
 void Gatherings::tick(std::uint64_t now_us) {
   for (auto one = open_.begin(); one != open_.end();) {
     const auto next = std::next(one);
-    if (now_us - one->second.since_us > kPatienceUs) finish(one);
+    if (now_us - one->second.since_us > timing::kGatherUs) finish(one);
     one = next;
   }
 }

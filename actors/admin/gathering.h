@@ -1,7 +1,7 @@
 // Questions on their way through the actors and nodes that know a part of the answer.
 //
 // A pure value, owned by the admin actor. It says whom to ask, puts the parts together, and gives
-// the answer out when all have answered or kPatienceUs is over; the nodes that have not are named
+// the answer out when all have answered or kGatherUs is over; the nodes that have not are named
 // in the answer. An actor with much to look through answers in pieces: its Part says where to go
 // on, so no actor works on a question for long, and none remembers one.
 //
@@ -41,9 +41,6 @@ void merge(Answer& whole, Answer part, const Question& question);
 
 class Gatherings {
  public:
-  /// A part of a loop, a store or the admin actor itself must not take longer.
-  static constexpr std::uint64_t kPatienceUs = 3'000'000;
-
   struct Ready {
     struct Ask {
       std::uint64_t question = 0;  ///< its number

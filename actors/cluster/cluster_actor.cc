@@ -11,6 +11,7 @@
 #include "actors/rpc/gossip_codec.h"
 #include "actors/store/store_peers.h"
 #include "config/base/assert.h"
+#include "kv/timing.h"
 #include "kv/wire/cluster_codec.h"
 #include "mqtt/wire/earlier_life.h"
 #include "mqtt/wire/loop_codec.h"
@@ -19,11 +20,6 @@ namespace skald::actors {
 
 namespace {
 
-constexpr std::uint64_t kClusterTickMs = 200;
-constexpr std::uint64_t kIntroduceUs = 1'000'000;
-constexpr std::uint64_t kBalanceUs = 1'000'000;
-/// A node from which nothing has come for so long is not heard any more (gossip::Members).
-constexpr std::uint64_t kHeardUs = 1'000'000;
 constexpr std::size_t kNodesMax = 1000;
 
 const config::StoreOptions& options_of(const config::Options& options, StoreKind kind) {
@@ -52,7 +48,7 @@ ClusterActor::ClusterActor(caf::actor_config& config, NodeState& node, landscape
       removals_(node.removed) {}
 
 caf::behavior ClusterActor::make_behavior() {
-  ticker_.emplace(loop().base(), kClusterTickMs, [this] {
+  ticker_.emplace(loop().base(), timing::kClusterTickMs, [this] {
     enter();
     tick();
   });
@@ -108,7 +104,7 @@ void ClusterActor::close() {
 void ClusterActor::tick() {
   const std::uint64_t now_us = Clock::monotonic_us();
   decide();
-  if (news_ || now_us - introduced_us_ >= kIntroduceUs) introduce();
+  if (news_ || now_us - introduced_us_ >= timing::kIntroduceUs) introduce();
   if (!decided_) return;
   follow_own_removal();
   const gossip::Nodes heard = members_heard();
@@ -123,7 +119,7 @@ void ClusterActor::tick() {
     node_.ranges_have_voters = ranges_have_voters();
   }
   share();
-  if (!node_.all_up || now_us - balanced_us_ >= kBalanceUs) {
+  if (!node_.all_up || now_us - balanced_us_ >= timing::kBalanceUs) {
     balanced_us_ = now_us;
     balance();
   }
@@ -180,7 +176,7 @@ void ClusterActor::remember(const landscape::Introduction& member) {
 }
 
 bool ClusterActor::is_heard(NodeId node) const {
-  return connected_.contains(node) && node_.network->silent_us(node) < kHeardUs;
+  return connected_.contains(node) && node_.network->silent_us(node) < timing::kHeardUs;
 }
 
 bool ClusterActor::is_member(const Peer& peer) const {
@@ -348,7 +344,7 @@ void ClusterActor::tell_what_is_missing() {
 /// "dist, inbox": some keys have no range, though gossip has had time to tell of all.
 std::string ClusterActor::stores_with_gaps() const {
   std::string names;
-  if (Clock::monotonic_us() - started_us_ < gossip::Members::kDeadUs) return names;
+  if (Clock::monotonic_us() - started_us_ < timing::kDeadUs) return names;
   for (const StoreKind store : kStoreKinds) {
     if (kinds_[index(store)].landscape.routes().gaps().empty()) continue;
     names += (names.empty() ? "" : ", ") + std::string(store_name(store));
@@ -465,7 +461,7 @@ std::vector<balancers::StoreSeen> ClusterActor::stores_seen(StoreKind of) const 
                       .leaves = removals_.has(node),
                       .drains = drains(node),
                       .declines = holds != nullptr && holds->value == "no",
-                      .is_replaced = silent >= gossip::Members::kDeadUs && has_successor(node)});
+                      .is_replaced = silent >= timing::kDeadUs && has_successor(node)});
   }
   return stores;
 }

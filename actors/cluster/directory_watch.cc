@@ -5,11 +5,11 @@
 #include <sstream>
 #include <string>
 
+#include "kv/timing.h"
+
 namespace skald::actors {
 
 namespace {
-
-constexpr std::uint64_t kCountUs = 60'000'000;
 
 // The file: "skald-counters STATE COUNT", then "NODE COUNT PROCESS" for each other node, in hex.
 constexpr const char* kCurrent = "current";
@@ -45,7 +45,7 @@ Status DirectoryWatch::look() {
   if (counts) ++counters.count;
   if (counters == written_ || now_us < retry_at_us_) return {};
   if (!write(counters, kCurrent) || !counts) return {};
-  count_at_us_ = now_us + kCountUs;
+  count_at_us_ = now_us + timing::kCountDirectoryUs;
   node_.counters.change([this](gossip::Counters& told) { told.count = written_.count; });
   node_.network->counted();
   return {};
@@ -58,7 +58,7 @@ bool DirectoryWatch::write(const gossip::Counters& counters, const char* state) 
   }
   if (const Status stored = data_.write_counters(std::move(text)); !stored) {
     spdlog::warn("{}; trying again in a minute", stored.error().message);
-    retry_at_us_ = Clock::monotonic_us() + kCountUs;
+    retry_at_us_ = Clock::monotonic_us() + timing::kCountDirectoryUs;
     return false;
   }
   written_ = counters;

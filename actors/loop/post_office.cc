@@ -11,6 +11,7 @@
 #include "actors/loop/loop_survey.h"
 #include "actors/net/connection_actor.h"
 #include "config/base/assert.h"
+#include "kv/timing.h"
 #include "mqtt/wire/loop_codec.h"
 
 namespace skald::actors {
@@ -141,12 +142,11 @@ void PostOffice::pause(ConnectionActor& connection) {
 /// A node that has lost the others cannot let a client in, and a client that is closed soon finds
 /// another node. (A node that only stood still may act again within some ticks.)
 void PostOffice::turn_away() {
-  constexpr mqtt::TimeMs kPatienceMs = 700;
   const mqtt::TimeMs lapsed_ms = broker_.lapsed_ms();
-  if (lapsed_ms < kPatienceMs) return;
+  if (lapsed_ms < timing::kRefuseClientsMs) return;
   // A node that cannot renew its life has begun anew by then. This one lacks only a serve lease.
-  constexpr mqtt::TimeMs kKeepClientsMs = 10'000;
-  if (lapsed_ms % kKeepClientsMs == 0) broker_.send_away(SIZE_MAX, "this node has no serve lease");
+  if (lapsed_ms % timing::kSendClientsAwayMs == 0)
+    broker_.send_away(SIZE_MAX, "this node has no serve lease");
   for (ConnectionActor* waiting : std::vector(paused_)) {
     broker::Connection& connection = waiting->connection();
     const bool is_new = connection.session().state() != session::Session::State::connected;

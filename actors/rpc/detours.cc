@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "config/base/coding.h"
+#include "kv/timing.h"
 
 namespace skald::actors {
 namespace {
@@ -30,7 +31,7 @@ std::string frame_of(std::uint8_t kind, NodeId node, std::uint64_t number = 0) {
 std::vector<NodeId> Detours::tick(const Silence& nodes, std::uint64_t now_us) {
   std::vector<NodeId> neighbours;
   for (const auto& [node, silent_us] : nodes) {
-    if (silent_us && *silent_us < gossip::Detour::kDoubtUs) neighbours.push_back(node);
+    if (silent_us && *silent_us < timing::kRelayDoubtUs) neighbours.push_back(node);
   }
   std::erase_if(detours_, [&](const auto& one) {
     const bool is_gone = !nodes.contains(one.first);

@@ -27,7 +27,7 @@ class Detours {
 
   explicit Detours(std::shared_ptr<Lines> lines) : lines_(std::move(lines)) {}
 
-  /// Each KjLoop::kTickMs, with the nodes that this one may talk to. Returns those whose connection
+  /// Each kNetworkTickMs, with the nodes that this one may talk to. Returns those whose connection
   /// leads nowhere, though they answer by another way.
   std::vector<NodeId> tick(const Silence& nodes, std::uint64_t now_us);
   /// Questions of other nodes, and their answers.

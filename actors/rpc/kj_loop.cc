@@ -10,6 +10,7 @@
 #include "actors/loop/thread_name.h"
 #include "actors/loop/ticker.h"
 #include "actors/rpc/connection.h"
+#include "kv/timing.h"
 
 namespace skald::actors {
 namespace {
@@ -19,10 +20,6 @@ thread_local const KjLoop* current_loop = nullptr;
 /// Events run in a row before the sockets are looked at. KJ's default is no limit: two peers that
 /// send much then make timers seconds late.
 constexpr unsigned kBusyPollInterval = 64;
-
-/// Ticks come so long after those of the stores, whose heartbeats then leave at once.
-constexpr std::uint64_t kBehindMs = 1;
-constexpr std::uint64_t kEarlyMs = 10;
 
 /// The library's own complaints go where ours go.
 class LogCallback final : public kj::ExceptionCallback {
@@ -126,14 +123,16 @@ void KjLoop::tick() {
   // A tick that comes late says nothing about other nodes: their messages of that time are not read
   // yet.
   const std::uint64_t now_us = Clock::monotonic_us();
-  awake_us_ += std::min(now_us - ticked_us_, (kTickMs + kEarlyMs) * 1000);
+  awake_us_ +=
+      std::min(now_us - ticked_us_, (timing::kNetworkTickMs + timing::kNetworkJitterMs) * 1000);
   ticked_us_ = now_us;
   if (on_tick_) on_tick_();
   // KJ counts from the start of this turn, so a tick may come a little early. The next one is then
   // that of the following beat.
-  const std::uint64_t period_ms = dozes() ? 2 * kTickMs : kTickMs;
+  const std::uint64_t period_ms = dozes() ? 2 * timing::kNetworkTickMs : timing::kNetworkTickMs;
   const std::uint64_t wait_us =
-      kEarlyMs * 1000 + until_beat_us(period_ms, period_ms + kBehindMs - kEarlyMs);
+      timing::kNetworkJitterMs * 1000 +
+      until_beat_us(period_ms, period_ms + timing::kNetworkBehindMs - timing::kNetworkJitterMs);
   run(io_->provider->getTimer().afterDelay(wait_us * kj::MICROSECONDS).then([this] { tick(); }));
 }
 

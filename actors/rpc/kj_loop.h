@@ -3,12 +3,12 @@
 // Actors pinned to it (KjPinned) run only here, between the callbacks of connections, so they use
 // KJ's objects as plain members. Other threads reach them by messages, through RemoteJobs.
 //
-// Time: a tick every kTickMs. awake_us() is the clock for all time-outs here: it stands still while
-// the thread does not run, so a process that was stopped for a while does not find that everybody
-// else has been silent (KJ's own timers would).
+// Time: a tick every kNetworkTickMs. awake_us() is the clock for all time-outs here: it stands
+// still while the thread does not run, so a process that was stopped for a while does not find that
+// everybody else has been silent (KJ's own timers would).
 //
-// A loop that dozes leaves out every other tick. A tick still counts about kTickMs then, so peers
-// that doze, too, do not look silent.
+// A loop that dozes leaves out every other tick. A tick still counts about kNetworkTickMs then, so
+// peers that doze, too, do not look silent.
 #pragma once
 
 #include <kj/async-io.h>
@@ -34,8 +34,6 @@ namespace skald::actors {
 
 class KjLoop final : public caf::execution_unit, private kj::TaskSet::ErrorHandler {
  public:
-  static constexpr std::uint64_t kTickMs = 100;
-
   explicit KjLoop(caf::actor_system& system);
   ~KjLoop() override;
   KjLoop(const KjLoop&) = delete;

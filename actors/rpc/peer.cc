@@ -10,13 +10,12 @@
 #include "actors/net/node_certificates.h"
 #include "actors/rpc/hello_codec.h"
 #include "actors/rpc/rpc_messages.h"
+#include "kv/timing.h"
 
 namespace skald::actors {
 namespace {
 
-/// A connection that is quiet for so long is asked whether the other node is there. That of control
-/// tells how long the node has been silent.
-constexpr std::uint64_t kPingAfterUs[kChannels] = {200'000, 1'000'000};
+constexpr std::uint64_t kPingAfterUs[kChannels] = {timing::kPingControlUs, timing::kPingBulkUs};
 /// Calls and bytes under way on a connection; then frames gather in the line for larger calls. Each
 /// pending call costs the library some KB.
 constexpr std::size_t kCallsUnderWay = 64;
@@ -124,16 +123,12 @@ void Peer::taskFailed(kj::Exception&& exception) {
   spdlog::error("rpc: {}: {}", describe(hello_), brief(exception));
 }
 
-bool Peer::is_alive() const {
-  constexpr std::uint64_t kRecentlyUs = 500'000;
-  return is_connected() && *silent_us() < kRecentlyUs;
-}
+bool Peer::is_alive() const { return is_connected() && *silent_us() < timing::kAnsweredRecentlyUs; }
 
 bool Peer::is_idle() const {
-  constexpr std::uint64_t kIdleAfterUs = 1'000'000;
   return is_connected() &&
          *silent_us() < kPingAfterUs[static_cast<std::size_t>(Channel::control)] &&
-         loop().awake_us() - bulk_us_ >= kIdleAfterUs;
+         loop().awake_us() - bulk_us_ >= timing::kNetworkIdleUs;
 }
 
 std::optional<std::uint64_t> Peer::silent_us() const {
@@ -212,7 +207,8 @@ void Peer::tick() {
   if (pair_ == nullptr) return;
   const std::uint64_t now_us = loop().awake_us();
   if (!pair_->is_whole) {
-    if (now_us - pair_->since_us > kSilenceUs) lose(pair_->id, "its second connection is missing");
+    if (now_us - pair_->since_us > timing::kConnectionSilenceUs)
+      lose(pair_->id, "its second connection is missing");
     return;
   }
   for (const Channel channel : kBoth) {
@@ -220,7 +216,7 @@ void Peer::tick() {
     answer(one);
     pump(channel);  // the pair stays: a call that fails says so in a later turn
     const std::uint64_t silent_us = now_us - one.answered_us;
-    if (silent_us > kSilenceUs) {
+    if (silent_us > timing::kConnectionSilenceUs) {
       lose(pair_->id, "it has not answered for " + std::to_string(silent_us / 1000) + " ms");
       return;
     }

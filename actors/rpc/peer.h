@@ -27,8 +27,6 @@ namespace skald::actors {
 
 class Peer final : public KjPinned, private kj::TaskSet::ErrorHandler {
  public:
-  /// Without an answer for so long, a connection is given up.
-  static constexpr std::uint64_t kSilenceUs = 5'000'000;
   /// Frames in one call, unless one is larger: then it goes in pieces. At 100 Mbit/s this takes
   /// 80 ms, so that a ping behind it is not taken for silence.
   static constexpr std::size_t kCallBytes = 1 << 20;
@@ -73,7 +71,7 @@ class Peer final : public KjPinned, private kj::TaskSet::ErrorHandler {
   /// Ends the current pair if `context` refuses the certificate on one of its connections.
   void check_certificates(SSL_CTX* context);
 
-  /// Each KjLoop::kTickMs. Sends the frames and answers that are not urgent.
+  /// Each kNetworkTickMs. Sends the frames and answers that are not urgent.
   void tick();
   /// How long it has not answered over the connection for control; none: it is not connected.
   std::optional<std::uint64_t> silent_us() const;

@@ -13,18 +13,13 @@
 #include "actors/rpc/hello_codec.h"
 #include "actors/rpc/rpc_messages.h"
 #include "actors/rpc/tls_stream.h"
+#include "kv/timing.h"
 
 namespace skald::actors {
 namespace {
 
 using Outcome = gossip::AddressBook::Outcome;
 
-/// For a call until both connections stand, and for a guest until it has opened a link.
-constexpr std::uint64_t kPatienceUs = 3'000'000;
-/// Addresses of a domain name are asked for again.
-constexpr std::uint64_t kResolveUs = 5'000'000;
-constexpr std::uint64_t kFarewellUs = 1'000'000;
-constexpr std::uint64_t kAcceptAgainMs = 100;
 constexpr std::size_t kMaxSaid = 1000;
 
 }  // namespace
@@ -307,7 +302,8 @@ void Switchboard::accept() {
         // As when there are no descriptors left. The library's own server would end here, unseen.
         spdlog::warn("cluster: cannot accept a connection: {}", brief(exception));
         kj::Timer& timer = loop().io().provider->getTimer();
-        tasks_->add(timer.afterDelay(kAcceptAgainMs * kj::MILLISECONDS).then([this] { accept(); }));
+        tasks_->add(
+            timer.afterDelay(timing::kAcceptAgainMs * kj::MILLISECONDS).then([this] { accept(); }));
       }));
 }
 
@@ -343,7 +339,7 @@ void Switchboard::admitted(std::uint64_t guest, Stream stream) {
 
 /// Each address of a domain name is a node.
 void Switchboard::resolve(const config::Endpoint& domain) {
-  resolve_us_ = loop().awake_us() + kResolveUs;
+  resolve_us_ = loop().awake_us() + timing::kResolveUs;
   tasks_->add(network()
                   .parseAddress(domain.host, domain.port)
                   .then(
@@ -366,7 +362,7 @@ void Switchboard::resolve(const config::Endpoint& domain) {
 void Switchboard::tick() {
   const std::uint64_t now_us = loop().awake_us();
   for (auto one = guests_.begin(); one != guests_.end();) {
-    one = now_us - one->second.since_us > kPatienceUs ? guests_.erase(one) : std::next(one);
+    one = now_us - one->second.since_us > timing::kConnectUs ? guests_.erase(one) : std::next(one);
   }
   for (auto& [node, known] : peers_) known.peer->tick();
   const auto is_idle = [](const auto& one) { return one.second.peer->is_idle(); };
@@ -378,7 +374,7 @@ void Switchboard::tick() {
     if (parted || now_us >= hang_up_us_) end_peers();
     return;
   }
-  give_up_calls(now_us - std::min(now_us, kPatienceUs), "no answer");
+  give_up_calls(now_us - std::min(now_us, timing::kConnectUs), "no answer");
   look_for_detours();
   begin_calls();
   if (!domains_.empty() && now_us >= resolve_us_) {
@@ -459,7 +455,7 @@ void Switchboard::note(const config::Endpoint& called, const CallResult& result)
 }
 
 void Switchboard::hang_up() {
-  hang_up_us_ = loop().awake_us() + kFarewellUs;
+  hang_up_us_ = loop().awake_us() + timing::kFarewellUs;
   calls_.clear();
   guests_.clear();
   tasks_ = nullptr;  // before the receiver, which they use

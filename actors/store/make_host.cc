@@ -5,6 +5,7 @@
 #include "actors/store/store_actor.h"
 #include "kv/range/read_stores.h"
 #include "kv/store/replayable.h"
+#include "kv/timing.h"
 #include "mqtt/dist/codec.h"
 #include "mqtt/inbox/keys.h"
 #include "mqtt/inbox/machine.h"
@@ -26,7 +27,7 @@ range::HostOptions host_options(const NodeState& node, StoreKind kind) {
   options.range.keep_entries = alone ? 0 : kKeepEntries;
   // Every node matches on its own copy of routes and retained messages. Inboxes are asked only
   // where they are led.
-  if (!alone && kind != StoreKind::inbox) options.range.serve_lease_us = range::kServeLeaseUs;
+  if (!alone && kind != StoreKind::inbox) options.range.serve_lease_us = timing::kServeLeaseUs;
   options.number = static_cast<store::StoreNumber>(kind);
   const std::uint64_t seed = node.seed;
   switch (kind) {

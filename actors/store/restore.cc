@@ -15,16 +15,13 @@
 #include "kv/range/first_replica.h"
 #include "kv/store/data_directory.h"
 #include "kv/store/files.h"
+#include "kv/timing.h"
 #include "mqtt/broker/restored_sessions.h"
 #include "mqtt/retain/record.h"
 
 namespace skald::actors {
 
 namespace {
-
-/// Clocks of the old cluster's nodes may have differed by half of this. No stamp of the new cluster
-/// may be one that a session or a publish of the old one already has.
-constexpr std::uint64_t kClocksDifferUs = 1'000'000;
 
 class BackupFile {
  public:
@@ -104,7 +101,7 @@ class Restoring {
         !range::cover_all_keys(boundaries[StoreKind::retain])) {
       return Error{"the backup lacks a range"};
     }
-    stamp_us_ = std::max(newest_us + kClocksDifferUs, now_us);
+    stamp_us_ = std::max(newest_us + timing::kRestoreAheadUs, now_us);
     return add(kDist, StoreKind::dist, {}, 1);
   }
 

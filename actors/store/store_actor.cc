@@ -8,26 +8,16 @@
 #include "actors/fail_points.h"
 #include "actors/store/replica_actor.h"
 #include "config/base/assert.h"
+#include "kv/timing.h"
 
 namespace skald::actors {
 
 namespace {
 
-constexpr std::uint64_t kTickMs = 50;  // Raft's (design.md section 4)
-constexpr std::uint64_t kRestAloneMs = 200;
-constexpr std::uint64_t kRestInClusterMs = 2 * kTickMs;  // one heartbeat
-constexpr std::uint64_t kDozeMs = 4 * kTickMs;           // while the network dozes, too
-/// Less than a serve lease has left when it has just been renewed between nodes that doze.
-constexpr std::uint64_t kLeaseMarginUs = 450'000;
-constexpr unsigned kIdleTicks = 20;
 constexpr std::size_t kApplyBytes = 256 << 10;
 constexpr std::size_t kRebuildRecords = 1000;  // in one step, of all ranges together
 constexpr int kStepsPerRound = 8;
-constexpr std::uint64_t kRoundUs = 10'000;  // no further step begins after it
 constexpr std::size_t kSnapshotsAtOnce = 4;
-constexpr std::uint64_t kSnapshotIdleUs = 20'000'000;
-/// Requests that another store has not answered for so long are lost. Routers ask again earlier.
-constexpr std::uint64_t kPassedOnMs = 10'000;
 
 }  // namespace
 
@@ -60,7 +50,7 @@ StoreActor::StoreActor(caf::actor_config& config, NodeState& node,
 
 caf::behavior StoreActor::make_behavior() {
   loop().set_client(this);
-  ticker_.emplace(loop().base(), kTickMs, [this] {
+  ticker_.emplace(loop().base(), timing::kTickMs, [this] {
     enter();
     tick();
   });
@@ -145,7 +135,7 @@ void StoreActor::begin() {
   snapshots_out_ = std::make_unique<range::SnapshotSenders>(*data_, range::SnapshotOptions{},
                                                             node_.clock.now_us());
   snapshots_in_ =
-      std::make_unique<range::SnapshotReceivers>(*data_, kSnapshotsAtOnce, kSnapshotIdleUs);
+      std::make_unique<range::SnapshotReceivers>(*data_, kSnapshotsAtOnce, timing::kSnapshotIdleUs);
   unflushed_bytes_ = to_replay();
   logged_ms_ = now_ms_;
   tick();
@@ -172,7 +162,7 @@ void StoreActor::tick() {
     if (!host_) return;
     announce();
     if (kind_ == StoreKind::dist) tick_lives();
-    const std::uint64_t long_ago_ms = now_ms_ - std::min(now_ms_, kPassedOnMs);
+    const std::uint64_t long_ago_ms = now_ms_ - std::min(now_ms_, timing::kPassedOnMs);
     lose_asks({}, long_ago_ms);
     with_sessions([&](auto& sessions) { sessions.lose({}, long_ago_ms); });
     lose_silent();
@@ -184,21 +174,22 @@ void StoreActor::tick() {
   maybe_trim();
   maybe_tidy();
   if (hurried_ticks_ > 0) --hurried_ticks_;
-  idle_ticks_ = std::min(idle_ticks_ + 1, kIdleTicks);
-  rest(idle_ticks_ == kIdleTicks && may_rest());
+  idle_ticks_ = std::min(idle_ticks_ + 1, timing::kIdleTicks);
+  rest(idle_ticks_ == timing::kIdleTicks && may_rest());
 }
 
 void StoreActor::tick_ranges() { host_->tick(Clock::monotonic_us(), node_.clock.now_us()); }
 
 /// Raft counts ticks, also those that a resting store has slept through. Not those of a stall.
 void StoreActor::make_up_ticks(std::uint64_t slept_ms) {
-  const std::uint64_t ticks = (std::min(slept_ms, ticker_->period_ms()) + kTickMs / 2) / kTickMs;
+  const std::uint64_t ticks =
+      (std::min(slept_ms, ticker_->period_ms()) + timing::kTickMs / 2) / timing::kTickMs;
   for (std::uint64_t tick = 1; tick < ticks; ++tick) tick_ranges();
 }
 
 bool StoreActor::lease_runs_out() const {
   const std::uint64_t until_us = node_.serve_until_us[static_cast<std::size_t>(kind_)];
-  return until_us != 0 && until_us < now_ms_ * 1000 + kLeaseMarginUs;
+  return until_us != 0 && until_us < now_ms_ * 1000 + timing::kLeaseMarginUs;
 }
 
 /// Wills and sessions that expire are not late because nothing else happens.
@@ -207,8 +198,8 @@ void StoreActor::tick_when_due() {
     range::Range* range = find_machine(id);
     if (range == nullptr) continue;
     const auto due = replica->next_due_ms(*range);
-    if (due && *due < wall_ms_ + kRestAloneMs)
-      ticker_->tick_within(*due > wall_ms_ ? *due - wall_ms_ : kTickMs);
+    if (due && *due < wall_ms_ + timing::kIdleAloneMs)
+      ticker_->tick_within(*due > wall_ms_ ? *due - wall_ms_ : timing::kTickMs);
   }
 }
 
@@ -220,12 +211,12 @@ bool StoreActor::may_rest() const {
 
 void StoreActor::rest(bool resting) {
   resting_ = resting;
-  if (!resting) return ticker_->set_period(kTickMs);
+  if (!resting) return ticker_->set_period(timing::kTickMs);
   if (!peers_.alone()) {
     const bool dozes = node_.network->dozes() && hurried_ticks_ == 0;
-    return ticker_->set_period(dozes ? kDozeMs : kRestInClusterMs);
+    return ticker_->set_period(dozes ? timing::kIdleNetworkMs : timing::kIdleInClusterMs);
   }
-  ticker_->set_period(kRestAloneMs);
+  ticker_->set_period(timing::kIdleAloneMs);
   tick_when_due();
 }
 
@@ -242,7 +233,7 @@ void StoreActor::awake() {
 
 void StoreActor::on_round() noexcept {
   enter();
-  const std::uint64_t end_us = Clock::monotonic_us() + kRoundUs;
+  const std::uint64_t end_us = Clock::monotonic_us() + timing::kStoreRoundUs;
   for (int steps = 1; host_ && step(); ++steps) {
     if (steps < kStepsPerRound && Clock::monotonic_us() < end_us) continue;
     send(caf::actor_cast<caf::actor>(ctrl()), Tick{});
@@ -270,7 +261,7 @@ bool StoreActor::step() {
 /// Signs of life need not hurry while nobody waits for this store, nor for its answers.
 void StoreActor::post(std::vector<range::Packet>& packets) {
   for (range::Packet& packet : packets) {
-    packet.calm = idle_ticks_ >= kIdleTicks && is_routine(packet) && !lease_runs_out();
+    packet.calm = idle_ticks_ >= timing::kIdleTicks && is_routine(packet) && !lease_runs_out();
     if (packet.calm && hurried_ticks_ == 0) {
       peers_.send_soon(std::move(packet));
     } else {

@@ -8,6 +8,7 @@
 #include "actors/store/store_actor.h"
 #include "balancers/range_split.h"
 #include "config/base/hex.h"
+#include "kv/timing.h"
 #include "mqtt/broker/store_view.h"
 #include "mqtt/inbox/keys.h"
 
@@ -16,9 +17,6 @@ namespace skald::actors {
 namespace {
 
 using Role = range::Replica::Role;
-
-/// A node that stops waits no longer for others to take over.
-constexpr std::uint64_t kHandOverMs = 2000;
 
 constexpr std::size_t kKeyShown = 8;
 
@@ -165,7 +163,7 @@ admin::Answer StoreActor::skip(const admin::SkipEntry& command) {
 /// Otherwise their clients, on all nodes, would get no acks until others are elected.
 void StoreActor::hand_over() {
   hands_over_for_ = caf::actor_cast<caf::actor>(current_sender());
-  hand_over_until_ms_ = now_ms_ + kHandOverMs;
+  hand_over_until_ms_ = now_ms_ + timing::kHandOverMs;
   if (host_) {
     awake();
     for (const auto& [id, range] : host_->ranges()) {

@@ -8,16 +8,12 @@
 
 #include "actors/store/replica_actor.h"
 #include "actors/store/store_actor.h"
+#include "kv/timing.h"
 #include "mqtt/broker/store_view.h"
 
 namespace skald::actors {
 
 namespace {
-
-/// Other nodes say something every 100 ms.
-constexpr std::uint64_t kStillUs = 700'000;
-/// A former leader that is well has answered by then.
-constexpr std::uint64_t kFormerLeaderMs = 200;
 
 /// The answer to `skald ctl split` or `transfer`.
 admin::Answer for_operator(range::Outcome outcome, bool is_split) {
@@ -181,9 +177,9 @@ void StoreActor::lose_silent() {
   for (const auto& [store, view] : landscape_->stores()) {
     const NodeId node = node_of(store);
     if (node == node_.life.node) continue;
-    const bool is_still = node_.network->silent_us(node) >= kStillUs;
+    const bool is_still = node_.network->silent_us(node) >= timing::kStalledPeerUs;
     if (!is_still && leads_any(node)) continue;
-    const std::uint64_t before_ms = is_still ? now_ms_ : now_ms_ - kFormerLeaderMs;
+    const std::uint64_t before_ms = is_still ? now_ms_ : now_ms_ - timing::kFormerLeaderMs;
     lose_asks(node, before_ms);
     with_sessions([&](auto& sessions) { sessions.lose(node, before_ms); });
   }

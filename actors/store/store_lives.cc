@@ -4,6 +4,7 @@
 #include <caf/send.hpp>
 
 #include "actors/store/store_actor.h"
+#include "kv/timing.h"
 
 namespace skald::actors {
 
@@ -15,7 +16,7 @@ void StoreActor::tick_lives() {
   broker::NodeLives::Ready ready = lives_.tick(range, life(), Clock::monotonic_us());
   for (const Life life : ready.silent) {
     spdlog::warn("node {:x} has not been heard for {} s: its life ends, its sessions are detached",
-                 life.node.value, lives::kLifeUs / 1'000'000);
+                 life.node.value, timing::kLifeUs / 1'000'000);
     end_life({life}, nullptr);
   }
   if (ready.earlier) end_life({*ready.earlier}, nullptr);

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "actors/store/store_actor.h"
+#include "kv/timing.h"
 #include "mqtt/broker/store_view.h"
 #include "mqtt/inbox/keys.h"
 
@@ -13,7 +14,6 @@ namespace skald::actors {
 
 namespace {
 
-constexpr std::uint64_t kAnnounceMs = 1000;
 /// Further chunks are dropped, and sent again. The windows of their senders allow far fewer.
 constexpr std::size_t kChunksMax = 256;
 
@@ -126,7 +126,7 @@ void StoreActor::announce() {
   for (const auto& [id, range] : host_->ranges()) {
     now.emplace_back(range->epoch(), range->leads_up_to_date());
   }
-  if (now == announced_ && now_ms_ - announced_ms_ < kAnnounceMs) return;
+  if (now == announced_ && now_ms_ - announced_ms_ < timing::kAnnounceMs) return;
   StoreAnnounced announced{.store = kind_, .says = {}};
   for (const auto& [id, range] : host_->ranges()) {
     if (range->initialised()) {

@@ -9,6 +9,7 @@
 #include "actors/store/replica_actor.h"
 #include "actors/store/store_actor.h"
 #include "config/base/assert.h"
+#include "kv/timing.h"
 
 namespace skald::actors {
 
@@ -16,9 +17,6 @@ namespace {
 
 /// Flush the data when this much log is in memory and would be replayed at a start.
 constexpr std::size_t kFlushAfterBytes = 64 << 20;
-constexpr std::uint64_t kFlushAfterMs = 10 * 60 * 1000;
-/// Also flush after this long without work, so that a start replays nothing.
-constexpr std::uint64_t kQuietMs = 3000;
 constexpr std::size_t kFlushQuietBytes = 64 << 10;
 /// After this many erased keys a compaction frees much space: under load, and in a quiet moment. A
 /// quiet one must also not rewrite much more than was written since the last.
@@ -28,7 +26,6 @@ constexpr std::uint64_t kCompactRewrites = 4;
 /// Under load, compactions take at most one part in this many of the time.
 constexpr std::uint64_t kCompactShare = 10;
 constexpr std::uint64_t kGarbageAtOnce = 1000;
-constexpr std::uint64_t kReopenAfterMs = 1000;
 /// Log that was freed, after which memory goes back to the system: in a quiet moment, under load.
 constexpr std::size_t kTrimQuietBytes = 1 << 20;
 constexpr std::size_t kTrimBusyBytes = 256 << 20;
@@ -63,7 +60,7 @@ void StoreActor::logged(const store::WriteSet& set) {
   logged_ms_ = now_ms_;
 }
 
-bool StoreActor::quiet() const { return now_ms_ - logged_ms_ >= kQuietMs; }
+bool StoreActor::quiet() const { return now_ms_ - logged_ms_ >= timing::kQuietMs; }
 
 void StoreActor::maybe_flush() {
   if (in_memory_) {
@@ -73,7 +70,7 @@ void StoreActor::maybe_flush() {
     return;
   }
   const bool much = unflushed_bytes_ >= kFlushAfterBytes;
-  const bool long_ago = unflushed_bytes_ > 0 && now_ms_ - flushed_ms_ >= kFlushAfterMs;
+  const bool long_ago = unflushed_bytes_ > 0 && now_ms_ - flushed_ms_ >= timing::kFlushAfterMs;
   const bool now_is_good = unflushed_bytes_ >= kFlushQuietBytes && (quiet() || node_.disk_full);
   if (flushing_ || (!much && !long_ago && !now_is_good)) return;
   flushing_ = true;
@@ -122,7 +119,7 @@ void StoreActor::maybe_tidy() {
     erased_ = 0;
     logged_bytes_ = 0;
     compact_ms_ = 0;
-    compact_not_before_ms_ = now_ms_ + kQuietMs;
+    compact_not_before_ms_ = now_ms_ + timing::kQuietMs;
     for (const store::ReplicaRecord& record : data_->replicas()) {
       to_compact_.push_back({record.local_space, {}});
       for (const store::Extent& one : record.extents)
@@ -191,7 +188,7 @@ bool StoreActor::failed(const Status& status) {
 }
 
 void StoreActor::maybe_recover() {
-  if (recovering_ || now_ms_ - flushed_ms_ < kReopenAfterMs) return;
+  if (recovering_ || now_ms_ - flushed_ms_ < timing::kReopenAfterMs) return;
   if (flushing_ || tidying_ || log_gate_.is_busy()) return;  // a thread still uses the engine
   log_gate_.reset();
   flushed_ms_ = now_ms_;

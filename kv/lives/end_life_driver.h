@@ -16,6 +16,7 @@
 #include "kv/range/state_machine.h"
 #include "kv/route/route_table.h"
 #include "kv/store/log_types.h"
+#include "kv/timing.h"
 
 namespace skald::lives {
 
@@ -39,7 +40,7 @@ class EndLifeDriver {
   };
   using Tables = std::map<store::StoreNumber, const route::RouteTable*>;
 
-  explicit EndLifeDriver(std::uint64_t retry_us = 500'000) : retry_us_(retry_us) {}
+  explicit EndLifeDriver(std::uint64_t retry_us = timing::kLifeRetryUs) : retry_us_(retry_us) {}
 
   void open(Life life) { open_.try_emplace(life); }
   void close(Life life) { open_.erase(life); }

@@ -3,18 +3,19 @@
 #include <algorithm>
 #include <utility>
 
+#include "kv/timing.h"
+
 namespace skald::lives {
 namespace {
 
 constexpr std::uint64_t kOver = ~std::uint64_t{0};
-constexpr std::uint64_t kPatienceUs = kLifeUs + kLifeUs / 100 + 1;
-/// A ledger that was not ticked for so long stood still. Then renewals wait to be read.
-constexpr std::uint64_t kStandstillUs = 500'000;
+constexpr std::uint64_t kPatienceUs = timing::kLifeUs + timing::kLifeUs / 100 + 1;
 
 }  // namespace
 
 std::uint64_t LifeHolder::ask(std::uint64_t now_us) {
-  std::erase_if(sent_us_, [now_us](const auto& one) { return one.second + kLifeUs < now_us; });
+  std::erase_if(sent_us_,
+                [now_us](const auto& one) { return one.second + timing::kLifeUs < now_us; });
   const std::uint64_t number = next_number_++;
   sent_us_[number] = now_us;
   return number;
@@ -37,16 +38,16 @@ std::uint64_t LifeLedger::renew(Life life, std::optional<std::uint64_t> anchor_u
   const auto [at, first] = due_us_.try_emplace(life, 0);
   if (!first && at->second == kOver) return 0;
   at->second = now_us + kPatienceUs;
-  if (!anchor_us || *anchor_us + kLifeUs <= now_us) return 0;
-  return std::min(*anchor_us, now_us) + kLifeUs - now_us;
+  if (!anchor_us || *anchor_us + timing::kLifeUs <= now_us) return 0;
+  return std::min(*anchor_us, now_us) + timing::kLifeUs - now_us;
 }
 
 std::vector<Life> LifeLedger::tick(std::optional<std::uint64_t> anchor_us, std::uint64_t now_us) {
-  const bool stood_still = now_us - std::exchange(ticked_us_, now_us) > kStandstillUs;
+  const bool stood_still = now_us - std::exchange(ticked_us_, now_us) > timing::kLedgerStandstillUs;
   std::vector<Life> over;
   for (auto& [life, due_us] : due_us_) {
     if (due_us == kOver) continue;
-    if (stood_still) due_us = std::max(due_us, now_us + kStandstillUs);
+    if (stood_still) due_us = std::max(due_us, now_us + timing::kLedgerStandstillUs);
     if (!anchor_us || due_us > *anchor_us) continue;
     due_us = kOver;
     over.push_back(life);

@@ -26,9 +26,6 @@
 
 namespace skald::lives {
 
-inline constexpr std::uint64_t kLifeUs = 3'000'000;
-inline constexpr std::uint64_t kRenewUs = 200'000;
-
 class LifeHolder {
  public:
   /// The number of a request that is sent now.

@@ -5,23 +5,24 @@
 #include <cstdint>
 
 #include "kv/raft/types.h"
+#include "kv/timing.h"
 
 namespace skald::raft {
 
 struct Options {
   ReplicaId id;
 
-  std::uint32_t heartbeat_ticks = 2;
+  std::uint32_t heartbeat_ticks = timing::kHeartbeatTicks;
   /// A follower starts an election after a random time in [election_ticks, 2 * election_ticks). It
   /// stays true to a leader, and a leader stays one without a quorum, for election_ticks.
-  std::uint32_t election_ticks = 10;
+  std::uint32_t election_ticks = timing::kElectionTicks;
   /// After the connection to the leader breaks, a follower asks for pre-votes within this time. The
   /// time is random, so that not all ask at once.
-  std::uint32_t disconnect_ticks_max = 3;
+  std::uint32_t disconnect_ticks_max = timing::kDisconnectTicks;
   /// A leader steps down if a write takes longer than this; large writes may take longer.
-  std::uint32_t disk_stall_ticks = 20;
+  std::uint32_t disk_stall_ticks = timing::kDiskStallTicks;
   /// A snapshot without progress for this long is abandoned, and sent again if it is still needed.
-  std::uint32_t snapshot_ticks = 200;
+  std::uint32_t snapshot_ticks = timing::kSnapshotTicks;
 
   std::size_t append_bytes_max = 1u << 20;    ///< in one Append (one entry always fits)
   std::size_t inflight_messages_max = 256;    ///< unacked Appends to one follower

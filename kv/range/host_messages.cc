@@ -5,13 +5,12 @@
 #include "config/base/assert.h"
 #include "kv/range/guards.h"
 #include "kv/range/store_host.h"
+#include "kv/timing.h"
 
 namespace skald::range {
 namespace {
 
 constexpr std::size_t kQueriesMax = 1000;
-/// Number of ticks that a snapshot waits for a split that would bring the same data.
-constexpr std::uint64_t kSplitPatience = 100;
 
 bool makes_a_replica(const raft::Message& message) {
   return std::holds_alternative<raft::Append>(message.body) ||
@@ -190,7 +189,7 @@ SnapshotAck::Status StoreHost::judge_snapshot(const Descriptor& descriptor, Repl
   const Range& range = *found->second;
   if (range.is_installing() || !range.replayed() || range.halted()) return Status::kLater;
   if (range.initialised() || term_of(to) != 0) return Status::kNext;
-  if (ticks_ - slots_.at(descriptor.id).born >= kSplitPatience) return Status::kNext;
+  if (ticks_ - slots_.at(descriptor.id).born >= timing::kAwaitSplitTicks) return Status::kNext;
   for (const auto& [id, other] : ranges_) {
     if (id == descriptor.id || !other->initialised()) continue;
     const Descriptor& parent = other->descriptor();

@@ -26,6 +26,7 @@
 #include "kv/range/requests.h"
 #include "kv/range/serve_lease.h"
 #include "kv/store/log_types.h"
+#include "kv/timing.h"
 
 namespace skald::range {
 
@@ -35,15 +36,18 @@ struct RangeOptions {
   std::uint64_t keep_entries = 1000;     ///< kept behind the flushed state, for slow followers
   std::uint64_t hold_entries = 10'000;   ///< no active follower holds back more than this
   std::uint64_t catch_up_entries = 100;  ///< a learner may vote when it lacks no more than these
-  std::uint32_t catch_up_ticks = 1200;   ///< a learner that takes longer is given up
-  std::uint32_t trial_ticks = 60;        ///< likewise new voters, most of which write nothing
-  std::uint32_t ask_ticks = 40;          ///< without a leader for so long: am I still a member?
+  /// A learner that takes longer is given up; likewise new voters, most of which write nothing.
+  std::uint32_t catch_up_ticks = timing::kCatchUpTicks;
+  std::uint32_t trial_ticks = timing::kTrialTicks;
+  /// A replica without a leader for so long asks if it is still a member.
+  std::uint32_t ask_ticks = timing::kAskMembershipTicks;
   /// A leader with this many entries to apply refuses commands, which may be retried.
   std::uint64_t unapplied_entries = 20'000;
   /// Replies to commands wait until every replica that may serve has published the result
   /// (serve_lease.h). 0: replies leave when the command is applied.
   std::uint64_t serve_lease_us = 0;
-  std::uint32_t report_ticks = 4;  ///< between a replica's requests for a serve lease
+  /// Between a replica's requests for a serve lease.
+  std::uint32_t report_ticks = timing::kLeaseReportTicks;
   /// The highest level of commands that this store understands. Tests stand in for other releases.
   std::uint32_t level = kLevelNow;
 };

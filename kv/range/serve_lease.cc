@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "kv/range/guards.h"
+#include "kv/timing.h"
 
 namespace skald::range {
 
@@ -27,7 +28,7 @@ void LeaseHolder::surrender() {
 
 LeaseHolder::Report LeaseHolder::report(std::uint64_t now_us) {
   std::erase_if(sent_, [now_us](const auto& item) {
-    return item.second + kServeLeaseUs < now_us;  // an answer would arrive too late
+    return item.second + timing::kServeLeaseUs < now_us;  // an answer would arrive too late
   });
   next_number_ = std::max(next_number_, now_us);
   sent_[next_number_] = now_us;

@@ -33,10 +33,9 @@
 
 #include "config/base/ids.h"
 #include "kv/raft/types.h"
+#include "kv/timing.h"
 
 namespace skald::range {
-
-inline constexpr std::uint64_t kServeLeaseUs = 1'000'000;
 
 class LeaseHolder {
  public:
@@ -77,7 +76,7 @@ class LeaseGranter {
   /// everything before it, so replicas behind it may not serve. `elected_us`: a time not before the
   /// election; absent if only the leader's own process ever held a grant.
   LeaseGranter(std::optional<std::uint64_t> elected_us, raft::Index floor,
-               std::uint64_t lease_us = kServeLeaseUs)
+               std::uint64_t lease_us = timing::kServeLeaseUs)
       : lease_us_(lease_us),
         all_until_us_(elected_us ? *elected_us + lease_us + lease_us / 100 + 1 : 0),
         replied_(floor),

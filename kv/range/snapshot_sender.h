@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "kv/range/store_host.h"
+#include "kv/timing.h"
 
 namespace skald::range {
 
@@ -24,8 +25,8 @@ struct SnapshotOptions {
   std::uint64_t chunk_bytes = 64 << 10;
   std::uint64_t window = 4;                   ///< chunks without an ack
   std::uint64_t bytes_per_second = 64 << 20;  ///< of all snapshots together
-  std::uint64_t retry_us = 1'000'000;         ///< without an ack: send again from the last one
-  std::uint64_t give_up_us = 30'000'000;
+  std::uint64_t retry_us = timing::kSnapshotRetryUs;
+  std::uint64_t give_up_us = timing::kSnapshotGiveUpUs;
   std::size_t concurrent_max = 4;
 };
 

@@ -28,13 +28,14 @@
 #include "kv/range/reply.h"
 #include "kv/range/requests.h"
 #include "kv/route/route_table.h"
+#include "kv/timing.h"
 
 namespace skald::route {
 
 struct RouterOptions {
   std::size_t window = 32;  ///< at most range::kLaneWindow
-  std::uint64_t retry_us = 200'000;
-  std::uint64_t timeout_us = 2'000'000;
+  std::uint64_t retry_us = timing::kRequestRetryUs;
+  std::uint64_t timeout_us = timing::kRequestTimeoutUs;
 };
 
 class Router {

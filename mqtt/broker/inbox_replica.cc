@@ -3,6 +3,7 @@
 #include <variant>
 
 #include "config/base/assert.h"
+#include "kv/timing.h"
 #include "mqtt/broker/guards.h"
 #include "mqtt/broker/store_view.h"
 #include "mqtt/inbox/codec.h"
@@ -13,9 +14,6 @@
 namespace skald::broker {
 
 namespace {
-
-/// Between two tellings of an eviction that was not answered.
-constexpr std::uint64_t kEvictAgainUs = 1'000'000;
 
 inbox::StateMachine& machine_of(range::Range& range) {
   return static_cast<inbox::Machine&>(range.machine()).machine();
@@ -75,7 +73,7 @@ void InboxReplica::repeat(range::Range& range, Life life, std::uint64_t now_us, 
     });
   }
   lost_.clear();
-  if (now_us - evicted_us_ < kEvictAgainUs) return;
+  if (now_us - evicted_us_ < timing::kEvictAgainUs) return;
   evicted_us_ = now_us;
   std::vector<std::uint64_t> over;
   for (inbox::Evict evict : machine.evictions()) {

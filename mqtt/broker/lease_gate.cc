@@ -4,13 +4,15 @@
 #include <string>
 #include <variant>
 
+#include "kv/timing.h"
 #include "mqtt/broker/guards.h"
 #include "mqtt/broker/timing_wheel.h"
 
 namespace skald::broker {
 
 bool LeaseGate::frames_wait() const {
-  return lapsed_ms_ < kFramesMs && !node_.may_act() && SKALD_GUARD(Guard::kFramesLeased);
+  return lapsed_ms_ < timing::kHoldFramesMs && !node_.may_act() &&
+         SKALD_GUARD(Guard::kFramesLeased);
 }
 
 bool LeaseGate::hold(const wire::LoopFrame& frame) {

@@ -13,7 +13,8 @@
 //
 // Frames of other nodes. After a standstill they arrive together with the news that clients have
 // gone on elsewhere. That news comes by way of the store, and has to be first. Frames wait for
-// kFramesMs only, because publishers on all nodes wait, too. Bound: the windows of their senders.
+// kHoldFramesMs only, because publishers on all nodes wait, too. Bound: the windows of their
+// senders.
 //
 // A part of the loop's broker.
 #pragma once
@@ -32,7 +33,6 @@ namespace skald::broker {
 
 class LeaseGate {
  public:
-  static constexpr mqtt::TimeMs kFramesMs = 400;
   static constexpr std::uint64_t kSharedBytes = 16 << 20;
   /// By intent and range, so in the order in which they fell due.
   using Wills = std::map<std::pair<std::uint64_t, RangeId>, inbox::PublishWill>;

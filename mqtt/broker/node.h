@@ -15,6 +15,7 @@
 #include "config/options.h"
 #include "kv/range/descriptor.h"
 #include "kv/range/serve_lease.h"
+#include "kv/timing.h"
 #include "mqtt/auth/directory.h"
 #include "mqtt/broker/journal.h"
 #include "mqtt/dispatch/receivers.h"
@@ -33,8 +34,8 @@ constexpr std::uint64_t certain_silence_us(std::uint64_t silent_us, std::uint64_
                                            std::uint64_t act_until_us) {
   // Cut off, it acknowledges nothing, though its connections to the others end after a while.
   if (now_us >= act_until_us) return 0;
-  const std::uint64_t left_us = std::min(act_until_us - now_us, range::kServeLeaseUs);
-  return wire::certain_silence_us(silent_us, range::kServeLeaseUs - left_us);
+  const std::uint64_t left_us = std::min(act_until_us - now_us, timing::kServeLeaseUs);
+  return wire::certain_silence_us(silent_us, timing::kServeLeaseUs - left_us);
 }
 
 class Shared {

@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "kv/timing.h"
 #include "mqtt/broker/connection.h"
 #include "mqtt/broker/guards.h"
 
@@ -202,7 +203,7 @@ void NodeDeliveries::tick(std::uint64_t now_us) {
   std::vector<NodeId> silent;
   sender_.tick(now_us, [&](NodeId node) {
     const std::uint64_t silent_us = loop_.node.shared.silent_us(node);
-    if (silent_us >= wire::kSilentUs) silent.push_back(node);
+    if (silent_us >= timing::kSilentUs) silent.push_back(node);
     return silent_us;
   });
   loop_.dispatch.set_silent(std::move(silent));

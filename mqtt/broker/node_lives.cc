@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "kv/timing.h"
 #include "mqtt/broker/guards.h"
 #include "mqtt/dist/codec.h"
 
@@ -11,9 +12,6 @@ namespace {
 
 /// The lane on which a life begins; others are those of loops and the route keeper.
 constexpr std::uint32_t kLifeLane = 1001;
-constexpr std::uint64_t kTellUs = 500'000;
-/// What a leader has said about lapsed lives counts for so long. It says it again earlier.
-constexpr std::uint64_t kLapsedUs = 3 * lives::kRenewUs;
 
 }  // namespace
 
@@ -25,14 +23,14 @@ NodeLives::Ready NodeLives::tick(const range::Range& dist, Life self, std::uint6
     find_earlier(dist, self.node, ready);
     return ready;
   }
-  if (!known_ && now_us - told_us_ >= kTellUs) {
+  if (!known_ && now_us - told_us_ >= timing::kLifeRetryUs) {
     told_us_ = now_us;
     ready.begin = range::DataRequest{.boundary_ver = dist.epoch().boundary_ver,
                                      .lane = {self, kLifeLane},
                                      .seq = 1,
                                      .bytes = dist::encode_command(dist::ChangeRoutes{})};
   }
-  if (now_us - renewed_us_ >= lives::kRenewUs) {
+  if (now_us - renewed_us_ >= timing::kRenewUs) {
     renewed_us_ = now_us;
     ready.renewal = lives::Renewal{self, holder_.ask(now_us)};
   }
@@ -82,7 +80,7 @@ void NodeLives::find_lapsed(const range::Range& dist, Life self, std::uint64_t n
   }
   const bool is_news = lapsed != lapsed_;
   lapsed_ = std::move(lapsed);
-  if (!is_news && (lapsed_.empty() || now_us - lapsed_heard_us_ < lives::kRenewUs)) return;
+  if (!is_news && (lapsed_.empty() || now_us - lapsed_heard_us_ < timing::kRenewUs)) return;
   lapsed_heard_us_ = now_us;
   ready.hear_of_lapsed = std::move(others);
   ready.lapsed.lives = lapsed_;
@@ -94,7 +92,7 @@ void NodeLives::take(const lives::Lapsed& lapsed, std::uint64_t now_us) {
 }
 
 std::optional<std::vector<Life>> NodeLives::changed_lapsed(std::uint64_t now_us) {
-  if (now_us - lapsed_heard_us_ > kLapsedUs) lapsed_.clear();
+  if (now_us - lapsed_heard_us_ > timing::kLapsedUs) lapsed_.clear();
   if (lapsed_ == lapsed_told_) return std::nullopt;
   lapsed_told_ = lapsed_;
   return lapsed_;

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "kv/lives/end_life_driver.h"
+#include "kv/timing.h"
 
 namespace skald::broker {
 
@@ -43,10 +44,10 @@ bool holds_all(const range::StoreHost& host) {
 }
 
 bool leads_surely(const range::Range& range, std::uint64_t now_us) {
-  constexpr std::uint64_t kSureUs = 1'000'000;
   if (!range.leads_up_to_date()) return false;
   const std::optional<std::uint64_t> anchor_us = range.raft().lease_anchor();
-  return range.raft().config().voters.size() < 2 || !anchor_us || now_us < *anchor_us + kSureUs;
+  return range.raft().config().voters.size() < 2 || !anchor_us ||
+         now_us < *anchor_us + timing::kLeadsSurelyUs;
 }
 
 bool leads_all(const range::StoreHost& host) {

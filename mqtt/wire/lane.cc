@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "kv/timing.h"
 #include "mqtt/wire/guards.h"
 
 namespace skald::wire {
@@ -232,7 +233,7 @@ void LaneSender::withdraw(Lane& lane, std::size_t at) {
 }
 
 void LaneSender::tick_lane(Lane& lane, std::uint64_t silent_us) {
-  const bool silent = silent_us >= kSilentUs;
+  const bool silent = silent_us >= timing::kSilentUs;
   if (silent && !lane.silent) let_go(lane);
   lane.silent = silent;
   if (lane.sent == 0 || silent || now_us_ < lane.sent_us + lane.patience_us) return;

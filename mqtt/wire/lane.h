@@ -40,6 +40,7 @@
 #include <vector>
 
 #include "config/base/ids.h"
+#include "kv/timing.h"
 #include "mqtt/wire/lane_item.h"
 #include "mqtt/wire/open_items.h"
 
@@ -82,13 +83,10 @@ struct LaneOptions {
   /// Large enough that a batch costs little beside its publications, and small enough for the
   /// second-level cache of a core.
   std::uint64_t batch_bytes = 64 << 10;
-  std::uint64_t repeat_us = 200'000;  ///< without an answer; each repetition waits twice as long
-  std::uint64_t repeat_max_us = 2'000'000;
+  /// Without an answer; each repetition waits twice as long.
+  std::uint64_t repeat_us = timing::kLaneRepeatUs;
+  std::uint64_t repeat_max_us = timing::kLaneRepeatMaxUs;
 };
-
-inline constexpr std::uint64_t kSilentUs = 500'000;
-/// A node that answers and takes nothing for so long holds up no publisher any more.
-inline constexpr std::uint64_t kStuckUs = 2'000'000;
 
 /// How long the other node has certainly been silent. A node that is cut off hears nobody; its
 /// publishers must go on waiting, because what they have sent may never leave it. So silence counts
@@ -96,7 +94,7 @@ inline constexpr std::uint64_t kStuckUs = 2'000'000;
 /// had been silent for kSilentUs already: idle nodes hear each other every 300 ms.
 constexpr std::uint64_t certain_silence_us(std::uint64_t silent_us, std::uint64_t majority_us) {
   const bool is_broken = silent_us == ~std::uint64_t{0};  // as when its process has ended
-  return is_broken || silent_us >= majority_us + kSilentUs ? silent_us : 0;
+  return is_broken || silent_us >= majority_us + timing::kSilentUs ? silent_us : 0;
 }
 
 class LaneSender {
@@ -183,7 +181,7 @@ class LaneSender {
 
   /// A node that says nothing, or takes nothing, holds up nobody.
   bool holds_up(const Lane& lane) const {
-    return !lane.silent && !lane.ended && now_us_ < lane.moved_us + kStuckUs;
+    return !lane.silent && !lane.ended && now_us_ < lane.moved_us + timing::kStuckUs;
   }
   Frame& open_frame(Lane& lane);
   std::shared_ptr<std::string> fresh_buffer();

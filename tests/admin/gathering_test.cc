@@ -4,6 +4,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "actors/admin/trace_marks.h"
+#include "kv/timing.h"
 
 namespace skald::admin {
 namespace {
@@ -91,9 +92,9 @@ BOOST_AUTO_TEST_CASE(silent_nodes_are_named) {
   gatherings.begin(1, first(0), 1, {kOther, kThird}, 0);
   gatherings.heard(1, 0, {clients({"a"}), ""});
   gatherings.heard(1, kThird, clients({"b"}));
-  gatherings.tick(Gatherings::kPatienceUs);
+  gatherings.tick(timing::kGatherUs);
   BOOST_TEST(gatherings.take_ready().answers.empty());
-  gatherings.tick(Gatherings::kPatienceUs + 1);
+  gatherings.tick(timing::kGatherUs + 1);
   const auto ready = gatherings.take_ready();
   BOOST_REQUIRE(ready.answers.size() == 1U);
   BOOST_TEST(ids_of(ready.answers[0].second) == "ab");

@@ -3,6 +3,8 @@
 
 #include <boost/test/unit_test.hpp>
 
+#include "kv/timing.h"
+
 namespace skald::balancers {
 namespace {
 
@@ -58,8 +60,8 @@ BOOST_AUTO_TEST_CASE(the_others_part_from_it_when_it_is_empty) {
   BOOST_TEST(removals.take_gone(4, has, connected).empty());
   full = false;
   BOOST_TEST(removals.take_gone(5, has, connected).empty());
-  BOOST_TEST(removals.take_gone(4 + Removals::kPartingUs, has, connected).empty());
-  BOOST_TEST((removals.take_gone(5 + Removals::kPartingUs, has, connected) == std::vector{three}));
+  BOOST_TEST(removals.take_gone(4 + timing::kPartingUs, has, connected).empty());
+  BOOST_TEST((removals.take_gone(5 + timing::kPartingUs, has, connected) == std::vector{three}));
   BOOST_TEST(removals.is_gone(NodeId{3}));
 }
 

@@ -12,6 +12,7 @@
 #include "config/base/assert.h"
 #include "config/base/coding.h"
 #include "kv/store/data_directory.h"
+#include "kv/timing.h"
 #include "tests/range/cluster.h"
 
 namespace skald::bench {
@@ -230,7 +231,7 @@ std::uint64_t bytes_of(const range::Packet& packet) {
 
 void idle(std::uint64_t ranges, bool leases) {
   range::RangeOptions options;
-  if (leases) options.serve_lease_us = range::kServeLeaseUs;
+  if (leases) options.serve_lease_us = timing::kServeLeaseUs;
   range::Cluster cluster(3, options);
   for (std::uint64_t id = 1; id <= ranges; ++id) {
     const auto first = range::first_descriptor(RangeId{id}, {1, 2, 3});

@@ -4,6 +4,7 @@
 #include <boost/test/unit_test.hpp>
 #include <string>
 
+#include "kv/timing.h"
 #include "mqtt/broker/timing_wheel.h"
 
 namespace skald::broker {
@@ -35,7 +36,7 @@ BOOST_AUTO_TEST_CASE(a_held_frame_outlives_its_bytes_and_waits_briefly) {
   batch.items = received;
   BOOST_TEST(gate.hold(batch));
   received = "other";
-  for (mqtt::TimeMs ms = 0; ms < LeaseGate::kFramesMs; ms += TimingWheel::kTickMs) {
+  for (mqtt::TimeMs ms = 0; ms < timing::kHoldFramesMs; ms += TimingWheel::kTickMs) {
     BOOST_TEST(gate.take_frames().empty());
     gate.tick();
   }

@@ -3,6 +3,8 @@
 #include <boost/test/unit_test.hpp>
 #include <set>
 
+#include "kv/timing.h"
+
 namespace skald::gossip {
 namespace {
 
@@ -34,10 +36,10 @@ BOOST_FIXTURE_TEST_CASE(an_address_that_does_not_answer_is_called_for_ever, Fixt
   for (int i = 0; i < 5000; ++i) {
     book.called(address, Outcome::failed, {}, now_us);
     waited_us = wait();
-    BOOST_TEST(waited_us <= AddressBook::kLastRetryUs + 1000);
-    if (i == 0) BOOST_TEST(waited_us <= AddressBook::kFirstRetryUs + 1000);
+    BOOST_TEST(waited_us <= timing::kCallAgainMaxUs + 1000);
+    if (i == 0) BOOST_TEST(waited_us <= timing::kCallAgainUs + 1000);
   }
-  BOOST_TEST(waited_us >= AddressBook::kLastRetryUs / 2);
+  BOOST_TEST(waited_us >= timing::kCallAgainMaxUs / 2);
 }
 
 BOOST_FIXTURE_TEST_CASE(a_node_is_called_when_it_is_lost_only, Fixture) {
@@ -76,9 +78,9 @@ BOOST_FIXTURE_TEST_CASE(its_own_address_and_refusals_are_tried_seldom, Fixture) 
   book.add(address, false, now_us);
   BOOST_TEST(due().size() == 1U);
   book.called(address, Outcome::itself, {}, now_us);
-  BOOST_TEST(wait() >= AddressBook::kItselfRetryUs);
+  BOOST_TEST(wait() >= timing::kCallItselfUs);
   book.called(address, Outcome::refused, {}, now_us);
-  BOOST_TEST(wait() >= AddressBook::kRefusedRetryUs / 2);
+  BOOST_TEST(wait() >= timing::kCallRefusedUs / 2);
 }
 
 BOOST_FIXTURE_TEST_CASE(learned_addresses_are_bounded_and_forgotten, Fixture) {
@@ -90,7 +92,7 @@ BOOST_FIXTURE_TEST_CASE(learned_addresses_are_bounded_and_forgotten, Fixture) {
     book.called({"node1", port}, Outcome::failed, {}, now_us);
   }
   book.add({"node1", 7}, false, now_us);  // an operator names it: it stays
-  now_us += AddressBook::kForgetUs + 1;
+  now_us += timing::kForgetAddressUs + 1;
   BOOST_TEST((due() == std::vector<Endpoint>{{"node1", 7}}));
 }
 

@@ -3,6 +3,8 @@
 #include <boost/test/unit_test.hpp>
 #include <set>
 
+#include "kv/timing.h"
+
 namespace skald::gossip {
 namespace {
 
@@ -70,7 +72,7 @@ BOOST_AUTO_TEST_CASE(a_broken_link_is_gone_round_within_half_a_second) {
   world.ways = {NodeId{6}};  // the last one to be tried
   world.run(500'000);
   BOOST_TEST(!world.connected);
-  BOOST_TEST(world.broken_after_us >= Detour::kBrokenUs);
+  BOOST_TEST(world.broken_after_us >= timing::kRelayBrokenUs);
   BOOST_TEST((world.detour.via() == NodeId{6}));
   world.run(60'000'000);
   BOOST_TEST((world.detour.via() == NodeId{6}));
@@ -78,17 +80,18 @@ BOOST_AUTO_TEST_CASE(a_broken_link_is_gone_round_within_half_a_second) {
 
 BOOST_AUTO_TEST_CASE(the_second_end_follows_when_data_comes_by_a_detour) {
   Detour detour;
-  BOOST_TEST(!detour.relayed(NodeId{3}, Detour::kDoubtUs - 1, 0));  // older than the connection
+  BOOST_TEST(
+      !detour.relayed(NodeId{3}, timing::kRelayDoubtUs - 1, 0));  // older than the connection
   BOOST_TEST(!detour.via());
-  BOOST_TEST(detour.relayed(NodeId{3}, Detour::kDoubtUs, 0));
+  BOOST_TEST(detour.relayed(NodeId{3}, timing::kRelayDoubtUs, 0));
   BOOST_TEST((detour.via() == NodeId{3}));
 }
 
 BOOST_AUTO_TEST_CASE(relayed_data_begins_a_way_but_only_answers_keep_it) {
   Detour detour;
   BOOST_TEST(detour.relayed(NodeId{3}, std::nullopt, 0));
-  BOOST_TEST(!detour.relayed(NodeId{3}, std::nullopt, Detour::kFreshUs));
-  detour.tick(std::nullopt, {}, Detour::kFreshUs + 1);
+  BOOST_TEST(!detour.relayed(NodeId{3}, std::nullopt, timing::kRelayFreshUs));
+  detour.tick(std::nullopt, {}, timing::kRelayFreshUs + 1);
   BOOST_TEST(!detour.via());
 }
 

@@ -58,6 +58,9 @@ REFUSED = [
     ("lock", RAFT, "std::atomic<int> a;\n"),
     ("clock", RAFT, "#include <chrono>\n"),
     ("clock", "kv/raft/raft.h", HEADER + "clock_gettime(CLOCK_BOOTTIME, &t);\n"),
+    ("timeout", "actors/store/a.cc", "constexpr std::uint64_t kHandOverMs = 2000;\n"),
+    ("timeout", "actors/rpc/a.h", HEADER + "  static constexpr int kPingUs[2] = {1'000, 2};\n"),
+    ("timeout", "actors/a.cc", "constexpr std::chrono::seconds kPatience{3};\n"),
     ("random", RAFT, "std::mt19937 r;\n"),
     ("random", TEST, "std::random_device r;\n"),
     ("environment", "actors/a.cc", 'getenv("HOME");\n'),
@@ -114,6 +117,8 @@ ACCEPTED = [
     (RAFT, "constexpr A kAll[] = {\n" + "    {a(1)},\n" * 80 + "};\n"),
     (RAFT, "// " + "x" * 97 + "\n"),
     (RAFT, "\n" * 700),
+    ("actors/http/a.cc", "constexpr timeval kPatience{10, 0};\n"),
+    ("actors/rpc/a.cc", "constexpr std::uint64_t kPingUs[] = {timing::kPingControlUs};\n"),
     ("kv/store/disk_env.h", HEADER + "#include <mutex>\n"),
     ("tests/raft/raft_test.cc", '#include "kv/raft/raft.h"\nvoid f() { throw 1; }\n'),
 ]

@@ -6,6 +6,7 @@
 
 #include "config/base/random.h"
 #include "kv/lives/life_messages.h"
+#include "kv/timing.h"
 
 namespace skald::lives {
 namespace {
@@ -26,7 +27,7 @@ BOOST_AUTO_TEST_CASE(renewed_as_long_as_it_asks) {
   LifeHolder holder;
   LifeLedger ledger;
   ledger.begin({}, 0);
-  for (std::uint64_t now = kSecond; now < 20 * kSecond; now += kRenewUs) {
+  for (std::uint64_t now = kSecond; now < 20 * kSecond; now += timing::kRenewUs) {
     holder.granted(holder.ask(now), ledger.renew(kLife, now - 50'000, now));
     BOOST_CHECK(ledger.tick(now, now).empty());
     BOOST_CHECK_GT(holder.until_us(), now + 2 * kSecond);
@@ -91,7 +92,7 @@ BOOST_AUTO_TEST_CASE(over_means_stopped) {
         ledger.begin({kLife}, now);
       }
       const bool quiet = now / (7 * kSecond) % 2 == 1;
-      if (!quiet && now % kRenewUs == 0) {
+      if (!quiet && now % timing::kRenewUs == 0) {
         const std::uint64_t number = holder.ask(holders);
         const std::uint64_t arrives = now;
         if (!random.one_in(4)) {

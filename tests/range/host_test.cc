@@ -1,6 +1,7 @@
 // StoreHost and Range, by hand: one voter and several, crashes, splits, snapshots, leases.
 #include <boost/test/unit_test.hpp>
 
+#include "kv/timing.h"
 #include "tests/range/cluster.h"
 
 namespace skald::range {
@@ -350,7 +351,7 @@ BOOST_AUTO_TEST_SUITE(serve)
 
 RangeOptions with_leases() {
   RangeOptions options;
-  options.serve_lease_us = kServeLeaseUs;
+  options.serve_lease_us = timing::kServeLeaseUs;
   return options;
 }
 

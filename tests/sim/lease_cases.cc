@@ -1,15 +1,16 @@
 // Cases about serve leases (kv/range/serve_lease.h): on the lease's two halves alone, where what
 // counts is who holds what by which clock; and through whole stores.
 #include "kv/range/serve_lease.h"
+#include "kv/timing.h"
 #include "tests/sim/cases.h"
 #include "tests/sim/scripted_stores.h"
 
 namespace skald::sim {
 namespace {
 
-using range::kServeLeaseUs;
 using range::LeaseGranter;
 using range::LeaseHolder;
+using timing::kServeLeaseUs;
 
 constexpr ReplicaId kReplica{1};
 constexpr ReplicaId kOther{2};

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "config/base/assert.h"
+#include "kv/timing.h"
 #include "mqtt/auth/directory.h"
 #include "mqtt/dist/codec.h"
 #include "mqtt/inbox/machine.h"
@@ -16,8 +17,6 @@ namespace {
 
 /// Some day in 2023: stamps are never near 0.
 constexpr std::uint64_t kWallStartUs = 1'700'000'000ULL * kSecond;
-/// As in actors/node.cc: a node that cannot renew its life keeps its clients for so long.
-constexpr Micros kKeepClients = 5 * kSecond;
 
 auth::DirectoryRef nobody() {
   auto made = auth::Directory::make({});
@@ -178,7 +177,7 @@ void MqttNode::tick_stores() {
 void MqttNode::watch_life() {
   const std::uint64_t until = dist_.lives().until_us();
   const bool over =
-      dist_.lives().ended() || (until != 0 && scheduler_.now() > until + kKeepClients);
+      dist_.lives().ended() || (until != 0 && scheduler_.now() > until + timing::kKeepClientsUs);
   if (!serves_ || !over) return;
   after(0, [this] {
     if (on_begin_anew) on_begin_anew();

@@ -4,6 +4,7 @@
 
 #include "config/base/assert.h"
 #include "kv/range/read_stores.h"
+#include "kv/timing.h"
 #include "mqtt/broker/store_view.h"
 #include "mqtt/dist/codec.h"
 #include "mqtt/inbox/keys.h"
@@ -48,7 +49,7 @@ range::HostOptions MqttStore::host_options() const {
   options.range.store = range::StoreId{place_.node.value};
   options.range.keep_entries = alone() ? 0 : 20;  // so that snapshots are sent, too
   if (!alone() && kind_ != StoreKind::inbox) {
-    options.range.serve_lease_us = range::kServeLeaseUs;
+    options.range.serve_lease_us = timing::kServeLeaseUs;
   }
   options.number = static_cast<store::StoreNumber>(kind_);
   options.make_machine = [this] { return make_machine(); };

@@ -1,5 +1,6 @@
 #include "tests/sim/scripted_stores.h"
 
+#include "kv/timing.h"
 #include "tests/sim/store_rest.h"
 
 namespace skald::sim {
@@ -22,7 +23,7 @@ StoreOptions healthy(std::uint32_t stores, std::uint32_t voters, bool serve_leas
   options.range.keep_entries = 0;
   options.range.hold_entries = 5;
   options.range.catch_up_entries = 10;
-  if (serve_leases) options.range.serve_lease_us = range::kServeLeaseUs;
+  if (serve_leases) options.range.serve_lease_us = timing::kServeLeaseUs;
   options.snapshot.chunk_bytes = 100;
   options.snapshot.retry_us = 500'000;
   options.snapshot.give_up_us = 2'000'000;

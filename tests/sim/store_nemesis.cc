@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <sstream>
 
+#include "kv/timing.h"
 #include "tests/sim/group_options.h"
 #include "tests/sim/partitions.h"
 #include "tests/sim/store_world.h"
@@ -62,7 +63,7 @@ StoreOptions draw_store_options(std::uint64_t seed) {
   options.range.catch_up_entries = pick<std::uint64_t>(random, {0, 10, 100});
   options.range.catch_up_ticks = 200;
   options.range.unapplied_entries = pick<std::uint64_t>(random, {50, 1000});
-  if (!random.one_in(3)) options.range.serve_lease_us = range::kServeLeaseUs;
+  if (!random.one_in(3)) options.range.serve_lease_us = timing::kServeLeaseUs;
   options.publish_delay_max = pick<Micros>(random, {0, 5, 100, 4000}) * kMillisecond;
   options.snapshot.chunk_bytes = pick<std::uint64_t>(random, {1, 100, 64 << 10});
   options.snapshot.window = random.between(1, 4);

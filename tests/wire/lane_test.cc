@@ -7,6 +7,7 @@
 #include <set>
 
 #include "config/base/random.h"
+#include "kv/timing.h"
 #include "mqtt/wire/earlier_life.h"
 #include "mqtt/wire/loop_codec.h"
 
@@ -21,7 +22,7 @@ namespace {
 const Life kSender{NodeId{1}, LifeNumber{10}};
 const Life kReceiver{NodeId{2}, LifeNumber{20}};
 constexpr auto kHeard = [](NodeId) { return std::uint64_t{0}; };
-constexpr auto kSilent = [](NodeId) { return wire::kSilentUs; };
+constexpr auto kSilent = [](NodeId) { return timing::kSilentUs; };
 
 wire::LaneItem item(std::uint64_t number, std::size_t bytes = 0) {
   mqtt::PublicationInfo info;
@@ -151,14 +152,14 @@ BOOST_AUTO_TEST_CASE(publishers_wait_for_a_node_that_takes_its_messages_and_for_
   // It answers pings, but its loop stands still.
   add(sender, kReceiver, item(3, 2000), 0);
   BOOST_TEST(sender.take_crowded());
-  sender.tick(wire::kStuckUs, kHeard);
+  sender.tick(timing::kStuckUs, kHeard);
   BOOST_TEST(sender.room() == 1000U);
   add(sender, kReceiver, item(4), 0);
   BOOST_TEST(!sender.take_crowded());
   // One that says nothing holds up nobody.
   LaneSender other(kSender, 0, {.crowded_bytes = 1000});
   add(other, kReceiver, item(1, 2000), 0);
-  other.tick(wire::kSilentUs, kSilent);
+  other.tick(timing::kSilentUs, kSilent);
   BOOST_TEST(other.room() == 1000U);
 }
 
