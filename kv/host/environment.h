@@ -1,0 +1,32 @@
+// The facts that a store (store.h) reads from its node while it works: clocks, network and disk.
+//
+// The shell implements it. Nothing here changes anything; all effects are in the Ready.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "config/base/ids.h"
+#include "kv/range/descriptor.h"
+
+namespace skald::host {
+
+class Environment {
+ public:
+  /// Of a clock that never steps, and goes on while the process stands still.
+  virtual std::uint64_t now_us() const = 0;
+  /// The node's time, since the epoch. It may jump until the node serves.
+  virtual std::uint64_t wall_us() const = 0;
+  /// How long the node has not answered; ~0 when it cannot be reached. Only asked in a cluster.
+  virtual std::uint64_t silent_us(NodeId node) const = 0;
+  /// True while all nodes answer and no bulk frames travel. Only asked in a cluster.
+  virtual bool network_is_idle() const = 0;
+  virtual bool disk_is_full() const = 0;
+  /// The ranges of a store that finds nothing on its disk. None: it waits for replicas of others.
+  virtual std::vector<range::Descriptor> first_ranges() = 0;
+
+ protected:
+  ~Environment() = default;
+};
+
+}  // namespace skald::host

@@ -1,0 +1,99 @@
+#include "kv/host/requests.h"
+
+#include <algorithm>
+#include <variant>
+
+namespace skald::host {
+
+namespace {
+
+/// Requests and replies go in frames of about this size.
+constexpr std::size_t kFrameBytes = 1 << 20;
+
+std::size_t weight(const wire::Request& request) {
+  const auto* data = std::get_if<range::DataRequest>(&request.body);
+  return data == nullptr ? 64 : data->bytes.size() + 64;
+}
+
+std::size_t weight(const wire::Reply& reply) { return reply.reply.bytes.size() + 64; }
+
+template <class Item>
+void in_frames(std::map<NodeId, std::vector<Item>>& gathered, Ready& ready) {
+  for (auto& [node, items] : gathered) {
+    std::vector<Item> frame;
+    std::size_t bytes = 0;
+    for (Item& item : items) {
+      bytes += weight(item);
+      frame.push_back(std::move(item));
+      if (bytes < kFrameBytes && &item != &items.back()) continue;
+      ready.frames.push_back({node, Frame::Channel::bulk, std::exchange(frame, {})});
+      bytes = 0;
+    }
+  }
+  gathered.clear();
+}
+
+range::Reply unknown() { return {range::Outcome::kUnknown, {}, 0, {}, {}}; }
+
+}  // namespace
+
+std::uint64_t id_of(const wire::Request& request) {
+  return std::visit([](const auto& body) { return body.id; }, request.body);
+}
+
+void Requests::open(wire::Request& request, Origin origin, NodeId at, std::uint64_t now_ms) {
+  open_.push_back({++last_id_, std::move(origin), at, now_ms});
+  std::visit([this](auto& body) { body.id = last_id_; }, request.body);
+}
+
+void Requests::answer(std::uint64_t id, NodeId from, range::Reply reply) {
+  const auto found = std::ranges::lower_bound(open_, id, {}, &Open::id);
+  if (found == open_.end() || found->id != id || found->is_answered || found->at != from) return;
+  const Origin origin = std::move(found->origin);
+  found->is_answered = true;
+  if (2 * ++answered_ > open_.size()) {
+    std::erase_if(open_, [](const Open& one) { return one.is_answered; });
+    answered_ = 0;
+  }
+  if (origin.done) return origin.done(reply);
+  if (origin.peer) return for_peers_[origin.peer].push_back({origin.id, std::move(reply)});
+  const auto there =
+      std::ranges::find(for_askers_, origin.asker, &std::pair<Asker, Replies>::first);
+  auto& to =
+      there != for_askers_.end() ? *there : for_askers_.emplace_back(origin.asker, Replies{});
+  to.second.emplace_back(origin.id, std::move(reply));
+}
+
+void Requests::give_up(NodeId at, std::uint64_t before_ms) {
+  std::vector<std::pair<std::uint64_t, NodeId>> lost;
+  for (const Open& one : open_) {
+    const bool is_there = !one.is_answered && one.at && (!at || one.at == at);
+    if (is_there && one.since_ms <= before_ms) lost.emplace_back(one.id, one.at);
+  }
+  for (const auto& [id, node] : lost) answer(id, node, unknown());
+}
+
+void Requests::not_sent(NodeId to, const std::vector<wire::Request>& requests, Ready& ready) {
+  for (const wire::Request& request : requests) answer(id_of(request), to, unknown());
+  flush_askers(ready);
+}
+
+void Requests::drop_all() {
+  answered_ = 0;
+  for (const Open& one : std::exchange(open_, {})) {
+    if (!one.is_answered && one.origin.done) one.origin.done(unknown());
+  }
+}
+
+void Requests::flush(Ready& ready) {
+  in_frames(for_peers_, ready);
+  in_frames(to_peers_, ready);
+  flush_askers(ready);
+}
+
+void Requests::flush_askers(Ready& ready) {
+  if (ready.replies.empty()) return ready.replies.swap(for_askers_);
+  for (auto& one : std::exchange(for_askers_, {})) ready.replies.push_back(std::move(one));
+}
+
+}  // namespace skald::host

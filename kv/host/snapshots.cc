@@ -1,0 +1,64 @@
+#include "kv/host/snapshots.h"
+
+#include <variant>
+
+#include "kv/host/store_id.h"
+#include "kv/timing.h"
+
+namespace skald::host {
+
+namespace {
+
+constexpr std::size_t kReceivedAtOnce = 4;
+/// Further chunks are dropped, and sent again. The windows of their senders allow far fewer.
+constexpr std::size_t kChunksMax = 256;
+
+}  // namespace
+
+Snapshots::Snapshots(range::StoreHost& host, store::DataStore& data, Ready& ready,
+                     std::uint64_t first_id)
+    : host_(host),
+      ready_(ready),
+      senders_(data, {}, first_id),
+      receivers_(data, kReceivedAtOnce, timing::kSnapshotIdleUs) {}
+
+void Snapshots::send(range::StoreId to, bool control, range::Body body) {
+  range::Packet packet{host_.store(), to, control, {}};
+  packet.bodies.push_back(std::move(body));
+  ready_.frames.push_back(
+      {node_of(to), control ? Frame::Channel::control : Frame::Channel::bulk, std::move(packet)});
+}
+
+Status Snapshots::carry_out(const range::HostReady& from, std::uint64_t now_us) {
+  for (const auto& wanted : from.snapshots) senders_.start(wanted, now_us);
+  for (const range::SnapshotAck& ack : from.acks) senders_.on_ack(ack, now_us);
+  return poll(now_us);
+}
+
+Status Snapshots::poll(std::uint64_t now_us) {
+  range::SnapshotSenders::Out out = senders_.poll(now_us);
+  for (auto& [to, chunk] : out.chunks) send(to, false, std::move(chunk));
+  for (const auto& [range, to] : out.progress) host_.snapshot_progress(range, to);
+  for (const auto& done : out.finished) {
+    host_.snapshot_finished(done.range, done.to, done.index, done.ok);
+  }
+  return receivers_.drop_idle(now_us);
+}
+
+void Snapshots::hear(const range::Packet& packet) {
+  for (const range::Body& body : packet.bodies) {
+    const auto* chunk = std::get_if<range::SnapshotChunk>(&body);
+    if (chunk != nullptr && chunks_.size() < kChunksMax) chunks_.emplace_back(packet.from, *chunk);
+  }
+}
+
+Status Snapshots::write_chunk(std::uint64_t now_us) {
+  const auto [from, chunk] = std::move(chunks_.front());
+  chunks_.pop_front();
+  const Result<range::SnapshotAck> ack = receivers_.on_chunk(chunk, host_, now_us);
+  if (!ack) return ack.error();
+  send(from, true, *ack);
+  return {};
+}
+
+}  // namespace skald::host

@@ -1,0 +1,196 @@
+// One store of a node: its ranges (kv/range/store_host.h), their data, and its share in a cluster.
+//
+// A pure core, used from one thread; the store actor and the simulator are its shells. It reads and
+// writes the data itself. Everything else goes into the Ready. A shell works in rounds:
+//
+//   any inputs
+//   repeat, while something happens and time is left:
+//     gather(); if that was true, carry out the Ready; apply()
+//   end_round(); carry out the Ready
+//
+// So packets and log writes leave before the store spends time on applying.
+//
+// Some ranges are led on other nodes, or are only there. The node asks all of them here: the store
+// passes a request on to the leader, and the reply comes back the same way.
+//
+// A data engine that fails is poisoned. The store then drops its ranges, reopens the data, which
+// goes back to its last flush, and starts again from the log. Lanes repeat what was in flight. It
+// tries every timing::kReopenAfterMs until the disk lets it.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "config/base/random.h"
+#include "kv/host/application.h"
+#include "kv/host/environment.h"
+#include "kv/host/hand_over.h"
+#include "kv/host/idle_mode.h"
+#include "kv/host/placement.h"
+#include "kv/host/ready.h"
+#include "kv/host/requests.h"
+#include "kv/host/snapshots.h"
+#include "kv/host/upkeep.h"
+#include "kv/route/router.h"
+
+namespace skald::host {
+
+struct Options {
+  std::string name;  ///< for operators
+  range::HostOptions host;
+  bool alone = true;       ///< there is no cluster
+  bool in_memory = false;  ///< nobody would read a log, and flushes cost nothing
+  bool reads_data = true;  ///< false: in memory, the state machines have all that is ever read
+  std::size_t apply_bytes = 256 << 10;  ///< of one range in one step
+  std::size_t flush_bytes = 64 << 20;   ///< see Upkeep
+  std::uint64_t seed = 0;
+};
+
+class Store {
+ public:
+  /// The references outlive it.
+  Store(Options options, store::DataStore& data, Environment& environment, Application& application,
+        Ready& ready);
+
+  /// Call this first, with what range::read_log() has found. An Error is for the operator.
+  Status open(range::HostStart found);
+  /// Call this second, on the store's thread.
+  void start();
+  /// A tick is two calls. Between them the shell hands over the lazy frames that have waited.
+  void begin_tick();
+  void tick();
+  void hand_over();
+  /// The process ends. One more round cuts the log, so that the next start replays nothing, and
+  /// tells the leaders that no match happens here any more.
+  void stop();
+
+  // -- requests
+
+  /// Ends idle mode. Needed before ranges are changed through host(): they know only ticks' times.
+  void wake();
+  /// Of a lane. Dropped while the store has failed.
+  void request(Asker asker, const std::vector<route::Router::Request>& requests);
+  /// To the range's leader, wherever it is. Requires: host().
+  void request(wire::Request request, Done done);
+  /// To the replica here, whether it leads or not. Requires: host().
+  void request_here(wire::Request request, Done done);
+  /// A command of the range's own, on no lane. Replica::proposed() gets the reply.
+  void propose(RangeId range, std::string bytes);
+
+  // -- other nodes
+
+  void hear(NodeId from, wire::StoreFrame frame);
+  /// Sends bytes to the application of another node.
+  void tell(NodeId to, Frame::Channel channel, std::string bytes, std::uint8_t tag = 0);
+  void not_sent(const Frame& frame);
+  void on_peer(NodeId node, bool connected);
+  /// All announcements of the stores of this kind, its own included.
+  void see(std::shared_ptr<const landscape::Landscape> landscape);
+
+  // -- the disks: answers to the Ready
+
+  void logged(std::uint64_t commit);
+  void flushed(const Status& status);
+  void tidied(const Status& status, std::optional<store::Garbage> worth);
+  /// Returns true if `status` is a failure; the data cannot be used from then on.
+  bool fail(const Status& status);
+  /// True: the shell reads the log behind all that it has submitted, and calls reopened().
+  bool reopen();
+  void reopened(Result<range::HostStart> found);
+
+  // -- a round. True: it did something, and there may be more to do.
+
+  bool gather();
+  bool apply();
+  void end_round();
+
+  // -- state
+
+  const Options& options() const { return options_; }
+  NodeId node() const { return NodeId{options_.host.range.store.value}; }
+  store::DataStore& data() { return data_; }
+  /// Null while the store has failed.
+  range::StoreHost* host() { return host_.get(); }
+  bool is_reopening() const { return is_reopening_; }
+  /// Null if the range is not here.
+  range::Range* find(RangeId range) { return host_ ? host_->find(range) : nullptr; }
+  /// The same, but null while the range has no state machine to be asked.
+  range::Range* find_machine(RangeId range);
+  Replica* replica(RangeId range);
+  const std::map<RangeId, std::unique_ptr<Replica>>& replicas() const { return replicas_; }
+  /// The range here that holds `key` and leads; null if there is none now.
+  range::Range* led_here(std::string_view key);
+  /// The node that leads the range; 0: this one, or nobody knows.
+  NodeId leader_elsewhere(RangeId range) { return leader_elsewhere(range, {}); }
+  NodeId leader_elsewhere(std::string_view key);
+  const Placement& placement() const { return placement_; }
+  const Requests& requests() const { return requests_; }
+  const Upkeep& upkeep() const { return upkeep_; }
+  /// Environment::now_us() and wall_us() at the last tick, in milliseconds.
+  std::uint64_t now_ms() const { return now_ms_; }
+  std::uint64_t wall_ms() const { return wall_ms_; }
+  /// Adds a line for operators, with the store's name.
+  void notice(Notice::Level level, const std::string& text);
+
+ private:
+  void read_clocks();
+  void tick_ranges();
+  void tick_replicas();
+  void continue_hand_over();
+  void announce();
+  void cut_logs(const Status& flush);
+  void learn(const range::Descriptor& range);
+
+  // store_requests.cc
+  NodeId leader_elsewhere(RangeId range, range::StoreId guess);
+  void ask(wire::Request request, Requests::Origin origin, NodeId at);
+  void answer(std::uint64_t id, NodeId from, range::Reply reply);
+  void hear_packet(NodeId from, const range::Packet& packet);
+  void give_up(NodeId node, std::uint64_t age_ms);
+  void give_up_silent();
+
+  // store_round.cc
+  void take(range::HostReady& from);
+  Status write(const range::HostReady& from);
+  void note_leases(const std::vector<range::HostReady::Serve>& changes);
+  void note_event(const range::HostReady::Event& event);
+  void match_replicas();
+  void end_replica(RangeId range);
+  bool rebuild_some();
+  void publish(range::Range& range);
+  bool may_serve();
+
+  const Options options_;
+  store::DataStore& data_;
+  Environment& environment_;
+  Application& application_;
+  Ready& ready_;
+  Random random_;
+  std::uint64_t now_ms_ = 0;
+  std::uint64_t wall_ms_ = 0;
+  Placement placement_;
+  Requests requests_;
+  IdleMode idle_;
+  Upkeep upkeep_;
+  std::optional<HandOver> hand_over_;
+  bool has_started_ = false;
+  std::vector<std::pair<range::Epoch, bool>> announced_;  // by range: whether it leads
+  std::uint64_t announced_ms_ = 0;
+  std::uint64_t reopen_ms_ = 0;  // the next attempt
+  bool is_reopening_ = false;
+
+  // Gone while the store has failed.
+  std::unique_ptr<range::StoreHost> host_;
+  std::optional<Snapshots> snapshots_;
+  std::map<RangeId, std::unique_ptr<Replica>> replicas_;
+  std::map<RangeId, std::uint64_t> leases_us_;
+  std::uint64_t serve_until_us_ = 0;  // the shortest of them
+};
+
+}  // namespace skald::host

@@ -1,0 +1,146 @@
+#include "kv/host/upkeep.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "kv/timing.h"
+
+namespace skald::host {
+
+namespace {
+
+/// Less is not worth a flush in a quiet moment.
+constexpr std::size_t kFlushQuietBytes = 64 << 10;
+/// After this many erased keys a compaction frees much space: under load, and in a quiet moment. A
+/// quiet one must also not rewrite much more than was written since the last.
+constexpr std::uint64_t kCompactAfterErased = 200'000;
+constexpr std::uint64_t kCompactQuietErased = 100;
+constexpr std::uint64_t kCompactRewrites = 4;
+/// Under load, compactions take at most one part in this many of the time.
+constexpr std::uint64_t kCompactShare = 10;
+constexpr std::uint64_t kGarbageAtOnce = 1000;
+/// Log that was freed, after which memory goes back to the system: in a quiet moment, under load.
+constexpr std::size_t kTrimQuietBytes = 1 << 20;
+constexpr std::size_t kTrimBusyBytes = 256 << 20;
+/// Memory of a log entry in addition to its command.
+constexpr std::size_t kEntryBytes = 128;
+
+}  // namespace
+
+Result<std::optional<store::Garbage>> tidy(store::DataStore& data, const Tidy& piece) {
+  if (piece.compact) {
+    const Status done = data.compact(piece.compact->space, piece.compact->interval);
+    if (!done) return done.error();
+    return std::optional<store::Garbage>();
+  }
+  auto step = data.collect_garbage(kGarbageAtOnce);
+  if (!step) return step.error();
+  return std::move(step->emptied);
+}
+
+void Upkeep::begin(const range::StoreHost& host, std::uint64_t now_ms) {
+  logged_ms_ = flushed_ms_ = now_ms;
+  to_compact_.clear();
+  unflushed_bytes_ = 0;
+  for (const auto& [id, range] : host.ranges()) {
+    if (!range->initialised()) continue;
+    const raft::MemoryLog& log = range->durable_log();
+    const raft::Index first = std::max(range->applier().applied().index + 1, log.first_index());
+    if (first > log.last_index()) continue;
+    for (const raft::Entry& entry : log.entries(first, log.last_index() + 1, ~0ULL).entries) {
+      unflushed_bytes_ += entry.bytes() + kEntryBytes;
+    }
+  }
+}
+
+void Upkeep::logged(const store::WriteSet& set, std::uint64_t now_ms) {
+  std::size_t bytes = 0;
+  for (const store::ReplicaWrite& write : set.replicas) {
+    for (const store::LogEntry& entry : write.entries) bytes += entry.data.size() + kEntryBytes;
+  }
+  if (bytes == 0) return;
+  unflushed_bytes_ += bytes;
+  logged_bytes_ += bytes;
+  logged_ms_ = now_ms;
+}
+
+void Upkeep::applied(const store::DataBatch& batch) {
+  for (const store::DataWrite& write : batch.writes) erased_ += write.value ? 0 : 1;
+}
+
+bool Upkeep::is_quiet(std::uint64_t now_ms) const {
+  return now_ms >= logged_ms_ + timing::kQuietMs;
+}
+
+void Upkeep::tick(std::uint64_t now_ms, bool disk_is_full) {
+  const bool much = unflushed_bytes_ >= flush_bytes_;
+  const bool long_ago = unflushed_bytes_ > 0 && now_ms - flushed_ms_ >= timing::kFlushAfterMs;
+  const bool now_is_good =
+      unflushed_bytes_ >= kFlushQuietBytes && (is_quiet(now_ms) || disk_is_full);
+  if (!is_flushing_ && (much || long_ago || now_is_good)) {
+    ready_.flush = is_flushing_ = true;
+    flushed_ms_ = now_ms;
+    freed_bytes_ += std::exchange(unflushed_bytes_, 0);
+  }
+  maybe_trim(now_ms);
+  tidy_more(now_ms, disk_is_full);
+}
+
+bool Upkeep::tick_in_memory(std::uint64_t now_ms) {
+  const std::size_t bytes = std::exchange(unflushed_bytes_, 0);
+  freed_bytes_ += bytes;
+  maybe_trim(now_ms);
+  return bytes > 0;
+}
+
+/// Otherwise the process would keep the memory of the log.
+void Upkeep::maybe_trim(std::uint64_t now_ms) {
+  if (freed_bytes_ < (is_quiet(now_ms) ? kTrimQuietBytes : kTrimBusyBytes)) return;
+  freed_bytes_ = 0;
+  ready_.trim_memory = true;
+}
+
+bool Upkeep::is_worth_compacting(std::uint64_t now_ms, bool disk_is_full) {
+  if (erased_ >= kCompactAfterErased) return true;
+  if (disk_is_full) return erased_ > 0;
+  if (!is_quiet(now_ms) || erased_ < kCompactQuietErased) return false;
+  std::uint64_t bytes = 0;
+  for (const store::ReplicaRecord& record : data_.replicas()) {
+    bytes += data_.approximate_bytes(record.extents);
+  }
+  return bytes <= kCompactRewrites * logged_bytes_;
+}
+
+void Upkeep::tidy_more(std::uint64_t now_ms, bool disk_is_full) {
+  if (is_tidying_) return;
+  if (to_compact_.empty() && now_ms >= compact_not_before_ms_ &&
+      is_worth_compacting(now_ms, disk_is_full)) {
+    erased_ = logged_bytes_ = compact_ms_ = 0;
+    compact_not_before_ms_ = now_ms + timing::kQuietMs;
+    for (const store::ReplicaRecord& record : data_.replicas()) {
+      to_compact_.push_back({record.local_space, {}});
+      for (const store::Extent& one : record.extents) {
+        to_compact_.push_back({one.space, one.interval});
+      }
+    }
+  }
+  if (!to_compact_.empty()) {
+    ready_.tidy = Tidy{std::move(to_compact_.back())};
+    to_compact_.pop_back();
+  } else if (is_quiet(now_ms) && data_.counters().garbage_intervals > 0) {
+    ready_.tidy = Tidy{};
+  } else {
+    return;
+  }
+  is_tidying_ = true;
+  piece_began_ms_ = now_ms;
+}
+
+void Upkeep::tidied(std::optional<store::Garbage> worth, std::uint64_t now_ms) {
+  is_tidying_ = false;
+  compact_ms_ += now_ms - piece_began_ms_;
+  compact_not_before_ms_ = std::max(compact_not_before_ms_, now_ms + kCompactShare * compact_ms_);
+  if (worth) to_compact_.push_back(std::move(*worth));
+}
+
+}  // namespace skald::host

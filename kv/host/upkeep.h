@@ -1,0 +1,68 @@
+// Decides when a store's data is flushed, which allows its log to be cut, and when it is compacted,
+// which frees space (docs/stores.md).
+//
+// A part of a store (store.h). At most one flush and one piece of tidying are under way.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "kv/host/ready.h"
+#include "kv/range/store_host.h"
+#include "kv/store/data_store.h"
+
+namespace skald::host {
+
+/// Does the work of Ready::tidy, which blocks for long. The result: an interval that is empty now,
+/// and worth a compaction.
+Result<std::optional<store::Garbage>> tidy(store::DataStore& data, const Tidy& piece);
+
+class Upkeep {
+ public:
+  /// `flush_bytes`: of log that is in memory, and would be replayed at a start.
+  Upkeep(store::DataStore& data, Ready& ready, std::size_t flush_bytes)
+      : data_(data), ready_(ready), flush_bytes_(flush_bytes) {}
+
+  /// The store has opened its data, and has this log to replay.
+  void begin(const range::StoreHost& host, std::uint64_t now_ms);
+  void logged(const store::WriteSet& set, std::uint64_t now_ms);
+  void applied(const store::DataBatch& batch);
+  void tick(std::uint64_t now_ms, bool disk_is_full);
+  /// In place of tick(), for data in memory. True: flush it now, which costs nothing.
+  bool tick_in_memory(std::uint64_t now_ms);
+  void flushed() { is_flushing_ = false; }
+  /// `worth`: the result of tidy().
+  void tidied(std::optional<store::Garbage> worth, std::uint64_t now_ms);
+  /// Starts the next piece, if there is one. Pieces are small, so that flushes get their turn.
+  void tidy_more(std::uint64_t now_ms, bool disk_is_full);
+
+  /// Another thread uses the data.
+  bool is_under_way() const { return is_flushing_ || is_tidying_; }
+  bool is_busy() const { return is_under_way() || !to_compact_.empty(); }
+  std::size_t unflushed_bytes() const { return unflushed_bytes_; }
+
+ private:
+  bool is_quiet(std::uint64_t now_ms) const;
+  void maybe_trim(std::uint64_t now_ms);
+  bool is_worth_compacting(std::uint64_t now_ms, bool disk_is_full);
+
+  store::DataStore& data_;
+  Ready& ready_;
+  const std::size_t flush_bytes_;
+  bool is_flushing_ = false;
+  bool is_tidying_ = false;
+  std::size_t unflushed_bytes_ = 0;
+  std::size_t freed_bytes_ = 0;  // of the log, since memory was last given back
+  std::uint64_t logged_ms_ = 0;  // of the last command
+  std::uint64_t flushed_ms_ = 0;
+  std::uint64_t erased_ = 0;  // keys, since the last compaction
+  // Of log, since the last compaction; an earlier life may have left much to compact.
+  std::uint64_t logged_bytes_ = std::uint64_t{1} << 40;
+  std::vector<store::Garbage> to_compact_;
+  std::uint64_t compact_ms_ = 0;  // spent on it since it began
+  std::uint64_t compact_not_before_ms_ = 0;
+  std::uint64_t piece_began_ms_ = 0;
+};
+
+}  // namespace skald::host

@@ -1,0 +1,105 @@
+// The parts of a store, each by itself. The simulator runs them together (tests/sim/host_cases.cc).
+#define BOOST_TEST_MODULE host
+#include <boost/test/unit_test.hpp>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "kv/host/requests.h"
+#include "kv/host/upkeep.h"
+#include "kv/store/memory_engine.h"
+#include "kv/timing.h"
+
+namespace skald::host {
+namespace {
+
+constexpr NodeId kOne{1};
+constexpr NodeId kOther{2};
+
+struct Asking {
+  /// Returns the store's id of the request; the asker's is `own`.
+  std::uint64_t pass_on(std::uint64_t own, NodeId to, std::uint64_t now_ms, std::size_t bytes = 0) {
+    wire::Request request{RangeId{1},
+                          range::DataRequest{.lane = {}, .bytes = std::string(bytes, 'x')}};
+    requests.open(request, {.id = own}, to, now_ms);
+    const std::uint64_t id = id_of(request);
+    requests.pass_on(to, std::move(request));
+    return id;
+  }
+  /// The asker's ids of the replies of this round.
+  std::vector<std::uint64_t> answered() {
+    ready.clear();
+    requests.flush(ready);
+    std::vector<std::uint64_t> ids;
+    for (const auto& [asker, replies] : ready.replies) {
+      for (const auto& [id, reply] : replies) ids.push_back(id);
+    }
+    return ids;
+  }
+
+  Requests requests{100};
+  Ready ready;
+};
+using Ids = std::vector<std::uint64_t>;
+
+BOOST_FIXTURE_TEST_CASE(only_the_node_that_was_asked_answers_and_only_once, Asking) {
+  for (const std::uint64_t own : {1U, 2U, 3U}) pass_on(own, kOne, 0);
+  const std::uint64_t id = pass_on(4, kOne, 0);
+  requests.answer(id, kOther, {});
+  requests.answer(id + 1, kOne, {});
+  BOOST_TEST(answered().empty());
+  requests.answer(id, kOne, {});
+  requests.answer(id, kOne, {});
+  BOOST_TEST(answered() == Ids{4});
+  BOOST_TEST(requests.size() == 3U);
+}
+
+BOOST_FIXTURE_TEST_CASE(requests_are_given_up_by_node_and_age, Asking) {
+  pass_on(1, kOne, 10);
+  pass_on(2, kOther, 10);
+  pass_on(3, kOne, 20);
+  requests.give_up(kOne, 10);
+  BOOST_TEST(answered() == Ids{1});
+  requests.give_up({}, 20);
+  BOOST_TEST(answered() == (Ids{2, 3}));
+}
+
+BOOST_FIXTURE_TEST_CASE(a_request_that_is_never_answered_keeps_no_later_ones_in_memory, Asking) {
+  pass_on(0, kOther, 0);
+  for (std::uint64_t own = 1; own < 100; ++own) requests.answer(pass_on(own, kOne, 0), kOne, {});
+  BOOST_TEST(requests.all().size() <= 2U);
+}
+
+BOOST_FIXTURE_TEST_CASE(only_the_requests_of_a_frame_that_cannot_leave_are_lost, Asking) {
+  for (const std::uint64_t own : {1U, 2U, 3U}) pass_on(own, kOne, 0, 600 << 10);
+  requests.flush(ready);
+  BOOST_REQUIRE(ready.frames.size() == 2U);
+  requests.not_sent(kOne, std::get<std::vector<wire::Request>>(ready.frames[1].body), ready);
+  BOOST_REQUIRE(ready.replies.size() == 1U && ready.replies[0].second.size() == 1U);
+  BOOST_TEST(ready.replies[0].second[0].first == 3U);
+  BOOST_CHECK(ready.replies[0].second[0].second.outcome == range::Outcome::kUnknown);
+}
+
+BOOST_AUTO_TEST_CASE(data_is_flushed_when_much_is_logged_or_all_is_quiet_but_never_twice_at_once) {
+  const auto data = std::move(*store::DataStore::open(std::make_unique<store::MemoryEngine>()));
+  Ready ready;
+  Upkeep upkeep(*data, ready, 150 << 10);
+  store::WriteSet set;
+  set.replicas.emplace_back().entries.emplace_back().data = std::string(100 << 10, 'x');
+  const auto flushes_at = [&](std::uint64_t now_ms) {
+    ready.clear();
+    upkeep.tick(now_ms, false);
+    return ready.flush;
+  };
+  upkeep.logged(set, 0);
+  BOOST_TEST(!flushes_at(timing::kQuietMs - 1));
+  BOOST_TEST(flushes_at(timing::kQuietMs));
+  upkeep.logged(set, timing::kQuietMs);
+  upkeep.logged(set, timing::kQuietMs);
+  BOOST_TEST(!flushes_at(timing::kQuietMs + 1));
+  upkeep.flushed();
+  BOOST_TEST(flushes_at(timing::kQuietMs + 2));
+}
+
+}  // namespace
+}  // namespace skald::host
