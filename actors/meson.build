@@ -11,7 +11,7 @@ subdir('api')
 subdir('http')
 actors_dependencies = [config, net, admin, api, http_server, store, range, route, landscape, lives,
   kv_wire, cluster_wire, mqtt_wire, balancers, gossip, auth, dist, inbox, retain, dispatch, session,
-  tenant, broker, bridge, caf, curl, libevent, prometheus, spdlog, threads]
+  tenant, broker, services, bridge, caf, curl, libevent, prometheus, spdlog, threads]
 fail_point_sources = []
 if get_option('fail_points')
   fail_point_sources = files('fail_points.cc', 'store/failing_disk.cc')
@@ -32,7 +32,7 @@ actors_lib = static_library('skald_actors', fail_point_sources,
         'net/connection_actor.cc', 'node.cc', 'node_lines.cc', 'queue_memory.cc',
         'route_keeper_actor.cc', 'rules_in_force.cc', 'service_manager.cc',
         'signals.cc', 'store/background.cc',
-        'store/log_writer.cc', 'store/make_host.cc', 'store/open_stores.cc', 'token_checker.cc'),
+        'store/log_writer.cc', 'store/open_stores.cc', 'token_checker.cc'),
   include_directories: root, implicit_include_directories: false,
   cpp_pch: 'pch/actors_pch.h', cpp_args: ['-DCAF_ENABLE_TYPE_ID_CHECKS', version_argument],
   dependencies: actors_dependencies, override_options: units)
@@ -41,12 +41,9 @@ stores_lib = static_library('skald_stores',
   files('cluster/balancer_actor.cc', 'cluster/balancer_library.cc', 'cluster/cluster_actor.cc',
         'cluster/cluster_admin.cc', 'cluster/limit_settings.cc', 'cluster/membership.cc',
         'cluster/directory_watch.cc', 'cluster/node_drains.cc', 'cluster/node_removals.cc',
-        'cluster/tenant_news.cc', 'store/disk_watch.cc', 'store/holdings.cc', 'store/rebuild.cc',
-        'store/log_gate.cc',
-        'store/replica_actor.cc', 'store/restore.cc', 'store/store_actor.cc',
-        'store/store_admin.cc', 'store/store_asks.cc', 'store/store_backup.cc',
-        'store/store_lives.cc', 'store/store_peers.cc', 'store/store_replication.cc',
-        'store/store_sessions.cc', 'store/store_survey.cc', 'store/store_upkeep.cc'),
+        'cluster/tenant_news.cc', 'store/disk_watch.cc', 'store/holdings.cc',
+        'store/log_gate.cc', 'store/restore.cc', 'store/store_actor.cc', 'store/store_admin.cc',
+        'store/store_backup.cc', 'store/store_setup.cc', 'store/store_survey.cc'),
   include_directories: root, implicit_include_directories: false,
   override_options: ['unity=on', 'unity_size=100'], cpp_args: '-DCAF_ENABLE_TYPE_ID_CHECKS',
   dependencies: actors_dependencies)

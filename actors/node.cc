@@ -316,10 +316,11 @@ class Node {
     log_writer_->start();
     background_.start();
     for (const auto& setup : opened->setups) {
-      setup->node = core_.address();
-      const auto number = static_cast<std::uint16_t>(setup->kind);
+      setup->main = core_.address();
+      const StoreKind kind = setup->service->kind();
+      const auto number = static_cast<std::uint16_t>(kind);
       store_loops_.push_back(
-          std::make_unique<Loop>(system_, number, std::string("store ") + store_name(setup->kind)));
+          std::make_unique<Loop>(system_, number, std::string("store ") + store_name(kind)));
       caf::actor& store = state_.stores[number];
       store = spawn_pinned<StoreActor>(*store_loops_.back(), state_, setup);
       core_.watch(store);

@@ -5,7 +5,6 @@
 #include <caf/send.hpp>
 #include <utility>
 
-#include "actors/store/store_actor.h"
 #include "config/base/hex.h"
 
 namespace skald::actors {

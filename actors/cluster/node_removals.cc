@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "actors/cluster/cluster_actor.h"
-#include "actors/store/store_peers.h"
+#include "kv/host/store_id.h"
 
 namespace skald::actors {
 

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "actors/messages.h"
 #include "actors/store/log_writer.h"
-#include "actors/store/store_actor.h"
 #include "kv/range/command.h"
 #include "mqtt/inbox/keys.h"
 #include "mqtt/inbox/record.h"

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "actors/messages.h"
 #include "kv/range/read_stores.h"
 #include "kv/store/memory_engine.h"
 #include "kv/store/memory_log_store.h"
@@ -36,15 +37,9 @@ Result<OpenedStores> open_stores(NodeState& node, store::DataDirectory* director
     if (!data) return data.error();
     auto found = range::read_log(opened.log->log(), static_cast<store::StoreNumber>(kind));
     if (!found) return found.error();
-    auto host = make_host(node, kind, std::move(*found), **data);
-    if (!host) return host.error();
-    auto setup = std::make_shared<StoreSetup>();
-    setup->kind = kind;
-    setup->in_memory = directory == nullptr;
-    setup->data = std::move(*data);
-    setup->host = std::move(*host);
-    setup->log = opened.log.get();
-    setup->background = &background;
+    auto setup = std::make_shared<StoreSetup>(node, kind, std::move(*data), directory == nullptr,
+                                              *opened.log, background);
+    if (Status s = setup->service->store().open(std::move(*found)); !s) return s.error();
     opened.setups.push_back(std::move(setup));
   }
   return opened;

@@ -7,7 +7,7 @@
 #include "actors/node_state.h"
 #include "actors/store/background.h"
 #include "actors/store/log_writer.h"
-#include "actors/store/store_actor.h"
+#include "actors/store/store_setup.h"
 #include "config/base/result.h"
 #include "kv/store/data_directory.h"
 

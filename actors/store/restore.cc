@@ -9,7 +9,7 @@
 
 #include "actors/clock.h"
 #include "actors/entropy.h"
-#include "actors/store/store_actor.h"
+#include "actors/messages.h"
 #include "kv/range/applier.h"
 #include "kv/range/backup_file.h"
 #include "kv/range/first_replica.h"

@@ -1,15 +1,11 @@
-// The part of a store that serves `skald ctl`, and hands its ranges over before the node stops.
-#include <spdlog/spdlog.h>
+#include "actors/store/store_admin.h"
 
 #include <algorithm>
-#include <caf/send.hpp>
 #include <utility>
 
-#include "actors/store/store_actor.h"
 #include "balancers/range_split.h"
 #include "config/base/hex.h"
-#include "kv/timing.h"
-#include "mqtt/broker/store_view.h"
+#include "kv/host/store_id.h"
 #include "mqtt/inbox/keys.h"
 
 namespace skald::actors {
@@ -44,15 +40,43 @@ void add_pending_voters(const range::Range& range, admin::RangeSeen& to) {
   }
 }
 
+constexpr char kCannotWrite[] = "this store cannot write its data";
+
+/// The answer to `skald ctl split` or `transfer`.
+admin::Answer for_operator(range::Outcome outcome, bool is_split) {
+  if (outcome == range::Outcome::kDone) {
+    return admin::Done{is_split ? "it is two ranges now"
+                                : "the range's leader has asked that node to take over"};
+  }
+  if (outcome == range::Outcome::kUnknown) {
+    return admin::Refused{
+        "the range has lost its leader; the command may still take effect, see `skald ctl ranges`"};
+  }
+  if (outcome == range::Outcome::kInvalid && is_split) {
+    return admin::Refused{"this range is too narrow to be split"};
+  }
+  return admin::Refused{std::string("the range's leader refuses: ") + range::describe(outcome)};
+}
+
+admin::Answer skip(host::Store& store, const admin::SkipEntry& command) {
+  if (const Status done = store.host()->pass_over(command.range, command.entry); !done) {
+    return admin::Refused{done.error().message};
+  }
+  const std::string range = hex_id(command.range.value);
+  store.notice(host::Notice::Level::warning, "range " + range + ": an operator leaves out entry " +
+                                                 std::to_string(command.entry));
+  return admin::Done{command.store + " " + range + ": this node's copy goes on without the entry"};
+}
+
 }  // namespace
 
-/// All ranges of this kind, wherever they are, in the order of their keys.
-RangesSeen StoreActor::look(LookWanted wanted) {
+RangesSeen look_at_ranges(stores::Service& service, LookWanted wanted) {
+  host::Store& store = service.store();
   RangesSeen seen{wanted.round, {}, {}};
   std::vector<const range::Descriptor*> all;
-  route::RouteTable known = known_;
-  if (host_) {
-    for (const auto& [id, range] : host_->ranges()) {
+  route::RouteTable known = store.placement().known();
+  if (store.host() != nullptr) {
+    for (const auto& [id, range] : store.host()->ranges()) {
       if (range->initialised()) known.learn(range->descriptor());
     }
   }
@@ -60,11 +84,11 @@ RangesSeen StoreActor::look(LookWanted wanted) {
   std::ranges::sort(all, {}, [](const auto* one) { return one->boundary.start; });
   for (const range::Descriptor* descriptor : all) {
     admin::RangeSeen& one = seen.ranges.emplace_back();
-    one.store = store_name(kind_);
+    one.store = store.options().name;
     add_members(*descriptor, one);
-    const range::Range* here = find(descriptor->id);
+    const range::Range* here = store.find(descriptor->id);
     if (here == nullptr || !here->initialised()) {
-      one.leader = node_of(broker::leader_of(descriptor->id, here, landscape_.get(), {}));
+      one.leader = node_of(store.placement().leader_of(descriptor->id, here, {}));
       continue;
     }
     one.leader = node_of(here->store_of(here->raft().leader()).value_or(range::StoreId{}));
@@ -72,121 +96,57 @@ RangesSeen StoreActor::look(LookWanted wanted) {
     one.here = true;
     one.applied = here->applier().applied().index;
     one.last = here->raft().last_index();
-    if (!in_memory_) one.bytes = data_->approximate_bytes(here->applier().record().extents);
+    if (!store.options().in_memory) {
+      one.bytes = store.data().approximate_bytes(here->applier().record().extents);
+    }
     if (here->halted()) one.halted = here->halted()->message;
-    if (kind_ == StoreKind::dist) seen.lives = here->applier().lanes().lives();
+    if (service.kind() == StoreKind::dist) seen.lives = here->applier().lanes().lives();
   }
   return seen;
 }
 
-void StoreActor::carry_out(const OperatorCommand& wanted) {
-  const auto who = caf::actor_cast<caf::actor>(current_sender());
-  if (!host_) {
-    send(who, Commanded{wanted.asker, admin::Refused{"this store cannot write its data"}});
-    return;
+void run_command(stores::Service& service, const admin::Question& command,
+                 std::function<void(admin::Answer)> done) {
+  host::Store& store = service.store();
+  if (store.host() == nullptr) return done(admin::Refused{kCannotWrite});
+  store.wake();
+  const auto manage = [&](const auto& wanted, auto body) {
+    const range::ManageRequest request{0, {wanted.conf_ver, wanted.boundary_ver}, std::move(body)};
+    const bool is_split = std::holds_alternative<admin::SplitRange>(command);
+    store.request({wanted.range, request}, [done, is_split](const range::Reply& reply) {
+      done(for_operator(reply.outcome, is_split));
+    });
+  };
+  if (const auto* transfer = std::get_if<admin::TransferLeader>(&command)) {
+    return manage(*transfer, range::TransferTo{store_of(transfer->node)});
   }
-  awake();
-  if (const auto* command = std::get_if<admin::TransferLeader>(&wanted.command)) {
-    const range::Epoch epoch{command->conf_ver, command->boundary_ver};
-    const range::ManageRequest request{0, epoch, range::TransferTo{store_of(command->node)}};
-    ask({command->range, request}, host_->store(),
-        {.from = Ask::From::admin, .who = who, .id = wanted.asker});
-    return;
+  const auto* split = std::get_if<admin::SplitRange>(&command);
+  if (split == nullptr) return done(skip(store, std::get<admin::SkipEntry>(command)));
+  const range::Descriptor* range = store.placement().known().range(split->range);
+  if (range == nullptr || service.kind() != StoreKind::inbox) {
+    return done(admin::Refused{"there is no such range to split"});
   }
-  if (const auto* command = std::get_if<admin::SplitRange>(&wanted.command)) {
-    return split(*command, {.from = Ask::From::admin, .who = who, .id = wanted.asker});
-  }
-  send(who, Commanded{wanted.asker, skip(std::get<admin::SkipEntry>(wanted.command))});
-}
-
-void StoreActor::split(const admin::SplitRange& command, Ask asked) {
-  const range::Descriptor* range = known_.range(command.range);
-  if (range == nullptr || kind_ != StoreKind::inbox) {
-    send(asked.who, Commanded{asked.id, admin::Refused{"there is no such range to split"}});
-    return;
-  }
-  asked.is_split = true;
-  const range::SplitAt body{inbox::middle_of(range->boundary),
-                            balancers::child_of(command.range, command.boundary_ver)};
-  const range::Epoch epoch{command.conf_ver, command.boundary_ver};
-  ask({command.range, range::ManageRequest{0, epoch, body}}, host_->store(), std::move(asked));
-}
-
-admin::Part StoreActor::part(const admin::ListCopies&, const std::string&) {
-  admin::Copies found;
-  if (!host_) return {std::move(found), {}};
-  for (const auto& [id, range] : host_->ranges()) {
-    if (!range->initialised()) continue;
-    const raft::MemoryLog& log = range->durable_log();
-    found.copies.push_back({.node = node_.life.node,
-                            .store = store_name(kind_),
-                            .range = id,
-                            .led = static_cast<bool>(range->raft().leader()),
-                            .conf_ver = range->epoch().conf_ver,
-                            .term = log.term(log.last_index()).value_or(0),
-                            .last = log.last_index()});
-  }
-  return {std::move(found), {}};
+  manage(*split, range::SplitAt{inbox::middle_of(range->boundary),
+                                balancers::child_of(split->range, split->boundary_ver)});
 }
 
 /// Two operators may do this on two nodes at once. Both choose the same copy (admin/recovery.h), so
 /// the second one finds a leader here.
-admin::Part StoreActor::part(const admin::RecoverRange& command, const std::string&) {
-  if (!host_) return {admin::Refused{"this store cannot write its data"}, {}};
-  awake();
-  const range::Range* here = find(command.range);
+admin::Answer recover_range(host::Store& store, const admin::RecoverRange& command,
+                            const std::string& node_name) {
+  if (store.host() == nullptr) return admin::Refused{kCannotWrite};
+  store.wake();
+  const std::string id = hex_id(command.range.value);
+  const range::Range* here = store.find(command.range);
   if (here != nullptr && here->raft().leader()) {
-    return {admin::Done{command.store + " " + hex_id(command.range.value) +
-                        " has a leader: nothing is lost"},
-            {}};
+    return admin::Done{command.store + " " + id + " has a leader: nothing is lost"};
   }
-  if (const Status done = host_->recover(command.range); !done) {
-    return {admin::Refused{done.error().message}, {}};
-  }
-  spdlog::warn("store {}: range {:016x}: an operator lets the copy here go on alone", name(),
-               command.range.value);
-  return {admin::Done{command.store + " " + hex_id(command.range.value) +
-                      " goes on with the copy of " + node_.options.node.name},
-          {}};
-}
-
-admin::Answer StoreActor::skip(const admin::SkipEntry& command) {
-  if (const Status done = host_->pass_over(command.range, command.entry); !done) {
+  if (const Status done = store.host()->recover(command.range); !done) {
     return admin::Refused{done.error().message};
   }
-  spdlog::warn("store {}: range {:016x}: an operator leaves out entry {}", name(),
-               command.range.value, command.entry);
-  return admin::Done{command.store + " " + hex_id(command.range.value) +
-                     ": this node's copy goes on without the entry"};
-}
-
-/// Otherwise their clients, on all nodes, would get no acks until others are elected.
-void StoreActor::hand_over() {
-  hands_over_for_ = caf::actor_cast<caf::actor>(current_sender());
-  hand_over_until_ms_ = now_ms_ + timing::kHandOverMs;
-  if (host_) {
-    awake();
-    for (const auto& [id, range] : host_->ranges()) {
-      if (range->leads() && range->raft().config().voters.size() > 1) to_hand_over_.insert(id);
-    }
-  }
-  continue_hand_over();
-}
-
-/// Called with every tick. What comes here meanwhile, from another node that stops, stays.
-void StoreActor::continue_hand_over() {
-  if (!hands_over_for_) return;
-  std::erase_if(to_hand_over_, [this](RangeId id) {
-    const range::Range* range = find(id);
-    if (range == nullptr || (!range->leads() && range->raft().leader())) return true;
-    if (const auto next = range->successor()) {
-      host_->manage(id, {0, range->epoch(), range::TransferTo{*next}});
-    }
-    return false;
-  });
-  if (!to_hand_over_.empty() && now_ms_ < hand_over_until_ms_) return;
-  to_hand_over_.clear();
-  send(std::exchange(hands_over_for_, nullptr), HandedOver{});
+  store.notice(host::Notice::Level::warning,
+               "range " + id + ": an operator lets the copy here go on alone");
+  return admin::Done{command.store + " " + id + " goes on with the copy of " + node_name};
 }
 
 }  // namespace skald::actors

@@ -1,8 +1,9 @@
-// Copies of ranges for `skald ctl backup`: each page is one question (store_survey.cc).
+#include "actors/store/store_backup.h"
+
 #include <algorithm>
 #include <utility>
 
-#include "actors/store/store_actor.h"
+#include "actors/clock.h"
 
 namespace skald::actors {
 
@@ -26,7 +27,7 @@ admin::RangeCopy describe_copy(const range::BackupRange& head) {
 
 /// The first question makes the leader ask its voters if it still leads: the copy has to have all
 /// that was acknowledged before. Until they answer, the asker has to ask again.
-admin::Part StoreActor::part(const admin::CopyRange& question, const std::string&) {
+admin::Part StoreBackups::answer(const admin::CopyRange& question) {
   const range::RangeCopies::Key key{question.copy, question.range};
   if (question.closes) {
     copies_.close(key);
@@ -42,7 +43,7 @@ admin::Part StoreActor::part(const admin::CopyRange& question, const std::string
     copy.next = std::move(page->next);
     return {std::move(copy), {}};
   }
-  const range::Range* range = find(question.range);
+  const range::Range* range = store_.find(question.range);
   if (range == nullptr || !range->leads_up_to_date()) {
     return {admin::Refused{"that node does not lead the range"}, {}};
   }
@@ -50,34 +51,32 @@ admin::Part StoreActor::part(const admin::CopyRange& question, const std::string
   if (copies_.size() >= range::RangeCopies::kOpenMax) {
     return {admin::Refused{"too many backups are made at once"}, {}};
   }
-  const bool asked = std::ranges::any_of(asks_, [&](const auto& one) {
-    const Ask& ask = one.second;
-    return ask.from == Ask::From::copy && ask.id == question.copy && ask.range == question.range;
-  });
-  if (!asked) {
-    awake();
-    const std::uint64_t id = ++last_ask_;
-    asks_.emplace(id, Ask{.from = Ask::From::copy,
-                          .id = question.copy,
-                          .range = question.range,
-                          .since_ms = now_ms_});
-    ask_here(question.range, range::ReadRequest{.id = id, .boundary_ver = 0, .lane = {}});
+  if (confirming_.insert(key).second) {
+    store_.request_here({question.range, range::ReadRequest{}},
+                        [this, key](const range::Reply& reply) {
+                          confirming_.erase(key);
+                          if (reply.outcome == range::Outcome::kDone) open(key);
+                        });
   }
   return {admin::RangeCopy{}, {}};
 }
 
-/// Otherwise the next question tries again, or finds that another node leads.
-void StoreActor::open_copy(const Ask& asked, const range::Reply& reply) {
-  const range::Range* range = find(asked.range);
-  if (reply.outcome != range::Outcome::kDone || range == nullptr) return;
+/// If it fails, the next question tries again, or finds that another node leads.
+void StoreBackups::open(const range::RangeCopies::Key& key) {
+  const range::Range* range = store_.find(key.second);
+  if (range == nullptr) return;
   const range::Descriptor& here = range->descriptor();
   const range::BackupRange head{.number = 0,
-                                .store = store_name(kind_),
+                                .store = store_.options().name,
                                 .boundary = here.boundary,
                                 .stamp_us = range->applier().stamp_us(),
                                 .level = here.level};
-  const Status opened = copies_.open({asked.id, asked.range}, head, Clock::monotonic_us());
-  if (!opened) spdlog::warn("store {}: backup: {}", name(), opened.error().message);
+  const Status opened = copies_.open(key, head, Clock::monotonic_us());
+  if (!opened) store_.notice(host::Notice::Level::warning, "backup: " + opened.error().message);
+}
+
+void StoreBackups::tick() {
+  if (store_.host() != nullptr) copies_.close_idle(Clock::monotonic_us());
 }
 
 }  // namespace skald::actors

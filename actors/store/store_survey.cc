@@ -1,12 +1,16 @@
-// The inbox store's part of the answers to operators: persistent sessions of the ranges that it
-// leads, and requests that wait. It looks at kAtOnce sessions in one go.
+// What a store tells operators and the monitor: copies of ranges, persistent sessions of the ranges
+// that it leads, requests that wait, figures. It looks at kAtOnce sessions in one go.
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "actors/loop/loop_survey.h"
-#include "actors/store/replica_actor.h"
-#include "actors/store/store_actor.h"
+#include "actors/store/store_admin.h"
 #include "config/base/hex.h"
+#include "mqtt/inbox/keys.h"
+#include "mqtt/stores/dist_service.h"
+#include "mqtt/stores/inbox_replica.h"
+#include "mqtt/stores/retain_service.h"
 
 namespace skald::actors {
 
@@ -35,15 +39,14 @@ bool fits(const admin::ListClients& question, const admin::ClientSeen& seen) {
          seen.name.id.starts_with(question.prefix) && seen.name > question.after;
 }
 
-}  // namespace
-
 /// `resume`: the id of a range, and the key of the last session there that was seen.
-admin::Part StoreActor::part(const admin::ListClients& question, const std::string& resume) {
+admin::Part part(host::Store& store, const admin::ListClients& question,
+                 const std::string& resume) {
   admin::Clients found;
   // Clients that are away have no address.
-  if (!question.address.empty() || !host_) return {std::move(found), {}};
+  if (!question.address.empty() || store.host() == nullptr) return {std::move(found), {}};
   std::size_t seen = 0;
-  for (const auto& [id, range] : host_->ranges()) {
+  for (const auto& [id, range] : store.host()->ranges()) {
     const std::string number = hex_id(id.value);
     const bool goes_on = resume.starts_with(number);
     if (!goes_on && number < resume) continue;
@@ -51,7 +54,7 @@ admin::Part StoreActor::part(const admin::ListClients& question, const std::stri
     std::string last;
     const std::string_view after =
         goes_on ? std::string_view(resume).substr(kIdDigits) : std::string_view();
-    inbox_of(*range).visit_sessions(after, [&](const inbox::Session& session) {
+    stores::inbox_of(*range).visit_sessions(after, [&](const inbox::Session& session) {
       if (seen++ == kAtOnce) return false;
       last = session.key();
       if (session.inbox == nullptr) return true;
@@ -64,16 +67,17 @@ admin::Part StoreActor::part(const admin::ListClients& question, const std::stri
   return {std::move(found), {}};
 }
 
-const inbox::Session* StoreActor::find_stored(const admin::ClientName& name) {
+const inbox::Session* find_stored(host::Store& store, const admin::ClientName& name) {
   const inbox::Name known{name.tenant, name.id};
-  range::Range* range = led_here(inbox::inbox_prefix(known));
-  const inbox::Session* session = range == nullptr ? nullptr : inbox_of(*range).session(known);
+  range::Range* range = store.led_here(inbox::inbox_prefix(known));
+  const inbox::Session* session =
+      range == nullptr ? nullptr : stores::inbox_of(*range).session(known);
   return session == nullptr || session->inbox == nullptr ? nullptr : session;
 }
 
-admin::Part StoreActor::part(const admin::ShowClient& question, const std::string&) {
+admin::Part part(host::Store& store, const admin::ShowClient& question, const std::string&) {
   admin::ClientDetail found;
-  const inbox::Session* session = find_stored(question.name);
+  const inbox::Session* session = find_stored(store, question.name);
   if (session == nullptr) return {std::move(found), {}};
   found.client.push_back(describe_stored(*session));
   const auto& all = session->inbox->subscriptions;
@@ -86,18 +90,18 @@ admin::Part StoreActor::part(const admin::ShowClient& question, const std::strin
   return {std::move(found), {}};
 }
 
-admin::Part StoreActor::part(const admin::ShowQueue& question, const std::string&) {
+admin::Part part(host::Store& store, const admin::ShowQueue& question, const std::string&) {
   admin::Queue found;
   const inbox::Name name{question.name.tenant, question.name.id};
-  if (find_stored(question.name) == nullptr) return {std::move(found), {}};
+  if (find_stored(store, question.name) == nullptr) return {std::move(found), {}};
   found.found = true;
-  const MessagesFetched fetched = broker::fetch_messages(
+  const MessagesFetched fetched = stores::fetch_messages(
       {.name = name,
        .session = 0,
        .from = question.after + 1,
        .max_messages = static_cast<std::uint32_t>(admin::rows_of(question.limit)),
        .max_bytes = kFetchBytes},
-      led_here(inbox::inbox_prefix(name)), data());
+      store.led_here(inbox::inbox_prefix(name)), store.data());
   for (const inbox::Message& message : fetched.messages) {
     admin::QueuedMessage& row = found.messages.emplace_back();
     row.seq = message.seq;
@@ -109,29 +113,97 @@ admin::Part StoreActor::part(const admin::ShowQueue& question, const std::string
 }
 
 /// Requests that another node has not answered.
-admin::Part StoreActor::part(const admin::ListWaits& question, const std::string&) {
+admin::Part part(host::Store& store, const admin::ListWaits& question, const std::string&) {
   admin::Waits found;
-  for (const auto& [id, ask] : asks_) {
-    const std::uint64_t waits_ms = now_ms_ - std::min(now_ms_, ask.since_ms);
-    if (waits_ms < kLongWaitMs || ask.since_ms == 0) continue;
+  for (const host::Requests::Open& ask : store.requests().all()) {
+    const std::uint64_t waits_ms = store.now_ms() - std::min(store.now_ms(), ask.since_ms);
+    if (waits_ms < kLongWaitMs || ask.is_answered) continue;
     if (found.waits.size() == admin::rows_of(question.limit)) break;
     found.waits.push_back(
-        {node_.life.node, "request", std::string("to the store ") + name(), waits_ms,
+        {store.node(), "request", "to the store " + store.options().name, waits_ms,
          ask.at ? "node " + hex_id(ask.at.value) + " has not answered"
                 : std::string("no majority of the range's copies has committed it")});
   }
   return {std::move(found), {}};
 }
 
-PartSeen StoreActor::survey(const PartWanted& wanted) {
+admin::Part part(host::Store& store, const admin::ListCopies&, const std::string&) {
+  admin::Copies found;
+  if (store.host() == nullptr) return {std::move(found), {}};
+  for (const auto& [id, range] : store.host()->ranges()) {
+    if (!range->initialised()) continue;
+    const raft::MemoryLog& log = range->durable_log();
+    found.copies.push_back({.node = store.node(),
+                            .store = store.options().name,
+                            .range = id,
+                            .led = static_cast<bool>(range->raft().leader()),
+                            .conf_ver = range->epoch().conf_ver,
+                            .term = log.term(log.last_index()).value_or(0),
+                            .last = log.last_index()});
+  }
+  return {std::move(found), {}};
+}
+
+void add_figures(StoreKind kind, range::Range& range, StoreReport& to) {
+  if (kind == StoreKind::dist) {
+    to.load.routes += stores::routes_of(range).size();
+  } else if (kind == StoreKind::retain) {
+    for (const auto& [tenant, usage] : stores::retained_of(range).usages()) {
+      to.retained[tenant].messages += usage.messages;
+      to.retained[tenant].bytes += usage.bytes;
+    }
+  } else {
+    inbox::StateMachine& machine = stores::inbox_of(range);
+    for (const auto& [tenant, usage] : machine.usages()) add(to.inboxes[tenant], usage);
+    to.load.intents += machine.outbox_size() + machine.evictions().size();
+    std::vector<inbox::Expired> expired = machine.take_expired();
+    if (!range.leads_up_to_date()) return;  // the leader's node tells it
+    for (const auto& [tenant, usage] : machine.usages()) add(to.led, usage);
+    std::ranges::move(expired, std::back_inserter(to.expired));
+  }
+}
+
+}  // namespace
+
+admin::Part survey_store(host::Store& store, const std::string& node_name,
+                         const PartWanted& wanted) {
+  if (const auto* recover = std::get_if<admin::RecoverRange>(wanted.what.get())) {
+    return {recover_range(store, *recover, node_name), {}};
+  }
   return std::visit(
-      [&](const auto& one) -> PartSeen {
-        if constexpr (requires { part(one, wanted.resume); }) {
-          return {wanted.question, wanted.actor, part(one, wanted.resume)};
+      [&](const auto& one) -> admin::Part {
+        if constexpr (requires { part(store, one, wanted.resume); }) {
+          return part(store, one, wanted.resume);
         }
-        return {wanted.question, wanted.actor, {admin::Refused{}, {}}};
+        return {admin::Refused{}, {}};
       },
       *wanted.what);
+}
+
+StoreReport report_of(stores::Service& service) {
+  host::Store& store = service.store();
+  StoreReport report;
+  report.store = static_cast<std::uint16_t>(service.kind());
+  report.failing = store.host() == nullptr;
+  if (store.is_reopening()) return report;
+  const store::DataCounters data = store.data().counters();
+  report.load = {.ranges = store.replicas().size(),
+                 .asks = store.requests().size(),
+                 .memory_bytes = store.data().memory_bytes(),
+                 .unflushed_bytes = store.upkeep().unflushed_bytes(),
+                 .batches_total = data.batches,
+                 .writes_total = data.writes,
+                 .flushes_total = data.flushes,
+                 .garbage = data.garbage_intervals};
+  if (!store.options().in_memory) {
+    for (const store::ReplicaRecord& record : store.data().replicas()) {
+      report.load.disk_bytes += store.data().approximate_bytes(record.extents);
+    }
+  }
+  for (const auto& [id, replica] : store.replicas()) {
+    if (range::Range* range = store.find_machine(id)) add_figures(service.kind(), *range, report);
+  }
+  return report;
 }
 
 }  // namespace skald::actors

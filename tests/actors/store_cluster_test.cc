@@ -12,6 +12,7 @@
 
 #include "actors/cluster/cluster_actor.h"
 #include "actors/store/store_actor.h"
+#include "kv/host/store_id.h"
 #include "kv/route/router.h"
 #include "kv/store/memory_engine.h"
 #include "kv/store/memory_log_store.h"
@@ -19,6 +20,7 @@
 #include "mqtt/dispatch/receivers.h"
 #include "mqtt/dist/codec.h"
 #include "mqtt/dist/keys.h"
+#include "mqtt/inbox/peer_messages.h"
 #include "tests/actors/local_network.h"
 
 namespace skald::actors {
@@ -71,14 +73,11 @@ class Member {
     log_->start();
     background_.start();
     for (const StoreKind kind : kStoreKinds) {
-      auto setup = std::make_shared<StoreSetup>();
-      setup->kind = kind;
-      setup->data = std::move(*store::DataStore::open(std::make_unique<store::MemoryEngine>()));
-      setup->host = std::move(*make_host(state_, kind, {}, *setup->data));
-      setup->log = log_.get();
-      setup->background = &background_;
-      setup->node = caf::actor(self_);
-      setup->in_memory = true;
+      auto setup = std::make_shared<StoreSetup>(
+          state_, kind, std::move(*store::DataStore::open(std::make_unique<store::MemoryEngine>())),
+          true, *log_, background_);
+      BOOST_REQUIRE(setup->service->store().open({}).ok());
+      setup->main = caf::actor(self_);
       loops_.push_back(std::make_unique<Loop>(system_, static_cast<std::uint16_t>(kind)));
       state_.stores[static_cast<std::size_t>(kind)] =
           spawn_pinned<StoreActor>(*loops_.back(), state_, setup);

@@ -26,8 +26,10 @@ inline const sim::MqttNodeOptions kThree{.nodes = 3, .voters = 3};
 
 struct World {
   /// The seed decides which loop a client comes to.
-  explicit World(const sim::MqttNodeOptions& options = {}, std::uint64_t seed = 2)
-      : cluster(options, {}, scheduler, trace, Random(1)), stage(cluster, scheduler, Random(seed)) {
+  explicit World(const sim::MqttNodeOptions& options = {}, std::uint64_t seed = 2,
+                 const sim::NetworkOptions& network = {})
+      : cluster(options, network, scheduler, trace, Random(1)),
+        stage(cluster, scheduler, Random(seed)) {
     for (const auto& one : cluster.nodes) one->start();
     pass(options.nodes == 1 ? 2 * kSecond : 5 * kSecond);
     for (const auto& one : cluster.nodes) SKALD_ASSERT(one->serves());

@@ -279,12 +279,12 @@ Violation nothing_comes_late_from_an_ended_life() {
     writer.publish("a", QoS::at_least_once);
     world.pass(moment);
     world.cluster.links.network().reset(1, 2);
-    world.cluster.nodes[0]->pause(3500 * kMillisecond);
+    world.cluster.nodes[0]->pause(5 * kSecond);  // if it leads dist, an election comes first
     world.pass(100 * kMillisecond);
     writer.abort();
     world.pass(kSecond);
     world.begin_to_connect(3, session);
-    world.pass(2300 * kMillisecond);
+    world.pass(3800 * kMillisecond);
     const std::size_t before = world.delivered(reader);
     world.pass(5 * kSecond);
     if (before == 0) return {"I1", "not delivered"};

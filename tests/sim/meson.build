@@ -6,12 +6,11 @@ sim_sources = files('../range/cluster.cc', 'case.cc', 'disk.cc', 'lease_world.cc
   'network.cc', 'outcome.cc', 'partitions.cc', 'runner.cc', 'serve_checks.cc', 'shrink.cc',
   'store_checks.cc', 'store_nemesis.cc', 'store_node.cc', 'store_rest.cc', 'store_world.cc')
 sim_mqtt_sources = files('mqtt_client.cc', 'mqtt_links.cc', 'mqtt_loops.cc', 'mqtt_node.cc',
-  'mqtt_scripts.cc', 'mqtt_socket.cc', 'mqtt_store.cc', 'mqtt_store_asks.cc',
-  'mqtt_store_peers.cc', 'mqtt_world.cc')
+  'mqtt_scripts.cc', 'mqtt_socket.cc', 'mqtt_world.cc', 'store_shell.cc')
 case_sources = files('broker_cases.cc', 'cases.cc', 'cluster_cases.cc', 'install_cases.cc',
-  'lane_cases.cc', 'lease_cases.cc', 'members_cases.cc', 'scripted_stores.cc', 'split_cases.cc',
-  'unleased_cases.cc')
-sim_dependencies = [range, route, landscape, kv_wire, broker, session_testing,
+  'lane_cases.cc', 'lease_cases.cc', 'members_cases.cc', 'scripted_stores.cc',
+  'split_cases.cc', 'unleased_cases.cc')
+sim_dependencies = [range, route, landscape, kv_wire, broker, services, session_testing,
   history_checker, linearizable]
 sim_mqtt_lib = static_library('sim_mqtt', sim_mqtt_sources, include_directories: root,
   dependencies: sim_dependencies)
@@ -27,8 +26,8 @@ sabotage = executable('sabotage', files('sabotage.cc', '../../mqtt/wire/lane.cc'
   sim_mqtt_sources, case_sources, route_sources, raft_script_sources,
   include_directories: root,
   # In this order: what has guards is found first.
-  dependencies: [range_sabotage, broker_sabotage, kv_wire, session_testing, history_checker,
-    linearizable],
+  dependencies: [range_sabotage, broker_sabotage, services_sabotage, kv_wire, session_testing,
+    history_checker, linearizable],
   cpp_args: '-DSKALD_GOLDEN_DIR="' + raft_golden_dir + '"', build_by_default: false)
 test('sim', sim, args: ['--seeds', '300', '--jobs', '2'], timeout: 300)
 test('sim mqtt', sim, args: ['--world', 'mqtt', '--seeds', '60', '--jobs', '2'], timeout: 300)

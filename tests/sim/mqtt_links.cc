@@ -1,11 +1,14 @@
 #include "tests/sim/mqtt_links.h"
 
+#include <algorithm>
 #include <utility>
+
+#include "kv/timing.h"
 
 namespace skald::sim {
 namespace {
 
-/// As actors/rpc/peer.cc has it.
+/// Shorter than timing::kConnectionSilenceUs and kPingControlUs.
 constexpr Micros kSilence = 3 * kSecond;
 constexpr Micros kPingAfter = 100 * kMillisecond;
 
@@ -81,15 +84,45 @@ bool MqttLinks::send(Machine from, Machine to, bool control, std::size_t bytes,
                      std::function<void()> deliver) {
   const std::uint64_t number = sides_[{from, to}].number;
   if (number == 0) return false;
+  flush(from, to);
+  if (!control) sides_[{from, to}].bulk = scheduler_.now();
   const Micros extra = bytes / 100;  // 100 MB/s
   network_.send(from, to, control ? 0 : 1, extra,
-                [this, from, to, number, deliver = std::move(deliver)] {
+                [this, from, to, number, control, deliver = std::move(deliver)] {
                   Side& side = sides_[{to, from}];
                   if (side.number != number) return;
                   side.heard = scheduler_.now();
+                  if (!control) side.bulk = side.heard;
                   deliver();
                 });
   return true;
+}
+
+bool MqttLinks::send_soon(Machine from, Machine to, std::function<void()> deliver) {
+  Side& side = sides_[{from, to}];
+  if (side.number != 0) side.lazy.push_back(std::move(deliver));
+  return side.number != 0;
+}
+
+void MqttLinks::flush(Machine from, Machine to) {
+  std::vector<std::function<void()>> lazy = std::exchange(sides_[{from, to}].lazy, {});
+  if (lazy.empty()) return;
+  send(from, to, true, 200, [lazy = std::move(lazy)] {
+    for (const auto& deliver : lazy) deliver();
+  });
+}
+
+void MqttLinks::flush(Machine from) {
+  for (const auto& [ends, side] : sides_) {
+    if (ends.first == from) flush(from, ends.second);
+  }
+}
+
+bool MqttLinks::is_idle(Machine at) const {
+  return std::ranges::all_of(sides_, [&](const auto& one) {
+    return one.first.first != at || (silent_us(at, one.first.second) < timing::kPingControlUs &&
+                                     scheduler_.now() >= one.second.bulk + timing::kNetworkIdleUs);
+  });
 }
 
 Micros MqttLinks::silent_us(Machine at, Machine peer) const {

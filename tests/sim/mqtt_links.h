@@ -8,6 +8,7 @@
 #include <functional>
 #include <map>
 #include <utility>
+#include <vector>
 
 #include "config/base/random.h"
 #include "tests/sim/network.h"
@@ -39,6 +40,11 @@ class MqttLinks {
   /// False: the node is not connected, nothing was taken.
   bool send(Machine from, Machine to, bool control, std::size_t bytes,
             std::function<void()> deliver);
+  /// On the control channel, with the next frame to that node or with its next flush().
+  bool send_soon(Machine from, Machine to, std::function<void()> deliver);
+  void flush(Machine from);
+  /// All nodes answer, and no bulk frames travel.
+  bool is_idle(Machine at) const;
   /// How long nothing has come from `peer`; ~0 when it is not connected.
   Micros silent_us(Machine at, Machine peer) const;
   /// Sends pings, and gives up connections that say nothing. To be called on every tick of a node.
@@ -55,8 +61,11 @@ class MqttLinks {
     std::uint64_t number = 0;  // of the connection; 0: there is none
     Micros heard = 0;
     bool is_broken = false;  // though this end may not know
+    Micros bulk = 0;         // the last such frame, either way
+    std::vector<std::function<void()>> lazy{};
   };
 
+  void flush(Machine from, Machine to);
   void dial_later(Machine a, Machine b);
   void dial(Machine a, Machine b);
   void lose(Machine machine, Machine peer);

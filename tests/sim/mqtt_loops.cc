@@ -3,10 +3,12 @@
 #include <utility>
 
 #include "config/base/assert.h"
+#include "mqtt/stores/inbox_peers.h"
 #include "mqtt/wire/earlier_life.h"
 #include "tests/sim/mqtt_node.h"
 #include "tests/sim/mqtt_node_parts.h"
 #include "tests/sim/mqtt_socket.h"
+#include "tests/sim/store_shell.h"
 
 namespace skald::sim {
 
@@ -21,12 +23,6 @@ void MqttNode::tick_loops() {
 
 void MqttNode::tell(std::uint16_t loop, std::function<void(broker::Broker&)> what) {
   post(loop, [this, loop, what = std::move(what)] { input(*loops_[loop], what); });
-}
-
-void MqttNode::have_lapsed(const std::vector<Life>& lives) {
-  for (const auto& loop : loops_) {
-    tell(loop->index, [lives](broker::Broker& broker) { broker.on_lapsed(lives); });
-  }
 }
 
 void MqttNode::send_clients_away() {
@@ -46,7 +42,7 @@ void MqttNode::input(Loop& loop, const std::function<void(broker::Broker&)>& wha
 }
 
 void MqttNode::tell_loop_of(std::uint64_t session, std::function<void(broker::Broker&)> what) {
-  const std::size_t loop = broker::loop_of(session);
+  const std::size_t loop = stores::loop_of(session);
   if (loop < loops_.size()) tell(static_cast<std::uint16_t>(loop), std::move(what));
 }
 
@@ -84,11 +80,7 @@ void MqttNode::carry_out(Loop& loop) {
       carry_out_keeper();
     });
   }
-  if (!ready.retain.empty()) {
-    post(actor_of(retain_), [this, asker = loop.index, requests = std::move(ready.retain)] {
-      retain_.request(asker, requests);
-    });
-  }
+  if (!ready.retain.empty()) request(StoreKind::retain, loop.index, std::move(ready.retain));
   for (broker::InboxAsk& ask : ready.inbox) ask_inboxes(loop.index, std::move(ask));
   for (const inbox::Evict& evict : ready.evictions) {
     tell_loop_of(evict.owner.session, [evict](broker::Broker& broker) {
@@ -103,9 +95,9 @@ void MqttNode::carry_out(Loop& loop) {
                    [evicted](broker::Broker& broker) { broker.on_gone(evicted); });
       continue;
     }
-    post(actor_of(inbox_), [this, evicted] {  // it knows the way to other nodes
-      inbox_.sessions().previous_gone(evicted);
-      carry_out_sessions();
+    // It knows the way to other nodes.
+    store(StoreKind::inbox).tell([evicted](stores::Service& service) {
+      service.sessions()->previous_gone(evicted);
     });
   }
   loop.held_since_ms = ready.held_since_ms;
@@ -120,21 +112,19 @@ void MqttNode::carry_out(Loop& loop) {
   }
 }
 
-void MqttNode::ask_inboxes(std::uint16_t loop, broker::InboxAsk ask) {
-  post(actor_of(inbox_), [this, loop, ask = std::move(ask)] {
+void MqttNode::ask_inboxes(Actor asker, broker::InboxAsk ask) {
+  store(StoreKind::inbox).tell([asker, ask = std::move(ask)](stores::Service& service) {
     if (const auto* requests = std::get_if<broker::Requests>(&ask)) {
-      return inbox_.request(loop, *requests);
-    }
-    if (const auto* state = std::get_if<broker::SessionStateWanted>(&ask)) {
-      inbox_.sessions().ask(*state, inbox_.now_ms());
+      service.store().request(asker, *requests);
+    } else if (const auto* state = std::get_if<broker::SessionStateWanted>(&ask)) {
+      service.sessions()->ask(*state);
     } else if (const auto* fetch = std::get_if<broker::FetchMessages>(&ask)) {
-      inbox_.sessions().ask(*fetch, inbox_.now_ms());
+      service.sessions()->ask(*fetch);
     } else if (const auto* pass = std::get_if<broker::PassOn>(&ask)) {
-      inbox_.sessions().pass_on(*pass);
+      service.sessions()->pass_on(*pass);
     } else {
-      inbox_.sessions().intents_done(std::get<broker::IntentsDone>(ask));
+      service.sessions()->intents_done(std::get<broker::IntentsDone>(ask));
     }
-    on_round(inbox_);  // what it passes on leaves at once, as from a store actor
   });
 }
 
@@ -168,10 +158,13 @@ void MqttNode::answer_for_earlier_life(const wire::LaneBatch& batch) {
 /// See NodeState::act_until_us.
 Micros MqttNode::act_until() const {
   if (alone()) return ~Micros{0};
-  return std::min({dist_.serve_until_us(), retain_.serve_until_us(), dist_.lives().until_us()});
+  return std::min(
+      {store(StoreKind::dist).serve_until(), store(StoreKind::retain).serve_until(), life_until_});
 }
 
-bool MqttNode::may_act() const { return paused_until_ == 0 && scheduler_.now() < act_until(); }
+bool MqttNode::may_act() const {
+  return up_ && paused_until_ == 0 && scheduler_.now() < act_until();
+}
 
 // -- sockets
 
@@ -235,7 +228,10 @@ std::string MqttNode::unrest() {
       if (!one.empty()) return one;
     }
   }
-  const std::size_t evictions = inbox_.evictions();
+  std::size_t evictions = 0;
+  for (range::Range* range : store(StoreKind::inbox).ranges()) {
+    evictions += stores::inbox_of(*range).evictions().size();
+  }
   return evictions == 0 ? "" : std::to_string(evictions) + " orders to close a connection are open";
 }
 

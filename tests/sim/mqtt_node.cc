@@ -6,11 +6,12 @@
 #include "config/base/assert.h"
 #include "kv/timing.h"
 #include "mqtt/auth/directory.h"
-#include "mqtt/dist/codec.h"
-#include "mqtt/inbox/machine.h"
-#include "mqtt/retain/codec.h"
+#include "mqtt/inbox/keys.h"
+#include "mqtt/stores/dist_service.h"
+#include "mqtt/stores/inbox_peers.h"
 #include "tests/sim/mqtt_node_parts.h"
 #include "tests/sim/mqtt_socket.h"
+#include "tests/sim/store_shell.h"
 
 namespace skald::sim {
 namespace {
@@ -22,14 +23,6 @@ auth::DirectoryRef nobody() {
   auto made = auth::Directory::make({});
   SKALD_ASSERT(made.ok());
   return *made;
-}
-
-MqttStore::Place place_of(NodeId id, const MqttNodeOptions& options) {
-  return {.node = id,
-          .loops = options.loops,
-          .nodes = options.nodes,
-          .voters = options.voters,
-          .inbox_ranges = options.nodes == 1 ? 4U : 2U};
 }
 
 }  // namespace
@@ -52,10 +45,12 @@ MqttNode::MqttNode(NodeId id, const MqttNodeOptions& options, MqttCluster& clust
       trace_(trace),
       random_(random),
       disk_(scheduler, random_.fork(), options.disk),
-      wall_base_(kWallStartUs + mix_seed(options.clock_skew + id.value) % (options.clock_skew + 1)),
-      dist_(StoreKind::dist, place_of(id, options), scheduler, disk_, *this, random_.fork()),
-      inbox_(StoreKind::inbox, place_of(id, options), scheduler, disk_, *this, random_.fork()),
-      retain_(StoreKind::retain, place_of(id, options), scheduler, disk_, *this, random_.fork()) {}
+      wall_base_(kWallStartUs +
+                 mix_seed(options.clock_skew + id.value) % (options.clock_skew + 1)) {
+  for (const StoreKind kind : broker::kStoreKinds) {
+    stores_.push_back(std::make_unique<StoreShell>(*this, kind));
+  }
+}
 
 MqttNode::~MqttNode() = default;
 
@@ -70,11 +65,12 @@ void MqttNode::start() {
   life_ = {id_, LifeNumber{0}};
   totals_ = std::make_unique<Totals>();
   receivers_ = std::make_unique<dispatch::NodeReceivers>();
-  receivers_->seed(random_.next());
+  hash_seed_ = random_.next();
+  receivers_->seed(hash_seed_);
   if (!alone()) cluster_.links.start(machine(), *this);
   visitors_ = std::make_unique<inbox::Visitors>();
-  for (MqttStore* store : stores()) store->start(random_.next());
-  tick_stores();
+  for (const auto& store : stores_) store->start();
+  beat(0);
 }
 
 void MqttNode::crash() {
@@ -82,15 +78,16 @@ void MqttNode::crash() {
   trace_.fold(2, id_.value, process_);
   if (trace_.loud()) trace_.say(id_.value, "crashes");
   ++process_;
-  up_ = serves_ = begins_ = false;
-  paused_until_ = 0;
+  up_ = serves_ = begins_ = life_ended_ = false;
+  paused_until_ = life_until_ = 0;
+  ended_.clear();
+  ending_.clear();
   deferred_.clear();
   if (!alone()) cluster_.links.stop(machine());
   disk_.crash();
-  for (MqttStore* store : stores()) store->crash();
+  for (const auto& store : stores_) store->crash();
   for (auto& [id, socket] : sockets_) socket->process_died(random_);
   mailboxes_.clear();
-  replies_.clear();
   sockets_.clear();  // their sessions use the workspaces of the loops
   loops_.clear();
   keeper_.reset();
@@ -100,13 +97,39 @@ void MqttNode::crash() {
   retained_.reset();
 }
 
+void MqttNode::hand_over(std::function<void()> done) {
+  on_handed_over_ = std::move(done);
+  handing_over_ = stores_.size();
+  for (const auto& store : stores_) {
+    store->tell([](stores::Service& service) { service.store().hand_over(); });
+  }
+}
+
+void MqttNode::break_data(StoreKind kind, Micros duration) { store(kind).break_data(duration); }
+
 bool MqttNode::split_inbox(std::uint64_t hint, RangeId child) {
   const std::string key(1, static_cast<char>(hint >> 56));
-  return up_ && paused_until_ == 0 && inbox_.split(key, child);
+  StoreShell& inboxes = store(StoreKind::inbox);
+  const range::Range* range = up_ && paused_until_ == 0 ? inboxes.store().led_here(key) : nullptr;
+  if (range == nullptr) return false;
+  const wire::Request split{range->key().range,
+                            range::ManageRequest{0, range->epoch(), range::SplitAt{key, child}}};
+  inboxes.tell([split](stores::Service& service) {
+    if (service.store().host() == nullptr) return;
+    service.store().request(split, [](const range::Reply&) {});
+  });
+  return true;
 }
 
 std::size_t MqttNode::inbox_splits() const {
-  return inbox_.ranges().size() - inbox_.initial_ranges();
+  if (!serves_) return 0;
+  return store(StoreKind::inbox).store().placement().known().ranges().size() - first_inbox_ranges();
+}
+
+NodeId MqttNode::leader_of(const std::string& client) const {
+  const std::string key = inbox::inbox_prefix({std::string(auth::kDefaultTenant), client});
+  const NodeId elsewhere = store(StoreKind::inbox).store().leader_elsewhere(key);
+  return elsewhere ? elsewhere : id_;
 }
 
 void MqttNode::pause(Micros duration) {
@@ -153,15 +176,17 @@ void MqttNode::work(Actor actor) {
   after(random_.below(options_.message_delay + 1), [this, actor] { work(actor); });
 }
 
-void MqttNode::tick_stores() {
-  after(50 * kMillisecond, [this] { tick_stores(); });
-  for (MqttStore* store : stores()) {
-    post(actor_of(*store), [this, store] {
-      store->tick();
-      if (random_.one_in(options_.flush_one_in)) store->flush();
-    });
-  }
+/// All timers of a process keep one beat (actors/loop/ticker.h). That of the network comes when the
+/// stores have handled theirs.
+void MqttNode::beat(std::uint64_t beat_ms) {
+  after(timing::kTickUs, [this, beat_ms] { beat(beat_ms + timing::kTickMs); });
+  for (const auto& store : stores_) store->beat(beat_ms);
   if (!alone()) {
+    const bool is_idle = cluster_.links.is_idle(machine());
+    if (beat_ms % (is_idle ? timing::kIdleNetworkMs : timing::kNetworkTickMs) == 0) {
+      after(timing::kNetworkBehindMs * kMillisecond + options_.message_delay,
+            [this] { cluster_.links.flush(machine()); });
+    }
     cluster_.links.tick(machine());
     watch_life();
   }
@@ -175,9 +200,8 @@ void MqttNode::tick_stores() {
 
 /// See Node::must_begin_anew.
 void MqttNode::watch_life() {
-  const std::uint64_t until = dist_.lives().until_us();
   const bool over =
-      dist_.lives().ended() || (until != 0 && scheduler_.now() > until + timing::kKeepClientsUs);
+      life_ended_ || (life_until_ != 0 && scheduler_.now() > life_until_ + timing::kKeepClientsUs);
   if (!serves_ || !over) return;
   after(0, [this] {
     if (on_begin_anew) on_begin_anew();
@@ -188,29 +212,23 @@ void MqttNode::watch_life() {
 void MqttNode::maybe_begin_life() {
   LifeNumber ended;
   std::uint64_t stamp_us = 0;
-  for (MqttStore* store : stores()) {
-    if (!store->is_ready()) return;
-    ended = std::max(ended, store->ended_life(id_));
-    stamp_us = std::max(stamp_us, store->stamp_us());
+  for (const auto& store : stores_) {
+    if (!store->started()) return;
+    ended = std::max(ended, store->started()->ended);
+    stamp_us = std::max(stamp_us, store->started()->stamp_us);
   }
   begins_ = true;
-  inbox_.for_each_name([this](std::string_view prefix) { visitors_->recorded(prefix); });
   wall_base_ = std::max(wall_base_, stamp_us - std::min(stamp_us, scheduler_.now()));
   life_.number = LifeNumber{std::max(wall_us() / 1000, ended.value + 2)};
-  const Life before{id_, LifeNumber{life_.number.value - 1}};
-  lives_to_end_ = 3;
-  for (MqttStore* store : stores()) {
-    post(actor_of(*store), [this, store, before] {
-      store->end_life(before, [this] {
-        if (--lives_to_end_ == 0) after(0, [this] { serve(); });
-      });
-    });
+  ending_ = {std::begin(broker::kStoreKinds), std::end(broker::kStoreKinds)};
+  for (const auto& store : stores_) {
+    store->tell([this](stores::Service& service) { service.end_life(life_before()); });
   }
 }
 
 void MqttNode::serve() {
   const std::uint64_t seed = random_.next();
-  keeper_ = std::make_unique<broker::RouteKeeper>(life_, dist_.ranges());
+  keeper_ = std::make_unique<broker::RouteKeeper>(life_, store(StoreKind::dist).started()->ranges);
   for (std::uint16_t index = 0; index < options_.loops; ++index) {
     loops_.push_back(std::make_unique<Loop>(*this));
     Loop& loop = *loops_.back();
@@ -221,8 +239,8 @@ void MqttNode::serve() {
         .seed = seed,
         .loops = options_.loops,
         .users = nobody(),
-        .inbox_ranges = inbox_.ranges(),
-        .retain_ranges = retain_.ranges(),
+        .inbox_ranges = store(StoreKind::inbox).started()->ranges,
+        .retain_ranges = store(StoreKind::retain).started()->ranges,
         .receivers = *receivers_,
         .usage = *totals_,
         .shared = *this,
@@ -232,7 +250,9 @@ void MqttNode::serve() {
   }
   serves_ = true;
   if (trace_.loud()) trace_.say(id_.value, "serves");
-  on_round(inbox_);
+  for (const auto& store : stores_) {
+    store->tell([this](stores::Service& service) { service.serve(life_); });
+  }
   tick_loops();
 }
 
@@ -247,76 +267,81 @@ std::string_view MqttNode::intern(std::string_view tenant) {
 std::shared_ptr<const retain::RetainSnapshot> MqttNode::newer_retained(std::uint64_t& version) {
   if (retained_version_ == version) return nullptr;
   version = retained_version_;
-  return retained_;
+  return retained_ ? std::make_shared<const retain::RetainSnapshot>(retained_->snapshot())
+                   : nullptr;
 }
 
-void MqttNode::on_applied(MqttStore& store, range::Range& range) {
-  if (store.kind() == StoreKind::dist) {
-    dispatch::take_routes(static_cast<dist::Machine&>(range.machine()).machine().table(),
-                          *receivers_);
-  } else if (store.kind() == StoreKind::retain) {
-    retained_ = std::make_shared<const retain::RetainSnapshot>(
-        static_cast<retain::Machine&>(range.machine()).machine().snapshot());
-    ++retained_version_;
-  } else {
-    auto& machine = static_cast<inbox::Machine&>(range.machine()).machine();
-    for (const std::string& prefix : machine.take_forgotten()) visitors_->forgotten(prefix);
-  }
+LifeNumber MqttNode::ended(NodeId node) const {
+  const auto found = ended_.find(node);
+  return found == ended_.end() ? LifeNumber{} : found->second;
 }
 
 // -- from the stores
 
-void MqttNode::on_reply(MqttStore& store, MqttStore::Asker asker, std::uint64_t id,
-                        const range::Reply& reply) {
-  replies_[{store.kind(), asker}].emplace_back(id, reply);
+void MqttNode::carry_out(StoreKind kind, stores::Ready& ready) {
+  if (ready.handed_over && --handing_over_ == 0) after(0, std::exchange(on_handed_over_, nullptr));
+  for (const Life life : ready.ended_here) {
+    if (life != life_before() || ending_.erase(kind) == 0) continue;
+    if (ending_.empty()) after(0, [this] { serve(); });
+  }
+  if (ready.life_lease) {
+    life_until_ = ready.life_lease->until_us;
+    life_ended_ = ready.life_lease->ended;
+  }
+  for (const Life life : ready.silent) life_is_silent(life);
+  for (const Life life : ready.over) {
+    for (const StoreKind other : {StoreKind::inbox, StoreKind::retain}) {
+      store(other).tell([life](stores::Service& service) { service.end_life(life); });
+    }
+  }
+  tell_loops(ready);
+  for (auto& [asker, replies] : ready.replies) send_replies(kind, asker, std::move(replies));
 }
 
-void MqttNode::on_round(MqttStore& store) {
-  for (auto& [node, parcel] : std::exchange(store.out().elsewhere, {})) {
-    const bool left =
-        send(store, node, false, wire::Other{inbox::encode_peer_message(std::move(parcel))});
-    if (!left) store.lost_parcels(node);
+void MqttNode::tell_loops(stores::Ready& ready) {
+  for (std::uint16_t loop = 0; ready.lapsed && loop < loops_.size(); ++loop) {
+    tell(loop, [lives = *ready.lapsed](broker::Broker& broker) { broker.on_lapsed(lives); });
   }
-  if (!serves_) return;  // what it has for others waits until then
-  if (store.kind() == StoreKind::inbox) carry_out_sessions();
-  for (std::uint16_t loop = 0; loop < store.out().parcels.size(); ++loop) {
-    if (store.out().parcels[loop].empty()) continue;
-    auto parcel =
-        std::make_shared<const broker::LoopParcel>(std::exchange(store.out().parcels[loop], {}));
-    tell(loop, [parcel](broker::Broker& broker) { broker.on_parcel(*parcel); });
+  for (const broker::SessionStateFound& found : ready.states) {
+    tell_loop_of(found.session, [found](broker::Broker& broker) { broker.on_state(found); });
   }
-  for (auto& [range, remove] : std::exchange(store.out().removals, {})) {
-    post(kKeeper, [this, range = range, remove = std::move(remove)] {
-      keeper_->on_ended(range, remove);
+  for (broker::MessagesFetched& one : ready.fetched) {
+    auto fetched = std::make_shared<const broker::MessagesFetched>(std::move(one));
+    tell_loop_of(fetched->session,
+                 [fetched](broker::Broker& broker) { broker.on_fetched(*fetched); });
+  }
+  for (const broker::Evicted& gone : ready.gone) {
+    tell_loop_of(gone.owner.session, [gone](broker::Broker& broker) { broker.on_gone(gone); });
+  }
+  for (auto& [loop, one] : ready.parcels) {
+    auto parcel = std::make_shared<const broker::LoopParcel>(std::move(one));
+    tell_loop_of(loop, [parcel](broker::Broker& broker) { broker.on_parcel(*parcel); });
+  }
+  for (const auto& removal : ready.removals) {
+    post(kKeeper, [this, removal] {
+      keeper_->on_ended(removal.first, removal.second);
       carry_out_keeper();
     });
   }
-  send_replies(store.kind());
 }
 
-/// After the parcels: a publish whose inserts are answered is with the sessions that are connected.
-void MqttNode::send_replies(StoreKind of) {
-  for (auto at = replies_.begin(); at != replies_.end();) {
-    const auto [kind, asker] = at->first;
-    if (kind != of) {
-      ++at;
-      continue;
-    }
-    auto replies = std::make_shared<const broker::Replies>(std::move(at->second));
-    at = replies_.erase(at);
-    if (asker == kKeeper) {
-      post(kKeeper, [this, replies] {
-        keeper_->on_replies(*replies);
-        carry_out_keeper();
-      });
-    } else if (kind == StoreKind::retain) {
-      tell(static_cast<std::uint16_t>(asker),
-           [replies](broker::Broker& broker) { broker.on_retain_replies(*replies); });
-    } else {
-      tell(static_cast<std::uint16_t>(asker),
-           [replies](broker::Broker& broker) { broker.on_inbox_replies(*replies); });
-    }
+void MqttNode::send_replies(StoreKind of, Actor asker, broker::Replies replies) {
+  const auto shared = std::make_shared<const broker::Replies>(std::move(replies));
+  if (asker == kKeeper) {
+    return post(kKeeper, [this, shared] {
+      keeper_->on_replies(*shared);
+      carry_out_keeper();
+    });
   }
+  tell(static_cast<std::uint16_t>(asker), [of, shared](broker::Broker& broker) {
+    of == StoreKind::retain ? broker.on_retain_replies(*shared) : broker.on_inbox_replies(*shared);
+  });
+}
+
+void MqttNode::request(StoreKind of, Actor asker, broker::Requests requests) {
+  store(of).tell([asker, requests = std::move(requests)](stores::Service& service) {
+    service.store().request(asker, requests);
+  });
 }
 
 void MqttNode::carry_out_keeper() {
@@ -328,35 +353,8 @@ void MqttNode::carry_out_keeper() {
         broker.on_routes({{{answer.token, answer.outcome}}});
       });
     }
-    if (!ready.dist.empty()) {
-      post(actor_of(dist_),
-           [this, requests = std::move(ready.dist)] { dist_.request(kKeeper, requests); });
-    }
-    for (const broker::IntentsDone& done : ready.done) {
-      post(actor_of(inbox_), [this, done] {
-        inbox_.sessions().intents_done(done);
-        carry_out_sessions();
-      });
-    }
-  }
-}
-
-/// Sends messages of the inbox store to sessions of this node, and to other nodes.
-void MqttNode::carry_out_sessions() {
-  broker::InboxPeers::Ready ready = inbox_.take_sessions();
-  if (ready.empty()) return;
-  for (broker::SessionStateFound& found : ready.states) {
-    const std::uint64_t session = found.session;
-    tell_loop_of(session,
-                 [found = std::move(found)](broker::Broker& broker) { broker.on_state(found); });
-  }
-  for (broker::MessagesFetched& one : ready.fetched) {
-    auto fetched = std::make_shared<const broker::MessagesFetched>(std::move(one));
-    tell_loop_of(fetched->session,
-                 [fetched](broker::Broker& broker) { broker.on_fetched(*fetched); });
-  }
-  for (const broker::Evicted& gone : ready.gone) {
-    tell_loop_of(gone.owner.session, [gone](broker::Broker& broker) { broker.on_gone(gone); });
+    if (!ready.dist.empty()) request(StoreKind::dist, kKeeper, std::move(ready.dist));
+    for (const broker::IntentsDone& done : ready.done) ask_inboxes(kKeeper, done);
   }
 }
 
@@ -367,48 +365,39 @@ std::uint64_t MqttNode::silent_us(NodeId node) const {
   return broker::certain_silence_us(silent, scheduler_.now(), act_until());
 }
 
-bool MqttNode::send(MqttStore& store, NodeId to, bool control, const wire::StoreFrame& frame) {
-  if (alone() || to == id_) return false;
-  return cluster_.links.send(machine(), static_cast<Machine>(to.value), control, 200,
-                             [&node = cluster_.node(to), from = id_, kind = store.kind(), frame] {
-                               node.post(actor_of(kind), [&node, from, kind, frame] {
-                                 node.store(kind).hear(from, frame);
-                               });
-                             });
-}
-
-void MqttNode::announce(MqttStore& store, const landscape::StoreAnnouncement& says) {
-  for (const auto& other : cluster_.nodes) {
-    if (other->id_ == id_) continue;
-    cluster_.links.send(
-        machine(), other->machine(), true, 200, [&node = *other, kind = store.kind(), says] {
-          node.post(actor_of(kind), [&node, kind, says] { node.store(kind).learn(says); });
-        });
-  }
-}
-
 void MqttNode::life_is_silent(Life life) {
   if (trace_.loud()) {
     trace_.say(id_.value, "ends life " + std::to_string(life.number.value) + " of node " +
                               std::to_string(life.node.value));
   }
-  cluster_.node(life.node).told_over(life);
-}
-
-void MqttNode::life_is_over(Life life) {
-  for (MqttStore* store : stores()) {
-    post(actor_of(*store), [store, life] { store->end_life(life, nullptr); });
-  }
+  MqttNode& of = cluster_.node(life.node);
+  if (of.serves_ && of.life_ == life && of.on_life_over) of.on_life_over();
 }
 
 void MqttNode::gather_ended(std::map<NodeId, LifeNumber>& newest) const {
-  for (const MqttStore* store : {&dist_, &inbox_, &retain_}) store->gather_ended(newest);
+  for (const auto& store : stores_) {
+    for (const range::Range* range : store->ranges()) {
+      for (const auto& [node, number] : range->applier().lanes().ended()) {
+        newest[node] = std::max(newest[node], number);
+      }
+    }
+  }
 }
 
 std::string MqttNode::left_of(const std::map<NodeId, LifeNumber>& ended) const {
-  for (const MqttStore* store : {&dist_, &inbox_, &retain_}) {
-    std::string left = store->left_of(ended);
-    if (!left.empty()) return "node " + std::to_string(id_.value) + ": " + left;
+  for (const StoreKind kind : broker::kStoreKinds) {
+    for (range::Range* range : store(kind).ranges()) {
+      for (const auto& [node, number] : ended) {
+        const std::string what = "node " + std::to_string(id_.value) + ": life " +
+                                 std::to_string(number.value) + " of node " +
+                                 std::to_string(node.value) + " in range " +
+                                 std::to_string(range->key().range.value);
+        if (!range->applier().lanes().has_ended({node, number})) return what + " goes on";
+        if (kind == StoreKind::dist && stores::routes_of(*range).has_routes({node, number})) {
+          return what + " has left routes";
+        }
+      }
+    }
   }
   return {};
 }
@@ -419,9 +408,7 @@ void MqttNode::on_peer(Machine peer, bool connected) {
     trace_.say(id_.value, std::string(connected ? "is connected to" : "has lost") + " node " +
                               std::to_string(peer));
   }
-  for (MqttStore* store : stores()) {
-    post(actor_of(*store), [store, node, connected] { store->on_peer(node, connected); });
-  }
+  for (const auto& store : stores_) store->on_peer(node, connected);
   if (!connected) return;
   for (const auto& loop : loops_) {
     tell(loop->index, [node](broker::Broker& broker) { broker.on_connected(node); });

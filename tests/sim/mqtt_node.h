@@ -9,12 +9,12 @@
 // (design.md section 4), and begins anew when the others have ended its life.
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <deque>
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -24,14 +24,20 @@
 #include "mqtt/broker/broker.h"
 #include "mqtt/broker/connection.h"
 #include "mqtt/broker/route_keeper.h"
+#include "mqtt/broker/store_kind.h"
 #include "mqtt/tenant/usage.h"
 #include "tests/sim/disk.h"
 #include "tests/sim/mqtt_links.h"
-#include "tests/sim/mqtt_store.h"
 #include "tests/sim/scheduler.h"
 #include "tests/sim/trace.h"
 
+namespace skald::stores {
+struct Ready;
+}
+
 namespace skald::sim {
+
+using broker::StoreKind;
 
 struct MqttNodeOptions {
   std::uint16_t loops = 2;
@@ -44,7 +50,7 @@ struct MqttNodeOptions {
   Micros message_delay = 200;       // between two actors, at most
   Micros network_delay = 2000;      // between a client and its socket, at most
   std::size_t socket_bytes = 8192;  // what the network holds for a client that does not read
-  std::uint32_t flush_one_in = 40;  // ticks of a store
+  std::size_t flush_bytes = 4000;   // of a store's log
   Micros clock_skew = 0;            // between the wall clocks of two nodes, at most
 };
 
@@ -71,11 +77,11 @@ struct MqttCluster {
   std::vector<std::unique_ptr<MqttNode>> nodes;  // number 1 comes first
 };
 
-class MqttNode final : private MqttStore::Host, private broker::Shared, private MqttLinks::End {
+class MqttNode final : private broker::Shared, private MqttLinks::End {
  public:
   MqttNode(NodeId id, const MqttNodeOptions& options, MqttCluster& cluster, Scheduler& scheduler,
            Trace& trace, Random random);
-  ~MqttNode() override;
+  ~MqttNode();
 
   NodeId id() const { return id_; }
   /// The process starts; it serves some time later.
@@ -83,17 +89,26 @@ class MqttNode final : private MqttStore::Host, private broker::Shared, private 
   void crash();
   /// The process stands still.
   void pause(Micros duration);
+  /// Lets other nodes lead its ranges, as before a stop. `done` runs in an event of its own.
+  void hand_over(std::function<void()> done);
+  /// The next write of that store's data fails, and for so long the data cannot be reopened.
+  void break_data(StoreKind kind, Micros duration);
   /// As a post office does when it has been without a serve lease for long.
   void send_clients_away();
   /// Splits the inbox range that holds the hash byte of `hint`, if this node leads it.
   bool split_inbox(std::uint64_t hint, RangeId child);
   std::size_t inbox_splits() const;
+  /// The node that leads the range of this client's session, as far as this one knows.
+  NodeId leader_of(const std::string& client) const;
+  /// It has its leases, and does not stand still.
+  bool may_act() const override;
   bool serves() const { return serves_; }
   bool is_up() const { return up_; }
   /// Nothing is under way in brokers and stores.
   std::string unrest();
-  /// See MqttStore::left_of.
+  /// The newest ended lives of all nodes, as far as the ranges here know.
   void gather_ended(std::map<NodeId, LifeNumber>& newest) const;
+  /// At rest: a range here that has not ended one of these lives, or has routes of it. Empty: none.
   std::string left_of(const std::map<NodeId, LifeNumber>& ended) const;
 
   // -- for clients. `socket` names a connection, of whichever process.
@@ -116,22 +131,10 @@ class MqttNode final : private MqttStore::Host, private broker::Shared, private 
 
  private:
   struct Loop;
+  class StoreShell;
   using Socket = MqttSocket;
   using Letter = std::function<void()>;
 
-  // MqttStore::Host
-  void on_applied(MqttStore& store, range::Range& range) override;
-  void on_reply(MqttStore& store, MqttStore::Asker asker, std::uint64_t id,
-                const range::Reply& reply) override;
-  void on_round(MqttStore& store) override;
-  Life life() const override { return {id_, serves_ ? life_.number : LifeNumber{}}; }
-  std::uint64_t wall_us() const override { return wall_base_ + scheduler_.now(); }
-  void awake(Letter letter) override;
-  bool send(MqttStore& store, NodeId to, bool control, const wire::StoreFrame& frame) override;
-  void announce(MqttStore& store, const landscape::StoreAnnouncement& says) override;
-  void life_is_silent(Life life) override;
-  void life_is_over(Life life) override;
-  void have_lapsed(const std::vector<Life>& lives) override;
   // broker::Shared
   std::string_view intern(std::string_view tenant) override;
   std::shared_ptr<const retain::RetainSnapshot> newer_retained(std::uint64_t& version) override;
@@ -142,9 +145,8 @@ class MqttNode final : private MqttStore::Host, private broker::Shared, private 
     stuck_.ended(name, birth, seq);
   }
   std::uint64_t silent_us(NodeId node) const override;
-  LifeNumber ended(NodeId node) const override { return dist_.ended_life(node); }
-  bool may_act() const override;
-  bool is_alive() const override { return alone() || scheduler_.now() < dist_.lives().until_us(); }
+  LifeNumber ended(NodeId node) const override;
+  bool is_alive() const override { return alone() || scheduler_.now() < life_until_; }
   // MqttLinks::End
   void on_peer(Machine peer, bool connected) override;
   bool answers() const override { return paused_until_ == 0; }
@@ -153,27 +155,30 @@ class MqttNode final : private MqttStore::Host, private broker::Shared, private 
   using Actor = std::uint32_t;
   static constexpr Actor kKeeper = 100;
   static constexpr Actor kStores = 200;  // and the kind of store
-  static Actor actor_of(StoreKind kind) { return kStores + static_cast<Actor>(kind); }
-  static Actor actor_of(const MqttStore& store) { return actor_of(store.kind()); }
-  std::array<MqttStore*, 3> stores() { return {&dist_, &inbox_, &retain_}; }
-  MqttStore& store(StoreKind kind) { return *stores()[static_cast<std::size_t>(kind) - 1]; }
+  StoreShell& store(StoreKind kind) const { return *stores_[static_cast<std::size_t>(kind) - 1]; }
 
   /// Messages are in the mailbox at once; each is handled some time after the one before.
   void post(Actor to, Letter letter);
   void work(Actor actor);
   /// Not run when the process is gone by then.
   void after(Micros delay, Letter letter);
+  /// Runs it now, or when the process goes on.
+  void awake(Letter letter);
+  std::uint64_t wall_us() const { return wall_base_ + scheduler_.now(); }
+  unsigned first_inbox_ranges() const { return alone() ? 4 : 2; }
   bool alone() const { return options_.nodes == 1; }
   Machine machine() const { return static_cast<Machine>(id_.value); }
-  void tick_stores();
+  void beat(std::uint64_t beat_ms);
   void watch_life();
-  void told_over(Life life) {
-    if (serves_ && life == life_ && on_life_over) on_life_over();
-  }
+  void life_is_silent(Life life);
+  Life life_before() const { return {id_, LifeNumber{life_.number.value - 1}}; }
   void maybe_begin_life();
   void serve();
+  void request(StoreKind of, Actor asker, broker::Requests requests);
   void carry_out_keeper();
-  void send_replies(StoreKind of);
+  void carry_out(StoreKind kind, stores::Ready& ready);
+  void tell_loops(stores::Ready& ready);
+  void send_replies(StoreKind of, Actor asker, broker::Replies replies);
 
   // mqtt_loops.cc
   void tick_loops();
@@ -185,8 +190,7 @@ class MqttNode final : private MqttStore::Host, private broker::Shared, private 
   void carry_out(Loop& loop);
   void send_to_nodes(broker::Ready& ready);
   void answer_for_earlier_life(const wire::LaneBatch& batch);
-  void ask_inboxes(std::uint16_t loop, broker::InboxAsk ask);
-  void carry_out_sessions();
+  void ask_inboxes(Actor asker, broker::InboxAsk ask);
   mqtt::TimeMs held_since_ms() const;
   Micros act_until() const;
 
@@ -198,7 +202,7 @@ class MqttNode final : private MqttStore::Host, private broker::Shared, private 
   Random random_;
   Disk disk_;
   std::uint64_t wall_base_;
-  MqttStore dist_, inbox_, retain_;
+  std::vector<std::unique_ptr<StoreShell>> stores_;  // dist, inbox, retain
   std::uint64_t process_ = 0;
   bool up_ = false;
   bool serves_ = false;
@@ -217,14 +221,18 @@ class MqttNode final : private MqttStore::Host, private broker::Shared, private 
   std::unique_ptr<dispatch::NodeReceivers> receivers_;
   std::unique_ptr<inbox::Visitors> visitors_;
   session::StuckMessages stuck_;
-  std::shared_ptr<const retain::RetainSnapshot> retained_;
+  std::uint64_t hash_seed_ = 0;
+  std::map<NodeId, LifeNumber> ended_;
+  Micros life_until_ = 0;
+  bool life_ended_ = false;
+  std::shared_ptr<const retain::Messages> retained_;
   std::uint64_t retained_version_ = 0;
   class Journal;
   class Totals;
   std::unique_ptr<Totals> totals_;
-  /// Of this round, by store and asker.
-  std::map<std::pair<StoreKind, Actor>, broker::Replies> replies_;
-  std::size_t lives_to_end_ = 0;
+  std::set<StoreKind> ending_;    // stores that end the life before this one
+  std::size_t handing_over_ = 0;  // stores
+  Letter on_handed_over_;
 };
 
 }  // namespace skald::sim

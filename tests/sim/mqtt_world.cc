@@ -305,7 +305,7 @@ MqttOptions draw_mqtt_options(std::uint64_t seed, std::uint32_t nodes) {
   options.node.message_delay = std::uint64_t{1} << random.between(4, 13);
   options.node.network_delay = std::uint64_t{1} << random.between(6, 14);
   options.node.socket_bytes = std::size_t{1} << random.between(8, 15);
-  options.node.flush_one_in = static_cast<std::uint32_t>(random.between(2, 60));
+  options.node.flush_bytes = 200 * random.between(2, 60);
   options.node.disk.sync_spread = random.between(100, 20'000);
   options.node.disk.slow_per_mille = random.one_in(3) ? 20 : 0;
   options.node.nodes = nodes;

@@ -3,7 +3,7 @@
 // Every dist store renews the life of its node with the store that leads the dist range. That store
 // ends the lives that are not renewed.
 //
-// A pure value; its shell sends renewals to the leader and brings back the answers, and has every
+// A pure value; DistService sends renewals to the leader and brings back the answers, and has every
 // range end what is over (LifeEnds).
 #pragma once
 
@@ -18,7 +18,7 @@
 #include "kv/lives/life_messages.h"
 #include "kv/range/range.h"
 
-namespace skald::broker {
+namespace skald::stores {
 
 class NodeLives {
  public:
@@ -77,4 +77,4 @@ class NodeLives {
   std::vector<Life> lapsed_told_;      // to the loops
 };
 
-}  // namespace skald::broker
+}  // namespace skald::stores

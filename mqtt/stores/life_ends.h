@@ -1,6 +1,6 @@
 // Carries the ends of lives to every range of one store, wherever the range is led.
 //
-// A pure value, one for each store of a node; its shell asks the ranges. A range has ended a life
+// A pure value, one for each store of a node; its service asks the ranges. A range has ended a life
 // when it has applied the end and holds nothing of that life any more: dist ranges remove the
 // routes in several commands.
 #pragma once
@@ -19,7 +19,9 @@
 #include "kv/route/route_table.h"
 #include "mqtt/broker/store_kind.h"
 
-namespace skald::broker {
+namespace skald::stores {
+
+using broker::StoreKind;
 
 class LifeEnds {
  public:
@@ -30,7 +32,7 @@ class LifeEnds {
   };
 
   /// `sweep`: routes of an ended life that go in one command.
-  explicit LifeEnds(StoreKind kind, std::uint32_t sweep = 1000) : kind_(kind), sweep_(sweep) {}
+  LifeEnds(StoreKind kind, std::uint32_t sweep) : kind_(kind), sweep_(sweep) {}
 
   /// Also the lives of that node before it.
   void end(Life life) { driver_.open(life); }
@@ -52,4 +54,4 @@ class LifeEnds {
   lives::EndLifeDriver driver_;
 };
 
-}  // namespace skald::broker
+}  // namespace skald::stores

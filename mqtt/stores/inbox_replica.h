@@ -1,7 +1,7 @@
 // The leader's work for an inbox range besides applying commands: it proposes due expiries and
 // wills, carries out effects, and answers questions about sessions.
 //
-// A pure value, one for each replica; its shell proposes the commands and sends the parcels.
+// One for each replica of the inbox service, whose parcels it fills.
 #pragma once
 
 #include <cstdint>
@@ -13,24 +13,32 @@
 #include <utility>
 #include <vector>
 
-#include "kv/range/range.h"
-#include "kv/store/data_store.h"
+#include "kv/host/replica.h"
+#include "kv/range/load.h"
 #include "mqtt/broker/messages.h"
+#include "mqtt/inbox/machine.h"
 #include "mqtt/inbox/peer_messages.h"
+#include "mqtt/stores/service.h"
+#include "mqtt/stores/stored_usage.h"
 
-namespace skald::broker {
+namespace skald::stores {
 
-class InboxReplica {
+/// Requires: a range of the inbox store that has a state.
+inline inbox::StateMachine& inbox_of(range::Range& range) {
+  return static_cast<inbox::Machine&>(range.machine()).machine();
+}
+
+class InboxReplica final : public host::Replica {
  public:
   /// Messages that follow from effects. One for all replicas of a store.
   struct Out {
-    std::vector<LoopParcel> parcels;            // by loop
+    std::vector<broker::LoopParcel> parcels;    // by loop
     std::map<NodeId, inbox::Parcel> elsewhere;  // for connections of other nodes
     std::vector<std::pair<RangeId, inbox::RemoveRoutes>> removals;  // for the route keeper
 
     /// A range has been split, or has other members.
     void tell(const range::Descriptor& range) {
-      for (LoopParcel& parcel : parcels) parcel.ranges.push_back(range);
+      for (broker::LoopParcel& parcel : parcels) parcel.ranges.push_back(range);
     }
     /// Calls `put` with the parcel that reaches `owner`. `life`: this node's; messages for an
     /// earlier one are dropped.
@@ -44,30 +52,34 @@ class InboxReplica {
     }
   };
 
-  explicit InboxReplica(RangeId range) : range_(range) {}
+  InboxReplica(RangeId range, Service& service, Out& out)
+      : range_(range), service_(service), out_(out), usage_(service.node()) {}
 
-  // Each of these may return a command to be proposed; proposed() gets the reply. One at a time.
-
-  /// To be called on every tick of the store. Requires: the range has been rebuilt.
-  std::optional<std::string> tick(range::Range& range, std::uint64_t now_us);
-  std::optional<std::string> proposed(const range::Reply& reply);
   /// Intents that have been carried out.
-  std::optional<std::string> intents_done(const std::vector<std::uint64_t>& intents);
-
-  /// Tells again what was lost on its way to connections: to be called on every tick of a store in
-  /// a cluster. `life`: this node's.
-  void repeat(range::Range& range, Life life, std::uint64_t now_us, Out& out);
+  void intents_done(const std::vector<std::uint64_t>& intents);
   /// Messages to the node were lost, or may have been.
   void lost(NodeId node) { lost_.insert(node); }
-
-  /// Carries out what a command led to. `life`: this node's.
-  void effect(range::Range& range, std::string_view ticket, Life life, std::uint64_t now_us,
-              Out& out) const;
+  range::LoadReport load(const range::Boundary& boundary) {
+    return load_.report(boundary, service_.node().now_us());
+  }
 
  private:
-  std::optional<std::string> propose_some(bool due);
+  void applied(range::Range& range) override;
+  void tick(range::Range& range) override;
+  std::optional<std::uint64_t> next_due_ms(range::Range& range) override;
+  void requested(std::string_view command) override;
+  void proposed(const range::Reply& reply) override;
+  void effect(range::Range& range, std::string_view ticket) override;
+  void gone() override { usage_.take_back(); }
 
-  RangeId range_;
+  void propose_some(bool due);
+  void repeat(range::Range& range);
+
+  const RangeId range_;
+  Service& service_;
+  Out& out_;
+  StoredUsage usage_;
+  range::LoadMeter load_{Random(range_.value)};
   bool proposing_ = false;
   bool leads_ = false;            // at the last repeat()
   std::set<NodeId> lost_;         // whose sessions may not know of messages in their queues
@@ -78,13 +90,13 @@ class InboxReplica {
 
 // -- questions. `range` holds the session's name and leads; null: there is none here now.
 
-SessionStateFound find_state(const SessionStateWanted& wanted, range::Range* range);
-MessagesFetched fetch_messages(const FetchMessages& wanted, range::Range* range,
-                               store::DataStore& data);
+broker::SessionStateFound find_state(const broker::SessionStateWanted& wanted, range::Range* range);
+broker::MessagesFetched fetch_messages(const broker::FetchMessages& wanted, range::Range* range,
+                                       store::DataStore& data);
 /// Whether QoS 0 messages for sessions of the range may leave now. False: the process may have
 /// stood still, and another leader has passed later ones on, behind which these would come.
 bool may_pass_on(const range::Range& range, std::uint64_t now_us);
 /// A QoS 0 message goes to the loop that has the session, and not into the log.
 void pass_on(const inbox::Unlogged& item, range::Range* range, Life life, InboxReplica::Out& out);
 
-}  // namespace skald::broker
+}  // namespace skald::stores

@@ -1,4 +1,4 @@
-#include "mqtt/broker/node_lives.h"
+#include "mqtt/stores/node_lives.h"
 
 #include <utility>
 
@@ -6,7 +6,7 @@
 #include "mqtt/broker/guards.h"
 #include "mqtt/dist/codec.h"
 
-namespace skald::broker {
+namespace skald::stores {
 
 namespace {
 
@@ -46,7 +46,7 @@ void NodeLives::lead(const range::Range& dist, std::uint64_t now_us, Ready& read
   if (!ledger_) {
     ledger_.emplace().begin(lanes.lives(), now_us);
     // An earlier leader may not have told everybody of those that it has ended.
-    if (SKALD_GUARD(Guard::kEndsRepeated)) {
+    if (SKALD_GUARD(broker::Guard::kEndsRepeated)) {
       told_over_.clear();
     } else {
       told_over_ = lanes.ended();
@@ -56,7 +56,8 @@ void NodeLives::lead(const range::Range& dist, std::uint64_t now_us, Ready& read
     if (std::exchange(told_over_[node], number) != number) ready.over.push_back({node, number});
   }
   for (const Life life : ledger_->tick(dist.raft().lease_anchor(), now_us)) {
-    if (!lanes.has_ended(life) && SKALD_GUARD(Guard::kSilentEnds)) ready.silent.push_back(life);
+    if (!lanes.has_ended(life) && SKALD_GUARD(broker::Guard::kSilentEnds))
+      ready.silent.push_back(life);
   }
 }
 
@@ -110,8 +111,8 @@ lives::RenewalAnswer NodeLives::answer(const lives::Renewal& renewal, const rang
 }
 
 void NodeLives::take(const lives::RenewalAnswer& answer) {
-  ended_ = ended_ || (answer.ended && SKALD_GUARD(Guard::kEndedStops));
+  ended_ = ended_ || (answer.ended && SKALD_GUARD(broker::Guard::kEndedStops));
   holder_.granted(answer.number, answer.duration_us);
 }
 
-}  // namespace skald::broker
+}  // namespace skald::stores

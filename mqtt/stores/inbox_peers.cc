@@ -1,41 +1,45 @@
-#include "mqtt/broker/inbox_peers.h"
+#include "mqtt/stores/inbox_peers.h"
 
+#include <utility>
 #include <variant>
 
 #include "mqtt/broker/guards.h"
-#include "mqtt/broker/store_view.h"
 #include "mqtt/inbox/keys.h"
 
-namespace skald::broker {
+namespace skald::stores {
+
+void InboxPeers::send(NodeId to, const inbox::PeerMessage& message) {
+  store_.tell(to, host::Frame::Channel::bulk, inbox::encode_peer_message(message));
+}
 
 // -- questions of this node's loops
 
-void InboxPeers::ask(const SessionStateWanted& wanted, std::uint64_t now_ms) {
+void InboxPeers::ask(const broker::SessionStateWanted& wanted) {
   const std::string key = inbox::inbox_prefix(wanted.name);
   const NodeId at = store_.leader_elsewhere(key);
   if (!at) {
     ready_.states.push_back(find_state(wanted, store_.led_here(key)));
     return;
   }
-  put({.session = wanted.session, .from = {}, .at = at, .since_ms = now_ms},
+  put({.session = wanted.session, .from = {}, .at = at, .since_ms = store_.now_ms()},
       inbox::StateQuestion{last_question_ + 1, wanted.name, wanted.incarnation});
 }
 
-void InboxPeers::ask(const FetchMessages& wanted, std::uint64_t now_ms) {
+void InboxPeers::ask(const broker::FetchMessages& wanted) {
   const std::string key = inbox::inbox_prefix(wanted.name);
   const NodeId at = store_.leader_elsewhere(key);
   if (!at) {
     ready_.fetched.push_back(fetch_messages(wanted, store_.led_here(key), store_.data()));
     return;
   }
-  put({.session = wanted.session, .from = wanted.from, .at = at, .since_ms = now_ms},
+  put({.session = wanted.session, .from = wanted.from, .at = at, .since_ms = store_.now_ms()},
       inbox::FetchQuestion{last_question_ + 1, wanted.name, wanted.from, wanted.max_messages,
                            wanted.max_bytes});
 }
 
-void InboxPeers::put(const Question& question, inbox::PeerMessage message) {
+void InboxPeers::put(const Question& question, const inbox::PeerMessage& message) {
   questions_.emplace(++last_question_, question);
-  ready_.messages.emplace_back(question.at, std::move(message));
+  send(question.at, message);
 }
 
 std::optional<InboxPeers::Question> InboxPeers::take(std::uint64_t id, NodeId from) {
@@ -47,7 +51,7 @@ std::optional<InboxPeers::Question> InboxPeers::take(std::uint64_t id, NodeId fr
 }
 
 void InboxPeers::lose(NodeId node, std::uint64_t before_ms) {
-  if (!SKALD_GUARD(Guard::kLostAsked)) return;
+  if (!SKALD_GUARD(broker::Guard::kLostAsked)) return;
   for (auto one = questions_.begin(); one != questions_.end();) {
     const Question& question = one->second;
     if ((node && question.at != node) || question.since_ms > before_ms) {
@@ -55,7 +59,8 @@ void InboxPeers::lose(NodeId node, std::uint64_t before_ms) {
       continue;
     }
     if (question.from) {
-      MessagesFetched none{.session = question.session, .messages = {}, .next = *question.from};
+      broker::MessagesFetched none{
+          .session = question.session, .messages = {}, .next = *question.from};
       none.failed = true;
       ready_.fetched.push_back(std::move(none));
     } else {
@@ -67,7 +72,7 @@ void InboxPeers::lose(NodeId node, std::uint64_t before_ms) {
 
 // -- what goes to connections
 
-void InboxPeers::pass_on(const PassOn& pass) {
+void InboxPeers::pass_on(const broker::PassOn& pass) {
   std::map<NodeId, inbox::PassOnQos0> elsewhere;
   for (const inbox::Unlogged& item : pass.items) {
     if (const NodeId at = store_.leader_elsewhere(inbox::inbox_prefix(item.target.name))) {
@@ -76,31 +81,36 @@ void InboxPeers::pass_on(const PassOn& pass) {
       pass_on_here(item);
     }
   }
-  for (auto& [node, items] : elsewhere) ready_.messages.emplace_back(node, std::move(items));
+  for (auto& [node, items] : elsewhere) send(node, std::move(items));
 }
 
 void InboxPeers::pass_on_here(const inbox::Unlogged& item) {
   range::Range* range = store_.led_here(inbox::inbox_prefix(item.target.name));
-  if (range == nullptr || !may_pass_on(*range, store_.now_us())) return;
-  broker::pass_on(item, range, store_.life(), out_);
+  if (range == nullptr || !may_pass_on(*range, service_.node().now_us())) return;
+  stores::pass_on(item, range, service_.life(), out_);
 }
 
 /// Lost on its way to another node, the intents are carried out again, which changes nothing.
-void InboxPeers::intents_done(const IntentsDone& done) {
+void InboxPeers::intents_done(const broker::IntentsDone& done) {
   if (const NodeId at = store_.leader_elsewhere(done.range)) {
-    ready_.messages.emplace_back(at, inbox::CarriedOut{done.range.value, done.intents});
+    send(at, inbox::CarriedOut{done.range.value, done.intents});
   } else {
-    ready_.done.push_back(done);
+    done_here(done.range, done.intents);
   }
 }
 
-void InboxPeers::previous_gone(Evicted evicted) {
+void InboxPeers::done_here(RangeId range, const std::vector<std::uint64_t>& intents) {
+  if (auto* replica = store_.replica(range))
+    static_cast<InboxReplica*>(replica)->intents_done(intents);
+}
+
+void InboxPeers::previous_gone(broker::Evicted evicted) {
   const inbox::Owner owner = evicted.owner;
-  if (owner.life == store_.life()) {
+  if (owner.life == service_.life()) {
     ready_.gone.push_back(std::move(evicted));
-  } else if (owner.life.node != store_.life().node) {  // otherwise an earlier life of this node
-    ready_.messages.emplace_back(
-        owner.life.node, inbox::PreviousGone{owner, std::move(evicted.address), evicted.takeovers});
+  } else if (owner.life.node != service_.life().node) {  // otherwise an earlier life of this node
+    send(owner.life.node,
+         inbox::PreviousGone{owner, std::move(evicted.address), evicted.takeovers});
   }
 }
 
@@ -111,9 +121,9 @@ void InboxPeers::hear(NodeId from, inbox::PeerMessage& message) {
 }
 
 void InboxPeers::hear_one(NodeId from, const inbox::StateQuestion& question) {
-  SessionStateFound found = find_state({question.name, 0, question.incarnation},
-                                       store_.led_here(inbox::inbox_prefix(question.name)));
-  ready_.messages.emplace_back(from, inbox::StateAnswer{question.id, std::move(found.state)});
+  broker::SessionStateFound found = find_state({question.name, 0, question.incarnation},
+                                               store_.led_here(inbox::inbox_prefix(question.name)));
+  send(from, inbox::StateAnswer{question.id, std::move(found.state)});
 }
 
 void InboxPeers::hear_one(NodeId from, inbox::StateAnswer& answer) {
@@ -123,16 +133,15 @@ void InboxPeers::hear_one(NodeId from, inbox::StateAnswer& answer) {
 }
 
 void InboxPeers::hear_one(NodeId from, const inbox::FetchQuestion& question) {
-  MessagesFetched fetched =
+  broker::MessagesFetched fetched =
       fetch_messages({.name = question.name,
                       .session = 0,
                       .from = question.from,
                       .max_messages = question.max_messages,
                       .max_bytes = static_cast<std::size_t>(question.max_bytes)},
                      store_.led_here(inbox::inbox_prefix(question.name)), store_.data());
-  ready_.messages.emplace_back(
-      from, inbox::FetchAnswer{question.id, std::move(fetched.messages), fetched.next,
-                               fetched.at_tail, fetched.failed});
+  send(from, inbox::FetchAnswer{question.id, std::move(fetched.messages), fetched.next,
+                                fetched.at_tail, fetched.failed});
 }
 
 void InboxPeers::hear_one(NodeId from, inbox::FetchAnswer& answer) {
@@ -150,7 +159,7 @@ void InboxPeers::hear_one(NodeId, const inbox::PassOnQos0& pass) {
 }
 
 void InboxPeers::hear_one(NodeId, inbox::CarriedOut& done) {
-  ready_.done.push_back({RangeId{done.range}, std::move(done.intents)});
+  done_here(RangeId{done.range}, done.intents);
 }
 
 /// From the leader of their range: only for connections of this life.
@@ -158,19 +167,20 @@ void InboxPeers::hear_one(NodeId, inbox::Parcel& parcel) {
   const auto pass = [this](auto& from, auto to) {
     for (auto& one : from) {
       const inbox::Owner owner = one.owner;
-      if (owner.life != store_.life() || loop_of(owner.session) >= out_.parcels.size()) continue;
+      if (owner.life != service_.life() || loop_of(owner.session) >= out_.parcels.size()) continue;
       (out_.parcels[loop_of(owner.session)].*to).push_back(std::move(one));
     }
   };
-  pass(parcel.deliveries, &LoopParcel::deliveries);
-  if (SKALD_GUARD(Guard::kEvictedElsewhere)) pass(parcel.evictions, &LoopParcel::evictions);
-  pass(parcel.settled, &LoopParcel::settled);
-  pass(parcel.waiting, &LoopParcel::waiting);
+  pass(parcel.deliveries, &broker::LoopParcel::deliveries);
+  if (SKALD_GUARD(broker::Guard::kEvictedElsewhere))
+    pass(parcel.evictions, &broker::LoopParcel::evictions);
+  pass(parcel.settled, &broker::LoopParcel::settled);
+  pass(parcel.waiting, &broker::LoopParcel::waiting);
 }
 
 void InboxPeers::hear_one(NodeId, inbox::PreviousGone& gone) {
-  if (gone.owner.life != store_.life()) return;
+  if (gone.owner.life != service_.life()) return;
   ready_.gone.push_back({gone.owner, std::move(gone.address), gone.takeovers});
 }
 
-}  // namespace skald::broker
+}  // namespace skald::stores

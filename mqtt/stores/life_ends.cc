@@ -1,10 +1,10 @@
-#include "mqtt/broker/life_ends.h"
+#include "mqtt/stores/life_ends.h"
 
 #include "mqtt/broker/guards.h"
 #include "mqtt/dist/codec.h"
 #include "mqtt/inbox/codec.h"
 
-namespace skald::broker {
+namespace skald::stores {
 
 namespace {
 
@@ -35,9 +35,10 @@ std::vector<LifeEnds::Ask> LifeEnds::tick(std::uint64_t now_us, const route::Rou
 std::optional<LifeEnds::Ask> LifeEnds::answered(Life life, RangeId id, const range::Reply& reply,
                                                 const route::RouteTable& known) {
   const range::Descriptor* range = known.range(id);
-  const bool done = reply.outcome == range::Outcome::kDone || !SKALD_GUARD(Guard::kEndsDone);
+  const bool done =
+      reply.outcome == range::Outcome::kDone || !SKALD_GUARD(broker::Guard::kEndsDone);
   if (!done || range == nullptr) return std::nullopt;
-  if (kind_ == StoreKind::dist && SKALD_GUARD(Guard::kSweptWhole)) {
+  if (kind_ == StoreKind::dist && SKALD_GUARD(broker::Guard::kSweptWhole)) {
     const auto decoded = dist::decode_reply(reply.bytes);
     if (decoded && decoded->more) {
       return Ask{
@@ -56,4 +57,4 @@ std::vector<Life> LifeEnds::take_ended(const route::RouteTable& known) {
   return ended;
 }
 
-}  // namespace skald::broker
+}  // namespace skald::stores

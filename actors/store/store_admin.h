@@ -1,0 +1,29 @@
+// A store's part of the answers to operators and to the monitor. Called on the store's thread.
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "actors/messages.h"
+#include "mqtt/stores/service.h"
+
+namespace skald::actors {
+
+/// All ranges of this kind, wherever they are, in the order of their keys.
+RangesSeen look_at_ranges(stores::Service& service, LookWanted wanted);
+/// `skald ctl transfer`, `split` or `skip`. `done` is called once, at once or later.
+void run_command(stores::Service& service, const admin::Question& command,
+                 std::function<void(admin::Answer)> done);
+/// `skald ctl recover`.
+admin::Answer recover_range(host::Store& store, const admin::RecoverRange& command,
+                            const std::string& node_name);
+
+// store_survey.cc
+
+/// Any question but admin::CopyRange (store_backup.h).
+admin::Part survey_store(host::Store& store, const std::string& node_name,
+                         const PartWanted& wanted);
+/// Without the figures that only the actor knows.
+StoreReport report_of(stores::Service& service);
+
+}  // namespace skald::actors

@@ -1,0 +1,32 @@
+// Copies of a store's ranges for `skald ctl backup`: each page is one question.
+//
+// Owned by the store actor. Bounds: range::RangeCopies::kOpenMax.
+#pragma once
+
+#include <cstddef>
+#include <set>
+
+#include "actors/admin/gathering.h"
+#include "kv/host/store.h"
+#include "kv/range/range_copies.h"
+
+namespace skald::actors {
+
+class StoreBackups {
+ public:
+  explicit StoreBackups(host::Store& store) : store_(store), copies_(store.data()) {}
+
+  admin::Part answer(const admin::CopyRange& question);
+  /// Closes copies that nobody reads any more.
+  void tick();
+  std::size_t size() const { return copies_.size(); }
+
+ private:
+  void open(const range::RangeCopies::Key& key);
+
+  host::Store& store_;
+  range::RangeCopies copies_;
+  std::set<range::RangeCopies::Key> confirming_;  // the leader has asked its voters
+};
+
+}  // namespace skald::actors

@@ -1,0 +1,80 @@
+#include "actors/store/store_setup.h"
+
+#include <utility>
+
+#include "actors/entropy.h"
+#include "actors/messages.h"
+#include "kv/host/store_id.h"
+
+namespace skald::actors {
+
+namespace {
+
+constexpr unsigned kInboxRanges = 8;  // one tenant is not one hot range (design.md section 6)
+
+class StoreEnvironment final : public stores::Node {
+ public:
+  StoreEnvironment(NodeState& node, StoreKind kind) : node_(node), kind_(kind) {}
+
+ private:
+  std::uint64_t now_us() const override { return Clock::monotonic_us(); }
+  std::uint64_t wall_us() const override { return node_.clock.now_us(); }
+  std::uint64_t silent_us(NodeId node) const override { return node_.network->silent_us(node); }
+  bool network_is_idle() const override { return node_.network->dozes(); }
+  bool disk_is_full() const override { return node_.disk_full; }
+  std::vector<range::Descriptor> first_ranges() override {
+    if (!node_.founds) return {};
+    const range::Replica own{store_of(node_.life.node), ReplicaId{1}, range::Replica::Role::kVoter};
+    return stores::first_ranges(kind_, kInboxRanges, {own}, Random(random_u64()));
+  }
+
+  dispatch::NodeReceivers& receivers() override { return node_.receivers; }
+  void publish_ended(const std::map<NodeId, LifeNumber>& ended) override {
+    node_.ended_lives.publish(std::make_shared<const std::map<NodeId, LifeNumber>>(ended));
+  }
+  std::shared_ptr<retain::Messages> make_retained() override {
+    return std::make_shared<SharedMessages>(node_.seed);
+  }
+  void publish_retained(const std::shared_ptr<retain::Messages>& messages) override {
+    node_.retained.changed(messages);
+  }
+  inbox::Visitors& visitors() override { return node_.visitors; }
+  void add_queue_memory(std::uint64_t bytes) override { node_.queue_memory.kept += bytes; }
+  bool wants_stored() const override { return node_.usage.wants_stored(); }
+  void stored(std::string_view tenant, config::TenantKey total, std::int64_t more) override {
+    node_.usage.stored(tenant, total, more);
+  }
+  void led(std::string_view tenant, config::TenantKey total, std::int64_t more) override {
+    node_.usage.led(tenant, total, more);
+  }
+  void set_has_all(bool has_all) override { node_.usage.set_has_all(has_all); }
+
+  NodeState& node_;
+  const StoreKind kind_;
+};
+
+}  // namespace
+
+const char* store_name(StoreKind kind) {
+  static constexpr const char* kNames[] = {"meta", "dist", "inbox", "retain"};
+  return kNames[static_cast<std::size_t>(kind)];
+}
+
+StoreSetup::StoreSetup(NodeState& node, StoreKind kind, std::unique_ptr<store::DataStore> opened,
+                       bool in_memory, LogWriter& writer, Background& slow)
+    : data(std::move(opened)),
+      environment(std::make_shared<StoreEnvironment>(node, kind)),
+      log(writer),
+      background(slow) {
+  stores::Options options{.kind = kind,
+                          .node = node.life.node,
+                          .loops = node.connections.size(),
+                          .hash_seed = node.seed};
+  options.store.name = store_name(kind);
+  options.store.alone = node.network == nullptr;
+  options.store.in_memory = in_memory;
+  options.store.seed = random_u64();
+  service = stores::make_service(std::move(options), *data, *environment);
+}
+
+}  // namespace skald::actors

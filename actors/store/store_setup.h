@@ -1,0 +1,30 @@
+// The parts of one store of this node, and the node as the store's core sees it.
+//
+// Made by the main thread before the store's thread runs; then owned by the store actor.
+#pragma once
+
+#include <caf/actor.hpp>
+#include <memory>
+
+#include "actors/node_state.h"
+#include "actors/store/background.h"
+#include "actors/store/log_writer.h"
+#include "kv/store/data_store.h"
+#include "mqtt/stores/service.h"
+
+namespace skald::actors {
+
+struct StoreSetup {
+  /// `node`, `writer` and `slow` outlive it. Call service->store().open() next.
+  StoreSetup(NodeState& node, stores::StoreKind kind, std::unique_ptr<store::DataStore> opened,
+             bool in_memory, LogWriter& writer, Background& slow);
+
+  std::unique_ptr<store::DataStore> data;
+  std::shared_ptr<stores::Node> environment;
+  std::unique_ptr<stores::Service> service;
+  LogWriter& log;
+  Background& background;
+  caf::actor main;  // told StoreReady
+};
+
+}  // namespace skald::actors

@@ -1,0 +1,38 @@
+// The dist store's own work: it gives routes to the node's loops, and keeps the lives of nodes by
+// carrying out what NodeLives decides.
+#pragma once
+
+#include <memory>
+#include <string_view>
+
+#include "mqtt/dist/codec.h"
+#include "mqtt/stores/node_lives.h"
+#include "mqtt/stores/service.h"
+
+namespace skald::stores {
+
+/// Requires: a range of the dist store that has a state.
+inline dist::RouteTable& routes_of(range::Range& range) {
+  return static_cast<dist::Machine&>(range.machine()).machine().table();
+}
+
+class DistService final : public Service {
+ public:
+  DistService(const Options& options, store::DataStore& data, Node& node)
+      : Service(options, data, node) {}
+
+ private:
+  std::unique_ptr<host::Replica> make_replica(RangeId range) override;
+  void on_tick() override;
+  void on_failed() override { lives_.stop_leading(); }
+  void hear(NodeId from, std::string_view bytes) override;
+
+  const range::Range* dist_range();
+  void carry_out(NodeLives::Ready todo, const range::Range& dist);
+  void take(const lives::RenewalAnswer& answer);
+  void tell_lapsed();
+
+  NodeLives lives_;
+};
+
+}  // namespace skald::stores

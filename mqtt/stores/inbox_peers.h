@@ -1,0 +1,82 @@
+// Serves sessions beside the commands of their ranges: answers questions about their state, reads
+// their queues, and hands messages to their connections.
+//
+// Sessions and the ranges that have them may be on different nodes. Then the stores of the two
+// nodes talk (mqtt/inbox/peer_messages.h), and this is what each of them says.
+//
+// A part of the inbox service. Answers go into its Ready; what connections are to get gathers in
+// its InboxReplica::Out.
+//
+// Bounds: a loop asks one question at a time for each of its sessions.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "mqtt/broker/messages.h"
+#include "mqtt/inbox/peer_messages.h"
+#include "mqtt/stores/inbox_replica.h"
+
+namespace skald::stores {
+
+class InboxPeers {
+ public:
+  /// `first_question`: higher than all of an earlier start, whose answers may still come.
+  InboxPeers(Service& service, InboxReplica::Out& out, std::uint64_t first_question)
+      : service_(service),
+        store_(service.store()),
+        ready_(service.ready()),
+        out_(out),
+        last_question_(first_question) {}
+
+  // -- from the loops of this node
+
+  void ask(const broker::SessionStateWanted& wanted);
+  void ask(const broker::FetchMessages& wanted);
+  /// QoS 0 messages go to the node that has the session's connection, and not into the log.
+  void pass_on(const broker::PassOn& pass);
+  void intents_done(const broker::IntentsDone& done);
+  void previous_gone(broker::Evicted evicted);
+
+  // -- from other nodes
+
+  void hear(NodeId from, inbox::PeerMessage& message);
+  /// Questions that `node` (0: any node) got before `before_ms` are answered with "not now".
+  void lose(NodeId node, std::uint64_t before_ms);
+
+ private:
+  /// Passed on to the node `at`, and not answered.
+  struct Question {
+    std::uint64_t session = 0;
+    std::optional<inbox::Seq> from;  // absent: what the session has
+    NodeId at{};
+    std::uint64_t since_ms = 0;
+  };
+
+  void put(const Question& question, const inbox::PeerMessage& message);
+  std::optional<Question> take(std::uint64_t id, NodeId from);
+  void send(NodeId to, const inbox::PeerMessage& message);
+  void done_here(RangeId range, const std::vector<std::uint64_t>& intents);
+  void pass_on_here(const inbox::Unlogged& item);
+
+  void hear_one(NodeId from, const inbox::StateQuestion& question);
+  void hear_one(NodeId from, inbox::StateAnswer& answer);
+  void hear_one(NodeId from, const inbox::FetchQuestion& question);
+  void hear_one(NodeId from, inbox::FetchAnswer& answer);
+  void hear_one(NodeId from, const inbox::PassOnQos0& pass);
+  void hear_one(NodeId from, inbox::CarriedOut& done);
+  void hear_one(NodeId from, inbox::Parcel& parcel);
+  void hear_one(NodeId from, inbox::PreviousGone& gone);
+
+  Service& service_;
+  host::Store& store_;
+  Ready& ready_;
+  InboxReplica::Out& out_;
+  std::map<std::uint64_t, Question> questions_;
+  std::uint64_t last_question_;
+};
+
+}  // namespace skald::stores

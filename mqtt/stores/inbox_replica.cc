@@ -1,0 +1,178 @@
+#include "mqtt/stores/inbox_replica.h"
+
+#include <variant>
+
+#include "config/base/assert.h"
+#include "kv/host/store_view.h"
+#include "kv/timing.h"
+#include "mqtt/broker/guards.h"
+#include "mqtt/inbox/client.h"
+#include "mqtt/inbox/codec.h"
+#include "mqtt/inbox/keys.h"
+#include "mqtt/inbox/record.h"
+
+namespace skald::stores {
+
+bool may_pass_on(const range::Range& range, std::uint64_t now_us) {
+  return host::leads_surely(range, now_us) || !SKALD_GUARD(broker::Guard::kOldStays);
+}
+
+void InboxReplica::applied(range::Range& range) {
+  inbox::StateMachine& machine = inbox_of(range);
+  for (const std::string& prefix : machine.take_forgotten()) {
+    service_.node().visitors().forgotten(prefix);
+  }
+  usage_.tell_tenants(machine, range.leads_up_to_date());
+}
+
+void InboxReplica::requested(std::string_view command) {
+  const std::uint64_t now_us = service_.node().now_us();
+  if (!load_.on_command(command.size(), now_us)) return;
+  const Result<inbox::Command> read = inbox::decode_command(command);
+  if (!read) return;
+  if (const inbox::Name* name = inbox::some_name_of(*read, now_us)) {
+    load_.sample(inbox::inbox_prefix(*name));
+  }
+}
+
+std::optional<std::uint64_t> InboxReplica::next_due_ms(range::Range& range) {
+  const auto due_us = inbox_of(range).next_due_us();
+  if (!due_us) return std::nullopt;
+  return (*due_us + 999) / 1000;
+}
+
+void InboxReplica::tick(range::Range& range) {
+  applied(range);  // a reload may just have brought the first limit
+  usage_.tell_memory(inbox_of(range), service_.store().options().in_memory);
+  if (!range.leads_up_to_date()) {
+    leads_ = false;
+    return;
+  }
+  const auto due_ms = next_due_ms(range);
+  propose_some(due_ms && *due_ms <= service_.store().wall_ms());
+  repeat(range);
+}
+
+/// Proposes one command at a time: due events, and intents that have been carried out_.
+void InboxReplica::propose_some(bool due) {
+  if (proposing_ || (!due && done_.empty())) return;
+  inbox::Command command;
+  if (due) command.operations.emplace_back(inbox::Tick{});
+  if (!done_.empty()) command.operations.emplace_back(inbox::OutboxDone{done_});
+  done_proposed_ = std::exchange(done_, {});
+  proposing_ = true;
+  service_.store().propose(range_, inbox::encode_command(command));
+}
+
+/// Refused or of unknown outcome: intents are told again, which changes nothing.
+void InboxReplica::proposed(const range::Reply& reply) {
+  proposing_ = false;
+  if (reply.outcome != range::Outcome::kDone) {
+    done_.insert(done_.end(), done_proposed_.begin(), done_proposed_.end());
+  }
+  done_proposed_.clear();
+  if (reply.outcome == range::Outcome::kDone) propose_some(false);  // others wait for the tick
+}
+
+void InboxReplica::intents_done(const std::vector<std::uint64_t>& intents) {
+  done_.insert(done_.end(), intents.begin(), intents.end());
+  propose_some(false);
+}
+
+/// Tells again what was lost on its way to connections. A leader that died may have committed
+/// messages and evictions without telling anybody.
+void InboxReplica::repeat(range::Range& range) {
+  const Life life = service_.life();
+  const std::uint64_t now_us = service_.node().now_us();
+  const bool begins = !std::exchange(leads_, true);
+  const inbox::StateMachine& machine = inbox_of(range);
+  if ((begins || !lost_.empty()) && SKALD_GUARD(broker::Guard::kQueuesTold)) {
+    machine.for_each_queue([&](const inbox::Waiting& waiting) {
+      if (!begins && !lost_.contains(waiting.owner.life.node)) return;
+      out_.address(waiting.owner, life, [&](auto& to) { to.waiting.push_back(waiting); });
+    });
+  }
+  lost_.clear();
+  if (now_us - evicted_us_ < timing::kEvictAgainUs) return;
+  evicted_us_ = now_us;
+  std::vector<std::uint64_t> over;
+  for (inbox::Evict evict : machine.evictions()) {
+    evict.range = range_.value;
+    if (range.applier().lanes().has_ended(evict.owner.life)) {
+      over.push_back(evict.intent);
+    } else if (SKALD_GUARD(broker::Guard::kEvictedAgain)) {
+      out_.address(evict.owner, life, [&](auto& to) { to.evictions.push_back(evict); });
+    }
+  }
+  done_.insert(done_.end(), over.begin(), over.end());  // proposed with the next tick
+}
+
+void InboxReplica::effect(range::Range& range, std::string_view ticket) {
+  const Life life = service_.life();
+  for (inbox::Effect& effect : static_cast<inbox::Machine&>(range.machine()).take(ticket)) {
+    if (auto* deliver = std::get_if<inbox::Deliver>(&effect)) {
+      if (deliver->seq == 0 && !may_pass_on(range, service_.node().now_us())) continue;
+      const inbox::Owner owner = deliver->owner;
+      out_.address(owner, life, [&](auto& to) { to.deliveries.push_back(std::move(*deliver)); });
+    } else if (auto* evict = std::get_if<inbox::Evict>(&effect)) {
+      evict->range = range_.value;
+      out_.address(evict->owner, life, [&](auto& to) { to.evictions.push_back(*evict); });
+    } else if (const auto* settled = std::get_if<inbox::Settled>(&effect)) {
+      out_.address(settled->owner, life, [&](auto& to) { to.settled.push_back(*settled); });
+    } else if (auto* will = std::get_if<inbox::PublishWill>(&effect)) {
+      out_.parcels[0].wills.emplace_back(range_, std::move(*will));
+    } else {
+      out_.removals.emplace_back(range_, std::move(std::get<inbox::RemoveRoutes>(effect)));
+    }
+  }
+}
+
+broker::SessionStateFound find_state(const broker::SessionStateWanted& wanted,
+                                     range::Range* range) {
+  broker::SessionStateFound found{wanted.session, std::nullopt};
+  if (range == nullptr) return found;
+  found.state = inbox_of(*range).session_state(wanted.name);
+  if (found.state && found.state->incarnation != wanted.incarnation) found.state.reset();
+  return found;
+}
+
+broker::MessagesFetched fetch_messages(const broker::FetchMessages& wanted, range::Range* range,
+                                       store::DataStore& data) {
+  broker::MessagesFetched fetched{.session = wanted.session, .messages = {}, .next = wanted.from};
+  fetched.failed = true;
+  if (range == nullptr) return fetched;
+  const auto state = inbox_of(*range).session_state(wanted.name);
+  auto at = data.iterate(range->applier().record().extents);
+  if (!state || !at) return fetched;
+  fetched.failed = false;
+  std::size_t bytes = 0;
+  at->seek(inbox::message_key(wanted.name, wanted.from));
+  const std::string end = inbox::messages_end(wanted.name);
+  for (; at->valid() && at->key() < end; at->next()) {
+    if (fetched.messages.size() >= wanted.max_messages || bytes >= wanted.max_bytes) return fetched;
+    Result<inbox::Message> message = inbox::decode_message({at->key(), at->value()});
+    SKALD_ASSERT(message.ok());  // the machine wrote it
+    bytes += message->publication->size_bytes();
+    fetched.next = message->seq + 1;
+    fetched.messages.push_back(std::move(*message));
+  }
+  fetched.next = state->last + 1;
+  fetched.at_tail = true;
+  return fetched;
+}
+
+void pass_on(const inbox::Unlogged& item, range::Range* range, Life life, InboxReplica::Out& out) {
+  if (range == nullptr) return;
+  const auto owner = inbox_of(*range).owner(item.target.name, item.target.route);
+  if (!owner) return;
+  out.address(*owner, life, [&](auto& to) {
+    to.deliveries.push_back({.owner = *owner,
+                             .publication = item.publication,
+                             .qos = codec::QoS::at_most_once,
+                             .retain = item.target.retain,
+                             .subscription_ids = item.target.subscription_ids,
+                             .is_fed = !item.target.shared_group.empty()});
+  });
+}
+
+}  // namespace skald::stores

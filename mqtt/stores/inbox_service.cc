@@ -1,0 +1,90 @@
+#include "mqtt/stores/inbox_service.h"
+
+#include <string>
+#include <utility>
+
+#include "config/base/hex.h"
+#include "kv/host/store_view.h"
+#include "mqtt/inbox/keys.h"
+
+namespace skald::stores {
+
+namespace {
+
+/// The tag of frames with a parcel; those of InboxPeers have none.
+constexpr std::uint8_t kParcel = 1;
+
+/// Inbox keys begin with a hash, so the middle of the keys is near the middle of the data. A search
+/// for the exact one would read keys, and delay ticks.
+range::StoredHalves stored_halves(const range::Range& range, store::DataStore& data) {
+  const std::string middle = inbox::middle_of(range.descriptor().boundary);
+  const auto [below, above] = store::split_extents(range.applier().record().extents, middle);
+  return {middle, data.approximate_bytes(below), data.approximate_bytes(above)};
+}
+
+}  // namespace
+
+InboxService::InboxService(const Options& options, store::DataStore& data, Node& node)
+    : Service(options, data, node), sessions_(*this, out_, node.wall_us() << 8) {
+  out_.parcels.resize(options.loops);
+}
+
+std::unique_ptr<host::Replica> InboxService::make_replica(RangeId range) {
+  return std::make_unique<InboxReplica>(range, *this, out_);
+}
+
+void InboxService::on_round_end() {
+  for (auto& [node, parcel] : std::exchange(out_.elsewhere, {})) {
+    store().tell(node, host::Frame::Channel::bulk, inbox::encode_peer_message(std::move(parcel)),
+                 kParcel);
+  }
+  if (!life().number) return;
+  for (std::size_t loop = 0; loop < out_.parcels.size(); ++loop) {
+    if (out_.parcels[loop].empty()) continue;
+    ready().parcels.emplace_back(loop, std::exchange(out_.parcels[loop], {}));
+  }
+  ready().removals.swap(out_.removals);
+}
+
+void InboxService::add_to(host::Announcement& announcement) {
+  for (const auto& [id, replica] : store().replicas()) {
+    const range::Range* range = store().find(id);
+    if (range == nullptr || !range->leads_up_to_date()) continue;
+    range::LoadReport& load = announcement.loads[id];
+    load = static_cast<InboxReplica&>(*replica).load(range->descriptor().boundary);
+    if (!store().options().in_memory) load.stored = stored_halves(*range, store().data());
+  }
+  node().set_has_all(host::holds_all(*store().host()));
+}
+
+/// Clients of the names that have a record need a command (mqtt/inbox/visitors.h).
+void InboxService::on_started() {
+  if (!store().options().alone) return;
+  for (const auto& [id, range] : store().host()->ranges()) {
+    inbox_of(*range).for_each_name(
+        [this](std::string_view prefix) { node().visitors().recorded(prefix); });
+  }
+}
+
+/// Also after a failure of the disk: sessions here must hear of their evictions.
+void InboxService::hear(NodeId from, std::string_view bytes) {
+  store().wake();
+  auto message = inbox::decode_peer_message(bytes);
+  if (message) return sessions_.hear(from, *message);
+  store().notice(host::Notice::Level::warning,
+                 "from node " + hex_id(from.value) + ": " + message.error().message);
+}
+
+void InboxService::not_sent(NodeId node, std::uint8_t tag) {
+  if (tag == kParcel) return lost_parcels(node);
+  sessions_.lose(node, store().now_ms());
+}
+
+/// Messages to sessions of `node` may have been lost.
+void InboxService::lost_parcels(NodeId node) {
+  for (const auto& [id, replica] : store().replicas()) {
+    static_cast<InboxReplica&>(*replica).lost(node);
+  }
+}
+
+}  // namespace skald::stores

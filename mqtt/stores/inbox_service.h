@@ -1,0 +1,39 @@
+// The inbox store's own work, of all its ranges together: at the end of a round it sends what
+// connections are to get, here and on other nodes, and it tells balancers the load of its ranges.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string_view>
+
+#include "mqtt/stores/inbox_peers.h"
+#include "mqtt/stores/inbox_replica.h"
+#include "mqtt/stores/service.h"
+
+namespace skald::stores {
+
+class InboxService final : public Service {
+ public:
+  InboxService(const Options& options, store::DataStore& data, Node& node);
+
+  InboxPeers* sessions() override { return &sessions_; }
+
+ private:
+  std::unique_ptr<host::Replica> make_replica(RangeId range) override;
+  void on_round_end() override;
+  /// Loops route their commands by what they know of the ranges.
+  void on_range(const range::Descriptor& range) override { out_.tell(range); }
+  void add_to(host::Announcement& announcement) override;
+  void on_started() override;
+  void hear(NodeId from, std::string_view bytes) override;
+  void not_sent(NodeId node, std::uint8_t tag) override;
+  void give_up(NodeId node, std::uint64_t before_ms) override { sessions_.lose(node, before_ms); }
+  void on_connected(NodeId node) override { lost_parcels(node); }
+
+  void lost_parcels(NodeId node);
+
+  InboxReplica::Out out_;
+  InboxPeers sessions_;
+};
+
+}  // namespace skald::stores

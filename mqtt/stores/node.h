@@ -1,0 +1,50 @@
+// The node around a store, as the services (service.h) need it: the tables that its loops read.
+//
+// The shell implements it. These are calls and no output of a Ready, because the loops must see the
+// result of a command before its reply leaves.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string_view>
+
+#include "config/tenant_settings.h"
+#include "kv/host/environment.h"
+#include "mqtt/dispatch/receivers.h"
+#include "mqtt/inbox/visitors.h"
+#include "mqtt/retain/snapshot.h"
+
+namespace skald::stores {
+
+class Node : public host::Environment {
+ public:
+  // -- of dist
+
+  virtual dispatch::NodeReceivers& receivers() = 0;
+  /// Of each node the newest life that has ended.
+  virtual void publish_ended(const std::map<NodeId, LifeNumber>& ended) = 0;
+
+  // -- of retain
+
+  /// An empty table for a state machine, which loops can read while it is changed.
+  virtual std::shared_ptr<retain::Messages> make_retained() = 0;
+  /// After each change.
+  virtual void publish_retained(const std::shared_ptr<retain::Messages>& messages) = 0;
+
+  // -- of inbox
+
+  virtual inbox::Visitors& visitors() = 0;
+  /// Queues take so many more bytes of memory, modulo 2^64.
+  virtual void add_queue_memory(std::uint64_t bytes) = 0;
+  /// True while some tenant has a limit on what it stores. The rest is as in tenant::Usage.
+  virtual bool wants_stored() const = 0;
+  virtual void stored(std::string_view tenant, config::TenantKey total, std::int64_t more) = 0;
+  virtual void led(std::string_view tenant, config::TenantKey total, std::int64_t more) = 0;
+  virtual void set_has_all(bool has_all) = 0;
+
+ protected:
+  ~Node() = default;
+};
+
+}  // namespace skald::stores

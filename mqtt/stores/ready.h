@@ -1,0 +1,58 @@
+// The output of a store with its service (service.h).
+//
+// The shell carries it out in field order, but for `replies`, which come last: a publish whose
+// inserts are answered is with the sessions that are connected. Then it calls clear().
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "kv/host/ready.h"
+#include "mqtt/broker/messages.h"
+
+namespace skald::stores {
+
+struct Ready : host::Ready {
+  struct LifeLease {
+    std::uint64_t until_us = 0;  ///< the node may act for its clients until then
+    bool ended = false;          ///< the other nodes have ended its life
+  };
+
+  /// The answers to Service::end_life(), and to the dist store's own.
+  std::vector<Life> ended_here;
+
+  // -- of dist
+
+  std::optional<LifeLease> life_lease;
+  /// Not renewed in time: this store ends them. For the log.
+  std::vector<Life> silent;
+  /// For end_life() of the other two stores.
+  std::vector<Life> over;
+  /// For all loops: the nodes of these lives have no serve lease now.
+  std::optional<std::vector<Life>> lapsed;
+
+  // -- of inbox. The first three are for the loops of the sessions that they name (see loop_of).
+
+  std::vector<broker::SessionStateFound> states;
+  std::vector<broker::MessagesFetched> fetched;
+  std::vector<broker::Evicted> gone;
+  std::vector<std::pair<std::size_t, broker::LoopParcel>> parcels;  ///< with the number of a loop
+  std::vector<std::pair<RangeId, inbox::RemoveRoutes>> removals;    ///< for the route keeper
+
+  /// Keeps the memory of the lists.
+  void clear() {
+    host::Ready::clear();
+    life_lease.reset();
+    lapsed.reset();
+    [](auto&... lists) { (lists.clear(), ...); }(ended_here, silent, over, states, fetched, gone,
+                                                 parcels, removals);
+  }
+};
+
+/// The loop of a session is in its number; see Attachments::attach.
+inline std::size_t loop_of(std::uint64_t session) { return session & 0xFF; }
+
+}  // namespace skald::stores

@@ -1,0 +1,25 @@
+// The retain store gives retained messages to the loops of its node, and lets them expire.
+#pragma once
+
+#include <memory>
+
+#include "mqtt/retain/codec.h"
+#include "mqtt/stores/service.h"
+
+namespace skald::stores {
+
+/// Requires: a range of the retain store that has a state.
+inline retain::StateMachine& retained_of(range::Range& range) {
+  return static_cast<retain::Machine&>(range.machine()).machine();
+}
+
+class RetainService final : public Service {
+ public:
+  RetainService(const Options& options, store::DataStore& data, Node& node)
+      : Service(options, data, node) {}
+
+ private:
+  std::unique_ptr<host::Replica> make_replica(RangeId range) override;
+};
+
+}  // namespace skald::stores

@@ -1,0 +1,83 @@
+#include "mqtt/stores/service.h"
+
+#include <utility>
+#include <variant>
+
+#include "kv/host/store_id.h"
+#include "kv/timing.h"
+#include "mqtt/inbox/keys.h"
+#include "mqtt/stores/dist_service.h"
+#include "mqtt/stores/inbox_service.h"
+#include "mqtt/stores/retain_service.h"
+
+namespace skald::stores {
+
+Service::Service(const Options& options, store::DataStore& data, Node& node)
+    : kind_(options.kind),
+      node_(node),
+      life_{options.node, {}},
+      ends_(options.kind, options.sweep),
+      store_(options.store, data, node, *this, ready_) {}
+
+void Service::end_life(Life life) {
+  ends_.end(life);
+  if (store_.host() == nullptr) return;
+  store_.wake();
+  Service::on_tick();
+}
+
+/// Asks the ranges that have not ended a life yet.
+void Service::on_tick() {
+  if (ends_.empty()) return;
+  for (const LifeEnds::Ask& end : ends_.tick(node_.now_us(), store_.placement().known())) ask(end);
+}
+
+void Service::ask(const LifeEnds::Ask& end) {
+  const auto done = [this, life = end.life, range = end.range](const range::Reply& reply) {
+    const route::RouteTable& known = store_.placement().known();
+    if (const auto more = ends_.answered(life, range, reply, known)) ask(*more);
+    for (const Life ended : ends_.take_ended(known)) ready_.ended_here.push_back(ended);
+  };
+  std::visit([&](const auto& body) { store_.request({end.range, body}, done); }, end.body);
+}
+
+std::unique_ptr<Service> make_service(Options options, store::DataStore& data, Node& node) {
+  range::HostOptions& host = options.store.host;
+  host.number = static_cast<store::StoreNumber>(options.kind);
+  host.range.store = store_of(options.node);
+  if (options.store.alone) host.range.keep_entries = 0;  // no follower would ask for them
+  if (options.kind == StoreKind::inbox) {
+    host.make_machine = [] { return std::make_unique<inbox::Machine>(); };
+    return std::make_unique<InboxService>(options, data, node);
+  }
+  // Every node matches on its own copy of routes and retained messages, which is in its state
+  // machines. Inboxes are asked only where they are led, and read their queues from the data.
+  if (!options.store.alone) host.range.serve_lease_us = timing::kServeLeaseUs;
+  options.store.reads_data = false;
+  if (options.kind == StoreKind::retain) {
+    host.make_machine = [&node] { return std::make_unique<retain::Machine>(node.make_retained()); };
+    return std::make_unique<RetainService>(options, data, node);
+  }
+  host.make_machine = [seed = options.hash_seed, home = options.node] {
+    return std::make_unique<dist::Machine>(seed, 0, home);
+  };
+  return std::make_unique<DistService>(options, data, node);
+}
+
+std::vector<range::Descriptor> first_ranges(StoreKind kind, unsigned inbox_ranges,
+                                            const std::vector<range::Replica>& replicas,
+                                            Random ids) {
+  std::vector<range::Boundary> boundaries{range::Boundary{}};
+  if (kind == StoreKind::inbox) boundaries = inbox::initial_boundaries(inbox_ranges);
+  std::vector<range::Descriptor> ranges;
+  for (range::Boundary& boundary : boundaries) {
+    range::Descriptor& range = ranges.emplace_back();
+    range.id = RangeId{ids.next()};
+    range.boundary = std::move(boundary);
+    range.epoch = {1, 1};
+    range.replicas = replicas;
+  }
+  return ranges;
+}
+
+}  // namespace skald::stores

@@ -1,0 +1,68 @@
+#include "mqtt/stores/stored_usage.h"
+
+#include <utility>
+
+namespace skald::stores {
+
+/// Calls `each` with every total of which there is more or less than before.
+template <class Each>
+void StoredUsage::each_difference(const Held& before, const Held& now, Each each) {
+  const auto compare = [&](config::TenantKey total, std::uint64_t Held::*what) {
+    const auto difference = static_cast<std::int64_t>(now.*what - before.*what);
+    if (difference != 0) each(total, difference);
+  };
+  compare(config::TenantKey::total_persistent_sessions, &Held::sessions);
+  compare(config::TenantKey::total_persistent_session_space_bytes, &Held::bytes);
+  compare(config::TenantKey::total_persistent_subscriptions, &Held::subscriptions);
+  compare(config::TenantKey::total_shared_subscriptions, &Held::shared);
+}
+
+void StoredUsage::tell_tenants(inbox::StateMachine& machine, bool leads) {
+  if (!node_.wants_stored()) return;
+  set_leads(leads);
+  for (const std::string& tenant : machine.take_touched()) {
+    const inbox::Usage& usage = machine.usages().find(tenant)->second;
+    tell(tenant, {.sessions = usage.persistent,
+                  .bytes = usage.bytes,
+                  .subscriptions = usage.subscriptions - usage.shared,
+                  .shared = usage.shared});
+  }
+}
+
+void StoredUsage::tell(const std::string& tenant, const Held& now) {
+  Held& before = tenants_[tenant];
+  each_difference(before, now, [&](config::TenantKey total, std::int64_t difference) {
+    node_.stored(tenant, total, difference);
+    if (leads_) node_.led(tenant, total, difference);
+  });
+  before = now;
+}
+
+void StoredUsage::set_leads(bool leads) {
+  if (std::exchange(leads_, leads) == leads) return;
+  for (const auto& one : tenants_) {
+    each_difference(leads ? Held{} : one.second, leads ? one.second : Held{},
+                    [&](config::TenantKey total, std::int64_t difference) {
+                      node_.led(one.first, total, difference);
+                    });
+  }
+}
+
+/// As measured: with a data directory 32 bytes of each message (inbox::Queued in its tree),
+/// otherwise all of it and what the memory twins of database and log add.
+void StoredUsage::tell_memory(const inbox::StateMachine& machine, bool in_memory) {
+  constexpr std::uint64_t kIndexed = 32;
+  constexpr std::uint64_t kInMemory = 192;
+  std::uint64_t bytes = 0;
+  for (const auto& [tenant, usage] : machine.usages()) {
+    bytes += in_memory ? usage.messages * kInMemory + usage.bytes : usage.messages * kIndexed;
+  }
+  node_.add_queue_memory(bytes - std::exchange(memory_, bytes));
+}
+
+void StoredUsage::take_back() {
+  node_.add_queue_memory(0 - std::exchange(memory_, 0));
+  for (const auto& [tenant, held] : tenants_) tell(tenant, {});
+}
+
+}  // namespace skald::stores
