@@ -72,6 +72,16 @@ std::span<const ScriptedCase> mqtt_cases() {
       SKALD_CASE(a_node_that_says_nothing_delays_an_ack_only_briefly, 306),
       SKALD_CASE(messages_of_a_member_whose_node_dies_go_to_another, 307),
       SKALD_CASE(a_message_for_a_silent_node_goes_to_another_member_before_its_ack, 308),
+      SKALD_CASE(a_request_to_idle_stores_does_not_wait_for_their_ticks, 401),
+      SKALD_CASE(a_request_to_idle_stores_does_not_wait_for_their_ticks, 402),
+      SKALD_CASE(idle_nodes_keep_their_leases, 403),
+      SKALD_CASE(idle_nodes_keep_their_leases, 404),
+      SKALD_CASE(an_idle_node_publishes_a_delayed_will_in_time, 405),
+      SKALD_CASE(a_request_to_a_leader_that_stands_still_is_asked_again, 406),
+      SKALD_CASE(a_request_to_a_store_that_has_failed_is_asked_again, 406),
+      SKALD_CASE(no_ack_waits_for_an_election_after_a_hand_over, 407),
+      SKALD_CASE(no_ack_waits_for_an_election_after_a_hand_over, 408),
+      SKALD_CASE(a_hand_over_ends_though_the_other_nodes_are_gone, 409),
   };
 #undef SKALD_CASE
   return kCases;

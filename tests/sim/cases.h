@@ -89,4 +89,14 @@ Violation a_node_that_says_nothing_delays_an_ack_only_briefly();
 Violation a_message_for_a_silent_node_goes_to_another_member_before_its_ack();
 Violation a_qos_2_publish_comes_once_though_its_node_dies();
 
+// host_cases.cc
+Violation a_request_to_idle_stores_does_not_wait_for_their_ticks();
+Violation idle_nodes_keep_their_leases();
+Violation an_idle_node_publishes_a_delayed_will_in_time();
+Violation a_request_to_a_leader_that_stands_still_is_asked_again();
+Violation a_request_to_a_store_that_has_failed_is_asked_again();
+Violation no_ack_waits_for_an_election_after_a_hand_over();
+Violation a_hand_over_ends_though_the_other_nodes_are_gone();
+Violation a_store_whose_data_fails_reopens_it_and_loses_nothing();
+
 }  // namespace skald::sim

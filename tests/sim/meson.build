@@ -8,7 +8,7 @@ sim_sources = files('../range/cluster.cc', 'case.cc', 'disk.cc', 'lease_world.cc
 sim_mqtt_sources = files('mqtt_client.cc', 'mqtt_links.cc', 'mqtt_loops.cc', 'mqtt_node.cc',
   'mqtt_scripts.cc', 'mqtt_socket.cc', 'mqtt_world.cc', 'store_shell.cc')
 case_sources = files('broker_cases.cc', 'cases.cc', 'cluster_cases.cc', 'install_cases.cc',
-  'lane_cases.cc', 'lease_cases.cc', 'members_cases.cc', 'scripted_stores.cc',
+  'host_cases.cc', 'lane_cases.cc', 'lease_cases.cc', 'members_cases.cc', 'scripted_stores.cc',
   'split_cases.cc', 'unleased_cases.cc')
 sim_dependencies = [range, route, landscape, kv_wire, broker, services, session_testing,
   history_checker, linearizable]

@@ -1,5 +1,5 @@
 // Proves that the simulator finds what it must: for each guard (kv/raft/guards.h,
-// kv/range/guards.h, mqtt/broker/guards.h), switched off alone, seeds are run until a checker
+// kv/range/guards.h and their like), switched off alone, seeds are run until a checker
 // complains; what random seeds rarely reach, a script may catch: a golden one of Raft by its
 // output, one of stores (cases.h) by what it ends in.
 //   sabotage [--seeds N] [--guard G | --first G] [--jobs J] [--table FILE]
@@ -13,6 +13,7 @@
 #include <sstream>
 #include <utility>
 
+#include "kv/host/guards.h"
 #include "kv/range/guards.h"
 #include "mqtt/broker/guards.h"
 #include "mqtt/wire/guards.h"
@@ -161,6 +162,7 @@ int run(const Arguments& arguments) {
   guards.insert(guards.end(), std::begin(range::kGuards), std::end(range::kGuards));
   guards.insert(guards.end(), std::begin(broker::kGuards), std::end(broker::kGuards));
   guards.insert(guards.end(), std::begin(wire::kGuards), std::end(wire::kGuards));
+  guards.insert(guards.end(), std::begin(host::kGuards), std::end(host::kGuards));
   std::string table = kTableHead;
   std::size_t missed = 0;
   std::size_t tried = 0;
