@@ -20,6 +20,7 @@
 #include "actors/monitor/figures.h"
 #include "actors/rpc/network.h"
 #include "config/base/cluster_id.h"
+#include "config/base/store_kind.h"
 #include "config/options.h"
 #include "kv/landscape/known_node.h"
 #include "kv/landscape/landscape.h"
@@ -31,7 +32,6 @@
 #include "mqtt/auth/gate.h"
 #include "mqtt/broker/messages.h"
 #include "mqtt/broker/peer.h"
-#include "mqtt/broker/store_kind.h"
 #include "mqtt/dispatch/dispatch.h"
 #include "mqtt/dispatch/node_routes.h"
 #include "mqtt/dist/types.h"
@@ -101,10 +101,6 @@ using broker::Vouched;
 struct FeedMore {
   mqtt::TimeMs held_since_ms = 0;
 };
-
-using broker::kStoreKinds;
-using broker::StoreKind;
-const char* store_name(StoreKind kind);
 
 /// Post office or route keeper -> store: on the sender's lane. Store -> sender: the replies, by the
 /// ids of the requests.

@@ -55,11 +55,6 @@ class StoreEnvironment final : public stores::Node {
 
 }  // namespace
 
-const char* store_name(StoreKind kind) {
-  static constexpr const char* kNames[] = {"meta", "dist", "inbox", "retain"};
-  return kNames[static_cast<std::size_t>(kind)];
-}
-
 StoreSetup::StoreSetup(NodeState& node, StoreKind kind, std::unique_ptr<store::DataStore> opened,
                        bool in_memory, LogWriter& writer, Background& slow)
     : data(std::move(opened)),

@@ -29,3 +29,20 @@ inline bool guard_holds(int number) {
 #else
 #define SKALD_GUARD(guard) (static_cast<void>(guard), true)
 #endif
+
+namespace skald {
+/// A row of a module's table of guards.
+struct GuardInfo {
+  int number;
+  const char* name;
+  const char* protects;
+  const char* checker;
+};
+}  // namespace skald
+
+#define SKALD_GUARD_NUMBER(number, name, protects, checker) k##name = number,
+#define SKALD_GUARD_INFO(number, name, protects, checker) {number, #name, protects, checker},
+/// Makes the enum Guard and the array kGuards of a module from its table.
+#define SKALD_MAKE_GUARDS(TABLE)                        \
+  enum class Guard : int { TABLE(SKALD_GUARD_NUMBER) }; \
+  inline constexpr ::skald::GuardInfo kGuards[] = {TABLE(SKALD_GUARD_INFO)};

@@ -64,20 +64,6 @@ namespace skald::raft {
   X(44, RemovedTold, "a removed replica that asks for votes is told so", "golden script")          \
   X(45, CommitQuorum, "an entry is committed when a quorum has it (5.3)", "committed never lost")
 
-struct GuardInfo {
-  int number;
-  const char* name;
-  const char* protects;
-  const char* checker;
-};
-
-#define SKALD_GUARD_NUMBER(number, name, protects, checker) k##name = number,
-#define SKALD_GUARD_INFO(number, name, protects, checker) {number, #name, protects, checker},
-/// Makes the enum Guard and the array kGuards of a module from its table.
-#define SKALD_MAKE_GUARDS(TABLE)                        \
-  enum class Guard : int { TABLE(SKALD_GUARD_NUMBER) }; \
-  inline constexpr ::skald::raft::GuardInfo kGuards[] = {TABLE(SKALD_GUARD_INFO)};
-
 SKALD_MAKE_GUARDS(SKALD_RAFT_GUARDS)
 
 }  // namespace skald::raft

@@ -13,15 +13,13 @@
 #include <vector>
 
 #include "config/base/ids.h"
+#include "config/base/store_kind.h"
 #include "kv/lives/end_life_driver.h"
 #include "kv/range/reply.h"
 #include "kv/range/requests.h"
 #include "kv/route/route_table.h"
-#include "mqtt/broker/store_kind.h"
 
 namespace skald::stores {
-
-using broker::StoreKind;
 
 class LifeEnds {
  public:

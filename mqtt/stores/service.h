@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "config/base/random.h"
+#include "config/base/store_kind.h"
 #include "kv/host/store.h"
-#include "mqtt/broker/store_kind.h"
 #include "mqtt/stores/life_ends.h"
 #include "mqtt/stores/node.h"
 #include "mqtt/stores/ready.h"

@@ -47,7 +47,7 @@ MqttNode::MqttNode(NodeId id, const MqttNodeOptions& options, MqttCluster& clust
       disk_(scheduler, random_.fork(), options.disk),
       wall_base_(kWallStartUs +
                  mix_seed(options.clock_skew + id.value) % (options.clock_skew + 1)) {
-  for (const StoreKind kind : broker::kStoreKinds) {
+  for (const StoreKind kind : kStoreKinds) {
     stores_.push_back(std::make_unique<StoreShell>(*this, kind));
   }
 }
@@ -220,7 +220,7 @@ void MqttNode::maybe_begin_life() {
   begins_ = true;
   wall_base_ = std::max(wall_base_, stamp_us - std::min(stamp_us, scheduler_.now()));
   life_.number = LifeNumber{std::max(wall_us() / 1000, ended.value + 2)};
-  ending_ = {std::begin(broker::kStoreKinds), std::end(broker::kStoreKinds)};
+  ending_ = {std::begin(kStoreKinds), std::end(kStoreKinds)};
   for (const auto& store : stores_) {
     store->tell([this](stores::Service& service) { service.end_life(life_before()); });
   }
@@ -385,7 +385,7 @@ void MqttNode::gather_ended(std::map<NodeId, LifeNumber>& newest) const {
 }
 
 std::string MqttNode::left_of(const std::map<NodeId, LifeNumber>& ended) const {
-  for (const StoreKind kind : broker::kStoreKinds) {
+  for (const StoreKind kind : kStoreKinds) {
     for (range::Range* range : store(kind).ranges()) {
       for (const auto& [node, number] : ended) {
         const std::string what = "node " + std::to_string(id_.value) + ": life " +

@@ -20,11 +20,11 @@
 #include <vector>
 
 #include "config/base/random.h"
+#include "config/base/store_kind.h"
 #include "config/options.h"
 #include "mqtt/broker/broker.h"
 #include "mqtt/broker/connection.h"
 #include "mqtt/broker/route_keeper.h"
-#include "mqtt/broker/store_kind.h"
 #include "mqtt/tenant/usage.h"
 #include "tests/sim/disk.h"
 #include "tests/sim/mqtt_links.h"
@@ -36,8 +36,6 @@ struct Ready;
 }
 
 namespace skald::sim {
-
-using broker::StoreKind;
 
 struct MqttNodeOptions {
   std::uint16_t loops = 2;

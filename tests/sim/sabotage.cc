@@ -101,7 +101,7 @@ Catch by_seeds(World world, std::uint32_t nodes, std::uint64_t first, std::uint6
   return {finding.one.seed, "seed " + std::to_string(finding.one.seed), finding.violation.checker};
 }
 
-Catch hunt(const raft::GuardInfo& guard, std::uint64_t seeds, unsigned jobs) {
+Catch hunt(const GuardInfo& guard, std::uint64_t seeds, unsigned jobs) {
   sabotaged_guard = guard.number;
   const std::uint32_t nodes = guard.number >= kFirstOfCluster ? 3 : 1;
   const bool of_raft = guard.number < 100;
@@ -125,7 +125,7 @@ Catch hunt(const raft::GuardInfo& guard, std::uint64_t seeds, unsigned jobs) {
   return found;
 }
 
-std::string row(const raft::GuardInfo& guard, const Catch& found) {
+std::string row(const GuardInfo& guard, const Catch& found) {
   const bool seed = found.where.rfind("seed", 0) == 0;
   return "| " + std::to_string(guard.number) + " | " + guard.name + " | " + guard.protects + " | " +
          (found.where.empty() ? "NOT CAUGHT" : found.checker) + " | " +
@@ -158,7 +158,7 @@ int run(const Arguments& arguments) {
     std::printf("%s fails though nothing is sabotaged\n", broken.where.c_str());
     return 1;
   }
-  std::vector<raft::GuardInfo> guards(std::begin(raft::kGuards), std::end(raft::kGuards));
+  std::vector<GuardInfo> guards(std::begin(raft::kGuards), std::end(raft::kGuards));
   guards.insert(guards.end(), std::begin(range::kGuards), std::end(range::kGuards));
   guards.insert(guards.end(), std::begin(broker::kGuards), std::end(broker::kGuards));
   guards.insert(guards.end(), std::begin(wire::kGuards), std::end(wire::kGuards));
@@ -166,7 +166,7 @@ int run(const Arguments& arguments) {
   std::string table = kTableHead;
   std::size_t missed = 0;
   std::size_t tried = 0;
-  for (const raft::GuardInfo& guard : guards) {
+  for (const GuardInfo& guard : guards) {
     if (arguments.only != 0 && guard.number != arguments.only) continue;
     if (guard.number < arguments.first) continue;
     ++tried;

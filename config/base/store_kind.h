@@ -1,9 +1,10 @@
 // The stores of a node.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 
-namespace skald::broker {
+namespace skald {
 
 /// The numbers are those of the data directory, for good.
 enum class StoreKind : std::uint8_t { meta = 0, dist = 1, inbox = 2, retain = 3 };
@@ -11,4 +12,10 @@ enum class StoreKind : std::uint8_t { meta = 0, dist = 1, inbox = 2, retain = 3 
 /// The kinds that a node has a store of.
 inline constexpr StoreKind kStoreKinds[] = {StoreKind::dist, StoreKind::inbox, StoreKind::retain};
 
-}  // namespace skald::broker
+/// As operators and the data directory name it.
+constexpr const char* store_name(StoreKind kind) {
+  constexpr const char* kNames[] = {"meta", "dist", "inbox", "retain"};
+  return kNames[static_cast<std::size_t>(kind)];
+}
+
+}  // namespace skald
