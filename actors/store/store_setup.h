@@ -16,7 +16,7 @@ namespace skald::actors {
 
 struct StoreSetup {
   /// `node`, `writer` and `slow` outlive it. Call service->store().open() next.
-  StoreSetup(NodeState& node, stores::StoreKind kind, std::unique_ptr<store::DataStore> opened,
+  StoreSetup(NodeState& node, StoreKind kind, std::unique_ptr<store::DataStore> opened,
              bool in_memory, LogWriter& writer, Background& slow);
 
   std::unique_ptr<store::DataStore> data;
