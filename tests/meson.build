@@ -1,3 +1,8 @@
+# Tests in Python import the packages tests and tools, which are at the root of the tree.
+# By its own name, not meson's idea of Python: they need nothing but the standard library.
+python = find_program('python3')
+python_env = {'PYTHONPATH': meson.project_source_root()}
+
 subdir('house')
 subdir('conformance')
 subdir('base')

@@ -74,6 +74,8 @@ BANS = [
         ["tests/wire/*", "tests/chaos/*", "tests/bench/*"], "drive time by ticks"),
     Ban("wire-sleep", r"\bsleep\s*\(", ["tests/wire/*.py"], ["tests/wire/harness.py"],
         "wait with until(); elapse() is for cases about time itself"),
+    Ban("import-path", r"\bsys\.path\b|\bfrom sys import .*\bpath\b|\baddsitedir\b", ["*.py"], [],
+        "import from the packages tests and tools, and run it with python3 -m"),
 ]
 
 # (rule, path pattern): why it is allowed there.
@@ -83,6 +85,9 @@ EXCEPTIONS = {
     ("untested", "mqtt/publication_codec.cc"): "its users test it: tests/retain",
     ("lock", "mqtt/publication.h"): "counts references to payloads that loops share",
     ("lock", "mqtt/topic/counted.h"): "counts references to route snapshots that loops share",
+    ("unreferenced", "*/__*__.py"): "Python finds them by their names",
+    ("import-path", "tools/tidy.py"): "names the words it looks for",
+    ("import-path", "tests/house/*"): "holds examples of what is refused",
     ("marker", "tools/tidy.py"): "names the words it looks for",
     ("marker", "tests/house/*"): "holds examples of what is refused",
 }

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """`./dev bench cluster`: one-to-one traffic from clients of one node to clients of another, beside
 the same traffic on a single node. CPU is that of all nodes together. With --gates, exits with 1
 when a gate does not hold."""
@@ -10,12 +9,10 @@ import subprocess
 import sys
 import tempfile
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(HERE, "..", "wire"))
-import brokers  # noqa: E402
-import harness  # noqa: E402
-from cluster import Cluster  # noqa: E402
+from tests.bench import brokers
+from tools.testbed import Cluster, Node, elapse, until
 
+HERE = os.path.dirname(os.path.abspath(__file__))
 PERSISTENT = ("--mqtt-version", "5", "--clean-start", "false", "--session-expiry", "600")
 SCENARIOS = {
     "QoS 0": ("--qos", "0"),
@@ -30,7 +27,7 @@ ROW = "{:<20} {:<9} {:>9} {:>9} {:>9} {:>12} {:>7}  {}"
 
 
 def generate(mode, port, arguments, out):
-    return subprocess.Popen([harness.NODE, "bench", mode, "--port", str(port), "--topic", "pair/%i",
+    return subprocess.Popen([Node.program, "bench", mode, "--port", str(port), "--topic", "pair/%i",
                              "--run-id", "1", "--json", out, *arguments],
                             stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)
 
@@ -44,7 +41,7 @@ def until_idle(nodes):
         if now - before <= 0.02:
             return now
         before = now
-        harness.elapse(0.1)
+        elapse(0.1)
 
 
 def measure(nodes, publishers, subscribers, arguments, options):
@@ -75,10 +72,10 @@ def run(arguments, options):
     found = {"one node": [], "cluster": []}
     for _ in range(options.runs):
         with tempfile.TemporaryDirectory(prefix="skald-bench-") as folder:
-            with harness.Broker(arguments=("--port", "0", "--data", folder)) as one:
+            with Node(arguments=("--port", "0", "--data", folder)) as one:
                 found["one node"].append(measure([one], one, one, arguments, options))
         with Cluster(options.nodes) as cluster:
-            harness.until(lambda cluster=cluster: cluster.has_voters(3), "three voters", 60)
+            until(lambda cluster=cluster: cluster.has_voters(3), "three voters", 60)
             nodes = cluster.nodes
             found["cluster"].append(measure(nodes, nodes[0], nodes[1], arguments, options))
     return found
@@ -106,7 +103,7 @@ def main():
     parser.add_argument("--only", default="", help="scenarios with this word")
     parser.add_argument("--gates", action="store_true")
     options = parser.parse_args()
-    harness.NODE = os.path.abspath(options.skald)
+    Node.program = os.path.abspath(options.skald)
     missed = []
     print(ROW.format("one-to-one", "", "messages/s", "p50 us", "p99 us", "CPU us each", "ratio",
                      ""))

@@ -7,8 +7,7 @@ alone may be the machine's.
 import dataclasses
 import statistics
 
-import brokers
-import scenarios
+from tests.bench import brokers, scenarios
 
 OLD, NEW = "old", "skald"
 ROUNDS = 2

@@ -6,15 +6,12 @@ import resource
 import shutil
 import socket
 import subprocess
-import sys
 import tempfile
 import time
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-ROOT = os.path.dirname(os.path.dirname(HERE))
-sys.path.append(os.path.join(ROOT, "tools"))
-from chaoslib.ports import free_ports  # noqa: E402
+from tools.testbed import free_ports
 
+HERE = os.path.dirname(os.path.abspath(__file__))
 START_SECONDS = 10
 STOP_SECONDS = 15
 

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """`./dev bench`: Skald beside Mosquitto on this machine, with the ratios that must hold.
 
 Each run gets a fresh broker on one core and the load generator on another; runs of the brokers
@@ -14,9 +13,8 @@ import sys
 import tempfile
 import time
 
-import against
-import brokers
-import scenarios
+from tests.bench import against, brokers, scenarios
+from tools.testbed import ROOT
 
 SKALD, MOSQUITTO, TWO_LOOPS = "skald", "mosquitto", "skald, 2 loops"
 DISTURBED = 0.15  # of a core, by other processes
@@ -230,7 +228,7 @@ def checks(runs):
 def arguments_of(argv):
     parser = argparse.ArgumentParser(prog="./dev bench", description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--skald", default=os.path.join(brokers.ROOT, "build", "skald"))
+    parser.add_argument("--skald", default=os.path.join(ROOT, "build", "skald"))
     parser.add_argument("--quick", action="store_true", help="one run of 3 s each")
     parser.add_argument("--only", action="append", metavar="WORD",
                         help="scenarios whose name holds it; also: connections, idle")

@@ -1,10 +1,9 @@
-#!/usr/bin/env python3
 """A fleet that comes back at once: each client with a will, five filters and a retained "online".
 
 All clients are connected, then their connections break, and all of them reconnect without waiting
 for each other. Tells how long it takes until every client has CONNACK, SUBACK and PUBACK, and what
 CPU time the broker needed for it. By hand:
-python3 fleet_returns.py [--clients 15000] [--runs 3] [--data]
+python3 -m tests.bench.fleet_returns [--clients 15000] [--runs 3] [--data]
 """
 import argparse
 import os
@@ -14,7 +13,8 @@ import statistics
 import struct
 import time
 
-import brokers
+from tests.bench import brokers
+from tools.testbed import ROOT
 
 AT_ONCE = 1000  # connects under way: the backlog of a listener is not endless
 SOURCES = [f"127.0.0.{n}" for n in range(1, 9)]  # from one, free ports are hard to find
@@ -109,7 +109,7 @@ def storm(name, paths, options):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--skald", default=os.path.join(brokers.ROOT, "build", "skald"))
+    parser.add_argument("--skald", default=os.path.join(ROOT, "build", "skald"))
     parser.add_argument("--brokers", default="mosquitto,skald")
     parser.add_argument("--clients", type=int, default=15_000)
     parser.add_argument("--runs", type=int, default=3)

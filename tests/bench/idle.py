@@ -1,7 +1,6 @@
-#!/usr/bin/env python3
 """What an idle cluster of three costs: CPU of each node by thread, wakes, and bytes between nodes.
 
-    python3 tests/bench/idle.py build/skald [--seconds 20]
+    python3 -m tests.bench.idle build/skald [--seconds 20]
 
 Exits with 1 when a node needs more than 1 % of a core."""
 import argparse
@@ -12,10 +11,7 @@ import subprocess
 import sys
 import time
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(HERE, "..", "wire"))
-import harness  # noqa: E402
-from cluster import Cluster  # noqa: E402
+from tools.testbed import Cluster, Node, until
 
 MOST_CPU = 0.01  # of a core, for each node
 SETTLE_S = 5  # stores stay awake for a while after the start, and flush once
@@ -45,10 +41,10 @@ def main():
     parser.add_argument("program")
     parser.add_argument("--seconds", type=float, default=20)
     arguments = parser.parse_args()
-    harness.NODE = os.path.abspath(arguments.program)
+    Node.program = os.path.abspath(arguments.program)
     worst = 0
     with Cluster(3) as cluster:
-        harness.until(cluster.has_spread_leaders, "the leaders are spread", 60)
+        until(cluster.has_spread_leaders, "the leaders are spread", 60)
         time.sleep(SETTLE_S)
         sent = [bytes_sent(node.pid) for node in cluster.nodes]
         before = [by_thread(node.pid) for node in cluster.nodes]

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """`./dev bench instructions OLD_BINARY`: what a message costs this build and an earlier one, in
 instructions of the broker, and how often it misses the fastest cache, counted by valgrind.
 
@@ -12,8 +11,8 @@ import subprocess
 import sys
 import tempfile
 
-import brokers
-import scenarios
+from tests.bench import brokers, scenarios
+from tools.testbed import ROOT
 
 RUNS = (200, 1800)  # messages of each publisher
 WORSE = 1.05  # in each of two rounds: how often a publisher has to wait is never quite the same
@@ -57,7 +56,7 @@ def main():
     parser = argparse.ArgumentParser(prog="./dev bench instructions", description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("old", metavar="OLD_BINARY")
-    parser.add_argument("--skald", default=f"{brokers.ROOT}/build/skald")
+    parser.add_argument("--skald", default=f"{ROOT}/build/skald")
     parser.add_argument("--only", metavar="WORD", default="", help="scenarios whose name holds it")
     options = parser.parse_args()
     paths = brokers.find_paths(options.skald, options.old)

@@ -1,6 +1,6 @@
 """What it costs the clients of a cluster that an operator looks at it.
 
-    looking.py SKALD [SESSIONS]
+    python3 -m tests.bench.looking SKALD [SESSIONS]
 
 Three nodes with so many connected sessions (10,000) and 1,000 messages a second. Each question of
 `skald ctl` is asked once a second for some seconds; a second load, one to one, measures what its
@@ -13,9 +13,7 @@ import sys
 import tempfile
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "wire"))
-import harness  # noqa: E402
-from cluster import Cluster  # noqa: E402
+from tools.testbed import Cluster, Node, until
 
 SECONDS = 4
 QUESTIONS = ("status", "nodes", "ranges", "clients", "client looker-0", "queue looker-0",
@@ -24,7 +22,7 @@ QUESTIONS = ("status", "nodes", "ranges", "clients", "client looker-0", "queue l
 
 
 def bench(mode, port, *arguments, **options):
-    return subprocess.Popen([harness.NODE, "bench", mode, "--port", str(port), "--quiet",
+    return subprocess.Popen([Node.program, "bench", mode, "--port", str(port), "--quiet",
                              *arguments], stdout=subprocess.DEVNULL, **options)
 
 
@@ -45,23 +43,23 @@ def probe(port, folder, question=None):
 
 
 def main():
-    harness.NODE = os.path.abspath(sys.argv[1])
+    Node.program = os.path.abspath(sys.argv[1])
     sessions = int(sys.argv[2]) if len(sys.argv) > 2 else 10_000
     with Cluster() as cluster, tempfile.TemporaryDirectory(prefix="skald-bench-") as folder:
-        harness.until(lambda: cluster.has_voters(3), "three voters", 60)
+        until(lambda: cluster.has_voters(3), "three voters", 60)
         lasts = str(SECONDS * 2 * len(QUESTIONS) + 60)
         crowd = [bench("conn", node.port, "-m", str(sessions // 3), "-V", "5", "--clean-start",
                        "false", "--session-expiry", "3600", "--prefix", f"crowd-{number}",
                        "-d", lasts) for number, node in enumerate(cluster.nodes)]
         crowd.append(bench("pair", cluster.nodes[1].port, "-n", "10", "-r", "1000", "-q", "1",
                            "--prefix", "looker", "--topic", "load/%i", "-d", lasts))
-        figures = [harness.NODE, "ctl", "--data", cluster.data(0), "--json", "figures"]
-        harness.until(lambda: sum(one["clients"] for one in json.loads(
+        figures = [Node.program, "ctl", "--data", cluster.data(0), "--json", "figures"]
+        until(lambda: sum(one["clients"] for one in json.loads(
             subprocess.check_output(figures))["nodes"]) >= sessions // 3 * 3, "all clients", 120)
         print(f"{'question':36}{'answered in':>12}{'p99 before':>12}{'p99 then':>10}")
         for question in QUESTIONS:
             before, _ = probe(cluster.nodes[0].port, folder)
-            words = [harness.NODE, "ctl", "--data", cluster.data(0), *question.split()]
+            words = [Node.program, "ctl", "--data", cluster.data(0), *question.split()]
             then, longest = probe(cluster.nodes[0].port, folder, words)
             print(f"{question:36}{longest:10.2f} s{before:9.1f} ms{then:7.1f} ms", flush=True)
         for one in crowd:

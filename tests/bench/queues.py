@@ -1,6 +1,6 @@
 """Queues of offline sessions: filled, drained in order with none lost, and the disk's space back.
 
-    python3 tests/bench/queues.py build/skald [--sessions 100] [--messages 10000] [--bytes 100]
+    python3 -m tests.bench.queues build/skald [--sessions 100] [--messages 10000] [--bytes 100]
 
 Prints the fill rate, the drain rate by tenths of each queue (the last within 20 % of the first, or
 it fails), what the data directory takes before, full and a minute after, and how long a start with

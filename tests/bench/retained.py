@@ -1,7 +1,7 @@
 """100,000 retained messages: a subscription to # gets them all, and what a one-to-one probe waits
 for meanwhile; how long a start with them takes.
 
-    tests/bench/retained.py build/skald [count]
+    python3 -m tests.bench.retained build/skald [count]
 """
 import os
 import re

@@ -1,7 +1,7 @@
 """What `./dev bench` measures, and what must hold: the table of gates in one place."""
 import dataclasses
 
-# Broker CPU for a delivery relative to Mosquitto's; at full speed half of each is the aim.
+# Node CPU for a delivery relative to Mosquitto's; at full speed half of each is the aim.
 
 
 @dataclasses.dataclass(frozen=True)

@@ -1,7 +1,6 @@
-#!/usr/bin/env python3
 """What a publish costs the publisher's node in clusters of one, three and five nodes.
 
-    python3 tests/bench/sizes.py build/skald [--runs 2] [--seconds 8]
+    python3 -m tests.bench.sizes build/skald [--runs 2] [--seconds 8]
 
 100,000 routes; publishers and subscribers are clients of one node, at a steady rate. The CPU of an
 idle node is subtracted. Exits with 1 when the costs differ by more than 10 %."""
@@ -13,11 +12,8 @@ import subprocess
 import sys
 import time
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(HERE, "..", "wire"))
-import brokers  # noqa: E402
-import harness  # noqa: E402
-from cluster import Cluster  # noqa: E402
+from tests.bench import brokers
+from tools.testbed import Cluster, Node, until
 
 SIZES = (1, 3, 5)
 ROUTES = 100_000
@@ -26,7 +22,7 @@ MOST_DIFFERENCE = 0.10
 
 
 def bench(mode, port, *arguments):
-    return subprocess.Popen([harness.NODE, "bench", mode, "--port", str(port), "--quiet",
+    return subprocess.Popen([Node.program, "bench", mode, "--port", str(port), "--quiet",
                              *arguments], stdout=subprocess.DEVNULL)
 
 
@@ -40,14 +36,14 @@ def cost_us(size, seconds):
     """CPU of the publisher's node for each message, in microseconds."""
     with Cluster(size) as cluster:
         if size > 1:
-            harness.until(lambda: cluster.has_voters(min(size, 5)), "the voters", 60)
+            until(lambda: cluster.has_voters(min(size, 5)), "the voters", 60)
         node = cluster.nodes[-1]
         routes = bench("conn", node.port, "-m", "50", "--more-filters", str(ROUTES),
                        "--more-filter", "site/%t/+", "-d", str(4 * seconds + 120))
-        clients = [harness.NODE, "ctl", "--data", cluster.data(size - 1), "--json", "clients"]
-        harness.until(lambda: ROUTES <= sum(client["subscriptions"] for client in json.loads(
+        clients = [Node.program, "ctl", "--data", cluster.data(size - 1), "--json", "clients"]
+        until(lambda: ROUTES <= sum(client["subscriptions"] for client in json.loads(
             subprocess.check_output(clients))["clients"]), "the routes", 100)
-        harness.until(lambda: cpu_share(node, 1) < 0.1, "it has nothing to do any more", 60)
+        until(lambda: cpu_share(node, 1) < 0.1, "it has nothing to do any more", 60)
         idle = cpu_share(node, seconds)
         load = bench("pair", node.port, "-n", "50", "-q", "1", "-r", str(RATE), "--topic",
                      "pair/%i", "-d", str(seconds + 4))
@@ -65,7 +61,7 @@ def main():
     parser.add_argument("--runs", type=int, default=2)
     parser.add_argument("--seconds", type=float, default=8)
     arguments = parser.parse_args()
-    harness.NODE = os.path.abspath(arguments.program)
+    Node.program = os.path.abspath(arguments.program)
     costs = {size: [] for size in SIZES}
     for _ in range(arguments.runs):
         for size in SIZES:

@@ -1,7 +1,6 @@
-#!/usr/bin/env python3
 """How long messages take while a range of persistent sessions is split under load.
 
-    python3 tests/bench/split.py build/skald [--rate 2000]
+    python3 -m tests.bench.split build/skald [--rate 2000]
 
 Three nodes, persistent sessions, QoS 1. Prints the p99 before the splits, during them and after.
 Exits with 1 when a client sees an error or misses a message."""
@@ -13,10 +12,7 @@ import sys
 import tempfile
 import time
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(HERE, "..", "wire"))
-import harness  # noqa: E402
-from cluster import Cluster  # noqa: E402
+from tools.testbed import Cluster, Node, until
 
 SECONDS = 10
 SPLITS = 4
@@ -24,7 +20,7 @@ SPLITS = 4
 
 def load(port, rate, name, out):
     return subprocess.Popen(
-        [harness.NODE, "bench", "pair", "--port", str(port), "--quiet", "-n", "100", "-q", "1",
+        [Node.program, "bench", "pair", "--port", str(port), "--quiet", "-n", "100", "-q", "1",
          "-V", "5", "--clean-start", "false", "--session-expiry", "600", "--prefix", name,
          "--topic", name + "/%i", "-r", str(rate), "-d", str(SECONDS), "--json", out],
         stdout=subprocess.DEVNULL)
@@ -32,7 +28,7 @@ def load(port, rate, name, out):
 
 def split_some(data):
     """Ranges of the inbox, one after the other."""
-    ctl = [harness.NODE, "ctl", "--data", data]
+    ctl = [Node.program, "ctl", "--data", data]
     ranges = json.loads(subprocess.check_output([*ctl, "--json", "ranges"]))
     for one in [one for one in ranges if one["store"] == "inbox"][:SPLITS]:
         subprocess.run([*ctl, "split", one["id"]], check=True, stdout=subprocess.DEVNULL)
@@ -44,11 +40,11 @@ def main():
     parser.add_argument("program")
     parser.add_argument("--rate", type=int, default=2000)
     arguments = parser.parse_args()
-    harness.NODE = os.path.abspath(arguments.program)
+    Node.program = os.path.abspath(arguments.program)
     failed = False
     with Cluster() as cluster, tempfile.TemporaryDirectory(prefix="skald-bench-") as folder:
-        harness.until(lambda: cluster.has_voters(3), "three voters", 60)
-        harness.until(cluster.has_spread_leaders, "the leaders are spread", 60)
+        until(lambda: cluster.has_voters(3), "three voters", 60)
+        until(cluster.has_spread_leaders, "the leaders are spread", 60)
         for name in ("before", "during", "after"):
             out = os.path.join(folder, name)
             clients = load(cluster.nodes[0].port, arguments.rate, name, out)

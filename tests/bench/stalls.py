@@ -1,7 +1,6 @@
-#!/usr/bin/env python3
 """How late the ticks of Raft are while a node rebuilds a large replica.
 
-    python3 tests/bench/stalls.py build/skald [--routes 1000000]
+    python3 -m tests.bench.stalls build/skald [--routes 1000000]
 
 One of three nodes is killed. It comes back when the others have as many routes again, so it reads
 its own copy, then gets a snapshot. At last a range of the inbox is split. Exits with 1 when a tick
@@ -17,10 +16,8 @@ import time
 import urllib.request
 from concurrent import futures
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "wire"))
-import harness  # noqa: E402
-from cluster import Cluster  # noqa: E402
-from mqtt import subscribe  # noqa: E402
+from tools.testbed import Cluster, Node, equal, free_ports, until
+from tools.testbed.packets import subscribe
 
 MOST_DELAY = 0.1  # seconds
 FILTERS = 100  # of a client
@@ -42,7 +39,7 @@ def add_routes(node, numbers):
                        for at in range(0, FILTERS, 10)]
             client.send(*packets)
             for _ in packets:
-                harness.equal(client.receive()[4:], b"\1" * 10, "SUBACK")
+                equal(client.receive()[4:], b"\1" * 10, "SUBACK")
 
     with futures.ThreadPoolExecutor(20) as pool:
         list(pool.map(add, numbers[::FILTERS]))
@@ -50,15 +47,15 @@ def add_routes(node, numbers):
 
 def split_a_range(data):
     def ctl(*words):
-        return subprocess.run([harness.NODE, "ctl", "--data", data, "--json", *words],
+        return subprocess.run([Node.program, "ctl", "--data", data, "--json", *words],
                               capture_output=True, check=False)
 
     def led():
         return [one["id"] for one in json.loads(ctl("ranges").stdout)
                 if one["store"] == "inbox" and one["leader"]]
 
-    harness.until(lambda: ctl("split", led()[0]).returncode == 0, "a split")
-    harness.until(lambda: len(led()) > 8, "its halves have leaders")
+    until(lambda: ctl("split", led()[0]).returncode == 0, "a split")
+    until(lambda: len(led()) > 8, "its halves have leaders")
 
 
 def main():
@@ -66,8 +63,8 @@ def main():
     parser.add_argument("program")
     parser.add_argument("--routes", type=int, default=1_000_000)
     arguments = parser.parse_args()
-    harness.NODE = os.path.abspath(arguments.program)
-    ports = harness.free_ports(3)
+    Node.program = os.path.abspath(arguments.program)
+    ports = free_ports(3)
     with Cluster(start=False) as cluster:
         for index, port in enumerate(ports):
             cluster.start(index, env={"admin.port": port})
@@ -75,7 +72,7 @@ def main():
         half = arguments.routes // 2
         for numbers in (range(half), range(half, 2 * half)):
             add_routes(cluster.nodes[0], numbers)
-            harness.until(lambda: metric(ports[0], "skald_store_routes")["dist"] >= numbers.stop and
+            until(lambda: metric(ports[0], "skald_store_routes")["dist"] >= numbers.stop and
                           metric(ports[0], "skald_store_unflushed_bytes")["dist"] < 1 << 16,
                           "the log is cut", 60)
             if cluster.nodes[2]:
@@ -83,7 +80,7 @@ def main():
         began = time.monotonic()
         cluster.start(2, env={"admin.port": ports[2]}).wait_until_it_serves(120)
         print(f"it serves after {time.monotonic() - began:.1f} s")
-        harness.until(lambda: metric(ports[2], "skald_store_routes").get("dist", 0) >= 2 * half,
+        until(lambda: metric(ports[2], "skald_store_routes").get("dist", 0) >= 2 * half,
                       "all routes", 60)
         split_a_range(cluster.data(2))
         time.sleep(5)  # for the upkeep of a quiet store, and the next round of metrics

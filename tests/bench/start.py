@@ -1,6 +1,6 @@
 """What a million retained messages, or routes of persistent sessions, cost: memory, disk, a start.
 
-    python3 tests/bench/start.py build/skald [--retained 1000000] [--routes 1000000] [--bytes 32]
+    python3 -m tests.bench.start build/skald [--retained 1000000] [--routes 1000000] [--bytes 32]
 
 Everything goes in through clients, QoS 1. Prints one line for each step.
 """
@@ -12,7 +12,7 @@ import sys
 import tempfile
 import time
 
-from queues import Node, dial, frame, publish_all, text, used_mb
+from tests.bench.queues import Node, dial, frame, publish_all, text, used_mb
 
 PER_SESSION, PER_SUBSCRIBE = 10_000, 500
 

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """`./dev bench storm`: 10,000 clients come back at once over TLS. How long until all are served,
 and how long a client that was connected before waits for its pings meanwhile: Skald beside
 Mosquitto, with the same certificate. All programs share the cores; the clients speak TLS by way of
@@ -14,11 +13,9 @@ import tempfile
 import threading
 import time
 
-import brokers
-from tls import MOSQUITTO, SKALD, Bench, configure
-
-sys.path.append(os.path.join(brokers.ROOT, "tests", "wire"))
-from mqtt import connect, frame  # noqa: E402
+from tests.bench import brokers
+from tests.bench.tls import MOSQUITTO, SKALD, Bench, configure
+from tools.testbed.packets import connect, frame
 
 PROXIES = 2  # each has two descriptors a client
 

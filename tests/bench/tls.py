@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """`./dev bench tls`: what TLS costs Skald (one loop) and Mosquitto, with the same certificate.
 
 The load generator speaks plain TCP to HAProxy, which speaks TLS to the broker: only the broker's
@@ -14,16 +13,14 @@ import subprocess
 import sys
 import tempfile
 
-import brokers
+from tests.bench import brokers
+from tests.wire.certificates import Authority
+from tools.testbed.packets import connect, frame
 
 # Defaults of OpenSSL for all programs here. A machine's own configuration may prefer P-384, with
 # which a handshake takes twenty times as long.
 os.environ["OPENSSL_CONF"] = os.devnull
 import ssl  # noqa: E402
-
-sys.path.append(os.path.join(brokers.ROOT, "tests", "wire"))
-from certificates import Authority  # noqa: E402
-from mqtt import connect, frame  # noqa: E402
 
 SKALD, MOSQUITTO = "skald", "mosquitto"
 HANDSHAKES, IDLE = 1000, 1000

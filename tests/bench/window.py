@@ -1,9 +1,8 @@
-#!/usr/bin/env python3
 """How long a new subscription is missed: one client subscribes, another publishes so many
 microseconds after the SUBSCRIBE was written, without waiting for SUBACK.
 
-Starts Skald with two loops; the two clients are on different ones. By hand: python3 window.py
-[--skald BINARY] [--data] [--after 0,100,1000] [--trials 2000]
+Starts Skald with two loops; the two clients are on different ones. By hand:
+python3 -m tests.bench.window [--skald BINARY] [--data] [--after 0,100,1000] [--trials 2000]
 """
 import argparse
 import os
@@ -14,7 +13,8 @@ import subprocess
 import tempfile
 import time
 
-import brokers
+from tests.bench import brokers
+from tools.testbed import ROOT
 
 
 def text(value):
@@ -87,7 +87,7 @@ def missed(port, after_us, trials, prefix):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--skald", default=os.path.join(brokers.ROOT, "build", "skald"))
+    parser.add_argument("--skald", default=os.path.join(ROOT, "build", "skald"))
     parser.add_argument("--data", action="store_true", help="with a data directory")
     parser.add_argument("--after", default="0,100,1000", help="microseconds, with commas")
     parser.add_argument("--trials", type=int, default=2000)

@@ -1,7 +1,6 @@
-#!/usr/bin/env python3
 """What a bridge loses or doubles while both brokers die in turn.
 
-    bridge_kills.py SKALD [--other mosquitto|skald|COMMAND...] [--messages N] [--qos 1|2]
+    ./dev chaos bridge [--other mosquitto|skald|COMMAND...] [--messages N] [--qos 1|2]
 
 Publishes N messages at each broker for the other one. All clients are honest
 (tools/chaoslib/client.py), so with QoS 2 each message must arrive once. Skald dies by SIGKILL.
@@ -21,10 +20,9 @@ import sys
 import tempfile
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "tools"))
-from chaoslib.client import Connection, Store  # noqa: E402
-from chaoslib.history import History  # noqa: E402
-from chaoslib.ports import free_ports  # noqa: E402
+from tools.chaoslib.client import Connection, Store
+from tools.chaoslib.history import History
+from tools.testbed import free_ports
 
 WINDOW = 100
 OLD_WINDOW = 20  # that Mosquitto takes from a client that it cannot tell

@@ -10,13 +10,12 @@ import time
 import unittest
 from unittest import mock
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "tools"))
-
-from chaoslib import arguments, faults, probes, packets as mqtt, partitions, verdict  # noqa: E402
-from chaoslib import skald, workloads  # noqa: E402
-from chaoslib.client import Connection, Store, Will  # noqa: E402
-from chaoslib.history import escape, make_payload, now_us, read_payload  # noqa: E402
-from chaoslib.record import Record  # noqa: E402
+from tools.chaoslib import arguments, faults
+from tools.chaoslib import packets as mqtt
+from tools.chaoslib import partitions, probes, skald, verdict, workloads
+from tools.chaoslib.client import Connection, Store, Will
+from tools.chaoslib.history import escape, make_payload, now_us, read_payload
+from tools.chaoslib.record import Record
 
 
 class Lines:

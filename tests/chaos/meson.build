@@ -14,23 +14,23 @@ test('chaos', executable('chaos_test',
   'checker_silence_cases.cc', 'checker_test.cc',
   dependencies: [history_checker, boost_test]))
 
-test('chaos_driver', find_program('python3'), args: files('driver_test.py'))
-test('chaos_report', find_program('python3'), args: files('report_test.py'))
-test('chaos_ports', find_program('python3'), args: files('ports_test.py'))
-test('chaos_relay', find_program('python3'), args: files('relay_test.py'))
+test('chaos_driver', python, env: python_env, args: files('driver_test.py'))
+test('chaos_report', python, env: python_env, args: files('report_test.py'))
+test('chaos_ports', python, env: python_env, args: files('ports_test.py'))
+test('chaos_relay', python, env: python_env, args: files('relay_test.py'))
 
 # What three nodes promise their clients: a few times here, thousands by ./dev chaos cluster.
-test('chaos_cluster', find_program('python3'), timeout: 300, is_parallel: false, suite: 'caf',
+test('chaos_cluster', python, env: python_env, timeout: 300, is_parallel: false, suite: 'caf',
   args: [files('promises_test.py'), skald_program])
 
 # The short form of ./dev chaos bridge.
-test('chaos_bridge', find_program('python3'), timeout: 120, is_parallel: false, suite: 'caf',
+test('chaos_bridge', python, env: python_env, timeout: 120, is_parallel: false, suite: 'caf',
   args: [files('bridge_kills.py'), skald_program, '--other', 'skald', '--messages', '3000',
          '--every', '0.5'])
 
 # The short form of ./dev chaos: kill -9 under load, end to end.
-test('chaos_kills', find_program('python3'), timeout: 120, is_parallel: false, suite: 'caf',
-  args: [files('../../tools/chaos'), '--checker', checker_exe, '--skald', skald_program,
-         '--rounds', '2',
+test('chaos_kills', find_program('../../tools/chaos'), timeout: 120, is_parallel: false,
+  suite: 'caf',
+  args: ['--checker', checker_exe, '--skald', skald_program, '--rounds', '2',
          '--round-seconds', '1', '--rate', '2000', '--kill-grace', '3', '--settle-every', '0',
          '--seed', '3'])

@@ -1,12 +1,8 @@
-#!/usr/bin/env python3
 """Ports that tests reserve: only the server that names one gets it."""
-import os
 import socket
-import sys
 import unittest
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "tools"))
-from chaoslib.ports import free_ports  # noqa: E402
+from tools.testbed import free_ports
 
 
 class Ports(unittest.TestCase):

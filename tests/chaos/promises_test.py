@@ -1,8 +1,7 @@
-#!/usr/bin/env python3
 """What a cluster of three real processes promises its clients, tried as often as you like:
 
-  promises_test.py build/skald                    a few times each
-  promises_test.py build/skald subscribes 10000   one of them, so many times
+  python3 -m tests.chaos.promises_test build/skald                    a few times each
+  python3 -m tests.chaos.promises_test build/skald subscribes 10000   one of them, so many times
 
 subscribes   After a SUBACK no publish is missed, whichever node it enters, while one node is slow
              or stands still.
@@ -27,14 +26,10 @@ import sys
 import threading
 import time
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [os.path.join(HERE, "..", "wire"), os.path.join(HERE, "..", "..", "tools")]
-import harness  # noqa: E402
-from chaoslib.links import Links  # noqa: E402
-from cluster import Cluster  # noqa: E402
-from harness import check, equal, until  # noqa: E402
-from mqtt import (PINGREQ, PINGRESP, Client, Packet, WireError, connect, prop,  # noqa: E402
-                  puback, pubcomp, publish, pubrec, pubrel, subscribe, unsubscribe)
+from tools.testbed import Client, Cluster, Node, WireError, check, equal, until
+from tools.testbed.links import Links
+from tools.testbed.packets import (PINGREQ, PINGRESP, Packet, connect, prop, puback, pubcomp,
+                                   publish, pubrec, pubrel, subscribe, unsubscribe)
 
 EXPIRY = prop(0x11, 3600)
 WORKERS = 40
@@ -391,8 +386,8 @@ SESSIONS, QUEUED, RETAINED = 100, 5, 500
 
 def fill(old, data):
     """Sessions with queues, half of QoS 2, and retained messages, by an earlier binary."""
-    new, harness.NODE = harness.NODE, old
-    with harness.Broker(arguments=("--port", "0", "--data", data)) as broker:
+    new, Node.program = Node.program, old
+    with Node(arguments=("--port", "0", "--data", data)) as broker:
         for number in range(SESSIONS):
             client = broker.client(f"kept{number}", clean=False, properties=EXPIRY)
             client.send(subscribe(1, (f"queue/{number}", 1 + number % 2)))
@@ -403,7 +398,7 @@ def fill(old, data):
             acked(publisher, f"queue/{number % SESSIONS}", str(number), qos=1 + number % 2)
         for number in range(RETAINED):
             acked(publisher, f"retained/{number}", str(number), retain=True)
-    harness.NODE = new
+    Node.program = new
 
 
 def upgrade(old):
@@ -436,7 +431,7 @@ def upgrade(old):
 
 
 def main():
-    harness.NODE = os.path.abspath(sys.argv[1])
+    Node.program = os.path.abspath(sys.argv[1])
     runs = {"subscribes": subscribes, "retained": retained, "takeovers": takeovers,
             "resumptions": resumptions, "starts": starts}
     if sys.argv[2:3] == ["upgrade"]:

@@ -1,14 +1,11 @@
-#!/usr/bin/env python3
 """The relay that stands between nodes in tests of real processes: does it do what it says?"""
 import os
 import socket
-import sys
 import threading
 import time
 import unittest
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "tools"))
-from chaoslib.relay import Relay  # noqa: E402
+from tools.testbed.relay import Relay
 
 
 class Echo:

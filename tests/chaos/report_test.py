@@ -2,16 +2,13 @@
 
 import os
 import re
-import sys
 import tempfile
 import unittest
 from html.parser import HTMLParser
 
-ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
-sys.path.insert(0, os.path.join(ROOT, "tools"))
-
-from chaoslib import page, plants, stories  # noqa: E402
-from chaoslib.record import Record  # noqa: E402
+from tools.chaoslib import page, plants, stories
+from tools.chaoslib.record import Record
+from tools.testbed import ROOT
 
 HISTORY = """\
 1000000 connect c=1 id=pub v=5 clean=0 exp=60 rm=100 n=1001

@@ -285,7 +285,8 @@ def measure(node):
     with tempfile.TemporaryDirectory() as folder:
         notes = os.path.join(folder, "notes")
         for name in sorted({line.split(":")[0].split()[1] for line in wanted}):
-            subprocess.run([sys.executable, os.path.join(TESTS, "wire", f"{name}_test.py"), node],
+            subprocess.run([sys.executable, "-m", f"tests.wire.{name}_test", os.path.abspath(node)],
+                           cwd=os.path.dirname(TESTS),
                            env={**os.environ, "SKALD_WIRE_COSTS": notes}, check=False)
         fresh = {}
         for line in read(notes).splitlines():

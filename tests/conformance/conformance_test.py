@@ -7,8 +7,9 @@ import os
 import sys
 import tempfile
 
-import conformance
-from conformance import TABLES, Complaints, Tests, check_rows, numbers, pages, parse, read
+from tests.conformance import conformance
+from tests.conformance.conformance import (TABLES, Complaints, Tests, check_rows, numbers, pages,
+                                           parse, read)
 
 ROW = "MQTT-1.0.0-1 statement\n  wire attack: case\n"
 

@@ -1,3 +1,3 @@
 # The tables of statements and the tests that show them, and whether they are true. conformance.py
 # writes the pages.
-test('conformance', find_program('python3'), args: files('conformance_test.py'), suite: 'house')
+test('conformance', python, env: python_env, args: files('conformance_test.py'), suite: 'house')

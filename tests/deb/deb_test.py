@@ -1,7 +1,7 @@
 """The Debian package in a fresh Debian: installs, is started as its unit says, serves, is upgraded
 over itself with its state, removed, purged.
 
-    deb_test.py [--work DIR] [--keep] [SUITE...]
+    ./dev deb-test [--work DIR] [--keep] [SUITE...]
 
 For each suite (default: the one of this machine) debootstrap makes a folder; the package is built
 in a second one when the suite is not this machine's. Takes root, debootstrap and a mirror
@@ -23,10 +23,9 @@ import sys
 import tempfile
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "wire"))
-import mqtt  # noqa: E402  the client of the wire tests
-from debian import (APT, ROOT, Debian, Failed, check, run, suite_of_this_machine,  # noqa: E402
-                    why_not)
+from tests.deb.debian import APT, Debian, Failed, check, run, suite_of_this_machine, why_not
+from tools.testbed import ROOT, Client, WireError
+from tools.testbed import packets as mqtt
 
 UNIT = "/lib/systemd/system/skald.service"
 MARK = "\n# an administrator was here\n"
@@ -93,7 +92,7 @@ def unit_is_good(debian):
 
 def serves(debian, kept):
     """In a network of its own, so that the unit's ports are free."""
-    run("unshare", "--net", "--pid", "--fork", "--kill-child", sys.executable, __file__,
+    run("unshare", "--net", "--pid", "--fork", "--kill-child", sys.executable, "-m", __spec__.name,
         "--serve", debian.path, *(["--kept"] if kept else []))
 
 
@@ -204,7 +203,7 @@ def serve(root, kept):
     expiry = mqtt.prop(0x11, 100_000)
 
     def client(name, clean=True):
-        link = mqtt.Client(1883, 5)
+        link = Client(1883, 5)
         connack = exchange(link, mqtt.connect(name, 5, clean=clean, properties=expiry), 2)
         return link, connack
     if not kept:
@@ -260,7 +259,7 @@ def main():
         for suite in arguments.suites or [suite_of_this_machine()]:
             try:
                 passed += test(suite, work)
-            except (Failed, mqtt.WireError, OSError) as error:
+            except (Failed, WireError, OSError) as error:
                 failed += 1
                 print(f"failed {suite}: {error}", flush=True)
     finally:

@@ -7,7 +7,8 @@ import shlex
 import shutil
 import subprocess
 
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+from tools.testbed import ROOT
+
 MIRROR = os.environ.get("DEBIAN_MIRROR")
 APT = ["env", "DEBIAN_FRONTEND=noninteractive", "LC_ALL=C", "apt-get", "-q", "-y",
        "--no-install-recommends"]

@@ -11,10 +11,8 @@ import re
 import sys
 import tempfile
 
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-sys.path.insert(0, os.path.join(ROOT, "tools"))
-import count_tests  # noqa: E402
-import tidy  # noqa: E402
+from tools import count_tests, tidy
+from tools.testbed import ROOT
 
 HEADER = "// What it is.\n#pragma once\n"
 # A small tree that keeps all rules: the bad file of a case is put on top of it.
@@ -74,6 +72,10 @@ REFUSED = [
     ("sleep", TEST, "usleep(10);\n"),
     ("sleep", TEST, "std::this_thread::sleep_for(a);\n"),
     ("wire-sleep", "tests/wire/a_test.py", "time.sleep(1)\n"),
+    ("import-path", "tests/bench/a.py", "sys.path.insert(0, here)\n"),
+    ("import-path", "tools/a.py", "sys.path += [here]\n"),
+    ("import-path", "tools/a.py", "from sys import argv, path\n"),
+    ("import-path", "tools/a.py", "site.addsitedir(here)\n"),
     ("columns", RAFT, "//" + "x" * 99 + "\n"),
     ("columns", "dev", "x" * 101 + "\n"),
     ("marker", RAFT, "// TODO: later\n"),

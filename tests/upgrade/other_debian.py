@@ -1,6 +1,6 @@
 """Builds Skald for the other Debian that it supports: for 13 on Debian 12, else for 12.
 
-    other_debian.py FOLDER
+    python3 -m tests.upgrade.other_debian FOLDER
 
 FOLDER/skald is a program that runs that build here, among its own libraries. What it needs (root,
 debootstrap) may be missing: then this says so, and there is no such program.
@@ -10,8 +10,7 @@ import shutil
 import subprocess
 import sys
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "deb"))
-from debian import Debian, Failed, suite_of_this_machine, why_not  # noqa: E402
+from tests.deb.debian import Debian, Failed, suite_of_this_machine, why_not
 
 # It has its own view of files: that Debian, with the processes, devices and /tmp of this machine.
 PROGRAM = """#!/bin/sh

@@ -3,10 +3,10 @@ import os
 import sys
 import time
 
-from cluster import Cluster
-from harness import PATIENCE, brokers, check, equal, main, memory, time_factor, until
-from mqtt import (PINGREQ, PINGRESP, connect, prop, puback, pubcomp, publish, pubrec, pubrel,
-                  subscribe)
+from tests.wire.harness import brokers, main, memory, time_factor
+from tools.testbed import PATIENCE, Cluster, check, equal, until
+from tools.testbed.packets import (PINGREQ, PINGRESP, connect, prop, puback, pubcomp, publish,
+                                   pubrec, pubrel, subscribe)
 
 OWN = brokers(None)
 EXPIRY = prop(0x11, 600)

@@ -10,11 +10,10 @@ import socket
 import subprocess
 import urllib.parse
 
-import harness
-from harness import (MB, Broker, Bystander, brokers, check, equal, folder, free_ports, main, memory,
-                     until)
-from hostile import REQUESTS, besiege
-from mqtt import publish, puback
+from tests.wire.harness import MB, Bystander, brokers, folder, main, memory
+from tests.wire.hostile import REQUESTS, besiege
+from tools.testbed import Node, check, equal, free_ports, until
+from tools.testbed.packets import puback, publish
 
 OWN = brokers(None)
 EVERYTHING = {"publish", "client", "clients", "queue", "route", "retained", "status"}
@@ -22,12 +21,12 @@ EVERYTHING = {"publish", "client", "clients", "queue", "route", "retained", "sta
 
 def make_token(name, role):
     """What `skald token` prints: the secret, and the entry for the configuration."""
-    made = subprocess.run([harness.NODE, "token", "--role", role, name], capture_output=True,
+    made = subprocess.run([Node.program, "token", "--role", role, name], capture_output=True,
                           text=True, check=True)
     return made.stdout.strip(), re.search(r'tokens = \["(.+)"\]', made.stderr).group(1)
 
 
-class Served(Broker):
+class Served(Node):
     """A node with an API, and a token of each role. `admin`: more lines of that section; `trust`:
     an SSL context, with which this speaks HTTPS."""
 

@@ -6,10 +6,11 @@ import sys
 import threading
 import time
 
-from harness import (MB, Broker, Bystander, brokers, check, elapse, equal, main, memory, slack,
-                     time_factor, until)
-from mqtt import (PINGREQ, PINGRESP, block, connect, disconnect, frame, prop, puback, publish,
-                  pubrec, suback, subscribe, unhex, unsubscribe, user)
+from tests.wire.harness import MB, Bystander, brokers, main, memory, slack, time_factor
+from tools.testbed import Node, check, elapse, equal, until
+from tools.testbed.packets import (PINGREQ, PINGRESP, block, connect, disconnect, frame, prop,
+                                   puback, publish, pubrec, suback, subscribe, unhex, unsubscribe,
+                                   user)
 
 BOTH = brokers(1, 4)
 OWN = brokers(None)
@@ -21,7 +22,7 @@ OWN = brokers(None)
 def test_02_connects_with_all_that_fits():
     """A CONNECT of nearly 256 KB with the longest of everything is served or refused, gives back
     what it took, and one byte more than is allowed ends the connection at its length."""
-    with Broker(2) as broker:
+    with Node(2) as broker:
         bystander = Bystander(broker)
         before = broker.memory()
         long = "x" * 65535
@@ -41,7 +42,7 @@ def test_02_connects_with_all_that_fits():
 @OWN
 def test_03_bytes_before_connect_at_leisure():
     """Thousands of connections that send one byte of anything but CONNECT are closed by it."""
-    with Broker(2) as broker:
+    with Node(2) as broker:
         bystander = Bystander(broker)
         for first in (0x00, 0x30, 0xC0, 0xE0, 0xF0, 0x16, 0x47, 0x80):  # TLS and HTTP among them
             clients = [broker.socket() for _ in range(100)]
@@ -85,7 +86,7 @@ def test_30_answers_that_are_not_read():
             "unsubscriptions": unsubscribe(2, "s/1", version=4) * 2000,
             "unknown": b"".join(pubrec(i) for i in range(1, 3000)),
             "repeated": publish("t", "x", 2, 7, 4, dup=True) * 2000}
-    with Broker(2) as broker:
+    with Node(2) as broker:
         bystander = Bystander(broker)
         before = broker.memory()
         for what, packets in asks.items():
@@ -109,7 +110,7 @@ def test_30_answers_that_are_not_read():
 @OWN
 def test_31_flapping_clients():
     """Clients that connect, subscribe with a will and die, all the time: nothing stays."""
-    with Broker(4, {"log.level": "notice"}) as broker:
+    with Node(4, {"log.level": "notice"}) as broker:
         bystander = Bystander(broker)
         at_rest = broker.sockets()
 
@@ -136,7 +137,7 @@ def test_31_flapping_clients():
 @OWN
 def test_32_wildcards_that_multiply():
     """Filters of ten levels, each a name or `+` in every combination: one copy, in no time."""
-    with Broker(2) as broker:
+    with Node(2) as broker:
         bystander = Bystander(broker)
         client = broker.client("multiply", 5)
         names = ["/".join("a" if i >> k & 1 else "+" for k in range(10)) for i in range(1024)]
@@ -159,7 +160,7 @@ def test_32_wildcards_that_multiply():
 @OWN
 def test_32_deep_wildcards():
     """Filters as deep as allowed, of wildcards only, under topics as deep."""
-    with Broker(1) as broker:
+    with Node(1) as broker:
         client = broker.client("deep", 5)
         for depth in range(1, 128):
             client.exchange(subscribe(1, "+/" * depth + "#"), suback(1, 0))
@@ -178,7 +179,7 @@ def test_32_deep_wildcards():
 def test_33_retained_under_one_wildcard():
     """20,000 retained messages asked for again and again by one client, which reads nothing: the
     node's memory and the others do not suffer."""
-    with Broker(2) as broker:
+    with Node(2) as broker:
         bystander = Bystander(broker)
         publisher = broker.client("p", 5)
         for start in range(0, 20_000, 500):
@@ -202,7 +203,7 @@ def test_33_retained_under_one_wildcard():
 @OWN
 def test_28_sighup_without_descriptors():
     """SIGHUP while no file can be opened: what was in force stays, who is in is served."""
-    with Broker(2, descriptors=64) as broker:
+    with Node(2, descriptors=64) as broker:
         bystander = Bystander(broker)
         crowd = [broker.socket(4) for _ in range(100)]
         for client in crowd:
@@ -221,7 +222,7 @@ def test_28_sighup_without_descriptors():
 def test_41_the_node_stands_still():
     """Stopped for longer than keep alives and connect timeouts, and woken: clients that have
     written meanwhile are served, those that have not are put out."""
-    with Broker(2, {"mqtt.connect_timeout_ms": 1000}) as broker:
+    with Node(2, {"mqtt.connect_timeout_ms": 1000}) as broker:
         silent = broker.client("silent", 4, keep_alive=1)
         busy = broker.client("busy", 4, keep_alive=1)
         free = broker.client("free", 4)
@@ -246,7 +247,7 @@ def test_41_the_node_stands_still():
 def test_43_everything_with_one_client_id():
     """Takeover, subscribe, unsubscribe, publish and shared groups on a few ids from many threads at
     once, for seconds; under ASan too."""
-    with Broker(4, {"log.level": "notice"}) as broker:
+    with Node(4, {"log.level": "notice"}) as broker:
         bystander = Bystander(broker)
         stop = time.monotonic() + 4
         errors = []
@@ -306,7 +307,7 @@ def test_46_log_lines_of_hostile_names(broker):
             client.send(publish("a/#" + name, version=version))
             client.receive()
             client.close()
-    with Broker(1, {"log.format": "json"}) as other:
+    with Node(1, {"log.format": "json"}) as other:
         for name in names:
             other.client(name, 5, user_name=name).send(frame(0xE0, b"\0" + block(user(name, name))))
         other.wait_for_log("disconnected")

@@ -8,11 +8,11 @@ import sys
 import threading
 import time
 
-from harness import (MB, Broker, Bystander, WireError, brokers, check, equal, main, memory,
-                     sanitized, slack, time_factor, until)
-from mqtt import (KINDS, PINGREQ, PINGRESP, block, connect, disconnect, frame, prop, puback,
-                  pubcomp, publish, pubrec, pubrel, string, suback, subscribe, u16, unhex,
-                  unsubscribe, user, varint)
+from tests.wire.harness import MB, Bystander, brokers, main, memory, sanitized, slack, time_factor
+from tools.testbed import Node, WireError, check, equal, until
+from tools.testbed.packets import (KINDS, PINGREQ, PINGRESP, block, connect, disconnect, frame,
+                                   prop, puback, pubcomp, publish, pubrec, pubrel, string, suback,
+                                   subscribe, u16, unhex, unsubscribe, user, varint)
 
 BOTH = brokers(1, 4)
 OWN = brokers(None)
@@ -58,7 +58,7 @@ def test_01_remaining_length(broker):
 @OWN
 def test_02_huge_length_before_authentication():
     """1000 sockets announce 256 MB: each is closed at once, and costs nothing."""
-    with Broker(2) as broker:
+    with Node(2) as broker:
         before = broker.memory()
         clients = [broker.socket() for _ in range(1000)]
         for client in clients:
@@ -72,7 +72,7 @@ def test_02_huge_length_before_authentication():
 @OWN
 def test_02_large_connects_that_never_end():
     """What may be sent before authentication is bounded a connection."""
-    with Broker(2) as broker:
+    with Node(2) as broker:
         before = broker.memory()
         clients = [broker.socket() for _ in range(100)]
         head = unhex("10") + varint(250_000) + connect("x")[2:]
@@ -400,7 +400,7 @@ def test_17_one_id_published_for_ever_without_release(broker):
 def test_17_65535_open_flows():
     """3.x has no Receive Maximum: all ids may be open, at a bounded cost. v5: closed at the first
     over the maximum."""
-    with Broker(1) as broker:
+    with Node(1) as broker:
         before = broker.memory()
         for _ in range(5):
             client = broker.client("", 4)
@@ -503,7 +503,7 @@ def test_21_names_that_mean_something_elsewhere(broker):
 @OWN
 def test_29_slow_connects():
     """Thousands of half-open connections do not keep others out, and end by themselves."""
-    with Broker(2, {"mqtt.connect_timeout_ms": 1500}) as broker:
+    with Node(2, {"mqtt.connect_timeout_ms": 1500}) as broker:
         before = broker.memory()
         half_open = [broker.socket() for _ in range(2000)]
         for client in half_open[::2]:
@@ -522,7 +522,7 @@ def test_30_slow_reader_with_a_closed_window():
     """QoS 1 without reading: the queue's limit holds, the publisher goes on, memory is bounded."""
     settings = {"mqtt.max_queued_bytes": 4 * MB, "mqtt.max_queued_messages": 100_000,
                 "mqtt.slow_receiver_timeout_ms": 300}
-    with Broker(2, settings) as broker:
+    with Node(2, settings) as broker:
         bystander = Bystander(broker)
         stuck = broker.socket(4, receive_buffer=4096)
         stuck.exchange(connect("stuck", 4), "20 02 00 00")
@@ -541,7 +541,7 @@ def test_30_slow_reader_with_a_closed_window():
 @OWN
 def test_31_connection_and_takeover_flood():
     """Two thousand connects of one id and of many: the others are served meanwhile."""
-    with Broker(2, {"log.level": "notice"}) as broker:
+    with Node(2, {"log.level": "notice"}) as broker:
         bystander = Bystander(broker)
         before = broker.memory()
 
@@ -565,7 +565,7 @@ def test_31_connection_and_takeover_flood():
 
 @OWN
 def test_31_publish_and_subscribe_flood():
-    with Broker(2, {"log.level": "notice"}) as broker:
+    with Node(2, {"log.level": "notice"}) as broker:
         bystander = Bystander(broker)
         before = broker.memory()
         publisher, subscriber = broker.client("", 4), broker.client("", 4)
@@ -585,7 +585,7 @@ def test_31_publish_and_subscribe_flood():
 @memory(64)
 def test_32_subscription_bomb():
     """The limit of a session holds, what it took is given back, and matching stays quick."""
-    with Broker(2, {"mqtt.max_subscriptions": 20_000}) as broker:
+    with Node(2, {"mqtt.max_subscriptions": 20_000}) as broker:
         bystander = Bystander(broker)
         before = broker.memory()
         for turn in range(2):
@@ -603,7 +603,7 @@ def test_32_subscription_bomb():
 @OWN
 def test_32_fan_out_of_a_large_payload():
     """One publish of 1 MB to 200 subscribers that do not read shares its payload."""
-    with Broker(2, {"mqtt.slow_receiver_timeout_ms": 300}) as broker:
+    with Node(2, {"mqtt.slow_receiver_timeout_ms": 300}) as broker:
         receivers = []
         for i in range(200):
             client = broker.socket(4, receive_buffer=4096)
@@ -626,7 +626,7 @@ def test_32_fan_out_of_a_large_payload():
 @OWN
 def test_42_file_descriptors_run_out():
     """At the limit newcomers are turned away; who is in is served; there is room again later."""
-    with Broker(2, descriptors=64) as broker:
+    with Node(2, descriptors=64) as broker:
         inside, outside = [], 0
         for i in range(120):
             client = broker.socket(4)
@@ -661,7 +661,7 @@ def test_42_file_descriptors_run_out():
 @OWN
 def test_45_bridges_do_not_loop():
     """Two brokers bridged both ways by level 0x84: what came over a bridge does not go back."""
-    with Broker(2) as left, Broker(2) as right:
+    with Node(2) as left, Node(2) as right:
         ends = []
         for broker in (left, right):
             end = broker.socket(4)

@@ -7,10 +7,10 @@ import socket
 import subprocess
 import time
 
-import harness
-from harness import Broker, brokers, check, equal, folder, main, memory, until
-from mqtt import (PINGREQ, PINGRESP, connect, prop, publish, puback, suback, subscribe, unsuback,
-                  unsubscribe)
+from tests.wire.harness import brokers, folder, main
+from tools.testbed import Node, check, equal, until
+from tools.testbed.packets import (PINGREQ, PINGRESP, connect, prop, puback, publish, suback,
+                                   subscribe, unsuback, unsubscribe)
 
 OWN = brokers(None)
 BAD_PASSWORD, NOT_AUTHORIZED, QUOTA = 0x86, 0x87, 0x97
@@ -21,7 +21,7 @@ SEVEN = ("$7$101$HsBAvOGMPSTEsNsY$KpsDxtx9iwYTQJoJoMJ7P1W2CeqAt4YWsqkHTigBwsKQTD
 
 def passwd(*arguments, password=""):
     """(exit code, stdout, stderr) of `skald passwd`."""
-    done = subprocess.run([harness.NODE, "passwd", *arguments], input=password + "\n", timeout=60,
+    done = subprocess.run([Node.program, "passwd", *arguments], input=password + "\n", timeout=60,
                           capture_output=True, text=True, check=False)
     return done.returncode, done.stdout, done.stderr
 
@@ -38,7 +38,7 @@ def user(name, password="sesame", rules=""):
     return entry_of(name, password) + rules + "\n"
 
 
-class Guarded(Broker):
+class Guarded(Node):
     """A node with a configuration of its own that can be changed while it runs."""
 
     def __init__(self, config, loops=2, **files):

@@ -1,10 +1,11 @@
 """What waits for clients that are away: how much of it, for how long, and at whose cost."""
 import sys
 
-from auth_test import OWN, quiet
-from harness import Broker, check, equal, folder, main, memory, until
-from monitor_test import Seen
-from mqtt import disconnect, prop, puback, publish, suback, subscribe
+from tests.wire.auth_test import OWN, quiet
+from tests.wire.harness import folder, main, memory
+from tests.wire.monitor_test import Seen
+from tools.testbed import Node, check, equal, until
+from tools.testbed.packets import disconnect, prop, puback, publish, suback, subscribe
 
 
 def stays(broker, name, version=5):
@@ -46,7 +47,7 @@ def taken(client, count):
 def test_many_small_messages_wait_for_a_client():
     """What was acknowledged arrives: bytes are the limit of a queue, not messages."""
     count = 30_000
-    with folder() as data, Broker(2, {"node.data_dir": data}) as broker:
+    with folder() as data, Node(2, {"node.data_dir": data}) as broker:
         leaves(broker, "away", "t")
         publish_all(broker.client(), "t", b"x", count)
         equal(taken(stays(broker, "away"), count), count)
@@ -79,7 +80,7 @@ def test_queues_of_clients_that_are_away_do_not_take_all_memory():
 @OWN
 def test_sessions_of_mqtt_3_end_when_nobody_comes_back():
     """A scanner's is subscribed to # and fills. It is told what ends."""
-    with Broker(1, {"mqtt.v3_session_expiry_s": 1}) as broker:
+    with Node(1, {"mqtt.v3_session_expiry_s": 1}) as broker:
         for version in (3, 4):
             leaves(broker, f"scanner{version}", "#", version=version)
         leaves(broker, "five", "none", version=5)

@@ -4,12 +4,13 @@ import stat
 import sys
 import threading
 
-from across_test import acked, finish
-from cluster_test import READY, Cluster
-from ctl_test import ctl
-from harness import Broker, WireError, brokers, check, equal, folder, main, memory, until
-from mqtt import PINGREQ, prop, publish, subscribe
-from node_test import run
+from tests.wire.across_test import acked, finish
+from tests.wire.cluster_test import READY, cluster_id, with_defaults
+from tests.wire.ctl_test import ctl
+from tests.wire.harness import brokers, folder, main, memory
+from tests.wire.node_test import run
+from tools.testbed import Node, check, equal, until
+from tools.testbed.packets import prop, subscribe
 
 OWN = brokers(None)
 EXPIRY = prop(0x11, 3600)
@@ -60,7 +61,7 @@ def take_all(client, last):
 
 def back_up_under_load(cluster, file):
     """What was acked for certain before the backup began."""
-    nodes = [node.broker for node in cluster.nodes]
+    nodes = cluster.nodes
     session(nodes[0], "away", "load/#").close()
     session(nodes[1], "member", "$share/group/job/#").close()
     session(nodes[2], "connected", "none", will=("state/will", "gone", 1, 1, b""))
@@ -69,7 +70,7 @@ def back_up_under_load(cluster, file):
     load = Load(nodes)
     until(lambda: min(load.acked) > 50, "load")
     before = list(load.acked)
-    ctl(cluster.nodes[1].data, "backup", file)
+    ctl(cluster.data(1), "backup", file)
     until(lambda: min(load.acked) > max(before) + 20, "the cluster still serves")
     load.stop()
     return before
@@ -97,28 +98,23 @@ def restored_is_whole(nodes, before):
 @OWN
 @memory(400)
 def test_a_loaded_cluster_becomes_a_new_one():
-    with folder() as place:
-        old_place, new_place = (os.path.join(place, name) for name in ("old", "new"))
-        os.mkdir(old_place), os.mkdir(new_place)
+    with folder() as place, with_defaults() as old, with_defaults() as new:
         file = os.path.join(place, "backup")
-        old = Cluster(old_place)
-        old.start()
-        until(lambda: old.voters(3), "three voters", READY)
+        old.start_all()
+        until(lambda: old.has_voters(3), "three voters", READY)
         before = back_up_under_load(old, file)
         equal(stat.S_IMODE(os.stat(file).st_mode), 0o600, "mode")
-        equal(os.listdir(place).count("backup"), 1, "the file has its name")
-        equal(len(os.listdir(place)), 3, "nothing else is left")
-        was = old.nodes[0].cluster()
+        equal(os.listdir(place), ["backup"], "the file has its name, and nothing else is left")
+        was = cluster_id(old.nodes[0])
         old.stop()
 
-        new = Cluster(new_place)
-        first = new.nodes[0]
-        first.broker = Broker(arguments=("--config", first.config, "--restore", file), wait=False)
-        new.start(nodes=new.nodes[1:])
-        first.broker.wait_until_it_serves()
-        until(lambda: new.voters(3), "three voters", READY)
-        check(first.cluster() != was, "it is a new cluster")
-        restored_is_whole([node.broker for node in new.nodes], before)
+        new.start(0, "--restore", file)
+        new.start(1)
+        new.start(2)
+        new.wait()
+        until(lambda: new.has_voters(3), "three voters", READY)
+        check(cluster_id(new.nodes[0]) != was, "it is a new cluster")
+        restored_is_whole(new.nodes, before)
         new.stop()
 
 
@@ -129,11 +125,11 @@ def test_a_node_alone():
         data, copy, file = (os.path.join(place, name) for name in ("data", "copy", "backup"))
         with open(file, "w", encoding="ascii") as older:
             older.write("an older one")
-        with Broker(arguments=("--port", "0", "--data", data)) as broker:
+        with Node(arguments=("--port", "0", "--data", data)) as broker:
             session(broker, "away", "a").close()
             acked(broker.client(), "a", "x" * 3_000_000, retain=True)
             check("9 ranges" in ctl(data, "backup", file), "what it says")
-        with Broker(arguments=("--port", "0", "--data", copy, "--restore", file)) as broker:
+        with Node(arguments=("--port", "0", "--data", copy, "--restore", file)) as broker:
             for client in (session(broker, "away"), broker.subscriber(("a", 1))):
                 equal(len(client.next().payload), 3_000_000, "payload")
 
@@ -148,7 +144,7 @@ def refused(file, data):
 def test_refusals():
     with folder() as place:
         data, copy, file = (os.path.join(place, name) for name in ("data", "copy", "backup"))
-        with Broker(arguments=("--port", "0", "--data", data)) as broker:
+        with Node(arguments=("--port", "0", "--data", data)) as broker:
             session(broker, "away", "a").close()
             ctl(data, "backup", file)
             check("/none/" in ctl(data, "backup", "/none/backup", fails=True), "no such folder")
@@ -161,7 +157,7 @@ def test_refusals():
         check(not os.path.exists(copy), "nothing was written")
         code, _, error = run("node", "--port", "0", "--restore", file)
         check(code == 1 and "data directory" in error, "in memory")
-        with Broker(arguments=("--port", "0", "--data", data)) as broker:
+        with Node(arguments=("--port", "0", "--data", data)) as broker:
             equal(session(broker, "away").connack.present, 1, "it still has its sessions")
 
 

@@ -5,44 +5,32 @@ import signal
 import subprocess
 import urllib.request
 
-from certificates import Authority
-from cluster import Cluster
-from harness import (PATIENCE, Broker, brokers, check, elapse, equal, folder, free_ports, have,
-                     main, memory, until)
-from mqtt import (Client, WireError, connect, disconnect, publish, puback, pubcomp, pubrec, pubrel,
-                  suback, subscribe)
+from tests.wire.certificates import Authority
+from tests.wire.harness import brokers, folder, have, main, memory
+from tools.testbed import (PATIENCE, Client, Cluster, Node, Server, WireError, check, elapse, equal,
+                           free_ports, until)
+from tools.testbed.packets import (connect, disconnect, puback, pubcomp, publish, pubrec, pubrel,
+                                   suback, subscribe)
 
 OWN = brokers(None)
 STATE = "$SYS/broker/connection/far/state"
 TOPICS = ["sensors/# out 2", "commands/# in 2 here/ there/", "both/# both 1"]
 
 
-class Mosquitto:
+class Mosquitto(Server):
     def __init__(self, place, more="allow_anonymous true", port=None):
         self.port, self.path = port or free_ports(1)[0], os.path.join(place, "mosquitto.conf")
         os.chmod(place, 0o755)
         with open(self.path, "w", encoding="utf-8") as file:
             file.write(f"user root\nlistener {self.port} 127.0.0.1\npersistence true\n"
                        f"persistence_location {place}/\n{more}\n")
-        self.process = None
         self.start()
 
     def start(self):
-        self.process = subprocess.Popen([have("mosquitto"), "-c", self.path],
-                                        stderr=subprocess.DEVNULL)
-
-    def stop(self):
-        self.process.send_signal(signal.SIGTERM)
-        self.process.wait(PATIENCE)
-
-    def __enter__(self):
-        return self
-
-    def __exit__(self, *_):
-        self.stop()
+        super().__init__([have("mosquitto"), "-c", self.path], self.port)
 
 
-class Near(Broker):
+class Near(Node):
     """A node with a bridge `far`."""
 
     def __init__(self, place, far, topics=TOPICS, more=""):
@@ -175,7 +163,7 @@ def test_both_ways_with_mosquitto():
 
 @OWN
 def test_both_ways_with_another_node():
-    with folder() as place, Broker() as far, Near(place, far.port) as near:
+    with folder() as place, Node() as far, Near(place, far.port) as near:
         near.wait_until_up()
         passes_both_ways(near, far.port, 5)
 

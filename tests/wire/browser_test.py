@@ -7,10 +7,11 @@ import os
 import subprocess
 import threading
 
-from certificates import Authority
-from harness import Skip, WireError, brokers, equal, folder, have, main
-from listener_test import WS, WSS, Listening
-from stock_test import BUILT, stream_is_whole
+from tests.wire.certificates import Authority
+from tests.wire.harness import Skip, brokers, folder, have, main
+from tests.wire.listener_test import WS, WSS, Listening
+from tests.wire.stock_test import BUILT, stream_is_whole
+from tools.testbed import WireError, equal
 
 OWN = brokers(None)
 PAGE = """<!doctype html><script src="mqtt.js"></script><script>

@@ -4,8 +4,10 @@ import sys
 import threading
 import time
 
-from harness import Broker, brokers, check, equal, main, memory, until
-from mqtt import connect, prop, puback, pubcomp, publish, pubrec, pubrel, suback, subscribe
+from tests.wire.harness import brokers, main, memory
+from tools.testbed import Node, check, equal, until
+from tools.testbed.packets import (connect, prop, puback, pubcomp, publish, pubrec, pubrel, suback,
+                                   subscribe)
 
 OWN = brokers(None)
 LIMIT = {"mqtt.max_queued_messages": 200}
@@ -83,7 +85,7 @@ def take_from_twenty(broker, client, qos):
 
 
 def burst(loops, publishers, qos, clean=True):
-    with Broker(loops, env=LIMIT) as broker:
+    with Node(loops, env=LIMIT) as broker:
         client = reader(broker, qos)
         each = COUNT // publishers
         all_of_them = [Publisher(broker, i, qos, each, clean) for i in range(publishers)]
@@ -119,7 +121,7 @@ def test_burst_of_publishers_that_are_persistent_themselves():
 def test_burst_at_a_session_that_ends_with_its_connection():
     """From its own loop and from others."""
     for qos in (1, 2):
-        with Broker(3, env=LIMIT) as broker:
+        with Node(3, env=LIMIT) as broker:
             client = broker.client("reader", 5, properties=prop(0x21, 50))
             client.exchange(subscribe(1, ("burst", qos)), suback(1, qos))
             got = take_from_twenty(broker, client, qos)
@@ -130,7 +132,7 @@ def test_burst_at_a_session_that_ends_with_its_connection():
 def test_burst_at_groups_of_sessions_that_end_with_their_connection():
     """On loops of their own and their publishers': each message to one of them, none lost."""
     for members in (1, 3):
-        with Broker(3, env=LIMIT) as broker:
+        with Node(3, env=LIMIT) as broker:
             readers = [broker.client(f"reader{i}", 5, properties=prop(0x21, 50))
                        for i in range(members)]
             got = []
@@ -159,7 +161,7 @@ def test_burst_at_groups_of_sessions_that_end_with_their_connection():
 def test_clients_that_publish_to_themselves():
     """Their acks come behind publishes that have to wait for them."""
     for loops, options in ((1, {}), (2, {"clean": False, "properties": prop(0x11, 600)})):
-        with Broker(loops, env=LIMIT) as broker:
+        with Node(loops, env=LIMIT) as broker:
             clients = [broker.client(f"echo{i}", 5, **options) for i in range(2)]
             for client in clients:
                 client.exchange(subscribe(1, ("echo", 1)), suback(1, 1))
@@ -189,7 +191,7 @@ def test_clients_that_publish_to_themselves():
 @OWN
 def test_burst_of_large_messages():
     """The queue's limit of bytes is met long before that of messages."""
-    with Broker(2, env={"mqtt.max_queued_bytes": 1 << 20}) as broker:
+    with Node(2, env={"mqtt.max_queued_bytes": 1 << 20}) as broker:
         client = reader(broker, 1)
         sender = broker.client("sender")
         threading.Thread(target=sender.send, daemon=True, args=[
@@ -201,7 +203,7 @@ def test_burst_of_large_messages():
 def test_burst_at_a_group():
     """One member, whose queue is full: no other has room, so its publishers wait."""
     for qos in (1, 2):
-        with Broker(2, env=LIMIT) as broker:
+        with Node(2, env=LIMIT) as broker:
             client = broker.client("reader", 5, clean=False,
                                    properties=prop(0x11, 600) + prop(0x21, 50))
             client.exchange(subscribe(1, ("$share/g/burst", qos)), suback(1, qos))
@@ -214,7 +216,7 @@ def test_burst_at_a_group():
 @memory(24)
 def test_reader_that_stands_still_holds_publishers_up_once():
     """What the queue holds waits for it in order; what is over is dropped, not refused."""
-    with Broker(1, env={**LIMIT, "mqtt.slow_receiver_timeout_ms": 500}) as broker:
+    with Node(1, env={**LIMIT, "mqtt.slow_receiver_timeout_ms": 500}) as broker:
         client = reader(broker, 1)
         began = time.monotonic()
         first = Publisher(broker, 0, 1, COUNT)
@@ -239,7 +241,7 @@ def test_reader_that_stands_still_holds_publishers_up_once():
 
 @OWN
 def test_sessions_that_are_away_hold_nobody_up():
-    with Broker(1, env=LIMIT) as broker:
+    with Node(1, env=LIMIT) as broker:
         client = reader(broker, 1)
         client.reset()
         began = time.monotonic()

@@ -8,12 +8,13 @@ import sys
 import time
 import urllib.request
 
-from auth_test import OWN, user
-from harness import check, elapse, equal, free_ports, main
-from mqtt import (PATIENCE, PINGREQ, Packet, WireError, connect, prop, puback, pubcomp, publish,
-                  pubrec, pubrel, subscribe)
-from mqtt import user as user_property
-from tenanted import Lasting
+from tests.wire.auth_test import OWN, user
+from tests.wire.harness import main
+from tests.wire.tenanted import Lasting
+from tools.testbed import PATIENCE, WireError, check, elapse, equal, free_ports
+from tools.testbed.packets import (PINGREQ, Packet, connect, prop, puback, pubcomp, publish, pubrec,
+                                   pubrel, subscribe)
+from tools.testbed.packets import user as user_property
 
 # One name begins with the other, and topics with both.
 CANARIES = {"acme": b"canary-ALPHA-7f3a91", "acme-b": b"canary-BETA-c05e42"}

@@ -3,13 +3,13 @@ import os
 import ssl
 import subprocess
 
-import harness
-from auth_test import OWN
-from harness import check, equal, folder, have, main
+from tests.wire.auth_test import OWN
+from tests.wire.harness import folder, have, main
+from tools.testbed import Node, check, equal
 
 
 def cert(place, *arguments):
-    done = subprocess.run([harness.NODE, "cert", "--dir", place, *arguments], timeout=60,
+    done = subprocess.run([Node.program, "cert", "--dir", place, *arguments], timeout=60,
                           capture_output=True, text=True, check=False)
     return done.returncode, done.stdout, done.stderr
 

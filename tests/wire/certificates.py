@@ -2,7 +2,7 @@
 import os
 import subprocess
 
-from harness import have
+from tests.wire.harness import have
 
 KEY = ("-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes")
 

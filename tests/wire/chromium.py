@@ -7,7 +7,8 @@ import shutil
 import subprocess
 import time
 
-from harness import WireError, check, folder, have, until
+from tests.wire.harness import folder, have
+from tools.testbed import WireError, check, until
 
 PATIENCE = 30
 

@@ -1,15 +1,13 @@
 """A node that starts with a wrong clock goes on with the time of the others: nothing expires early,
 nothing late."""
-import os
 import subprocess
 import sys
 
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "tools"))
-from chaoslib.links import Links  # noqa: E402
-from cluster import Cluster  # noqa: E402
-from ctl_test import READY  # noqa: E402
-from durable_test import durable  # noqa: E402
-from harness import brokers, elapse, equal, have, main, preloaded, until  # noqa: E402
+from tests.wire.ctl_test import READY
+from tests.wire.durable_test import durable
+from tests.wire.harness import brokers, have, main, preloaded
+from tools.testbed import Cluster, elapse, equal, until
+from tools.testbed.links import Links
 
 OWN = brokers(None)
 SESSIONS = 24  # in all eight ranges

@@ -3,11 +3,13 @@ counts after a refusal, what is left of a will, and how a connection ends."""
 import sys
 import time
 
-from auth_test import Guarded, user as user_entry
-from harness import Broker, brokers, check, equal, main, until
-from mqtt import (PINGREQ, PINGRESP, Packet, connect, disconnect, frame, prop, puback, publish,
-                  string, suback, subscribe, u16, unhex, user)
-from retaining import retain, retained_now
+from tests.wire.auth_test import Guarded
+from tests.wire.auth_test import user as user_entry
+from tests.wire.harness import brokers, main
+from tests.wire.retaining import retain, retained_now
+from tools.testbed import Node, check, equal, until
+from tools.testbed.packets import (PINGREQ, PINGRESP, Packet, connect, disconnect, frame, prop,
+                                   puback, publish, string, suback, subscribe, u16, unhex, user)
 
 BOTH = brokers(1, 4)
 OWN = brokers(None)
@@ -66,7 +68,7 @@ def test_client_ids_that_must_be_allowed(broker):
 @OWN
 def test_client_id_that_is_too_long():
     """0x85 (v3: 2), then the end [MQTT-3.1.3-8]."""
-    with Broker(1, {"mqtt.max_client_id_length": 23}) as broker:
+    with Node(1, {"mqtt.max_client_id_length": 23}) as broker:
         for version in VERSIONS:
             broker.client("x" * 23, version)
             equal(refusal(broker, connect("x" * 24, version), version),
@@ -92,7 +94,7 @@ def test_assigned_id_is_an_id_like_any_other(broker):
 @OWN
 def test_refusals_claim_no_session():
     """Session Present is 0 in each refusal, whose code the version knows [MQTT-3.2.2-4, 6, 8]."""
-    with Broker(1, {"mqtt.max_client_id_length": 23, "mqtt.retain_available": "false"}) as broker:
+    with Node(1, {"mqtt.max_client_id_length": 23, "mqtt.retain_available": "false"}) as broker:
         refused = [(connect("x" * 24, 5), 0x85),
                    (connect("a", 5, properties=prop(0x15, "none")), 0x8C),
                    (connect("a", 5, will=("$SYS/x", "", 0, False, b"")), 0x87),
@@ -188,7 +190,7 @@ def test_maximum_qos():
 def test_no_disconnect_before_connack():
     """However a connection without CONNACK ends, it is with one that refuses, or without a word
     [MQTT-3.14.0-1]: no CONNECT in time, garbage, a takeover while it waits, a node that stops."""
-    with Broker(2, {"mqtt.connect_timeout_ms": 500}) as broker:
+    with Node(2, {"mqtt.connect_timeout_ms": 500}) as broker:
         silent, part = broker.socket(), broker.socket()
         part.send(connect("never complete", 5)[:-1])
         broken = []

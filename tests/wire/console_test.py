@@ -9,12 +9,13 @@ import stat
 import subprocess
 import sys
 
-import harness
-from ctl_test import ctl
-from harness import PATIENCE, Bystander, check, equal, folder, main, until
-from hostile import careless, unfinished_handshakes
-from node_test import run
-from operator_test import OWN, node
+from tests.wire import harness
+from tests.wire.ctl_test import ctl
+from tests.wire.harness import Bystander, folder, main
+from tests.wire.hostile import careless, unfinished_handshakes
+from tests.wire.node_test import run
+from tests.wire.operator_test import OWN, node
+from tools.testbed import PATIENCE, Node, check, equal, until
 
 
 def console(data, *arguments, fails=False):
@@ -27,7 +28,7 @@ class Session:
     """A console that reads its lines from a pipe."""
 
     def __init__(self, data):
-        self.process = subprocess.Popen([harness.NODE, "console", "--data", data],
+        self.process = subprocess.Popen([Node.program, "console", "--data", data],
                                         stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
 
     def ask(self, line):

@@ -3,9 +3,9 @@ those that are not for them."""
 import os
 import subprocess
 
-import harness
-from harness import PATIENCE, Broker, brokers, check, equal, folder, main
-from listener_test import Listening
+from tests.wire.harness import brokers, folder, main
+from tests.wire.listener_test import Listening
+from tools.testbed import PATIENCE, Node, check, equal
 
 OWN = brokers(None)
 
@@ -13,7 +13,7 @@ OWN = brokers(None)
 def skald(place, words, before="true", text=None):
     """Runs `before` in the shell whose process then becomes Skald, so `$$` is its pid."""
     script = f'umask 022 && {before} && exec "$0" {words}'
-    return subprocess.run(["sh", "-c", script, harness.NODE], cwd=place, input=text, text=True,
+    return subprocess.run(["sh", "-c", script, Node.program], cwd=place, input=text, text=True,
                           capture_output=True, timeout=PATIENCE * 3, check=False)
 
 
@@ -31,7 +31,7 @@ def test_no_command_writes_through_a_link():
     cases = (("ctl --data data backup made", "ln -s other made.$$.part"),
              ("passwd bob --file made --pbkdf2", "ln other made.new"),
              ("import /dev/null -o made", "ln -s other made.new"))
-    with folder() as place, Broker(arguments=("--port", "0", "--data", place + "/data")):
+    with folder() as place, Node(arguments=("--port", "0", "--data", place + "/data")):
         failed = []
         for words, link in cases:
             done = skald(place, words, f"rm -f made* && echo mine > other && {link}", "sesame\n")
@@ -45,12 +45,12 @@ def test_no_command_writes_through_a_link():
 def test_a_node_follows_no_link_in_its_directory():
     with folder() as place:
         data = os.path.join(place, "data")
-        with Broker(arguments=("--port", "0", "--data", data)):
+        with Node(arguments=("--port", "0", "--data", data)):
             pass
         lock = os.path.join(data, "LOCK")
         os.remove(lock)
         os.symlink(os.path.join(place, "other"), lock)
-        node = Broker(arguments=("--port", "0", "--data", data), wait=False)
+        node = Node(arguments=("--port", "0", "--data", data), wait=False)
         node.listening.wait(PATIENCE)
         node.stop()
         check(not os.path.exists(os.path.join(place, "other")), "it has made a file elsewhere")

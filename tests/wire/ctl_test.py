@@ -6,10 +6,10 @@ import stat
 import sys
 from concurrent import futures
 
-from cluster import Cluster
-from harness import PATIENCE, Broker, brokers, check, elapse, equal, folder, main, memory, until
-from mqtt import prop, puback, publish, subscribe
-from node_test import run
+from tests.wire.harness import brokers, folder, main, memory
+from tests.wire.node_test import run
+from tools.testbed import PATIENCE, Cluster, Node, check, elapse, equal, until
+from tools.testbed.packets import prop, puback, publish, subscribe
 
 OWN = brokers(None)
 READY = 3 * PATIENCE
@@ -32,7 +32,7 @@ def test_a_node_alone():
     with folder() as place:
         data = os.path.join(place, "data")
         check("no node runs" in ctl(data, "status", fails=True), "why nobody answers")
-        with Broker(arguments=("--port", "0", "--data", data)):
+        with Node(arguments=("--port", "0", "--data", data)):
             equal(stat.S_IMODE(os.stat(os.path.join(data, "ctl")).st_mode), 0o600, "mode")
             picture = ask(data, "status")
             equal(picture["waits"], [], "what it waits for")
@@ -53,7 +53,7 @@ def test_a_node_alone():
 def test_clients_of_the_socket_that_never_ask_cost_nothing():
     with folder() as place:
         data = os.path.join(place, "data")
-        with Broker(arguments=("--port", "0", "--data", data)) as broker:
+        with Node(arguments=("--port", "0", "--data", data)) as broker:
             before = broker.sockets()
             held = []
             for number in range(100):
@@ -98,7 +98,7 @@ def test_a_node_stops_in_order_while_it_is_asked():
                 pass
 
         for _ in range(5):
-            with Broker(arguments=("--port", "0", "--data", os.path.dirname(path))) as broker, \
+            with Node(arguments=("--port", "0", "--data", os.path.dirname(path))) as broker, \
                     futures.ThreadPoolExecutor(4) as asks:
                 for _ in range(4):
                     asks.submit(ask_until_it_ends)

@@ -7,9 +7,9 @@ import signal
 import subprocess
 import sys
 
-import harness
-from harness import Broker, brokers, check, equal, folder, main
-from mqtt import disconnect, publish, suback, subscribe
+from tests.wire.harness import brokers, folder, main
+from tools.testbed import Node, check, equal
+from tools.testbed.packets import disconnect, publish, suback, subscribe
 
 OWN = brokers(None)
 COUNT = 1500
@@ -17,7 +17,7 @@ COUNT = 1500
 
 def load(data, end):
     """Queued and retained messages, all acknowledged, by a node that then goes `end`."""
-    broker = Broker(env={"node.data_dir": data, "mqtt.max_queued_messages": 100_000})
+    broker = Node(env={"node.data_dir": data, "mqtt.max_queued_messages": 100_000})
     keeper = broker.client("keeper", 4, clean=False)
     keeper.exchange(subscribe(1, ("kept/#", 1), version=4), suback(1, 1, version=4))
     keeper.send(disconnect(4))
@@ -33,7 +33,7 @@ def load(data, end):
 
 
 def starts(data):
-    broker = Broker(env={"node.data_dir": data})
+    broker = Node(env={"node.data_dir": data})
     keeper = broker.client("keeper", 4, clean=False)
     equal(keeper.connack.present, 1)
     equal(keeper.next().topic, "kept/0")
@@ -43,7 +43,7 @@ def starts(data):
 def refused(data, *words, choices="Choices: "):
     settings = {k: v for k, v in os.environ.items() if not k.startswith("SKALD_")}
     settings["SKALD_NODE__DATA_DIR"] = data
-    ended = subprocess.run([harness.NODE, "node", "--port", "0"], env=settings, text=True,
+    ended = subprocess.run([Node.program, "node", "--port", "0"], env=settings, text=True,
                            stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, timeout=60,
                            check=False)
     equal(ended.returncode, 1, f"exit code; it said {ended.stderr}")

@@ -11,8 +11,9 @@ import sys
 import tempfile
 import time
 
-from harness import Broker, Skip, WireError, brokers, check, elapse, equal, main, memory, until
-from mqtt import (PINGREQ, PINGRESP, disconnect, puback, publish, suback, subscribe)
+from tests.wire.harness import Skip, brokers, main, memory
+from tools.testbed import Node, WireError, check, elapse, equal, until
+from tools.testbed.packets import PINGREQ, PINGRESP, disconnect, puback, publish, suback, subscribe
 
 OWN = brokers(None)
 MB = 1 << 20
@@ -49,7 +50,7 @@ class SmallDisk:
         return self
 
     def __exit__(self, *_):
-        for broker in Broker.started:
+        for broker in Node.started:
             broker.process.kill()
             broker.process.wait()
         subprocess.run(["umount", "-l", self.path], check=False)
@@ -57,7 +58,7 @@ class SmallDisk:
 
 
 def node(disk, reserve=0, **more):
-    return Broker(env={"node.data_dir": disk.data, "node.disk_reserve_bytes": reserve,
+    return Node(env={"node.data_dir": disk.data, "node.disk_reserve_bytes": reserve,
                        "mqtt.max_queued_messages": 1_000_000, "mqtt.max_queued_bytes": 1 << 32,
                        **more})
 

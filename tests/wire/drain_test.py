@@ -5,11 +5,12 @@ import time
 import urllib.error
 import urllib.request
 
-from cluster import Cluster
-from ctl_test import READY, ctl
-from durable_test import durable, send
-from harness import Broker, brokers, check, elapse, equal, folder, free_ports, main, memory, until
-from mqtt import PINGREQ, PINGRESP, Packet, connect, puback, publish, suback, subscribe
+from tests.wire.ctl_test import READY, ctl
+from tests.wire.durable_test import durable, send
+from tests.wire.harness import brokers, folder, main, memory
+from tools.testbed import Cluster, Node, check, elapse, equal, free_ports, until
+from tools.testbed.packets import (PINGREQ, PINGRESP, Packet, connect, puback, publish, suback,
+                                   subscribe)
 
 OWN = brokers(None)
 VERSIONS = (3, 4, 5)
@@ -205,7 +206,7 @@ def test_a_cluster():
 
 @OWN
 def test_a_node_alone():
-    with folder() as place, Broker(arguments=("--port", "0", "--data", place)) as broker:
+    with folder() as place, Node(arguments=("--port", "0", "--data", place)) as broker:
         node = json.loads(ctl(place, "--json", "status"))["nodes"][0]["id"]
         check("in no cluster" in ctl(place, "drain", node, fails=True), "why it is refused")
         broker.client()

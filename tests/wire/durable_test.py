@@ -3,9 +3,11 @@ becomes of their wills."""
 import sys
 import time
 
-from harness import Broker, WireError, brokers, check, elapse, equal, main
-from mqtt import (PINGREQ, PINGRESP, connect, disconnect, prop, puback, pubcomp, publish, pubrec,
-                  pubrel, suback, subscribe, unsuback, unsubscribe)
+from tests.wire.harness import brokers, main
+from tools.testbed import Node, WireError, check, elapse, equal
+from tools.testbed.packets import (PINGREQ, PINGRESP, connect, disconnect, prop, puback, pubcomp,
+                                   publish, pubrec, pubrel, suback, subscribe, unsuback,
+                                   unsubscribe)
 
 BOTH = brokers(1, 4)
 OWN = brokers(None)
@@ -349,7 +351,7 @@ def test_takeover_of_a_session(broker):
 def test_session_expires():
     """At its time, not before, whatever the end was; DISCONNECT may change the time
     [MQTT-4.1.0-2]."""
-    with Broker(2) as broker:
+    with Node(2) as broker:
         def after(seconds, expiry, end):
             clear(broker, "short")
             client = durable(broker, "short", expiry=expiry)
@@ -374,7 +376,7 @@ def test_session_expires():
 
 @OWN
 def test_messages_expire_in_the_queue():
-    with Broker(2) as broker:
+    with Node(2) as broker:
         clear(broker, "late")
         client = durable(broker, "late")
         client.exchange(subscribe(1, ("late/x", 1)), suback(1, 1))
@@ -397,7 +399,7 @@ def test_messages_expire_in_the_queue():
 def test_will_waits_for_its_delay():
     """It is published when the delay is over or the session ends, whichever is first, and not at
     all when the client returns before [MQTT-3.1.2-8, 3.1.3-9]."""
-    with Broker(2) as broker:
+    with Node(2) as broker:
         watcher = broker.subscriber("wd/#")
 
         def dies(name, delay, expiry):

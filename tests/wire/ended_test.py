@@ -3,12 +3,13 @@ import select
 import sys
 import time
 
-from durable_test import clear, durable, leave, send
-from harness import Broker, brokers, check, equal, folder, main
-from mqtt import Client, connect, puback, publish, pubrel, suback, subscribe
-from parting_test import waiting
-from retaining import retained_now
-from tenanted import Lasting
+from tests.wire.durable_test import clear, durable, leave, send
+from tests.wire.harness import brokers, folder, main
+from tests.wire.parting_test import waiting
+from tests.wire.retaining import retained_now
+from tests.wire.tenanted import Lasting
+from tools.testbed import Client, Node, check, equal
+from tools.testbed.packets import connect, puback, publish, pubrel, suback, subscribe
 
 BOTH = brokers(1, 4)
 OWN = brokers(None)
@@ -17,7 +18,7 @@ DUEL_SECONDS = 1.5
 
 
 def on_disk(place, loops=2):
-    return Broker(loops, env={"node.data_dir": place, "mqtt.allow_anonymous": "true"})
+    return Node(loops, env={"node.data_dir": place, "mqtt.allow_anonymous": "true"})
 
 
 def back_online(client, name, topic, **options):

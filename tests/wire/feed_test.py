@@ -4,10 +4,12 @@ import os
 import sys
 import time
 
-from harness import Broker, brokers, check, elapse, equal, main, memory, sanitized, until
-from mqtt import (PINGREQ, connect, prop, puback, publish, suback, subscribe, unsuback, unsubscribe)
-from retaining import retain, retain_many, retained_now, silent
-from tenanted import Lasting
+from tests.wire.harness import brokers, main, memory, sanitized
+from tests.wire.retaining import retain, retain_many, retained_now, silent
+from tests.wire.tenanted import Lasting
+from tools.testbed import Node, check, elapse, equal, until
+from tools.testbed.packets import (PINGREQ, connect, prop, puback, publish, suback, subscribe,
+                                   unsuback, unsubscribe)
 
 BOTH = brokers(1, 4)
 OWN = brokers(None)
@@ -37,7 +39,7 @@ def cpu_ticks(broker):
 
 @OWN
 def test_many_are_delivered_completely():
-    with Broker(2) as broker:
+    with Node(2) as broker:
         retain_many(broker.client("p", 5), "many", MANY)
         for version in VERSIONS:
             client = broker.subscriber(("#", 0), version=version)
@@ -64,7 +66,7 @@ def test_many_are_delivered_completely():
 @OWN
 def test_a_feed_that_waits_costs_nothing():
     """A client that does not ack: the broker sleeps."""
-    with Broker(1) as broker:
+    with Node(1) as broker:
         retain_many(broker.client("p", 5), "wait", 100)
         client = broker.client("lazy", 5, properties=prop(0x21, 3))
         client.exchange(subscribe(1, ("#", 1)), suback(1, 1))
@@ -82,7 +84,7 @@ def test_a_feed_that_waits_costs_nothing():
 @OWN
 def test_live_messages_during_a_feed():
     """A topic that changes during a feed: the new value once, the old one not behind it."""
-    with Broker(2) as broker:
+    with Node(2) as broker:
         publisher = broker.client("p", 5)
         count = 200
         retain_many(publisher, "live", count, "old")
@@ -110,7 +112,7 @@ def test_live_messages_during_a_feed():
 @OWN
 def test_delivered_live_is_not_fed_again():
     """A subscription that waits in line for its retained messages got one of them live."""
-    with Broker(2) as broker:
+    with Node(2) as broker:
         publisher = broker.client("p", 5)
         retain_many(publisher, "first", 10)
         retain(publisher, "second", "old")
@@ -132,7 +134,7 @@ def test_delivered_live_is_not_fed_again():
 
 @OWN
 def test_unsubscribe_cancels_a_feed():
-    with Broker(1) as broker:
+    with Node(1) as broker:
         publisher = broker.client("p", 5)
         retain_many(publisher, "cancel", 50)
         retain(publisher, "other", "x")
@@ -166,7 +168,7 @@ def test_unsubscribe_behind_subscribe(broker):
 @memory(80)
 def test_a_large_feed_disturbs_nobody():
     """Round trips of others while 50,000 messages are fed to a client."""
-    with Broker(1) as broker:
+    with Node(1) as broker:
         count = 50_000
         retain_many(broker.client("p", 5), "large", count)
         other = broker.subscriber("probe", name="probe")
@@ -187,7 +189,7 @@ def test_a_large_feed_disturbs_nobody():
 @memory(96)
 def test_pings_of_a_client_that_is_fed():
     """PINGRESP waits behind what the socket holds, not behind the 20 MB that are due."""
-    with Broker(1) as broker:
+    with Node(1) as broker:
         count = 20_000
         retain_many(broker.client("p", 5), "heavy", count, "x" * 1000)
         before = broker.memory()
@@ -279,7 +281,7 @@ def test_a_message_is_live_or_retained(broker):
 def test_a_feed_beside_a_full_queue():
     """Fed messages take no place in the session's queue, and none is lost to it."""
     settings = {"mqtt.max_queued_messages": 10, "mqtt.slow_receiver_timeout_ms": 100}
-    with Broker(1, settings) as broker:
+    with Node(1, settings) as broker:
         publisher = broker.client("p", 5)
         for i in range(300):
             retain(publisher, f"mixed/{i}", "x", 0)
@@ -331,7 +333,7 @@ def test_a_feed_that_was_cut_begins_again():
 @OWN
 @memory(64)
 def test_many_expire_at_once():
-    with Broker(1) as broker:
+    with Node(1) as broker:
         publisher = broker.client("p", 5)
         for start in range(0, 25_000, 500):
             publisher.send(*[publish(f"burst/{i}", "x", 1, 1 + i - start, retain=True,

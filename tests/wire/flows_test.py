@@ -2,9 +2,11 @@
 and 2, expiry meanwhile, and the errors of either side."""
 import sys
 
-from harness import Broker, brokers, check, elapse, equal, main
-from mqtt import (PINGREQ, PINGRESP, Packet, connect, prop, puback, pubcomp, publish, pubrec,
-                  pubrel, suback, subscribe, unsuback, unsubscribe)
+from tests.wire.harness import brokers, main
+from tools.testbed import Node, check, elapse, equal
+from tools.testbed.packets import (PINGREQ, PINGRESP, Packet, connect, prop, puback, pubcomp,
+                                   publish, pubrec, pubrel, suback, subscribe, unsuback,
+                                   unsubscribe)
 
 BOTH = brokers(1, 4)
 OWN = brokers(None)
@@ -196,7 +198,7 @@ def test_unsubscribe_lets_started_flows_end(broker):
 def test_expiry_does_not_break_a_flow():
     """A QoS 2 message that expires while it is under way: both flows go to their ends
     [MQTT-4.3.3-7, 13]; what waited in the queue is not sent any more [MQTT-3.3.2-5]."""
-    with Broker(2) as broker:
+    with Node(2) as broker:
         receiver = broker.client("expiring", 5, properties=prop(0x21, 1))
         receiver.exchange(subscribe(1, ("expires", 2)), suback(1, 2))
         publisher = broker.client()

@@ -5,10 +5,12 @@ import subprocess
 import sys
 import time
 
-from certificates import Authority
-from harness import WireError, brokers, check, equal, folder, have, main, memory, until
-from listener_test import (TLS, WS, Listening, TlsClient, WebClient, frame, serves, tls_listener)
-from mqtt import connect
+from tests.wire.certificates import Authority
+from tests.wire.harness import brokers, folder, have, main, memory
+from tests.wire.listener_test import (TLS, WS, Listening, TlsClient, WebClient, frame, serves,
+                                      tls_listener)
+from tools.testbed import WireError, check, equal, until
+from tools.testbed.packets import connect
 
 OWN = brokers(None)
 CROWD = 500

@@ -7,14 +7,13 @@ import socket
 import subprocess
 import threading
 
-import harness
-from bridge_test import STATE, Mosquitto, Near, client, deliver, subscriber, take
-from certificates import Authority
-from cluster import Cluster
-from harness import (PATIENCE, Broker, brokers, check, equal, folder, free_ports, main, memory,
-                     until)
-from mqtt import (PINGREQ, PINGRESP, Client, Packet, WireError, disconnect, frame, publish, puback,
-                  read_varint)
+from tests.wire.bridge_test import STATE, Mosquitto, Near, client, deliver, subscriber, take
+from tests.wire.certificates import Authority
+from tests.wire.harness import brokers, folder, main, memory
+from tools.testbed import (PATIENCE, Client, Cluster, Node, WireError, check, equal, free_ports,
+                           until)
+from tools.testbed.packets import (PINGREQ, PINGRESP, Packet, disconnect, frame, puback, publish,
+                                   read_varint)
 
 OWN = brokers(None)
 CLOSE = object()
@@ -66,7 +65,7 @@ class Scripted:
 
 
 def troubles(data):
-    done = subprocess.run([harness.NODE, "ctl", "--data", data, "--json", "status"], check=True,
+    done = subprocess.run([Node.program, "ctl", "--data", data, "--json", "status"], check=True,
                           capture_output=True)
     return " ".join(json.loads(done.stdout)["bridge_troubles"])
 
@@ -178,7 +177,7 @@ def test_retained_messages_with_another_node():
     with folder() as place:
         port = free_ports(1)[0]
         retained_messages_agree_again(place, "5", port,
-                                      lambda: Broker(arguments=("--port", str(port))))
+                                      lambda: Node(arguments=("--port", str(port))))
 
 
 @OWN
@@ -190,7 +189,7 @@ def test_retained_messages_with_mosquitto():
 
 @OWN
 def test_a_bridge_of_mosquitto_gets_20_messages_at_a_time():
-    with folder() as place, Broker(arguments=("--port", "0", "--data", place)) as node:
+    with folder() as place, Node(arguments=("--port", "0", "--data", place)) as node:
         away = node.subscriber(("t", 2), version=4, name="far", clean=False, level=0x84)
         away.send(disconnect(4))
         own = node.client()

@@ -1,32 +1,27 @@
-"""Runs test cases against a real node: `python3 <file> <skald> [WORD [TIMES]]`, the cases being the
-functions test_* of the file. Prints `N passed, N failed, N skipped` last; WORD picks cases by name,
-and each of them runs TIMES times.
+"""Runs test cases against a real node: `python3 -m tests.wire.ROOM.NAME_test SKALD [WORD [TIMES]]`.
+The cases are the functions test_* of the module; WORD picks them by name, and each of them runs
+TIMES times. Prints `N passed, N failed, N skipped` last.
 
-A case takes a Broker. @brokers says which configurations it runs on, each one a test of its own.
+A case takes a Node. @brokers says which configurations it runs on, each one a test of its own.
 What the node's memory peaks at during each case is printed, and bounded: see @memory.
 """
 import contextlib
 import functools
+import importlib.machinery
+import importlib.util
 import mmap
 import os
-import re
 import resource
 import shutil
-import signal
-import subprocess
 import sys
 import tempfile
 import threading
 import time
 import traceback
 
-from mqtt import (PATIENCE, PINGREQ, PINGRESP, Client, WireError, connect, publish, suback,
-                  subscribe)
+from tools.testbed import PATIENCE, Client, Node, WireError, check
+from tools.testbed.packets import PINGREQ, PINGRESP, connect, publish
 
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "tools"))
-from chaoslib.ports import free_ports  # noqa: E402
-
-NODE = None  # the program under test
 MB = 1 << 20
 MEMORY = 32 * MB  # that the peak of a node's memory may be above what it was before a case
 
@@ -35,33 +30,10 @@ class Skip(Exception):
     """What a case needs is not there."""
 
 
-def check(condition, what):
-    if not condition:
-        raise WireError(what)
-
-
-def equal(got, wanted, what=""):
-    check(got == wanted, f"{what}: got {got!r}, expected {wanted!r}")
-
-
-def until(condition, what, patience=PATIENCE):
-    """Polls for something that the broker does not announce on a socket."""
-    deadline = time.monotonic() + patience
-    while not condition():
-        check(time.monotonic() < deadline, f"not within {patience} s: {what}")
-        time.sleep(0.01)
-
-
-def elapse(seconds):
-    """Lets time pass, for cases about time itself (an expiry, a delay, a timeout) and for those in
-    which nothing may happen meanwhile. What does happen is waited for: by until(), or on a socket.
-    """
-    time.sleep(seconds)
-
-
 @functools.cache
 def sanitized():
-    with open(NODE, "rb") as file, mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ) as data:
+    with open(Node.program, "rb") as file, \
+            mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ) as data:
         return data.find(b"__asan_init") >= 0
 
 
@@ -75,148 +47,6 @@ def slack(bytes_allowed):
 def time_factor():
     """Instructions take several times as long under ASan."""
     return 5 if sanitized() else 1
-
-
-class Broker:
-    """A node of its own process on a free port of loopback."""
-
-    started = []  # what a failing case may leave behind
-
-    def __init__(self, loops=2, env=None, arguments=(), descriptors=None, wait=True):
-        self.clients, self.log = [], []
-        settings = {k: v for k, v in os.environ.items() if not k.startswith("SKALD_")}
-        settings["SKALD_NODE__LOOPS"] = str(loops)
-        self.loops = loops
-        settings["SKALD_LOG__LEVEL"] = "info"
-        for key, value in (env or {}).items():
-            settings["SKALD_" + key.upper().replace(".", "__")] = str(value)
-
-        command = [NODE, "node", *(arguments or ("--port", "0"))]
-        if descriptors:
-            command = ["sh", "-c", f'ulimit -n {descriptors} && exec "$@"', "sh", *command]
-        if shutil.which("setpriv"):  # a runner that is killed leaves no node behind
-            command = ["setpriv", "--pdeathsig", "KILL", *command]
-        self.process = subprocess.Popen(command, env=settings, stderr=subprocess.PIPE,
-                                        stdout=subprocess.DEVNULL, text=True,
-                                        errors="surrogateescape")
-        self.pid = self.process.pid
-        Broker.started.append(self)
-        self.port, self.ports = None, {}  # by what they speak: "MQTT over TLS"
-        self.listening = threading.Event()
-        self.reader = threading.Thread(target=self.read_log, daemon=True)
-        self.reader.start()
-        if wait:
-            self.wait_until_it_serves()
-
-    def wait_until_it_serves(self, patience=PATIENCE * 2):
-        if not self.listening.wait(patience) or self.port is None:
-            self.stop()
-            raise WireError("the node does not start: " + "".join(self.log[-5:]))
-        self.costs = Costs(self)
-
-    def read_log(self):
-        for line in self.process.stderr:
-            self.log.append(line)
-            found = re.search(r"listens on (\S+?)(?::(\d+))? for (MQTT[^(]*) \(", line)
-            if found:
-                self.ports[found.group(3)] = int(found.group(2) or 0)
-                self.port = int(found.group(2) or 0) or self.port
-                self.listening.set()
-        self.listening.set()
-
-    def socket(self, version=5, **options):
-        client = Client(self.port, version, **options)
-        self.clients.append(client)
-        return client
-
-    def client(self, name="", version=5, **options):
-        """A client whose CONNECT was accepted; its CONNACK is in `connack`."""
-        client = self.socket(version)
-        client.name = name
-        client.send(connect(name, version, **options))
-        client.connack = client.next()
-        equal((client.connack.type, client.connack.reason), (2, 0), "CONNACK")
-        return client
-
-    def subscriber(self, *filters, version=5, name="", properties=b"", **options):
-        client = self.client(name, version, **options)
-        wanted = suback(1, *[(f[1] & 3 if isinstance(f, tuple) else 0) for f in filters],
-                        version=version)
-        client.send(subscribe(1, *filters, version=version, properties=properties))
-        early = []  # what is live may come before the ack [MQTT-3.8.4]
-        while (got := client.receive()) is not None and got[0] >> 4 == 3:
-            early.append(got)
-        check(got == wanted, f"SUBACK: got {got}")
-        client.data = bytearray(b"".join(early)) + client.data
-        return client
-
-    def forget_clients(self):
-        for client in self.clients:
-            client.close()
-        self.clients = []
-
-    def status(self, field):
-        with open(f"/proc/{self.pid}/status", encoding="ascii") as status:
-            found = re.search(rf"{field}:\s+(\d+)", status.read())
-        check(found, "the node has ended")
-        return int(found.group(1)) * 1024
-
-    def memory(self):
-        """Resident bytes."""
-        return self.status("VmRSS")
-
-    def descriptors(self):
-        return len(os.listdir(f"/proc/{self.pid}/fd"))
-
-    def sockets(self):
-        """For exact bounds: unlike descriptors(), without files that the node opens by itself."""
-        count = 0
-        for descriptor in os.scandir(f"/proc/{self.pid}/fd"):
-            with contextlib.suppress(FileNotFoundError):  # it was closed meanwhile
-                count += os.readlink(descriptor.path).startswith("socket:")
-        return count
-
-    def logged(self, pattern):
-        return [line for line in self.log if re.search(pattern, line)]
-
-    def accusation(self):
-        """What a sanitizer or an assertion said."""
-        for at, line in enumerate(self.log):
-            if re.search(r"runtime error:|ERROR: \w+Sanitizer|assertion failed", line):
-                return "".join(self.log[at:at + 25])
-        return ""
-
-    def wait_for_log(self, pattern):
-        until(lambda: self.logged(pattern), f"a log line with {pattern}")
-
-    def alive(self):
-        return self.process.poll() is None
-
-    def stop(self, patience=PATIENCE):
-        """SIGTERM; the exit code."""
-        if self.alive() and getattr(self, "costs", None):
-            self.costs.note()
-        self.forget_clients()
-        if self.alive():
-            self.process.send_signal(signal.SIGTERM)
-        return self.ended(patience)
-
-    def ended(self, patience=PATIENCE):
-        try:
-            code = self.process.wait(patience)
-        except subprocess.TimeoutExpired:
-            self.process.kill()
-            code = self.process.wait()
-        self.reader.join(PATIENCE)
-        return code
-
-    def __enter__(self):
-        return self
-
-    def __exit__(self, kind, error, trace):
-        code = self.stop()
-        if kind is None:
-            equal(code, 0, "exit code after SIGTERM")
 
 
 def brokers(*configurations):
@@ -317,7 +147,7 @@ class Runner:
 
     def broker(self, loops):
         if loops not in self.shared or not self.shared[loops].alive():
-            self.shared[loops] = Broker(loops)
+            self.shared[loops] = Node(loops)
             self.bystanders[loops] = Bystander(self.shared[loops])
         return self.shared[loops]
 
@@ -349,10 +179,10 @@ class Runner:
             if not broker.alive():
                 print(f"the node is dead after {name}: {broker.ended()}\n{broker.accusation()}")
                 outcome = "failed"
-        for left in [b for b in Broker.started if b not in self.shared.values()]:
+        for left in [b for b in Node.started if b not in self.shared.values()]:
             left.stop()
             print(left.accusation(), end="")
-            Broker.started.remove(left)
+            Node.started.remove(left)
         file = os.path.basename(sys.argv[0]).removesuffix("_test.py")
         limit = getattr(function, "memory", MEMORY)
         if not Costs.take(f"wire {file}: {name.split(' ')[0]}", name, limit):
@@ -374,8 +204,7 @@ class Runner:
 
 
 def main(cases):
-    global NODE
-    NODE = os.path.abspath(sys.argv[1])
+    Node.program, Node.measure = os.path.abspath(sys.argv[1]), Costs
     word = sys.argv[2] if len(sys.argv) > 2 else ""
     times = int(sys.argv[3]) if len(sys.argv) > 3 else 1
     _, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
@@ -418,6 +247,9 @@ def folder():
     return tempfile.TemporaryDirectory(prefix="skald-wire-")
 
 
-__all__ = ["Broker", "Bystander", "Client", "MB", "PATIENCE", "Skip", "WireError", "brokers",
-           "check", "equal", "folder", "free_ports", "have", "main", "memory", "preloaded",
-           "sanitized", "slack", "time_factor", "until"]
+def import_from(place, name):
+    """Makes the package `name` of that folder importable, and nothing else that is there."""
+    spec = importlib.machinery.PathFinder.find_spec(name, [place])
+    if spec:
+        sys.modules[name] = importlib.util.module_from_spec(spec)
+        spec.loader.exec_module(sys.modules[name])

@@ -8,7 +8,8 @@ import ssl
 import threading
 import time
 
-from harness import Bystander, check, equal, slack, time_factor
+from tests.wire.harness import Bystander, slack
+from tools.testbed import check, equal
 
 HEAD = b"POST /api/publish HTTP/1.1\r\nContent-Length: 131072\r\n\r\n"
 # Nothing, half of a head, no token, a large body without one, an answer that nobody reads, bytes.

@@ -4,14 +4,14 @@ import signal
 import socket
 import ssl
 
-from api_test import Served, Stream, operations
-from certificates import Authority
-from chromium import Chromium
-from harness import (Bystander, Skip, WireError, brokers, check, elapse, equal, folder, main,
-                     memory, until)
-from hostile import REQUESTS, besiege, unfinished_handshakes
-from mqtt import publish
-from page_test import log_in, stays_at_home
+from tests.wire.api_test import Served, Stream, operations
+from tests.wire.certificates import Authority
+from tests.wire.chromium import Chromium
+from tests.wire.harness import Bystander, Skip, brokers, folder, main, memory
+from tests.wire.hostile import REQUESTS, besiege, unfinished_handshakes
+from tests.wire.page_test import log_in, stays_at_home
+from tools.testbed import WireError, check, elapse, equal, until
+from tools.testbed.packets import publish
 
 OWN = brokers(None)
 

@@ -6,12 +6,11 @@ import socket
 import subprocess
 import time
 
-import harness
-from certificates import Authority
-from harness import (PATIENCE, Broker, Skip, brokers, check, equal, folder, free_ports, have, main,
-                     memory, until)
-from listener_test import WebClient
-from mqtt import connect, publish, suback, subscribe
+from tests.wire.certificates import Authority
+from tests.wire.harness import Skip, brokers, folder, have, main, memory
+from tests.wire.listener_test import WebClient
+from tools.testbed import PATIENCE, Node, Server, check, equal, free_ports, until
+from tools.testbed.packets import connect, publish, suback, subscribe
 
 OWN = brokers(None)
 CONFIGURATIONS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "mosquitto")
@@ -58,7 +57,7 @@ class Site:
 
     def convert(self, *arguments, file="mosquitto.conf"):
         """The table, or the errors, of a successful or failed `skald import`."""
-        done = run(harness.NODE, "import", self.path(file), "-o", self.path("skald.toml"),
+        done = run(Node.program, "import", self.path(file), "-o", self.path("skald.toml"),
                    "--data", self.path("data"), *arguments)
         return done.returncode, done.stderr
 
@@ -83,21 +82,12 @@ def alice(name="alice", password=None):
     return ("-u", name, "-P", password or USERS[name])
 
 
-class Mosquitto:
+class Mosquitto(Server):
     """The old broker with the same file."""
 
     def __init__(self, site, file="mosquitto.conf"):
-        self.log = open(site.path(file + ".log"), "w+", encoding="utf-8")
-        self.process = subprocess.Popen([have("mosquitto"), "-c", site.path(file)],
-                                        stdout=self.log, stderr=self.log)
-
-    def __enter__(self):
-        return self
-
-    def __exit__(self, *_):
-        self.process.terminate()
-        self.process.wait(PATIENCE)
-        self.log.close()
+        super().__init__([have("mosquitto"), "-c", site.path(file)],
+                         log_file=site.path(file + ".log"))
 
 
 def listening(port):
@@ -105,7 +95,7 @@ def listening(port):
         return one.connect_ex(("127.0.0.1", port)) == 0
 
 
-class Moved(Broker):
+class Moved(Node):
     def __init__(self, site):
         super().__init__(arguments=("--config", site.path("skald.toml")), wait=False)
         self.wait_until_it_serves()
@@ -127,7 +117,7 @@ def moves(name, use, *arguments, before=None, old=True):
                 use(site)
         code, table = site.convert(*arguments)
         equal(code, 0, table)
-        checked = run(harness.NODE, "node", "--config", site.path("skald.toml"), "--check")
+        checked = run(Node.program, "node", "--config", site.path("skald.toml"), "--check")
         equal(checked.returncode, 0, checked.stderr)
         with Moved(site):
             use(site)
@@ -366,7 +356,7 @@ def test_a_bridge_beside_the_node():
         site.write("bridge.conf", f"user root\nlistener {middle} 127.0.0.1\nallow_anonymous true\n"
                    f"connection office\naddress 127.0.0.1:{far}\n{topics.format('out')}"
                    f"connection skald\naddress 127.0.0.1:{own}\n{topics.format('in')}")
-        with Broker(arguments=("--port", str(own))), Mosquitto(site, "far.conf"):
+        with Node(arguments=("--port", str(own))), Mosquitto(site, "far.conf"):
             until(lambda: listening(far), "the far broker")
             with Mosquitto(site, "bridge.conf"):
                 state = "$SYS/broker/connection/+/state"
@@ -392,7 +382,7 @@ def test_check_knows_the_user_of_the_service():
         outside = ("unshare", "-m", "sh", "-c", inside, "sh")
         if run(*outside, "true").returncode != 0:
             raise Skip("no rights for a mount namespace")
-        check_it = (*outside, harness.NODE, "node", "--config", site.path("skald.toml"), "--check")
+        check_it = (*outside, Node.program, "node", "--config", site.path("skald.toml"), "--check")
         os.chmod(site.path("passwords"), 0o644)
         done = run(*check_it)
         equal((done.returncode, done.stderr), (0, ""))

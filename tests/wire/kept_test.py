@@ -3,13 +3,14 @@ their subscriptions say, what waits for them in which order, and their wills."""
 import sys
 import time
 
-from durable_test import clear, durable, leave, quiet, send
-from harness import Broker, brokers, check, elapse, equal, main
-from mqtt import (disconnect, prop, puback, pubcomp, publish, pubrec, pubrel,
-                  suback, subscribe, user)
-from parting_test import waiting
-from retaining import retain, silent
-from tenanted import Lasting
+from tests.wire.durable_test import clear, durable, leave, quiet, send
+from tests.wire.harness import brokers, main
+from tests.wire.parting_test import waiting
+from tests.wire.retaining import retain, silent
+from tests.wire.tenanted import Lasting
+from tools.testbed import Node, check, elapse, equal
+from tools.testbed.packets import (disconnect, prop, puback, pubcomp, publish, pubrec, pubrel,
+                                   suback, subscribe, user)
 
 BOTH = brokers(1, 4)
 OWN = brokers(None)
@@ -244,7 +245,7 @@ def test_too_large_for_a_kept_session(broker):
 def test_what_was_sent_does_not_expire():
     """A PUBLISH that was sent is sent again after its expiry, with its identifier, and its flow
     goes to the end; one that was not sent is dropped [MQTT-4.3.3-7, 13, 3.3.2-5]."""
-    with Broker(2) as broker:
+    with Node(2) as broker:
         client = durable(broker, "expired", properties=prop(0x21, 2))
         client.exchange(subscribe(1, ("kept/expires", 2)), suback(1, 2))
         publisher = broker.client()
@@ -293,7 +294,7 @@ def test_wills_of_kept_sessions():
     """By the way in which the connection ends: none after DISCONNECT 0x00, though the session ends
     later; 0x04 waits for its delay or the session's end; a takeover cancels a delayed one, unless
     the session is discarded [MQTT-3.1.2-8, 3.1.2-10, 3.1.3-9]."""
-    with Broker(2) as broker:
+    with Node(2) as broker:
         watcher = broker.subscriber("kw/#")
 
         def willing(name, delay, expiry=60):
@@ -340,7 +341,7 @@ def test_shared_and_plain_have_their_own_identifiers(broker):
     """Two copies to one client: each has those of its subscription [MQTT-3.3.4-5]."""
     for kept in (False, True):
         clear(broker, "own ids")
-        client = (durable if kept else Broker.client)(broker, "own ids")
+        client = (durable if kept else Node.client)(broker, "own ids")
         client.exchange(subscribe(1, ("$share/ids/kept/ids", 1), properties=prop(0x0B, 4)),
                         suback(1, 1))
         client.exchange(subscribe(2, ("kept/ids", 1), properties=prop(0x0B, 9)), suback(2, 1))

@@ -4,8 +4,9 @@ import os
 import sys
 import threading
 
-from harness import Broker, brokers, check, equal, main, memory
-from mqtt import disconnect, prop, publish, suback, subscribe
+from tests.wire.harness import brokers, main, memory
+from tools.testbed import Node, check, equal
+from tools.testbed.packets import disconnect, prop, publish, suback, subscribe
 
 OWN = brokers(None)
 EXPIRY = prop(0x11, 600)
@@ -36,7 +37,7 @@ def away(broker, name="away"):
 @OWN
 @memory(250)
 def test_many_large_messages_at_once_to_a_queue():
-    with Broker(env={"mqtt.max_queued_bytes": 1 << 30}) as broker:
+    with Node(env={"mqtt.max_queued_bytes": 1 << 30}) as broker:
         away(broker)
         equal(publish_at_once(broker, 30, 900_000, False), {0})
         client = broker.client("away", 5, clean=False, properties=EXPIRY)
@@ -47,7 +48,7 @@ def test_many_large_messages_at_once_to_a_queue():
 @OWN
 @memory(250)
 def test_many_large_retained_messages_at_once():
-    with Broker() as broker:
+    with Node() as broker:
         equal(publish_at_once(broker, 30, 900_000, True), {0x10})
         equal(publish_at_once(broker, 1, 10, True), {0x10})
 
@@ -56,7 +57,7 @@ def test_many_large_retained_messages_at_once():
 @memory(900)
 def test_one_message_of_any_size_that_is_configured():
     size = 40 * MB
-    with Broker(env={"mqtt.max_packet_size": size + MB,
+    with Node(env={"mqtt.max_packet_size": size + MB,
                      "mqtt.max_queued_bytes": 1 << 30}) as broker:
         away(broker)
         publisher = broker.client("publisher", 5)
@@ -76,7 +77,7 @@ def test_one_message_of_any_size_that_is_configured():
 @memory(300)
 def test_many_long_filters_end_at_once():
     """Their routes are taken away: of a group's member, of a session that ends, of the node."""
-    with Broker() as broker:
+    with Node() as broker:
         for clean in (True, False):
             for form in ("$share/g/%d/", "%d/"):
                 many = broker.client("many", 5, clean=clean)

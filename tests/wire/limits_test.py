@@ -4,13 +4,13 @@ import json
 import os
 import sys
 
-from auth_test import OWN, user
-from cluster import Cluster
-from ctl_test import READY, ctl
-from harness import check, equal, main, memory, until
-from mqtt import puback, publish
-from tenanted import Lasting
-from totals_test import comes_in
+from tests.wire.auth_test import OWN, user
+from tests.wire.ctl_test import READY, ctl
+from tests.wire.harness import main, memory
+from tests.wire.tenanted import Lasting
+from tests.wire.totals_test import comes_in
+from tools.testbed import Cluster, check, equal, until
+from tools.testbed.packets import puback, publish
 
 MAXIMUM_QOS = 0x24  # property of CONNACK; absent: 2
 TABLE = "[tenant.red]\nTotalConnections = 500\nMaximumQoS = 1\n"

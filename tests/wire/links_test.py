@@ -1,16 +1,13 @@
 """Three nodes whose links break, one or all: clients of the majority hardly notice it, and a node
 without the others lets its clients go."""
-import os
 import socket
 import sys
 import time
 
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "tools"))
-from chaoslib.links import Links  # noqa: E402
-from cluster import Cluster  # noqa: E402
-from harness import (PATIENCE, WireError, brokers, check, elapse, equal, main, memory,  # noqa: E402
-                     time_factor, until)
-from mqtt import PINGREQ, PINGRESP, connect, prop, puback, publish, subscribe  # noqa: E402
+from tests.wire.harness import brokers, main, memory, time_factor
+from tools.testbed import PATIENCE, Cluster, WireError, check, elapse, equal, until
+from tools.testbed.links import Links
+from tools.testbed.packets import PINGREQ, PINGRESP, connect, prop, puback, publish, subscribe
 
 OWN = brokers(None)
 EXPIRY = prop(0x11, 600)

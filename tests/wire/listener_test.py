@@ -2,26 +2,24 @@
 import base64
 import os
 import pathlib
-import re
 import signal
 import socket
 import ssl
 import struct
 import subprocess
 import sys
-import time
 
-from certificates import Authority
-from harness import (Broker, Client, Skip, WireError, brokers, check, equal, folder, have, main,
-                     until)
-from mqtt import connect, disconnect, puback, publish, suback, subscribe
-from stock_test import Subscriber
+from tests.wire.certificates import Authority
+from tests.wire.harness import Skip, brokers, folder, have, main
+from tests.wire.stock_test import Subscriber
+from tools.testbed import Client, Node, WireError, check, equal, until
+from tools.testbed.packets import connect, disconnect, puback, publish, suback, subscribe
 
 OWN = brokers(None)
 TLS, WS, WSS = "MQTT over TLS", "MQTT over WebSocket", "MQTT over WebSocket and TLS"
 
 
-class Listening(Broker):
+class Listening(Node):
     """A node with these `[[listener]]` tables, each on a free port."""
 
     def __init__(self, *listeners, rest="", place=None, authority=None):

@@ -2,9 +2,11 @@
 import socket
 import time
 
-from auth_test import BAD_PASSWORD, NOT_AUTHORIZED, OWN, SEVEN, Guarded, passwd, quiet, user
-from harness import check, equal, main, memory, time_factor, until
-from mqtt import connect, publish
+from tests.wire.auth_test import (BAD_PASSWORD, NOT_AUTHORIZED, OWN, SEVEN, Guarded, passwd, quiet,
+                                  user)
+from tests.wire.harness import main, memory, time_factor
+from tools.testbed import check, equal
+from tools.testbed.packets import connect, publish
 
 HOME = "127.7.7.7"
 KEPT_OUT = None  # no CONNACK: the connection is closed after a while

@@ -5,12 +5,12 @@ import os
 import shutil
 import sys
 
-from cluster import Cluster
-from ctl_test import READY, ask, ctl
-from disk_test import SmallDisk
-from harness import MB, Broker, brokers, check, elapse, equal, folder, main, memory, until
-from mqtt import disconnect, puback, publish
-from node_test import run
+from tests.wire.ctl_test import READY, ask, ctl
+from tests.wire.disk_test import SmallDisk
+from tests.wire.harness import MB, brokers, folder, main, memory
+from tests.wire.node_test import run
+from tools.testbed import Cluster, Node, check, elapse, equal, until
+from tools.testbed.packets import disconnect, puback, publish
 
 OWN = brokers(None)
 
@@ -216,8 +216,8 @@ def test_a_node_finds_its_cluster_by_a_domain_name():
     """All nodes behind a name have the same port, so this one has an address of its own."""
     with Cluster(start=False) as cluster:
         for index in range(2):
-            cluster.configure(index, cluster.seeds[:2])
-        cluster.configure(2, [])
+            cluster.configs[index].write(seeds=cluster.seeds[:2])
+        cluster.configs[2].write(seeds=[])
         cluster.start(2, env={"cluster.domain_name": "localhost", "cluster.port": cluster.ports[0],
                               "cluster.host": "127.0.0.9", "cluster.bind": "127.0.0.9"})
         cluster.start(0)
@@ -254,13 +254,13 @@ def test_all_nodes_are_killed_after_splits():
 @OWN
 def test_a_node_alone_is_killed_after_splits():
     with folder() as data:
-        node = Broker(env={"node.data_dir": data})
+        node = Node(env={"node.data_dir": data})
         leave_session(node)
         split_every_range(data)
         order(node, b"after")
         node.process.kill()
         node.ended()
-        with Broker(env={"node.data_dir": data}) as again:
+        with Node(env={"node.data_dir": data}) as again:
             expect_orders(again, b"after")
 
 

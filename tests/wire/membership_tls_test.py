@@ -11,11 +11,10 @@ import ssl
 import subprocess
 import time
 
-import harness
-from cluster import Cluster
-from harness import brokers, check, equal, folder, free_ports, main, memory, until
-from mqtt import publish
-from proxies_test import PAGE
+from tests.wire.harness import brokers, folder, main, memory
+from tests.wire.proxies_test import PAGE
+from tools.testbed import Cluster, Node, check, equal, free_ports, until
+from tools.testbed.packets import publish
 
 OWN = brokers(None)
 DAY = 86400
@@ -30,7 +29,7 @@ def recipe(beginning):
 
 
 def skald(place, command, fails=False):
-    done = subprocess.run([harness.NODE, *shlex.split(command)[1:]], cwd=place, timeout=60,
+    done = subprocess.run([Node.program, *shlex.split(command)[1:]], cwd=place, timeout=60,
                           capture_output=True, text=True, check=False)
     equal(done.returncode != 0, fails, f"{command}: {done.stderr}")
     return done.stdout + done.stderr

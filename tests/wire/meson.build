@@ -17,7 +17,7 @@ foreach name : ['protocol_test', 'socket_test', 'listener_test', 'proxies_test',
                 'limits_test', 'clock_test', 'waits_test', 'members_test', 'origin_test',
                 'roles_test', 'membership_tls_test', 'printed_text_test', 'created_files_test',
                 'options_test']
-  test('wire-' + name.split('_')[0], find_program('python3'),
+  test('wire-' + name.split('_')[0], python, env: python_env,
     args: [files(name + '.py'), skald_program], suite: ['wire', 'caf'], timeout: 600)
 endforeach
 
@@ -33,8 +33,8 @@ lane_test = executable('lane_test', 'lane_test.cc', include_directories: root,
 test('lane', lane_test)
 slow_disk = shared_module('slow_disk', 'slow_disk.cc', name_prefix: '',
   dependencies: dependency('dl'))
-test('wire-slow_disk', find_program('python3'),
+test('wire-slow_disk', python, env: python_env,
   args: [files('slow_disk_test.py'), skald_program], depends: slow_disk, suite: ['wire', 'caf'],
   timeout: 300)
-test('wire-cert', find_program('python3'), args: [files('cert_test.py'), skald_program],
+test('wire-cert', python, env: python_env, args: [files('cert_test.py'), skald_program],
   suite: ['wire', 'caf'])

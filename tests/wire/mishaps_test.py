@@ -6,11 +6,11 @@ import sys
 import urllib.request
 from concurrent import futures
 
-from cluster import Cluster
-from ctl_test import READY, ask, ctl, goes_on
-from harness import Skip, brokers, check, elapse, equal, free_ports, main, memory, until
-from members_test import id_of, inbox_ranges, wait_for_inbox_voters
-from node_test import run
+from tests.wire.ctl_test import READY, ask, ctl, goes_on
+from tests.wire.harness import Skip, brokers, main, memory
+from tests.wire.members_test import id_of, inbox_ranges, wait_for_inbox_voters
+from tests.wire.node_test import run
+from tools.testbed import Cluster, check, elapse, equal, free_ports, until
 
 OWN = brokers(None)
 

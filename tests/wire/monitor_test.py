@@ -8,18 +8,17 @@ import socket
 import sys
 import time
 
-from certificates import Authority
-from harness import (Broker, Bystander, brokers, check, elapse, equal, folder, free_ports, main,
-                     memory, until)
-from mqtt import (PINGREQ, PINGRESP, connect, prop, puback, publish, suback, subscribe, unsuback,
-                  unsubscribe)
+from tests.wire.certificates import Authority
+from tests.wire.harness import Bystander, brokers, folder, main, memory
+from tools.testbed import ROOT, Node, check, elapse, equal, free_ports, until
+from tools.testbed.packets import (PINGREQ, PINGRESP, connect, prop, puback, publish, suback,
+                                   subscribe, unsuback, unsubscribe)
 
 OWN = brokers(None)
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 FORBIDDEN = 0x87
 
 
-class Seen(Broker):
+class Seen(Node):
     """A node with its HTTP endpoint, and a configuration of its own."""
 
     def __init__(self, config="", loops=2, data=False, **options):
@@ -368,7 +367,7 @@ def test_metrics_of_very_many_tenants_are_bounded():
 
 @OWN
 def test_http_is_off_unless_asked_for():
-    with Broker() as broker:
+    with Node() as broker:
         check(not broker.logged("metrics"), "no endpoint")
 
 
@@ -639,7 +638,7 @@ def test_service_manager_is_told():
         manager.settimeout(10)
         os.environ.update(NOTIFY_SOCKET=path, WATCHDOG_USEC="600000")
         try:
-            broker = Broker()
+            broker = Node()
         finally:
             del os.environ["NOTIFY_SOCKET"], os.environ["WATCHDOG_USEC"]
 

@@ -1,6 +1,6 @@
 """skald import mosquitto.db: what a real Mosquitto kept for its clients, they get from the node.
 
-`python3 moved_test.py build/skald large` moves 10,000 retained messages and 500 sessions with
+The word `large` in place of a case moves 10,000 retained messages and 500 sessions with
 20,000 queued messages; the test suite moves a tenth of that."""
 import os
 import re
@@ -10,11 +10,12 @@ import sys
 import threading
 import time
 
-import harness
-from harness import PATIENCE, brokers, check, equal, folder, main, memory, until
-from import_test import USERS, Mosquitto, Moved, Site, listening
-from mqtt import (PINGREQ, Client, WireError, connect, disconnect, prop, puback, pubcomp, publish,
-                  pubrec, pubrel, suback, subscribe, user)
+from tests.wire import harness
+from tests.wire.harness import brokers, folder, main, memory
+from tests.wire.import_test import USERS, Mosquitto, Moved, Site, listening
+from tools.testbed import PATIENCE, ROOT, Client, Node, WireError, check, equal, until
+from tools.testbed.packets import (PINGREQ, connect, disconnect, prop, puback, pubcomp, publish,
+                                   pubrec, pubrel, suback, subscribe, user)
 
 OWN = brokers(None)
 CONFIGURATION = """user root
@@ -124,7 +125,7 @@ def use_mosquitto(site, retained, sessions, each):
 
 
 def convert_state(site, file="mosquitto.db"):
-    done = subprocess.run([harness.NODE, "import", site.path(file), "--config",
+    done = subprocess.run([Node.program, "import", site.path(file), "--config",
                            site.path("skald.toml")], capture_output=True, text=True, check=False,
                           timeout=PATIENCE * 20)
     return done.returncode, done.stderr
@@ -357,8 +358,7 @@ class Watch(threading.Thread):
 
 def moving_day(site):
     """The commands of docs/mosquitto.md, with the paths of this site."""
-    page = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "docs",
-                        "mosquitto.md")
+    page = os.path.join(ROOT, "docs", "mosquitto.md")
     with open(page, encoding="utf-8") as file:
         commands = file.read().split("```")[1].strip().splitlines()
     paths = {"/etc/mosquitto/mosquitto.conf": f"{site.path('mosquitto.conf')} --data "
@@ -367,7 +367,7 @@ def moving_day(site):
              site.path("skald")}
     for old, new in paths.items():
         commands = [command.replace(old, new) for command in commands]
-    return [re.sub("^skald ", harness.NODE + " ", command) for command in commands]
+    return [re.sub("^skald ", Node.program + " ", command) for command in commands]
 
 
 def spend_moving_day(retained, sessions, each):
@@ -412,7 +412,7 @@ def test_the_moving_day():
 
 if __name__ == "__main__":
     if sys.argv[2:] == ["large"]:
-        harness.NODE = os.path.abspath(sys.argv[1])
+        Node.program = os.path.abspath(sys.argv[1])
         move(retained=10_000, sessions=500, each=39)
         gap = spend_moving_day(retained=10_000, sessions=500, each=39)
         print(f"the moving day of the same site: {gap:.1f} s without a broker")

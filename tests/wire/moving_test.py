@@ -4,9 +4,10 @@ import random
 import signal
 import sys
 
-from cluster import Cluster
-from harness import WireError, brokers, check, equal, main, memory, until
-from mqtt import (PINGREQ, connect, prop, puback, pubcomp, publish, pubrec, pubrel, subscribe)
+from tests.wire.harness import brokers, main, memory
+from tools.testbed import Cluster, WireError, check, equal, until
+from tools.testbed.packets import (PINGREQ, connect, prop, puback, pubcomp, publish, pubrec, pubrel,
+                                   subscribe)
 
 OWN = brokers(None)
 EXPIRY = prop(0x11, 600)

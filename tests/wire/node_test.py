@@ -7,10 +7,10 @@ import subprocess
 import sys
 import time
 
-import harness
-from harness import (MB, Broker, Bystander, brokers, check, equal, folder, main, slack,
-                     until)
-from mqtt import PINGREQ, PINGRESP, connect, prop, puback, publish, suback, subscribe, unhex
+from tests.wire.harness import MB, Bystander, brokers, folder, main, slack
+from tools.testbed import Node, check, equal, until
+from tools.testbed.packets import (PINGREQ, PINGRESP, connect, prop, puback, publish, suback,
+                                   subscribe, unhex)
 
 OWN = brokers(None)
 
@@ -18,7 +18,7 @@ OWN = brokers(None)
 def run(*arguments, env=None):
     """(exit code, stdout, stderr) of a command that is expected to end by itself."""
     settings = {k: v for k, v in os.environ.items() if not k.startswith("SKALD_")}
-    done = subprocess.run([harness.NODE, *arguments], env={**settings, **(env or {})}, timeout=60,
+    done = subprocess.run([Node.program, *arguments], env={**settings, **(env or {})}, timeout=60,
                           capture_output=True, text=True, check=False)
     return done.returncode, done.stdout, done.stderr
 
@@ -83,7 +83,7 @@ def test_config_of_limits_is_what_clients_are_told():
     env = {"mqtt.receive_maximum": 7, "mqtt.max_packet_size": 1000, "mqtt.topic_alias_maximum": 0,
            "mqtt.retain_available": "false", "mqtt.wildcard_subscription_available": "false",
            "mqtt.shared_subscription_available": "false", "mqtt.max_client_id_length": 23}
-    with Broker(1, env) as broker:
+    with Node(1, env) as broker:
         client = broker.client("limits", 5)
         told = client.connack.properties
         equal({k: told.get(k) for k in (0x21, 0x27, 0x22, 0x25, 0x28, 0x2A)},
@@ -121,7 +121,7 @@ def test_config_smallest_values_serve():
            "mqtt.publisher_credit": 4096, "mqtt.slow_receiver_timeout_ms": 0,
            "mqtt.max_topic_levels": 1, "mqtt.max_topic_length": 1, "mqtt.max_client_id_length": 23}
     for loops in (1, 4):
-        with Broker(loops, env) as broker:
+        with Node(loops, env) as broker:
             receiver = broker.subscriber(("t", 1))
             publisher = broker.client()
             for i in range(1, 200):
@@ -134,7 +134,7 @@ def test_config_smallest_values_serve():
 @OWN
 def test_port_in_use():
     """A second start does not take half of the clients: it fails, and says why."""
-    with Broker(1) as broker:
+    with Node(1) as broker:
         code, _, error = run("node", "--port", str(broker.port))
         equal(code, 1)
         check(str(broker.port) in error and "in use" in error, error)
@@ -144,7 +144,7 @@ def test_port_in_use():
 
 @OWN
 def test_start_line_and_connection_lines():
-    with Broker(2) as broker:
+    with Node(2) as broker:
         line = broker.logged("listens on")[0]
         check(f"127.0.0.1:{broker.port} " in line and "file descriptors" in line, line)
         client = broker.client("logged", 4, keep_alive=30)
@@ -159,7 +159,7 @@ def test_start_line_and_connection_lines():
 
 @OWN
 def test_log_as_json():
-    with Broker(1, {"log.format": "json", "log.level": "info"}) as broker:
+    with Node(1, {"log.format": "json", "log.level": "info"}) as broker:
         broker.client('quote"back\\slash', 4)
         broker.wait_for_log("quote")
         for line in broker.log:
@@ -176,9 +176,7 @@ def test_log_file_is_reopened_by_sighup():
         def lines(file):
             with open(file, encoding="utf-8") as text:
                 return text.read()
-        process = subprocess.Popen(
-            [harness.NODE, "node", "--port", "0"],
-            env={**os.environ, "SKALD_LOG__FILE": path, "SKALD_LOG__LEVEL": "info"})
+        process = Node(env={"log.file": path}, wait=False).process
         try:
             until(lambda: os.path.exists(path) and "listens on" in lines(path), "the start")
             equal(os.stat(path).st_mode & 0o007, 0, "read by others")
@@ -206,7 +204,7 @@ def test_log_file_that_cannot_be_written():
 
 @OWN
 def test_listens_on_loopback_only():
-    with Broker(1) as broker:
+    with Node(1) as broker:
         with open("/proc/net/tcp", encoding="ascii") as table:
             rows = [row.split() for row in table.readlines()[1:]]
         ours = [row[1] for row in rows if row[3] == "0A" and
@@ -220,7 +218,7 @@ def test_listens_on_loopback_only():
 def test_sigterm_tells_clients_and_ends_with_0():
     for loops in (1, 4):
         for name in (signal.SIGTERM, signal.SIGINT):
-            broker = Broker(loops)
+            broker = Node(loops)
             five = [broker.client(f"five{i}", 5) for i in range(8)]
             old = [broker.client(f"old{i}", 3 + i % 2) for i in range(4)]
             half = broker.socket()
@@ -237,7 +235,7 @@ def test_sigterm_tells_clients_and_ends_with_0():
 @OWN
 def test_sigterm_under_load():
     """A client that does not read, a flood, and a half-open socket do not hold the end up."""
-    broker = Broker(2)
+    broker = Node(2)
     stuck = broker.socket(4, receive_buffer=4096)
     stuck.exchange(connect("stuck", 4), "20 02 00 00")
     stuck.exchange(subscribe(1, "load", version=4), suback(1, 0, version=4))
@@ -258,7 +256,7 @@ def test_sigterm_under_load():
 
 @OWN
 def test_sigterm_publishes_no_message_twice_and_new_clients_are_refused():
-    broker = Broker(1)
+    broker = Node(1)
     port = broker.port
     equal(broker.stop(), 0)
     probe = socket.socket()
@@ -270,7 +268,7 @@ def test_sigterm_publishes_no_message_twice_and_new_clients_are_refused():
 
 @OWN
 def test_sighup_does_no_harm():
-    with Broker(1) as broker:
+    with Node(1) as broker:
         bystander = Bystander(broker)
         broker.process.send_signal(signal.SIGHUP)
         broker.wait_for_log("reload:")
@@ -282,7 +280,7 @@ def test_sighup_does_no_harm():
 @OWN
 def test_connections_come_and_go():
     """3,000 at once, ten times 300 in turn: descriptors and memory come back."""
-    with Broker(4, {"log.level": "notice"}) as broker:
+    with Node(4, {"log.level": "notice"}) as broker:
         at_rest = broker.sockets()
         clients = []
         for i in range(3000):

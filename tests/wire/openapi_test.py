@@ -7,12 +7,12 @@ import os
 import subprocess
 import sys
 
-from api_test import make_token
-from cluster import Cluster
-from ctl_test import EXPIRY, READY
-from harness import Skip, brokers, check, equal, free_ports, main, memory, until
-from mqtt import publish, puback, subscribe
-from stock_test import BUILT
+from tests.wire.api_test import make_token
+from tests.wire.ctl_test import EXPIRY, READY
+from tests.wire.harness import Skip, brokers, import_from, main, memory
+from tests.wire.stock_test import BUILT
+from tools.testbed import Cluster, check, equal, free_ports, until
+from tools.testbed.packets import puback, publish, subscribe
 
 TOOLS = os.path.join(BUILT, "openapi")
 OWN = brokers(None)
@@ -45,7 +45,7 @@ class Api:
     """The generated client. Notes which operations it has called."""
 
     def __init__(self, place, url, token):
-        sys.path.insert(0, place)
+        import_from(place, "made")
         self.models = importlib.import_module("made.models")
         self.client = importlib.import_module("made").AuthenticatedClient(
             url, token, raise_on_unexpected_status=True, timeout=20)
@@ -156,7 +156,6 @@ def steer(api, cluster):
 def test_a_generated_client_calls_every_operation():
     if not os.path.exists(TOOLS):
         raise Skip("no generator of clients is there: ./dev api-client installs it")
-    sys.path += glob.glob(os.path.join(TOOLS, "lib", "python3*", "site-packages"))
     token, entry = make_token("generated", "operate")
     port = free_ports(1)[0]
     with Cluster(start=False) as cluster:
@@ -177,4 +176,7 @@ def test_a_generated_client_calls_every_operation():
 
 
 if __name__ == "__main__":
+    if os.path.exists(TOOLS) and os.path.realpath(sys.prefix) != os.path.realpath(TOOLS):
+        python = os.path.join(TOOLS, "bin", "python3")  # it has the packages that the client needs
+        os.execv(python, [python, *sys.orig_argv[1:]])
     sys.exit(main(globals()))

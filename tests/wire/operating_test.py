@@ -8,16 +8,16 @@ import subprocess
 import sys
 import time
 
-import harness
-from harness import Broker, Skip, brokers, check, equal, folder, main, until
-from monitor_test import Seen, hashed, of, two_tenants, user, values_of
-from mqtt import connect, publish, suback, subscribe
-from node_test import run, run_config
+from tests.wire.harness import Skip, brokers, folder, main
+from tests.wire.monitor_test import Seen, hashed, of, two_tenants, user, values_of
+from tests.wire.node_test import run, run_config
+from tools.testbed import Node, check, equal, until
+from tools.testbed.packets import connect, publish, suback, subscribe
 
 OWN = brokers(None)
 
 
-class Configured(Broker):
+class Configured(Node):
     """A node with a configuration file that a case rewrites."""
 
     def __init__(self, config, **options):
@@ -41,7 +41,7 @@ class Configured(Broker):
 @OWN
 def test_starts_in_a_cluster_with_a_service_of_its_name():
     injected = {"port": "tcp://10.0.0.7:1883", "service_host": "10.0.0.7", "port_1883_tcp": "x"}
-    with Broker(1, injected) as broker:
+    with Node(1, injected) as broker:
         equal(len(broker.logged(" warning environment: ignored")), 1, "one warning")
         for name in injected:
             check(broker.logged("ignored.*SKALD_" + name.upper()), name)
@@ -53,7 +53,7 @@ def test_closed_standard_streams_get_no_data():
     with folder() as place:
         log = os.path.join(place, "skald.log")
         process = subprocess.Popen(
-            ["sh", "-c", 'exec "$@" <&- >&- 2>&-', "sh", harness.NODE, "node", "--port", "0",
+            ["sh", "-c", 'exec "$@" <&- >&- 2>&-', "sh", Node.program, "node", "--port", "0",
              "--data", os.path.join(place, "data")], env={**os.environ, "SKALD_LOG__FILE": log})
         try:
             def listens():
@@ -78,7 +78,7 @@ def test_listens_on_both_addresses_of_localhost():
         raise Skip(f"no ::1: {why}") from why
     finally:
         probe.close()
-    for start in (lambda: Broker(1), lambda: Configured("[[listener]]\nport = 0\n")):
+    for start in (lambda: Node(1), lambda: Configured("[[listener]]\nport = 0\n")):
         with start() as broker:
             for address in ("127.0.0.1", "::1"):
                 with socket.create_connection((address, broker.port), 10) as link:
@@ -92,7 +92,7 @@ def test_listens_on_both_addresses_of_localhost():
 
 @OWN
 def test_says_who_is_let_in():
-    with Broker(1) as broker:
+    with Node(1) as broker:
         check(broker.logged("anonymous clients may connect from this machine"), "nobody has a name")
     with two_tenants() as broker:
         check(broker.logged("anonymous clients are refused.*: there are 2 users"), "")
@@ -139,7 +139,7 @@ def test_log_levels_have_our_names():
 
 @OWN
 def test_new_connections_do_not_flood_the_log():
-    with Broker(1) as broker:
+    with Node(1) as broker:
         def come():
             with socket.create_connection(("127.0.0.1", broker.port), 10) as link:
                 link.sendall(b"\x10")  # without a byte it is a health check, which has no line
@@ -157,7 +157,7 @@ def test_new_connections_do_not_flood_the_log():
 @OWN
 def test_ends_although_nobody_reads_its_log():
     reader, writer = os.pipe()
-    process = subprocess.Popen([harness.NODE, "node", "--port", "0"], stderr=writer)
+    process = subprocess.Popen([Node.program, "node", "--port", "0"], stderr=writer)
     try:
         text = b""
         while b"listens on 127.0.0.1:" not in text or not text.endswith(b"\n"):
@@ -192,8 +192,7 @@ def test_signals_of_other_brokers():
         def lines(file):
             with open(file, encoding="utf-8") as text:
                 return text.read()
-        process = subprocess.Popen([harness.NODE, "node", "--port", "0"],
-                                   env={**os.environ, "SKALD_LOG__FILE": path})
+        process = Node(env={"log.file": path}, wait=False).process
         try:
             until(lambda: os.path.exists(path) and "listens on" in lines(path), "the start")
             for name in ("SIGUSR1", "SIGUSR2"):

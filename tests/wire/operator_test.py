@@ -4,11 +4,11 @@ import json
 import os
 import sys
 
-from cluster import Cluster
-from ctl_test import EXPIRY, READY, ctl
-from harness import Broker, brokers, check, equal, folder, main, memory, until
-from mqtt import connect, publish, subscribe
-from service_test import Service
+from tests.wire.ctl_test import EXPIRY, READY, ctl
+from tests.wire.harness import brokers, folder, main, memory
+from tests.wire.service_test import Service
+from tools.testbed import Cluster, Node, check, equal, until
+from tools.testbed.packets import connect, publish, subscribe
 
 OWN = brokers(None)
 
@@ -18,7 +18,7 @@ def node():
     """A node with a data directory, and the directory."""
     with folder() as place:
         data = os.path.join(place, "data")
-        with Broker(arguments=("--port", "0", "--data", data)) as broker:
+        with Node(arguments=("--port", "0", "--data", data)) as broker:
             yield broker, data
 
 
@@ -169,7 +169,7 @@ def test_actors_waits_and_the_log_level():
 def test_a_client_that_waits_is_named():
     with folder() as place, Service(lambda _: None) as service:  # it never answers
         data = os.path.join(place, "data")
-        with Broker(env={"auth.http_url": f"{service.url}/login"},
+        with Node(env={"auth.http_url": f"{service.url}/login"},
                     arguments=("--port", "0", "--data", data)) as broker:
             broker.socket().send(connect("late", user_name="bob", password="sesame"))
             until(lambda: ask(data, "waits")["waits"], "a wait")

@@ -4,10 +4,10 @@ import os
 import re
 import subprocess
 
-import harness
-from auth_test import Guarded, user
-from harness import PATIENCE, brokers, check, equal, folder, free_ports, main
-from operator_test import ask, ids, node
+from tests.wire.auth_test import Guarded, user
+from tests.wire.harness import brokers, folder, main
+from tests.wire.operator_test import ask, ids, node
+from tools.testbed import PATIENCE, Node, check, equal, free_ports
 
 OWN = brokers(None)
 DATABASE = b"\x00\xb5\x00mosquitto db" + bytes(4) + (6).to_bytes(4, "big")
@@ -62,7 +62,7 @@ ALWAYS = {
 
 
 def skald(place, words, text="sesame\n"):
-    return subprocess.run(["sh", "-c", f'exec "$0" {words}', harness.NODE], cwd=place, input=text,
+    return subprocess.run(["sh", "-c", f'exec "$0" {words}', Node.program], cwd=place, input=text,
                           text=True, capture_output=True, timeout=PATIENCE * 3, check=False)
 
 

@@ -4,10 +4,11 @@ import contextlib
 import socket
 import struct
 
-from certificates import Authority
-from harness import Client, brokers, check, equal, folder, main, until
-from listener_test import TLS, WS, Listening, TlsClient, WebClient, tls_listener
-from mqtt import connect
+from tests.wire.certificates import Authority
+from tests.wire.harness import brokers, folder, main
+from tests.wire.listener_test import TLS, WS, Listening, TlsClient, WebClient, tls_listener
+from tools.testbed import Client, check, equal, until
+from tools.testbed.packets import connect
 
 OWN = brokers(None)
 WEB = 'protocol = "ws"\n'

@@ -2,11 +2,12 @@
 gone still does for what is queued, retained, taken or left as a will; also after kill -9."""
 import sys
 
-from auth_test import NOT_AUTHORIZED, OWN, gets, quiet, sends, subscribes, user
-from harness import check, elapse, equal, main
-from mqtt import prop, puback, pubcomp, publish, pubrec, pubrel
-from retaining import silent
-from tenanted import Lasting, leave, publish_many, subscribe_all
+from tests.wire.auth_test import NOT_AUTHORIZED, OWN, gets, quiet, sends, subscribes, user
+from tests.wire.harness import main
+from tests.wire.retaining import silent
+from tests.wire.tenanted import Lasting, leave, publish_many, subscribe_all
+from tools.testbed import check, elapse, equal
+from tools.testbed.packets import prop, puback, pubcomp, publish, pubrec, pubrel
 
 WIDE = 'publish = ["home/#"]\nsubscribe = ["home/#", "news/#"]\n'
 NARROW = 'publish = ["news/#"]\nsubscribe = ["news/#"]\n'

@@ -4,10 +4,11 @@ SKALD_PICTURES=DIR keeps a picture of each view there.
 """
 import os
 
-from api_test import Served
-from chromium import Chromium
-from harness import brokers, check, equal, free_ports, main, until
-from mqtt import prop, publish, suback, subscribe
+from tests.wire.api_test import Served
+from tests.wire.chromium import Chromium
+from tests.wire.harness import brokers, main
+from tools.testbed import check, equal, free_ports, until
+from tools.testbed.packets import prop, publish, suback, subscribe
 
 OWN = brokers(None)
 HOSTILE = "<img src=x onerror=document.title='owned'>"

@@ -3,12 +3,13 @@ the answer; and subscriptions that change faster than their inboxes can answer."
 import socket
 import sys
 
-from durable_test import clear, durable, keeps, leave, send
-from harness import Broker, brokers, elapse, equal, main
-from mqtt import (PINGREQ, connect, disconnect, puback, pubcomp, publish, pubrec, suback,
-                  subscribe, unsuback, unsubscribe)
-from retaining import retain, retained_now
-from tenanted import Lasting
+from tests.wire.durable_test import clear, durable, keeps, leave, send
+from tests.wire.harness import brokers, main
+from tests.wire.retaining import retain, retained_now
+from tests.wire.tenanted import Lasting
+from tools.testbed import Node, elapse, equal
+from tools.testbed.packets import (PINGREQ, connect, disconnect, puback, pubcomp, publish, pubrec,
+                                   suback, subscribe, unsuback, unsubscribe)
 
 BOTH = brokers(1, 4)
 OWN = brokers(None)
@@ -121,7 +122,7 @@ def test_changes_of_one_filter_in_one_write(broker):
         for kept in (True, False):
             for name in ("chain/f", "$share/cg/chain/f"):
                 clear(broker, "chain")
-                client = (durable if kept else Broker.client)(broker, "chain", version)
+                client = (durable if kept else Node.client)(broker, "chain", version)
                 for turn in range(20):
                     client.send(subscribe(1, (name, 1), version=version),
                                 unsubscribe(2, name, version=version))
@@ -167,7 +168,7 @@ def test_publish_and_disconnect(broker):
                 leave(reader)
                 live = broker.subscriber(("parted/#", 0), version=version)
                 will = ("parted/will", "will", 1, False, b"")
-                client = (durable if kept else Broker.client)(broker, "parted", version, will=will)
+                client = (durable if kept else Node.client)(broker, "parted", version, will=will)
                 wanted = [f"{i}" for i in range(30)]
                 end(client, *(publish("parted/x", text, int(text) % 3, int(text) + 1, version,
                                       retain=text == "20") for text in wanted))

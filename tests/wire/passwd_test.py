@@ -5,9 +5,9 @@ import signal
 import subprocess
 import termios
 
-import harness
-from auth_test import BAD_PASSWORD, OWN, SEVEN, Guarded, passwd, quiet
-from harness import check, equal, folder, main, until
+from tests.wire.auth_test import BAD_PASSWORD, OWN, SEVEN, Guarded, passwd, quiet
+from tests.wire.harness import folder, main
+from tools.testbed import Node, check, equal, until
 
 FAST = ("--memory", "64", "--passes", "1")
 
@@ -73,13 +73,13 @@ def test_calls_at_the_same_time_lose_nothing():
         path = os.path.join(place, "passwords")
         for name in ("mallory", "kim"):
             equal(passwd(name, "--file", path, *FAST, password="x")[0], 0)
-        with subprocess.Popen([harness.NODE, "passwd", "kim", "--file", path, *FAST],
+        with subprocess.Popen([Node.program, "passwd", "kim", "--file", path, *FAST],
                               stdin=subprocess.PIPE) as slow:
             until(lambda: reads_stdin(slow.pid), "it waits for a password")
             equal(passwd("mallory", "--file", path, "--delete")[0], 0)
             slow.communicate(b"new\n")
         equal(names(path), ["kim"], "who is deleted stays so")
-        calls = [subprocess.Popen([harness.NODE, "passwd", f"u{number}", "--file", path, *FAST],
+        calls = [subprocess.Popen([Node.program, "passwd", f"u{number}", "--file", path, *FAST],
                                   stdin=subprocess.PIPE) for number in range(8)]
         for call in calls:
             call.communicate(b"x\n")
@@ -120,7 +120,7 @@ def test_a_link_to_the_file_is_kept():
         check(os.path.islink(link), "the link is replaced")
         equal(names(real), ["bob"])
         for path in ("new", "./real"):  # relative to where we are
-            done = subprocess.run([harness.NODE, "passwd", "kim", "--file", path, *FAST], cwd=place,
+            done = subprocess.run([Node.program, "passwd", "kim", "--file", path, *FAST], cwd=place,
                                   input=b"x\n", timeout=60, check=False)
             equal(done.returncode, 0, path)
         equal((names(os.path.join(place, "new")), names(real)), (["kim"], ["bob", "kim"]))
@@ -131,7 +131,7 @@ def at_terminal(act):
     the command ended."""
     pid, terminal = pty.fork()
     if pid == 0:
-        os.execv(harness.NODE, [harness.NODE, "passwd", "bob", *FAST])
+        os.execv(Node.program, [Node.program, "passwd", "bob", *FAST])
     shown = [b""]
 
     def prompted():

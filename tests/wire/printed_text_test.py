@@ -3,10 +3,11 @@ import json
 import os
 import signal
 
-from ctl_test import ctl
-from harness import Broker, brokers, check, equal, folder, main, until
-from mqtt import publish, subscribe
-from node_test import run, run_config
+from tests.wire.ctl_test import ctl
+from tests.wire.harness import brokers, folder, main
+from tests.wire.node_test import run, run_config
+from tools.testbed import Node, check, equal, until
+from tools.testbed.packets import publish, subscribe
 
 OWN = brokers(None)
 # Next line (C1), delete, and a mark for the direction of text.
@@ -44,7 +45,7 @@ def test_a_reload_logs_no_secret():
         path = os.path.join(place, "node.toml")
         with open(path, "w", encoding="utf-8") as file:
             file.write(SECRETS)
-        with Broker(arguments=("--config", path, "--port", "0")) as broker:
+        with Node(arguments=("--config", path, "--port", "0")) as broker:
             with open(path, "w", encoding="utf-8") as file:
                 file.write(SECRETS.replace("http_url", "http_uri"))
             broker.process.send_signal(signal.SIGHUP)
@@ -57,7 +58,7 @@ def test_text_of_clients_is_escaped():
     name, topic = "id" + CONTROLS, "a/" + CONTROLS
     with folder() as place:
         data = os.path.join(place, "data")
-        with Broker(arguments=("--port", "0", "--data", data), env={"log.level": "debug"}) as node:
+        with Node(arguments=("--port", "0", "--data", data), env={"log.level": "debug"}) as node:
             client = node.client(name)
             client.send(subscribe(1, ("b/" + CONTROLS, 1)))
             client.next()
@@ -84,7 +85,7 @@ def test_every_line_of_the_log_is_escaped():
     for form in ("text", "json"):
         with folder() as place:
             settings = {"log.format": form, "listener.bind": os.path.join(place, "mqtt\u0085")}
-            with Broker(arguments=("--data", os.path.join(place, "data")), env=settings,
+            with Node(arguments=("--data", os.path.join(place, "data")), env=settings,
                         wait=False) as one:
                 one.wait_for_log("listens on")
                 check(one.logged(r"mqtt\\+u0085"), one.log)

@@ -1,9 +1,11 @@
 """What each packet of each version does, byte by byte, on one loop and across several."""
 import sys
 
-from harness import WireError, brokers, check, equal, main, memory
-from mqtt import (PINGREQ, PINGRESP, Packet, connect, disconnect, prop, puback, pubcomp, publish,
-                  pubrec, pubrel, suback, subscribe, unhex, unsuback, unsubscribe, user)
+from tests.wire.harness import brokers, main, memory
+from tools.testbed import WireError, check, equal
+from tools.testbed.packets import (PINGREQ, PINGRESP, Packet, connect, disconnect, prop, puback,
+                                   pubcomp, publish, pubrec, pubrel, suback, subscribe, unhex,
+                                   unsuback, unsubscribe, user)
 
 BOTH = brokers(1, 4)
 VERSIONS = (3, 4, 5)

@@ -3,15 +3,15 @@ WebSocket. Skald sees the client's address, and not the proxy's."""
 import os
 import re
 import socket
-import subprocess
 
-from harness import WireError, brokers, check, equal, folder, free_ports, have, main, until
-from listener_test import Listening, WebClient, answers, serves
-from mqtt import Client, connect
+from tests.wire.harness import brokers, folder, have, main
+from tests.wire.listener_test import Listening, WebClient, serves
+from tools.testbed import ROOT, Client, Server, check, equal, free_ports
+from tools.testbed.packets import connect
 
 OWN = brokers(None)
 OPEN_TO_ALL = "[mqtt]\nallow_anonymous = true\n"
-PAGE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../docs/operations.md")
+PAGE = os.path.join(ROOT, "docs", "operations.md")
 
 
 def example(first_line, **ports):
@@ -26,24 +26,12 @@ def example(first_line, **ports):
     return text
 
 
-class Proxy:
+class Proxy(Server):
     """A program that serves `port` until the end of the block."""
 
     def __init__(self, port, *command):
-        self.port = port
-        self.process = subprocess.Popen(command, stdout=subprocess.DEVNULL,
-                                        stderr=subprocess.PIPE, text=True)
-
-    def __enter__(self):
-        until(lambda: answers(self.port) or self.process.poll() is not None, "the proxy")
-        if self.process.poll() is not None:
-            raise WireError(f"the proxy ends: {self.process.stderr.read()}")
-        return self
-
-    def __exit__(self, *_):
-        self.process.terminate()
-        self.process.wait(10)
-        self.process.stderr.close()
+        super().__init__(command, port)
+        self.wait_until_it_listens()
 
 
 @OWN

@@ -3,10 +3,12 @@ take every CONNACK error for final; limits of the node, which stay, are told."""
 import sys
 import time
 
-from auth_test import BAD_PASSWORD, OWN, QUOTA, Guarded, passwd, quiet, user
-from harness import check, equal, main
-from mqtt import connect, prop, user as user_property
-from stock_test import Subscriber
+from tests.wire.auth_test import BAD_PASSWORD, OWN, QUOTA, Guarded, passwd, user
+from tests.wire.harness import main
+from tests.wire.stock_test import Subscriber
+from tools.testbed import check, equal
+from tools.testbed.packets import connect, prop
+from tools.testbed.packets import user as user_property
 
 KEPT_OUT_S = 5  # how long a client waits for its CONNACK
 

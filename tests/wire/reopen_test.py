@@ -5,10 +5,10 @@ import subprocess
 import sys
 from unittest import mock
 
-import harness
-from harness import WireError, brokers, check, equal, main, memory, until
-from tenanted import Lasting, leave, publish_many, subscribe_all
-from tenants_test import users
+from tests.wire.harness import brokers, main, memory
+from tests.wire.tenanted import Lasting, leave, publish_many, subscribe_all
+from tests.wire.tenants_test import users
+from tools.testbed import WireError, check, equal, until
 
 OWN = brokers(None)
 
@@ -19,7 +19,7 @@ class Confined(Lasting):
 
     def start(self):
         popen = functools.partial(subprocess.Popen, restore_signals=False)
-        with mock.patch.object(harness.subprocess, "Popen", popen):
+        with mock.patch.object(subprocess, "Popen", popen):
             super().start()
 
     def limit_files(self, size):

@@ -2,10 +2,11 @@
 subscription has to say about them."""
 import sys
 
-from harness import Broker, brokers, check, elapse, equal, main, until
-from mqtt import (connect, disconnect, prop, puback, pubcomp, publish, pubrec, pubrel, suback,
-                  subscribe, unsuback, unsubscribe, user)
-from retaining import retain, retained_now, silent
+from tests.wire.harness import brokers, main
+from tests.wire.retaining import retain, retained_now, silent
+from tools.testbed import Node, check, elapse, equal, until
+from tools.testbed.packets import (connect, disconnect, prop, puback, pubcomp, publish, pubrec,
+                                   pubrel, suback, subscribe, unsuback, unsubscribe, user)
 
 BOTH = brokers(1, 4)
 OWN = brokers(None)
@@ -232,7 +233,7 @@ def test_message_expiry(broker):
 
 @OWN
 def test_quota():
-    with Broker(2, {"mqtt.max_retained_messages": 3}) as broker:
+    with Node(2, {"mqtt.max_retained_messages": 3}) as broker:
         watcher = broker.subscriber(("q/#", 0))
         publisher = broker.client("p", 5)
         for i in range(3):
@@ -258,7 +259,7 @@ def test_quota():
 
 @OWN
 def test_quota_of_bytes():
-    with Broker(1, {"mqtt.max_retained_bytes": 4096}) as broker:
+    with Node(1, {"mqtt.max_retained_bytes": 4096}) as broker:
         publisher = broker.client("p", 5)
         retain(publisher, "big", "x" * 4096, reason=0x97)
         retain(publisher, "a", "x" * 3000, reason=0x10)
@@ -270,7 +271,7 @@ def test_quota_of_bytes():
 @OWN
 def test_retain_not_available():
     """Told in CONNACK; a PUBLISH or a will with RETAIN is refused [MQTT-3.2.2-13, -14]."""
-    with Broker(1, {"mqtt.retain_available": "false"}) as broker:
+    with Node(1, {"mqtt.retain_available": "false"}) as broker:
         client = broker.client("c", 5)
         equal(client.connack.properties.get(0x25), 0, "retain available")
         client.send(publish("a", "x", retain=True))
@@ -286,7 +287,7 @@ def test_retain_not_available():
 @OWN
 def test_levels_beyond_what_can_be_stored():
     """The most levels that can be configured: one more than that is refused for what it is."""
-    with Broker(1, {"mqtt.max_topic_levels": 200}) as broker:
+    with Node(1, {"mqtt.max_topic_levels": 200}) as broker:
         client = broker.client("deep", 5)
         retain(client, "/".join("a" * 5000), "x", reason=0x90)
         retain(client, "/".join("a" * 200), "x", reason=0x10)
@@ -335,7 +336,7 @@ def test_qos2_sent_again_while_it_is_stored(broker):
 
 @OWN
 def test_hasty_pubrel_of_a_refused_publish():
-    with Broker(1, {"mqtt.max_retained_messages": 1, "mqtt.receive_maximum": 2}) as broker:
+    with Node(1, {"mqtt.max_retained_messages": 1, "mqtt.receive_maximum": 2}) as broker:
         publisher = broker.client("p", 5)
         retain(publisher, "one", "x")
         for _ in range(5):

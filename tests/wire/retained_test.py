@@ -1,9 +1,10 @@
 """Retained messages: what new subscribers get, in all versions, on one loop and on several."""
 import sys
 
-from harness import Broker, brokers, check, equal, main
-from mqtt import (PINGREQ, PINGRESP, prop, puback, pubcomp, publish, pubrec, pubrel, suback,
-                  subscribe, unsuback, unsubscribe, user)
+from tests.wire.harness import brokers, main
+from tools.testbed import Node, check, equal
+from tools.testbed.packets import (PINGREQ, PINGRESP, prop, puback, pubcomp, publish, pubrec,
+                                   pubrel, suback, subscribe, unsuback, unsubscribe, user)
 
 BOTH = brokers(1, 4)
 OWN = brokers(None)
@@ -172,7 +173,7 @@ def test_retained_of_each_qos(broker):
 def test_33_retained_bomb():
     """Over the limit of messages or bytes: 0x97, and what was there stays."""
     for limits in ({"mqtt.max_retained_messages": 100}, {"mqtt.max_retained_bytes": 20_000}):
-        with Broker(2, limits) as broker:
+        with Node(2, limits) as broker:
             client = broker.client()
             reasons = []
             for i in range(300):

@@ -1,7 +1,7 @@
 """What the cases about retained messages share."""
 
-from harness import check, elapse, equal
-from mqtt import PINGREQ, PINGRESP, pubcomp, publish, pubrel
+from tools.testbed import check, elapse, equal
+from tools.testbed.packets import PINGREQ, PINGRESP, pubcomp, publish, pubrel
 
 
 def retain(client, topic, payload, qos=1, properties=b"", reason=None):

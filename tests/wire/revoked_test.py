@@ -3,11 +3,13 @@ and ways around a password."""
 import re
 import sys
 
-from auth_test import BAD_PASSWORD, NOT_AUTHORIZED, SEVEN, Guarded, quiet, sends, subscribes, user
-from harness import WireError, brokers, check, equal, main, until
-from mqtt import (connect, disconnect, prop, puback, pubcomp, publish, pubrec, pubrel, suback,
-                  subscribe)
-from retaining import silent
+from tests.wire.auth_test import (BAD_PASSWORD, NOT_AUTHORIZED, SEVEN, Guarded, quiet, sends,
+                                  subscribes, user)
+from tests.wire.harness import brokers, main
+from tests.wire.retaining import silent
+from tools.testbed import WireError, check, equal, until
+from tools.testbed.packets import (connect, disconnect, prop, puback, pubcomp, publish, pubrec,
+                                   pubrel, suback, subscribe)
 
 OWN = brokers(None)
 WIDE = 'publish = ["home/#"]\nsubscribe = ["home/#", "news/#"]\n'

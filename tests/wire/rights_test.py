@@ -10,14 +10,15 @@ Persistent members of shared groups are not in the table.
 import concurrent.futures
 import itertools
 
-from auth_test import NOT_AUTHORIZED, Guarded, user
-from certificates import Authority
-from harness import brokers, check, equal, folder, main, until
-from listener_test import TLS, TlsClient, tls_listener
-from mqtt import PINGREQ, connect, disconnect, prop, puback, publish, subscribe
-from scram_test import CONTINUE, METHOD, Exchange, auth, entry
-from service_test import Service
-from token_test import SECRET, token
+from tests.wire.auth_test import NOT_AUTHORIZED, Guarded, user
+from tests.wire.certificates import Authority
+from tests.wire.harness import brokers, folder, main
+from tests.wire.listener_test import TLS, TlsClient, tls_listener
+from tests.wire.scram_test import CONTINUE, METHOD, Exchange, auth, entry
+from tests.wire.service_test import Service
+from tests.wire.token_test import SECRET, token
+from tools.testbed import check, equal, until
+from tools.testbed.packets import PINGREQ, connect, disconnect, prop, puback, publish, subscribe
 
 OWN = brokers(None)
 SOURCES = ("password", "scram", "certificate", "token", "service")

@@ -1,9 +1,10 @@
 """What a token of the HTTP API cannot do to tenants and their messages."""
 import signal
 
-from api_test import Served, Stream, make_token, operations
-from harness import brokers, check, equal, main, until
-from mqtt import prop, puback, publish, suback, subscribe
+from tests.wire.api_test import Served, Stream, make_token, operations
+from tests.wire.harness import brokers, main
+from tools.testbed import check, equal, until
+from tools.testbed.packets import prop, puback, publish, suback, subscribe
 
 OWN = brokers(None)
 

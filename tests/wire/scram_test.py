@@ -4,9 +4,10 @@ import hashlib
 import hmac
 import os
 
-from auth_test import BAD_PASSWORD, NOT_AUTHORIZED, Guarded, passwd, quiet, sends, user
-from harness import brokers, check, equal, main
-from mqtt import connect, disconnect, frame, prop, publish
+from tests.wire.auth_test import BAD_PASSWORD, NOT_AUTHORIZED, Guarded, passwd, quiet, sends, user
+from tests.wire.harness import brokers, main
+from tools.testbed import check, equal
+from tools.testbed.packets import connect, disconnect, frame, prop, publish
 
 OWN = brokers(None)
 METHOD = "SCRAM-SHA-256"

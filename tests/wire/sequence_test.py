@@ -1,9 +1,10 @@
 """What a client sends without waiting for answers takes effect in its order."""
 import sys
 
-from harness import Broker, brokers, equal, folder, main
-from mqtt import (connect, disconnect, prop, puback, publish, suback, subscribe, unsuback,
-                  unsubscribe)
+from tests.wire.harness import brokers, folder, main
+from tools.testbed import Node, equal
+from tools.testbed.packets import (connect, disconnect, prop, puback, publish, suback, subscribe,
+                                   unsuback, unsubscribe)
 
 OWN = brokers(None)
 BOTH = brokers(1, 2)
@@ -87,7 +88,7 @@ def test_subscribing_again_brings_what_is_retained(broker):
 @OWN
 def test_clean_start_ends_subscriptions():
     """The next message of QoS 0 finds no session of before [MQTT-3.1.2-4]."""
-    with Broker(2) as broker:
+    with Node(2) as broker:
         sender = broker.client("sender")
         for i in range(30):
             old = broker.client("same", **kept(5))
@@ -126,7 +127,7 @@ def test_qos_0_stays_behind_qos_1(broker):
 
 @OWN
 def test_qos_0_stays_behind_qos_1_on_disk(rounds=50):
-    with folder() as place, Broker(2, env={"node.data_dir": place}) as broker:
+    with folder() as place, Node(2, env={"node.data_dir": place}) as broker:
         in_order(broker, rounds)
 
 

@@ -4,9 +4,12 @@ import json
 import threading
 import time
 
-from auth_test import BAD_PASSWORD, NOT_AUTHORIZED, Guarded, gets, quiet, sends, subscribes, user
-from harness import brokers, check, elapse, equal, main, until
-from mqtt import PINGREQ, PINGRESP, connect, prop, publish, puback, suback, subscribe
+from tests.wire.auth_test import (BAD_PASSWORD, NOT_AUTHORIZED, Guarded, gets, quiet, sends,
+                                  subscribes, user)
+from tests.wire.harness import brokers, main
+from tools.testbed import check, elapse, equal, until
+from tools.testbed.packets import (PINGREQ, PINGRESP, connect, prop, puback, publish, suback,
+                                   subscribe)
 
 OWN = brokers(None)
 

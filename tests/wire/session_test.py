@@ -2,9 +2,11 @@
 import sys
 import time
 
-from harness import MB, Broker, WireError, brokers, check, equal, main, slack, until
-from mqtt import (PINGREQ, PINGRESP, connect, disconnect, prop, puback, pubcomp, publish, pubrec,
-                  pubrel, suback, subscribe, unsuback, unsubscribe, user)
+from tests.wire.harness import MB, brokers, main, slack
+from tools.testbed import Node, WireError, check, equal, until
+from tools.testbed.packets import (PINGREQ, PINGRESP, connect, disconnect, prop, puback, pubcomp,
+                                   publish, pubrec, pubrel, suback, subscribe, unsuback,
+                                   unsubscribe, user)
 
 BOTH = brokers(1, 4)
 OWN = brokers(None)
@@ -34,13 +36,13 @@ def test_keep_alive_ends_silent_clients_after_one_and_a_half(broker):
 
 @OWN
 def test_keep_alive_of_the_server():
-    with Broker(1, {"mqtt.server_keep_alive_s": 1}) as broker:
+    with Node(1, {"mqtt.server_keep_alive_s": 1}) as broker:
         client = broker.client("told", 5, keep_alive=600)
         equal(client.connack.properties[0x13], 1, "server keep alive")
         old = broker.client("not told", 4, keep_alive=600)
         client.expect_end(0x8D)
         old.exchange(PINGREQ, PINGRESP)
-    with Broker(1, {"mqtt.max_keep_alive_s": 5}) as broker:
+    with Node(1, {"mqtt.max_keep_alive_s": 5}) as broker:
         equal(broker.client("a", 5, keep_alive=9).connack.properties[0x13], 5)
         equal(broker.client("b", 5, keep_alive=0).connack.properties[0x13], 5)
         check(0x13 not in broker.client("c", 5, keep_alive=4).connack.properties, "its own wish")
@@ -49,7 +51,7 @@ def test_keep_alive_of_the_server():
 @OWN
 def test_keep_alive_is_reset_by_a_packet_that_arrives_in_pieces():
     """A client that is slow but not silent lives."""
-    with Broker(1) as broker:
+    with Node(1) as broker:
         client = broker.client("pieces", 4, keep_alive=1)
         for _ in range(8):
             client.send(PINGREQ[:1])
@@ -61,7 +63,7 @@ def test_keep_alive_is_reset_by_a_packet_that_arrives_in_pieces():
 @OWN
 def test_connect_timeout():
     """Half-open sockets: nothing, a part of CONNECT, bytes that trickle in."""
-    with Broker(2, {"mqtt.connect_timeout_ms": 700}) as broker:
+    with Node(2, {"mqtt.connect_timeout_ms": 700}) as broker:
         fine = broker.client("fine", 5)
         started = time.monotonic()
         silent, part, trickle = broker.socket(), broker.socket(), broker.socket()
@@ -336,7 +338,7 @@ def test_shared_subscription_ids_and_rap(broker):
 @OWN
 def test_suback_is_a_promise_across_loops():
     """1000 rounds: subscribe, wait for SUBACK, publish from connections of other loops at once."""
-    with Broker(4) as broker:
+    with Node(4) as broker:
         publishers = [broker.client(f"p{i}", 5) for i in range(4)]  # one on each loop
         subscriber = broker.client("s", 5)
         for i in range(1000):
@@ -351,7 +353,7 @@ def test_suback_is_a_promise_across_loops():
 
 @OWN
 def test_unsuback_is_a_promise_across_loops():
-    with Broker(4) as broker:
+    with Node(4) as broker:
         publishers = [broker.client(f"p{i}", 5) for i in range(4)]
         subscriber = broker.client("s", 5)
         for i in range(200):
@@ -427,7 +429,7 @@ def test_slow_reader_holds_others_up_for_a_bounded_time():
     """It blocks its publisher for slow_receiver_timeout_ms; then QoS 0 to it is dropped, memory
     stays where it is, and all others get everything in order."""
     for loops in (1, 4):
-        with Broker(loops, {"mqtt.slow_receiver_timeout_ms": 1000}) as broker:
+        with Node(loops, {"mqtt.slow_receiver_timeout_ms": 1000}) as broker:
             slow = broker.socket(4, receive_buffer=4096)
             slow.exchange(connect("slow", 4), "20 02 00 00")
             slow.exchange(subscribe(1, "flood", version=4), suback(1, 0, version=4))

@@ -5,10 +5,12 @@ import struct
 import sys
 import time
 
-from harness import Broker, brokers, check, equal, main, until
-from mqtt import (PINGREQ, PINGRESP, connect, disconnect, prop, puback, publish, pubcomp, pubrec,
-                  pubrel, suback, subscribe, unsuback, unsubscribe, user)
-from retaining import retain, retained_now
+from tests.wire.harness import brokers, main
+from tests.wire.retaining import retain, retained_now
+from tools.testbed import Node, check, equal, until
+from tools.testbed.packets import (PINGREQ, PINGRESP, connect, disconnect, prop, puback, pubcomp,
+                                   publish, pubrec, pubrel, suback, subscribe, unsuback,
+                                   unsubscribe, user)
 
 BOTH = brokers(1, 4)
 OWN = brokers(None)
@@ -263,7 +265,7 @@ def test_sparkplug(broker):
 @OWN
 def test_cloned_client_ids():
     """The log names both addresses, so that an operator finds the clones."""
-    with Broker(2) as broker:
+    with Node(2) as broker:
         def address(client):
             return "{}:{}".format(*client.socket.getsockname())
         clones = [broker.client("clone", 4)]
@@ -282,7 +284,7 @@ def test_cloned_client_ids():
 @OWN
 def test_camera_frames():
     """Frames of 100 KB to nearly 1 MB, ten a second from several cameras; buttons stay quick."""
-    with Broker(2) as broker:
+    with Node(2) as broker:
         viewers = [broker.subscriber("frigate/#", version=4) for _ in range(3)]
         button = broker.subscriber("button", version=5, name="button")
         cameras = [broker.client(f"camera{i}", 4) for i in range(3)]

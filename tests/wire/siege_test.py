@@ -7,13 +7,14 @@ import sys
 import threading
 import time
 
-from auth_test import Guarded
-from harness import (Broker, Bystander, brokers, check, equal, folder, have, main, memory,
-                     preloaded, sanitized, slack, time_factor, until)
-from monitor_test import Seen
-from mqtt import (PINGREQ, PINGRESP, connect, disconnect, prop, puback, publish, suback, subscribe,
-                  unhex)
-from retaining import retain
+from tests.wire.auth_test import Guarded
+from tests.wire.harness import (Bystander, brokers, folder, have, main, memory, preloaded,
+                                sanitized, slack, time_factor)
+from tests.wire.monitor_test import Seen
+from tests.wire.retaining import retain
+from tools.testbed import Node, check, equal, until
+from tools.testbed.packets import (PINGREQ, PINGRESP, connect, disconnect, prop, puback, publish,
+                                   suback, subscribe, unhex)
 
 OWN = brokers(None)
 NEVER = 0xFFFFFFFF
@@ -50,7 +51,7 @@ def test_34_masses_of_sessions_that_stay():
     """Thousands of sessions for ever, each costs little, others do not notice, and all are gone
     once their ids have come for the last time."""
     count, threads = 600 if sanitized() else 3000, 4
-    with Broker(2, {"log.level": "notice"}) as broker:
+    with Node(2, {"log.level": "notice"}) as broker:
         bystander = Bystander(broker)
         before = broker.memory()
         names = [f"mass{i}" for i in range(count)]
@@ -219,7 +220,7 @@ class WallClock:
 
     def broker(self, data):
         with preloaded(self.library, WALL_STEP=self.file):
-            return Broker(2, {"node.data_dir": data})
+            return Node(2, {"node.data_dir": data})
 
 
 DAY = 86_400

@@ -5,9 +5,9 @@ import statistics
 import sys
 import time
 
-import harness
-from harness import Broker, brokers, check, folder, main, preloaded, time_factor, until
-from mqtt import connect, disconnect, subscribe
+from tests.wire.harness import brokers, folder, main, preloaded, time_factor
+from tools.testbed import Node, check, until
+from tools.testbed.packets import connect, disconnect, subscribe
 
 OWN = brokers(None)
 SYNC_S = 0.015
@@ -15,9 +15,9 @@ FAST_S = 0.002
 
 
 def slow_node(place):
-    library = os.path.join(os.path.dirname(harness.NODE), "tests", "wire", "slow_disk.so")
+    library = os.path.join(os.path.dirname(Node.program), "tests", "wire", "slow_disk.so")
     with preloaded(library):
-        return Broker(2, {"node.data_dir": place + "/data"})
+        return Node(2, {"node.data_dir": place + "/data"})
 
 
 def timed(client, packet, kind):

@@ -3,8 +3,9 @@ import socket
 import sys
 import time
 
-from harness import brokers, check, equal, main
-from mqtt import ack, publish, suback, subscribe
+from tests.wire.harness import brokers, main
+from tools.testbed import check, equal
+from tools.testbed.packets import ack, publish, suback, subscribe
 
 BOTH = brokers(1, 2)
 PIECES = 20

@@ -1,6 +1,7 @@
 """Stock clients against the node: mosquitto_pub and mosquitto_sub, paho and node-mqtt as apt has
 them, and those of other languages that `./dev clients` builds. One that is not there is a visible
 skip."""
+import importlib.util
 import json
 import os
 import re
@@ -11,11 +12,12 @@ import sys
 import threading
 import time
 
-from harness import PATIENCE, Broker, Skip, brokers, check, equal, have, main, until
-from mqtt import PINGREQ, PINGRESP, prop, publish
+from tests.wire.harness import Skip, brokers, have, import_from, main
+from tools.testbed import PATIENCE, ROOT, Node, check, equal, until
+from tools.testbed.packets import PINGREQ, PINGRESP, prop, publish
 
-# Where apt puts it, also when another Python runs this.
-sys.path.append("/usr/lib/python3/dist-packages")
+if not importlib.util.find_spec("paho"):  # another Python than that of apt runs this
+    import_from("/usr/lib/python3/dist-packages", "paho")
 try:
     import paho.mqtt.client as paho
     from paho.mqtt import __version__ as paho_version
@@ -159,7 +161,7 @@ def test_mosquitto_is_refused_in_words(broker):
 
 def test_mosquitto_sees_the_shutdown():
     """After SIGTERM a v5 client is told; it ends, or tries again."""
-    with Broker(1) as broker:
+    with Node(1) as broker:
         with Subscriber(broker, "-V", "mqttv5", "-t", "x") as subscriber:
             subscriber.subscribed()
             equal(broker.stop(), 0)
@@ -267,7 +269,7 @@ def test_paho_v5(broker):
 @brokers(None)
 def test_paho_reconnects_to_a_restarted_node():
     """The QoS 1 message that was published while the node was away arrives."""
-    broker = Broker(1)
+    broker = Node(1)
     port = broker.port
     with Paho(broker, "paho-again") as client:
         client.client.on_connect = lambda c, u, f, code: (client.connects.append(code),
@@ -276,7 +278,7 @@ def test_paho_reconnects_to_a_restarted_node():
         equal(broker.stop(), 0)
         until(lambda: client.ends, "paho sees the end")
         client.client.publish("again", "kept", 1)
-        with Broker(1, arguments=("--port", str(port))):
+        with Node(1, arguments=("--port", str(port))):
             until(lambda: len(client.connects) > 1 and len(client.acked) == 1, "it is back")
             client.client.publish("again", "then", 1)
             until(lambda: any(m.payload == b"then" for m in client.messages), "it is subscribed")
@@ -345,7 +347,7 @@ def test_node_mqtt(broker):
 
 # -- clients of other languages, built by `./dev clients`
 
-BUILT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "build-clients")
+BUILT = os.path.join(ROOT, "build-clients")
 
 
 def built_client(name, version, file, port, transport="tcp", authority=None):

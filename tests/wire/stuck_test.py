@@ -1,11 +1,12 @@
 """Clients that need somebody's help: one that cannot take a message, and one that has gone deaf."""
 import sys
 
-from auth_test import OWN
-from away_test import leaves, stays
-from harness import equal, main, until
-from monitor_test import Seen
-from mqtt import puback, publish, suback, subscribe
+from tests.wire.auth_test import OWN
+from tests.wire.away_test import leaves, stays
+from tests.wire.harness import main
+from tests.wire.monitor_test import Seen
+from tools.testbed import equal, until
+from tools.testbed.packets import puback, publish, suback, subscribe
 
 LARGE = b"x" * 20_000
 

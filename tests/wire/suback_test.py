@@ -5,9 +5,10 @@ import signal
 import sys
 import threading
 
-from harness import PATIENCE, WireError, brokers, check, equal, main, memory, until
-from links_test import Nodes
-from mqtt import puback, publish, subscribe
+from tests.wire.harness import brokers, main, memory
+from tests.wire.links_test import Nodes
+from tools.testbed import PATIENCE, WireError, check, equal, until
+from tools.testbed.packets import puback, publish, subscribe
 
 OWN = brokers(None)
 ROUNDS = 4

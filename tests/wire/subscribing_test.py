@@ -4,10 +4,11 @@ import random
 import sys
 import time
 
-from harness import Broker, brokers, check, equal, main
-from mqtt import (PINGREQ, PINGRESP, prop, puback, publish, suback, subscribe, unsuback,
-                  unsubscribe, user)
-from retaining import retain, silent
+from tests.wire.harness import brokers, main
+from tests.wire.retaining import retain, silent
+from tools.testbed import Node, check, equal
+from tools.testbed.packets import (PINGREQ, PINGRESP, prop, puback, publish, suback, subscribe,
+                                   unsuback, unsubscribe, user)
 
 BOTH = brokers(1, 4)
 OWN = brokers(None)
@@ -230,7 +231,7 @@ def copies(reader, writer, topic, qos, shift, subscriptions=1):
 def test_subscribing_while_it_is_retained(tries=600):
     """The message comes live or as retained, not both."""
     chance = random.Random(1)
-    with Broker(2) as broker:
+    with Node(2) as broker:
         writers = [broker.client(f"writer{i}") for i in range(2)]
         for kept in (True, False):
             for qos in (0, 1):
@@ -245,7 +246,7 @@ def test_subscribing_while_it_is_retained(tries=600):
 def test_subscribing_while_a_group_gets_it(tries=200):
     """What a client gets as a member of a group is no copy for its own new subscription."""
     chance = random.Random(2)
-    with Broker(2) as broker:
+    with Node(2) as broker:
         writer = broker.client("writer")
         for qos in (0, 1):
             reader = broker.client(f"reader{qos}", clean=False, properties=prop(0x11, 600))

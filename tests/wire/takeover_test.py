@@ -2,10 +2,11 @@
 and limits that a reload changes for connected clients."""
 import sys
 
-from auth_test import OWN, user
-from harness import equal, main
-from mqtt import disconnect, puback, publish, subscribe
-from tenanted import QUOTA, Lasting, leave, subscribe_all
+from tests.wire.auth_test import OWN, user
+from tests.wire.harness import main
+from tests.wire.tenanted import QUOTA, Lasting, leave, subscribe_all
+from tools.testbed import equal
+from tools.testbed.packets import disconnect, puback, publish, subscribe
 
 WORKER = 'subscribe = ["#"]\npublish = ["#"]\n'
 GUEST = 'subscribe = ["jobs/#", "!jobs/secret"]\n'

@@ -2,9 +2,9 @@
 sessions that outlive their connection."""
 import os
 
-from auth_test import Guarded
-from harness import Broker, equal
-from mqtt import disconnect, prop, publish, suback, subscribe
+from tests.wire.auth_test import Guarded
+from tools.testbed import Node, equal
+from tools.testbed.packets import disconnect, prop, publish, suback, subscribe
 
 QUOTA = 0x97
 
@@ -17,7 +17,7 @@ class Lasting(Guarded):
         super().__init__(*arguments, **options)
 
     def start(self):
-        Broker.__init__(self, self.loops, env={"node.data_dir": os.path.join(self.place, "data")},
+        Node.__init__(self, self.loops, env={"node.data_dir": os.path.join(self.place, "data")},
                         arguments=("--config", self.path("node.toml")))
 
     def kill(self):
@@ -26,7 +26,7 @@ class Lasting(Guarded):
         self.process.kill()
         self.ended()
         self.lives.append(self.log)
-        Broker.started.remove(self)
+        Node.started.remove(self)
         self.start()
 
     def whole_log(self):

@@ -3,13 +3,12 @@ retained messages. Counted where they are stored, so also after kill -9."""
 import sys
 import time
 
-from auth_test import OWN, gets, quiet, sends, user
-from harness import WireError, check, elapse, equal, main, until
-from mqtt import (PINGREQ, connect, disconnect, prop, puback, publish, subscribe, unsuback,
-                  unsubscribe)
-from tenanted import QUOTA, Lasting, gone_for_good, leave, publish_many, subscribe_all
-
-
+from tests.wire.auth_test import OWN, gets, quiet, sends, user
+from tests.wire.harness import main
+from tests.wire.tenanted import QUOTA, Lasting, gone_for_good, leave, publish_many, subscribe_all
+from tools.testbed import WireError, check, elapse, equal, until
+from tools.testbed.packets import (PINGREQ, connect, disconnect, prop, puback, publish, subscribe,
+                                   unsuback, unsubscribe)
 
 # Client ids in topics: without what a topic name cannot hold.
 PLAIN = str.maketrans("+#", "pn")

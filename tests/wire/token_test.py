@@ -7,9 +7,11 @@ import os
 import subprocess
 import time
 
-from auth_test import BAD_PASSWORD, NOT_AUTHORIZED, Guarded, quiet, sends, subscribes, user
-from harness import brokers, check, equal, folder, have, main, until
-from service_test import Service
+from tests.wire.auth_test import (BAD_PASSWORD, NOT_AUTHORIZED, Guarded, quiet, sends, subscribes,
+                                  user)
+from tests.wire.harness import brokers, folder, have, main
+from tests.wire.service_test import Service
+from tools.testbed import check, equal, until
 
 OWN = brokers(None)
 SECRET = "a secret that has more than 32 bytes"

@@ -4,9 +4,9 @@ import sys
 import time
 import urllib.request
 
-from cluster import Cluster
-from harness import WireError, brokers, check, equal, free_ports, main, memory, until
-from mqtt import PATIENCE, connect, prop, publish, subscribe
+from tests.wire.harness import brokers, main, memory
+from tools.testbed import PATIENCE, Cluster, WireError, check, equal, free_ports, until
+from tools.testbed.packets import connect, prop, publish, subscribe
 
 OWN = brokers(None)
 EXPIRY = prop(0x11, 600)

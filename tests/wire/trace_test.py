@@ -7,16 +7,15 @@ import subprocess
 import sys
 import threading
 
-import harness
-from auth_test import RULES, subscribes, user
-from cluster import Cluster
-from ctl_test import EXPIRY, READY, ctl
-from harness import (PATIENCE, Broker, brokers, check, elapse, equal, folder, main, memory,
-                     until)
-from mqtt import PINGREQ, PINGRESP, connect, prop, puback, publish, suback, subscribe
-from node_test import run
-from operator_test import ask, away
-from tenanted import Lasting, leave
+from tests.wire.auth_test import RULES, subscribes, user
+from tests.wire.ctl_test import EXPIRY, READY, ctl
+from tests.wire.harness import brokers, folder, main, memory
+from tests.wire.node_test import run
+from tests.wire.operator_test import ask, away
+from tests.wire.tenanted import Lasting, leave
+from tools.testbed import PATIENCE, Cluster, Node, WireError, check, elapse, equal, until
+from tools.testbed.packets import (PINGREQ, PINGRESP, connect, prop, puback, publish, suback,
+                                   subscribe)
 
 OWN = brokers(None)
 NO_LOCAL = 4
@@ -29,7 +28,7 @@ def node(**settings):
     with folder() as place:
         data = os.path.join(place, "data")
         env = {f"mqtt.{name}": value for name, value in settings.items()}
-        with Broker(env=env, arguments=("--port", "0", "--data", data)) as broker:
+        with Node(env=env, arguments=("--port", "0", "--data", data)) as broker:
             yield broker, data
 
 
@@ -38,7 +37,7 @@ class Trace:
 
     def __init__(self, data, *subject):
         self.lines = []
-        self.process = subprocess.Popen([harness.NODE, "ctl", "--data", data, "--json", "trace",
+        self.process = subprocess.Popen([Node.program, "ctl", "--data", data, "--json", "trace",
                                          *subject], stdout=subprocess.PIPE, stderr=subprocess.PIPE,
                                         text=True)
         first = self.process.stderr.readline()
@@ -58,8 +57,8 @@ class Trace:
         """Waits for such a line."""
         try:
             until(lambda: self.find(event, reason, **fields), f"{event} {reason} {fields}")
-        except harness.WireError as error:
-            raise harness.WireError(f"{error}; there is {self.lines}") from None
+        except WireError as error:
+            raise WireError(f"{error}; there is {self.lines}") from None
         return self.find(event, reason, **fields)[0]
 
     def end(self):
@@ -239,7 +238,7 @@ def test_quota():
 def test_the_trace_of_a_client_in_words():
     with node() as (broker, data):
         client = broker.client("c")
-        process = subprocess.Popen([harness.NODE, "ctl", "--data", data, "trace", "client", "c",
+        process = subprocess.Popen([Node.program, "ctl", "--data", data, "trace", "client", "c",
                                     "--seconds", "2"], stdout=subprocess.PIPE,
                                    stderr=subprocess.PIPE, text=True)
         check("2 s" in process.stderr.readline(), "it has begun")

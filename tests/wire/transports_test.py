@@ -2,10 +2,11 @@
 both. mosquitto_pub, mosquitto_sub and node-mqtt: listener_test.py."""
 import contextlib
 
-from certificates import Authority
-from harness import PATIENCE, brokers, equal, folder, main, until
-from listener_test import TLS, WS, WSS, Listening, tls_listener
-from stock_test import Paho, built_client, stream_is_whole, versions
+from tests.wire.certificates import Authority
+from tests.wire.harness import brokers, folder, main
+from tests.wire.listener_test import TLS, WS, WSS, Listening, tls_listener
+from tests.wire.stock_test import Paho, built_client, stream_is_whole, versions
+from tools.testbed import PATIENCE, until
 
 OWN = brokers(None)
 

@@ -5,11 +5,12 @@ import os
 import sys
 import tarfile
 
-from auth_test import user
-from cluster_test import READY, Cluster
-from harness import brokers, check, elapse, equal, folder, main, memory, until
-from mqtt import (PINGREQ, PINGRESP, block, prop, puback, pubcomp, publish, pubrec, pubrel,
-                  read_properties)
+from tests.wire.auth_test import user
+from tests.wire.cluster_test import READY, readyz, with_defaults
+from tests.wire.harness import brokers, main, memory
+from tools.testbed import check, elapse, equal, until
+from tools.testbed.packets import (PINGREQ, PINGRESP, block, prop, puback, pubcomp, publish, pubrec,
+                                   pubrel, read_properties)
 
 OWN = brokers(None)
 OLD = os.path.join(os.path.dirname(os.path.abspath(__file__)), "old_data")
@@ -179,32 +180,26 @@ def accounts():
 
 @OWN
 def test_old_data_opens():
-    with folder() as place:
-        cluster = Cluster(place, 1)
-        node = cluster.nodes[0]
-        node.accounts = accounts()
-        node.configure(None)
-        unpack(node.data)
-        node.start()
-        all_is_there([node.broker])
+    with with_defaults(1) as cluster:
+        cluster.configs[0].write(preamble=accounts(), seeds=None)
+        unpack(cluster.data(0))
+        cluster.start_all()
+        all_is_there(cluster.nodes)
         cluster.stop()
 
 
 @OWN
 @memory(400)
 def test_old_data_grows_to_three_nodes():
-    with folder() as place:
-        cluster = Cluster(place)
-        for node in cluster.nodes:
-            node.accounts = accounts()
-            node.configure(cluster.seeds)
-        unpack(cluster.nodes[0].data)
-        cluster.start()
-        until(lambda: cluster.voters(3), "three voters", READY)
-        cluster.nodes[0].kill()
-        others = cluster.nodes[1:]
-        until(lambda: all(node.readyz()[0] == 200 for node in others), "ready", READY)
-        all_is_there([node.broker for node in others])
+    with with_defaults() as cluster:
+        for config in cluster.configs:
+            config.write(preamble=accounts())
+        unpack(cluster.data(0))
+        cluster.start_all()
+        until(lambda: cluster.has_voters(3), "three voters", READY)
+        cluster.kill(0)
+        until(lambda: all(readyz(cluster, index)[0] == 200 for index in (1, 2)), "ready", READY)
+        all_is_there(cluster.nodes[1:])
         cluster.stop()
 
 

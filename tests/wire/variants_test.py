@@ -1,9 +1,11 @@
 """What the CONNECT packets of clients in the field look like, and what they may ask for in them."""
 import sys
 
-from harness import Broker, brokers, check, equal, main
-from mqtt import (PINGREQ, PINGRESP, block, connect, disconnect, frame, prop, puback, publish,
-                  string, suback, subscribe, u16, unsubscribe, user)
+from tests.wire.harness import brokers, main
+from tools.testbed import Node, check, equal
+from tools.testbed.packets import (PINGREQ, PINGRESP, block, connect, disconnect, frame, prop,
+                                   puback, publish, string, suback, subscribe, u16, unsubscribe,
+                                   user)
 
 BOTH = brokers(1, 4)
 OWN = brokers(None)
@@ -113,7 +115,7 @@ def test_request_problem_information(broker):
 @OWN
 def test_response_information():
     """Where a prefix is set: told to who asks, with the client's own id; topics below it serve."""
-    with Broker(1, {"mqtt.response_information": "answers/"}) as broker:
+    with Node(1, {"mqtt.response_information": "answers/"}) as broker:
         asks = broker.client("asks", 5, properties=prop(0x19, 1))
         equal(asks.connack.properties.get(0x1A), b"answers/asks")
         for properties in (b"", prop(0x19, 0)):

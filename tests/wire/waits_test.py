@@ -2,9 +2,10 @@
 import sys
 import time
 
-from cluster import Cluster
-from harness import PATIENCE, brokers, check, equal, main, memory, time_factor
-from mqtt import (Packet, connect, prop, publish, pubrec, pubrel, subscribe, unsubscribe)
+from tests.wire.harness import brokers, main, memory, time_factor
+from tools.testbed import PATIENCE, Cluster, check, equal
+from tools.testbed.packets import (Packet, connect, prop, publish, pubrec, pubrel, subscribe,
+                                   unsubscribe)
 
 OWN = brokers(None)
 PUBACK, PUBREC, DISCONNECT = 4, 5, 14

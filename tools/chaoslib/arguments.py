@@ -2,8 +2,9 @@
 
 import argparse
 
+from tools.testbed import free_ports
+
 from . import brokers, faults, growth
-from .ports import free_ports
 
 MIX = ("kills", "kills/brief", "standstills", "powerlosses", "restarts", "partitions/isolated",
        "partitions", "partitions/slow", "partitions/lossy", "outages", "transfers", "descriptors",
@@ -12,7 +13,7 @@ WORKLOADS = "W1,W2,W3,W4,W5,W6,W8"
 
 
 def parser_of(doc):
-    parser = argparse.ArgumentParser(description=doc,
+    parser = argparse.ArgumentParser(prog="tools/chaos", description=doc,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     add = parser.add_argument
     add("--minutes", type=float, help="a campaign of random faults, with a report (default: 10)")

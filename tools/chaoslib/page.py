@@ -1,6 +1,6 @@
 """The report of a run: one HTML page that needs nothing else.
 
-    python3 tools/chaoslib/page.py RECORD.json PAGE.html     makes it again from a kept record
+    python3 -m tools.chaoslib.page RECORD.json PAGE.html     makes it again from a kept record
 """
 
 import html
@@ -8,11 +8,8 @@ import json
 import os
 import sys
 
-if __name__ == "__main__":
-    sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
-
-from chaoslib import timeline  # noqa: E402
-from chaoslib.stories import PROMISES  # noqa: E402
+from . import timeline
+from .stories import PROMISES
 
 STYLE = """
 :root { --paper:#fff; --ink:#1d2430; --soft:#5d6778; --line:#d9dee7; --panel:#f5f7fa;

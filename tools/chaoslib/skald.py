@@ -12,11 +12,11 @@ import re
 import subprocess
 import time
 
-from .links import Links
-from .nodes import Broker, RunFailed
-from .ports import free_ports
+from tools.testbed import ROOT, free_ports
+from tools.testbed.links import Links
 
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+from .nodes import Broker, RunFailed
+
 TENANT = "other/canary"
 SILENT = re.compile(r"^(\S+)Z warning cluster: lost .*: (?:the connection is broken|it has not "
                     r"answered)", re.M)

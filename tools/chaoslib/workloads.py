@@ -8,7 +8,7 @@ import asyncio
 import contextlib
 import random
 
-from .client import Connection, Store, Will, connect  # noqa: F401 (Connection: for readers)
+from .client import Store, Will, connect  # noqa: F401 (Connection: for readers)
 from .history import now_us
 from .nodes import RunFailed
 

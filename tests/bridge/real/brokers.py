@@ -6,7 +6,7 @@ import signal
 import socket
 import subprocess
 
-from harness import check, free_ports, until
+from tools.testbed import check, free_ports, until
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 START_S = 240

@@ -3,8 +3,8 @@ import collections
 import contextlib
 import threading
 
-from harness import check, elapse, until
-from mqtt import Client, WireError, connect, puback, pubcomp, publish, pubrec, pubrel, subscribe
+from tools.testbed import Client, WireError, check, elapse, until
+from tools.testbed.packets import connect, puback, pubcomp, publish, pubrec, pubrel, subscribe
 
 ANSWER_S = 60
 

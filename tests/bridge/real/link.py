@@ -5,7 +5,8 @@ import contextlib
 import socket
 import threading
 
-from mqtt import Client, Packet, WireError
+from tools.testbed import Client, WireError
+from tools.testbed.packets import Packet
 
 
 class Record:

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Tries a bridge with real brokers, and prints the table of docs/bridges.md.
 
 Each trial sends messages both ways: with QoS 0 to 2, and retained. A message that is lost, or of
@@ -14,13 +13,12 @@ import tempfile
 import time
 import urllib.request
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.append(os.path.join(HERE, "..", "..", "wire"))
-from brokers import OTHERS, Program  # noqa: E402
-from clients import Subscriber, publish_all, retained  # noqa: E402
-from harness import WireError, check, elapse, free_ports, until  # noqa: E402
-from link import Link  # noqa: E402
+from tests.bridge.real.brokers import OTHERS, Program
+from tests.bridge.real.clients import Subscriber, publish_all, retained
+from tests.bridge.real.link import Link
+from tools.testbed import WireError, check, elapse, free_ports, until
 
+HERE = os.path.dirname(os.path.abspath(__file__))
 COUNT = 30  # messages of each QoS, direction and trial
 STUCK_S = 90
 LATE_S = 45  # then a message counts as lost; nats-server repeats one only after 30 s

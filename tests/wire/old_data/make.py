@@ -1,4 +1,5 @@
-"""Fills a data directory with an old `skald`, for upgrade_test.py: `make.py SKALD FOLDER`.
+"""Fills a data directory with an old `skald`, for upgrade_test.py:
+`python3 -m tests.wire.old_data.make SKALD FOLDER`.
 
 Writes FOLDER/data.tar.xz and FOLDER/contents.json, which says what is in there. The node is stopped
 once in between and killed at the end, so both its databases and its log have something to tell.
@@ -9,15 +10,14 @@ import os
 import sys
 import tarfile
 
-sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 # pylint: disable=wrong-import-position
-import harness
-from across_test import acked
-from auth_test import user
-from harness import Broker, equal, folder
-from mqtt import (PINGREQ, PINGRESP, disconnect, prop, puback, publish, pubrec, pubrel, suback,
-                  subscribe)
-from mqtt import user as user_property
+from tests.wire.across_test import acked
+from tests.wire.auth_test import user
+from tests.wire.harness import folder
+from tools.testbed import Node, equal
+from tools.testbed.packets import (PINGREQ, PINGRESP, disconnect, prop, puback, publish, pubrec,
+                                   pubrel, suback, subscribe)
+from tools.testbed.packets import user as user_property
 
 NEVER = 0xFFFFFFFF
 ACCOUNTS = ("alice", "home/alice")  # two tenants that use the same client ids and topics
@@ -190,7 +190,7 @@ def make(place):
     config = configure(place, data)
     accounts = [Account(name) for name in ACCOUNTS]
     for half in (first_half, second_half):
-        broker = Broker(arguments=("--config", config))
+        broker = Node(arguments=("--config", config))
         for account in accounts:
             account.broker = broker
             half(account)
@@ -203,7 +203,7 @@ def make(place):
 
 
 def main():
-    harness.NODE, target = os.path.abspath(sys.argv[1]), sys.argv[2]
+    Node.program, target = os.path.abspath(sys.argv[1]), sys.argv[2]
     with folder() as place:
         data, contents = make(place)
         with tarfile.open(os.path.join(target, "data.tar.xz"), "w:xz", preset=9) as archive:

@@ -4,34 +4,13 @@ import os
 import subprocess
 import tempfile
 
-import harness
-from harness import PATIENCE, Broker, WireError, free_ports
-
-CONFIG = """
-[node]
-name = "node{number}"
-data_dir = "{data}"
-
-[[listener]]
-bind = "127.0.0.1"
-port = 0
-
-[cluster]
-env = "{env}"
-host = "{host}"
-bind = "127.0.0.1"
-port = {port}
-seed_endpoints = {seeds}
-"""
-CERTIFICATES = """
-certificate_file = "{place}/node{number}.pem"
-key_file = "{place}/node{number}.key"
-authority_file = "{place}/authority.pem"
-"""
+from .checks import PATIENCE, WireError, equal
+from .node import Node, NodeConfig
+from .ports import free_ports
 
 
 class Cluster:
-    """`nodes[i]` is a Broker, or None while it is stopped. `hosts`: where other nodes call a node,
+    """`nodes[i]` is a Node, or None while it is stopped. `hosts`: where other nodes call a node,
     by index; something has to listen there, and to pass on to its port on 127.0.0.1. `tls`: nodes
     talk TLS, with certificates of `skald cert`; SKALD_WIRE_TLS=1 makes that the default."""
 
@@ -41,26 +20,21 @@ class Cluster:
         self.ports = free_ports(count)
         self.nodes = [None] * count
         self.loops = loops
-        self.env = env
-        self.certificates = tls and os.path.join(self.folder.name, "certificates")
+        self.certificates = os.path.join(self.folder.name, "certificates") if tls else None
         if tls:
-            subprocess.run([harness.NODE, "cert", "--dir", self.certificates, "--env", env,
+            subprocess.run([Node.program, "cert", "--dir", self.certificates, "--env", env,
                             *(f"node{number + 1}" for number in range(count))],
                            check=True, stdout=subprocess.DEVNULL)
-        self.hosts = [(hosts or {}).get(index, "127.0.0.1") for index in range(count)]
-        self.seeds = [f"{host}:{port}" for host, port in zip(self.hosts, self.ports)]
-        for index in range(count):
-            self.configure(index, self.seeds)
+        addresses = [(hosts or {}).get(index, "127.0.0.1") for index in range(count)]
+        self.seeds = [f"{host}:{port}" for host, port in zip(addresses, self.ports)]
+        self.configs = [NodeConfig(self.folder.name, index + 1, peer_port=self.ports[index],
+                                   seeds=self.seeds, host=addresses[index], bind="127.0.0.1",
+                                   env=env, certificates=self.certificates)
+                        for index in range(count)]
+        for config in self.configs:
+            config.write()
         if start:
             self.start_all()
-
-    def configure(self, index, seeds):
-        with open(self.config(index), "w", encoding="ascii") as file:
-            file.write(CONFIG.format(number=index + 1, data=self.data(index), env=self.env,
-                                     host=self.hosts[index], port=self.ports[index],
-                                     seeds=str(seeds).replace("'", '"')))
-            if self.certificates:
-                file.write(CERTIFICATES.format(place=self.certificates, number=index + 1))
 
     def start_all(self, **options):
         for index in range(len(self.nodes)):
@@ -68,14 +42,15 @@ class Cluster:
         self.wait()
 
     def config(self, index):
-        return os.path.join(self.folder.name, f"node{index + 1}.toml")
+        return self.configs[index].path
 
     def data(self, index):
-        return os.path.join(self.folder.name, f"data-{index + 1}")
+        return self.configs[index].data
 
-    def start(self, index, **options):
-        self.nodes[index] = Broker(loops=self.loops, arguments=("--config", self.config(index)),
-                                   wait=False, **options)
+    def start(self, index, *arguments, **options):
+        """Does not wait for the node, which may need the others before it serves."""
+        self.nodes[index] = Node(self.loops, arguments=("--config", self.config(index), *arguments),
+                                 wait=False, **options)
         return self.nodes[index]
 
     def wait(self, patience=3 * PATIENCE):
@@ -93,7 +68,7 @@ class Cluster:
     def has_spread_leaders(self):
         """No node leads two more ranges of the inbox than another: the balancers are done."""
         ranges = json.loads(subprocess.check_output(
-            [harness.NODE, "ctl", "--data", self.data(0), "--json", "ranges"]))
+            [Node.program, "ctl", "--data", self.data(0), "--json", "ranges"]))
         leaders = [one["leader"] for one in ranges if one["store"] == "inbox"]
         counts = [leaders.count(node) for node in {*leaders}]
         return len(counts) == len(self.nodes) and max(counts) - min(counts) <= 1
@@ -101,8 +76,14 @@ class Cluster:
     def kill(self, index):
         """As a power cut would end the process; the data stays."""
         node, self.nodes[index] = self.nodes[index], None
-        node.process.kill()
-        node.ended()
+        node.kill()
+
+    def stop(self):
+        """One node after the other; each has to end well. The data stays."""
+        for index, node in enumerate(self.nodes):
+            self.nodes[index] = None
+            if node:
+                equal(node.stop(), 0, f"exit code of node{index + 1}")
 
     def __enter__(self):
         return self
@@ -115,7 +96,7 @@ class Cluster:
                 node.process.terminate()
         for node in self.nodes:
             codes.append(node.ended(2 * PATIENCE) if node else 0)
-            Broker.started[:] = [one for one in Broker.started if one is not node]
+            Node.started[:] = [one for one in Node.started if one is not node]
         self.folder.cleanup()
         if kind is None and any(codes):
             raise WireError(f"exit codes after SIGTERM: {codes}")

@@ -1,6 +1,6 @@
 """A relay before each node of a cluster, so that each link can be disturbed by itself.
 
-    cluster = Cluster(start=False, hosts=Links.HOSTS)     # tests/wire/cluster.py
+    cluster = Cluster(start=False, hosts=Links.HOSTS)
     with Links(cluster) as links, cluster:
         cluster.start_all()
         links.delay(2, 0.2)          # all that node 2 sends or gets comes so much later
@@ -13,10 +13,8 @@ import subprocess
 import sys
 import types
 
-if __name__ == "__main__":
-    sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
-
-from chaoslib.relay import Direction, Relay  # noqa: E402
+from .node import ROOT
+from .relay import Direction, Relay
 
 
 def socket_of(port, to_port):
@@ -75,7 +73,7 @@ class RemoteLinks:
 
     def __init__(self, ports):
         self.process = subprocess.Popen(
-            [sys.executable, os.path.abspath(__file__), *map(str, ports)],
+            [sys.executable, "-m", __name__, *map(str, ports)], cwd=ROOT,
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, universal_newlines=True)
         self.process.stdout.readline()  # they listen
 

@@ -1,0 +1,1 @@
+"""The tools. Those in Python that share code are modules of this package."""

@@ -1,0 +1,1 @@
+"""The program tools/chaos: tests/chaos/README.md describes it."""

@@ -1,0 +1,22 @@
+"""Real nodes, and clients for them: the base of every test, benchmark and tool in Python.
+
+    server.py    a server program in a process of its own: a node, Mosquitto, HAProxy
+    node.py      a node of Skald, and its configuration file
+    cluster.py   several nodes that are one broker
+    ports.py     ports that are reserved for them
+    links.py     a network between the nodes that can be disturbed; relay.py is one link of it
+    packets.py   the codec of MQTT
+    client.py    a blocking client
+    checks.py    expectations, and waits with a deadline
+
+It needs nothing but the standard library. docs/development.md says how its users are run.
+"""
+from .checks import PATIENCE, WireError, check, elapse, equal, until
+from .client import Client
+from .cluster import Cluster
+from .node import ROOT, Node, NodeConfig
+from .ports import free_ports
+from .server import Server
+
+__all__ = ["PATIENCE", "ROOT", "Client", "Cluster", "Node", "NodeConfig", "Server", "WireError",
+           "check", "elapse", "equal", "free_ports", "until"]

@@ -1,0 +1,32 @@
+"""Expectations, and waits with a deadline."""
+import time
+
+PATIENCE = 20  # seconds that something expected may take on a loaded machine
+
+
+class WireError(Exception):
+    """The broker did not do what the test expects."""
+
+
+def check(condition, what):
+    if not condition:
+        raise WireError(what)
+
+
+def equal(got, wanted, what=""):
+    check(got == wanted, f"{what}: got {got!r}, expected {wanted!r}")
+
+
+def until(condition, what, patience=PATIENCE):
+    """Polls for something that the broker does not announce on a socket."""
+    deadline = time.monotonic() + patience
+    while not condition():
+        check(time.monotonic() < deadline, f"not within {patience} s: {what}")
+        time.sleep(0.01)
+
+
+def elapse(seconds):
+    """Lets time pass, for cases about time itself (an expiry, a delay, a timeout) and for those in
+    which nothing may happen meanwhile. What does happen is waited for: by until(), or on a socket.
+    """
+    time.sleep(seconds)

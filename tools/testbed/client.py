@@ -1,0 +1,136 @@
+"""An MQTT client that is nothing but a socket, so that tests can compare byte by byte. It blocks,
+and it never answers by itself."""
+import select
+import socket
+import struct
+import time
+
+from .checks import PATIENCE, WireError
+from .packets import Packet, unhex
+
+
+class Client:
+    """A socket to the broker. Every wait has a deadline; running out of it is a WireError."""
+
+    def __init__(self, port, version=5, receive_buffer=None):
+        self.version, self.data, self.ended = version, bytearray(), False
+        self.socket = socket.socket()
+        if receive_buffer:
+            self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, receive_buffer)
+        self.socket.settimeout(PATIENCE)
+        self.socket.connect(("127.0.0.1", port))
+        self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        self.port = self.socket.getsockname()[1]
+
+    @classmethod
+    def of(cls, accepted):
+        """The server's end of a connection, for tests that play a broker."""
+        made = cls.__new__(cls)
+        made.version, made.data, made.ended, made.socket = 5, bytearray(), False, accepted
+        accepted.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        return made
+
+    def send(self, *packets):
+        """False when the broker has closed the connection meanwhile."""
+        try:
+            self.socket.sendall(b"".join(packets))
+        except (ConnectionError, BrokenPipeError):
+            return False
+        except socket.timeout:
+            raise WireError("the broker does not read") from None
+        return True
+
+    def send_some(self, data):
+        """As much of `data` as goes without waiting: the number of bytes."""
+        self.socket.setblocking(False)
+        try:
+            return self.socket.send(data)
+        except BlockingIOError:
+            return 0
+        finally:
+            self.socket.settimeout(PATIENCE)
+
+    def take(self):
+        """A whole packet out of what has come; None when there is none."""
+        size, at = 0, 1
+        while at < len(self.data):
+            byte = self.data[at]
+            size |= (byte & 0x7F) << 7 * (at - 1)
+            at += 1
+            if not byte & 0x80:
+                if len(self.data) < at + size:
+                    return None
+                packet = bytes(self.data[:at + size])
+                del self.data[:at + size]
+                return packet
+        return None
+
+    def readable(self, seconds):
+        poll = select.poll()
+        poll.register(self.socket, select.POLLIN)
+        return poll.poll(seconds * 1000)
+
+    def receive(self, patience=PATIENCE):
+        """The next packet's bytes; None at the end of the connection."""
+        deadline = time.monotonic() + patience
+        while True:
+            packet = self.take()
+            if packet:
+                return packet
+            if self.ended:
+                if self.data:
+                    raise WireError(f"the connection ended inside a packet: {self.data.hex()}")
+                return None
+            left = deadline - time.monotonic()
+            if left <= 0 or not self.readable(left):
+                raise WireError(f"nothing came within {patience} s")
+            try:
+                got = self.socket.recv(1 << 18)
+            except ConnectionError:
+                got = b""
+            self.data += got
+            self.ended = not got
+
+    def next(self, patience=PATIENCE):
+        """The next packet, taken apart."""
+        data = self.receive(patience)
+        if data is None:
+            raise WireError("the broker closed the connection")
+        return Packet(data, self.version)
+
+    def expect(self, *packets):
+        """Exactly these packets come next: bytes, or their hex."""
+        for wanted in packets:
+            wanted = unhex(wanted) if isinstance(wanted, str) else wanted
+            got = self.receive()
+            if got != wanted:
+                shown = "the end" if got is None else got[:64].hex(" ")
+                raise WireError(f"expected {wanted[:64].hex(' ')}, got {shown}")
+
+    def expect_end(self, reason=None):
+        """The connection ends; for v5 and a `reason`, after DISCONNECT (or CONNACK) with it."""
+        if reason is not None and self.version == 5:
+            last = self.next()
+            if last.type not in (2, 14) or last.reason != reason:
+                got = last.data[:64].hex(" ")
+                raise WireError(f"expected the end with {reason:02x}, got {got}")
+        got = self.receive()
+        if got is not None:
+            raise WireError(f"expected the end, got {got[:64].hex(' ')}")
+
+    def ask(self, *packets):
+        """Sends, and takes the next packet apart."""
+        self.send(*packets)
+        return self.next()
+
+    def exchange(self, out, back):
+        self.send(unhex(out) if isinstance(out, str) else out)
+        self.expect(back)
+
+    def close(self):
+        self.socket.close()
+
+    def reset(self):
+        """Ends the connection with RST."""
+        self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+        self.socket.close()
