@@ -10,8 +10,9 @@ test('actors_caf', executable('actors_caf_test', files('balancer_library_test.cc
   dependencies: [actors, crypto, boost_test]), suite: 'caf', timeout: 300,
   env: ['KEEP_LEADERS_OFF=node2', 'BALANCERS=' + meson.current_build_dir()],
   depends: [keep_leaders_off, bad_balancer])
-test('wire-mishaps', python,
-  args: [files('../wire/mishaps_test.py'), skald_program], suite: ['wire', 'caf'], timeout: 600,
+test('wire-commands_under_faults', python,
+  args: [files('../wire/cluster/commands_under_faults_test.py'), skald_program],
+  suite: ['wire', 'caf'], timeout: 600,
   env: python_env + {'BAD_BALANCER': 'throw', 'BAD_BALANCER_LIBRARY': bad_balancer.full_path()},
   depends: bad_balancer)
 test('published_threads', executable('published_threads_test', files('published_threads_test.cc'),

@@ -9,7 +9,7 @@ in our words, and indented lines below it:
 
     unit <folder>: <suite>/<case>   a Boost.Test case of tests/<folder>
     golden <file>: <case>           a case of tests/golden/mqtt/<file>.txt, in one version at least
-    wire <name>: <case>             test_<case> of tests/wire/<name>_test.py
+    wire <name>: <case>             test_<case> of tests/wire/*/<name>_test.py
     fuzz <name>                     tests/fuzz/<name>_fuzz.cc
     n/a <kind>: <reason>            does not apply; tests may show what meets who breaks it
     pending: <what is missing>      its tests wait for that
@@ -20,6 +20,7 @@ in our words, and indented lines below it:
 A row without one of the four states is tested and needs a test. tests/conformance is the test of
 all this: numbers are complete, tests exist, pages are those of the rows.
 """
+import glob
 import os
 import re
 import subprocess
@@ -132,6 +133,12 @@ def boost_cases(folder):
     return found
 
 
+def wire_file(root, name):
+    """Its path; None unless exactly one folder of tests/wire has it."""
+    found = glob.glob(os.path.join(glob.escape(root), "wire", "*", f"{name}_test.py"))
+    return found[0] if len(found) == 1 else None
+
+
 class Tests:
     """Which tests there are under `root`."""
 
@@ -151,8 +158,8 @@ class Tests:
             there = os.path.exists(os.path.join(self.root, "fuzz", f"{name}_fuzz.cc"))
             return {""} if there else set()
         path = (os.path.join(self.root, "golden", "mqtt", f"{name}.txt") if kind == "golden" else
-                os.path.join(self.root, "wire", f"{name}_test.py"))
-        if not os.path.exists(path):
+                wire_file(self.root, name))
+        if not path or not os.path.exists(path):
             return set()
         if kind == "golden":
             return set(re.findall(r"^case: (.*)$", read(path), re.M))
@@ -285,8 +292,9 @@ def measure(node):
     with tempfile.TemporaryDirectory() as folder:
         notes = os.path.join(folder, "notes")
         for name in sorted({line.split(":")[0].split()[1] for line in wanted}):
-            subprocess.run([sys.executable, "-m", f"tests.wire.{name}_test", os.path.abspath(node)],
-                           cwd=os.path.dirname(TESTS),
+            subject = os.path.basename(os.path.dirname(wire_file(TESTS, name)))
+            subprocess.run([sys.executable, "-m", f"tests.wire.{subject}.{name}_test",
+                            os.path.abspath(node)], cwd=os.path.dirname(TESTS),
                            env={**os.environ, "SKALD_WIRE_COSTS": notes}, check=False)
         fresh = {}
         for line in read(notes).splitlines():

@@ -15,7 +15,7 @@ ROW = "MQTT-1.0.0-1 statement\n  wire attack: case\n"
 
 
 def complaints(text, wanted=("MQTT-1.0.0-1",), files=None):
-    files = {"wire/meson.build": "'attack_test'", "wire/attack_test.py": "def test_case():\n",
+    files = {"wire/meson.build": "'attack_test'", "wire/a/attack_test.py": "def test_case():\n",
              **(files or {})}
     complain = Complaints()
     with tempfile.TemporaryDirectory() as root:
@@ -49,8 +49,9 @@ BAD = [
     ("MQTT-1.0.0-1 s\n  wired attack: case\n", {}),
     ("  wire attack: case\n" + ROW, {}),
     (ROW.replace("case", "other"), {}), (ROW.replace("attack", "other"), {}),
+    (ROW, {"wire/b/attack_test.py": "def test_case():\n"}),
     (ROW, {"wire/meson.build": "'other_test'"}),
-    (ROW, {"wire/attack_test.py": "    def test_case():\n"}),
+    (ROW, {"wire/a/attack_test.py": "    def test_case():\n"}),
     ("MQTT-1.0.0-1 s\n  unit unit: c\n", SUITES), ("MQTT-1.0.0-1 s\n  unit unit: s/d\n", SUITES),
     ("MQTT-1.0.0-1 s\n  golden g: a\n", {"golden/mqtt/g.txt": "case: a case\n"}),
     ("MQTT-1.0.0-1 s\n  fuzz f\n", {}),

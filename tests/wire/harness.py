@@ -1,4 +1,4 @@
-"""Runs test cases against a real node: `python3 -m tests.wire.ROOM.NAME_test SKALD [WORD [TIMES]]`.
+"""Runs test cases against a real node: `python3 -m tests.wire.FOLDER.X_test SKALD [WORD [TIMES]]`.
 The cases are the functions test_* of the module; WORD picks them by name, and each of them runs
 TIMES times. Prints `N passed, N failed, N skipped` last.
 

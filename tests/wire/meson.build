@@ -1,24 +1,34 @@
 # A real node over sockets. Loopback and free ports only; every case counts.
-foreach name : ['protocol_test', 'socket_test', 'listener_test', 'proxies_test', 'gate_test',
-                'connecting_test', 'variants_test', 'flows_test', 'parting_test', 'kept_test',
-                'burst_test', 'large_test', 'subscribing_test', 'sequence_test', 'takeover_test',
-                'ended_test', 'session_test', 'durable_test', 'retained_test', 'retain_test',
-                'feed_test', 'attack_test', 'assault_test', 'siege_test', 'auth_test', 'login_test',
-                'rights_test',
-                'token_test', 'service_test', 'scram_test', 'refusal_test', 'away_test',
-                'stuck_test', 'passwd_test', 'revoked_test', 'owner_test', 'tenants_test',
-                'canary_test', 'node_test', 'operating_test', 'monitor_test', 'disk_test',
-                'damage_test', 'reopen_test', 'cluster_test', 'across_test', 'links_test',
-                'moving_test', 'suback_test', 'ctl_test', 'operator_test', 'console_test',
-                'api_test', 'https_test', 'openapi_test', 'page_test', 'shapes_test', 'stock_test',
-                'transports_test', 'browser_test', 'import_test', 'moved_test', 'bridge_test',
-                'habits_test',
-                'backup_test', 'upgrade_test', 'totals_test', 'trace_test', 'drain_test',
-                'limits_test', 'clock_test', 'waits_test', 'members_test', 'origin_test',
-                'roles_test', 'membership_tls_test', 'printed_text_test', 'created_files_test',
-                'options_test']
-  test('wire-' + name.split('_')[0], python, env: python_env,
-    args: [files(name + '.py'), skald_program], suite: ['wire', 'caf'], timeout: 600)
+wire_tests = {
+  'protocol': ['protocol_test', 'connect_test', 'connect_variants_test', 'qos_flows_test',
+               'subscribing_test', 'pipelining_test', 'before_disconnect_test'],
+  'sessions': ['session_test', 'durable_test', 'persistent_session_test', 'reconnect_test',
+               'takeover_test', 'offline_queue_test', 'burst_test', 'stalled_client_test'],
+  'retained': ['retained_test', 'retained_rules_test', 'retained_feed_test'],
+  'listeners': ['listener_test', 'socket_test', 'proxies_test', 'client_address_test'],
+  'auth': ['auth_test', 'login_test', 'rights_test', 'token_test', 'auth_service_test',
+           'scram_test', 'refusal_test', 'passwd_test', 'session_owner_test'],
+  'tenants': ['tenants_test', 'tenant_isolation_test', 'tenant_totals_test', 'limits_test'],
+  'attacks': ['attack_test', 'exhaustion_attack_test', 'state_and_clock_attack_test',
+              'transport_attack_test', 'identity_attack_test'],
+  'storage': ['disk_test', 'damaged_data_test', 'reopen_test', 'large_commands_test', 'backup_test',
+              'upgrade_test'],
+  'cluster': ['cluster_test', 'cross_node_delivery_test', 'cross_node_takeover_test', 'links_test',
+              'suback_test', 'clock_test', 'waits_test', 'members_test', 'membership_tls_test',
+              'drain_test'],
+  'process': ['node_test', 'process_environment_test', 'options_test', 'created_files_test',
+              'printed_text_test', 'cert_test'],
+  'admin': ['ctl_test', 'ctl_commands_test', 'console_test', 'trace_test', 'monitor_test',
+            'api_test', 'https_test', 'openapi_test', 'roles_test', 'page_test'],
+  'clients': ['stock_test', 'transports_test', 'browser_test', 'client_patterns_test'],
+  'bridges': ['bridge_test', 'bridge_interop_test'],
+  'migration': ['import_test', 'import_database_test'],
+}
+foreach subject, names : wire_tests
+  foreach name : names
+    test('wire-' + name.split('_test')[0], python, env: python_env, timeout: 600,
+      args: [files(subject / name + '.py'), skald_program], suite: ['wire', 'caf'])
+  endforeach
 endforeach
 
 store_codec_test = executable('store_codec_test', 'store_codec_test.cc', include_directories: root,
@@ -31,10 +41,8 @@ test('cluster-codec', cluster_codec_test)
 lane_test = executable('lane_test', 'lane_test.cc', include_directories: root,
   implicit_include_directories: false, dependencies: [mqtt_wire, boost_test])
 test('lane', lane_test)
-slow_disk = shared_module('slow_disk', 'slow_disk.cc', name_prefix: '',
+slow_disk = shared_module('slow_disk', 'storage/slow_disk.cc', name_prefix: '',
   dependencies: dependency('dl'))
 test('wire-slow_disk', python, env: python_env,
-  args: [files('slow_disk_test.py'), skald_program], depends: slow_disk, suite: ['wire', 'caf'],
-  timeout: 300)
-test('wire-cert', python, env: python_env, args: [files('cert_test.py'), skald_program],
-  suite: ['wire', 'caf'])
+  args: [files('storage/slow_disk_test.py'), skald_program], depends: slow_disk,
+  suite: ['wire', 'caf'], timeout: 300)

@@ -1,0 +1,349 @@
+"""The HTTP API of a node: who may ask what, what it answers, what hostile peers can do to it.
+https_test.py has the same over TLS."""
+import contextlib
+import http.client
+import json
+import os
+import re
+import signal
+import socket
+import subprocess
+import urllib.parse
+
+from tests.wire.admin.hostile_peers import REQUESTS, besiege
+from tests.wire.harness import MB, Bystander, brokers, folder, main, memory
+from tools.testbed import Node, check, equal, free_ports, until
+from tools.testbed.packets import puback, publish
+
+OWN = brokers(None)
+EVERYTHING = {"publish", "client", "clients", "queue", "route", "retained", "status"}
+
+
+def make_token(name, role):
+    """What `skald token` prints: the secret, and the entry for the configuration."""
+    made = subprocess.run([Node.program, "token", "--role", role, name], capture_output=True,
+                          text=True, check=True)
+    return made.stdout.strip(), re.search(r'tokens = \["(.+)"\]', made.stderr).group(1)
+
+
+class Served(Node):
+    """A node with an API, and a token of each role. `admin`: more lines of that section; `trust`:
+    an SSL context, with which this speaks HTTPS."""
+
+    def __init__(self, more="", wait=True, admin="", trust=None, **options):
+        self.more = more  # of the configuration
+        self.more_admin, self.trust = admin, trust
+        self.reader_token, reader = make_token("grafana", "read")
+        self.watcher_token, self.watcher_entry = make_token("support", "watch")
+        self.token, operator = make_token("ops", "operate")
+        self.place = folder()
+        self.config = os.path.join(self.place.name, "node.toml")
+        self.admin = free_ports(1)[0]
+        self.write([reader, self.watcher_entry, operator])
+        self.reader_entry, self.operator_entry = reader, operator
+        super().__init__(arguments=("--config", self.config), wait=wait, **options)
+        until(lambda: self.answers(200 if wait else 503), "the node answers")
+
+    def answers(self, status):
+        try:
+            return self.raw("GET", "/readyz")[0] == status
+        except ConnectionRefusedError:
+            return False
+
+    def write(self, tokens):
+        with open(self.config, "w", encoding="utf-8") as file:
+            file.write(f"[[listener]]\nport = 0\n[mqtt]\nallow_anonymous = true\n[admin]\n"
+                       f"port = {self.admin}\nsys_interval_s = 0\ntokens = {json.dumps(tokens)}\n"
+                       f"{self.more_admin}"
+                       f"[node]\ndata_dir = {json.dumps(os.path.join(self.place.name, 'data'))}\n"
+                       + self.more)
+
+    def link(self, host="127.0.0.1"):
+        if self.trust:
+            return http.client.HTTPSConnection(host, self.admin, timeout=20, context=self.trust)
+        return http.client.HTTPConnection(host, self.admin, timeout=20)
+
+    def url(self):
+        return f"{'https' if self.trust else 'http'}://127.0.0.1:{self.admin}/"
+
+    def raw(self, method, path, token=None, body=None, **headers):
+        """Status, headers and bytes."""
+        link = self.link()
+        try:
+            if token is not None:
+                headers["Authorization"] = f"Bearer {token}"
+            link.request(method, path, body, {k.replace("_", "-"): v for k, v in headers.items()})
+            answer = link.getresponse()
+            return answer.status, dict(answer.getheaders()), answer.read()
+        finally:
+            link.close()
+
+    def call(self, method, operation, /, token=None, **parameters):
+        """Status and JSON. A GET has the parameters in its query, a POST in its body."""
+        path, body, headers = f"/api/{operation}", None, {}
+        if method == "GET":
+            path += "?" + urllib.parse.urlencode(parameters)
+        else:
+            body, headers = json.dumps(parameters), {"Content_Type": "application/json"}
+        status, _, text = self.raw(method, path, token, body, **headers)
+        return status, json.loads(text)
+
+    def ask(self, operation, **parameters):
+        status, answer = self.call("GET", operation, self.watcher_token, **parameters)
+        equal(status, 200, f"{operation}: {answer}")
+        return answer
+
+    def command(self, operation, **parameters):
+        return self.call("POST", operation, self.token, **parameters)
+
+    def document(self):
+        return json.loads(self.raw("GET", "/api/openapi.json")[2])
+
+
+def referred(document, schema):
+    """The schema itself, if it is a reference."""
+    while "$ref" in schema:
+        found = document
+        for part in schema["$ref"].removeprefix("#/").split("/"):
+            found = found[part]
+        schema = found
+    return schema
+
+
+def fits(document, schema, value, where):
+    """A check of the few words of JSON Schema that the document uses."""
+    schema = referred(document, schema)
+    if value is None:
+        check(schema.get("nullable"), f"{where}: null")
+        return
+    kinds = {"object": dict, "array": list, "string": str, "boolean": bool, "integer": int}
+    check(isinstance(value, kinds[schema["type"]]), f"{where}: {value!r} is no {schema['type']}")
+    if schema["type"] == "object":
+        equal(sorted(value), sorted(schema["properties"]), where)
+        for name, member in value.items():
+            fits(document, schema["properties"][name], member, f"{where}.{name}")
+    for item in value if schema["type"] == "array" else ():
+        fits(document, schema["items"], item, where + "[]")
+
+
+SAMPLES = {"id": "nobody", "topic": "a/b", "filter": "a/#", "level": "info", "balancer": "x",
+           "on": True, "store": "dist", "range": "1" * 16, "node": "1" * 16, "conf_ver": 1,
+           "boundary_ver": 1, "entry": 1, "name": "MaximumQoS"}
+
+
+def operations(document):
+    """(id, method, sample parameters) of each."""
+    for path, methods in document["paths"].items():
+        for method, about in methods.items():
+            equal(path, "/api/" + about["operationId"], "path")
+            if method == "get":
+                required = [one["name"] for one in about["parameters"] if one["required"]]
+            else:
+                body = about["requestBody"]["content"]["application/json"]["schema"]
+                required = body["required"]
+            yield about["operationId"], method.upper(), {name: SAMPLES[name] for name in required}
+
+
+@OWN
+def test_each_operation_wants_a_token_of_its_role():
+    with Served() as broker:
+        document = broker.document()
+        seen = set()
+        for name, method, parameters in operations(document):
+            seen.add(name)
+            equal(broker.call(method, name, **parameters)[0], 401, f"{name} without a token")
+            wrong = broker.call(method, name, "skald_" + "0" * 64, **parameters)
+            equal((wrong[0], wrong[1]["error"]["code"]), (401, "unauthorized"), f"{name}, wrong")
+            if name == "messages":
+                continue  # a stream: see below
+            for lower in (broker.reader_token, broker.watcher_token):
+                status, answer = broker.call(method, name, lower, **parameters)
+                equal(status, 200 if method == "GET" else 403, f"{name}, a lower role: {answer}")
+            status, answer = broker.call(method, name, broker.token, **parameters)
+            check(status in (200, 409), f"{name} with the role operate: {status} {answer}")
+            if status == 409:  # the node understands, and says why it does not do it
+                check(answer["error"]["message"], name)
+                continue
+            about = document["paths"]["/api/" + name][method.lower()]
+            fits(document, about["responses"]["200"]["content"]["application/json"]["schema"],
+                 answer, name)
+        check(seen >= EVERYTHING, f"operations: {seen}")
+
+
+@OWN
+def test_the_openapi_document_is_complete():
+    """openapi_test.py has more, for which a generator of clients must be there."""
+    with Served() as broker:
+        document = broker.document()
+        equal(document["openapi"][:2], "3.", "version")
+        used = set(re.findall(r'"#/components/([^"]+)"', json.dumps(document)))
+        for one in used:
+            check(referred(document, {"$ref": "#/components/" + one}), one)
+        for name, method, _ in operations(document):
+            about = document["paths"]["/api/" + name][method.lower()]
+            check(about["summary"] and about["responses"]["200"]["description"], name)
+            for parameter in about.get("parameters", []):
+                check(parameter["description"] and parameter["schema"]["type"], name)
+
+
+@OWN
+def test_questions_and_commands():
+    with Served() as broker:
+        hostile = '<img src=x onerror="alert(1)">&/../%2e'
+        for number in range(5):
+            broker.client(f"meter-{number}")
+        away = broker.subscriber(("home/#", 1), name=hostile)
+        found = broker.ask("clients", prefix="meter-", limit=2)
+        equal([one["name"]["id"] for one in found["clients"]], ["meter-0", "meter-1"], "a page")
+        equal(found["more"], True, "more")
+        last = found["clients"][-1]["name"]
+        found = broker.ask("clients", prefix="meter-", limit=9, after_tenant=last["tenant"],
+                           after_id=last["id"])
+        equal([one["name"]["id"] for one in found["clients"]], ["meter-2", "meter-3", "meter-4"])
+        equal(broker.ask("client", id=hostile)["client"][0]["name"]["id"], hostile)
+        found = broker.ask("route", topic="home/door")["receivers"]
+        equal([(one["client"], one["filter"]) for one in found], [(hostile, "home/#")], "route")
+
+        status, answer = broker.command("publish", topic="home/door", payload="öffen", retain=True)
+        equal((status, answer["text"]), (200, "published"))
+        check("öffen".encode() in away.receive(), "the message")
+        kept = broker.ask("retained", filter="home/+")["messages"]
+        equal([(one["topic"], one["payload"]) for one in kept], [("home/door", "öffen")])
+        status, _, _ = broker.raw("POST", "/api/publish?topic=home/bytes&qos=0", broker.token,
+                                  b"\0\xff", Content_Type="application/octet-stream")
+        equal(status, 200, "bytes")
+        check(away.receive().endswith(b"\0\xff"), "the bytes")
+
+        equal(broker.command("disconnect", id="meter-0")[0], 200)
+        until(lambda: not broker.ask("client", id="meter-0")["client"], "it is gone")
+        status, answer = broker.command("disconnect", id="meter-0")
+        equal((status, answer["error"]["message"]), (409, "no such client is connected"))
+        status, answer = broker.command("publish", topic="a/#")
+        equal((status, answer["error"]["code"]), (409, "refused"))
+        status, answer = broker.call("GET", "client", broker.token)
+        equal((status, answer["error"]["message"]), (400, '"id" is missing'))
+        equal(broker.call("GET", "nothing", broker.token)[0], 404)
+        equal(broker.call("POST", "status", broker.token)[0], 405)
+        until(lambda: broker.ask("figures")["nodes"][0]["clients"] >= 4, "figures of this second")
+        check(broker.ask("figures")["nodes"][0]["memory_bytes"] > MB, "memory")
+        check(broker.logged('api: publish by the token "ops"'), "commands are logged")
+
+
+class Stream:
+    """Messages on topics, as they come."""
+
+    def __init__(self, broker, pattern, token=None, **more):
+        self.link = broker.link()
+        query = urllib.parse.urlencode({"filter": pattern, **more})
+        self.link.request("GET", "/api/messages?" + query,
+                          headers={"Authorization": f"Bearer {token or broker.watcher_token}"})
+        self.answer = self.link.getresponse()
+        self.status = self.answer.status
+
+    def event(self):
+        """(kind, data) of the next one."""
+        kind = ""
+        while True:
+            line = self.answer.readline().decode()
+            check(line, "the stream has ended")
+            if line.startswith("event: "):
+                kind = line[7:].strip()
+            if line.startswith("data: "):
+                return kind, json.loads(line[6:])
+
+    def close(self):
+        self.answer.close()
+        self.link.close()
+
+
+@OWN
+def test_messages_are_followed_live():
+    with Served() as broker:
+        publisher = broker.client("publisher")
+        stream = Stream(broker, "home/#")
+        equal(stream.status, 200)
+        until(lambda: broker.ask("route", topic="home/a")["receivers"], "it has subscribed")
+        publisher.exchange(publish("home/a", b"one", 1, 1), puback(1))
+        kind, message = stream.event()
+        equal((kind, message["topic"], message["payload"]), ("", "home/a", "one"))
+        for _ in range(1000):
+            publisher.send(publish("home/b", b"x"))
+        told, left_out = 0, 0
+        while told + left_out < 1000:
+            kind, data = stream.event()
+            if kind == "left_out":
+                left_out += data
+            else:
+                told += 1
+        check(left_out > 500, f"a flood is counted, not told: {left_out}")
+        others = [Stream(broker, "a") for _ in range(7)]
+        one_more = Stream(broker, "a")
+        equal(one_more.status, 503, "the ninth")
+        for one in (stream, one_more, *others):
+            one.close()
+        until(lambda: not broker.ask("route", topic="home/a")["receivers"], "it has gone")
+        equal(broker.call("GET", "messages", broker.token, filter="a/#/b")[0], 400)
+
+
+@OWN
+def test_tokens_change_with_a_reload():
+    with Served() as broker:
+        equal(broker.call("GET", "status", broker.token)[0], 200)
+        broker.write([broker.reader_entry])
+        broker.process.send_signal(signal.SIGHUP)
+        until(lambda: broker.call("GET", "status", broker.token)[0] == 401, "it is revoked")
+        equal(broker.call("GET", "status", broker.reader_token)[0], 200)
+        broker.write([])
+        broker.process.send_signal(signal.SIGHUP)
+        until(lambda: broker.call("GET", "status", broker.reader_token)[0] == 403, "no tokens")
+        answer = broker.call("GET", "status", broker.reader_token)[1]["error"]
+        check("`skald token`" in answer["message"], "what to do")
+
+
+def send(port, data):
+    """What the node answers to these bytes; empty if it just closes."""
+    with socket.create_connection(("127.0.0.1", port), timeout=20) as link:
+        with contextlib.suppress(OSError):  # it may close before all is sent
+            link.sendall(data)
+        got = b""
+        with contextlib.suppress(OSError):
+            while piece := link.recv(65536):
+                got += piece
+        return got
+
+
+@OWN
+def test_requests_that_are_none():
+    """Each gets an error or a closed connection, at once, and the next one is served."""
+    with Served() as broker:
+        bystander = Bystander(broker)
+        operator = f"Authorization: Bearer {broker.token}\r\n".encode()
+        post = b"POST /api/publish HTTP/1.1\r\nHost: x\r\n" + operator
+        for what, data, status in (
+                ("a long head", b"GET / HTTP/1.1\r\nA: " + b"a" * 20_000, b"431"),
+                ("many headers", b"GET / HTTP/1.1\r\n" + b"A: b\r\n" * 5000, b"431"),
+                ("a body above the limit", post + b"Content-Length: 99999999\r\n\r\n", b"413"),
+                ("a chunk above the limit", post + b"Transfer-Encoding: chunked\r\n\r\nfffffff\r\n"
+                 + b"x" * 300_000, b"413"),
+                ("a negative length", post + b"Content-Length: -1\r\n\r\n", b"400"),
+                ("two lengths", post + b"Content-Length: 1\r\nContent-Length: 2\r\n\r\nab", b"400"),
+                ("no chunks", post + b"Transfer-Encoding: chunked\r\n\r\nzz\r\n", b"400"),
+                ("no HTTP", b"\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03\r\n\r\n", b"400"),
+                ("a body of garbage", post + b"Content-Length: 4\r\n\r\n\xff\xfe{}", b"400"),
+                ("deep JSON", post + b"Content-Length: 100000\r\n\r\n" + b"[" * 100_000, b"400"),
+                ("a path of bytes", b"GET /api/\xff\x01 HTTP/1.1\r\n" + operator + b"\r\n", None)):
+            got = send(broker.admin, data)
+            check(status is None or got.startswith(b"HTTP/1.1 " + status), f"{what}: {got[:80]}")
+            equal(broker.raw("GET", "/livez")[0], 200, f"after {what}")
+        bystander.well("a client beside broken requests")
+
+
+@OWN
+@memory(64)
+def test_a_flood_of_strangers_keeps_no_operator_out():
+    with Served() as broker:
+        besiege(broker, REQUESTS)
+
+
+if __name__ == "__main__":
+    raise SystemExit(main(globals()))

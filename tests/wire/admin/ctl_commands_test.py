@@ -1,0 +1,214 @@
+"""What operators can ask a node, and what they can tell it to do: each command of `skald ctl`."""
+import contextlib
+import json
+import os
+import sys
+
+from tests.wire.admin.ctl_test import EXPIRY, READY, ctl
+from tests.wire.auth.auth_service_test import Service
+from tests.wire.harness import brokers, folder, main, memory
+from tools.testbed import Cluster, Node, check, equal, until
+from tools.testbed.packets import connect, publish, subscribe
+
+OWN = brokers(None)
+
+
+@contextlib.contextmanager
+def node():
+    """A node with a data directory, and the directory."""
+    with folder() as place:
+        data = os.path.join(place, "data")
+        with Node(arguments=("--port", "0", "--data", data)) as broker:
+            yield broker, data
+
+
+def ask(data, *arguments):
+    return json.loads(ctl(data, "--json", *arguments))
+
+
+def ids(answer):
+    return [one["name"]["id"] for one in answer["clients"]]
+
+
+def away(broker, name, topic):
+    """A persistent session with a subscription, whose client is not connected."""
+    client = broker.client(name, clean=False, properties=EXPIRY)
+    client.send(subscribe(1, (topic, 1)))
+    client.next()
+    client.close()
+
+
+@OWN
+def test_clients_are_listed_page_by_page():
+    with node() as (broker, data):
+        away(broker, "car-9", "a")
+        for name in ("car-1", "car-2", "bus-1"):
+            broker.client(name)
+        until(lambda: len(ask(data, "clients", "car-")["clients"]) == 3, "three cars")
+        until(lambda: not ask(data, "clients", "car-9")["clients"][0]["connected"], "one is away")
+        first = ask(data, "clients", "car-", "--limit", "2")
+        equal((ids(first), first["more"]), (["car-1", "car-2"], True), "first page")
+        second = ask(data, "clients", "car-", "--limit", "2", "--after", "car-2")
+        equal((ids(second), second["more"]), (["car-9"], False), "second page")
+        found = first["clients"][0]
+        equal((found["connected"], found["version"], found["persistent"]), (True, "5", False), "it")
+        check(found["address"].startswith("127.0.0.1:"), f"address: {found}")
+        equal(ids(ask(data, "clients", "--address", "127.", "car-")), ["car-1", "car-2"], "address")
+        equal(ids(ask(data, "clients", "--tenant", "other")), [], "another tenant")
+        check("car-9" in ctl(data, "clients") and "away" in ctl(data, "clients"), "in words")
+
+
+@OWN
+def test_a_client_and_its_queue():
+    with node() as (broker, data):
+        away(broker, "meter", "power/+")
+        publisher = broker.client()
+        for number in range(3):
+            publisher.send(publish("power/1", f"watt {number}", 1, number + 1))
+            equal(publisher.next().type, 4, "PUBACK")
+        seen = ask(data, "client", "meter")
+        equal([one["filter"] for one in seen["subscriptions"]], ["power/+"], "subscriptions")
+        equal(seen["client"][0]["queued"], 3, "messages that wait")
+        check("power/+" in ctl(data, "client", "meter"), "in words")
+        queue = ask(data, "queue", "meter", "--limit", "2")
+        equal([one["payload"] for one in queue["messages"]], ["watt 0", "watt 1"], "queue")
+        equal(queue["more"], True, "there is a third one")
+        last = str(queue["messages"][-1]["seq"])
+        rest = ask(data, "queue", "meter", "--after", last)
+        equal([one["payload"] for one in rest["messages"]], ["watt 2"], "the rest of the queue")
+        transient = broker.subscriber("a/#", "b", name="transient")
+        seen = ask(data, "client", "transient")
+        equal([one["filter"] for one in seen["subscriptions"]], ["a/#", "b"], "of a connection")
+        transient.close()
+        check("no such client" in ctl(data, "client", "nobody"), "nobody")
+
+
+@OWN
+def test_who_gets_a_message_and_by_which_way():
+    with node() as (broker, data):
+        away(broker, "stored", "t/+")
+        away(broker, "member", "$share/g/t/1")
+        broker.subscriber("t/#", name="live")
+        broker.subscriber("$share/g/t/+", name="worker")
+        broker.subscriber("u", name="other")
+        receivers = ask(data, "route", "t/1")["receivers"]
+        equal(sorted((one["client"], one["filter"], one["group"]) for one in receivers),
+              [("live", "t/#", ""), ("member", "t/1", "g"), ("stored", "t/+", ""),
+               ("worker", "t/+", "g")], "receivers")
+        check("through its queue" in ctl(data, "route", "t/1"), "ways in words")
+        check("Nobody" in ctl(data, "route", "nothing"), "nobody")
+        check("no topic name" in ctl(data, "route", "t/#", fails=True), "a filter is refused")
+
+
+@OWN
+def test_retained_messages_are_shown_and_cleared():
+    with node() as (broker, data):
+        client = broker.client()
+        for number in range(4):
+            client.send(publish(f"r/{number}", f"v{number}", 1, number + 1, retain=True))
+            client.next()
+        found = ask(data, "retained", "r/#", "--limit", "3")
+        equal([(one["topic"], one["payload"]) for one in found["messages"]],
+              [("r/0", "v0"), ("r/1", "v1"), ("r/2", "v2")], "the first three")
+        equal(found["more"], True, "there is a fourth")
+        ctl(data, "clear", "r/1")
+        until(lambda: [one["topic"] for one in ask(data, "retained")["messages"]] ==
+              ["r/0", "r/2", "r/3"], "one is cleared")
+
+
+@OWN
+def test_an_operator_publishes():
+    with node() as (broker, data):
+        client = broker.subscriber(("news", 2), name="reader")
+        check("published" in ctl(data, "publish", "news", "hello there", "--qos", "1"), "done")
+        equal(client.next().payload, b"hello there", "the message")
+        check("nobody" in ctl(data, "publish", "void", "x"), "nobody has subscribed")
+        ctl(data, "publish", "kept", "x", "--retain", "--qos", "2")
+        until(lambda: len(ask(data, "retained", "kept")["messages"]) == 1, "it is retained")
+
+
+@OWN
+def test_a_client_is_disconnected_and_its_session_ended():
+    with node() as (broker, data):
+        client = broker.client("guest", clean=False, properties=EXPIRY)
+        ctl(data, "disconnect", "guest")
+        client.expect_end(0x98)
+        check("no such client" in ctl(data, "disconnect", "guest", fails=True), "it is gone")
+        client = broker.client("guest", clean=False, properties=EXPIRY)
+        equal(client.connack.present, 1, "its session stays")
+        ctl(data, "end", "guest")
+        client.expect_end(0x8E)
+        until(lambda: not ask(data, "clients", "guest")["clients"], "no session is left")
+        equal(broker.client("guest", clean=False, properties=EXPIRY).connack.present, 0, "new")
+
+
+@OWN
+def test_actors_waits_and_the_log_level():
+    with node() as (broker, data):
+        actors = ask(data, "actors")["actors"]
+        kinds = {one["kind"] for one in actors}
+        check({"post_office", "inbox", "dist", "retain", "monitor", "admin", "route_keeper"} <=
+              kinds, f"kinds of actors: {kinds}")
+        check(all(one["waiting"] < 100 for one in actors), f"mailboxes: {actors}")
+        office = next(one for one in actors if one["kind"] == "post_office")
+        check(office["thread"].startswith("loop"), f"{office}")
+
+        def handled():  # at the latest a question of the monitor, within a second
+            return [one["handled"] for one in ask(data, "actors")["actors"]
+                    if one["kind"] == "post_office"]
+        until(lambda: min(handled()) > 0, "post offices handle messages")
+        equal(ask(data, "waits")["waits"], [], "nothing waits")
+        check("no cluster" in ctl(data, "balancers"), "a node alone has no balancers")
+        check("test builds" in ctl(data, "fail", "sync_ms", "200", fails=True), "no fail points")
+        check("levels are" in ctl(data, "log", "loud", fails=True), "no such level")
+        ctl(data, "log", "debug")
+        broker.client("seen")
+
+
+@OWN
+def test_a_client_that_waits_is_named():
+    with folder() as place, Service(lambda _: None) as service:  # it never answers
+        data = os.path.join(place, "data")
+        with Node(env={"auth.http_url": f"{service.url}/login"},
+                    arguments=("--port", "0", "--data", data)) as broker:
+            broker.socket().send(connect("late", user_name="bob", password="sesame"))
+            until(lambda: ask(data, "waits")["waits"], "a wait")
+            wait = ask(data, "waits")["waits"][0]
+            check(wait["what"] == "client" and wait["name"].startswith("late"), f"who: {wait}")
+            check("login" in wait["reason"] and wait["waits_ms"] >= 1000, f"why: {wait}")
+
+
+@OWN
+@memory(400)
+def test_every_node_answers_for_the_cluster():
+    with Cluster() as cluster:
+        until(lambda: cluster.has_voters(3), "three voters", READY)
+        for index in range(3):
+            cluster.nodes[index].subscriber("all", name=f"client-{index}")
+        away(cluster.nodes[0], "sleeper", "all")
+
+        def seen(index):
+            return ids(ask(cluster.data(index), "clients"))
+        everybody = ["client-0", "client-1", "client-2", "sleeper"]
+        until(lambda: all(seen(index) == everybody for index in range(3)), "all nodes agree", READY)
+        names = {one["client"] for one in ask(cluster.data(1), "route", "all")["receivers"]}
+        equal(names, set(everybody), "receivers on all nodes")
+        other = ask(cluster.data(0), "nodes")[2]
+        actors = ask(cluster.data(0), "actors", "node3")["actors"]
+        equal({one["node"] for one in actors}, {other["id"]}, "actors of another node")
+        balancers = ask(cluster.data(0), "balancers")["balancers"]
+        check(len({one["node"] for one in balancers}) == 3, f"balancers of all nodes: {balancers}")
+
+        def figures():
+            nodes = ask(cluster.data(1), "figures")["nodes"]
+            return len(nodes), sum(n["clients"] for n in nodes), sum(n["sessions"] for n in nodes)
+        until(lambda: figures() == (3, 3, 1), "each client and session is counted once", READY)
+        victim = cluster.nodes[2].client("victim")
+        ctl(cluster.data(0), "disconnect", "victim")
+        victim.expect_end(0x98)
+        ctl(cluster.data(1), "end", "sleeper")
+        until(lambda: "sleeper" not in seen(2), "its session is over everywhere", READY)
+
+
+if __name__ == "__main__":
+    sys.exit(main(globals()))

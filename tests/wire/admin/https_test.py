@@ -1,0 +1,190 @@
+"""The page and the HTTP API over TLS: certificates, plain HTTP beside it, strangers."""
+import http.client
+import signal
+import socket
+import ssl
+
+from tests.wire.admin.api_test import Served, Stream, operations
+from tests.wire.admin.chromium import Chromium
+from tests.wire.admin.hostile_peers import REQUESTS, besiege, unfinished_handshakes
+from tests.wire.admin.page_test import log_in, stays_at_home
+from tests.wire.certificates import Authority
+from tests.wire.harness import Bystander, Skip, brokers, folder, main, memory
+from tools.testbed import WireError, check, elapse, equal, until
+from tools.testbed.packets import publish
+
+OWN = brokers(None)
+
+
+def far_address():
+    """One of this machine that is not loopback, so that a connection to it looks like one from
+    elsewhere."""
+    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as probe:
+        try:
+            probe.connect(("192.0.2.1", 9))  # sends nothing
+        except OSError:
+            return None
+        return probe.getsockname()[0]
+
+
+class Secure(Served):
+    """A node whose admin port speaks HTTPS."""
+
+    def __init__(self, bind="127.0.0.1"):
+        self.papers = folder()
+        self.authority = Authority(self.papers.name)
+        self.sign()
+        certificate, key = (self.authority.path(f"served.{end}") for end in ("pem", "key"))
+        super().__init__(admin=f'bind = "{bind}"\ncertificate_file = "{certificate}"\n'
+                               f'key_file = "{key}"\n',
+                         trust=ssl.create_default_context(cafile=self.authority.file))
+
+    def sign(self, **options):
+        alternative = f"DNS:localhost,IP:127.0.0.1,IP:{far_address() or '127.0.0.1'}"
+        self.authority.sign("admin", alternative, file="served", **options)
+
+    def plain(self, host="127.0.0.1", path="/livez"):
+        """Status and text of an answer to plain HTTP."""
+        link = http.client.HTTPConnection(host, self.admin, timeout=20)
+        try:
+            link.request("GET", path)
+            answer = link.getresponse()
+            return answer.status, answer.read().decode()
+        finally:
+            link.close()
+
+
+@OWN
+def test_everything_works_over_tls():
+    with Secure() as broker:
+        check(broker.logged(r"https://127.0.0.1:\d+/ for operators"), "the log names the address")
+        for name, method, parameters in operations(broker.document()):
+            equal(broker.call(method, name, **parameters)[0], 401, f"{name} without a token")
+        equal(broker.command("publish", topic="a", payload="x" * 100_000)[0], 200, "a large body")
+        status, headers, script = broker.raw("GET", "/chart.js")
+        equal((status, len(script)), (200, int(headers["Content-Length"])), "a large file")
+        check("'self'" in broker.raw("GET", "/")[1]["Content-Security-Policy"], "the page's policy")
+        stream = Stream(broker, "home/#")
+        until(lambda: broker.ask("route", topic="home/a")["receivers"], "it has subscribed")
+        broker.client("publisher").send(publish("home/a", b"one"))
+        equal(stream.event()[1]["payload"], "one")
+        stream.close()
+        until(lambda: not broker.ask("route", topic="home/a")["receivers"], "it has gone")
+
+
+@OWN
+def test_the_page_in_a_browser():
+    """Its policy and its requests fit to https, too."""
+    with Secure() as broker, Chromium() as page:
+        page.call("Security.setIgnoreCertificateErrors", ignore=True)
+        log_in(page, broker, broker.reader_token)
+        page.run("location.hash = '#/clients'")
+        page.until("document.querySelector('#prefix')")
+        equal(page.complaints(), [], "errors of the page")
+        stays_at_home(page, broker)
+
+
+@OWN
+def test_a_response_ends_with_a_goodbye():
+    """Else careful clients take it for one that was cut."""
+    with Secure() as broker:
+        with socket.create_connection(("127.0.0.1", broker.admin), 20) as raw, \
+                broker.trust.wrap_socket(raw, server_hostname="localhost",
+                                         suppress_ragged_eofs=False) as link:
+            link.sendall(b"GET /metrics HTTP/1.1\r\n\r\n")
+            got = b""
+            while piece := link.recv(65536):
+                got += piece
+        check(got.startswith(b"HTTP/1.1 200"), "an answer")
+
+
+@OWN
+def test_plain_http_is_for_this_machine():
+    far = far_address()
+    if not far:
+        raise Skip("this machine has no address but loopback")
+    with Secure(bind="0.0.0.0") as broker:
+        equal(broker.plain(), (200, "ok\n"), "Prometheus on the same machine")
+        status, text = broker.plain(far)
+        equal((status, "https://" in text), (400, True), f"plain HTTP from elsewhere: {text}")
+        link = broker.link(far)
+        link.request("GET", "/livez")
+        equal(link.getresponse().status, 200, "HTTPS from elsewhere")
+        link.close()
+    with Served(admin='bind = "0.0.0.0"\n') as broker:
+        broker.wait_for_log("speaks plain HTTP: whoever can read the network")
+
+
+@OWN
+def test_certificates_are_read_anew():
+    with Secure() as broker:
+        def serial():
+            with socket.create_connection(("127.0.0.1", broker.admin), 20) as raw, \
+                    broker.trust.wrap_socket(raw, server_hostname="localhost") as link:
+                return link.getpeercert()["serialNumber"]
+        first = serial()
+        broker.sign(days=20)
+        broker.process.send_signal(signal.SIGHUP)
+        until(lambda: serial() != first, "a new certificate")
+        broker.wait_for_log("served.pem: the certificate expires in (19|20) days")
+        metrics = broker.plain(path="/metrics")[1]
+        check('skald_certificate_expires_seconds{file="' in metrics, "a metric")
+        with open(broker.authority.path("served.key"), "w", encoding="ascii") as file:
+            file.write("damaged")
+        broker.process.send_signal(signal.SIGHUP)
+        broker.wait_for_log(r"old configuration is kept: \[admin\] key_file .*served.key: holds no")
+        equal(broker.raw("GET", "/livez")[0], 200, "the old certificate serves")
+
+
+@OWN
+def test_configurations_that_cannot_serve():
+    with folder() as place:
+        authority = Authority(place)
+        certificate, _ = authority.sign("a")
+        _, other = authority.sign("b")
+        for admin, what in (
+                (f'certificate_file = "{place}/none.pem"',
+                 f"[admin] certificate_file {place}/none.pem: No such file"),
+                (f'certificate_file = "{certificate}"\nkey_file = "{place}/none.key"',
+                 f"[admin] key_file {place}/none.key: No such file"),
+                (f'certificate_file = "{certificate}"\nkey_file = "{other}"',
+                 f"[admin] key_file {other}: holds no private key"),
+                (f'certificate_file = "{certificate}"',
+                 f"[admin] certificate_file {certificate}: holds no private key"),
+                (f'key_file = "{other}"', "has no effect without certificate_file")):
+            try:
+                Served(admin=admin + "\n")
+            except WireError as error:
+                check(what in str(error), f"{what} is not in: {error}")
+            else:
+                raise AssertionError(f"starts: {what}")
+
+
+@OWN
+def test_handshakes_that_stop():
+    """Each keeps one of 32 places for ten seconds at most."""
+    with Secure() as broker:
+        bystander, at_rest = Bystander(broker), broker.sockets()
+        links = []
+        for data in unfinished_handshakes():
+            link = socket.create_connection(("127.0.0.1", broker.admin), 20)
+            link.sendall(data)
+            links.append(link)
+        equal(broker.raw("GET", "/livez")[0], 200, "others are served meanwhile")
+        bystander.well("beside handshakes that stop")
+        elapse(9)
+        until(lambda: broker.sockets() <= at_rest, "they are closed")
+        for one in links:
+            one.close()
+        check("skald_http_timeouts_total 3" in broker.plain(path="/metrics")[1], "they are counted")
+
+
+@OWN
+@memory(64)
+def test_a_flood_of_strangers_keeps_no_operator_out():
+    with Secure() as broker:
+        besiege(broker, (*REQUESTS, *unfinished_handshakes()), REQUESTS)
+
+
+if __name__ == "__main__":
+    raise SystemExit(main(globals()))

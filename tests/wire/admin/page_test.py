@@ -1,0 +1,173 @@
+"""The page for operators in a real browser: every view, by keyboard only, on a screen and a phone.
+
+SKALD_PICTURES=DIR keeps a picture of each view there.
+"""
+import os
+
+from tests.wire.admin.api_test import Served
+from tests.wire.admin.chromium import Chromium
+from tests.wire.harness import brokers, main
+from tools.testbed import check, equal, free_ports, until
+from tools.testbed.packets import prop, publish, suback, subscribe
+
+OWN = brokers(None)
+HOSTILE = "<img src=x onerror=document.title='owned'>"
+
+
+def fill(broker):
+    """Clients, sessions and messages to look at."""
+    for name in ("dashboard", "sensor-kitchen", "sensor-cellar", HOSTILE):
+        broker.subscriber(("home/+/temperature", 1), (f"{name[:6]}/#", 0), name=name)
+    away = broker.client("pager", properties=prop(0x11, 3600))
+    away.exchange(subscribe(1, ("alarm/#", 1)), suback(1, 1))
+    away.close()
+    until(lambda: not broker.ask("client", id="pager")["client"][0]["connected"], "it is away")
+    publisher = broker.client("meter")
+    for topic, text, retain in (("home/kitchen/temperature", "21.5 °C", True),
+                                ("home/cellar/temperature", HOSTILE, True),
+                                ("alarm/smoke", "kitchen: smoke", False)):
+        publisher.send(publish(topic, text.encode(), 1, 1, retain=retain))
+        until(lambda: publisher.next().type == 4, "its ack")
+    return publisher
+
+
+def keep(page, name):
+    place = os.environ.get("SKALD_PICTURES")
+    if place:
+        page.picture(os.path.join(place, name + ".png"))
+
+
+def log_in(page, broker, token):
+    page.visit(broker.url())
+    page.until("document.activeElement?.id === 'token'")
+    page.write(token)
+    page.press("Enter")
+    page.until("document.querySelector('.tiles')")
+
+
+def stays_at_home(page, broker):
+    for address in page.requested():
+        check(address.startswith((broker.url(), "about:blank")), f"a request to {address}")
+
+
+def tab_to(page, condition, most=60):
+    """Presses Tab until the focused element fits."""
+    for _ in range(most):
+        page.press("Tab")
+        if page.run(f"Boolean(({condition})(document.activeElement))"):
+            return
+    check(False, f"the keyboard does not reach {condition}")
+
+
+def views(page, publisher, name):
+    """Visits all of them, and looks for what they have to show."""
+    page.until("document.querySelector('canvas')")
+    page.until("!document.body.innerText.includes('–/s')")
+    keep(page, f"{name}-overview")
+    page.run("location.hash = '#/clients'")
+    page.until("document.body.innerText.includes('sensor-kitchen')")
+    check(HOSTILE in page.text(), "a hostile client id is text")
+    keep(page, f"{name}-clients")
+    page.run("location.hash = '#/client?tenant=default&id=pager'")
+    page.until("document.body.innerText.includes('kitchen: smoke')")
+    keep(page, f"{name}-client")
+    page.run("location.hash = '#/ranges'")
+    page.until("document.querySelector('.keys button')")
+    page.run("document.querySelectorAll('.keys button')[3].click()")
+    page.until("document.querySelector('.card')")
+    keep(page, f"{name}-ranges")
+    page.run("location.hash = '#/topics?topic=home%2Fkitchen%2Ftemperature'")
+    page.until("document.body.innerText.includes('sensor-kitchen')")
+    page.until("document.querySelector('.heading button')")
+    page.run("document.querySelector('.heading button').click()")
+    page.until("document.body.innerText.includes('No message yet')")
+
+    def live():
+        publisher.send(publish("home/kitchen/temperature", "22.0 °C".encode(), 0))
+        return "22.0 °C" in page.text()
+    until(live, "a live message")
+    keep(page, f"{name}-topic")
+    wide = page.run("document.documentElement.scrollWidth - document.documentElement.clientWidth")
+    equal(wide, 0, f"{name}: the page is wider than the screen")
+
+
+@OWN
+def test_views_on_a_screen_and_a_phone():
+    with Served() as broker, Chromium() as page:
+        publisher = fill(broker)
+        page.visit(broker.url())
+        page.until("document.activeElement?.id === 'token'")
+        keep(page, "login")
+        log_in(page, broker, broker.token)
+        for width, dark in ((1400, False), (1400, True), (400, False), (400, True)):
+            page.size(width, 900, dark)
+            page.run("location.hash = '#/'")
+            page.until("document.querySelector('.tiles')")
+            views(page, publisher, f"{width}{'-dark' if dark else ''}")
+        equal(page.complaints(), [], "errors of the page")
+        equal(page.run("document.title"), "Skald")
+        stays_at_home(page, broker)
+
+
+@OWN
+def test_by_keyboard_alone():
+    with Served() as broker, Chromium() as page:
+        fill(broker)
+        log_in(page, broker, broker.token)
+        tab_to(page, "(e) => e.textContent === 'Clients'")
+        page.press("Enter")
+        page.until("document.querySelector('#prefix')")
+        tab_to(page, "(e) => e.id === 'prefix'")
+        page.write("sensor-c")
+        page.press("Enter")
+        page.until("document.querySelectorAll('tbody tr').length === 1")
+        tab_to(page, "(e) => e.textContent === 'sensor-cellar'")
+        page.press("Enter")
+        page.until("document.querySelector('.facts')")
+        tab_to(page, "(e) => e.textContent === 'Disconnect'")
+        page.press("Enter")
+        page.until("document.querySelector('dialog').open")
+        keep(page, "dialog")
+        tab_to(page, "(e) => e.textContent === 'Disconnect' && e.closest('dialog')")
+        page.press("Enter")
+        until(lambda: not broker.ask("client", id="sensor-cellar")["client"], "it is disconnected")
+
+
+@OWN
+def test_a_node_that_waits_says_for_what():
+    """Its seeds are not there."""
+    ports = free_ports(2)
+    seeds = ", ".join(f'"127.0.0.1:{port}"' for port in ports)
+    more = f"[cluster]\nport = {ports[0]}\nseed_endpoints = [{seeds}]\n"
+    broker = Served(more=more, wait=False)
+    try:
+        with Chromium() as page:
+            log_in(page, broker, broker.token)
+            page.until("document.body.innerText.includes('does not serve its clients')")
+            keep(page, "waits")
+    finally:
+        equal(broker.stop(), 0, "exit code of a node that never served")
+
+
+@OWN
+def test_tokens_that_may_not():
+    with Served() as broker, Chromium() as page:
+        fill(broker)
+        page.visit(broker.url())
+        page.until("document.activeElement?.id === 'token'")
+        page.write("skald_wrong")
+        page.press("Enter")
+        page.until("document.body.innerText.includes('does not know the token')")
+        keep(page, "refused")
+        log_in(page, broker, broker.reader_token)
+        page.run("location.hash = '#/client?tenant=default&id=dashboard'")
+        page.until("document.querySelector('.facts')")
+        check("End session" not in page.text(), "a reader sees no commands")
+        page.run("location.hash = '#/topics'")
+        page.until("document.body.innerText.includes('needs the role watch')")
+        check("home/kitchen/temperature" in page.text(), "a reader sees retained topics")
+        check("21.5" not in page.text() and "Follow" not in page.text(), "and no payloads")
+
+
+if __name__ == "__main__":
+    raise SystemExit(main(globals()))

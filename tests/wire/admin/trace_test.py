@@ -1,0 +1,269 @@
+"""Why did my message not arrive? Ten planted causes, each of which `skald ctl trace` names."""
+import contextlib
+import json
+import os
+import signal
+import subprocess
+import sys
+import threading
+
+from tests.wire.admin.ctl_commands_test import ask, away
+from tests.wire.admin.ctl_test import EXPIRY, READY, ctl
+from tests.wire.auth.auth_test import RULES, subscribes, user
+from tests.wire.harness import brokers, folder, main, memory
+from tests.wire.process.node_test import run
+from tests.wire.tenants.helpers import Lasting, leave
+from tools.testbed import PATIENCE, Cluster, Node, WireError, check, elapse, equal, until
+from tools.testbed.packets import (PINGREQ, PINGRESP, connect, prop, puback, publish, suback,
+                                   subscribe)
+
+OWN = brokers(None)
+NO_LOCAL = 4
+NO_SUBSCRIBER = 0x10
+
+
+@contextlib.contextmanager
+def node(**settings):
+    """A node with a data directory, and the directory. `settings`: of [mqtt]."""
+    with folder() as place:
+        data = os.path.join(place, "data")
+        env = {f"mqtt.{name}": value for name, value in settings.items()}
+        with Node(env=env, arguments=("--port", "0", "--data", data)) as broker:
+            yield broker, data
+
+
+class Trace:
+    """`skald ctl trace` while it runs."""
+
+    def __init__(self, data, *subject):
+        self.lines = []
+        self.process = subprocess.Popen([Node.program, "ctl", "--data", data, "--json", "trace",
+                                         *subject], stdout=subprocess.PIPE, stderr=subprocess.PIPE,
+                                        text=True)
+        first = self.process.stderr.readline()
+        check(first.startswith("Tracing for"), f"it begins: {first}")
+        self.reader = threading.Thread(target=self.read, daemon=True)
+        self.reader.start()
+
+    def read(self):
+        for line in self.process.stdout:
+            self.lines.append(json.loads(line))
+
+    def find(self, event, reason="", **fields):
+        return [line for line in self.lines if line["event"] == event and reason in line["reason"]
+                and all(line[name] == value for name, value in fields.items())]
+
+    def tells(self, event, reason="", **fields):
+        """Waits for such a line."""
+        try:
+            until(lambda: self.find(event, reason, **fields), f"{event} {reason} {fields}")
+        except WireError as error:
+            raise WireError(f"{error}; there is {self.lines}") from None
+        return self.find(event, reason, **fields)[0]
+
+    def end(self):
+        """As by Ctrl-C."""
+        self.process.send_signal(signal.SIGINT)
+        code = self.process.wait(PATIENCE)
+        self.reader.join(PATIENCE)
+        return code
+
+
+@contextlib.contextmanager
+def traced(data, *subject):
+    trace = Trace(data, *subject)
+    try:
+        yield trace
+        equal(trace.end(), 0, "exit code after Ctrl-C")
+    finally:
+        trace.process.kill()
+        trace.process.wait()
+
+
+def sends(client, topic, payload=b"x", reason=None, **options):
+    """A publish with QoS 1, and its ack."""
+    client.exchange(publish(topic, payload, 1, 9, client.version, **options), puback(9, reason))
+
+
+# -- the ten causes
+
+@OWN
+def test_no_right():
+    with Lasting(user("bob", rules=RULES) + user("all")) as broker:
+        data, topic = broker.path("data"), "home/secret/x"
+        connected = broker.user("bob", "connected")
+        kept = broker.stays("bob", "kept")
+        for one in (connected, kept):
+            subscribes(one, "home/#", 0)
+        writer = broker.user("all", "writer")
+        with traced(data, "topic", "home/#") as trace:
+            sends(writer, topic)
+            for name in ("connected", "kept"):
+                trace.tells("dropped", "no right", client=name, topic=topic)
+            connected.exchange(publish(topic, b"", 1, 5), puback(5, 0x87))
+            trace.tells("refused", "no right to publish", client="connected", topic=topic)
+            subscribes(connected, "home/secret/#", 0x87)
+            trace.tells("refused", "no right to subscribe", client="connected")
+        ways = {one["client"]: one["way"] for one in ask(data, "route", topic)["receivers"]}
+        check("no right" in ways["connected"], f"route names it, too: {ways}")
+
+
+@OWN
+def test_full_queue():
+    with node(max_queued_messages=2) as (broker, data):
+        away(broker, "pager", "alarm")
+        writer = broker.client("writer")
+        with traced(data, "topic", "alarm") as trace:
+            for _ in range(3):
+                sends(writer, "alarm")
+            trace.tells("dropped", "queue has no room", client="pager")
+            equal(len(trace.find("queued", client="pager")), 3, "messages on their way to it")
+
+
+@OWN
+def test_expired():
+    with node() as (broker, data):
+        away(broker, "pager", "alarm")
+        writer = broker.client("writer")
+        with traced(data, "client", "pager") as trace:
+            sends(writer, "alarm", properties=prop(0x02, 1))
+            trace.tells("queued", topic="alarm")
+            elapse(1.1)
+            broker.client("pager", clean=False, properties=EXPIRY)
+            trace.tells("received", packet="CONNECT")
+            trace.tells("dropped", "expired", topic="alarm")
+
+
+@OWN
+def test_wrong_filter():
+    with node() as (broker, data):
+        reader, writer = broker.client("reader"), broker.client("writer")
+        with traced(data, "client", "reader") as readers, \
+                traced(data, "topic", "sensors/#") as trace:
+            reader.exchange(subscribe(1, "sensor/kitchen"), suback(1, 0))
+            sends(writer, "sensors/kitchen", reason=NO_SUBSCRIBER)
+            trace.tells("dropped", "nobody has subscribed", client="writer")
+            readers.tells("received", packet="SUBSCRIBE", topic="sensor/kitchen")
+        check("Nobody has subscribed" in ctl(data, "route", "sensors/kitchen"), "route")
+
+
+@OWN
+def test_no_local():
+    with node() as (broker, data):
+        passing = broker.subscriber(("echo", 1 | NO_LOCAL), name="passing")
+        kept = broker.client("kept", clean=False, properties=EXPIRY)
+        kept.exchange(subscribe(1, ("echo", 1 | NO_LOCAL)), suback(1, 1))
+        with traced(data, "topic", "echo") as trace:
+            for client, name in ((passing, "passing"), (kept, "kept")):
+                client.send(publish("echo", b"x", 1, 9))
+                trace.tells("dropped", "No Local", client=name)
+
+
+@OWN
+def test_dead_member():
+    """Nobody else is left in the group, so the message waits for a client that never comes back."""
+    with node() as (broker, data):
+        away(broker, "dead", "$share/workers/jobs")
+        writer = broker.client("writer")
+        with traced(data, "topic", "jobs") as trace:
+            def waits_for_the_dead():
+                sends(writer, "jobs")
+                return trace.find("queued", "member of the group workers, all of which are away",
+                                  client="dead")
+            until(waits_for_the_dead, "the group has nobody else")
+
+
+@OWN
+@memory(400)
+def test_minority():
+    with Cluster() as cluster:
+        until(lambda: cluster.has_voters(3), "three voters", READY)
+        writer = cluster.nodes[0].client("writer")
+        reader = cluster.nodes[2].subscriber(("t", 1), name="reader")
+        with traced(cluster.data(0), "topic", "t") as trace:
+            sends(writer, "t")
+            reader.next()
+            nodes = {one["name"]: one["id"] for one in ask(cluster.data(0), "nodes")}
+            trace.tells("received", client="writer", packet="PUBLISH", node=nodes["node1"])
+            trace.tells("passed on", "1 other node", client="writer")
+            trace.tells("sent", client="reader", packet="PUBLISH", node=nodes["node3"])
+            cluster.kill(1)
+            cluster.kill(2)
+            until(lambda: "does not reach" in ctl(cluster.data(0), "status"), "it notices", READY)
+            writer.send(publish("t", b"x", 1, 10))
+            trace.tells("not read", "has lost the others", client="writer")
+
+
+@OWN
+def test_too_large():
+    with node() as (broker, data):
+        small = broker.client("small", properties=prop(0x27, 100))
+        small.exchange(subscribe(1, "photo"), suback(1, 0))
+        with traced(data, "client", "small") as trace:
+            sends(broker.client("writer"), "photo", b"x" * 200)
+            trace.tells("dropped", "Maximum Packet Size", topic="photo", bytes=200)
+
+
+@OWN
+def test_dropped_as_slow():
+    with node(slow_receiver_timeout_ms=100) as (broker, data):
+        stuck = broker.socket(5, receive_buffer=4096)
+        stuck.send(connect("stuck"), subscribe(1, "video"))
+        stuck.next()
+        stuck.next()
+        writer = broker.client("writer")
+        with traced(data, "client", "stuck") as trace:
+            def has_dropped():
+                sends(writer, "video", b"x" * 100_000)
+                return trace.find("dropped", "too slowly", topic="video")
+            until(has_dropped, "a message is dropped")
+
+
+@OWN
+def test_quota():
+    config = user("red/bob") + "[tenant.red]\nTotalInboundBytesPerSecond = 1000\n"
+    with Lasting(config) as broker:
+        bob = broker.user("red/bob", "bob")
+        with traced(broker.path("data"), "topic", "#", "--tenant", "red") as trace, \
+                traced(broker.path("data"), "topic", "#") as others:
+            for number in range(5):
+                bob.send(publish("t", b"x" * 900, 1, number + 1))
+            trace.tells("refused", "rate of the tenant", client="bob")
+            equal(others.lines, [], "another tenant hears nothing")
+
+
+# -- the command
+
+@OWN
+def test_the_trace_of_a_client_in_words():
+    with node() as (broker, data):
+        client = broker.client("c")
+        process = subprocess.Popen([Node.program, "ctl", "--data", data, "trace", "client", "c",
+                                    "--seconds", "2"], stdout=subprocess.PIPE,
+                                   stderr=subprocess.PIPE, text=True)
+        check("2 s" in process.stderr.readline(), "it has begun")
+        client.exchange(PINGREQ, PINGRESP)
+        leave(client)
+        out, _ = process.communicate(timeout=PATIENCE)
+        equal(process.returncode, 0, "exit code")
+        for words in ("TIME (UTC)", "received PINGREQ", "sent PINGRESP", "closed", "BY_CLIENT"):
+            check(words in out, f"{words} in {out}")
+        check("no topic filter" in ctl(data, "trace", "topic", "a/#/b", fails=True), "a complaint")
+
+
+@OWN
+def test_few_traces_and_what_they_cost_afterwards():
+    with node() as (broker, data):
+        with contextlib.ExitStack() as stack:
+            for number in range(8):
+                stack.enter_context(traced(data, "client", f"c{number}"))
+            check("too many other traces" in ctl(data, "trace", "client", "c", fails=True), "why")
+        broker.client("c")
+
+        def has_room():
+            return run("ctl", "--data", data, "trace", "client", "c", "--seconds", "1")[0] == 0
+        until(has_room, "they end by themselves")
+
+
+if __name__ == "__main__":
+    sys.exit(main(globals()))

@@ -1,0 +1,335 @@
+"""Logins and permissions that an HTTP service decides, in the format of EMQX 5."""
+import http.server
+import json
+import threading
+import time
+
+from tests.wire.auth.auth_test import (BAD_PASSWORD, NOT_AUTHORIZED, Guarded, gets, quiet, sends,
+                                       subscribes, user)
+from tests.wire.harness import brokers, main
+from tools.testbed import check, elapse, equal, until
+from tools.testbed.packets import (PINGREQ, PINGRESP, connect, prop, puback, publish, suback,
+                                   subscribe)
+
+OWN = brokers(None)
+
+
+class Service:
+    """What a platform runs: `logins` and `rights` are functions from the question to the answer: a
+    value for JSON, a number for a status, None for silence."""
+
+    def __init__(self, logins, rights=None):
+        self.questions, self.answers = [], {"/login": logins, "/rights": rights}
+        self.stopping = threading.Event()
+        service = self
+
+        class Handler(http.server.BaseHTTPRequestHandler):
+            protocol_version = "HTTP/1.1"
+            disable_nagle_algorithm = True
+
+            def do_GET(self):
+                self.serve(None)
+
+            def do_POST(self):
+                self.serve(json.loads(self.rfile.read(int(self.headers["Content-Length"]))))
+
+            def serve(self, body):
+                service.questions.append((self.path, body, dict(self.headers)))
+                answer = service.answers[self.path](body)
+                if answer is None:
+                    service.stopping.wait(30)
+                    self.close_connection = True
+                    return
+                data = b"" if isinstance(answer, int) else json.dumps(answer).encode()
+                self.send_response(answer if isinstance(answer, int) else 200)
+                self.send_header("Content-Type", "application/json")
+                self.send_header("Content-Length", str(len(data)))
+                self.end_headers()
+                self.wfile.write(data)
+
+            def log_message(self, *_):
+                pass
+
+        class Server(http.server.ThreadingHTTPServer):
+            request_queue_size = 128
+
+        self.server = Server(("127.0.0.1", 0), Handler)
+        self.server.daemon_threads = True
+        self.url = f"http://127.0.0.1:{self.server.server_address[1]}"
+        threading.Thread(target=self.server.serve_forever, daemon=True).start()
+
+    def config(self, extra=""):
+        lines = [f'[auth]\nhttp_url = "{self.url}/login"\nmax_failures_address = 0']
+        if self.answers["/rights"]:
+            lines.append(f'http_rights_url = "{self.url}/rights"')
+        return "\n".join(lines) + "\n" + extra
+
+    def asked(self, path):
+        return [body for asked, body, _ in self.questions if asked == path]
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self.stopping.set()
+        self.server.shutdown()
+        self.server.server_close()
+
+
+def by_name(question):
+    name = question.get("username")
+    if name == "bob":
+        right = question.get("password") == "sesame"
+        return {"result": "allow" if right else "deny", "acl": {"pub": ["up"], "sub": ["down/#"]}}
+    if name == "root":
+        return {"result": "allow", "is_superuser": True, "client_attrs": {"tenant": "home"}}
+    if name == "short":
+        return {"result": "allow", "expire_at": int(time.time()) + 2}
+    return {"local": {"result": "ignore"}, "ok": 204, "no": 403}.get(name, {"result": "deny"})
+
+
+@OWN
+def test_the_service_decides():
+    with Service(by_name) as service:
+        config = service.config('http_headers = ["X-Key: 7"]\n') + user("local", "own")
+        with Guarded(config) as broker:
+            for version in (5, 4):
+                bob = broker.user("bob", "bob", version)
+                sends(bob, "up", 0x10)
+                sends(bob, "other", NOT_AUTHORIZED)
+                subscribes(bob, "down/#", 0)
+                broker.refused(BAD_PASSWORD if version == 5 else 4, "bob", "wrong", version, "b")
+            sends(broker.user("root", "r"), "anything", 0x10)
+            quiet(broker.user("ok", "ok"))
+            quiet(broker.user("local", "l", password="own"))  # the service has no opinion
+            broker.refused(BAD_PASSWORD, "local", "wrong", 5, "l")
+            broker.refused(BAD_PASSWORD, "no", "x", 5, "n")
+            broker.refused(BAD_PASSWORD, None, "", 5, "anonymous")
+            short = broker.user("short", "short")
+            short.expect_end(0xA0)
+            path, question, headers = service.questions[0]
+            equal((path, question), ("/login", {"clientid": "bob", "username": "bob",
+                                                "password": "sesame", "peerhost": "127.0.0.1",
+                                                "proto_name": "MQTT"}), "the question")
+            equal(headers.get("X-Key"), "7", "a header")
+            check(not broker.logged("sesame"), "no secret in the log")
+
+
+@OWN
+def test_answers_are_remembered():
+    with Service(by_name) as service, Guarded(service.config()) as broker:
+        for _ in range(5):
+            quiet(broker.user("bob", "bob"))
+        equal(len(service.asked("/login")), 1, "questions")
+        broker.reload(service.config("http_remember_s = 0\n"))
+        for _ in range(3):
+            quiet(broker.user("bob", "bob"))
+        equal(len(service.asked("/login")), 4, "questions without a memory")
+
+
+@OWN
+def test_a_service_that_hangs_lets_nobody_in_and_disturbs_nobody():
+    limits = "http_timeout_ms = 500\nhttp_requests = 4\n"
+    with Service(lambda question: {"result": "allow"} if question["clientid"] == "in" else None) \
+            as service, Guarded(service.config(limits)) as broker:
+        inside = broker.user("bob", "in")
+        waiting = [broker.knock("bob", client=f"c{i}") for i in range(20)]
+        ended = 0
+        started = time.monotonic()
+        for client in waiting:
+            while client.receive() is None and not client.ended:
+                quiet(inside)
+            ended += client.ended
+        equal(ended, 20, "closed without a CONNACK")
+        check(time.monotonic() - started < 15, "in time")
+        quiet(inside)
+
+
+@OWN
+def test_a_service_that_is_not_there():
+    with Service(by_name) as service:
+        config = service.config()
+    with Guarded(config) as broker:
+        client = broker.knock("bob")
+        client.expect_end()
+        broker.wait_for_log("the HTTP service does not answer")
+
+
+def topics(question):
+    if question["topic"].startswith("slow"):
+        elapse(0.3)
+    first = question["topic"].split("/")[0]
+    return {"local": {"result": "ignore"}, "broken": 500}.get(
+        first, {"result": "allow" if first in ("up", "slow", question["action"]) else "deny"})
+
+
+@OWN
+def test_the_service_decides_about_topics():
+    with Service(lambda question: {"result": "allow"}, topics) as service, \
+            Guarded(service.config()) as broker:
+        for version in (5, 4):
+            bob = broker.user("bob", f"bob{version}", version)
+            refused = NOT_AUTHORIZED if version == 5 else 0x80
+            sends(bob, "up/1", 0x10)
+            sends(bob, "publish/1", 0x10)
+            sends(bob, "subscribe/1", NOT_AUTHORIZED)
+            sends(bob, "local/1", 0x10)
+            subscribes(bob, "subscribe/#", 0)
+            subscribes(bob, "publish/#", refused)
+            subscribes(bob, "$share/g/subscribe/#", 0)
+            will = broker.login("bob", client="w", version=version, will=("no", b"", 0, False, b""))
+            equal(will.connack.reason, NOT_AUTHORIZED if version == 5 else 5, "a will")
+            quiet(broker.user("bob", "w", version, will=("up/will", b"", 0, False, b"")))
+        equal({"clientid": "bob5", "username": "bob", "tenant": "default", "peerhost": "127.0.0.1",
+               "proto_name": "MQTT", "action": "publish", "topic": "up/1"} in
+              service.asked("/rights"), True, "the question")
+        count = len(service.asked("/rights"))
+        for _ in range(5):
+            sends(bob, "up/1", 0x10)
+        equal(len(service.asked("/rights")), count, "questions about a known topic")
+
+
+@OWN
+def test_order_while_the_service_thinks():
+    """What a client sends takes effect in its order, and its pings are answered meanwhile."""
+    with Service(lambda question: {"result": "allow"}, topics) as service, \
+            Guarded(service.config()) as broker:
+        bob = broker.user("bob", "bob")
+        bob.send(subscribe(1, "slow/#"), publish("slow/1", b"", 1, 1), publish("up", b"", 1, 2),
+                 publish("slow/2", b"", 1, 3), PINGREQ)
+        bob.expect(PINGRESP, suback(1, 0))
+        rest = [bob.receive() for _ in range(5)]
+        equal([packet for packet in rest if packet[0] >> 4 == 4],
+              [puback(1), puback(2, 0x10), puback(3)], "acks")
+        equal([packet for packet in rest if packet[0] >> 4 == 3],
+              [publish("slow/1"), publish("slow/2")], "messages")
+        gone = broker.user("bob", "gone")
+        gone.send(publish("slow/3", b"last", 1, 1), b"\xe0\0")
+        gone.close()
+        bob.expect(publish("slow/3", b"last"))
+
+
+def allow(_):
+    return {"result": "allow"}
+
+
+@OWN
+def test_no_ack_without_an_answer_about_rights():
+    with Service(allow, topics) as service, Guarded(service.config()) as broker:
+        clients = [broker.user("bob", f"bob{i}", version) for i, version in enumerate((4, 5, 5))]
+        clients[0].send(publish("broken/1", b"x", 1, 1, 4))
+        clients[1].send(publish("broken/2", b"x", 2, 1))
+        clients[2].send(subscribe(1, "broken/3"))
+        clients.append(broker.knock("bob", will=("broken/4", b"", 0, False, b"")))
+        for client in clients[:3]:
+            client.expect_end(0x89)
+        clients[3].expect_end()
+        for number in range(1, 5):
+            asked = [one for one in service.asked("/rights") if one["topic"] == f"broken/{number}"]
+            check(2 <= len(asked) <= 7, f"asked again, each second: {len(asked)}")
+        broker.wait_for_log("the HTTP service about rights does not answer")
+        broker.wait_for_log("http_rights_url: the answer has the status 500")
+
+
+@OWN
+def test_a_right_that_is_taken_away_ends_without_a_reload():
+    secret = ["allow"]
+
+    def rights(question):
+        watched = question["username"] == "bob" and question["topic"] == "secret/#"
+        return {"result": secret[0] if watched else "allow"}
+
+    with Service(allow, rights) as service, \
+            Guarded(service.config("http_remember_s = 1\n")) as broker:
+        admin = broker.user("admin", "admin")
+        persistent = {"clean": False, "properties": prop(0x11, 60)}
+        bobs = [broker.user("bob", "live"), broker.user("bob", "kept", **persistent)]
+        for bob in bobs:
+            subscribes(bob, "secret/#", 0)
+            subscribes(bob, "mark", 0)
+        for result, topics_that_arrive in (("deny", []), ("allow", ["secret/1"]), ("deny", [])):
+            secret[0] = result
+            elapse(1.2)  # the answers grow stale
+            sends(admin, "secret/1", 0)
+            sends(admin, "mark", 0)
+            for bob in bobs:
+                gets(bob, *topics_that_arrive, "mark")
+        bob = broker.user("bob", "kept", **persistent)
+        subscribes(bob, "secret/#", NOT_AUTHORIZED)
+        sends(admin, "secret/1", 0)
+        sends(admin, "mark", 0)
+        gets(bob, "mark")
+
+
+@OWN
+def test_tenants_do_not_share_answers():
+    def login(question):
+        return {"result": "allow", "client_attrs": {"tenant": question["password"]}}
+
+    def rights(question):
+        return 403 if question.get("tenant") == "b" else 204
+
+    with Service(login, rights) as service, Guarded(service.config()) as broker:
+        sends(broker.user("bob", "same", password="a"), "up", 0x10)
+        sends(broker.user("bob", "same", password="b"), "up", NOT_AUTHORIZED)
+
+
+@OWN
+def test_a_subscribe_with_many_filters():
+    with Service(allow, allow) as service, Guarded(service.config()) as broker:
+        bob = broker.user("bob", "bob")
+        bob.exchange(subscribe(1, *[f"f/{i}/#" for i in range(300)]), suback(1, *[0] * 300))
+        sends(bob, "f/0/x", 0)
+        gets(bob, "f/0/x")
+
+
+@OWN
+def test_strangers_are_limited_and_delay_no_question_of_rights():
+    def login(question):
+        return {"bob": {"result": "allow"}, "slow": None}.get(question["username"], 403)
+
+    with Service(login, allow) as service:
+        config = service.config("http_requests = 4\nhttp_timeout_ms = 20000\n")
+        with Guarded(config.replace("address = 0", "address = 10")) as broker:
+            bob = broker.user("bob", "bob")
+            for i in range(10):
+                broker.refused(BAD_PASSWORD, f"stranger{i}", "guess")
+            strangers = [broker.knock(f"stranger{i}", "guess") for i in range(10, 300)]
+            for stranger in strangers:
+                stranger.receive()
+            asked = len(service.asked("/login"))
+            check(asked < 30, f"{asked} logins were asked about")
+            broker.reload(config)
+            for i in range(20):
+                broker.knock("slow", client=f"slow{i}")
+            until(lambda: len(service.asked("/login")) >= asked + 4, "logins that hang")
+            sends(bob, "up", 0x10)
+
+
+@OWN
+def test_claims_that_are_null_or_invalid():
+    answers = {"nulls": {"acl": None, "expire_at": None, "client_attrs": None},
+               "number": {"client_attrs": {"tenant": 42}},
+               "empty": {"client_attrs": {"tenant": ""}}}
+
+    def login(question):
+        return {"result": "allow", **answers[question["username"]]}
+
+    with Service(login) as service, Guarded(service.config()) as broker:
+        broker.refused(NOT_AUTHORIZED, "number")
+        broker.refused(NOT_AUTHORIZED, "empty")
+        quiet(broker.user("nulls"))
+
+
+@OWN
+def test_configurations_that_make_no_sense():
+    with Guarded("") as broker:
+        for config, what in (('http_url = "auth.example.org"', "http_url: must be an address like"),
+                             ('http_headers = ["X-Key"]', "http_headers: each must be")):
+            broker.reload(f"[auth]\n{config}\n", "old configuration is kept: .*" + what)
+        quiet(broker.user(None))
+        equal(connect("x")[0], 0x10)
+
+
+if __name__ == "__main__":
+    raise SystemExit(main(globals()))

@@ -1,0 +1,215 @@
+"""Many who log in at once, and who tries too often: nobody keeps out those who have the right."""
+import socket
+import time
+
+from tests.wire.auth.auth_test import (BAD_PASSWORD, NOT_AUTHORIZED, OWN, SEVEN, Guarded, passwd,
+                                       quiet, user)
+from tests.wire.harness import main, memory, time_factor
+from tools.testbed import check, equal
+from tools.testbed.packets import connect, publish
+
+HOME = "127.7.7.7"
+KEPT_OUT = None  # no CONNACK: the connection is closed after a while
+
+
+def entry(name):
+    """A [[user]] table with a hash of the usual cost, some 30 ms of it."""
+    code, out, _ = passwd(name, password="sesame")
+    equal(code, 0)
+    return out
+
+
+def attempt(broker, name, password, address):
+    """The reason of CONNACK for a client from any loopback address, or KEPT_OUT."""
+    with socket.socket() as one:
+        one.settimeout(20)
+        one.bind((address, 0))
+        one.connect(("127.0.0.1", broker.port))
+        one.sendall(connect("x", 5, user_name=name, password=password))
+        connack = one.recv(100)
+        return connack[3] if connack else KEPT_OUT
+
+
+def outcome(client, patience):
+    """The same for one that has sent its CONNECT."""
+    connack = client.receive(patience)
+    return connack[3] if connack else KEPT_OUT
+
+
+# -- many at once
+
+@OWN
+def test_all_clients_of_a_user_come_back_at_once():
+    with Guarded("[auth]\n" + entry("bob")) as broker:
+        clients = [broker.socket(4) for _ in range(400)]
+        started = time.monotonic()
+        for number, one in enumerate(clients):
+            one.send(connect(f"c{number}", 4, user_name="bob", password="sesame"))
+        for one in clients:
+            equal(one.next(30).reason, 0, "CONNACK")
+        took = time.monotonic() - started
+        check(took < 5 * time_factor(), f"{took:.1f} s; one comparison each would take 12 s")
+
+
+@OWN
+def test_clients_that_have_gone_keep_nobody_waiting():
+    with Guarded("[auth]\n" + entry("bob")) as broker:
+        for number in range(300):
+            with socket.socket() as one:
+                one.bind((f"127.2.{number // 10}.1", 0))
+                one.connect(("127.0.0.1", broker.port))
+                one.sendall(connect("x", 5, user_name=f"n{number}", password="no"))
+        started = time.monotonic()
+        quiet(broker.user("bob"))
+        took = time.monotonic() - started
+        check(took < 2 * time_factor(), f"bob waited {took:.1f} s for clients that are gone")
+
+
+@OWN
+def test_one_tenants_storm_does_not_hold_up_another():
+    # Wrong ones, all different: each would have to be compared.
+    config = "[auth]\nmax_failures_user = 0\nmax_failures_address = 0\n"
+    with Guarded(config + entry("red/bob") + entry("blue/eve")) as broker:
+        flood = [broker.socket() for _ in range(200)]
+        for number, one in enumerate(flood):
+            one.send(connect("x", user_name="red/bob", password=f"no{number}"))
+        started = time.monotonic()
+        quiet(broker.user("blue/eve"))
+        took = time.monotonic() - started
+        check(took < 1 * time_factor(), f"blue waited {took:.1f} s for red")
+
+
+@OWN
+def test_a_tenant_over_its_connect_rate_waits_without_comparisons():
+    """Its clients get in at its rate for as long as they wait; 6 s of work are not done."""
+    limits = "[tenant.red]\nTotalConnectPerSecond = 1\n"
+    with Guarded("[auth]\nremember_logins_s = 0\n" + entry("red/bob") + limits) as broker:
+        flood = [broker.socket() for _ in range(200)]
+        started = time.monotonic()
+        for number, one in enumerate(flood):
+            one.send(connect(f"c{number}", user_name="red/bob", password="sesame"))
+        outcomes = [outcome(one, 30) for one in flood]
+        took = time.monotonic() - started
+        equal(set(outcomes), {0, KEPT_OUT}, "outcomes")
+        check(outcomes.count(0) <= took + 2, f"{outcomes.count(0)} in {took:.1f} s")
+
+
+@OWN
+@memory(128)
+def test_a_stranger_takes_as_long_as_a_friend():
+    code, entry, _ = passwd("bob", "--memory", "65536", password="sesame")
+    equal(code, 0)
+    with Guarded(entry) as broker:
+        def took(name, password):
+            started = time.monotonic()
+            broker.refused(BAD_PASSWORD, name, password)
+            return time.monotonic() - started
+        # In turns, and the best of each: what else the machine does hits both alike.
+        for again in (False, True):  # what is remembered is so of both
+            pairs = [[took(name, f"wrong{n}") for name in ("bob", "mallory")] for n in range(8)]
+            known, unknown = (min(times) for times in zip(*pairs))
+            check(0.4 < known / unknown < 2.5 or again and max(known, unknown) < 0.01,
+                  f"{known} s for a known name, {unknown} s for another")
+
+
+@OWN
+@memory(384)
+def test_hashing_holds_up_nobody_and_its_queue_is_bounded():
+    code, entry, _ = passwd("bob", "--memory", "262144", password="sesame")
+    equal(code, 0)
+    config = ("[auth]\nhash_threads = 1\nhash_queue = 3\nmax_failures_address = 0\n"
+              "remember_logins_s = 0\n" + entry)
+    rest = "[mqtt]\nallow_anonymous = true\nconnect_timeout_ms = 60000\n"
+    with Guarded(config + rest, loops=1) as broker:
+        other = broker.subscriber("t", name="other")
+        logins = [broker.socket() for _ in range(12)]
+        for number, one in enumerate(logins):
+            one.send(connect(f"c{number}", user_name="bob", password="sesame"))
+        for _ in range(20):
+            started = time.monotonic()
+            other.send(publish("t", b"x"))
+            equal(other.next().topic, "t")
+            check(time.monotonic() - started < 1, "the loop waits for a hash")
+        results = [outcome(one, 60) for one in logins]
+        check(set(results) <= {0, KEPT_OUT} and results.count(0) >= 3, f"outcomes: {results}")
+
+
+@OWN
+def test_an_empty_password_file_lets_nobody_in():
+    """Users are meant, whoever emptied it: at a start and after a reload."""
+    for passwords in ("", "# all commented out\n#bob:x\n"):
+        with Guarded("", passwords=passwords) as broker:
+            broker.refused(NOT_AUTHORIZED)
+            broker.refused(BAD_PASSWORD, "admin", "whatever")
+            equal(len(broker.logged("the password file has no users")), 1, "a warning")
+    with Guarded("", passwords=f"kim:{SEVEN}\n") as broker:
+        kim = broker.user("kim")
+        broker.reload("", passwords="")
+        kim.expect_end(NOT_AUTHORIZED)
+        broker.refused(NOT_AUTHORIZED)
+        broker.refused(BAD_PASSWORD, "kim")
+
+
+# -- who tries too often
+
+@OWN
+def test_an_old_password_keeps_out_nobody_behind_the_same_address():
+    with Guarded("[auth]\n" + user("bob") + user("good", "right")) as broker:
+        for _ in range(30):
+            broker.refused(BAD_PASSWORD, "bob", "old")
+        quiet(broker.user("good", password="right"))
+
+
+@OWN
+def test_who_knows_a_name_does_not_keep_out_its_owner():
+    with Guarded("[auth]\n" + user("bob") + user("red/eve")) as broker:
+        equal(attempt(broker, "bob", "sesame", HOME), 0)
+        for number in range(25):
+            attempt(broker, "bob", f"no{number}", f"127.1.{number % 5}.1")
+        equal(attempt(broker, "bob", "sesame", "127.1.9.1"), KEPT_OUT, "bob from elsewhere")
+        equal(attempt(broker, "bob", "sesame", HOME), 0, "bob from home")
+        for number in range(13):  # another tenant's guesses from his address
+            attempt(broker, "red/eve", f"no{number}", HOME)
+        equal(attempt(broker, "red/eve", "sesame", HOME), KEPT_OUT, "red's new client")
+        equal(attempt(broker, "bob", "sesame", HOME), 0, "bob from home")
+
+
+@OWN
+def test_limits_do_not_tell_which_names_there_are():
+    with Guarded("[auth]\n" + user("bob") + user("home/kim")) as broker:
+        seen = {}
+        for place, name in enumerate(("bob", "nobody", "home/kim", "home/noone")):
+            for number in range(20):
+                attempt(broker, name, f"no{number}", f"127.0.{place + 1}.{number // 5 + 2}")
+            other = name.split("/")[-1] if "/" in name else "default/" + name
+            seen[name] = attempt(broker, other, "new", f"127.0.{place + 1}.99")
+        equal(seen["bob"], seen["nobody"], "a known and an unknown name")
+        equal(seen["home/kim"], seen["home/noone"], "a known and an unknown name")
+
+
+@OWN
+def test_failures_are_limited_by_name_and_address():
+    """Above the limit nobody is heard for 1 s, then 2 s, ...: the right password waits for it."""
+    def waits(broker, name, version):
+        started = time.monotonic()
+        quiet(broker.user(name, version=version))
+        check(time.monotonic() - started > 0.5, f"{name} did not have to wait")
+
+    config = "[auth]\nmax_failures_user = 100\nmax_failures_address = 4\n" + user("bob")
+    with Guarded(config) as broker:
+        for number in range(4):
+            broker.refused(BAD_PASSWORD, "bob", f"wrong{number}")
+        waits(broker, "bob", 4)
+    config = "[auth]\nmax_failures_user = 3\nmax_failures_address = 0\n" + user("bob") + user("kim")
+    with Guarded(config) as broker:
+        for number in range(3):
+            broker.refused(BAD_PASSWORD, "bob", f"wrong{number}")
+        quiet(broker.user("kim"))
+        waits(broker, "bob", 5)
+        for number, name in enumerate(("kim", "default/kim", "kim")):  # one user
+            broker.refused(BAD_PASSWORD, name, f"wrong{number}")
+        waits(broker, "default/kim", 5)
+
+
+if __name__ == "__main__":
+    raise SystemExit(main(globals()))

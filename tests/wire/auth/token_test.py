@@ -1,0 +1,165 @@
+"""Logins with JSON Web Tokens: who gets in, for how long, and what they may do."""
+import base64
+import hashlib
+import hmac
+import json
+import os
+import subprocess
+import time
+
+from tests.wire.auth.auth_service_test import Service
+from tests.wire.auth.auth_test import (BAD_PASSWORD, NOT_AUTHORIZED, Guarded, quiet, sends,
+                                       subscribes, user)
+from tests.wire.harness import brokers, folder, have, main
+from tools.testbed import check, equal, until
+
+OWN = brokers(None)
+SECRET = "a secret that has more than 32 bytes"
+MAXIMUM_CONNECT_TIME = 0xA0
+
+
+def encode(data):
+    return base64.urlsafe_b64encode(data).rstrip(b"=").decode()
+
+
+def token(secret=SECRET, algorithm="HS256", **claims):
+    head = encode(json.dumps({"alg": algorithm, "typ": "JWT"}).encode())
+    text = head + "." + encode(json.dumps(claims).encode())
+    if algorithm == "none":
+        return text + "."
+    digest = {"HS256": hashlib.sha256, "HS512": hashlib.sha512}[algorithm]
+    return text + "." + encode(hmac.new(secret.encode(), text.encode(), digest).digest())
+
+
+class Issued(Guarded):
+    """A node that accepts tokens signed with a secret."""
+
+    def __init__(self, config="", secret=SECRET, **files):
+        self.rest = config
+        super().__init__(config, secret=secret, **files)
+
+    def write(self, config, secret=SECRET, **files):
+        with open(self.path("secret"), "w", encoding="ascii") as file:
+            file.write(secret + "\n")
+        super().write(f'[auth]\ntoken_file = "{self.path("secret")}"\nmax_failures_address = 0\n'
+                      + config, **files)
+
+
+@OWN
+def test_tokens_name_users_and_their_rights():
+    with Issued(user("kim")) as broker:
+        for version in (5, 4):
+            bob = broker.user("ignored", "bob", version, password=token(
+                sub="bob", acl={"pub": ["up/${clientid}"], "sub": ["down/${username}/#"]}))
+            sends(bob, "up/bob", 0x10)
+            sends(bob, "up/eve", NOT_AUTHORIZED)
+            subscribes(bob, "down/bob/#", 0)
+            subscribes(bob, "down/#", NOT_AUTHORIZED if version == 5 else 0x80)
+        broker.wait_for_log("as bob .*u'bob'")
+        free = broker.user("", "free", password=token(sub="free", tenant="other"))
+        sends(free, "up/bob", 0x10)
+        quiet(broker.user("kim", "kim"))  # passwords still count
+
+
+@OWN
+def test_tokens_that_are_refused():
+    with Issued('token_issuer = "us"\n') as broker:
+        good = {"sub": "bob", "iss": "us"}
+        quiet(broker.user("", "good", password=token(**good)))
+        for bad, why in (
+                (token(algorithm="none", **good), "the token is damaged or not signed"),
+                (token("another secret of more than 32 bytes", **good),
+                 "not signed with a known key"),
+                (token(exp=int(time.time()) - 1, **good), "the token has expired"),
+                (token(nbf=int(time.time()) + 3600, **good), "the token is not valid yet"),
+                (token(sub="bob", iss="them"), "the token is of another issuer"),
+                (token(tenant=42, **good), "the tenant or user of the login is not a valid name"),
+                (token(iss="us"), "the token names no user")):
+            for version, reason in ((5, NOT_AUTHORIZED), (4, 5)):
+                broker.refused(reason, "bob", bad, version, "bad")
+            broker.wait_for_log(why)
+        broker.refused(BAD_PASSWORD, "bob", "no token", 5, "bad")
+        broker.refused(NOT_AUTHORIZED, None, "", 5, "anonymous")
+
+
+@OWN
+def test_the_end_of_a_token_ends_the_connection():
+    with Issued() as broker:
+        ends = time.time() + 2
+        for version in (5, 4):
+            broker.user("", f"short{version}", version, password=token(sub="bob", exp=ends))
+        stays = broker.user("", "stays", password=token(sub="bob"))
+        short5, short4 = broker.clients[:2]
+        short5.expect_end(MAXIMUM_CONNECT_TIME)
+        short4.expect_end()
+        equal(time.time() >= ends, True, "not before its end")
+        quiet(stays)
+
+
+@OWN
+def test_a_reload_brings_new_keys():
+    with Issued() as broker:
+        before = broker.user("", "before", password=token(sub="bob"))
+        other = "another secret of more than 32 bytes"
+        broker.reload("", secret=other)
+        quiet(before)  # it stays until its token ends
+        quiet(broker.user("", "after", password=token(other, sub="bob")))
+        broker.refused(NOT_AUTHORIZED, "", token(sub="bob"), 5, "late")
+        broker.reload("", "token_file: .*: a secret must have 32 bytes at least", secret="short")
+        quiet(broker.user("", "kept", password=token(other, sub="bob")))
+
+
+class RsaKey:
+    def __init__(self, place, name):
+        self.name, self.file = name, os.path.join(place, name)
+        self.openssl("genrsa", "-out", self.file, "2048")
+        self.pem = self.openssl("rsa", "-in", self.file, "-pubout").decode()
+        modulus = self.openssl("rsa", "-in", self.file, "-noout", "-modulus").decode().split("=")[1]
+        self.jwk = {"kty": "RSA", "kid": name, "e": "AQAB", "n": encode(bytes.fromhex(modulus))}
+
+    @staticmethod
+    def openssl(*arguments, text=""):
+        return subprocess.run([have("openssl"), *arguments], input=text.encode(), check=True,
+                              capture_output=True).stdout
+
+    def token(self, **head):
+        head = json.dumps({"alg": "RS256", "kid": self.name, **head})
+        text = encode(head.encode()) + "." + encode(b'{"sub":"bob"}')
+        return text + "." + encode(self.openssl("dgst", "-sha256", "-sign", self.file, text=text))
+
+
+@OWN
+def test_public_keys_in_pem():
+    with folder() as place:
+        one, two = RsaKey(place, "one"), RsaKey(place, "two")
+        with Issued(secret=one.pem + two.pem) as broker:
+            for key in (one, two):
+                quiet(broker.user("", key.name, password=key.token()))
+            broker.refused(NOT_AUTHORIZED, "", token(one.pem + two.pem, sub="bob"), 5, "confused")
+
+
+@OWN
+def test_keys_from_the_address_of_the_issuer():
+    with folder() as place, Service(None) as issuer:
+        one, two = RsaKey(place, "one"), RsaKey(place, "two")
+        published = [one.jwk]
+        issuer.answers["/keys"] = lambda _: {"keys": published} if published else 503
+        config = f'[auth]\ntoken_jwks_url = "{issuer.url}/keys"\nhttp_headers = ["X-Key: 7"]\n'
+        with Guarded(config) as broker:
+            quiet(broker.user("", "one", password=one.token()))
+            check("X-Key" not in issuer.questions[0][2], "no header of the services")
+            published[:] = [two.jwk]
+            quiet(broker.user("", "two", password=two.token()))
+            began, made_up = time.monotonic(), one.token(kid="made up")
+            broker.refused(NOT_AUTHORIZED, "", one.token(), 5, "withdrawn")
+            for _ in range(30):
+                broker.refused(NOT_AUTHORIZED, "", made_up, 5, "made up")
+            check(len(issuer.questions) <= 3 + (time.monotonic() - began) / 5, "few requests")
+            published.clear()
+            broker.reload(config)
+            until(lambda: broker.logged("token_jwks_url: cannot fetch keys: .* 503"), "a warning")
+            quiet(broker.user("", "kept", password=two.token()))
+
+
+if __name__ == "__main__":
+    raise SystemExit(main(globals()))

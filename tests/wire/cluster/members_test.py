@@ -1,0 +1,268 @@
+"""Nodes that differ from the others: with an outdated data directory, a new disk or a full one,
+without inboxes, without seeds, with splits that are only in their logs."""
+import contextlib
+import os
+import shutil
+import sys
+
+from tests.wire.admin.ctl_test import READY, ask, ctl
+from tests.wire.harness import MB, brokers, folder, main, memory
+from tests.wire.process.node_test import run
+from tests.wire.storage.disk_test import SmallDisk
+from tools.testbed import Cluster, Node, check, elapse, equal, until
+from tools.testbed.packets import disconnect, puback, publish
+
+OWN = brokers(None)
+
+
+def leave_session(node):
+    client = node.subscriber(("orders", 1), version=4, name="away", clean=False)
+    client.send(disconnect(4))
+    client.expect_end()
+
+
+def order(node, payload):
+    node.client().exchange(publish("orders", payload, 1, 1), puback(1))
+
+
+def expect_orders(node, *payloads):
+    client = node.client("away", 4, clean=False)
+    equal(tuple(client.next().payload for _ in payloads), payloads, "the queue")
+
+
+def id_of(cluster, index):
+    return ask(cluster.data(index), "status")["self"]
+
+
+def wait_for_inbox_voters(cluster, indexes):
+    wanted = {id_of(cluster, index) for index in indexes}
+    until(lambda: all(set(one["voters"]) == wanted for index in indexes
+                      for one in inbox_ranges(cluster.data(index))),
+          f"nodes {indexes} hold the inboxes", READY)
+
+
+def counter_of(cluster, index, at):
+    """That of node `index`, as node `at` has stored it."""
+    node = id_of(cluster, index)
+    try:
+        with open(os.path.join(cluster.data(at), "COUNTERS"), encoding="ascii") as file:
+            return max([int(line.split()[1], 16) for line in file if line.startswith(node)] or [0])
+    except FileNotFoundError:
+        return 0
+
+
+def copy_and_go_on(cluster):
+    """Copies the directory of the third node while that is down, then lets it serve again."""
+    leave_session(cluster.nodes[0])
+    until(lambda: counter_of(cluster, 2, at=0) >= 2, "it has counted")
+    cluster.kill(2)
+    copy = cluster.data(2) + "-copy"
+    shutil.copytree(cluster.data(2), copy, ignore=shutil.ignore_patterns("ctl"))
+    cluster.start(2).wait_until_it_serves(READY)
+    order(cluster.nodes[2], b"after the copy")
+    until(lambda: counter_of(cluster, 2, at=0) >= 3, "it has counted again")
+    return copy
+
+
+def roll_back(cluster, copy):
+    cluster.kill(2)
+    shutil.rmtree(cluster.data(2))
+    os.rename(copy, cluster.data(2))
+
+
+def expect_refusal(cluster, proof):
+    node, cluster.nodes[2] = cluster.start(2), None
+    equal(node.ended(READY), 1, "exit code")
+    check(node.logged(f"data-3 is an outdated data directory: .*{proof}.*Choices"), node.log[-3:])
+
+
+@OWN
+@memory(400)
+def test_an_outdated_directory_is_refused_and_an_empty_one_takes_its_seats():
+    with Cluster() as cluster:
+        roll_back(cluster, copy_and_go_on(cluster))
+        expect_refusal(cluster, "has seen this node with a newer one")
+        expect_refusal(cluster, "an earlier start")
+        shutil.rmtree(cluster.data(2))
+        cluster.start(2).wait_until_it_serves(READY)
+        wait_for_inbox_voters(cluster, (0, 1, 2))
+        expect_orders(cluster.nodes[2], b"after the copy")
+
+
+@OWN
+@memory(400)
+def test_counters_outlive_all_nodes_unless_an_operator_deletes_them():
+    with Cluster() as cluster:
+        roll_back(cluster, copy_and_go_on(cluster))
+        cluster.kill(0)
+        cluster.kill(1)
+        cluster.start(0)
+        expect_refusal(cluster, "node1")
+        cluster.kill(0)
+        for index in range(3):
+            os.remove(os.path.join(cluster.data(index), "COUNTERS"))
+        cluster.start_all()
+
+
+@OWN
+@memory(400)
+def test_a_copy_of_the_same_minute_is_found_by_its_log():
+    with Cluster() as cluster:
+        copy = copy_and_go_on(cluster)
+        shutil.copy(os.path.join(cluster.data(2), "COUNTERS"), copy)
+        roll_back(cluster, copy)
+        expect_refusal(cluster, "lacks entry")
+
+
+@OWN
+@memory(400)
+def test_a_node_without_inboxes_serves_persistent_sessions():
+    """It is the founder, so it has to give all of them away."""
+    with Cluster(4, start=False) as cluster:
+        for index in range(4):
+            cluster.start(index, env={"store.inbox.hold_replicas": str(index != 0).lower()})
+        cluster.wait()
+        leave_session(cluster.nodes[0])
+        wait_for_inbox_voters(cluster, (1, 2, 3))
+        order(cluster.nodes[0], b"one")
+        cluster.kill(0)
+        cluster.start(0, env={"store.inbox.hold_replicas": "false"}).wait_until_it_serves(READY)
+        expect_orders(cluster.nodes[0], b"one")
+
+
+@OWN
+@memory(400)
+def test_one_of_three_nodes_cannot_do_without_inboxes():
+    with Cluster(start=False) as cluster:
+        for index in range(3):
+            cluster.start(index, env={"store.inbox.hold_replicas": str(index != 2).lower()})
+        cluster.wait()
+        cluster.nodes[2].wait_for_log("hold_replicas = false has no effect")
+        wait_for_inbox_voters(cluster, (0, 1, 2))
+
+
+@OWN
+@memory(400)
+def test_the_disk_of_one_node_is_full():
+    with SmallDisk(32 * MB, 0) as disk, Cluster(start=False) as cluster:
+        os.symlink(disk.path, cluster.data(0))
+        cluster.start_all(env={"node.disk_reserve_bytes": 0})
+        leave_session(cluster.nodes[1])
+        try:
+            disk.fill("ballast", 32 * MB)
+        except OSError:
+            pass  # it is full
+        payloads = [bytes([number]) * 20_000 for number in range(10)]
+        for payload in payloads:
+            order(cluster.nodes[1], payload)
+        cluster.nodes[0].wait_for_log("No space left")
+        disk.make_room()
+        until(lambda: not ask(cluster.data(0), "status")["waits"], "it serves again", READY)
+        cluster.kill(1)
+        expect_orders(cluster.nodes[2], *payloads)
+
+
+@OWN
+@memory(400)
+def test_a_node_that_starts_on_a_full_disk_waits_for_room():
+    """As does one that begins anew in the same process, because its disk is full."""
+    with SmallDisk(32 * MB, 0) as disk, Cluster(start=False) as cluster:
+        os.symlink(disk.path, cluster.data(0))
+        env = {"node.disk_reserve_bytes": 0}
+        cluster.start_all(env=env)
+        leave_session(cluster.nodes[1])
+        order(cluster.nodes[1], b"kept")
+        cluster.kill(0)
+        with contextlib.suppress(OSError):
+            disk.fill("ballast", 32 * MB)
+        cluster.start(0, env=env).wait_for_log("No space left.*trying again")
+        check("accepts writes" in ctl(cluster.data(0), "status"), "it says what it waits for")
+        disk.make_room()
+        cluster.wait()
+        cluster.kill(1)
+        expect_orders(cluster.nodes[0], b"kept")
+
+
+@OWN
+@memory(400)
+def test_a_life_that_has_ended_reads_no_queue():
+    """The client's next connection would get these messages again, without DUP. The node's inbox
+    store is back before its dist store, which hears of the end."""
+    with SmallDisk(32 * MB, 0) as disk, Cluster(start=False) as cluster:
+        os.symlink(disk.path, cluster.data(0))
+        cluster.start_all(env={"node.disk_reserve_bytes": 0})
+        full, other, third = cluster.nodes
+        olds = [full.subscriber(("orders", 1), version=4, name=f"kept{number}", clean=False)
+                for number in range(8)]
+        for client in range(40):  # enough for dist to flush
+            other.subscriber(*[f"{client}/{number}/" + "x" * 200 for number in range(10)])
+        with contextlib.suppress(OSError):
+            disk.fill("ballast", 32 * MB)
+        order(other, b"x" * 20_000)
+        until(lambda: other.logged("its life ends") or third.logged("its life ends"), "its end")
+        elapse(0.5)  # messages that are queued before an inbox knows of the end have DUP anyway
+        order(other, b"late")
+        disk.make_room()
+        for number, old in enumerate(olds):
+            had = list(iter(old.receive, None))
+            new = other.client(f"kept{number}", 4, clean=False)
+            for _ in had:
+                check(new.next().dup, "a message comes a second time without DUP")
+
+
+@OWN
+@memory(400)
+def test_a_node_finds_its_cluster_by_a_domain_name():
+    """All nodes behind a name have the same port, so this one has an address of its own."""
+    with Cluster(start=False) as cluster:
+        for index in range(2):
+            cluster.configs[index].write(seeds=cluster.seeds[:2])
+        cluster.configs[2].write(seeds=[])
+        cluster.start(2, env={"cluster.domain_name": "localhost", "cluster.port": cluster.ports[0],
+                              "cluster.host": "127.0.0.9", "cluster.bind": "127.0.0.9"})
+        cluster.start(0)
+        cluster.start(1)
+        cluster.wait()
+        wait_for_inbox_voters(cluster, (0, 1, 2))
+
+
+def inbox_ranges(data):
+    return [one for one in ask(data, "ranges") if one["store"] == "inbox"]
+
+
+def split_every_range(data):
+    """A range refuses while its leader changes."""
+    for count, one in enumerate(inbox_ranges(data), 9):
+        until(lambda: run("ctl", "--data", data, "split", one["id"])[0] == 0, "a split", READY)
+        until(lambda: len(inbox_ranges(data)) >= count, "its child", READY)
+
+
+@OWN
+@memory(400)
+def test_all_nodes_are_killed_after_splits():
+    with Cluster() as cluster:
+        leave_session(cluster.nodes[0])
+        order(cluster.nodes[0], b"before")
+        split_every_range(cluster.data(0))
+        order(cluster.nodes[0], b"after")
+        for index in range(3):
+            cluster.kill(index)
+        cluster.start_all()
+        expect_orders(cluster.nodes[1], b"before", b"after")
+
+
+@OWN
+def test_a_node_alone_is_killed_after_splits():
+    with folder() as data:
+        node = Node(env={"node.data_dir": data})
+        leave_session(node)
+        split_every_range(data)
+        order(node, b"after")
+        node.process.kill()
+        node.ended()
+        with Node(env={"node.data_dir": data}) as again:
+            expect_orders(again, b"after")
+
+
+if __name__ == "__main__":
+    sys.exit(main(globals()))

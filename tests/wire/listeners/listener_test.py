@@ -1,0 +1,501 @@
+"""How clients get in: TLS, WebSocket, the PROXY protocol, unix sockets, certificates."""
+import base64
+import os
+import pathlib
+import signal
+import socket
+import ssl
+import struct
+import subprocess
+import sys
+
+from tests.wire.certificates import Authority
+from tests.wire.clients.stock_test import Subscriber
+from tests.wire.harness import Skip, brokers, folder, have, main
+from tools.testbed import Client, Node, WireError, check, equal, until
+from tools.testbed.packets import connect, disconnect, puback, publish, suback, subscribe
+
+OWN = brokers(None)
+TLS, WS, WSS = "MQTT over TLS", "MQTT over WebSocket", "MQTT over WebSocket and TLS"
+
+
+class Listening(Node):
+    """A node with these `[[listener]]` tables, each on a free port."""
+
+    def __init__(self, *listeners, rest="", place=None, authority=None):
+        self.context = folder()
+        self.place = place or self.context.name
+        self.authority = authority
+        self.config = os.path.join(self.place, "node.toml")
+        with open(self.config, "w", encoding="utf-8") as file:
+            for listener in listeners:
+                port = "" if "bind" in listener else 'bind = "127.0.0.1"\n'
+                file.write(f"[[listener]]\nport = 0\n{port}{listener}\n")
+            file.write(rest)
+        super().__init__(2, arguments=("--config", self.config))
+        until(lambda: len(self.logged("listens on")) == len(listeners), "all listeners")
+
+    def stop(self, *arguments):
+        code = super().stop(*arguments)
+        self.context.cleanup()
+        return code
+
+
+class TlsClient(Client):
+    """A client over TLS; `options`: certificate and key of its own."""
+
+    def __init__(self, port, authority, version=5, own=None, tls12=False):
+        super().__init__(port, version)
+        context = ssl.create_default_context(cafile=authority.file)
+        if own:
+            context.load_cert_chain(*own)
+        if tls12:
+            context.maximum_version = ssl.TLSVersion.TLSv1_2
+        self.socket = context.wrap_socket(self.socket, server_hostname="localhost")
+
+    def readable(self, seconds):
+        return self.socket.pending() or super().readable(seconds)
+
+    def login(self, name="", **options):
+        self.send(connect(name, self.version, **options))
+        packet = self.next()
+        equal(packet.type, 2, "CONNACK")
+        return packet.reason
+
+
+def tls_listener(authority, extra="", protocol="tls", name="localhost", **options):
+    certificate, key = authority.sign(name, **options)
+    return (f'protocol = "{protocol}"\ncertificate_file = "{certificate}"\n'
+            f'key_file = "{key}"\n{extra}')
+
+
+def serves(client):
+    """Messages go both ways, small and large."""
+    client.send(subscribe(1, "own/#"))
+    client.expect(suback(1, 0))
+    for size in (1, 20_000, 300_000):
+        packet = publish("own/topic", b"x" * size)
+        client.send(packet)
+        client.expect(packet)
+
+
+@OWN
+def test_tls():
+    with folder() as place:
+        authority = Authority(place)
+        with Listening(tls_listener(authority)) as broker:
+            for tls12 in (False, True):
+                client = TlsClient(broker.ports[TLS], authority, tls12=tls12)
+                equal(client.login("tls"), 0, "CONNACK")
+                serves(client)
+                client.send(disconnect())
+                client.expect_end()
+                equal(client.socket.recv(10), b"", "close_notify, and not an error")
+                client.close()
+
+
+@OWN
+def test_tls_clients_that_publish_and_leave_lose_nothing():
+    with folder() as place:
+        authority = Authority(place)
+        with Listening("", tls_listener(authority)) as broker:
+            broker.port = broker.ports["MQTT"]
+            reader = broker.subscriber("all")
+            for _ in range(5):
+                client = TlsClient(broker.ports[TLS], authority)
+                packets = [publish("all", b"%05d" % i + b"x" * 1000) for i in range(300)]
+                equal(client.login("leaves"), 0, "CONNACK")
+                client.send(*packets, disconnect())
+                client.close()
+                for packet in packets:
+                    reader.expect(packet)
+
+
+@OWN
+def test_tls_is_required():
+    """Plain bytes, and versions that are too old, end with a line that names the reason."""
+    with folder() as place:
+        authority = Authority(place)
+        with Listening(tls_listener(authority)) as broker:
+            plain = broker.socket()
+            plain.send(connect("plain"))
+            try:
+                plain.receive()
+            except WireError:
+                pass  # an alert of TLS is no packet
+            broker.wait_for_log(r"Client <unknown> \[127.0.0.1:\d+\] disconnected: protocol error. "
+                                r"\(wrong version number\)")
+            old = subprocess.run([have("openssl"), "s_client", "-connect",
+                                  f"127.0.0.1:{broker.ports[TLS]}", "-tls1_1", "-cipher",
+                                  "ALL@SECLEVEL=0"], input=b"", capture_output=True, check=False,
+                                 timeout=30)
+            check(old.returncode != 0, "TLS 1.1 is served")
+
+
+@OWN
+def test_client_certificates():
+    with folder() as place:
+        authority = Authority(place)
+        stranger = Authority(place, "stranger")
+        gone = authority.sign("gone")
+        listener = tls_listener(
+            authority, f'client_certificate = "required"\nclient_ca_file = "{authority.file}"\n'
+            f'revoked_file = "{authority.revoke(gone[0])}"\nuser_from = "common_name"\n')
+        acl = os.path.join(place, "acl")
+        with open(acl, "w", encoding="ascii") as file:
+            file.write("user dev\ntopic write allowed\n")
+        with Listening(listener, rest=f'[auth]\nacl_file = "{acl}"\n') as broker:
+            client = TlsClient(broker.ports[TLS], authority, own=authority.sign("dev"))
+            equal(client.login("any", user_name="ignored", password="wrong"), 0, "CONNACK")
+            for topic, reason in (("allowed", 0x10), ("other", 0x87)):
+                client.send(publish(topic, b"x", 1, 7))
+                client.expect(puback(7, reason))
+            broker.wait_for_log("as any .*u'dev'")
+            for own, why in ((None, "did not return a certificate"),
+                             (stranger.sign("dev"), "certificate verify failed"),
+                             (gone, "certificate verify failed")):
+                try:
+                    refused = TlsClient(broker.ports[TLS], authority, own=own)
+                    refused.login("x")
+                    raise AssertionError(f"let in, though {why}")
+                except (WireError, ssl.SSLError, ConnectionError):
+                    pass
+                broker.wait_for_log(why)
+
+
+def is_let_in(broker, authority, own):
+    try:
+        client = TlsClient(broker.ports[TLS], authority, own=own)
+        broker.clients.append(client)
+        return client.login() == 0 and client
+    except (WireError, ssl.SSLError, ConnectionError):
+        return False
+
+
+@OWN
+def test_a_spiffe_name_is_a_user():
+    name = "spiffe://example.org/ns/home/sensor"
+    with folder() as place:
+        authority = Authority(place)
+        listener = tls_listener(
+            authority, f'client_certificate = "required"\nclient_ca_file = "{authority.file}"\n'
+            'user_from = "uri"\n')
+        pathlib.Path(place, "acl").write_text(f"user {name}\ntopic write allowed\n", "ascii")
+        with Listening(listener, rest=f'[auth]\nacl_file = "{place}/acl"\n') as broker:
+            own = authority.sign("other", f"DNS:sensor.example.org,URI:{name}")
+            client = is_let_in(broker, authority, own)
+            check(client, "it is refused")
+            broker.wait_for_log(f"u'{name}'")
+            for topic, reason in (("allowed", 0x10), ("other", 0x87)):
+                client.exchange(publish(topic, b"x", 1, 7), puback(7, reason))
+            check(not is_let_in(broker, authority, authority.sign("no-uri")), "without a URI")
+
+
+def join(path, *files):
+    """Writes the files one after the other; `path` may be one of them."""
+    text = "".join(pathlib.Path(file).read_text(encoding="ascii") for file in files)
+    pathlib.Path(path).write_text(text, encoding="ascii")
+    return path
+
+
+def revoking(authority, lists):
+    return Listening(tls_listener(
+        authority, f'client_certificate = "required"\nclient_ca_file = "{authority.file}"\n'
+        f'revoked_file = "{lists}"\n'))
+
+
+@OWN
+def test_a_revoked_authority_takes_its_certificates_with_it():
+    with folder() as place, folder() as below:
+        root = Authority(place)
+        middle = Authority(below, "middle", above=root)
+        own = middle.sign("device")
+        join(own[0], own[0], middle.file)
+        for of_root, good in ((None, True), ((), True), ((middle.file,), False)):
+            lists = [middle.revoke()] + ([] if of_root is None else [root.revoke(*of_root)])
+            with revoking(root, join(f"{place}/lists.pem", *lists)) as broker:
+                equal(bool(is_let_in(broker, root, own)), good, f"the root revokes {of_root}")
+
+
+@OWN
+def test_a_reload_disconnects_clients_whose_certificates_are_revoked():
+    with folder() as place:
+        authority = Authority(place)
+        kept, stolen = authority.sign("kept"), authority.sign("stolen")
+        with revoking(authority, authority.revoke()) as broker:
+            stays, goes = (is_let_in(broker, authority, own) for own in (kept, stolen))
+            authority.revoke(stolen[0])
+            broker.process.send_signal(signal.SIGHUP)
+            broker.wait_for_log("disconnected: not authorised. .its certificate is revoked")
+            equal(goes.next().reason, 0x87, "DISCONNECT")
+            check(not is_let_in(broker, authority, stolen), "it comes back")
+            serves(stays)
+
+
+@OWN
+def test_certificates_are_read_anew():
+    with folder() as place:
+        authority = Authority(place)
+        with Listening(tls_listener(authority, days=20, file="served")) as broker:
+            broker.wait_for_log("served.pem: the certificate expires in (19|20) days")
+
+            def serial():
+                client = TlsClient(broker.ports[TLS], authority)
+                return client.socket.getpeercert()["serialNumber"], client
+            first, client = serial()
+            equal(client.login("stays"), 0, "CONNACK")
+            authority.sign("localhost", file="served")
+            broker.process.send_signal(signal.SIGHUP)
+            until(lambda: serial()[0] != first, "a new certificate")
+            second, _ = serial()
+            with open(os.path.join(place, "served.pem"), "w", encoding="ascii") as file:
+                file.write("damaged")
+            broker.process.send_signal(signal.SIGHUP)
+            broker.wait_for_log("old configuration is kept: .*served.pem: holds no certificate")
+            equal(serial()[0], second, "the certificate after a reload that failed")
+            serves(client)
+
+
+@OWN
+def test_configurations_that_cannot_serve():
+    with folder() as place:
+        authority = Authority(place)
+        certificate, _ = authority.sign("a")
+        _, other = authority.sign("b")
+        for files, what in (
+                (f'certificate_file = "{place}/none.pem"', "none.pem: No such file"),
+                (f'certificate_file = "{certificate}"\nkey_file = "{other}"', "no private key"),
+                (f'certificate_file = "{certificate}"', "no private key")):
+            try:
+                Listening('protocol = "tls"\n' + files)
+            except WireError as error:
+                check(what in str(error), f"{what} is not in: {error}")
+            else:
+                raise AssertionError(f"starts: {what}")
+
+
+# -- PROXY
+
+@OWN
+def test_proxy_protocol():
+    header = b"PROXY TCP4 203.0.113.9 127.0.0.1 4711 1883\r\n"
+    binary = (b"\r\n\r\n\0\r\nQUIT\n\x21\x11" + struct.pack(">H", 12) +
+              socket.inet_aton("203.0.113.10") + socket.inet_aton("127.0.0.1") +
+              struct.pack(">HH", 4712, 1883))
+    with Listening("proxy = true\n", rest="[mqtt]\nallow_anonymous = true\n") as broker:
+        for number, start in enumerate((header, binary)):
+            client = broker.socket()
+            client.send(start[:9])
+            client.send(start[9:], connect(f"behind-{number}"))
+            equal(client.next().reason, 0, "CONNACK")
+            broker.wait_for_log(rf"from 203.0.113.{9 + number}:{4711 + number} as behind-{number}")
+            serves(client)
+        for start, why in ((b"", "no PROXY header"), (b"PROXY TCP4 x\r\n", "malformed address")):
+            client = broker.socket()
+            client.send(start, connect("direct"))
+            client.expect_end()
+            broker.wait_for_log(why)
+    with Listening('proxy = true\nproxy_from = "192.0.2.0/24"\n') as broker:
+        client = broker.socket()
+        client.send(header, connect("forged"))
+        client.expect_end()
+        broker.wait_for_log("127.0.0.1 may not connect to port")
+
+
+@OWN
+def test_far_clients_of_a_near_proxy_are_not_near():
+    """Without users only clients on loopback are let in. A proxy there does not bring others in."""
+    with Listening("proxy = true\n") as broker:
+        for start, reason in ((b"PROXY TCP4 203.0.113.9 127.0.0.1 4711 1883\r\n", 0x87),
+                              (b"PROXY UNKNOWN\r\n", 0x87),
+                              (b"PROXY TCP4 127.0.0.1 127.0.0.1 4711 1883\r\n", 0)):
+            client = broker.socket()
+            client.send(start, connect("c"))
+            equal(client.next().reason, reason, f"CONNACK after {start}")
+
+
+def answers(port):
+    try:
+        socket.create_connection(("127.0.0.1", port), 1).close()
+        return True
+    except OSError:
+        return False
+
+
+# -- unix sockets
+
+@OWN
+def test_unix_socket():
+    with folder() as place:
+        path = os.path.join(place, "mqtt.sock")
+        broker = Listening("", f'bind = "{path}"\n')
+
+        def login():
+            client = Client(broker.port)
+            client.socket.close()
+            client.socket = socket.socket(socket.AF_UNIX)
+            client.socket.settimeout(10)
+            client.socket.connect(path)
+            client.send(connect("local"))
+            equal(client.next().reason, 0, "CONNACK")
+            serves(client)
+            return client
+        client = login()
+        try:
+            Listening(f'bind = "{path}"\n')
+            raise AssertionError("two nodes serve one socket")
+        except WireError as error:
+            check("Address already in use" in str(error), str(error))
+        client.close()
+        broker.process.kill()
+        broker.ended(10)
+        check(os.path.exists(path), "the file of the dead node is gone by itself")
+        broker = Listening("", f'bind = "{path}"\n')
+        login().close()
+        equal(broker.stop(), 0, "exit code")
+        check(not os.path.exists(path), "the file is left behind")
+
+
+# -- WebSocket
+
+def frame(first, payload):
+    size = len(payload)
+    head = bytes([first, 0x80 | (size if size < 126 else 126 if size < 65536 else 127)])
+    head += b"" if size < 126 else struct.pack(">H" if size < 65536 else ">Q", size)
+    mask = os.urandom(4)
+    return head + mask + bytes(byte ^ mask[i % 4] for i, byte in enumerate(payload))
+
+
+class WebClient(Client):
+    """A client over WebSocket; `over`: the socket of another client."""
+
+    def __init__(self, port, over=None, headers="", path="/", upgraded=True):
+        super().__init__(port)
+        if over:
+            self.socket.close()
+            self.socket = over.socket
+        self.closed = None
+        self.frames = bytearray()
+        key = base64.b64encode(os.urandom(16)).decode()
+        self.socket.sendall(
+            f"GET {path} HTTP/1.1\r\nHost: x\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
+            f"Sec-WebSocket-Key: {key}\r\nSec-WebSocket-Version: 13\r\n{headers}"
+            "Sec-WebSocket-Protocol: mqtt\r\n\r\n".encode())
+        self.answer = b""
+        while not self.answer.endswith(b"\r\n\r\n"):
+            byte = self.socket.recv(1)
+            if not byte:
+                break
+            self.answer += byte
+        check(not upgraded or b" 101 " in self.answer, f"no upgrade: {self.answer}")
+
+    def readable(self, seconds):
+        pending = getattr(self.socket, "pending", lambda: 0)()
+        return pending or super().readable(seconds)
+
+    def send(self, *packets):
+        return super().send(*[frame(0x82, packet) for packet in packets])
+
+    def send_raw(self, data):
+        self.socket.sendall(data)
+
+    def take(self):
+        """Unwraps what has come before it looks for a packet."""
+        self.frames += self.data[self.__dict__.setdefault("clean", 0):]
+        del self.data[self.clean:]
+        while len(self.frames) >= 2:
+            size, at = self.frames[1], 2
+            if size > 125:
+                width = 2 if size == 126 else 8
+                size, at = int.from_bytes(self.frames[2:2 + width], "big"), 2 + width
+            if len(self.frames) < at + size:
+                break
+            payload = self.frames[at:at + size]
+            if self.frames[0] == 0x82:
+                self.data += payload
+            elif self.frames[0] == 0x88:
+                self.closed = int.from_bytes(payload[:2], "big")
+            del self.frames[:at + size]
+        packet = super().take()
+        self.clean = len(self.data)
+        return packet
+
+
+@OWN
+def test_websocket():
+    with folder() as place:
+        authority = Authority(place)
+        wss = tls_listener(authority, protocol="wss")
+        with Listening('protocol = "ws"\n', wss) as broker:
+            over = TlsClient(broker.ports[WSS], authority)
+            for client in (WebClient(broker.ports[WS]), WebClient(broker.ports[WSS], over)):
+                client.send(connect("web"))
+                equal(client.next().reason, 0, "CONNACK")
+                serves(client)
+                packet = publish("own/cut", b"y" * 1000)
+                client.send_raw(frame(0x02, packet[:7]) + frame(0x89, b"ping") +
+                                frame(0x80, packet[7:]))
+                client.expect(packet)
+                client.send(disconnect())
+                client.expect_end()
+                equal(client.closed, 1000, "close code")
+
+
+@OWN
+def test_websocket_refusals():
+    with Listening('protocol = "ws"\npath = "/mqtt"\norigins = "https://good.example"\n') as broker:
+        for path, headers, status in (("/", "", b"404"), ("/mqtt", "Origin: http://x\r\n", b"403"),
+                                      ("/mqtt", "Origin: https://good.example\r\n", b"101")):
+            client = WebClient(broker.port, path=path, headers=headers, upgraded=False)
+            equal(client.answer.split()[1], status, f"{path} {headers}")
+        client.send_raw(frame(0x81, b"text"))
+        client.expect_end()
+        equal(client.closed, 1003, "close code")
+        broker.wait_for_log("WebSocket text frame")
+
+
+# -- software that people use
+
+JAVASCRIPT = """
+const [url, ca] = process.argv.slice(1)
+const client = require('mqtt').connect(url, {ca: require('fs').readFileSync(ca), keepalive: 5})
+client.on('connect', () => client.subscribe('js', () => client.publish('js', 'x'.repeat(50000))))
+client.on('message', (topic, message) => { console.log(message.length); client.end() })
+client.on('error', (error) => { console.log(String(error)); process.exit(1) })
+"""
+
+
+@OWN
+def test_mqttjs_over_each_transport():
+    node = have("node")
+    with folder() as place:
+        authority = Authority(place)
+        with Listening(tls_listener(authority), 'protocol = "ws"\n',
+                       tls_listener(authority, protocol="wss")) as broker:
+            for scheme, what in (("mqtts", TLS), ("ws", WS), ("wss", WSS)):
+                url = f"{scheme}://localhost:{broker.ports[what]}/mqtt"
+                done = subprocess.run([node, "-e", JAVASCRIPT, url, authority.file],
+                                      capture_output=True, text=True, timeout=30, check=False,
+                                      env={**os.environ, "NODE_PATH": "/usr/share/nodejs"})
+                if "Cannot find module" in done.stderr:
+                    raise Skip("node-mqtt is not installed")
+                equal((done.returncode, done.stdout), (0, "50000\n"),
+                      f"{url}: {done.stderr[-500:]}")
+
+
+@OWN
+def test_mosquitto_clients_over_tls():
+    publisher = have("mosquitto_pub")
+    with folder() as place:
+        authority = Authority(place)
+        with Listening(tls_listener(authority)) as broker:
+            lines = [f"line {i}" for i in range(2000)]
+            trust = ("--cafile", authority.file, "-t", "lines", "-q", "1")
+            with Subscriber(broker, *trust).subscribed() as subscriber:
+                subprocess.run([publisher, "-h", "127.0.0.1", "-p", str(broker.port), *trust, "-l"],
+                               input="\n".join(lines), text=True, timeout=60, check=True)
+                equal(subscriber.wait_for(len(lines)), lines, "lines")
+
+
+if __name__ == "__main__":
+    sys.exit(main(globals()))

@@ -1,0 +1,412 @@
+"""skald import: configurations of Mosquitto, as people have them. The same clients use the old
+broker, where it is installed, and then the node that the import has made."""
+import os
+import shutil
+import socket
+import subprocess
+import time
+
+from tests.wire.certificates import Authority
+from tests.wire.harness import Skip, brokers, folder, have, main, memory
+from tests.wire.listeners.listener_test import WebClient
+from tools.testbed import PATIENCE, Node, Server, check, equal, free_ports, until
+from tools.testbed.packets import connect, publish, suback, subscribe
+
+OWN = brokers(None)
+CONFIGURATIONS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "mosquitto")
+USERS = {"alice": "sesame", "sensor7": "geheim"}
+ACL = """# the dashboard sees all, devices write below their name
+topic read public/#
+user alice
+topic readwrite #
+pattern write devices/%u/#
+pattern read commands/%u/#
+"""
+
+
+def run(*command, patience=PATIENCE):
+    return subprocess.run(command, capture_output=True, text=True, timeout=patience, check=False)
+
+
+class Site:
+    """A folder with everything that a mosquitto.conf names."""
+
+    def __init__(self, place):
+        self.place, self.ports = place, free_ports(3)
+        os.chmod(place, 0o755)
+        for name, password in USERS.items():
+            first = () if os.path.exists(self.path("passwords")) else ("-c",)
+            done = run(have("mosquitto_passwd"), *first, "-b", self.path("passwords"), name,
+                       password)
+            equal(done.returncode, 0, done.stderr)
+        self.write("acl", ACL)
+
+    def path(self, name):
+        return os.path.join(self.place, name)
+
+    def write(self, name, text):
+        with open(self.path(name), "w", encoding="utf-8") as file:
+            file.write(text)
+
+    def take(self, name, to="mosquitto.conf"):
+        with open(os.path.join(CONFIGURATIONS, name), encoding="utf-8") as file:
+            text = file.read().replace("%PLACE%", self.place)
+        for i, port in enumerate(self.ports):
+            text = text.replace(f"%PORT{i + 1}%", str(port))
+        self.write(to, text)
+
+    def convert(self, *arguments, file="mosquitto.conf"):
+        """The table, or the errors, of a successful or failed `skald import`."""
+        done = run(Node.program, "import", self.path(file), "-o", self.path("skald.toml"),
+                   "--data", self.path("data"), *arguments)
+        return done.returncode, done.stderr
+
+    # -- clients
+
+    def pub(self, port, *arguments, topic="devices/x", message="21.5"):
+        done = run(have("mosquitto_pub"), "-h", "localhost", "-p", str(port), "-q", "1", "-r",
+                   "-t", topic, "-m", message, *arguments)
+        return done.returncode == 0
+
+    def sub(self, port, *arguments, topic="devices/x", wait=PATIENCE):
+        return run(have("mosquitto_sub"), "-h", "localhost", "-p", str(port), "-C", "1",
+                   "-W", str(wait), "-t", topic, *arguments, patience=PATIENCE * 2).stdout.strip()
+
+    def passes(self, port, *arguments, topic="devices/x"):
+        message = str(time.monotonic())
+        check(self.pub(port, *arguments, topic=topic, message=message), f"cannot publish to {port}")
+        equal(self.sub(port, *arguments, topic=topic), message, f"at port {port}")
+
+
+def alice(name="alice", password=None):
+    return ("-u", name, "-P", password or USERS[name])
+
+
+class Mosquitto(Server):
+    """The old broker with the same file."""
+
+    def __init__(self, site, file="mosquitto.conf"):
+        super().__init__([have("mosquitto"), "-c", site.path(file)],
+                         log_file=site.path(file + ".log"))
+
+
+def listening(port):
+    with socket.socket() as one:
+        return one.connect_ex(("127.0.0.1", port)) == 0
+
+
+class Moved(Node):
+    def __init__(self, site):
+        super().__init__(arguments=("--config", site.path("skald.toml")), wait=False)
+        self.wait_until_it_serves()
+
+
+def moves(name, use, *arguments, before=None, old=True):
+    """`use` does with both brokers what their clients do; returns the table of the import."""
+    with folder() as place:
+        site = Site(place)
+        if before:
+            before(site)
+        if name:
+            site.take(name)
+        if old:
+            with Mosquitto(site) as broker:
+                until(lambda: listening(site.ports[0]) or broker.process.poll() is not None,
+                      "the port of Mosquitto")
+                check(broker.process.poll() is None, "Mosquitto does not start")
+                use(site)
+        code, table = site.convert(*arguments)
+        equal(code, 0, table)
+        checked = run(Node.program, "node", "--config", site.path("skald.toml"), "--check")
+        equal(checked.returncode, 0, checked.stderr)
+        with Moved(site):
+            use(site)
+        return table
+
+
+@OWN
+def test_home():
+    def use(site):
+        site.passes(site.ports[0], *alice())
+        check(not site.pub(site.ports[0]), "an anonymous client gets in")
+        check(not site.pub(site.ports[0], *alice(password="wrong")), "a wrong password is taken")
+    table = moves("home.conf", use)
+    check("[node] data_dir" in table and "listener" in table, table)
+
+
+@OWN
+def test_company():
+    def use(site):
+        port = site.ports[0]
+        site.passes(port, *alice(), topic="lines/3/speed")
+        site.pub(port, *alice("sensor7"), topic="devices/sensor7/t", message="its own")
+        equal(site.sub(port, *alice(), topic="devices/sensor7/t"), "its own")
+        site.pub(port, *alice("sensor7"), topic="devices/other/t", message="another's")
+        site.pub(port, *alice(), topic="devices/other/t/end", message="end")
+        equal(site.sub(port, *alice(), topic="devices/other/#"), "end")
+    table = moves("company.conf", use)
+    for line in ("max_inflight = 40", "max_queued_messages = 5000", "TotalConnections = 500",
+                 "v3_session_expiry_s = 1209600", "sys_interval_s = 30"):
+        check(line in table, f"{line} is missing: {table}")
+
+
+def make_chain(site):
+    """As certbot leaves it: the certificate alone, the one between it and the root, and both."""
+    root = Authority(site.place, "root")
+    live = site.path("live")
+    os.mkdir(live)
+    extensions = site.path("ca.ext")
+    site.write("ca.ext", "basicConstraints=CA:TRUE\n")
+    root.run("req", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=between", "-keyout",
+             site.path("between.key"), "-out", site.path("between.csr"))
+    root.run("x509", "-req", "-in", site.path("between.csr"), "-CA", root.file, "-CAkey",
+             site.path("root.key"), "-set_serial", "7", "-extfile", extensions, "-days", "9",
+             "-out", site.path("between.pem"))
+    between = Authority.__new__(Authority)
+    between.place, between.name, between.serial = site.place, "between", 0
+    certificate, key = between.sign("localhost")
+    shutil.copy(certificate, os.path.join(live, "cert.pem"))
+    shutil.copy(key, os.path.join(live, "privkey.pem"))
+    shutil.copy(site.path("between.pem"), os.path.join(live, "chain.pem"))
+    with open(os.path.join(live, "fullchain.pem"), "w", encoding="ascii") as full:
+        for part in (certificate, site.path("between.pem")):
+            with open(part, encoding="ascii") as file:
+                full.write(file.read())
+
+
+@OWN
+def test_cloud_edge():
+    def use(site):
+        secure = ("--cafile", site.path("root.pem"))
+        site.passes(site.ports[0], *alice(), *secure)
+        site.passes(site.ports[1], *alice())
+        check(not site.pub(site.ports[0], *alice()), "a client without TLS gets in")
+        check(not site.pub(site.ports[0], *secure), "an anonymous client gets in")
+    table = moves("edge.conf", use, before=make_chain)
+    check("fullchain.pem" in table, table)
+
+
+@OWN
+def test_rights_of_listeners():
+    def use(site):
+        here, others = site.ports[:2]
+        site.passes(here, topic="any/where")
+        site.passes(here, "-u", "nobody", "-P", "knows", topic="any/where")
+        site.passes(others, *alice())
+        check(not site.pub(others), "an anonymous client gets in")
+        check(not site.pub(others, "-u", "nobody", "-P", "knows"), "an unknown user gets in")
+        site.pub(others, *alice("sensor7"), topic="any/else", message="not allowed")
+        site.pub(here, topic="any/else/end", message="end")
+        equal(site.sub(here, topic="any/else/#"), "end")
+    table = moves("rights.conf", use)
+    check('anonymous = "unrestricted"' in table, table)
+
+
+@OWN
+def test_a_free_listener_beside_anonymous_visitors():
+    def use(site):
+        visitors, own = site.ports[:2]
+        site.passes(own, topic="any/where")
+        site.pub(visitors, topic="public/a", message="not allowed")
+        site.pub(own, topic="public/end", message="end")
+        equal(site.sub(visitors, topic="public/#"), "end")
+        equal(site.sub(visitors, "-t", "public/end", topic="any/where"), "end")
+        equal(os.stat(site.path("mqtt.sock")).st_mode & 0o007, 0, "rights of other users")
+    moves("controller.conf", use)
+
+
+@OWN
+def test_a_dashboard_is_no_listener():
+    def use(site):
+        site.passes(site.ports[0])
+        check(not listening(site.ports[1]), "the port of the dashboard is open")
+    table = moves("dashboard.conf", use, old=False)
+    check("protocol http_api" in table.split("REFUSED")[1], table)
+
+
+@OWN
+@memory(128)
+def test_version_2_1():
+    def use(site):
+        users, visitors = site.ports[:2]
+        site.passes(users, *alice(), topic="public/a")
+        check(not site.pub(users), "an anonymous client gets in")
+        site.pub(visitors, *alice(), topic="public/b/1", message="not allowed")
+        site.pub(users, *alice(), topic="public/b/2", message="end")
+        equal(site.sub(visitors, topic="public/b/#"), "end")
+        site.write("large", "x" * 17_000_000)
+        done = run(have("mosquitto_pub"), "-p", str(users), *alice(), "-q", "1", "-t", "large",
+                   "-f", site.path("large"))
+        equal(done.returncode, 0, done.stderr)
+    moves("newest.conf", use, old=False)
+
+
+@OWN
+def test_a_bridge_keeps_its_tls():
+    with folder() as place, socket.create_server(("127.0.0.1", 0)) as far:
+        site = Site(place)
+        site.write("mosquitto.conf", f"listener {site.ports[0]} 127.0.0.1\nallow_anonymous true\n"
+                   f"connection far\naddress 127.0.0.1:{far.getsockname()[1]}\ntopic a\n"
+                   "remote_username a\nremote_password geheim\nbridge_tls_use_os_certs true\n")
+        equal(site.convert()[0], 0)
+        far.settimeout(PATIENCE)
+        with Moved(site), far.accept()[0] as link:
+            link.settimeout(PATIENCE)
+            equal(link.recv(1), b"\x16", "the first byte of a TLS handshake")
+
+
+@OWN
+def test_old_style():
+    with folder() as place:
+        site = Site(place)
+        site.take("old.conf")
+        code, error = site.convert()
+        equal(code, 1, error)
+        check("--from 1" in error, error)
+        check(not os.path.exists(site.path("skald.toml")), "something was written")
+    moves("old.conf", lambda site: site.passes(site.ports[0], topic="a/b"), "--from", "1.4",
+          old=False)
+
+
+@OWN
+def test_certificates():
+    names = {}
+
+    def make(site):
+        authority = Authority(site.place)
+        for name in ("localhost", "alice", "sensor7", "thief"):
+            names[name] = authority.sign(name)
+        shutil.copy(names["localhost"][0], site.path("server.pem"))
+        shutil.copy(names["localhost"][1], site.path("server.key"))
+        authority.revoke(names["thief"][0])
+
+    def use(site):
+        def shows(name):
+            return ("--cafile", site.path("authority.pem"), "--cert", names[name][0], "--key",
+                    names[name][1])
+        port = site.ports[0]
+        site.passes(port, *shows("alice"))
+        site.pub(port, *shows("sensor7"), topic="devices/sensor7/t", message="its own")
+        equal(site.sub(port, *shows("alice"), topic="devices/sensor7/t"), "its own")
+        check(not site.pub(port, "--cafile", site.path("authority.pem")), "no certificate")
+        check(not site.pub(port, *shows("thief")), "a revoked certificate")
+    moves("certificates.conf", use, before=make)
+
+
+@OWN
+def test_bridges():
+    table = moves("bridges.conf", lambda site: site.passes(site.ports[0]))
+    for name in ("office", "supplier"):
+        check(f'connection {name}' in table and f'[[bridge]] name = "{name}"' in table, table)
+    check("geheim" not in table, "a password is shown")
+
+
+@OWN
+def test_a_folder_of_files():
+    def make(site):
+        os.mkdir(site.path("conf.d"))
+        for name in ("10-listener.conf", "Users.conf"):
+            site.take("include/" + name, "conf.d/" + name)
+        site.take("include/mosquitto.conf")
+
+    def use(site):
+        site.passes(site.ports[0], *alice())
+        check(not site.pub(site.ports[0]), "an anonymous client gets in")
+    table = moves("", use, before=make)
+    check("conf.d/Users.conf:2" in table, table)
+
+
+@OWN
+def test_no_option_leads_past_a_plugin():
+    for name, option in (("plugin.conf", "plugin"), ("addon.conf", "auth_plugin")):
+        with folder() as place:
+            site = Site(place)
+            site.take(name)
+            without = ("--without", option)
+            for arguments in ((), ("--from", "1"), without, (*without, "--from", "1")):
+                code, error = site.convert(*arguments)
+                equal(code, 1, error)
+                check(not os.path.exists(site.path("skald.toml")), f"written with {arguments}")
+            check("write its users into a `password_file`" in site.convert()[1], "the way out")
+
+
+@OWN
+def test_websockets():
+    def use(site):
+        site.passes(site.ports[0])
+        page = WebClient(site.ports[1])
+        page.send(connect("page", 4))
+        equal(page.receive(), b"\x20\x02\0\0", "CONNACK")
+        page.send(subscribe(1, "live", version=4))
+        page.expect(suback(1, 0, version=4))
+        check(site.pub(site.ports[0], topic="live", message="now"), "cannot publish")
+        page.expect(publish("live", b"now", version=4))
+        page.close()
+    moves("websocket.conf", use)
+
+
+@OWN
+def test_a_bridge_beside_the_node():
+    """docs/mosquitto.md: Mosquitto goes on as a bridge between Skald and another broker."""
+    with folder() as place:
+        site = Site(place)
+        own, far, middle = site.ports
+        site.write("far.conf", f"user root\nlistener {far} 127.0.0.1\nallow_anonymous true\n")
+        topics = "topic orders/# both 1\ntopic sensors/# {} 1\n"
+        site.write("bridge.conf", f"user root\nlistener {middle} 127.0.0.1\nallow_anonymous true\n"
+                   f"connection office\naddress 127.0.0.1:{far}\n{topics.format('out')}"
+                   f"connection skald\naddress 127.0.0.1:{own}\n{topics.format('in')}")
+        with Node(arguments=("--port", str(own))), Mosquitto(site, "far.conf"):
+            until(lambda: listening(far), "the far broker")
+            with Mosquitto(site, "bridge.conf"):
+                state = "$SYS/broker/connection/+/state"
+                for port in (own, far):
+                    until(lambda p=port: site.sub(p, topic=state, wait=1) == "1", "the bridge")
+                site.pub(own, topic="sensors/1", message="from here")
+                equal(site.sub(far, topic="sensors/1"), "from here")
+                site.pub(far, topic="orders/1", message="from there")
+                equal(site.sub(own, topic="orders/1"), "from there")
+
+
+@OWN
+def test_check_knows_the_user_of_the_service():
+    """In a mount namespace of its own, where the system has a user `skald`."""
+    with folder() as place:
+        site = Site(place)
+        os.chmod(place, 0o711)
+        site.take("home.conf")
+        equal(site.convert()[0], 0)
+        with open("/etc/passwd", encoding="utf-8") as file:
+            site.write("users", file.read() + "skald:x:64321:64321::/:/bin/false\n")
+        inside = f"mount --bind {site.path('users')} /etc/passwd && exec \"$@\""
+        outside = ("unshare", "-m", "sh", "-c", inside, "sh")
+        if run(*outside, "true").returncode != 0:
+            raise Skip("no rights for a mount namespace")
+        check_it = (*outside, Node.program, "node", "--config", site.path("skald.toml"), "--check")
+        os.chmod(site.path("passwords"), 0o644)
+        done = run(*check_it)
+        equal((done.returncode, done.stderr), (0, ""))
+        os.chmod(site.path("passwords"), 0o600)
+        done = run(*check_it)
+        equal(done.returncode, 1)
+        check("passwords: the service cannot read it" in done.stderr, done.stderr)
+
+
+@OWN
+def test_a_file_that_is_there_stays():
+    with folder() as place:
+        site = Site(place)
+        site.take("home.conf")
+        site.write("skald.toml", "# mine\n")
+        os.chmod(site.path("skald.toml"), 0o640)
+        equal(site.convert()[0], 0)
+        with open(site.path("skald.toml.old"), encoding="utf-8") as file:
+            equal(file.read(), "# mine\n")
+        equal(os.stat(site.path("skald.toml")).st_mode & 0o777, 0o640, "its mode")
+        code, error = site.convert()
+        equal(code, 1)
+        check("skald.toml.old" in error, error)
+
+
+if __name__ == "__main__":
+    raise SystemExit(main(globals()))

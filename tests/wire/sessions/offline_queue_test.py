@@ -1,0 +1,96 @@
+"""What waits for clients that are away: how much of it, for how long, and at whose cost."""
+import sys
+
+from tests.wire.admin.monitor_test import Seen
+from tests.wire.auth.auth_test import OWN, quiet
+from tests.wire.harness import folder, main, memory
+from tools.testbed import Node, check, equal, until
+from tools.testbed.packets import disconnect, prop, puback, publish, suback, subscribe
+
+
+def stays(broker, name, version=5):
+    """A connection of a session that outlives it."""
+    properties = prop(0x11, 3600) if version == 5 else b""
+    return broker.client(name, version, clean=False, properties=properties)
+
+
+def leaves(broker, name, *filters, version=5):
+    one = stays(broker, name, version)
+    for number, topic in enumerate(filters, 1):
+        one.exchange(subscribe(number, (topic, 1), version=version),
+                     suback(number, 1, version=version))
+    one.send(disconnect(version))
+    one.expect_end()
+
+
+def publish_all(client, topic, payload, count, window=1000):
+    """At QoS 1; all of them are acknowledged."""
+    for start in range(0, count, window):
+        numbers = range(start, min(start + window, count))
+        client.send(*(publish(topic, payload + str(n).encode(), 1, n - start + 1)
+                      for n in numbers))
+        for _ in numbers:
+            equal(client.next().reason, 0, "PUBACK")
+
+
+def taken(client, count):
+    """How many messages come, each acknowledged."""
+    got = 0
+    while got < count:
+        client.send(puback(client.next().packet_id))
+        got += 1
+    quiet(client)
+    return got
+
+
+@OWN
+def test_many_small_messages_wait_for_a_client():
+    """What was acknowledged arrives: bytes are the limit of a queue, not messages."""
+    count = 30_000
+    with folder() as data, Node(2, {"node.data_dir": data}) as broker:
+        leaves(broker, "away", "t")
+        publish_all(broker.client(), "t", b"x", count)
+        equal(taken(stays(broker, "away"), count), count)
+
+
+@OWN
+@memory(160)
+def test_queues_of_clients_that_are_away_do_not_take_all_memory():
+    """Without a data directory all queues together are bounded; a connected client goes on."""
+    limit = 16 << 20
+    with Seen(env={"node.queue_memory_bytes": limit}) as broker:
+        for number in range(3):
+            leaves(broker, f"away{number}", "#")
+        here = stays(broker, "here")
+        here.exchange(subscribe(1, ("t", 1)), suback(1, 1))
+        sender = broker.client()
+        for number in range(1, 2001):  # 60 MB for those that are away
+            sender.send(publish("t", b"x" * 10_000, 1, number))
+            here.send(puback(here.next().packet_id))
+            equal(sender.next().reason, 0, "PUBACK")
+        broker.wait_for_log("queues of sessions take 16 MB of memory")
+        until(lambda: broker.metric("skald_queue_memory_bytes") > limit, "the metric")
+        held = broker.metric("skald_queue_memory_bytes")
+        check(held < limit * 1.5, f"{held} bytes are held")
+        for number in range(3):
+            broker.client(f"away{number}").close()  # a clean start ends the session
+        broker.wait_for_log("queues of sessions have room again")
+
+
+@OWN
+def test_sessions_of_mqtt_3_end_when_nobody_comes_back():
+    """A scanner's is subscribed to # and fills. It is told what ends."""
+    with Node(1, {"mqtt.v3_session_expiry_s": 1}) as broker:
+        for version in (3, 4):
+            leaves(broker, f"scanner{version}", "#", version=version)
+        leaves(broker, "five", "none", version=5)
+        broker.client().exchange(publish("t", b"x", 1, 1), puback(1))
+        for version in (3, 4):
+            broker.wait_for_log(f"Expiring client scanner{version} due to timeout: not seen for "
+                                "1 s, 1 messages")
+            equal(broker.client(f"scanner{version}", 4, clean=False).connack.present, 0)
+        equal(stays(broker, "five").connack.present, 1, "it has said how long")
+
+
+if __name__ == "__main__":
+    sys.exit(main(globals()))
