@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Several nodes of one cluster on this machine: ./dev cluster N.
 
 Node I serves MQTT on port 1882 + I, HTTP on 8080 + I and other nodes on 7880 + I; its state is in
@@ -9,47 +8,36 @@ import argparse
 import os
 import pathlib
 import signal
-import subprocess
 import sys
 import threading
 import time
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent
+from tools.testbed import ROOT, Node, NodeConfig
+
 STOP_SECONDS = 30
 ENDS = {signal.SIGINT, signal.SIGTERM, signal.SIGHUP}  # Ctrl-C, or the terminal closes
 
 
-class Node:
+class Config(NodeConfig):
+    @property
+    def path(self):
+        return self.data + ".toml"
+
+
+class Member:
+    """A node that another call of this program may have started."""
+
     def __init__(self, number, count, offset):
         self.number = number
-        self.count = count
         self.offset = offset
-        self.data = ROOT / f"data-{number}"
-        self.config = self.data.with_suffix(".toml")
-        self.log = self.data.with_suffix(".log")
-        self.pid_file = self.data.with_suffix(".pid")
+        self.config = Config(ROOT, number, port=self.port(1882), admin_port=self.port(8080),
+                             peer_port=self.port(7880),
+                             seeds=[f"127.0.0.1:{7880 + offset + i}" for i in range(1, count + 1)])
+        self.log = self.config.data + ".log"
+        self.pid_file = pathlib.Path(self.config.data + ".pid")
 
     def port(self, first):
         return first + self.offset + self.number
-
-    def write_config(self):
-        seeds = ", ".join(
-            f'"127.0.0.1:{7880 + self.offset + i}"' for i in range(1, self.count + 1))
-        self.config.write_text(f"""\
-[node]
-name = "node{self.number}"
-data_dir = "{self.data}"
-
-[[listener]]
-port = {self.port(1882)}
-
-[admin]
-port = {self.port(8080)}
-
-[cluster]
-port = {self.port(7880)}
-seed_endpoints = [{seeds}]
-""")
 
     def pid(self):
         """Of the running process; None if there is none."""
@@ -58,19 +46,17 @@ seed_endpoints = [{seeds}]
             command = pathlib.Path(f"/proc/{pid}/cmdline").read_bytes()
         except (OSError, ValueError):
             return None
-        return pid if str(self.config).encode() in command else None
+        return pid if self.config.path.encode() in command else None
 
     def start(self):
         if self.pid():
             sys.exit(f"node{self.number} runs already (pid {self.pid()}): --stop {self.number} "
                      "ends it")
-        with open(self.log, "ab") as log:
-            # A session of its own: Ctrl-C in the terminal is for the parent alone.
-            process = subprocess.Popen(
-                [ROOT / "build/skald", "node", "--config", self.config],
-                stdout=log, stderr=log, start_new_session=True)
-        self.pid_file.write_text(str(process.pid))
-        threading.Thread(target=process.wait, daemon=True).start()
+        # A session of its own: Ctrl-C in the terminal is for the parent alone.
+        node = Node(arguments=("--config", self.config.path), as_configured=True, wait=False,
+                    log_file=self.log, own_session=True, outlives=True)
+        self.pid_file.write_text(str(node.pid))
+        threading.Thread(target=node.process.wait, daemon=True).start()
 
     def stop(self):
         pid = self.pid()
@@ -146,7 +132,7 @@ def run(nodes):
         sys.exit(f"still running: node {numbers}, of another ./dev cluster; Ctrl-C there, or "
                  "--stop here, ends them")
     for node in nodes:
-        node.write_config()
+        node.config.write()
     logs = Logs(nodes)
     for node in nodes:
         node.start()
@@ -166,7 +152,7 @@ def main():
     parser.add_argument("--start", type=int, metavar="I", help="starts it again")
     parser.add_argument("--offset", type=int, default=0, help="added to all ports")
     arguments = parser.parse_args()
-    nodes = [Node(i, arguments.count, arguments.offset) for i in range(1, arguments.count + 1)]
+    nodes = [Member(i, arguments.count, arguments.offset) for i in range(1, arguments.count + 1)]
     chosen = arguments.stop or arguments.start
     if chosen is None:
         signal.pthread_sigmask(signal.SIG_BLOCK, ENDS)

@@ -9,10 +9,8 @@ import subprocess
 import sys
 import tempfile
 
-from tests.bench import brokers
-from tools.testbed import Cluster, Node, elapse, until
+from tools.testbed import ROOT, Cluster, Node, elapse, until
 
-HERE = os.path.dirname(os.path.abspath(__file__))
 PERSISTENT = ("--mqtt-version", "5", "--clean-start", "false", "--session-expiry", "600")
 SCENARIOS = {
     "QoS 0": ("--qos", "0"),
@@ -37,7 +35,7 @@ def until_idle(nodes):
     seconds more, in which an idle cluster needs 1 to 3 % of a core for each node.)"""
     before = 0
     while True:
-        now = sum(brokers.cpu_seconds(node.pid) for node in nodes)
+        now = sum(node.cpu_seconds() for node in nodes)
         if now - before <= 0.02:
             return now
         before = now
@@ -55,7 +53,7 @@ def measure(nodes, publishers, subscribers, arguments, options):
         ready = f"ready {count}/{count} "
         if not any(ready in line for line in receiver.stderr):
             raise RuntimeError("the subscribers were not served")
-        before = sum(brokers.cpu_seconds(node.pid) for node in nodes)
+        before = sum(node.cpu_seconds() for node in nodes)
         generate("pub", publishers.port, ["--publishers", count, "--duration", str(options.seconds),
                                           "--warmup", "0", *arguments], sent).wait(300)
         cpu = until_idle(nodes) - before
@@ -95,7 +93,7 @@ def row(name, where, runs, cpu_of_one):
 
 def main():
     parser = argparse.ArgumentParser(prog="./dev bench cluster", description=__doc__)
-    parser.add_argument("--skald", default=os.path.join(HERE, "..", "..", "build", "skald"))
+    parser.add_argument("--skald", default=os.path.join(ROOT, "build", "skald"))
     parser.add_argument("--nodes", type=int, default=3)
     parser.add_argument("--pairs", type=int, default=50)
     parser.add_argument("--seconds", type=float, default=5)

@@ -4,16 +4,12 @@ import os
 import re
 import resource
 import shutil
-import socket
-import subprocess
 import tempfile
-import time
 
-from tools.testbed import free_ports
+from tools.testbed import Node, Server, WireError, free_ports
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-START_SECONDS = 10
-STOP_SECONDS = 15
+TWO_LOOPS = "skald, 2 loops"
 
 
 class BrokerFailed(Exception):
@@ -30,14 +26,15 @@ def raise_file_limit():
     return hard
 
 
-def cpu_seconds(pid):
-    """CPU time of a process, all threads, exact: Linux derives a clock id from the pid."""
-    return time.clock_gettime((~pid << 3) | 2)
+def pinned(cpus):
+    """The start of a command that runs on these CPUs; None: on any."""
+    return [] if cpus is None else ["taskset", "-c", ",".join(map(str, cpus))]
 
 
-def commands(name, port, folder, paths, disk):
-    """(command, environment) that serve on 127.0.0.1:port; `disk`: and keep things in `folder`."""
-    environment = dict(os.environ)
+def start(name, folder, paths, disk, wrapper):
+    """A Server on a free port, which may not listen yet. `disk`: it keeps things in `folder`."""
+    port = free_port()
+    options = {"port": port, "log_file": os.path.join(folder, "log"), "cwd": folder}
     if name == "mosquitto":
         config = os.path.join(folder, "mosquitto.conf")
         with open(os.path.join(HERE, "mosquitto.conf"), encoding="utf-8") as source:
@@ -48,15 +45,15 @@ def commands(name, port, folder, paths, disk):
         with open(config, "w", encoding="utf-8") as target:
             target.write(text)
         os.chmod(folder, 0o777)  # Mosquitto leaves root behind
-        return [paths["mosquitto"], "-c", config], environment
+        return Server([*wrapper, paths["mosquitto"], "-c", config], **options)
     if name == "plain":
-        return [paths["plain"], str(port)], environment
-    if name == "skald, 2 loops":
-        environment["SKALD_NODE__LOOPS"] = "2"
-    config = os.path.join(HERE, "skald.toml")
+        return Server([*wrapper, paths["plain"], str(port)], **options)
     data = ["--data", os.path.join(folder, "data")] if disk else []
-    program = paths["old" if name == "old" else "skald"]
-    return [program, "node", "--config", config, "--port", str(port), *data], environment
+    config = os.path.join(HERE, "skald.toml")
+    return Node(arguments=("--config", config, "--port", str(port), *data),
+                env={"node.loops": 2 if name == TWO_LOOPS else None},
+                program=paths["old" if name == "old" else "skald"], wrapper=wrapper,
+                as_configured=True, wait=False, **options)
 
 
 def find_paths(skald, old=None):
@@ -68,45 +65,17 @@ def find_paths(skald, old=None):
                                   "tests", "bench", "plain_broker")}
 
 
-def wait_until_it_listens(process, port):
-    deadline = time.monotonic() + START_SECONDS
-    while time.monotonic() < deadline:
-        if process.poll() is not None:
-            raise BrokerFailed(f"ended at once with code {process.returncode}")
-        with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", port), 1):
-            return
-        time.sleep(0.02)
-    raise BrokerFailed(f"does not listen after {START_SECONDS} s")
-
-
 @contextlib.contextmanager
-def serving(name, paths, cpus, disk=False):
-    """A fresh broker pinned to `cpus` (None: not pinned); gives (pid, port)."""
+def serving(name, paths, wrapper=(), disk=False):
+    """A fresh broker, as a Server. `wrapper`: a command that runs it."""
     with tempfile.TemporaryDirectory(prefix="skald-bench-") as folder:
-        port = free_port()
-        command, environment = commands(name, port, folder, paths, disk)
-        if cpus is not None:
-            command = ["taskset", "-c", ",".join(map(str, cpus)), *command]
-        log_path = os.path.join(folder, "log")
-        with open(log_path, "wb") as log:
-            process = subprocess.Popen(command, env=environment, cwd=folder, stdout=log, stderr=log,
-                                       stdin=subprocess.DEVNULL)
+        broker = start(name, folder, paths, disk, wrapper)
         try:
-            wait_until_it_listens(process, port)
-            yield process.pid, port
-            if process.poll() is not None:
-                raise BrokerFailed(f"died with code {process.returncode}")
-        except BrokerFailed as failure:
-            with open(log_path, encoding="utf-8", errors="replace") as log:
-                raise BrokerFailed(f"{name}: {failure}\n{log.read()[-2000:]}") from None
+            broker.wait_until_it_listens()
+            yield broker
+            if not broker.alive():
+                raise BrokerFailed(f"died with code {broker.ended()}")
+        except (BrokerFailed, WireError) as failure:
+            raise BrokerFailed(f"{name}: {failure}\n{''.join(broker.log)[-2000:]}") from None
         finally:
-            stop(process)
-
-
-def stop(process):
-    process.terminate()
-    try:
-        process.wait(STOP_SECONDS)
-    except subprocess.TimeoutExpired:
-        process.kill()
-        process.wait()
+            broker.stop()

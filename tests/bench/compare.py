@@ -16,7 +16,7 @@ import time
 from tests.bench import against, brokers, scenarios
 from tools.testbed import ROOT
 
-SKALD, MOSQUITTO, TWO_LOOPS = "skald", "mosquitto", "skald, 2 loops"
+SKALD, MOSQUITTO, TWO_LOOPS = "skald", "mosquitto", brokers.TWO_LOOPS
 DISTURBED = 0.15  # of a core, by other processes
 ROW = "{:<26} {:<15} {:>26} {:>7} {:>6} {:>11} {:>10}  {}"
 
@@ -40,7 +40,7 @@ class Bench:
         command = [self.paths["skald"], "bench", *arguments, "--port", str(port), "--broker-pid",
                    str(pid), "--quiet"]
         if self.pinned:
-            command = ["taskset", "-c", ",".join(map(str, self.generator_cpus)), *command]
+            command = [*brokers.pinned(self.generator_cpus), *command]
         with tempfile.NamedTemporaryFile(prefix="skald-bench-", suffix=".json") as out:
             done = subprocess.run([*command, "--json", out.name], stdout=subprocess.DEVNULL,
                                   stderr=subprocess.PIPE, text=True, timeout=300, check=False)
@@ -53,21 +53,21 @@ class Bench:
         cpus = self.broker_cpus
         if broker == TWO_LOOPS and self.pinned:
             cpus = self.broker_cpus + self.generator_cpus
-        with brokers.serving(broker, self.paths, cpus, disk) as (pid, port):
-            before = self.machine(pid)
-            figures = self.generate(pid, port, arguments)
-            figures["others"] = self.others(before, self.machine(pid))
+        with brokers.serving(broker, self.paths, brokers.pinned(cpus), disk) as server:
+            before = self.machine(server)
+            figures = self.generate(server.pid, server.port, arguments)
+            figures["others"] = self.others(before, self.machine(server))
         self.record["runs"].append({"broker": broker, "arguments": arguments, **figures})
         return figures
 
     @staticmethod
-    def machine(pid):
+    def machine(server):
         """(now, CPU seconds of everybody, CPU seconds of broker and generators so far)."""
         with open("/proc/stat", encoding="ascii") as stat:
             fields = [int(field) for field in stat.readline().split()[1:9]]
         busy = (sum(fields) - fields[3] - fields[4]) / os.sysconf("SC_CLK_TCK")
         children = resource.getrusage(resource.RUSAGE_CHILDREN)
-        ours = children.ru_utime + children.ru_stime + brokers.cpu_seconds(pid)
+        ours = children.ru_utime + children.ru_stime + server.cpu_seconds()
         return time.monotonic(), busy, ours
 
     def others(self, before, after):
@@ -182,11 +182,11 @@ class Bench:
         slow = ["pair", "--qos", "1", "--rate", str(scenarios.SLOW_RATE), "--duration",
                 str(seconds), *scenarios.PUBLISHERS]
         for name in self.options.brokers:
-            with brokers.serving(name, self.paths, self.broker_cpus) as (pid, _):
+            with brokers.serving(name, self.paths, brokers.pinned(self.broker_cpus)) as server:
                 time.sleep(1)  # what starting costs is not idleness
-                before = brokers.cpu_seconds(pid)
+                before = server.cpu_seconds()
                 time.sleep(seconds)
-                idle = (brokers.cpu_seconds(pid) - before) / seconds
+                idle = (server.cpu_seconds() - before) / seconds
             share = self.run(name, slow)["broker_share"]
             verdicts = ["", ""]
             if name == SKALD:

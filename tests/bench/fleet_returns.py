@@ -15,29 +15,20 @@ import time
 
 from tests.bench import brokers
 from tools.testbed import ROOT
+from tools.testbed.packets import connect, puback, publish, suback, subscribe
 
+PUBACK, SUBACK_HEAD = puback(2), suback(1, *[1] * 5, version=4)[:4]
 AT_ONCE = 1000  # connects under way: the backlog of a listener is not endless
 SOURCES = [f"127.0.0.{n}" for n in range(1, 9)]  # from one, free ports are hard to find
-
-
-def text(value):
-    raw = value.encode()
-    return struct.pack(">H", len(raw)) + raw
-
-
-def packet(first, body):
-    size = bytes([len(body)]) if len(body) < 128 else bytes([len(body) & 127 | 128, len(body) >> 7])
-    return bytes([first]) + size + body
 
 
 def greeting(number):
     """CONNECT, SUBSCRIBE and PUBLISH in one write."""
     name = f"device-{number}"
-    connect = text("MQTT") + b"\x04\x2e\x01\x2c" + text(name) + text(f"{name}/state") + text("off")
-    filters = b"".join(text(f"{name}/{what}") + b"\x01" for what in ("set", "get", "ota", "cfg"))
-    subscribe = b"\0\1" + filters + text("all/news") + b"\x01"
-    publish = text(f"{name}/state") + b"\0\2online"
-    return packet(0x10, connect) + packet(0x82, subscribe) + packet(0x33, publish)
+    filters = [*(f"{name}/{what}" for what in ("set", "get", "ota", "cfg")), "all/news"]
+    return (connect(name, 4, keep_alive=300, will=(f"{name}/state", "off", 1, True, b""))
+            + subscribe(1, *((one, 1) for one in filters), version=4)
+            + publish(f"{name}/state", "online", 1, 2, version=4, retain=True))
 
 
 class Fleet:
@@ -84,7 +75,7 @@ class Fleet:
         if not more:
             raise brokers.BrokerFailed(f"a client was put out after {got!r}")
         one[2] = got + more
-        return b"\x40\x02\x00\x02" in one[2] and b"\x90\x07\x00\x01" in one[2]
+        return PUBACK in one[2] and SUBACK_HEAD in one[2]
 
     def vanish(self):
         """Without DISCONNECT: every will is due."""
@@ -96,13 +87,13 @@ class Fleet:
 
 def storm(name, paths, options):
     """(seconds, CPU seconds of the broker)."""
-    with brokers.serving(name, paths, None, options.data) as (pid, port):
-        fleet = Fleet(port, options.clients)
+    with brokers.serving(name, paths, disk=options.data) as broker:
+        fleet = Fleet(broker.port, options.clients)
         fleet.connect()
         fleet.vanish()
-        before = brokers.cpu_seconds(pid)
+        before = broker.cpu_seconds()
         took = fleet.connect()
-        cpu = brokers.cpu_seconds(pid) - before
+        cpu = broker.cpu_seconds() - before
         fleet.vanish()
     return took, cpu
 

@@ -23,22 +23,14 @@ ROW = "{:<26} {:>8} {:>8} {:>7} {:>8} {:>8}  {}"
 def count(paths, name, arguments, messages):
     """(instructions, cache misses) of a broker's life in which each publisher sends so many."""
     with tempfile.TemporaryDirectory(prefix="skald-bench-") as folder:
-        port = brokers.free_port()
-        command, environment = brokers.commands(name, port, folder, paths, False)
         valgrind = ["valgrind", "--tool=cachegrind", "--cache-sim=yes", CACHE,
                     f"--cachegrind-out-file={folder}/out"]
-        with open(f"{folder}/log", "w+b") as log:
-            broker = subprocess.Popen([*valgrind, *command], env=environment,
-                                      stdout=log, stderr=log)
-            try:
-                brokers.wait_until_it_listens(broker, port)
-                subprocess.run([paths["skald"], "bench", *arguments, "--count", str(messages),
-                                "--port", str(port), "--quiet"], check=True,
-                               stdout=subprocess.DEVNULL)
-            finally:
-                brokers.stop(broker)
-            log.seek(0)
-            told = log.read().decode()
+        with brokers.start(name, folder, paths, False, valgrind) as broker:
+            broker.wait_until_it_listens()
+            subprocess.run([paths["skald"], "bench", *arguments, "--count", str(messages),
+                            "--port", str(broker.port), "--quiet"], check=True,
+                           stdout=subprocess.DEVNULL)
+        told = "".join(broker.log)
     return [int(re.search(rf"{what}: +([\d,]+)", told).group(1).replace(",", ""))
             for what in (r"I +refs", r"D1 +misses")]
 

@@ -11,62 +11,50 @@ import json
 import multiprocessing
 import os
 import signal
-import socket
 import struct
-import subprocess
 import sys
 import tempfile
 import time
 
+from tools.testbed import Client, Node, check, equal
+from tools.testbed.packets import (PINGREQ, PINGRESP, PUBACK, Packet, connect, disconnect, puback,
+                                   publish, suback, subscribe)
 
-class Node:
+PATIENCE_S = 600  # for a start or a stop, with millions of messages
+
+
+class Timed:
+    """A node that is started again and again on one data directory."""
+
     def __init__(self, program, folder, settings):
-        self.program, self.folder, self.settings = program, folder, settings
-        self.process = None
+        self.program, self.settings = program, {**settings, "node.data_dir": folder}
+        self.node = self.port = None
 
     def start(self):
         """Seconds until it listens."""
         begun = time.monotonic()
-        settings = {k: v for k, v in os.environ.items() if not k.startswith("SKALD_")}
-        settings.update(self.settings)
-        settings["SKALD_NODE__DATA_DIR"] = self.folder
-        settings["SKALD_LOG__LEVEL"] = "info"
-        self.process = subprocess.Popen([self.program, "node", "--port", "0"], env=settings,
-                                        stderr=subprocess.PIPE, text=True)
-        for line in self.process.stderr:
-            if " listens on " in line:
-                self.port = int(line.split(" listens on ")[1].split(" ")[0].rsplit(":", 1)[1])
-                break
-        else:
-            sys.exit("the node does not start")
-        took = time.monotonic() - begun
-        self.drain = multiprocessing.Process(target=self.forward, daemon=True)
-        self.drain.start()
-        return took
-
-    def forward(self):
-        for line in self.process.stderr:
-            if " info New " not in line and " info Client " not in line:
-                sys.stdout.write("  | " + line)
-                sys.stdout.flush()
-
-    def end(self, how=signal.SIGTERM):
-        begun = time.monotonic()
-        self.process.send_signal(how)
-        code = self.process.wait()
-        self.drain.join()
-        if how == signal.SIGTERM and code != 0:
-            sys.exit(f"exit code {code}")
+        self.node = Node(loops=None, env=self.settings, program=self.program, wait=False)
+        self.node.wait_until_it_serves(PATIENCE_S)
+        self.port = self.node.port
         return time.monotonic() - begun
 
+    def end(self, how=signal.SIGTERM):
+        """Seconds until it has ended. Prints its log, but for the lines about connections."""
+        begun = time.monotonic()
+        self.node.process.send_signal(how)
+        code = self.node.ended(PATIENCE_S)
+        took = time.monotonic() - begun
+        for line in self.node.log:
+            if " info New " not in line and " info Client " not in line:
+                print("  | " + line, end="", flush=True)
+        check(how != signal.SIGTERM or code == 0, f"exit code {code}")
+        return took
+
     def memory_mb(self):
-        with open(f"/proc/{self.process.pid}/status", encoding="ascii") as status:
-            return next(int(line.split()[1]) for line in status if line.startswith("VmRSS")) / 1024
+        return self.node.memory() / (1 << 20)
 
     def cpu(self):
-        with open(f"/proc/{self.process.pid}/stat", encoding="ascii") as stat:
-            fields = stat.read().rsplit(")", 1)[1].split()
-        return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+        return self.node.cpu_seconds()
 
 
 def used_mb(folder):
@@ -83,58 +71,33 @@ def used_mb(folder):
     return total / 1e6, {k: round(v / 1e6, 1) for k, v in parts.items() if v > 1e5}
 
 
-def varint(number):
-    out = b""
-    while number > 127:
-        out += bytes([number & 127 | 128])
-        number >>= 7
-    return out + bytes([number])
-
-
-def frame(first, body):
-    return bytes([first]) + varint(len(body)) + body
-
-
-def text(value):
-    return struct.pack(">H", len(value)) + value.encode()
-
-
 def dial(port, name, clean):
-    s = socket.create_connection(("127.0.0.1", port))
-    s.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-    s.settimeout(60)
-    s.sendall(frame(0x10, text("MQTT") + bytes([4, 2 if clean else 0]) + b"\0\0" + text(name)))
-    answer = s.recv(4)
-    if len(answer) != 4 or answer[3] != 0:
-        sys.exit(f"CONNACK {answer.hex()}")
-    return s, answer[2]
+    """A client of MQTT 3.1.1 that was let in; its CONNACK is in `connack`."""
+    client = Client(port, 4)
+    client.connack = client.ask(connect(name, 4, clean))
+    equal(client.connack.reason, 0, "CONNACK")
+    return client
 
 
-def publish_all(port, name, topics, window, acked, first=0x32):
-    """`topics`: (topic, payload) in order, QoS 1; acked[0] counts."""
-    s, _ = dial(port, name, True)
+def leave(client):
+    client.send(disconnect(4))
+    client.close()
+
+
+def publish_all(port, name, topics, window, acked, retain=False):
+    """`topics`: (topic, payload) in order, QoS 1; acked.value counts."""
+    client = dial(port, name, True)
     sent = got = 0
-    data = b""
-    total = len(topics)
-    while got < total:
-        out = []
-        while sent < total and sent - got < window and len(out) < 64:
-            topic, payload = topics[sent]
-            out.append(frame(first, text(topic) + struct.pack(">H", sent % 65535 + 1) + payload))
-            sent += 1
-        if out:
-            s.sendall(b"".join(out))
-            if sent - got < window and sent < total:
-                continue
-        data += s.recv(1 << 16)
-        whole = len(data) // 4
-        for i in range(whole):
-            if data[4 * i] != 0x40:
-                sys.exit(f"no PUBACK: {data[:8].hex()}")
-        data = data[4 * whole:]
-        got += whole
-        acked.value += whole
-    s.close()
+    while got < len(topics):
+        more = topics[sent:got + window]
+        client.send(*(publish(topic, payload, 1, number % 65535 + 1, 4, retain)
+                      for number, (topic, payload) in enumerate(more, sent)))
+        sent += len(more)
+        acks = client.receive_all(PATIENCE_S)
+        check(all(ack[0] >> 4 == PUBACK for ack in acks), "PUBACK")
+        got += len(acks)
+        acked.value += len(acks)
+    client.close()
 
 
 def filler(arguments, port, worker, workers, acked):
@@ -147,41 +110,22 @@ def filler(arguments, port, worker, workers, acked):
 def take_queue(port, name, messages):
     """Connects and takes `messages`: when each tenth was there, in seconds since CONNECT."""
     begun = time.monotonic()
-    s, present = dial(port, name, False)
-    if not present:
-        sys.exit(f"{name}: the session is gone")
-    tenths, wanted, data = [], 0, b""
+    client = dial(port, name, False)
+    check(client.connack.present, f"{name}: the session is gone")
+    tenths, wanted = [], 0
     while wanted < messages:
-        data += s.recv(1 << 18)
-        at, acks = 0, []
-        while at + 2 <= len(data):
-            size, shift, p = 0, 0, at + 1
-            while p < len(data):
-                size |= (data[p] & 127) << shift
-                shift += 7
-                p += 1
-                if data[p - 1] < 128:
-                    break
-            else:
-                break
-            if p + size > len(data):
-                break
-            topic = struct.unpack_from(">H", data, p)[0]
-            number = struct.unpack_from(">I", data, p + 4 + topic)[0]
-            if number != wanted or data[at] & 0xF6 != 0x32:
-                sys.exit(f"{name}: message {number} (first byte {data[at]:02x}), not {wanted}")
+        acks = []
+        for data in client.receive_all(PATIENCE_S):
+            packet = Packet(data, 4)
+            if data[0] & 0xF6 != 0x32 or struct.unpack_from(">I", packet.payload)[0] != wanted:
+                sys.exit(f"{name}: {data[:32].hex()} is not message {wanted}")
             wanted += 1
             if wanted * 10 % messages == 0:
                 tenths.append(time.monotonic() - begun)
-            acks.append(b"\x40\x02" + data[p + 2 + topic:p + 4 + topic])
-            at = p + size
-        data = data[at:]
-        s.sendall(b"".join(acks))
-    s.sendall(b"\xc0\0")  # answered behind the acks
-    if s.recv(2) != b"\xd0\0":
-        sys.exit(f"{name}: more than was sent")
-    s.sendall(b"\xe0\0")
-    s.close()
+            acks.append(puback(packet.packet_id))
+        client.send(*acks)
+    client.exchange(PINGREQ, PINGRESP)  # answered behind the acks; nothing more was sent
+    leave(client)
     return tenths
 
 
@@ -221,17 +165,14 @@ def main():
     parser.add_argument("--folder", default=None)
     arguments = parser.parse_args()
     with tempfile.TemporaryDirectory(dir=arguments.folder, prefix="skald-queues-") as folder:
-        node = Node(arguments.program, folder + "/data",
-                    {"SKALD_MQTT__MAX_QUEUED_MESSAGES": str(arguments.messages),
-                     "SKALD_MQTT__MAX_QUEUED_BYTES": str(1 << 30)})
+        node = Timed(arguments.program, folder + "/data",
+                     {"mqtt.max_queued_messages": arguments.messages,
+                      "mqtt.max_queued_bytes": 1 << 30})
         print(f"start, empty: {node.start():.2f} s, {node.memory_mb():.0f} MB")
         for i in range(arguments.sessions):
-            s, _ = dial(node.port, f"sub{i}", False)
-            s.sendall(frame(0x82, b"\0\1" + text(f"q/{i}") + b"\1"))
-            if s.recv(5)[-1] != 1:
-                sys.exit("SUBACK")
-            s.sendall(b"\xe0\0")
-            s.close()
+            client = dial(node.port, f"sub{i}", False)
+            client.exchange(subscribe(1, (f"q/{i}", 1), version=4), suback(1, 1, version=4))
+            leave(client)
         before, _ = used_mb(folder)
         total = arguments.sessions * arguments.messages
         counts = [multiprocessing.Value("q", 0) for _ in range(arguments.workers)]

@@ -12,7 +12,6 @@ import subprocess
 import sys
 import time
 
-from tests.bench import brokers
 from tools.testbed import Cluster, Node, until
 
 SIZES = (1, 3, 5)
@@ -27,9 +26,9 @@ def bench(mode, port, *arguments):
 
 
 def cpu_share(node, seconds):
-    before, begin = brokers.cpu_seconds(node.pid), time.monotonic()
+    before, begin = node.cpu_seconds(), time.monotonic()
     time.sleep(seconds)
-    return (brokers.cpu_seconds(node.pid) - before) / (time.monotonic() - begin)
+    return (node.cpu_seconds() - before) / (time.monotonic() - begin)
 
 
 def cost_us(size, seconds):

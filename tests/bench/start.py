@@ -7,12 +7,12 @@ Everything goes in through clients, QoS 1. Prints one line for each step.
 import argparse
 import multiprocessing
 import signal
-import struct
 import sys
 import tempfile
 import time
 
-from tests.bench.queues import Node, dial, frame, publish_all, text, used_mb
+from tests.bench.queues import Timed, dial, leave, publish_all, used_mb
+from tools.testbed.packets import suback, subscribe
 
 PER_SESSION, PER_SUBSCRIBE = 10_000, 500
 
@@ -21,29 +21,23 @@ def put_retained(port, worker, workers, count, size):
     acked = multiprocessing.Value("q", 0)
     topics = [(f"site/{i % 1000}/device/{i}", b"x" * size)
               for i in range(worker, count, workers)]
-    publish_all(port, f"put{worker}", topics, 500, acked, 0x33)
+    publish_all(port, f"put{worker}", topics, 500, acked, retain=True)
 
 
 def put_routes(port, worker, workers, sessions):
     for i in range(worker, sessions, workers):
-        s, _ = dial(port, f"sub{i}", False)
-        for first in range(0, PER_SESSION, PER_SUBSCRIBE):
-            filters = b"".join(text(f"site/{i}/+/{n}") + b"\1"
-                               for n in range(first, first + PER_SUBSCRIBE))
-            s.sendall(frame(0x82, struct.pack(">H", first // PER_SUBSCRIBE + 1) + filters))
-            got = b""
-            while len(got) < 5 + PER_SUBSCRIBE:
-                got += s.recv(4096)
-            if got[5:] != b"\1" * PER_SUBSCRIBE:
-                sys.exit("SUBACK")
-        s.sendall(b"\xe0\0")
-        s.close()
+        client = dial(port, f"sub{i}", False)
+        for number, first in enumerate(range(0, PER_SESSION, PER_SUBSCRIBE), 1):
+            filters = [(f"site/{i}/+/{n}", 1) for n in range(first, first + PER_SUBSCRIBE)]
+            client.exchange(subscribe(number, *filters, version=4),
+                            suback(number, *[1] * PER_SUBSCRIBE, version=4))
+        leave(client)
 
 
 def measure(program, what, count, put, *arguments):
     with tempfile.TemporaryDirectory(prefix="skald-start-") as folder:
-        settings = {"SKALD_MQTT__MAX_RETAINED_MESSAGES": str(2 * count)}
-        node = Node(program, folder + "/data", settings)
+        settings = {"mqtt.max_retained_messages": 2 * count}
+        node = Timed(program, folder + "/data", settings)
         node.start()
         empty, begun, cpu = node.memory_mb(), time.monotonic(), node.cpu()
         workers = [multiprocessing.Process(target=put, args=(node.port, w, 2, *arguments))

@@ -4,6 +4,7 @@ Mosquitto, with the same certificate. All programs share the cores; the clients 
 HAProxy.
 """
 import argparse
+import contextlib
 import json
 import os
 import statistics
@@ -14,8 +15,8 @@ import threading
 import time
 
 from tests.bench import brokers
-from tests.bench.tls import MOSQUITTO, SKALD, Bench, configure
-from tools.testbed.packets import connect, frame
+from tests.bench.tls import MOSQUITTO, SKALD, Bench
+from tools.testbed.packets import PINGREQ, connect
 
 PROXIES = 2  # each has two descriptors a client
 
@@ -32,7 +33,7 @@ class Probe(threading.Thread):
     def run(self):
         while not self.stopping:
             begun = time.monotonic()
-            self.link.sendall(frame(0xC0))
+            self.link.sendall(PINGREQ)
             self.link.recv(2)
             self.waits.append(time.monotonic() - begun)
             time.sleep(0.01)
@@ -44,8 +45,9 @@ class Probe(threading.Thread):
 
 
 class Storm(Bench):
-    def start(self, command, cpus):  # not pinned
-        return subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    def __init__(self, options, folder):
+        super().__init__(options, folder)
+        self.cpus = (None, None)  # not pinned
 
     def proxy(self, plain, port):
         config = super().proxy(plain, port)
@@ -80,27 +82,17 @@ class Storm(Bench):
         return max(one["connect_s"] for one in figures)
 
     def storm(self, name, clients):
-        port = brokers.free_port()
-        config = configure(name, self.folder, port, self.authority, "loops = 2\nworkers = 1")
-        broker = self.start([self.paths[MOSQUITTO], "-c", config] if name == MOSQUITTO else
-                            [self.paths[SKALD], "node", "--config", config], None)
-        running = [broker]
-        try:
-            brokers.wait_until_it_listens(broker, port)
-            ports = [brokers.free_port() for _ in range(PROXIES)]
-            for plain in ports:
-                running.append(self.start(["haproxy", "-db", "-f", self.proxy(plain, port)], None))
-                brokers.wait_until_it_listens(running[-1], plain)
+        with contextlib.ExitStack() as running:
+            broker = running.enter_context(self.start(name, "loops = 2\nworkers = 1"))
+            ports = [running.enter_context(self.start_proxy(broker)).port for _ in range(PROXIES)]
             self.come(ports, clients)  # so that the second time they come back
-            probe = Probe(self.dial(port))
+            probe = Probe(self.dial(broker.port))
             probe.start()
-            cpu = brokers.cpu_seconds(broker.pid)
+            cpu = broker.cpu_seconds()
             seconds = self.come(ports, clients)
-            return {"until all are served, s": seconds, "CPU of the broker, s":
-                    brokers.cpu_seconds(broker.pid) - cpu, "p99 of the probe, ms": probe.stop()}
-        finally:
-            for process in reversed(running):
-                brokers.stop(process)
+            return {"until all are served, s": seconds,
+                    "CPU of the broker, s": broker.cpu_seconds() - cpu,
+                    "p99 of the probe, ms": probe.stop()}
 
 
 def main():

@@ -15,7 +15,8 @@ import tempfile
 
 from tests.bench import brokers
 from tests.wire.certificates import Authority
-from tools.testbed.packets import connect, frame
+from tools.testbed import Node, Server
+from tools.testbed.packets import PINGREQ, connect
 
 # Defaults of OpenSSL for all programs here. A machine's own configuration may prefer P-384, with
 # which a handshake takes twenty times as long.
@@ -30,7 +31,7 @@ GATES = {"handshake, us CPU": 1.1, "idle connection, bytes": 1.1,
 
 
 def configure(name, folder, port, authority, threads=""):
-    """The broker's command."""
+    """The path of the broker's configuration."""
     certificate, key = authority.server
     config = os.path.join(folder, f"{name}.conf")
     here = os.path.dirname(os.path.abspath(__file__))
@@ -63,30 +64,36 @@ class Bench:
         cpus = sorted(os.sched_getaffinity(0))
         self.cpus = (cpus[:1], cpus[1:2]) if len(cpus) > 1 else (cpus, cpus)
 
-    def start(self, command, cpus):
-        pinned = ["taskset", "-c", ",".join(map(str, cpus)), *command]
-        return subprocess.Popen(pinned, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    def start(self, name, threads=""):
+        """The broker, as a Server that listens."""
+        port = brokers.free_port()
+        config = configure(name, self.folder, port, self.authority, threads)
+        wrapper, options = brokers.pinned(self.cpus[0]), {"port": port, "log_file": os.devnull}
+        if name == MOSQUITTO:
+            broker = Server([*wrapper, self.paths[MOSQUITTO], "-c", config], **options)
+        else:
+            broker = Node(arguments=("--config", config), program=self.paths[SKALD],
+                          wrapper=wrapper, as_configured=True, wait=False, **options)
+        broker.wait_until_it_listens()
+        return broker
+
+    def start_proxy(self, broker):
+        """It takes plain TCP, and speaks TLS to the broker."""
+        plain = brokers.free_port()
+        proxy = Server([*brokers.pinned(self.cpus[1]), "haproxy", "-db", "-f",
+                        self.proxy(plain, broker.port)], plain, os.devnull)
+        proxy.wait_until_it_listens()
+        return proxy
 
     def run(self, name):
-        port = brokers.free_port()
-        config = configure(name, self.folder, port, self.authority)
-        command = ([self.paths[MOSQUITTO], "-c", config] if name == MOSQUITTO else
-                   [self.paths[SKALD], "node", "--config", config])
-        broker = self.start(command, self.cpus[0])
-        proxy = None
-        try:
-            brokers.wait_until_it_listens(broker, port)
-            figures = {"handshake, us CPU": self.handshakes(broker.pid, port),
-                       "idle connection, bytes": self.idle(broker.pid, port)}
-            plain = brokers.free_port()
-            proxy = self.start(["haproxy", "-db", "-f", self.proxy(plain, port)], self.cpus[1])
-            brokers.wait_until_it_listens(proxy, plain)
-            figures["message at full speed, us CPU"] = self.messages(broker.pid, plain, "0")
-            figures["message at 5,000/s, us CPU"] = self.messages(broker.pid, plain, "5000")
+        with self.start(name) as broker:
+            figures = {"handshake, us CPU": self.handshakes(broker),
+                       "idle connection, bytes": self.idle(broker)}
+            with self.start_proxy(broker) as proxy:
+                for speed, rate in (("full speed", "0"), ("5,000/s", "5000")):
+                    figures[f"message at {speed}, us CPU"] = self.messages(broker.pid, proxy.port,
+                                                                           rate)
             return figures
-        finally:
-            for process in filter(None, (proxy, broker)):
-                brokers.stop(process)
 
     def proxy(self, plain, port):
         config = os.path.join(self.folder, "haproxy.cfg")
@@ -101,32 +108,29 @@ class Bench:
         return self.client.wrap_socket(socket.create_connection(("127.0.0.1", port), 30),
                                        server_hostname="localhost")
 
-    def handshakes(self, pid, port):
-        self.dial(port).close()
-        before = brokers.cpu_seconds(pid)
+    def handshakes(self, broker):
+        self.dial(broker.port).close()
+        before = broker.cpu_seconds()
         for _ in range(HANDSHAKES):
-            self.dial(port).close()
-        return (brokers.cpu_seconds(pid) - before) / HANDSHAKES * 1e6
+            self.dial(broker.port).close()
+        return (broker.cpu_seconds() - before) / HANDSHAKES * 1e6
 
-    def idle(self, pid, port):
+    def idle(self, broker):
         """Of connections that have said CONNECT and one PINGREQ."""
-        def resident():
-            with open(f"/proc/{pid}/statm", encoding="ascii") as file:
-                return int(file.read().split()[1]) * os.sysconf("SC_PAGE_SIZE")
         held = []
 
         def add(count):
             for _ in range(count):
-                link = self.dial(port)
+                link = self.dial(broker.port)
                 link.sendall(connect(f"idle{len(held)}", 4, keep_alive=600))
                 link.recv(4)
-                link.sendall(frame(0xC0))
+                link.sendall(PINGREQ)
                 link.recv(2)
                 held.append(link)
         add(200)  # what any first connections need
-        before = resident()
+        before = broker.memory()
         add(IDLE)
-        grown = resident() - before
+        grown = broker.memory() - before
         for link in held:
             link.close()
         return grown / IDLE
@@ -134,7 +138,7 @@ class Bench:
     def messages(self, pid, port, rate):
         """CPU time for a message that comes from one client and goes to another, QoS 0."""
         with tempfile.NamedTemporaryFile(prefix="skald-bench-", suffix=".json") as out:
-            command = ["taskset", "-c", ",".join(map(str, self.cpus[1])), self.paths[SKALD],
+            command = [*brokers.pinned(self.cpus[1]), self.paths[SKALD],
                        "bench", "pair", "-n", "10", "-q", "0", "-s", "64", "-r", rate, "-d", "4",
                        "--port", str(port), "--broker-pid", str(pid), "--quiet",
                        "--json", out.name]

@@ -11,18 +11,17 @@ Exit code 0: somebody died, nothing was lost, and at QoS 2 nothing came twice.
 import argparse
 import asyncio
 import collections
+import functools
 import os
 import shutil
 import signal
-import socket
-import subprocess
 import sys
 import tempfile
 import time
 
 from tools.chaoslib.client import Connection, Store
 from tools.chaoslib.history import History
-from tools.testbed import free_ports
+from tools.testbed import Node, Server, free_ports, until
 
 WINDOW = 100
 OLD_WINDOW = 20  # that Mosquitto takes from a client that it cannot tell
@@ -32,43 +31,25 @@ QUIET_SECONDS = 1  # in which what comes twice would have come
 
 
 class Broker:
-    def __init__(self, name, command, port, gently=False):
-        self.name, self.command, self.port, self.gently = name, command, port, gently
-        self.process = self.log = None
+    """`launch` starts it as a Server. Its waits leave the clients running."""
+
+    def __init__(self, name, folder, launch, port, gently=False):
+        self.name, self.launch, self.port, self.gently = name, launch, port, gently
+        self.log_file, self.server = os.path.join(folder, name + ".log"), None
         self.deaths = 0
 
-    def start(self, log):
-        self.log = log
-        with open(log, "ab") as file:
-            self.process = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", *self.command],
-                                            stdout=file, stderr=file, stdin=subprocess.DEVNULL)
-
-    async def serves(self):
-        deadline = time.monotonic() + START_SECONDS
-        while time.monotonic() < deadline:
-            with socket.socket() as probe:
-                if probe.connect_ex(("127.0.0.1", self.port)) == 0:
-                    return
-            await asyncio.sleep(0.05)
-        raise SystemExit(f"{self.name} does not start; see {self.log}")
+    async def start(self):
+        self.server = self.launch(port=self.port, log_file=self.log_file)
+        await asyncio.to_thread(self.server.wait_until_it_listens, START_SECONDS)
 
     async def says(self, text):
         """Waits for it in the log."""
-        deadline = time.monotonic() + START_SECONDS
-        while time.monotonic() < deadline:
-            with open(self.log, encoding="utf-8", errors="replace") as log:
-                if text in log.read():
-                    return
-            await asyncio.sleep(0.05)
-        raise SystemExit(f"{self.name} does not say: {text}; see {self.log}")
+        await asyncio.to_thread(self.server.wait_for_log, text, START_SECONDS)
 
     async def die(self):
-        self.process.send_signal(signal.SIGTERM if self.gently else signal.SIGKILL)
-        deadline = time.monotonic() + START_SECONDS
-        while self.process.poll() is None:
-            if time.monotonic() > deadline:
-                raise SystemExit(f"{self.name} does not end; see {self.log}")
-            await asyncio.sleep(0.01)
+        self.server.process.send_signal(signal.SIGTERM if self.gently else signal.SIGKILL)
+        await asyncio.to_thread(until, lambda: not self.server.alive(), f"{self.name} ends",
+                                START_SECONDS)
         self.deaths += 1
 
 
@@ -77,12 +58,9 @@ class Exact(Connection):
 
     repeated = False
 
-    def _publish(self, first, body):
-        self.repeated = False
-        if first >> 1 & 3 == 2:
-            at = 2 + (body[0] << 8 | body[1])
-            self.repeated = body[at] << 8 | body[at + 1] in self.store.unreleased
-        super()._publish(first, body)
+    def _publish(self, packet):
+        self.repeated = packet.qos == 2 and packet.packet_id in self.store.unreleased
+        super()._publish(packet)
 
 
 class Client:
@@ -170,7 +148,8 @@ def skald(program, folder, name, port, bridge=""):
     with open(path, "w", encoding="utf-8") as file:
         file.write(f'[node]\nname = "{name}"\nloops = 1\ndata_dir = "{folder}/{name}"\n'
                    f"[[listener]]\nport = {port}\n{bridge}")
-    return [program, "node", "--config", path]
+    return functools.partial(Node, arguments=("--config", path), program=program,
+                             as_configured=True, wait=False)
 
 
 def mosquitto(folder, port):
@@ -179,15 +158,15 @@ def mosquitto(folder, port):
         file.write(f"user root\nlistener {port} 127.0.0.1\nallow_anonymous true\npersistence true\n"
                    f"persistence_location {folder}/\nmax_queued_messages 0\nlog_type all\n")
     search = os.environ.get("PATH", "") + ":/usr/sbin"
-    return [shutil.which("mosquitto", path=search), "-c", path]
+    return functools.partial(Server, [shutil.which("mosquitto", path=search), "-c", path])
 
 
-async def kill_in_turn(brokers, folder, every, publishers, until):
+async def kill_in_turn(brokers, every, publishers, deadline):
     """Until all is published, or the time is over."""
     turn = 0
     while not all(one.done for one in publishers):
         await asyncio.sleep(every or 0.1)
-        over = time.monotonic() > until
+        over = time.monotonic() > deadline
         if over:
             for one in publishers:
                 one.left = 0
@@ -197,8 +176,7 @@ async def kill_in_turn(brokers, folder, every, publishers, until):
         broker = brokers[turn % len(brokers)]
         turn += 1
         await broker.die()
-        broker.start(os.path.join(folder, broker.name + ".log"))
-        await broker.serves()
+        await broker.start()
 
 
 def judge(way, publisher, subscriber, qos):
@@ -215,19 +193,18 @@ async def campaign(options, folder):
     bridge = (f'[[bridge]]\nname = "far"\naddresses = ["127.0.0.1:{far}"]\nretry_max_s = 1\n'
               f'protocol = "{options.protocol}"\nmax_inflight = 20\n'
               f'topics = ["out/# out {options.qos}", "in/# in {options.qos}"]\n')
-    one = Broker("near", skald(options.skald, folder, "near", near, bridge), near)
+    one = Broker("near", folder, skald(options.skald, folder, "near", near, bridge), near)
     gently = options.other != "skald"
     if options.other == "mosquitto":
-        command = mosquitto(folder, far)
+        launch = mosquitto(folder, far)
     elif options.other == "skald":
-        command = skald(options.skald, folder, "far", far)
+        launch = skald(options.skald, folder, "far", far)
     else:
-        command = options.other.format(port=far).split()
-    two = Broker("far", command, far, gently)
+        launch = functools.partial(Server, options.other.format(port=far).split())
+    two = Broker("far", folder, launch, far, gently)
     brokers = [two] if options.control else [one, two]
     for broker in brokers:
-        broker.start(os.path.join(folder, broker.name + ".log"))
-        await broker.serves()
+        await broker.start()
     history = History(os.devnull)
     version = own = 4 if options.protocol == "3.1.1" else 5
     if options.control:
@@ -246,7 +223,7 @@ async def campaign(options, folder):
     tasks += [asyncio.create_task(each.run()) for each in senders]
     started = time.monotonic()
     victims = [one for one in brokers if options.kill in (one.name, "both")]
-    await kill_in_turn(victims, folder, options.every, senders, started + options.seconds)
+    await kill_in_turn(victims, options.every, senders, started + options.seconds)
     while any(time.monotonic() - receiver.heard <
               (SILENCE_SECONDS if len(receiver.got) < len(sender.sent) else QUIET_SECONDS)
               for sender, receiver in zip(senders, receivers)):

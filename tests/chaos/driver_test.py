@@ -10,12 +10,12 @@ import time
 import unittest
 from unittest import mock
 
-from tools.chaoslib import arguments, faults
-from tools.chaoslib import packets as mqtt
-from tools.chaoslib import partitions, probes, skald, verdict, workloads
+from tools.chaoslib import arguments, faults, partitions, probes, skald, verdict, workloads
 from tools.chaoslib.client import Connection, Store, Will
 from tools.chaoslib.history import escape, make_payload, now_us, read_payload
 from tools.chaoslib.record import Record
+from tools.testbed import NodeConfig
+from tools.testbed import packets as mqtt
 
 
 class Lines:
@@ -111,9 +111,9 @@ class ClientTest(unittest.TestCase):
         two = first.publish("a", 2)
         three = first.publish("a", 2)
         first.flush()
-        first.data_received(mqtt.ack(mqtt.PUBREC, 2))
+        first.data_received(mqtt.pubrec(2))
         sent = wire.take()
-        self.assertTrue(sent.endswith(mqtt.ack(mqtt.PUBREL, 2)))
+        self.assertTrue(sent.endswith(mqtt.pubrel(2)))
         first.connection_lost(None)
         history.take()
         second, wire = open_connection(history, store, 1)
@@ -122,7 +122,7 @@ class ClientTest(unittest.TestCase):
             "repub c=5 m=%d p=3" % three])
         sent = wire.take()
         self.assertEqual(sent[0], 0x3A)  # QoS 1 with DUP
-        second.data_received(mqtt.ack(mqtt.PUBACK, 1) + mqtt.ack(mqtt.PUBCOMP, 2))
+        second.data_received(mqtt.puback(1) + mqtt.pubcomp(2))
         self.assertEqual(list(store.outgoing), [3])
         self.assertEqual(history.acked, 4)
 
@@ -140,10 +140,11 @@ class ClientTest(unittest.TestCase):
     @asynchronous
     async def test_deliveries_cut_at_every_byte(self):
         payload = make_payload(77, b"padding")
-        data = mqtt.publish(5, "a b", payload, 1, True, True, 3, 60)
-        data += mqtt.publish(5, "q", payload[:-1] + b"!", 2, False, False, 4, None)
-        data += mqtt.ack(mqtt.PUBREL, 4)
-        data += mqtt.publish(5, "e", b"", 0, False, False, 0, None)
+        data = mqtt.publish("a b", payload, 1, 3, retain=True, dup=True,
+                            properties=mqtt.prop(mqtt.MESSAGE_EXPIRY, 60))
+        data += mqtt.publish("q", payload[:-1] + b"!", 2, 4)
+        data += mqtt.pubrel(4)
+        data += mqtt.publish("e")
         wanted = [
             "deliver c=1 m=77 t=a%20b q=1 p=3 x=60 d=1 r=1", "ack c=1 p=3",
             "deliver c=1 m=0 t=q q=2 p=4", "rec c=1 p=4", "rel c=1 p=4", "comp c=1 p=4",
@@ -155,8 +156,8 @@ class ClientTest(unittest.TestCase):
             connection.data_received(data[:cut])
             connection.data_received(data[cut:])
             self.assertEqual(history.take(), wanted)
-            self.assertEqual(wire.take(), mqtt.ack(mqtt.PUBACK, 3) + mqtt.ack(mqtt.PUBREC, 4)
-                             + mqtt.ack(mqtt.PUBCOMP, 4))
+            self.assertEqual(wire.take(), mqtt.puback(3) + mqtt.pubrec(4)
+                             + mqtt.pubcomp(4))
 
     @asynchronous
     async def test_refusals_are_no_successes(self):
@@ -274,8 +275,7 @@ class FaultTest(unittest.TestCase):
 
     @asynchronous
     async def test_fail_points_end_with_their_fault(self):
-        node = skald.SkaldNode(["skald"], None, os.devnull, None)
-        self.addCleanup(node.log.close)
+        node = skald.SkaldNode("skald", NodeConfig("nowhere", 1), None)
         node.fail_points = ["guard 8"]
         node.process = mock.Mock(poll=lambda: None)
         node.tell = mock.AsyncMock(return_value=True)

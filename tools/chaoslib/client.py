@@ -6,10 +6,18 @@ after a lost one; packet ids of QoS 2 are kept until the PUBREL; every delivery 
 
 import asyncio
 
-from . import packets as mqtt
+from tools.testbed import WireError
+from tools.testbed import packets as mqtt
+
 from .history import escape, make_payload, now_us, read_payload
 
 NEVER = 0xFFFFFFFF
+KEEP_ALIVE_S = 60
+
+
+def properties(values):
+    """Those of these that are not None."""
+    return b"".join(mqtt.prop(key, value) for key, value in values.items() if value is not None)
 
 
 class Will:
@@ -21,6 +29,11 @@ class Will:
         self.retain = retain
         self.delay = delay
         self.expiry = expiry
+
+    def fields(self):
+        """As packets.connect() takes them."""
+        return (self.topic, self.payload, self.qos, self.retain,
+                properties({mqtt.WILL_DELAY: self.delay or None, mqtt.MESSAGE_EXPIRY: self.expiry}))
 
 
 class Outgoing:
@@ -36,6 +49,11 @@ class Outgoing:
         self.retain = retain
         self.expiry = expiry
         self.released = False
+
+    def packet(self, packet_id, version, dup=False):
+        expiry = b"" if self.expiry is None else mqtt.prop(mqtt.MESSAGE_EXPIRY, self.expiry)
+        return mqtt.publish(self.topic, self.payload, self.qos, packet_id, version, self.retain,
+                            dup, expiry)
 
 
 class Store:
@@ -86,7 +104,7 @@ class Connection(asyncio.Protocol):
         self.on_delivered = None
         self.on_closed = None
         self._transport = None
-        self._buffer = b""
+        self._buffer = bytearray()
         self._out = []
         self._operations = {}  # packet id -> (s, filter future)
         self._next_operation = 1
@@ -113,9 +131,11 @@ class Connection(asyncio.Protocol):
             if will.expiry is not None:
                 text += " wx=%d" % will.expiry
         self.history.log(text)
+        _, user, password = s.login or (None, None, None)
         transport.write(mqtt.connect(
-            s.version, s.client, self.clean, s.expiry, s.receive_maximum, will,
-            login=s.login and s.login[1:]))
+            s.client, s.version, self.clean, KEEP_ALIVE_S,
+            properties({mqtt.SESSION_EXPIRY: s.expiry, mqtt.RECEIVE_MAXIMUM: s.receive_maximum}),
+            will and will.fields(), user, password))
 
     def connection_lost(self, _error):
         self.open = False
@@ -133,25 +153,10 @@ class Connection(asyncio.Protocol):
             self.closed.set_result(None)
 
     def data_received(self, data):
-        if self._buffer:
-            data = self._buffer + data
         self.last_received = now_us()
-        at = 0
-        size = len(data)
-        while at + 2 <= size:
-            length = data[at + 1]
-            start = at + 2
-            if length >= 128:
-                try:
-                    length, start = mqtt.read_varint(data, at + 1)
-                except IndexError:
-                    break
-            end = start + length
-            if end > size:
-                break
-            self._packet(data[at], data[start:end])
-            at = end
-        self._buffer = data[at:]
+        self._buffer += data
+        while packet := mqtt.take(self._buffer):
+            self._packet(mqtt.Packet(packet, self.store.version))
         self._flush()
 
     def _flush(self):
@@ -161,68 +166,54 @@ class Connection(asyncio.Protocol):
 
     # -- what comes in
 
-    def _packet(self, first, body):
-        kind = first >> 4
+    def _packet(self, packet):
+        kind, packet_id = packet.type, packet.packet_id
         if kind == mqtt.PUBLISH:
-            self._publish(first, body)
+            self._publish(packet)
         elif kind in (mqtt.PUBACK, mqtt.PUBREC, mqtt.PUBCOMP):
-            reason = body[2] if len(body) > 2 else 0
-            self._publish_answer(kind, body[0] << 8 | body[1], reason)
+            self._publish_answer(kind, packet_id, packet.reason)
         elif kind == mqtt.PUBREL:
-            packet_id = body[0] << 8 | body[1]
             self.store.unreleased.discard(packet_id)
             now = now_us()
             self.history.write("%d rel c=%d p=%d\n%d comp c=%d p=%d\n" % (
                 now, self.number, packet_id, now, self.number, packet_id))
-            self._out.append(mqtt.ack(mqtt.PUBCOMP, packet_id))
+            self._out.append(mqtt.pubcomp(packet_id))
         elif kind == mqtt.CONNACK:
-            self._connack(body)
-        elif kind == mqtt.SUBACK or kind == mqtt.UNSUBACK:
-            self._operation_answer(kind, body)
+            self._connack(packet)
+        elif kind in (mqtt.SUBACK, mqtt.UNSUBACK):
+            self._operation_answer(packet)
         elif kind == mqtt.DISCONNECT:
-            self._server_reason = body[0] if body else 0
-        elif kind != mqtt.PINGRESP:
-            raise mqtt.Malformed("packet type %d" % kind)
+            self._server_reason = packet.reason
+        elif packet.data != mqtt.PINGRESP:
+            raise WireError("packet type %d" % kind)
 
-    def _publish(self, first, body):
-        qos = first >> 1 & 3
-        at = 2 + (body[0] << 8 | body[1])
-        topic = body[2:at].decode()
-        packet_id = 0
-        extra = ""
-        if qos:
-            packet_id = body[at] << 8 | body[at + 1]
-            at += 2
-            extra = " p=%d" % packet_id
-        if self.store.version == 5:
-            if body[at] == 0:
-                at += 1
-            else:
-                found, at = mqtt.read_properties(body, at)
-                if mqtt.MESSAGE_EXPIRY in found:
-                    extra += " x=%d" % found[mqtt.MESSAGE_EXPIRY]
-        if first & 8:
+    def _publish(self, packet):
+        qos, topic, packet_id = packet.qos, packet.topic, packet.packet_id
+        extra = " p=%d" % packet_id if qos else ""
+        if mqtt.MESSAGE_EXPIRY in packet.properties:
+            extra += " x=%d" % packet.properties[mqtt.MESSAGE_EXPIRY]
+        if packet.dup:
             extra += " d=1"
-        if first & 1:
+        if packet.retain:
             extra += " r=1"
         message = 0
-        if at == len(body):
-            extra += " e=1"
+        if packet.payload:
+            message = read_payload(packet.payload)
         else:
-            message = read_payload(body[at:])
+            extra += " e=1"
         now = now_us()
         c = self.number
         self.history.write("%d deliver c=%d m=%d t=%s q=%d%s\n" % (
             now, c, message, escape(topic), qos, extra))
         if qos == 1:
             self.history.write("%d ack c=%d p=%d\n" % (now, c, packet_id))
-            self._out.append(mqtt.ack(mqtt.PUBACK, packet_id))
+            self._out.append(mqtt.puback(packet_id))
         elif qos == 2:
             self.store.unreleased.add(packet_id)
             self.history.write("%d rec c=%d p=%d\n" % (now, c, packet_id))
-            self._out.append(mqtt.ack(mqtt.PUBREC, packet_id))
+            self._out.append(mqtt.pubrec(packet_id))
         if self.on_delivered:
-            self.on_delivered(message, topic, bool(first & 1))
+            self.on_delivered(message, topic, bool(packet.retain))
 
     def _publish_answer(self, kind, packet_id, reason):
         out = self.store.outgoing.get(packet_id)
@@ -245,17 +236,14 @@ class Connection(asyncio.Protocol):
 
     def _release(self, packet_id, out):
         self.history.write("%d pubrel c=%d m=%d\n" % (now_us(), self.number, out.message))
-        self._out.append(mqtt.ack(mqtt.PUBREL, packet_id))
+        self._out.append(mqtt.pubrel(packet_id))
 
-    def _connack(self, body):
-        present = bool(body[0] & 1)
-        reason = body[1]
+    def _connack(self, packet):
+        present, reason = bool(packet.present & 1), packet.reason
+        self.window = packet.properties.get(mqtt.RECEIVE_MAXIMUM, 65535)
         extra = ""
-        if self.store.version == 5:
-            found, _ = mqtt.read_properties(body, 2)
-            self.window = found.get(mqtt.RECEIVE_MAXIMUM, 65535)
-            if mqtt.SESSION_EXPIRY in found:
-                extra = " exp=%d" % found[mqtt.SESSION_EXPIRY]
+        if mqtt.SESSION_EXPIRY in packet.properties:
+            extra = " exp=%d" % packet.properties[mqtt.SESSION_EXPIRY]
         self.history.log("connack c=%d rc=%d sp=%d%s" % (self.number, reason, present, extra))
         if reason:
             if not self.accepted.done():
@@ -277,20 +265,15 @@ class Connection(asyncio.Protocol):
                 self._release(packet_id, out)
                 continue
             self.history.log("repub c=%d m=%d p=%d" % (self.number, out.message, packet_id))
-            self._out.append(mqtt.publish(
-                self.store.version, out.topic, out.payload, out.qos, out.retain, True, packet_id,
-                out.expiry))
+            self._out.append(out.packet(packet_id, self.store.version, dup=True))
 
-    def _operation_answer(self, kind, body):
-        packet_id = body[0] << 8 | body[1]
+    def _operation_answer(self, packet):
+        kind, packet_id = packet.type, packet.packet_id
         found = self._operations.pop(packet_id, None)
         if found is None:
             return
         operation, future = found
-        at = 2
-        if self.store.version == 5:
-            _, at = mqtt.read_properties(body, 2)
-        reason = body[at] if at < len(body) else 0
+        reason = packet.codes[0] if packet.codes else 0
         name = "suback" if kind == mqtt.SUBACK else "unsuback"
         self.history.log("%s c=%d s=%d rc=%d" % (name, self.number, operation, reason))
         if reason < 0x80:
@@ -306,11 +289,12 @@ class Connection(asyncio.Protocol):
         payload = b"" if empty else make_payload(message, padding)
         if self.store.version < 5:
             expiry = None
+        out = Outgoing(message, topic, payload, qos, retain, expiry)
         packet_id = 0
         extra = ""
         if qos:
             packet_id = self.store.packet_id()
-            self.store.outgoing[packet_id] = Outgoing(message, topic, payload, qos, retain, expiry)
+            self.store.outgoing[packet_id] = out
             extra = " p=%d" % packet_id
         if retain:
             extra += " r=1 e=1" if empty else " r=1"
@@ -318,8 +302,7 @@ class Connection(asyncio.Protocol):
             extra += " x=%d" % expiry
         self.history.write("%d pub c=%d m=%d t=%s q=%d%s\n" % (
             now_us(), self.number, message, escape(topic), qos, extra))
-        self._out.append(mqtt.publish(
-            self.store.version, topic, payload, qos, retain, False, packet_id, expiry))
+        self._out.append(out.packet(packet_id, self.store.version))
         return message
 
     def flush(self):
@@ -344,7 +327,7 @@ class Connection(asyncio.Protocol):
         self.history.log("sub c=%d s=%d f=%s q=%d rh=%d" % (
             self.number, operation, escape(topic_filter), qos, retain_handling))
         self._out.append(mqtt.subscribe(
-            self.store.version, packet_id, topic_filter, qos | retain_handling << 4))
+            packet_id, (topic_filter, qos | retain_handling << 4), version=self.store.version))
         self._flush()
         return operation, future
 
@@ -352,7 +335,7 @@ class Connection(asyncio.Protocol):
         operation, packet_id, future = self._operation()
         self.history.log("unsub c=%d s=%d f=%s" % (
             self.number, operation, escape(topic_filter)))
-        self._out.append(mqtt.unsubscribe(self.store.version, packet_id, topic_filter))
+        self._out.append(mqtt.unsubscribe(packet_id, topic_filter, version=self.store.version))
         self._flush()
         return future
 
@@ -361,7 +344,7 @@ class Connection(asyncio.Protocol):
 
     def ping(self):
         if self._transport and not self._transport.is_closing():
-            self._transport.write(b"\xc0\x00")
+            self._transport.write(mqtt.PINGREQ)
 
     def disconnect(self, reason=0, expiry=None):
         if not self.open:
@@ -373,7 +356,8 @@ class Connection(asyncio.Protocol):
         self.history.log(text)
         self._flush()
         self._ours = True
-        self._transport.write(mqtt.disconnect(self.store.version, reason, expiry))
+        self._transport.write(mqtt.disconnect(self.store.version, reason,
+                                              properties({mqtt.SESSION_EXPIRY: expiry})))
         self.open = False
         self._transport.close()
 

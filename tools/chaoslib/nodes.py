@@ -4,8 +4,9 @@ import asyncio
 import os
 import resource
 import signal
-import subprocess
 import time
+
+from tools.testbed import Server
 
 from .client import Store, connect
 
@@ -47,24 +48,27 @@ async def knock(address, timeout):
 
 
 class Broker:
-    """The process under test."""
+    """The program under test, over all its starts."""
 
     def __init__(self, command, address, log_path):
         self.command = command
         self.address = address
         self.log_path = log_path
-        self.log = open(log_path, "ab")
-        self.process = None
+        self.server = self.process = None  # of its last start
         self.is_up = False  # it serves, and nobody has ended it
         self.restart_times = []
         self.name = ""  # in the history, of a node of a cluster
         self.fail_points = []  # of a test build, at its next start: actors/fail_points.h
 
+    def launch(self, **options):
+        return Server(self.command, **options)
+
     async def start(self, history):
         began = time.monotonic()
-        self.process = subprocess.Popen(
-            self.command, stdin=subprocess.DEVNULL, stdout=self.log, stderr=self.log,
-            env={**os.environ, "FAIL_POINTS": " ".join(self.fail_points)})
+        self.server = self.launch(
+            log_file=self.log_path,
+            environment={**os.environ, "FAIL_POINTS": " ".join(self.fail_points)})
+        self.process = self.server.process
         await self.serves(began, 60)
         history.log("up" + self.name)
         self.is_up = True
@@ -76,9 +80,7 @@ class Broker:
 
     def last_lines(self, count=12):
         """Of its log."""
-        with open(self.log_path, "rb") as file:
-            file.seek(max(0, os.path.getsize(self.log_path) - 20_000))
-            return file.read().decode("utf-8", "replace").splitlines()[-count:]
+        return [line.rstrip("\n") for line in self.server.log[-count:]]
 
     async def serves(self, since, patience):
         await self.wait_until_served(self.address, since, patience, self.check_process)
@@ -141,14 +143,8 @@ class Broker:
         await asyncio.get_running_loop().run_in_executor(None, self.process.wait)
 
     def end(self):
-        if self.process and self.process.poll() is None:
-            self.process.terminate()
-            try:
-                self.process.wait(10)
-            except subprocess.TimeoutExpired:
-                self.process.kill()
-                self.process.wait()
-        self.log.close()
+        if self.server:
+            self.server.stop(10)
 
 
 class Cluster:

@@ -12,7 +12,7 @@ import re
 import subprocess
 import time
 
-from tools.testbed import ROOT, free_ports
+from tools.testbed import ROOT, Node, NodeConfig, free_ports
 from tools.testbed.links import Links
 
 from .nodes import Broker, RunFailed
@@ -55,19 +55,20 @@ class SkaldNode(Broker):
     """`release`: another program of Skald, for a rolling upgrade. The node starts with it, and
     changes the program with each start."""
 
-    def __init__(self, command, address, log_path, data, release=None):
-        super().__init__(command, address, log_path)
-        self.data = data
-        self.programs = itertools.cycle([release or command[0], command[0]])
+    def __init__(self, program, config, address, release=None):
+        super().__init__(None, address, os.path.join(config.folder, config.name + ".log"))
+        self.config, self.data, self.program = config, config.data, program
+        self.programs = itertools.cycle([release or program, program])
 
-    async def start(self, history):
-        self.command = [next(self.programs)] + self.command[1:]
-        await super().start(history)
+    def launch(self, **options):
+        self.program = next(self.programs)
+        return Node(arguments=("--config", self.config.path, "--port", str(self.address[1])),
+                    program=self.program, as_configured=True, wait=False, **options)
 
     async def _ctl(self, *words):
         """What it prints; None when it fails, perhaps because the node is in trouble."""
         process = await asyncio.create_subprocess_exec(
-            self.command[0], "ctl", "--data", self.data, *words,
+            self.program, "ctl", "--data", self.data, *words,
             stdin=asyncio.subprocess.DEVNULL, stdout=asyncio.subprocess.PIPE,
             stderr=asyncio.subprocess.DEVNULL)
         try:
@@ -120,18 +121,12 @@ def prepare(args, folder):
     args.checker_option.append("--strict" if args.nodes == 1 else "--weak-transients")
     peers = free_ports(args.nodes, args.port and args.port + args.nodes)
     hosts = [Links.HOSTS[number] if args.has_links else args.host for number in range(args.nodes)]
-    seeds = ['"%s:%d"' % one for one in zip(hosts, peers)]
-    seeds = ", ".join(seeds[:1] if args.growth else seeds)
+    seeds = ["%s:%d" % one for one in zip(hosts, peers)][:1 if args.growth else None]
     nodes = []
-    for number, port in enumerate(args.ports):
-        name = os.path.join(folder, "node%d" % (number + 1))
-        cluster = ('[cluster]\nhost = "%s"\nbind = "%s"\nport = %d\nseed_endpoints = [%s]\n'
-                   % (hosts[number], args.host, peers[number], seeds) if args.nodes > 1 else "")
-        with open(name + ".toml", "w", encoding="utf-8") as file:
-            file.write('[node]\nname = "node%d"\n[mqtt]\nallow_anonymous = true\n%s%s\n' % (
-                number + 1, cluster, account))
-        data = os.path.join(folder, "data-%d" % (number + 1))
-        command = [args.skald, "node", "--config", name + ".toml", "--port", str(port),
-                   "--data", data]
-        nodes.append(SkaldNode(command, (args.host, port), name + ".log", data, args.release))
+    for index, port in enumerate(args.ports):
+        config = NodeConfig(folder, index + 1, port=None, peer_port=peers[index], host=hosts[index],
+                            bind=args.host, seeds=seeds if args.nodes > 1 else None,
+                            preamble="[mqtt]\nallow_anonymous = true\n%s\n" % account)
+        config.write()
+        nodes.append(SkaldNode(args.skald, config, (args.host, port), args.release))
     return nodes, peers

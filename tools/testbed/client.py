@@ -6,7 +6,7 @@ import struct
 import time
 
 from .checks import PATIENCE, WireError
-from .packets import Packet, unhex
+from .packets import CONNACK, DISCONNECT, Packet, take, unhex
 
 
 class Client:
@@ -52,18 +52,7 @@ class Client:
 
     def take(self):
         """A whole packet out of what has come; None when there is none."""
-        size, at = 0, 1
-        while at < len(self.data):
-            byte = self.data[at]
-            size |= (byte & 0x7F) << 7 * (at - 1)
-            at += 1
-            if not byte & 0x80:
-                if len(self.data) < at + size:
-                    return None
-                packet = bytes(self.data[:at + size])
-                del self.data[:at + size]
-                return packet
-        return None
+        return take(self.data)
 
     def readable(self, seconds):
         poll = select.poll()
@@ -91,6 +80,10 @@ class Client:
             self.data += got
             self.ended = not got
 
+    def receive_all(self, patience=PATIENCE):
+        """The bytes of the next packet, and of all that have come with it."""
+        return [self.next(patience).data, *iter(self.take, None)]
+
     def next(self, patience=PATIENCE):
         """The next packet, taken apart."""
         data = self.receive(patience)
@@ -111,7 +104,7 @@ class Client:
         """The connection ends; for v5 and a `reason`, after DISCONNECT (or CONNACK) with it."""
         if reason is not None and self.version == 5:
             last = self.next()
-            if last.type not in (2, 14) or last.reason != reason:
+            if last.type not in (CONNACK, DISCONNECT) or last.reason != reason:
                 got = last.data[:64].hex(" ")
                 raise WireError(f"expected the end with {reason:02x}, got {got}")
         got = self.receive()

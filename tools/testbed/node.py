@@ -74,8 +74,9 @@ class Node(Server):
     `descriptors`: how many files it may have open.
     `wait`: returns when the node serves.
     `wrapper`: a command that runs it, as taskset.
-    `as_configured`: as for an operator, only its file, `env` and the caller's environment decide.
-    Otherwise it has `loops` loops and logs at the level info, whatever the environment says.
+    `as_configured`: as for an operator, only its file, `env` and `environment` decide.
+    Otherwise it has `loops` loops (None: its default) and logs at the level info, and the variables
+    SKALD_* of `environment` do not count.
     `options`: those of Server. With a `log_file`, only `port` tells when the node serves.
     """
 
@@ -84,17 +85,18 @@ class Node(Server):
     measure = None  # of a test runner: called with each node that serves; see `costs`
 
     def __init__(self, loops=2, env=None, arguments=(), descriptors=None, wait=True, program=None,
-                 wrapper=(), as_configured=False, **options):
+                 wrapper=(), as_configured=False, environment=os.environ, **options):
         self.loops, self.clients = loops, []
         self.ports = {}  # by what they speak: "MQTT over TLS"
         self.listening = threading.Event()  # or it has ended
         self.costs = None  # the result of `measure`; its note() is called before the node stops
-        environment = dict(os.environ)
+        environment = dict(environment)
         if not as_configured:
             environment = {k: v for k, v in environment.items() if not k.startswith("SKALD_")}
             env = {"node.loops": loops, "log.level": "info", **(env or {})}
         for key, value in (env or {}).items():
-            environment["SKALD_" + key.upper().replace(".", "__")] = str(value)
+            if value is not None:
+                environment["SKALD_" + key.upper().replace(".", "__")] = str(value)
         command = [*wrapper, program or Node.program, "node", *(arguments or ("--port", "0"))]
         if descriptors:
             command = ["sh", "-c", f'ulimit -n {descriptors} && exec "$@"', "sh", *command]

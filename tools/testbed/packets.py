@@ -6,6 +6,11 @@ import struct
 
 from .checks import WireError
 
+# The types of packets, as in Packet.type. PINGREQ and PINGRESP are whole packets, below.
+(CONNECT, CONNACK, PUBLISH, PUBACK, PUBREC, PUBREL, PUBCOMP, SUBSCRIBE, SUBACK, UNSUBSCRIBE,
+ UNSUBACK, _, _, DISCONNECT, AUTH) = range(1, 16)
+MESSAGE_EXPIRY, SESSION_EXPIRY, WILL_DELAY, RECEIVE_MAXIMUM = 0x02, 0x11, 0x18, 0x21  # properties
+
 
 def unhex(text):
     return bytes.fromhex(text)
@@ -135,8 +140,10 @@ PINGREQ = unhex("c000")
 PINGRESP = unhex("d000")
 
 
-def disconnect(version=5, reason=None):
-    return frame(0xE0, b"" if reason is None or version != 5 else bytes([reason]))
+def disconnect(version=5, reason=None, properties=b""):
+    if reason is None or version != 5:
+        return frame(0xE0)
+    return frame(0xE0, bytes([reason]) + (block(properties) if properties else b""))
 
 
 # -- reading
@@ -149,6 +156,21 @@ def read_varint(data, at):
         at, shift = at + 1, shift + 7
         if not byte & 0x80:
             return number, at
+        if shift > 21:
+            raise WireError("a variable byte integer has more than four bytes")
+
+
+def take(buffer):
+    """Removes the first packet from a bytearray, and returns it; None while it is not whole."""
+    try:
+        size, at = read_varint(buffer, 1)
+    except IndexError:
+        return None
+    if len(buffer) < at + size:
+        return None
+    packet = bytes(buffer[:at + size])
+    del buffer[:at + size]
+    return packet
 
 
 def read_properties(data, at):
@@ -163,7 +185,9 @@ def read_properties(data, at):
         return data[at - size:at]
     while at < end:
         identifier, at = data[at], at + 1
-        kind = KINDS[identifier]
+        kind = KINDS.get(identifier)
+        if kind is None:
+            raise WireError(f"property {identifier} is unknown: {data.hex()}")
         if kind == "s":
             found[identifier] = text()
         elif kind == "p":
@@ -187,11 +211,11 @@ class Packet:
         self.packet_id, self.reason, self.codes, self.properties = 0, 0, [], {}
         _, at = read_varint(data, 1)
         five = version == 5
-        if self.type == 2:
+        if self.type == CONNACK:
             self.present, self.reason = data[at], data[at + 1]
             if five:
                 self.properties, _ = read_properties(data, at + 2)
-        elif self.type == 3:
+        elif self.type == PUBLISH:
             self.qos, self.retain, self.dup = data[0] >> 1 & 3, data[0] & 1, data[0] >> 3 & 1
             size = struct.unpack_from(">H", data, at)[0]
             self.topic, at = data[at + 2:at + 2 + size].decode(), at + 2 + size
@@ -200,9 +224,9 @@ class Packet:
             if five:
                 self.properties, at = read_properties(data, at)
             self.payload = data[at:]
-        elif self.type in (4, 5, 6, 7, 9, 11):
+        elif self.type in (PUBACK, PUBREC, PUBREL, PUBCOMP, SUBACK, UNSUBACK):
             self.packet_id, at = struct.unpack_from(">H", data, at)[0], at + 2
-            if self.type in (9, 11):
+            if self.type in (SUBACK, UNSUBACK):
                 if five:
                     self.properties, at = read_properties(data, at)
                 self.codes = list(data[at:])
@@ -210,7 +234,7 @@ class Packet:
                 self.reason, at = data[at], at + 1
                 if at < len(data):
                     self.properties, _ = read_properties(data, at)
-        elif self.type in (14, 15) and at < len(data):
+        elif self.type in (DISCONNECT, AUTH) and at < len(data):
             self.reason, at = data[at], at + 1
             if at < len(data):
                 self.properties, _ = read_properties(data, at)

@@ -3,10 +3,9 @@ import json
 import os
 import shutil
 import signal
-import socket
 import subprocess
 
-from tools.testbed import check, free_ports, until
+from tools.testbed import Server, check, free_ports
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 START_S = 240
@@ -27,7 +26,7 @@ class Program:
 
     def __init__(self, place):
         self.place, self.port = place, free_ports(1)[0]
-        self.variables, self.command, self.process = {}, [], None
+        self.variables, self.command, self.server = {}, [], None
         os.makedirs(place)
 
     def write(self, name, text):
@@ -35,27 +34,22 @@ class Program:
             file.write(text)
         return file.name
 
-    def listens(self):
-        check(self.process.poll() is None, f"{self.command[0]} has ended; see {self.place}/log")
-        with socket.socket() as probe:
-            return probe.connect_ex(("127.0.0.1", self.port)) == 0
+    def launch(self, **options):
+        return Server(self.command, **options)
 
     def start(self):
-        with open(os.path.join(self.place, "log"), "ab") as log:
-            self.process = subprocess.Popen(self.command, cwd=self.place, stdout=log, stderr=log,
-                                            stdin=subprocess.DEVNULL, start_new_session=True,
-                                            env=os.environ | self.variables)
-        until(self.listens, f"{self.command[0]} listens", START_S)
+        self.server = self.launch(port=self.port, log_file=os.path.join(self.place, "log"),
+                                  environment=os.environ | self.variables, cwd=self.place,
+                                  own_session=True)
+        self.server.wait_until_it_listens(START_S)
 
     def stop(self):
         """In order: most brokers write their sessions to the disk only then."""
-        self.process.terminate()
-        self.process.wait(START_S)
+        check(self.server.stop(START_S) != -signal.SIGKILL, f"no end within {START_S} s")
 
     def kill(self):
-        if self.process and self.process.poll() is None:
-            os.killpg(self.process.pid, signal.SIGKILL)
-            self.process.wait()
+        if self.server:
+            self.server.kill()
 
     def close(self):
         self.kill()

@@ -16,9 +16,8 @@ import urllib.request
 from tests.bridge.real.brokers import OTHERS, Program
 from tests.bridge.real.clients import Subscriber, publish_all, retained
 from tests.bridge.real.link import Link
-from tools.testbed import WireError, check, elapse, free_ports, until
+from tools.testbed import ROOT, Node, WireError, check, elapse, free_ports, until
 
-HERE = os.path.dirname(os.path.abspath(__file__))
 COUNT = 30  # messages of each QoS, direction and trial
 STUCK_S = 90
 LATE_S = 45  # then a message counts as lost; nats-server repeats one only after 30 s
@@ -26,22 +25,24 @@ RETAINED_S = 8
 WAYS = ("out", "in")
 
 
-class Node(Program):
+class Near(Program):
+    """The node that has the bridge."""
+
     def __init__(self, program, place, bridge):
         super().__init__(place)
-        self.admin = free_ports(1)[0]
-        self.command = [program, "node", "--config", self.write(
+        self.program, self.admin = program, free_ports(1)[0]
+        self.config = self.write(
             "node.toml", f'[node]\nloops = 1\ndata_dir = "{place}/data"\n[admin]\n'
-            f"port = {self.admin}\n[[listener]]\nport = {self.port}\n[[bridge]]\n{bridge}")]
+            f"port = {self.admin}\n[[listener]]\nport = {self.port}\n[[bridge]]\n{bridge}")
+
+    def launch(self, **options):
+        return Node(arguments=("--config", self.config), program=self.program, as_configured=True,
+                    wait=False, **options)
 
     def metric(self, name):
         with urllib.request.urlopen(f"http://127.0.0.1:{self.admin}/metrics") as answer:
             lines = answer.read().decode().splitlines()
         return sum(float(line.split()[-1]) for line in lines if line.startswith(name + "{"))
-
-    def logged(self, part):
-        with open(os.path.join(self.place, "log"), encoding="utf-8") as log:
-            return [line.strip() for line in log if part in line]
 
 
 def holds_within(seconds, condition):
@@ -178,7 +179,7 @@ def row(program, kind, home, protocol, place):
         link = stack.enter_context(contextlib.closing(Link(far.port)))
         topics = ["out/# out 2", "in/# in 2", "kept0/# both 0", "kept1/# both 1",
                   *kind.more_topics]
-        node = stack.enter_context(contextlib.closing(Node(
+        node = stack.enter_context(contextlib.closing(Near(
             program, f"{place}/node", f'name = "far"\naddresses = ["127.0.0.1:{link.port}"]\n'
             f'protocol = "{protocol}"\nretry_max_s = 1\ntopics = {topics}\n')))
         node.start()
@@ -191,8 +192,8 @@ def row(program, kind, home, protocol, place):
             cells.append(trials.note(str(error), True))
         for subscriber in trials.subscribers.values():
             subscriber.done = True
-        spoken = {line.split("with MQTT ")[1].removesuffix(".0")
-                  for line in node.logged("Bridge far: connected")}
+        spoken = {line.split("with MQTT ")[1].strip().removesuffix(".0")
+                  for line in node.server.logged("Bridge far: connected")}
         cells += ["not reached"] * (len(COLUMNS) - len(cells))
         return [kind.title, ", ".join(sorted(spoken)), *cells, kind.advice], trials.faults
 
@@ -201,7 +202,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("skald", help="the program")
     parser.add_argument("--only", action="append", choices=OTHERS, help="this broker; repeatable")
-    parser.add_argument("--brokers", default=os.path.join(HERE, "../../../build-brokers"),
+    parser.add_argument("--brokers", default=os.path.join(ROOT, "build-brokers"),
                         help="the folder in which the brokers are installed")
     options = parser.parse_args()
     head = ["other broker", "MQTT", *COLUMNS, "what to set"]

@@ -8,12 +8,11 @@ import threading
 from tests.wire.cluster.links_test import Nodes
 from tests.wire.harness import brokers, main, memory
 from tools.testbed import PATIENCE, WireError, check, equal, until
-from tools.testbed.packets import puback, publish, subscribe
+from tools.testbed.packets import PUBACK, PUBLISH, SUBACK, puback, publish, subscribe
 
 OWN = brokers(None)
 ROUNDS = 4
 FILTERS = 60  # of a round, each published to by the two other nodes
-PUBLISH, PUBACK, SUBACK = 3, 4, 9
 
 
 def client_of(node):

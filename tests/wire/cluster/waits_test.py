@@ -4,11 +4,10 @@ import time
 
 from tests.wire.harness import brokers, main, memory, time_factor
 from tools.testbed import PATIENCE, Cluster, check, equal
-from tools.testbed.packets import (Packet, connect, prop, publish, pubrec, pubrel, subscribe,
-                                   unsubscribe)
+from tools.testbed.packets import (DISCONNECT, PUBACK, PUBREC, Packet, connect, prop, publish,
+                                   pubrec, pubrel, subscribe, unsubscribe)
 
 OWN = brokers(None)
-PUBACK, PUBREC, DISCONNECT = 4, 5, 14
 LONGEST = 20 + PATIENCE / 2  # seconds: the longest deadline, on a machine with other work
 
 
