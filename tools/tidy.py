@@ -27,9 +27,9 @@ WITH_TESTS = ["kv", "gossip", "balancers", "mqtt"]
 # Shells whose times no other node depends on: towards operators and other programs, and of the
 # process itself.
 OWN_TIMES = [f"actors/{name}" for name in (
-    "gatekeeper.cc", "admin/*", "api/*", "bridge/*", "http/*", "monitor/*", "net/*", "connection_log.*",
+    "admin/*", "api/*", "bridge/*", "http/*", "monitor/*", "net/*", "connection_log.*",
     "core_actors.cc", "logging.cc", "node_state.h", "rules_in_force.cc", "loop/loop_survey.cc",
-    "cluster/balancer_library.cc", "store/log_writer.cc", "store/store_survey.cc")]
+    "cluster/balancer_library.cc", "store/log_writer.cc", "store/store_survey.cc", "gatekeeper.cc")]
 
 Ban = collections.namedtuple("Ban", "rule pattern where but instead")
 # Patterns are searched line by line, with comments and the insides of strings blanked.
