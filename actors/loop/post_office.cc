@@ -11,7 +11,7 @@
 #include "actors/loop/loop_survey.h"
 #include "actors/net/connection_actor.h"
 #include "config/base/assert.h"
-#include "kv/timing.h"
+#include "mqtt/stores/ready.h"
 #include "mqtt/wire/loop_codec.h"
 
 namespace skald::actors {
@@ -45,7 +45,8 @@ caf::behavior PostOffice::make_behavior() {
   loop().set_client(this);
   ticker_.emplace(loop().base(), broker::TimingWheel::kTickMs, [this] {
     enter();
-    tick();
+    new_burst();
+    broker_.tick(Clock::monotonic_us());
   });
   gates_event_ = evtimer_new(loop().base(), &PostOffice::on_gates, this);
   SKALD_ASSERT(gates_event_ != nullptr);
@@ -117,45 +118,6 @@ void PostOffice::new_burst() {
   broker_.new_burst();
 }
 
-void PostOffice::tick() {
-  new_burst();
-  broker_.tick(Clock::monotonic_us());
-  std::erase_if(paused_, [](ConnectionActor* one) {
-    if (one->connection().is_open()) return false;
-    one->go_on();
-    return true;
-  });
-  if (!may_act()) return turn_away();
-  for (ConnectionActor* connection : std::exchange(paused_, {})) connection->go_on();
-}
-
-void PostOffice::pause(ConnectionActor& connection) {
-  paused_.push_back(&connection);
-  const session::Session& session = connection.connection().session();
-  if (!session.is_traced()) return;
-  new_burst();
-  session.tell_tracer({.what = trace::What::held,
-                       .any_topic = true,
-                       .reason = "this node has lost the others: what the client sends must wait"});
-}
-
-/// A node that has lost the others cannot let a client in, and a client that is closed soon finds
-/// another node. (A node that only stood still may act again within some ticks.)
-void PostOffice::turn_away() {
-  const mqtt::TimeMs lapsed_ms = broker_.lapsed_ms();
-  if (lapsed_ms < timing::kRefuseClientsMs) return;
-  // A node that cannot renew its life has begun anew by then. This one lacks only a serve lease.
-  if (lapsed_ms % timing::kSendClientsAwayMs == 0)
-    broker_.send_away(SIZE_MAX, "this node has no serve lease");
-  for (ConnectionActor* waiting : std::vector(paused_)) {
-    broker::Connection& connection = waiting->connection();
-    const bool is_new = connection.session().state() != session::Session::State::connected;
-    if (!connection.is_open() || !is_new) continue;
-    connection.close(codec::ReasonCode::server_busy, session::End::server_busy,
-                     "this node has lost the others");
-  }
-}
-
 void PostOffice::on_gates(evutil_socket_t, short, void* self) noexcept {
   auto* office = static_cast<PostOffice*>(self);
   office->enter();
@@ -185,10 +147,13 @@ session::Stuck PostOffice::stuck_of(const inbox::Name& name, inbox::Incarnation 
   return node_.stuck.of(name, birth);
 }
 
+broker::Leases PostOffice::leases() const {
+  if (node_.network == nullptr) return {};
+  return {Clock::monotonic_us(), node_.act_until_us(), node_.life_until_us};
+}
+
 std::uint64_t PostOffice::silent_us(NodeId node) const {
-  if (node_.network == nullptr) return ~std::uint64_t{0};
-  return broker::certain_silence_us(node_.network->silent_us(node), Clock::monotonic_us(),
-                                    node_.act_until_us());
+  return node_.network == nullptr ? ~std::uint64_t{0} : node_.network->silent_us(node);
 }
 
 LifeNumber PostOffice::ended(NodeId node) const {
@@ -220,12 +185,12 @@ void PostOffice::send_all(broker::Ready ready) {
   for (const inbox::Evict& evict : ready.evictions) {
     LoopParcel parcel;
     parcel.evictions.push_back(evict);
-    caf::anon_send(node_.post_offices[evict.owner.session & 0xFF], std::move(parcel));
+    caf::anon_send(node_.post_offices[stores::loop_of(evict.owner.session)], std::move(parcel));
   }
   for (Evicted& evicted : ready.gone_for) {
     // The inbox store knows the way to other nodes.
     const bool here = evicted.owner.life == node_.life;
-    const caf::actor& to = here ? node_.post_offices[evicted.owner.session & 0xFF]
+    const caf::actor& to = here ? node_.post_offices[stores::loop_of(evicted.owner.session)]
                                 : node_.stores[static_cast<std::size_t>(StoreKind::inbox)];
     caf::anon_send(to, std::move(evicted));
   }
@@ -341,7 +306,6 @@ LoopReport PostOffice::report(const ReportWanted& wanted) {
 }
 
 void PostOffice::maybe_stopped() {
-  broker_.set_disk(node_.disk_full, node_.disk_failing);
   if (!broker_.is_idle()) return;
   const auto asked = caf::actor_cast<caf::actor>(std::exchange(stop_asked_by_, nullptr));
   caf::anon_send(asked, Stopped{"post office " + std::to_string(loop().index())});

@@ -13,7 +13,6 @@
 #include <memory>
 #include <optional>
 #include <string_view>
-#include <vector>
 
 #include "actors/connection_log.h"
 #include "actors/loop/pinned.h"
@@ -21,11 +20,8 @@
 #include "actors/messages.h"
 #include "actors/node_state.h"
 #include "mqtt/broker/broker.h"
-#include "mqtt/process_guards.h"
 
 namespace skald::actors {
-
-class ConnectionActor;
 
 class PostOffice final : public Pinned, private Loop::Client, private broker::Shared {
  public:
@@ -46,28 +42,16 @@ class PostOffice final : public Pinned, private Loop::Client, private broker::Sh
   void carry_out() {
     if (broker_.has_ready()) send_all(broker_.take_ready());
   }
-  /// Whether this node may act for its clients now. Otherwise they are not read, so that no publish
-  /// misses a subscription that this node has not heard of.
-  bool may_act() const override {
-    return node_.network == nullptr || Clock::monotonic_us() < node_.act_until_us() ||
-           !SKALD_GUARD(mqtt::Guard::kLeaseChecked);
-  }
-  /// ConnectionActor::go_on() is called when it may.
-  void pause(ConnectionActor& connection);
-  void forget(ConnectionActor& connection) { std::erase(paused_, &connection); }
   /// A socket is free again.
   void closed() { node_.connections[loop().index()].fetch_sub(1, std::memory_order_relaxed); }
 
  private:
   void on_round() noexcept override;
-  void tick();
   static void on_gates(evutil_socket_t fd, short what, void* self) noexcept;
 
   std::string_view intern(std::string_view tenant) override;
   std::shared_ptr<const retain::RetainSnapshot> newer_retained(std::uint64_t& version) override;
-  bool is_alive() const override {
-    return node_.network == nullptr || Clock::monotonic_us() < node_.life_until_us;
-  }
+  broker::Leases leases() const override;
   session::Stuck stuck_of(const inbox::Name& name, inbox::Incarnation birth) override;
   void ended_behind(const inbox::Name& name, inbox::Incarnation birth, inbox::Seq seq) override;
   std::uint64_t silent_us(NodeId node) const override;
@@ -83,7 +67,6 @@ class PostOffice final : public Pinned, private Loop::Client, private broker::Sh
     carry_out();
   }
   void accept(const AcceptedSockets& accepted);
-  void turn_away();
   LoopReport report(const ReportWanted& wanted);
   void maybe_stopped();
 
@@ -102,7 +85,6 @@ class PostOffice final : public Pinned, private Loop::Client, private broker::Sh
   std::optional<Ticker> ticker_;
   event* gates_event_ = nullptr;  // pending while an inbox holds something back
   caf::strong_actor_ptr stop_asked_by_;
-  std::vector<ConnectionActor*> paused_;
   mutable std::shared_ptr<const std::map<NodeId, LifeNumber>> ended_;
   mutable std::uint64_t ended_version_ = 0;
 };

@@ -52,20 +52,9 @@ void ConnectionActor::start() {
 void ConnectionActor::on_readable(evutil_socket_t, short, void* self) noexcept {
   auto* session = static_cast<ConnectionActor*>(self);
   session->enter();
-  // A closed connection only waits for the end of its input, which needs no lease.
-  if (!session->office_.may_act() && session->connection().is_open()) {
-    session->paused_ = true;
-    session->arm();
-    session->office_.pause(*session);
-    return;
-  }
+  if (!session->connection_.may_read()) return;
   session->read();
   session->office_.carry_out();
-}
-
-void ConnectionActor::go_on() {
-  paused_ = false;
-  arm();
 }
 
 void ConnectionActor::on_writable(evutil_socket_t, short, void* self) noexcept {
@@ -102,7 +91,7 @@ void ConnectionActor::announce() {
 /// them.
 void ConnectionActor::serve_transport() {
   if (transport_.has_output()) await_room();
-  if (transport_.has_input() && wanted_ && !paused_) event_active(&read_event_, EV_READ, 0);
+  if (transport_.has_input() && wanted_) event_active(&read_event_, EV_READ, 0);
 }
 
 // -- for the broker's connection
@@ -144,12 +133,7 @@ void ConnectionActor::await_room() {
 
 void ConnectionActor::watch(bool reading) {
   wanted_ = reading;
-  arm();
-}
-
-/// The broker may change its mind while the node may not act for its clients.
-void ConnectionActor::arm() {
-  if (wanted_ && !paused_) {
+  if (reading) {
     SKALD_ASSERT(event_add(&read_event_, nullptr) == 0);
     serve_transport();
   } else {
@@ -160,7 +144,6 @@ void ConnectionActor::arm() {
 void ConnectionActor::end_output() { transport_.end_output(); }
 
 void ConnectionActor::end() {
-  if (paused_) office_.forget(*this);
   event_del(&read_event_);
   if (write_event_ != nullptr) event_free(std::exchange(write_event_, nullptr));
   transport_.close();

@@ -29,8 +29,6 @@ class ConnectionActor final : public LightActor, private broker::Wire {
   broker::Connection& connection() { return connection_; }
   /// Starts reading. On the loop, once.
   void start();
-  /// Reads its client again, after PostOffice::pause().
-  void go_on();
 
  private:
   void on_exit_message(const caf::exit_msg& exit) override;
@@ -39,7 +37,6 @@ class ConnectionActor final : public LightActor, private broker::Wire {
   static void on_writable(evutil_socket_t fd, short what, void* self) noexcept;
   void read();
   void announce();
-  void arm();
   void serve_transport();
 
   // broker::Wire
@@ -61,8 +58,7 @@ class ConnectionActor final : public LightActor, private broker::Wire {
   bool announced_ = false;  // the log has its line about the new connection
   event read_event_{};
   event* write_event_ = nullptr;
-  bool wanted_ = true;   // the broker wants the client to be read
-  bool paused_ = false;  // in the list of PostOffice::pause(): not read, whatever is wanted
+  bool wanted_ = true;  // the broker wants the client to be read
   caf::strong_actor_ptr self_;
   broker::Connection connection_;
 };

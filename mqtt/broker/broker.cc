@@ -115,6 +115,7 @@ void Broker::tick(std::uint64_t now_us) {
   publishes_.pass_on(nodes_.take_orphans());
   settle_nodes();
   send_away(drain_.due(loop_.now_ms), "an operator drains the node");
+  if (lease_.sends_clients_away()) send_away(SIZE_MAX, "this node has no serve lease");
 }
 
 void Broker::tick_lease() {
@@ -238,7 +239,6 @@ void Broker::session_over(Connection& actor) {
   attachments_.detach(actor, sent_away);
   sessions_.drop(actor);
   deaf_.drop(actor);
-  connections_.stop_resting(actor);
 }
 
 // -- publications
@@ -357,7 +357,8 @@ void Broker::settle_nodes() {
 /// When a life ends, inboxes note which messages it may have sent; later ones go to the client's
 /// next connection without DUP [MQTT-3.3.1-1]. So a life that may have ended reads no queue.
 void Broker::on_fetched(const MessagesFetched& fetched) {
-  if (!fetched.failed && !loop_.node.shared.is_alive() && SKALD_GUARD(Guard::kEndedReadsNothing)) {
+  if (!fetched.failed && !loop_.node.shared.leases().is_alive() &&
+      SKALD_GUARD(Guard::kEndedReadsNothing)) {
     return on_fetched({.session = fetched.session, .messages = {}, .failed = true});
   }
   Session* session = loop_.dispatch.find(fetched.session);

@@ -72,6 +72,7 @@ class Broker {
   TimingWheel& wheel() { return connections_.wheel(); }
   LoopAuthority& authority() { return loop_.authority; }
   LoopRights& rights() { return loop_.rights; }
+  const LeaseGate& lease() const { return lease_; }
   const config::Options& options() const { return loop_.node.options; }
   /// Where the connections read to.
   char* read_buffer() { return read_buffer_.get(); }
@@ -93,7 +94,7 @@ class Broker {
   void progressed(Connection& connection);
   /// The session is over: subscriptions, directory, log. The socket may linger.
   void session_over(Connection& connection);
-  /// It has used up its bandwidth for now.
+  /// See Connections::rest().
   void rest(Connection& connection) { connections_.rest(connection); }
   /// end() is called at the end of the round: nobody is in the middle of using the session then.
   void bury(Connection& connection) { connections_.bury(connection); }
@@ -126,8 +127,6 @@ class Broker {
 
   /// Every TimingWheel::kTickMs. `now_us`: of a clock that never steps.
   void tick(std::uint64_t now_us);
-  /// See LeaseGate.
-  mqtt::TimeMs lapsed_ms() const { return lease_.lapsed_ms(); }
   /// See Ready.
   void tick_gates(std::uint64_t now_us) { inbox_.tick_gates(now_us); }
   void feed(mqtt::TimeMs held_since_ms) { feeds_.round(held_since_ms); }

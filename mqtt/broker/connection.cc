@@ -53,6 +53,20 @@ bool Connection::must_wait() const {
   return session_.publish_blocked() || (connecting && !(exchange_ && exchange_->awaits_client));
 }
 
+/// A closed connection only waits for the end of its input, which needs no lease.
+bool Connection::may_read() {
+  if (phase_ != Phase::open || broker_.lease().reads_clients()) return true;
+  unleased_ = true;
+  rest();
+  if (session_.is_traced()) {
+    session_.tell_tracer(
+        {.what = trace::What::held,
+         .any_topic = true,
+         .reason = "this node has lost the others: what the client sends must wait"});
+  }
+  return false;
+}
+
 Connection::Space Connection::space() {
   if (phase_ != Phase::open) return {broker_.read_buffer(), kReadSize};
   const std::size_t size = Pace::at_once(kReadSize, session_.limits().bytes_in_per_second);
@@ -253,11 +267,11 @@ void Connection::set_reading(bool reading) {
 }
 
 void Connection::watch() {
-  const bool watched = reading_ && !read_enough_;
+  const bool watched = reading_ && !read_enough_ && !unleased_;
   if (std::exchange(watched_, watched) != watched) wire_.watch(watched);
 }
 
-/// It has used up its bandwidth of this second: the broker's tick asks rested().
+/// The broker's tick asks rested().
 void Connection::rest() {
   watch();
   broker_.rest(*this);
@@ -265,6 +279,14 @@ void Connection::rest() {
 
 bool Connection::rested() {
   const std::uint64_t now = broker_.now_ms();
+  if (unleased_ && broker_.lease().reads_clients()) {
+    unleased_ = false;
+    watch();
+  }
+  const bool is_new = session_.state() != Session::State::connected;
+  if (unleased_ && is_new && broker_.lease().refuses_clients()) {
+    close(codec::ReasonCode::server_busy, End::server_busy, "this node has lost the others");
+  }
   if (read_enough_ && in_.is_due(now)) {
     read_enough_ = false;
     session_.was_not_read(now);
@@ -275,7 +297,7 @@ bool Connection::rested() {
     writing_ = false;
     broker_.dispatch().mark_dirty(session_);
   }
-  return !read_enough_ && !sent_enough_;
+  return !read_enough_ && !sent_enough_ && !unleased_;
 }
 
 // -- bytes to the client
@@ -351,7 +373,7 @@ void Connection::linger() {
     forget_question();
     broker_.session_over(*this);
     broker_.wheel().add(timer, broker_.now_ms() + kLingerMs);
-    read_enough_ = false;
+    read_enough_ = unleased_ = false;
     if (std::exchange(sent_enough_, false)) writing_ = false;
     set_reading(true);
     if (owed_ || !session_.output().empty()) {

@@ -52,6 +52,9 @@ class Connection {
 
   // -- from its wire. The broker has been told the time and the newest snapshots (Broker::set_time)
 
+  /// To be asked before each read, also before the broker is told the time. False: the node has no
+  /// lease (LeaseGate), and the wire is not watched until it has.
+  bool may_read();
   struct Space {
     char* at = nullptr;
     std::size_t size = 0;
@@ -88,7 +91,7 @@ class Connection {
   void rights_known();
   /// By the broker's burial, once.
   void end();
-  /// The second is over in which it was to send or to get no more: true when it may again.
+  /// Each tick while it waits for bandwidth or for the lease: true when it waits no longer.
   bool rested();
   /// The timer fired: connect timeout, keep alive, or the end of lingering.
   void on_timer();
@@ -138,7 +141,7 @@ class Connection {
   bool lazy = false;              // in the list of those with something to tell their inbox
   bool behind = false;            // in the list of those with a queue to read
   bool read_failed = false;       // not to be read before the next tick
-  bool resting = false;           // in the list of those that have used up their bandwidth
+  bool resting = false;           // in the list of those that wait for bandwidth or the lease
   bool tried_again = false;       // it has been kept out before, and that was told
   bool fills_queue = false;       // see auth::kQueueClients
   std::uint16_t takeovers = 0;    // in a row that led here: see mqtt/inbox/duel.h
@@ -194,6 +197,7 @@ class Connection {
   bool owed_ = false;              // the wire has not taken all that it was given
   bool aside_ = false;             // what comes belongs behind input_
   bool read_enough_ = false;       // InBoundBandWidth: not read until rested()
+  bool unleased_ = false;          // see may_read(): not read until rested()
   bool sent_enough_ = false;       // OutBoundBandWidth: nothing is written until rested()
   bool kept_out_ = false;          // by something that passes: tried again when the timer fires
   bool ended_early_ = false;       // the client closed while what it had sent must wait

@@ -1,5 +1,6 @@
 #include "mqtt/broker/connections.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <utility>
 
@@ -13,20 +14,16 @@ void Connections::add(Connection& session) {
 }
 
 void Connections::rest(Connection& session) {
-  if (session.resting) return;
+  if (session.resting || session.buried) return;
   session.resting = true;
   resting_.push_back(&session);
 }
 
-void Connections::stop_resting(Connection& session) {
-  if (std::exchange(session.resting, false)) std::erase(resting_, &session);
-}
-
 void Connections::wake_rested() {
-  std::erase_if(resting_, [](Connection* session) {
-    if (session->rested()) session->resting = false;
-    return !session->resting;
-  });
+  for (Connection* connection : std::exchange(resting_, {})) {
+    connection->resting = false;
+    if (!connection->rested()) rest(*connection);
+  }
 }
 
 void Connections::advance_wheel() {
@@ -42,6 +39,9 @@ void Connections::bury(Connection& session) {
 }
 
 void Connections::end_buried() {
+  if (std::ranges::any_of(buried_, &Connection::resting)) {
+    std::erase_if(resting_, [](const Connection* one) { return one->buried; });
+  }
   for (Connection* gone : std::exchange(buried_, {})) {
     open_[gone->position] = open_.back();
     open_[gone->position]->position = gone->position;

@@ -20,16 +20,15 @@ class Connections {
   explicit Connections(LoopState& loop) : loop_(loop), wheel_(loop.now_ms) {}
 
   void add(Connection& session);
-  /// It has used up its bandwidth for now.
+  /// It has used up its bandwidth for now, or waits for the node's lease.
   void rest(Connection& session);
-  void stop_resting(Connection& session);
   void bury(Connection& session);
   bool has_buried() const { return !buried_.empty(); }
   void end_buried();
 
   /// Connection::on_timer() of those whose time has come.
   void advance_wheel();
-  /// Those that may send or get more again.
+  /// Connection::rested() of those that rest.
   void wake_rested();
 
   TimingWheel& wheel() { return wheel_; }

@@ -1,6 +1,6 @@
 // The checks of a loop's broker, and of what the stores of its node do for it, that a sabotage
-// build can switch off; see kv/raft/guards.h. The broker owns 201 to 299. All of them run in the
-// simulator's world `mqtt`, those from 231 on with three nodes.
+// build can switch off; see kv/raft/guards.h. The broker owns 201 to 299 and 421 to 429. All of
+// them run in the simulator's world `mqtt`, those from 231 on with three nodes.
 #pragma once
 
 #include "kv/raft/guards.h"
@@ -52,7 +52,10 @@ namespace skald::broker {
   X(247, FramesLeased, "after a standstill, takeovers come before messages of other nodes", "I6") \
   X(248, EndedReadsNothing, "a life that may have ended reads no queue", "I2")                    \
   X(249, SharedLeased, "a group is not taken for empty by stale routes", "I9")                    \
-  X(250, StateAgain, "the state of a session is asked of the next leader, too", "liveness")
+  X(250, StateAgain, "the state of a session is asked of the next leader, too", "liveness")       \
+  X(421, ClientsLeased, "a node without a lease reads no client", "I1")                           \
+  X(422, UnleasedRefuses, "a node without a lease soon closes new clients", "liveness")           \
+  X(423, UnleasedSendsAway, "a node that stays without a lease sends its clients away", "liveness")
 
 SKALD_MAKE_GUARDS(SKALD_BROKER_GUARDS)
 

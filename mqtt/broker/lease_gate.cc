@@ -10,9 +10,19 @@
 
 namespace skald::broker {
 
+bool LeaseGate::reads_clients() const { return may_act() || !SKALD_GUARD(Guard::kClientsLeased); }
+
+bool LeaseGate::refuses_clients() const {
+  return lapsed_ms_ >= timing::kRefuseClientsMs && SKALD_GUARD(Guard::kUnleasedRefuses);
+}
+
+bool LeaseGate::sends_clients_away() const {
+  return lapsed_ms_ > 0 && lapsed_ms_ % timing::kSendClientsAwayMs == 0 &&
+         SKALD_GUARD(Guard::kUnleasedSendsAway);
+}
+
 bool LeaseGate::frames_wait() const {
-  return lapsed_ms_ < timing::kHoldFramesMs && !node_.may_act() &&
-         SKALD_GUARD(Guard::kFramesLeased);
+  return lapsed_ms_ < timing::kHoldFramesMs && !may_act() && SKALD_GUARD(Guard::kFramesLeased);
 }
 
 bool LeaseGate::hold(const wire::LoopFrame& frame) {
@@ -26,14 +36,14 @@ bool LeaseGate::hold(const wire::LoopFrame& frame) {
 }
 
 bool LeaseGate::hold(RangeId range, const inbox::PublishWill& will) {
-  if ((wills_.empty() && node_.may_act()) || !SKALD_GUARD(Guard::kWillLeased)) return false;
+  if ((wills_.empty() && may_act()) || !SKALD_GUARD(Guard::kWillLeased)) return false;
   wills_.try_emplace({will.intent, range}, will);
   return true;
 }
 
 bool LeaseGate::hold(const session::SharedMessage& unplaced) {
   // The routes of this burst may be older than a lease that has only just come back.
-  const bool is_stale = lapsed_ms_ > 0 || !node_.may_act();
+  const bool is_stale = lapsed_ms_ > 0 || !may_act();
   if (!is_stale || !SKALD_GUARD(Guard::kSharedLeased)) return false;
   if (shared_bytes_ >= kSharedBytes) return false;
   shared_bytes_ += unplaced.publication->size_bytes();
@@ -41,7 +51,7 @@ bool LeaseGate::hold(const session::SharedMessage& unplaced) {
   return true;
 }
 
-void LeaseGate::tick() { lapsed_ms_ = node_.may_act() ? 0 : lapsed_ms_ + TimingWheel::kTickMs; }
+void LeaseGate::tick() { lapsed_ms_ = may_act() ? 0 : lapsed_ms_ + TimingWheel::kTickMs; }
 
 std::vector<wire::LoopFrame> LeaseGate::take_frames() {
   if (frames_.empty() || frames_wait()) return {};
@@ -49,7 +59,7 @@ std::vector<wire::LoopFrame> LeaseGate::take_frames() {
 }
 
 LeaseGate::Wills LeaseGate::take_wills() {
-  if (wills_.empty() || !node_.may_act()) return {};
+  if (wills_.empty() || !may_act()) return {};
   return std::exchange(wills_, {});
 }
 

@@ -1,6 +1,8 @@
 // Input that a loop holds back while its node has no serve lease (docs/design.md section 4).
 //
-// Clients are not read then; the shell sees to that. Other inputs would act for clients:
+// Clients. They are not read, so that no publish misses a subscription that this node has not heard
+// of. A node that only stood still may act again within some ticks. Otherwise it closes new clients
+// after kRefuseClientsMs and all others after kSendClientsAwayMs, so that they find another node.
 //
 // Wills. The node may still lead an inbox range, but its routes may be stale, so that a will would
 // miss subscribers. Wills wait until the lease is back. If the node begins anew instead, their
@@ -39,6 +41,13 @@ class LeaseGate {
 
   explicit LeaseGate(const Shared& node) : node_(node) {}
 
+  bool reads_clients() const;
+  /// Clients that wait for their CONNACK are to be closed.
+  bool refuses_clients() const;
+  /// Connected clients are to be closed in this tick. A node that cannot renew its life has begun
+  /// anew by then, so this one lacks only a serve lease.
+  bool sends_clients_away() const;
+
   /// True when the input has to wait: the gate keeps a copy.
   bool hold(const wire::LoopFrame& frame);
   bool hold(RangeId range, const inbox::PublishWill& will);
@@ -51,17 +60,16 @@ class LeaseGate {
   Wills take_wills();
   std::vector<session::SharedMessage> take_shared();
 
-  /// How long the node has been without its lease, counted in ticks: a standstill does not count.
-  mqtt::TimeMs lapsed_ms() const { return lapsed_ms_; }
   std::size_t frames() const { return frames_.size(); }
   std::size_t wills() const { return wills_.size(); }
   std::size_t shared() const { return shared_.size(); }
 
  private:
+  bool may_act() const { return node_.leases().may_act(); }
   bool frames_wait() const;
 
   const Shared& node_;
-  mqtt::TimeMs lapsed_ms_ = 0;
+  mqtt::TimeMs lapsed_ms_ = 0;  // without a lease, counted in ticks: a standstill does not count
   std::vector<wire::LoopFrame> frames_;
   Wills wills_;
   std::vector<session::SharedMessage> shared_;

@@ -28,16 +28,29 @@
 
 namespace skald::broker {
 
-/// wire::certain_silence_us for a node that may act until `act_until_us`. Its serve lease began
-/// when a majority had answered it.
-constexpr std::uint64_t certain_silence_us(std::uint64_t silent_us, std::uint64_t now_us,
-                                           std::uint64_t act_until_us) {
-  // Cut off, it acknowledges nothing, though its connections to the others end after a while.
-  if (now_us >= act_until_us) return 0;
-  const std::uint64_t left_us = std::min(act_until_us - now_us, timing::kServeLeaseUs);
-  return wire::certain_silence_us(silent_us, timing::kServeLeaseUs - left_us);
-}
+/// The deadlines of the node's leases, and the time now, by a clock that never steps. The defaults
+/// are those of a node without a cluster.
+struct Leases {
+  std::uint64_t now_us = 0;
+  /// The earliest end of its serve leases and of its life.
+  std::uint64_t act_until_us = ~std::uint64_t{0};
+  std::uint64_t life_until_us = ~std::uint64_t{0};
 
+  /// Whether the node holds its serve leases and its life. Then its routes and retained messages
+  /// include every change that any node has acknowledged.
+  bool may_act() const { return now_us < act_until_us; }
+  /// False: other nodes may have ended the life of this one.
+  bool is_alive() const { return now_us < life_until_us; }
+  /// wire::certain_silence_us of another node. The serve lease began when a majority had answered.
+  std::uint64_t certain_silence_us(std::uint64_t silent_us) const {
+    // Cut off, it acknowledges nothing, though its connections to the others end after a while.
+    if (!may_act()) return 0;
+    const std::uint64_t left_us = std::min(act_until_us - now_us, timing::kServeLeaseUs);
+    return wire::certain_silence_us(silent_us, timing::kServeLeaseUs - left_us);
+  }
+};
+
+/// Facts about the node that change while a loop works. The broker draws the conclusions.
 class Shared {
  public:
   /// A view that stands for the tenant's name everywhere, for good.
@@ -45,18 +58,13 @@ class Shared {
   /// The newest retained messages, when they are not those of `version`; null otherwise. Moves
   /// `version` on.
   virtual std::shared_ptr<const retain::RetainSnapshot> newer_retained(std::uint64_t& version) = 0;
-  /// Whether the node holds its serve leases and its life. Then its routes and retained messages
-  /// include every change that any node has acknowledged.
-  virtual bool may_act() const { return true; }
-  /// False: other nodes may have ended the life of this one.
-  virtual bool is_alive() const { return true; }
+  virtual Leases leases() const { return {}; }
   /// The message behind which connections of a persistent session keep ending. All loops share it,
   /// because a client may come back to another one.
   virtual session::Stuck stuck_of(const inbox::Name& name, inbox::Incarnation birth) = 0;
   /// One more has; `seq` 0: behind nothing.
   virtual void ended_behind(const inbox::Name& name, inbox::Incarnation birth, inbox::Seq seq) = 0;
-  /// How long another node has certainly been silent (certain_silence_us); ~0: it is not
-  /// connected.
+  /// How long another node has not been heard; ~0: it is not connected.
   virtual std::uint64_t silent_us(NodeId) const { return ~std::uint64_t{0}; }
   /// The newest life of another node that this node knows to have ended; 0: none.
   virtual LifeNumber ended(NodeId) const { return {}; }

@@ -202,7 +202,8 @@ void NodeDeliveries::pay(const wire::LaneAck& ack) {
 void NodeDeliveries::tick(std::uint64_t now_us) {
   std::vector<NodeId> silent;
   sender_.tick(now_us, [&](NodeId node) {
-    const std::uint64_t silent_us = loop_.node.shared.silent_us(node);
+    const std::uint64_t unheard_us = loop_.node.shared.silent_us(node);
+    const std::uint64_t silent_us = loop_.node.shared.leases().certain_silence_us(unheard_us);
     if (silent_us >= timing::kSilentUs) silent.push_back(node);
     return silent_us;
   });

@@ -61,7 +61,7 @@ bool RetainedFeeds::is_wanted(const Session& session, const std::string& filter)
 void RetainedFeeds::start(Session& session, const retain::Feed::Wanted& wanted) {
   if (!is_wanted(session, wanted.filter)) return;
   // Asked before the snapshot is taken: what is acknowledged from now on comes live.
-  if (!loop_.node.shared.may_act()) {
+  if (!loop_.node.shared.leases().may_act()) {
     early_.emplace_back(session.number, wanted);
     return;
   }

@@ -17,7 +17,7 @@ struct Leased final : Shared {
   }
   session::Stuck stuck_of(const inbox::Name&, inbox::Incarnation) override { return {}; }
   void ended_behind(const inbox::Name&, inbox::Incarnation, inbox::Seq) override {}
-  bool may_act() const override { return has_lease; }
+  Leases leases() const override { return {.act_until_us = has_lease ? 1U : 0U}; }
 
   bool has_lease = false;
 };

@@ -81,6 +81,9 @@ Violation an_ended_life_answers_no_retained_publish();
 Violation a_node_that_stood_still_hears_of_takeovers_first();
 Violation a_life_that_has_ended_reads_no_queue();
 Violation a_message_waits_for_members_that_its_node_has_not_heard_of();
+Violation a_publish_waits_for_the_lease_of_its_node();
+Violation a_node_without_a_lease_closes_new_clients();
+Violation a_node_that_stays_without_a_lease_sends_its_clients_away();
 
 // lane_cases.cc
 Violation what_a_broken_connection_lost_comes_once();

@@ -156,14 +156,11 @@ void MqttNode::answer_for_earlier_life(const wire::LaneBatch& batch) {
 }
 
 /// See NodeState::act_until_us.
-Micros MqttNode::act_until() const {
-  if (alone()) return ~Micros{0};
-  return std::min(
+broker::Leases MqttNode::leases() const {
+  if (alone()) return {};
+  const Micros act_until = std::min(
       {store(StoreKind::dist).serve_until(), store(StoreKind::retain).serve_until(), life_until_});
-}
-
-bool MqttNode::may_act() const {
-  return up_ && paused_until_ == 0 && scheduler_.now() < act_until();
+  return {scheduler_.now(), act_until, life_until_};
 }
 
 // -- sockets
@@ -179,7 +176,6 @@ std::uint64_t MqttNode::connect(std::uint16_t loop, MqttClientEnd& client) {
       Socket::Around{.scheduler = scheduler_,
                      .number = id,
                      .input = input_of,
-                     .may_act = [this] { return may_act(); },
                      .gone = [this, id] { after(0, [this, id] { sockets_.erase(id); }); },
                      .delay = options_.network_delay,
                      .buffer = options_.socket_bytes},

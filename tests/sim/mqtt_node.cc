@@ -361,8 +361,7 @@ void MqttNode::carry_out_keeper() {
 // -- other nodes
 
 std::uint64_t MqttNode::silent_us(NodeId node) const {
-  const Micros silent = cluster_.links.silent_us(machine(), static_cast<Machine>(node.value));
-  return broker::certain_silence_us(silent, scheduler_.now(), act_until());
+  return cluster_.links.silent_us(machine(), static_cast<Machine>(node.value));
 }
 
 void MqttNode::life_is_silent(Life life) {

@@ -91,7 +91,7 @@ class MqttNode final : private broker::Shared, private MqttLinks::End {
   void hand_over(std::function<void()> done);
   /// The next write of that store's data fails, and for so long the data cannot be reopened.
   void break_data(StoreKind kind, Micros duration);
-  /// As a post office does when it has been without a serve lease for long.
+  /// Closes all clients at once: Broker::send_away().
   void send_clients_away();
   /// Splits the inbox range that holds the hash byte of `hint`, if this node leads it.
   bool split_inbox(std::uint64_t hint, RangeId child);
@@ -99,7 +99,7 @@ class MqttNode final : private broker::Shared, private MqttLinks::End {
   /// The node that leads the range of this client's session, as far as this one knows.
   NodeId leader_of(const std::string& client) const;
   /// It has its leases, and does not stand still.
-  bool may_act() const override;
+  bool may_act() const { return up_ && paused_until_ == 0 && leases().may_act(); }
   bool serves() const { return serves_; }
   bool is_up() const { return up_; }
   /// Nothing is under way in brokers and stores.
@@ -144,7 +144,7 @@ class MqttNode final : private broker::Shared, private MqttLinks::End {
   }
   std::uint64_t silent_us(NodeId node) const override;
   LifeNumber ended(NodeId node) const override;
-  bool is_alive() const override { return alone() || scheduler_.now() < life_until_; }
+  broker::Leases leases() const override;
   // MqttLinks::End
   void on_peer(Machine peer, bool connected) override;
   bool answers() const override { return paused_until_ == 0; }
@@ -190,7 +190,6 @@ class MqttNode final : private broker::Shared, private MqttLinks::End {
   void answer_for_earlier_life(const wire::LaneBatch& batch);
   void ask_inboxes(Actor asker, broker::InboxAsk ask);
   mqtt::TimeMs held_since_ms() const;
-  Micros act_until() const;
 
   const NodeId id_;
   const MqttNodeOptions options_;

@@ -5,12 +5,6 @@
 #include <utility>
 
 namespace skald::sim {
-namespace {
-
-/// Until a node that may not act looks again.
-constexpr Micros kPause = 50 * kMillisecond;
-
-}  // namespace
 
 MqttSocket::MqttSocket(Around around, broker::Broker& broker, MqttClientEnd& client, Random random)
     : around_(std::move(around)),
@@ -65,15 +59,14 @@ void MqttSocket::watch(bool reading) {
 void MqttSocket::read_later() {
   if (ended_ || !watched_ || read_comes_ || (sent_.empty() && !closed_)) return;
   read_comes_ = true;
-  after(random_.below(around_.delay + 1), [this] { try_read(); });
-}
-
-void MqttSocket::try_read() {
-  if (!around_.may_act()) return after(kPause, [this] { try_read(); });
-  read_comes_ = false;
-  if (ended_ || !watched_) return;
-  around_.input([this](broker::Broker&) { read(); });
-  read_later();
+  after(random_.below(around_.delay + 1), [this] {
+    if (ended_) return;
+    around_.input([this](broker::Broker&) {
+      read_comes_ = false;
+      if (!ended_ && watched_ && connection_.may_read()) read();
+      read_later();
+    });
+  });
 }
 
 void MqttSocket::read() {

@@ -23,8 +23,6 @@ class MqttSocket final : public broker::Wire {
     std::uint64_t number;  ///< broker::Peer::number
     /// Runs something on the connection's loop, as an input of its broker.
     std::function<void(const std::function<void(broker::Broker&)>&)> input;
-    /// Whether the node may act for its clients; otherwise they are not read.
-    std::function<bool()> may_act;
     /// The broker has forgotten the connection: the socket may be freed, but not at once.
     std::function<void()> gone;
     Micros delay;
@@ -50,7 +48,6 @@ class MqttSocket final : public broker::Wire {
   void end() override;
 
   void read_later();
-  void try_read();
   void read();
   void deliver_later();
   void deliver();

@@ -132,4 +132,54 @@ Violation a_message_waits_for_members_that_its_node_has_not_heard_of() {
   return {};
 }
 
+/// 421: a client of a node that is cut off publishes after another one has subscribed elsewhere.
+Violation a_publish_waits_for_the_lease_of_its_node() {
+  std::size_t acked = 0;
+  for (const Machine away : {1U, 2U, 3U}) {
+    broker::World world(kThree);
+    MqttConnection& writer = world.connect_to(away, world.stage.session("w", 0));
+    MqttConnection& reader = world.connect_to(away % 3 + 1, world.stage.session("r", 0));
+    world.cut_off(away, true);
+    const std::uint32_t operation = reader.subscribe("a", {.qos = QoS::at_least_once});
+    for (int i = 0; i < 500 && !reader.answer(operation); ++i) world.pass(10 * kMillisecond);
+    if (!reader.answer(operation)) return {"liveness", "no SUBACK"};
+    writer.publish("a", QoS::at_least_once);
+    world.pass(50 * kMillisecond);
+    world.cut_off(away, false);
+    world.pass(3 * kSecond);
+    if (world.count("puback") > world.delivered(reader)) return {"I1", "acked, and not delivered"};
+    acked += world.count("puback");
+  }
+  return acked > 0 ? Violation{} : Violation{"liveness", "the writer is not read again"};
+}
+
+/// 422: docs/waits.md promises the end within 2 s of the cut. Connected clients may still stay.
+Violation a_node_without_a_lease_closes_new_clients() {
+  broker::World world(kThree);
+  MqttConnection& old = world.connect_to(3, world.stage.session("old", 0));
+  world.cut_off(3, true);
+  world.pass(1200 * kMillisecond);
+  old.publish("a", QoS::at_most_once);
+  const MqttConnection& fresh = world.begin_to_connect(3, world.stage.session("new", 0));
+  world.pass(800 * kMillisecond);
+  if (!fresh.is_closed()) return {"liveness", "the new client goes on waiting"};
+  return old.is_open() ? Violation{} : Violation{"liveness", "a connected client is closed early"};
+}
+
+/// 423: the node renews its life, but its copy of the retained messages has failed for long.
+Violation a_node_that_stays_without_a_lease_sends_its_clients_away() {
+  broker::World world(kThree);
+  const MqttConnection& client = world.connect_to(3, world.stage.session("c", 0));
+  MqttConnection& writer = world.connect_to(1, world.stage.session("w", 0));
+  world.cluster.nodes[2]->break_data(StoreKind::retain, 60 * kSecond);
+  writer.publish("a", QoS::at_least_once, true);
+  const auto has_lease = [&world] { return world.cluster.nodes[2]->may_act(); };
+  for (int i = 0; i < 100 && has_lease(); ++i) world.pass(100 * kMillisecond);
+  if (has_lease()) return {"liveness", "the node keeps its lease"};
+  world.pass(9 * kSecond);
+  if (!client.is_open()) return {"liveness", "the client is sent away early"};
+  world.pass(2 * kSecond);
+  return client.is_closed() ? Violation{} : Violation{"liveness", "the client goes on waiting"};
+}
+
 }  // namespace skald::sim

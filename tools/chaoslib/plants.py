@@ -37,15 +37,15 @@ PLANTS = {
         ["guard 45", "delay 2 50", "delay 3 50", "delay 4 50"],
         ("I1", "I7", "I4"), "kills,partitions/isolated,partitions/mute"),
     "no-fence": Plant(
-        "a connection that has lost its session goes on with it", ["guard 208", "guard 401"],
+        "a connection that has lost its session goes on with it", ["guard 208", "guard 501"],
         ("I6",), "kills,standstills"),
     "no-lease": Plant(
-        "a node without a lease goes on matching publishes against its stale routes", ["guard 404"],
+        "a node without a lease goes on matching publishes against its stale routes", ["guard 421"],
         ("I1", "I1c"), "partitions/isolated,partitions/deaf,standstills"),
     "lost-eviction": Plant(
         "a node never hears that another one has taken a session over", ["guard 241", "guard 232"],
         ("I6",), "partitions/link,kills"),
-    "will-twice": Plant("a will stays with its session after it was published", ["guard 402"],
+    "will-twice": Plant("a will stays with its session after it was published", ["guard 502"],
                         ("I8",), "kills,restarts"),
     "dead-member": Plant(
         "a member of a shared group that dies keeps the messages it has not finished",
@@ -54,7 +54,7 @@ PLANTS = {
         ("I9", "I1"), "kills,standstills"),
     "retained-back": Plant(
         "old retained messages come back, from nodes that are behind or clients that repeat them",
-        ["guard 112", "guard 113", "guard 403", "delay 4 120"], ("I4", "I5"), "kills,standstills"),
+        ["guard 112", "guard 113", "guard 503", "delay 4 120"], ("I4", "I5"), "kills,standstills"),
 }
 
 
