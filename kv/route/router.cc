@@ -66,12 +66,15 @@ range::StoreId Router::target(RangeId range, Line& line) const {
 
 void Router::tick(std::uint64_t now_us) {
   now_us_ = now_us;
+  const bool is_first = !std::exchange(has_ticked_, true);
   for (auto& [range, line] : lines_) {
+    if (is_first) line.query_us = now_us;
     if (line.query != 0 && now_us_ - line.query_us > options_.timeout_us) {
       requests_.erase(std::exchange(line.query, 0));
       try_again(line, {});
     }
     for (Op& op : line.ops) {
+      if (is_first) op.sent_us = now_us;
       const std::uint64_t patience_us = options_.timeout_us + op.bytes.size() / kBytesPerUs;
       if (op.request == 0 || now_us_ - op.sent_us <= patience_us) continue;
       requests_.erase(std::exchange(op.request, 0));

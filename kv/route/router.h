@@ -114,6 +114,7 @@ class Router {
   std::map<std::uint64_t, RangeId> requests_;  ///< under way
   std::uint64_t next_request_ = 1;
   std::uint64_t now_us_ = 0;
+  bool has_ticked_ = false;  ///< what was sent before counts as sent at the first tick
   Out out_;
 };
 

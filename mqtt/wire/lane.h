@@ -124,7 +124,11 @@ class LaneSender {
   template <class SilentUs>
   void tick(std::uint64_t now_us, SilentUs silent_us) {
     now_us_ = now_us;
-    for (auto& [node, lane] : lanes_) tick_lane(lane, silent_us(node));
+    const bool is_first = !std::exchange(has_ticked_, true);
+    for (auto& [node, lane] : lanes_) {
+      if (is_first) lane.sent_us = lane.moved_us = now_us;
+      tick_lane(lane, silent_us(node));
+    }
   }
 
   /// To be sent, in order. What the network refuses is repeated later. `only_full`: a batch that
@@ -205,6 +209,7 @@ class LaneSender {
   bool has_full_batch_ = false;
   bool added_to_crowded_ = false;
   std::uint64_t now_us_ = 0;
+  bool has_ticked_ = false;  ///< what was sent before counts as sent at the first tick
   std::uint64_t bytes_ = 0;
   std::uint64_t repeats_ = 0;
 };

@@ -81,6 +81,23 @@ BOOST_AUTO_TEST_CASE(no_number_is_given_beyond_the_replies_that_a_lane_keeps) {
   BOOST_TEST(answered == range::kLaneWindow - 1);
 }
 
+/// A node has clients before the first tick tells its routers the time.
+BOOST_AUTO_TEST_CASE(the_first_tick_takes_no_request_for_lost) {
+  constexpr std::uint64_t kUptimeUs = 3'600'000'000;
+  for (const bool before_the_read_is_answered : {true, false}) {
+    Router router({{NodeId{1}, LifeNumber{1}}, 1}, {});
+    router.learn(whole_range());
+    router.submit(1, "k", "command");
+    const auto read = std::get<range::ReadRequest>(router.take().requests.at(0).body);
+    if (before_the_read_is_answered) router.tick(kUptimeUs);
+    router.on_reply(read.id, {Outcome::kDone, {}, 1, {}, {whole_range()}});
+    const auto data = std::get<range::DataRequest>(router.take().requests.at(0).body);
+    router.tick(kUptimeUs);
+    router.on_reply(data.id, {});
+    BOOST_TEST(router.take().results.size() == 1U);
+  }
+}
+
 /// A range that takes commands of `largest` bytes, and what it has applied.
 struct Range {
   range::Reply operator()(const range::DataRequest& data) {

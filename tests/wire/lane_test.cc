@@ -163,6 +163,15 @@ BOOST_AUTO_TEST_CASE(publishers_wait_for_a_node_that_takes_its_messages_and_for_
   BOOST_TEST(other.room() == 1000U);
 }
 
+BOOST_AUTO_TEST_CASE(the_first_tick_takes_no_batch_for_lost_and_no_node_for_stuck) {
+  LaneSender sender(kSender, 0, {.crowded_bytes = 1000});
+  add(sender, kReceiver, item(1, 2000), 0);
+  BOOST_TEST(sender.take_batches().size() == 1U);
+  sender.tick(3'600'000'000, kHeard);
+  BOOST_TEST(sender.take_batches().empty());
+  BOOST_TEST(sender.room() == 0U);
+}
+
 BOOST_AUTO_TEST_CASE(the_end_of_a_life_ends_its_waits) {
   LaneSender sender(kSender, 0);
   add(sender, kReceiver, item(1), 7);
