@@ -112,6 +112,10 @@ struct RangeReplies {
   std::vector<std::pair<std::uint64_t, range::Reply>> replies;
 };
 
+/// Store -> replica: all that was addressed to its range in this round.
+struct StepReplica {
+  range::Inputs inputs;
+};
 /// Disk thread -> store: all that was submitted up to this commit is synced.
 struct LogSynced {
   std::uint64_t commit = 0;
@@ -342,6 +346,7 @@ CAF_ADD_TYPE_ID(skald, (skald::actors::Stopped))
 CAF_ADD_TYPE_ID(skald, (skald::actors::Tick))
 CAF_ADD_TYPE_ID(skald, (skald::actors::RangeRequests))
 CAF_ADD_TYPE_ID(skald, (skald::actors::RangeReplies))
+CAF_ADD_TYPE_ID(skald, (skald::actors::StepReplica))
 CAF_ADD_TYPE_ID(skald, (skald::actors::LogSynced))
 CAF_ADD_TYPE_ID(skald, (skald::actors::LogRead))
 CAF_ADD_TYPE_ID(skald, (skald::actors::DataFlushed))
@@ -415,6 +420,7 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::Stopped)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::Tick)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::RangeRequests)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::RangeReplies)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::StepReplica)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::LogSynced)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::LogRead)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::DataFlushed)

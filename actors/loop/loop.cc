@@ -63,20 +63,23 @@ void Loop::run_jobs() {
   for (std::size_t i = 0; i < kJobsPerRound && !jobs_.empty(); ++i) {
     caf::resumable* job = jobs_.front();
     jobs_.pop_front();
-    switch (job->resume(this, kMessagesPerJob)) {
-      case caf::resumable::resume_later:
-        jobs_.push_back(job);
-        break;
-      case caf::resumable::done:
-      case caf::resumable::awaiting_message:
-        caf::intrusive_ptr_release(job);
-        break;
-      case caf::resumable::shutdown_execution_unit:
-        caf::intrusive_ptr_release(job);
-        running_ = false;
-        break;
-    }
+    run_job(job);
   }
+}
+
+void Loop::run_jobs_behind(std::size_t waiting) {
+  while (jobs_.size() > waiting) {
+    caf::resumable* job = jobs_[waiting];
+    jobs_.erase(jobs_.begin() + static_cast<std::ptrdiff_t>(waiting));
+    run_job(job);
+  }
+}
+
+void Loop::run_job(caf::resumable* job) {
+  const caf::resumable::resume_result result = job->resume(this, kMessagesPerJob);
+  if (result == caf::resumable::resume_later) return jobs_.push_back(job);
+  caf::intrusive_ptr_release(job);
+  if (result == caf::resumable::shutdown_execution_unit) running_ = false;
 }
 
 void Loop::run() {

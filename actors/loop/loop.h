@@ -44,6 +44,15 @@ class Loop final : public caf::execution_unit {
   /// Takes over one reference to `job`, as CAF's schedulers do. Any thread.
   void exec_later(caf::resumable* job) override;
 
+  /// On the loop's thread: calls `send`, and then runs the actors that this has woken, ahead of all
+  /// other jobs. So a client can let other actors work within its on_round().
+  template <class Send>
+  void run_ahead(Send send) {
+    const std::size_t waiting = jobs_.size();
+    send();
+    run_jobs_behind(waiting);
+  }
+
   /// Set before start(), or from the loop's thread.
   void set_client(Client* client) { client_ = client; }
   event_base* base() { return base_; }
@@ -57,6 +66,8 @@ class Loop final : public caf::execution_unit {
   static void on_wake(evutil_socket_t fd, short what, void* self) noexcept;
   void run();
   void run_jobs();
+  void run_jobs_behind(std::size_t waiting);
+  void run_job(caf::resumable* job);
   void take_remote_jobs();
 
   std::uint16_t index_;

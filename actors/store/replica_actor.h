@@ -1,22 +1,37 @@
-// The actor of one replica: it stands for the replica in `skald ctl actors`.
+// The actor of one replica: it owns the replica's core (kv/host/replica.h), and steps it with the
+// ticks, Raft messages, requests and commands in its mailbox.
 //
-// Pinned to the thread of its store, which creates and ends it. The replica's work is done by its
-// core (kv/host/replica.h), which the store's core calls.
+// Pinned to the thread of its store, which creates and ends it, and gathers the results of all
+// replicas into one group commit.
 #pragma once
+
+#include <memory>
+#include <string>
+#include <tuple>
+#include <utility>
 
 #include "actors/loop/pinned.h"
 #include "actors/messages.h"
+#include "kv/host/replica.h"
 
 namespace skald::actors {
 
 class ReplicaActor final : public Pinned {
  public:
-  using Pinned::Pinned;
+  ReplicaActor(caf::actor_config& config, std::shared_ptr<host::Replica> replica)
+      : Pinned(config), replica_(std::move(replica)) {}
 
   const char* name() const override { return "replica"; }
-  caf::behavior make_behavior() override {
-    return {[](Tick) {}};
-  }
+  caf::behavior make_behavior() override;
+  void on_exit() override { replica_.reset(); }
+
+ private:
+  void step(const range::Inputs& inputs);
+  void show();
+
+  std::shared_ptr<host::Replica> replica_;
+  std::string command_;  // the last one of a balancer or an operator, in words
+  std::tuple<const char*, raft::Term, raft::Index, std::string> shown_;  // on its card
 };
 
 }  // namespace skald::actors

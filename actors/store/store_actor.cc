@@ -92,9 +92,11 @@ caf::behavior StoreActor::make_behavior() {
 void StoreActor::on_exit() {
   loop().set_client(nullptr);
   ticker_.reset();
-  for (const auto& [range, replica] : std::exchange(replicas_, {})) {
-    send_exit(replica, caf::exit_reason::user_shutdown);
-  }
+  loop().run_ahead([this] {  // they must not outlive the store's core
+    for (const auto& [range, replica] : std::exchange(replicas_, {})) {
+      send_exit(replica, caf::exit_reason::user_shutdown);
+    }
+  });
   log_gate_.reset();
   serves_ = {};
   askers_.clear();
@@ -170,6 +172,7 @@ void StoreActor::on_round() noexcept {
   enter();
   const std::uint64_t end_us = Clock::monotonic_us() + timing::kStoreRoundUs;
   for (int steps = 1;; ++steps) {
+    loop().run_ahead([this] { deliver(store_.take_mail()); });
     const bool gathered = store_.gather();
     if (gathered) carry_out();
     if (fail_point(FailPoint::apply_ms) > 0 && store_.host() != nullptr &&
@@ -183,6 +186,19 @@ void StoreActor::on_round() noexcept {
   }
   store_.end_round();
   carry_out();
+}
+
+void StoreActor::deliver(host::Mail mail) {
+  for (auto& [range, begun] : mail.replicas) {
+    if (begun) {
+      replicas_[range] = spawn_pinned<ReplicaActor, caf::hidden>(loop(), std::move(begun));
+    } else {
+      send_exit(replicas_.extract(range).mapped(), caf::exit_reason::user_shutdown);
+    }
+  }
+  for (auto& [range, inputs] : mail.inputs) {
+    send(replicas_.at(range), StepReplica{std::move(inputs)});
+  }
 }
 
 // -- the Ready ------------------------------------------------------------------------------------
@@ -255,13 +271,6 @@ void StoreActor::log(const host::Notice& notice) {
 void StoreActor::tell_node(stores::Ready& ready) {
   if (ready.failing && std::exchange(is_failing_, *ready.failing) != *ready.failing) {
     is_failing_ ? ++node_.stores_failing : --node_.stores_failing;
-  }
-  for (const auto& [range, begins] : ready.replicas) {
-    if (begins) {
-      replicas_[range] = spawn_pinned<ReplicaActor, caf::hidden>(loop());
-    } else {
-      send_exit(replicas_.extract(range).mapped(), caf::exit_reason::user_shutdown);
-    }
   }
   if (auto& news = ready.announcement) {
     send(node_.cluster,

@@ -2,7 +2,8 @@
 //
 // It turns messages, frames and timer ticks into inputs of the core, and carries out its Ready: the
 // log goes to the disk thread (log_writer.h), slow work on the data to Background, frames to the
-// network. Each asker gets one message a round.
+// network. Each asker gets one message a round, and so does each replica (replica_actor.h) that has
+// inputs. The replicas run within the store's round, before it gathers their results.
 #pragma once
 
 #include <caf/actor.hpp>
@@ -43,6 +44,7 @@ class StoreActor final : public Pinned, private Loop::Client {
   PartSeen survey(const PartWanted& wanted);
   StoreReport report(const ReportWanted& wanted);
   void on_round() noexcept override;
+  void deliver(host::Mail mail);
 
   void carry_out();
   bool send_frame(const host::Frame& frame);

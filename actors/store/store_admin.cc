@@ -88,7 +88,7 @@ RangesSeen look_at_ranges(stores::Service& service, LookWanted wanted) {
     add_members(*descriptor, one);
     const range::Range* here = store.find(descriptor->id);
     if (here == nullptr || !here->initialised()) {
-      one.leader = node_of(store.placement().leader_of(descriptor->id, here, {}));
+      one.leader = node_of(store.placement().leader_of(descriptor->id));
       continue;
     }
     one.leader = node_of(here->store_of(here->raft().leader()).value_or(range::StoreId{}));

@@ -69,7 +69,7 @@ admin::Part part(host::Store& store, const admin::ListClients& question,
 
 const inbox::Session* find_stored(host::Store& store, const admin::ClientName& name) {
   const inbox::Name known{name.tenant, name.id};
-  range::Range* range = store.led_here(inbox::inbox_prefix(known));
+  range::Range* range = store.placement().led_here(inbox::inbox_prefix(known));
   const inbox::Session* session =
       range == nullptr ? nullptr : stores::inbox_of(*range).session(known);
   return session == nullptr || session->inbox == nullptr ? nullptr : session;
@@ -101,7 +101,7 @@ admin::Part part(host::Store& store, const admin::ShowQueue& question, const std
        .from = question.after + 1,
        .max_messages = static_cast<std::uint32_t>(admin::rows_of(question.limit)),
        .max_bytes = kFetchBytes},
-      store.led_here(inbox::inbox_prefix(name)), store.data());
+      store.placement().led_here(inbox::inbox_prefix(name)), store.data());
   for (const inbox::Message& message : fetched.messages) {
     admin::QueuedMessage& row = found.messages.emplace_back();
     row.seq = message.seq;
@@ -187,8 +187,7 @@ StoreReport report_of(stores::Service& service) {
   report.failing = store.host() == nullptr;
   if (store.is_reopening()) return report;
   const store::DataCounters data = store.data().counters();
-  report.load = {.ranges = store.replicas().size(),
-                 .asks = store.requests().size(),
+  report.load = {.asks = store.requests().size(),
                  .memory_bytes = store.data().memory_bytes(),
                  .unflushed_bytes = store.upkeep().unflushed_bytes(),
                  .batches_total = data.batches,
@@ -201,7 +200,8 @@ StoreReport report_of(stores::Service& service) {
     }
   }
   for (const auto& [id, replica] : store.replicas()) {
-    if (range::Range* range = store.find_machine(id)) add_figures(service.kind(), *range, report);
+    report.load.ranges += replica->range().initialised() ? 1 : 0;
+    if (replica->has_machine()) add_figures(service.kind(), replica->range(), report);
   }
   return report;
 }

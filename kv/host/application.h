@@ -14,9 +14,8 @@ namespace skald::host {
 
 class Application {
  public:
-  /// The range has its first state here.
-  virtual std::unique_ptr<Replica> make_replica(RangeId range) = 0;
-  /// After the ranges were ticked, before the replicas are.
+  virtual std::shared_ptr<Replica> make_replica(std::shared_ptr<range::Range> range) = 0;
+  /// After the replicas have taken their tick.
   virtual void on_tick() {}
   /// The last chance to add to the Ready of this round.
   virtual void on_round_end() {}

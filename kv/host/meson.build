@@ -1,5 +1,5 @@
-host_sources = files('hand_over.cc', 'idle_mode.cc', 'placement.cc', 'replica.cc', 'requests.cc',
-  'snapshots.cc', 'store.cc', 'store_requests.cc', 'store_round.cc', 'store_view.cc', 'upkeep.cc')
+host_sources = files('hand_over.cc', 'idle_mode.cc', 'placement.cc', 'replica.cc', 'replicas.cc',
+  'requests.cc', 'snapshots.cc', 'store.cc', 'upkeep.cc')
 host_dependencies = [store, range, route, landscape, lives]
 # In one unit: most of what each file compiles is the same headers.
 host_lib = static_library('skald_host', host_sources, include_directories: root,

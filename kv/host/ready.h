@@ -92,14 +92,16 @@ struct Ready {
   std::uint64_t tick_within_ms = 0;  ///< the next tick must come no later; 0: no such need
 
   std::vector<Notice> notices;
-  std::optional<bool> failing;                     ///< the data cannot be written, or can again
-  std::vector<std::pair<RangeId, bool>> replicas;  ///< that have begun (true) or ended here
-  std::optional<Announcement> announcement;        ///< for the stores of all nodes
-  std::optional<Started> started;                  ///< once
-  bool handed_over = false;                        ///< the answer to Store::hand_over()
+  std::optional<bool> failing;               ///< the data cannot be written, or can again
+  std::optional<Announcement> announcement;  ///< for the stores of all nodes
+  std::optional<Started> started;            ///< once
+  bool handed_over = false;                  ///< the answer to Store::hand_over()
   /// Last of all, also after the application's output.
   std::vector<std::pair<Asker, Replies>> replies;
 
+  void notice(Notice::Level level, const std::string& store, const std::string& text) {
+    notices.push_back({level, "store " + store + ": " + text});
+  }
   /// Keeps the memory of `frames`, which nearly every round of a cluster needs.
   void clear() {
     std::vector<Frame> kept = std::move(frames);

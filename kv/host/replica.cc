@@ -1,6 +1,7 @@
 #include "kv/host/replica.h"
 
 #include <utility>
+#include <variant>
 
 namespace skald::host {
 
@@ -10,43 +11,65 @@ constexpr std::size_t kSliceBytes = 1 << 20;
 
 }  // namespace
 
-Status Replica::rebuild(range::Range& range, store::DataStore& data, std::size_t records,
-                        Ready& ready) {
-  if (!range.rebuild_is_under_way()) {  // also when a newer snapshot has made one void
-    if (Status begun = begin_rebuild(range, data); !begun) return begun;
+void Replica::step(const range::Inputs& inputs) {
+  bool ticks = false;
+  for (const range::Input& input : inputs) {
+    const auto* data = std::get_if<range::Timed<range::DataRequest>>(&input);
+    if (data != nullptr && data->request.seq != 0) requested(data->request.bytes);
+    ticks = ticks || std::holds_alternative<range::Ticked>(input);
+    range::step(*range_, input);
+  }
+  if (!ticks || !has_machine()) return;
+  ticked_at_ = range_->applier().applied().index;
+  tick();
+}
+
+bool Replica::is_idle(std::uint64_t wall_ms) {
+  if (!range_->leads_up_to_date() || ticked_at_ != range_->raft().last_index()) return false;
+  return next_due_ms().value_or(wall_ms + 1) > wall_ms && !is_busy();
+}
+
+void Replica::end() {
+  rebuild_.reset();
+  gone();
+}
+
+Status Replica::rebuild(store::DataStore& data, std::size_t records, Ready& ready) {
+  if (!range_->rebuild_is_under_way()) {  // also when a newer snapshot has made one void
+    if (Status begun = begin_rebuild(data); !begun) return begun;
   }
   if (rebuild_->records) {
-    if (Status read = read_some(range, records); !read || rebuild_->records->valid()) return read;
+    if (Status read = read_some(records); !read || rebuild_->records->valid()) return read;
     rebuild_->records.reset();
-    rebuild_->stage = last_stage(range);
+    rebuild_->stage = last_stage();
   }
   if (!rebuild_->stage(records)) return {};
-  range.rebuild_finish();
+  range_->rebuild_finish();
   ready.to_free.push_back(std::exchange(rebuild_, nullptr));
   return {};
 }
 
 /// The range's own records are few: its lanes and ended lives.
-Status Replica::begin_rebuild(range::Range& range, store::DataStore& data) {
+Status Replica::begin_rebuild(store::DataStore& data) {
   rebuild_ = std::make_shared<Rebuild>();
-  rebuild_->replaced = range.begin_rebuild();
-  auto own = data.iterate({{{}, range.applier().record().local_space}});
+  rebuild_->replaced = range_->begin_rebuild();
+  auto own = data.iterate({{{}, range_->applier().record().local_space}});
   if (!own) return own.error();
   for (; own->valid(); own->next()) {
-    if (Status taken = range.rebuild_local(own->key(), own->value()); !taken) return taken;
+    if (Status taken = range_->rebuild_local(own->key(), own->value()); !taken) return taken;
   }
-  auto records = data.iterate(range.applier().record().extents);
+  auto records = data.iterate(range_->applier().record().extents);
   if (!records) return records.error();
   rebuild_->records.emplace(std::move(*records));
   return own->status();
 }
 
-Status Replica::read_some(range::Range& range, std::size_t records) {
+Status Replica::read_some(std::size_t records) {
   store::DataCursor& at = *rebuild_->records;
   std::size_t bytes = 0;
   for (std::size_t i = 0; i < records && bytes < kSliceBytes && at.valid(); ++i) {
     const range::Record one{at.key(), at.value()};
-    if (Status taken = range.rebuild_chunk({&one, 1}); !taken) return taken;
+    if (Status taken = range_->rebuild_chunk({&one, 1}); !taken) return taken;
     bytes += one.value.size();
     at.next();
   }

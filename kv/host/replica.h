@@ -1,11 +1,12 @@
-// One range on this store, beside its Raft and its state machine: the application derives from it.
+// The core of one replica: its range, and what the application adds to it by deriving from this.
 //
-// The store makes it when the range has its first state here. It never keeps the range, but gets it
-// with each call: a replica that was removed may have come back as another object.
+// Its actor owns it, and steps it with what was addressed to the range. Its store, on the same
+// thread, then gathers the results: it takes the range's Ready, and applies (replicas.h). A range
+// that is removed and comes back, or is recovered, gets a new Replica.
 //
 // It fills the memory of the state machine from the stored records: at the start, and after a
 // snapshot or a split. That happens in slices of a few milliseconds, because ticks, leases and
-// lives need the same thread (design.md section 3). So it must end before the data is reopened.
+// lives need the same thread (design.md section 3).
 #pragma once
 
 #include <cstdint>
@@ -13,8 +14,10 @@
 #include <memory>
 #include <optional>
 #include <string_view>
+#include <utility>
 
 #include "kv/host/ready.h"
+#include "kv/range/input.h"
 #include "kv/range/range.h"
 #include "kv/store/data_store.h"
 
@@ -22,33 +25,53 @@ namespace skald::host {
 
 class Replica {
  public:
+  explicit Replica(std::shared_ptr<range::Range> range) : range_(std::move(range)) {}
   virtual ~Replica() = default;
+
+  void step(const range::Inputs& inputs);
+
+  range::Range& range() const { return *range_; }
+  RangeId id() const { return range_->key().range; }
+  /// The range has a state, and its machine has been rebuilt.
+  bool has_machine() const { return range_->initialised() && !range_->needs_rebuild(); }
+  /// On a node alone: a tick at this node time would change nothing.
+  bool is_idle(std::uint64_t wall_ms);
+
+  // -- for the store
 
   /// Reads up to so many records. The range is rebuilt when it no longer needs_rebuild(); the state
   /// that a snapshot has replaced is then in `ready`. An Error: its records cannot be read.
-  Status rebuild(range::Range& range, store::DataStore& data, std::size_t records, Ready& ready);
+  Status rebuild(store::DataStore& data, std::size_t records, Ready& ready);
+  /// The store no longer has the range, or has failed. The replica lets go of the data.
+  void end();
+
+  // -- for the application to fill in. The first three require has_machine().
 
   /// Commands were applied and their writes are in the data, or the machine was rebuilt. Their
   /// replies leave afterwards.
-  virtual void applied(range::Range& range) = 0;
-  virtual void tick(range::Range&) {}
+  virtual void applied() = 0;
+  /// Carries out the effects of a command (HostReady::effects).
+  virtual void effect(std::string_view) {}
   /// When tick() has something to propose next, by node time; absent: nothing waits for a time.
-  virtual std::optional<std::uint64_t> next_due_ms(range::Range&) { return std::nullopt; }
-  /// A command of a lane arrives for the range, in a cluster.
-  virtual void requested(std::string_view) {}
+  virtual std::optional<std::uint64_t> next_due_ms() { return std::nullopt; }
   /// The reply to Store::propose().
   virtual void proposed(const range::Reply&) {}
-  /// Carries out the effects of a command (HostReady::effects).
-  virtual void effect(range::Range&, std::string_view) {}
-  /// This store no longer has the range. Not called when the process ends.
-  virtual void gone() {}
 
  protected:
+  /// Only with a machine; after the other inputs of the round.
+  virtual void tick() {}
+  /// True: tick() has work, though nothing was applied since the last one and nothing is due.
+  virtual bool is_busy() { return false; }
+  /// A command of a lane arrives for the range.
+  virtual void requested(std::string_view) {}
+  /// See end(). Not called when the process ends.
+  virtual void gone() {}
+
   /// Does up to so many units of work; true when it is finished.
   using Stage = std::function<bool(std::size_t)>;
   /// Work that follows the last record of a rebuild, before the range goes on. It is destroyed on
   /// another thread.
-  virtual Stage last_stage(range::Range&) {
+  virtual Stage last_stage() {
     return [](std::size_t) { return true; };
   }
 
@@ -59,10 +82,12 @@ class Replica {
     Stage stage;                               // from then on
   };
 
-  Status begin_rebuild(range::Range& range, store::DataStore& data);
-  Status read_some(range::Range& range, std::size_t records);
+  Status begin_rebuild(store::DataStore& data);
+  Status read_some(std::size_t records);
 
+  const std::shared_ptr<range::Range> range_;
   std::shared_ptr<Rebuild> rebuild_;
+  raft::Index ticked_at_ = 0;  // the applied index at the last tick()
 };
 
 }  // namespace skald::host

@@ -46,22 +46,27 @@ void Requests::open(wire::Request& request, Origin origin, NodeId at, std::uint6
   std::visit([this](auto& body) { body.id = last_id_; }, request.body);
 }
 
-void Requests::answer(std::uint64_t id, NodeId from, range::Reply reply) {
+bool Requests::answer(std::uint64_t id, NodeId from, range::Reply reply) {
   const auto found = std::ranges::lower_bound(open_, id, {}, &Open::id);
-  if (found == open_.end() || found->id != id || found->is_answered || found->at != from) return;
+  if (found == open_.end() || found->id != id || found->is_answered || found->at != from) {
+    return false;
+  }
   const Origin origin = std::move(found->origin);
   found->is_answered = true;
   if (2 * ++answered_ > open_.size()) {
     std::erase_if(open_, [](const Open& one) { return one.is_answered; });
     answered_ = 0;
   }
-  if (origin.done) return origin.done(reply);
-  if (origin.peer) return for_peers_[origin.peer].push_back({origin.id, std::move(reply)});
-  const auto there =
-      std::ranges::find(for_askers_, origin.asker, &std::pair<Asker, Replies>::first);
-  auto& to =
-      there != for_askers_.end() ? *there : for_askers_.emplace_back(origin.asker, Replies{});
-  to.second.emplace_back(origin.id, std::move(reply));
+  if (origin.done) {
+    origin.done(reply);
+  } else if (origin.peer) {
+    for_peers_[origin.peer].push_back({origin.id, std::move(reply)});
+  } else {
+    auto to = std::ranges::find(for_askers_, origin.asker, &std::pair<Asker, Replies>::first);
+    if (to == for_askers_.end()) to = for_askers_.emplace(to, origin.asker, Replies{});
+    to->second.emplace_back(origin.id, std::move(reply));
+  }
+  return !origin.peer;
 }
 
 void Requests::give_up(NodeId at, std::uint64_t before_ms) {

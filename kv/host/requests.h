@@ -42,8 +42,9 @@ class Requests {
   /// Gives the request its id. Unless `at` is 0, the caller then hands it to pass_on().
   void open(wire::Request& request, Origin origin, NodeId at, std::uint64_t now_ms);
   void pass_on(NodeId to, wire::Request request) { to_peers_[to].push_back(std::move(request)); }
-  /// `from`: 0 for a range of this store. Only the node that was asked can answer.
-  void answer(std::uint64_t id, NodeId from, range::Reply reply);
+  /// `from`: 0 for a range of this store. Only the node that was asked can answer. True: the
+  /// request was open, and came from this node.
+  bool answer(std::uint64_t id, NodeId from, range::Reply reply);
   /// Answers with kUnknown what was passed on to `at` (0: to any node) up to `before_ms`.
   void give_up(NodeId at, std::uint64_t before_ms);
   /// The same for requests that could not leave; their askers' replies go to `ready` at once.

@@ -1,8 +1,12 @@
-// A store's start, its ticks, its failure and its end.
 #include "kv/host/store.h"
 
-#include <set>
+#include <algorithm>
+#include <variant>
 
+#include "config/base/assert.h"
+#include "config/base/hex.h"
+#include "kv/host/guards.h"
+#include "kv/host/store_id.h"
 #include "kv/range/read_stores.h"
 #include "kv/store/replayable.h"
 #include "kv/timing.h"
@@ -33,14 +37,7 @@ Store::Store(Options options, store::DataStore& data, Environment& environment,
       environment_(environment),
       application_(application),
       ready_(ready),
-      random_(options_.seed),
-      requests_(environment.wall_us() << 8),
-      idle_(options_.alone, environment, ready),
-      upkeep_(data, ready, options_.flush_bytes) {}
-
-void Store::notice(Notice::Level level, const std::string& text) {
-  ready_.notices.push_back({level, "store " + options_.name + ": " + text});
-}
+      random_(options_.seed) {}
 
 Status Store::open(range::HostStart found) {
   if (Status fits = check_logs(found, data_, options_.name); !fits) return fits;
@@ -106,13 +103,7 @@ void Store::tick() {
     return;
   }
   tick_ranges();
-  if (!options_.alone) {
-    if (fail(snapshots_->poll(environment_.now_us()))) return;
-    announce();
-    give_up_silent();
-  }
-  application_.on_tick();
-  tick_replicas();
+  is_ticking_ = true;
   if (!options_.in_memory) {
     upkeep_.tick(now_ms_, environment_.disk_is_full());
   } else if (upkeep_.tick_in_memory(now_ms_)) {
@@ -121,17 +112,20 @@ void Store::tick() {
   idle_.tick(host_ && has_started_ && !upkeep_.is_busy() && requests_.size() == 0 &&
              !application_.is_busy());
   if (!idle_.is_on() || !options_.alone) return;
-  for (const auto& [id, replica] : replicas_) {
-    range::Range* range = find_machine(id);
-    const auto due_ms = range == nullptr ? std::nullopt : replica->next_due_ms(*range);
+  for (const auto& [id, replica] : replicas()) {
+    const auto due_ms = replica->has_machine() ? replica->next_due_ms() : std::nullopt;
     if (due_ms) idle_.tick_for(*due_ms, wall_ms_);
   }
 }
 
-void Store::tick_replicas() {
-  for (const auto& [id, replica] : replicas_) {
-    if (range::Range* range = find_machine(id)) replica->tick(*range);
+/// The part that looks at the replicas, when they have taken the tick and what came with it.
+void Store::finish_tick() {
+  if (!options_.alone) {
+    if (fail(snapshots_->poll(environment_.now_us()))) return;
+    if (auto news = placement_.announce(now_ms_)) ready_.announcement = std::move(news);
+    give_up_silent();
   }
+  application_.on_tick();
 }
 
 void Store::hand_over() {
@@ -146,39 +140,136 @@ void Store::continue_hand_over() {
   ready_.handed_over = true;
 }
 
-// -- where the ranges are -------------------------------------------------------------------------
+// -- requests -------------------------------------------------------------------------------------
 
-void Store::announce() {
-  std::vector<std::pair<range::Epoch, bool>> now;
-  for (const auto& [id, range] : host_->ranges()) {
-    now.emplace_back(range->epoch(), range->leads_up_to_date());
+/// `at`: the node to pass it on to; 0: the replica here gets it.
+void Store::ask(wire::Request request, Requests::Origin origin, NodeId at) {
+  requests_.open(request, std::move(origin), at, now_ms_);
+  if (at) {
+    requests_.pass_on(at, std::move(request));
+  } else if (auto* data = std::get_if<range::DataRequest>(&request.body)) {
+    host_->request(request.range, std::move(*data));
+  } else if (const auto* read = std::get_if<range::ReadRequest>(&request.body)) {
+    host_->read(request.range, *read);
+  } else {
+    host_->manage(request.range, std::get<range::ManageRequest>(request.body));
   }
-  if (now == announced_ && now_ms_ - announced_ms_ < timing::kAnnounceMs) return;
-  announced_ = std::move(now);
-  announced_ms_ = now_ms_;
-  Announcement announcement;
-  for (const auto& [id, range] : host_->ranges()) {
-    if (range->initialised()) {
-      announcement.says.replicas.push_back(
-          {range->descriptor(), range->leads_up_to_date(), range->raft().term()});
+}
+
+void Store::request(Asker asker, const std::vector<route::Router::Request>& requests) {
+  if (!host_) return;
+  wake();
+  // An Attach gets its incarnation from this: it must not be older than a session that has ended.
+  host_->set_wall(environment_.wall_us());
+  for (const route::Router::Request& request : requests) {
+    const NodeId at = placement_.leader_elsewhere(request.range, request.to);
+    std::visit(
+        [&](const auto& body) {
+          ask({request.range, body}, {.asker = asker, .id = body.id}, at);
+        },
+        request.body);
+  }
+}
+
+void Store::request(wire::Request request, Done done) {
+  const NodeId at = placement_.leader_elsewhere(request.range);
+  ask(std::move(request), {.done = std::move(done)}, at);
+}
+
+void Store::request_here(wire::Request request, Done done) {
+  wake();
+  ask(std::move(request), {.done = std::move(done)}, {});
+}
+
+void Store::propose(RangeId id, std::string bytes) {
+  const range::Range* range = find(id);
+  if (range == nullptr) return;
+  range::DataRequest command{
+      .boundary_ver = range->epoch().boundary_ver, .lane = {}, .bytes = std::move(bytes)};
+  request_here({id, std::move(command)}, [this, id](const range::Reply& reply) {
+    if (Replica* proposer = replica(id)) proposer->proposed(reply);
+  });
+}
+
+void Store::answer(std::uint64_t id, NodeId from, range::Reply reply) {
+  const bool is_too_large = reply.outcome == range::Outcome::kTooLarge;
+  if (requests_.answer(id, from, std::move(reply)) && is_too_large) {
+    notice(Notice::Level::error, "a command was refused: it is larger than a range takes");
+  }
+}
+
+// -- other nodes ----------------------------------------------------------------------------------
+
+void Store::hear(NodeId from, wire::StoreFrame frame) {
+  if (const auto* other = std::get_if<wire::Other>(&frame)) {
+    return application_.hear(from, other->bytes);
+  }
+  if (!host_) return;  // they ask again
+  if (auto* packet = std::get_if<range::Packet>(&frame)) {
+    if (packet->from != store_of(from) || packet->to != host_->store()) return;  // for another
+    if (is_routine(*packet)) {
+      idle_.heard(*packet);
     } else {
-      announcement.says.empty.push_back(id);
+      wake();
+      snapshots_->hear(*packet);
+    }
+    return host_->receive(std::move(*packet));
+  }
+  if (auto* replies = std::get_if<std::vector<wire::Reply>>(&frame)) {
+    for (wire::Reply& one : *replies) answer(one.id, from, std::move(one.reply));
+    return;
+  }
+  // The other node takes these ranges to be led here. Nothing is passed on a second time.
+  wake();
+  host_->set_wall(environment_.wall_us());
+  for (wire::Request& request : std::get<std::vector<wire::Request>>(frame)) {
+    const std::uint64_t id = id_of(request);
+    ask(std::move(request), {.peer = from, .id = id}, {});
+  }
+}
+
+void Store::tell(NodeId to, Frame::Channel channel, std::string bytes, std::uint8_t tag) {
+  ready_.frames.push_back({to, channel, wire::Other{std::move(bytes)}, tag});
+}
+
+/// Raft repeats its packets, and the other node its requests when their replies are lost.
+void Store::not_sent(const Frame& frame) {
+  if (const auto* requests = std::get_if<std::vector<wire::Request>>(&frame.body)) {
+    requests_.not_sent(frame.to, *requests, ready_);
+  } else if (std::holds_alternative<wire::Other>(frame.body)) {
+    application_.not_sent(frame.to, frame.tag);
+  }
+}
+
+void Store::on_peer(NodeId node, bool connected) {
+  if (connected) return application_.on_connected(node);
+  if (!host_) return;
+  wake();
+  host_->store_disconnected(store_of(node));
+  give_up(node, 0);
+}
+
+/// The node (0: any node) will not answer what it was asked so long ago, or earlier.
+void Store::give_up(NodeId node, std::uint64_t age_ms) {
+  if (now_ms_ < age_ms) return;
+  requests_.give_up(node, now_ms_ - age_ms);
+  application_.give_up(node, now_ms_ - age_ms);
+}
+
+/// A node that stands still answers nothing, and keeps its connections. Ask again: by then another
+/// one may lead its ranges. A store that starts, or whose disk has failed, answers nothing either,
+/// though its node does. That shows when others lead all ranges.
+void Store::give_up_silent() {
+  give_up({}, timing::kPassedOnMs);
+  if (placement_.others() == nullptr || !SKALD_GUARD(Guard::kSilentGivenUp)) return;
+  for (const auto& [store, view] : placement_.others()->stores()) {
+    if (store == host_->store()) continue;
+    if (environment_.silent_us(node_of(store)) >= timing::kStalledPeerUs) {
+      give_up(node_of(store), 0);
+    } else if (!placement_.leads_any(store)) {
+      give_up(node_of(store), timing::kFormerLeaderMs);
     }
   }
-  application_.add_to(announcement);
-  ready_.announcement = std::move(announcement);
-}
-
-void Store::see(std::shared_ptr<const landscape::Landscape> landscape) {
-  for (const auto& [id, descriptor] : landscape->routes().ranges()) learn(descriptor);
-  std::set<range::StoreId> peers;
-  for (const auto& [store, view] : landscape->stores()) peers.insert(store);
-  if (host_) host_->set_peers(std::move(peers));
-  placement_.see(std::move(landscape));
-}
-
-void Store::learn(const range::Descriptor& range) {
-  if (placement_.learn(range)) application_.on_range(range);
 }
 
 // -- the disks ------------------------------------------------------------------------------------
@@ -216,9 +307,9 @@ bool Store::fail(const Status& status) {
          "cannot write its data; reopening it from the log: " + status.error().message);
   ready_.failing = true;
   reopen_ms_ = now_ms_ + timing::kReopenAfterMs;
-  while (!replicas_.empty()) end_replica(replicas_.begin()->first);
   snapshots_.reset();
   host_.reset();
+  replicas_.match();
   leases_us_.clear();
   note_leases({});
   application_.on_failed();
@@ -243,6 +334,100 @@ void Store::reopened(Result<range::HostStart> found) {
   ready_.failing = false;
   notice(Notice::Level::warning, "reopened");
   start();
+}
+
+// -- a round --------------------------------------------------------------------------------------
+
+bool Store::gather() {
+  if (std::exchange(is_ticking_, false) && host_) finish_tick();
+  if (!host_) return false;
+  const bool has_chunk = snapshots_->has_chunk();
+  if (has_chunk && fail(snapshots_->write_chunk(environment_.now_us()))) return false;
+  range::HostReady from = host_->take_ready();
+  if (from.empty()) return has_chunk || host_->has_inputs();
+  take(from);
+  return true;
+}
+
+/// In the order of HostReady's comment.
+void Store::take(range::HostReady& from) {
+  const bool has_log = !from.log.empty();
+  if (has_log) idle_.note_work();
+  if (!from.serve.empty()) note_leases(from.serve);
+  const std::uint64_t lease_left_us =
+      serve_until_us_ == 0 ? ~0ULL : serve_until_us_ - std::min(serve_until_us_, now_ms_ * 1000);
+  for (range::Packet& packet : from.packets) {
+    ready_.frames.push_back(idle_.frame_for(std::move(packet), lease_left_us));
+  }
+  if (fail(write(from))) return;
+  if (has_log) upkeep_.logged(from.log, now_ms_);
+  if (!options_.in_memory) {
+    SKALD_ASSERT(ready_.log.empty());  // the shell has carried out the last one
+    ready_.flush_before_log = from.flush;
+    ready_.log = std::move(from.log);
+    ready_.commit = from.commit;
+  }
+  for (auto& one : from.replies) answer(one.id, {}, std::move(one.reply));
+  for (const range::HostReady::Effect& one : from.effects) {
+    Replica* here = replica(one.range);
+    if (here != nullptr && here->has_machine()) here->effect(one.effect.bytes);
+  }
+  for (const range::HostReady::Event& event : from.events) note_event(event);
+  if (options_.in_memory && has_log) host_->logged(from.commit);
+  if (!from.snapshots.empty() || !from.acks.empty()) {
+    fail(snapshots_->carry_out(from, environment_.now_us()));
+  }
+}
+
+Status Store::write(const range::HostReady& from) {
+  for (const store::DataBatch& batch : from.data) {
+    if (Status s = data_.write(batch); !s) return s;
+  }
+  if (from.flush && options_.in_memory) {
+    if (Status s = data_.flush(); !s) return s;
+  }
+  for (const store::Space space : from.abandon) {
+    if (Status s = data_.abandon_space(space); !s) return s;
+  }
+  return {};
+}
+
+void Store::note_leases(const std::vector<range::HostReady::Serve>& changes) {
+  for (const range::HostReady::Serve& change : changes) {
+    leases_us_[change.range] = change.until_us;
+    if (find(change.range) == nullptr) leases_us_.erase(change.range);
+  }
+  serve_until_us_ = leases_us_.empty() ? 0 : ~std::uint64_t{0};
+  for (const auto& [range, until] : leases_us_) serve_until_us_ = std::min(serve_until_us_, until);
+  ready_.serve_until_us = serve_until_us_;
+}
+
+void Store::note_event(const range::HostReady::Event& event) {
+  const auto range = [&event] { return "range " + hex_id(event.range.value); };
+  if (event.event.kind == raft::Event::Kind::kDiskStalled) {
+    notice(Notice::Level::warning, range() + ": the disk does not respond");
+  } else if (event.event.kind == raft::Event::Kind::kEntriesLost) {
+    const std::string text = range() + " of store " + options_.name + " lacks entry " +
+                             std::to_string(event.event.index) +
+                             ", which this node has acknowledged";
+    ready_.notices.push_back({Notice::Level::outdated, text});
+  }
+}
+
+bool Store::apply() {
+  if (!host_) return false;
+  const Result<bool> worked = replicas_.apply(data_);
+  if (!worked) fail(worked.error());
+  return worked.ok() && *worked;
+}
+
+void Store::end_round() {
+  application_.on_round_end();
+  requests_.flush(ready_);
+  if (has_started_ || !host_) return;
+  ready_.started = placement_.started(environment_.now_us());
+  has_started_ = ready_.started.has_value();
+  if (has_started_) application_.on_started();
 }
 
 }  // namespace skald::host

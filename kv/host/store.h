@@ -5,6 +5,7 @@
 //
 //   any inputs
 //   repeat, while something happens and time is left:
+//     take_mail(); the owners of the replicas step them with it
 //     gather(); if that was true, carry out the Ready; apply()
 //   end_round(); carry out the Ready
 //
@@ -34,23 +35,13 @@
 #include "kv/host/idle_mode.h"
 #include "kv/host/placement.h"
 #include "kv/host/ready.h"
+#include "kv/host/replicas.h"
 #include "kv/host/requests.h"
 #include "kv/host/snapshots.h"
 #include "kv/host/upkeep.h"
 #include "kv/route/router.h"
 
 namespace skald::host {
-
-struct Options {
-  std::string name;  ///< for operators
-  range::HostOptions host;
-  bool alone = true;       ///< there is no cluster
-  bool in_memory = false;  ///< nobody would read a log, and flushes cost nothing
-  bool reads_data = true;  ///< false: in memory, the state machines have all that is ever read
-  std::size_t apply_bytes = 256 << 10;  ///< of one range in one step
-  std::size_t flush_bytes = 64 << 20;   ///< see Upkeep
-  std::uint64_t seed = 0;
-};
 
 class Store {
  public:
@@ -91,7 +82,9 @@ class Store {
   void not_sent(const Frame& frame);
   void on_peer(NodeId node, bool connected);
   /// All announcements of the stores of this kind, its own included.
-  void see(std::shared_ptr<const landscape::Landscape> landscape);
+  void see(std::shared_ptr<const landscape::Landscape> others) {
+    placement_.see(std::move(others));
+  }
 
   // -- the disks: answers to the Ready
 
@@ -106,6 +99,7 @@ class Store {
 
   // -- a round. True: it did something, and there may be more to do.
 
+  Mail take_mail() { return replicas_.take_mail(wall_ms_); }
   bool gather();
   bool apply();
   void end_round();
@@ -120,15 +114,8 @@ class Store {
   bool is_reopening() const { return is_reopening_; }
   /// Null if the range is not here.
   range::Range* find(RangeId range) { return host_ ? host_->find(range) : nullptr; }
-  /// The same, but null while the range has no state machine to be asked.
-  range::Range* find_machine(RangeId range);
-  Replica* replica(RangeId range);
-  const std::map<RangeId, std::unique_ptr<Replica>>& replicas() const { return replicas_; }
-  /// The range here that holds `key` and leads; null if there is none now.
-  range::Range* led_here(std::string_view key);
-  /// The node that leads the range; 0: this one, or nobody knows.
-  NodeId leader_elsewhere(RangeId range) { return leader_elsewhere(range, {}); }
-  NodeId leader_elsewhere(std::string_view key);
+  Replica* replica(RangeId range) const { return replicas_.find(range); }
+  const std::map<RangeId, std::shared_ptr<Replica>>& replicas() const { return replicas_.all(); }
   const Placement& placement() const { return placement_; }
   const Requests& requests() const { return requests_; }
   const Upkeep& upkeep() const { return upkeep_; }
@@ -136,35 +123,24 @@ class Store {
   std::uint64_t now_ms() const { return now_ms_; }
   std::uint64_t wall_ms() const { return wall_ms_; }
   /// Adds a line for operators, with the store's name.
-  void notice(Notice::Level level, const std::string& text);
+  void notice(Notice::Level level, const std::string& text) {
+    ready_.notice(level, options_.name, text);
+  }
 
  private:
   void read_clocks();
   void tick_ranges();
-  void tick_replicas();
+  void finish_tick();
   void continue_hand_over();
-  void announce();
   void cut_logs(const Status& flush);
-  void learn(const range::Descriptor& range);
-
-  // store_requests.cc
-  NodeId leader_elsewhere(RangeId range, range::StoreId guess);
   void ask(wire::Request request, Requests::Origin origin, NodeId at);
   void answer(std::uint64_t id, NodeId from, range::Reply reply);
-  void hear_packet(NodeId from, const range::Packet& packet);
   void give_up(NodeId node, std::uint64_t age_ms);
   void give_up_silent();
-
-  // store_round.cc
   void take(range::HostReady& from);
   Status write(const range::HostReady& from);
   void note_leases(const std::vector<range::HostReady::Serve>& changes);
   void note_event(const range::HostReady::Event& event);
-  void match_replicas();
-  void end_replica(RangeId range);
-  bool rebuild_some();
-  void publish(range::Range& range);
-  bool may_serve();
 
   const Options options_;
   store::DataStore& data_;
@@ -174,23 +150,20 @@ class Store {
   Random random_;
   std::uint64_t now_ms_ = 0;
   std::uint64_t wall_ms_ = 0;
-  Placement placement_;
-  Requests requests_;
-  IdleMode idle_;
-  Upkeep upkeep_;
-  std::optional<HandOver> hand_over_;
-  bool has_started_ = false;
-  std::vector<std::pair<range::Epoch, bool>> announced_;  // by range: whether it leads
-  std::uint64_t announced_ms_ = 0;
-  std::uint64_t reopen_ms_ = 0;  // the next attempt
-  bool is_reopening_ = false;
-
-  // Gone while the store has failed.
   std::unique_ptr<range::StoreHost> host_;
-  std::optional<Snapshots> snapshots_;
-  std::map<RangeId, std::unique_ptr<Replica>> replicas_;
+  Placement placement_{options_, host_, application_};
+  Requests requests_{environment_.wall_us() << 8};
+  IdleMode idle_{options_.alone, environment_, ready_};
+  Upkeep upkeep_{data_, ready_, options_.flush_bytes};
+  Replicas replicas_{options_, host_, application_, placement_, upkeep_, ready_};
+  std::optional<Snapshots> snapshots_;  // with the host
+  std::optional<HandOver> hand_over_;
   std::map<RangeId, std::uint64_t> leases_us_;
   std::uint64_t serve_until_us_ = 0;  // the shortest of them
+  std::uint64_t reopen_ms_ = 0;       // the next attempt
+  bool is_reopening_ = false;
+  bool is_ticking_ = false;  // between tick() and finish_tick()
+  bool has_started_ = false;
 };
 
 }  // namespace skald::host

@@ -20,13 +20,13 @@ bool makes_a_replica(const raft::Message& message) {
 
 }  // namespace
 
-void StoreHost::receive(const Packet& packet) {
-  for (const Body& body : packet.bodies) {
-    std::visit([this, &packet](const auto& one) { on(packet.from, one); }, body);
+void StoreHost::receive(Packet packet) {
+  for (Body& body : packet.bodies) {
+    std::visit([this, &packet](auto& one) { on(packet.from, one); }, body);
   }
 }
 
-void StoreHost::on(StoreId from, const RaftMessage& body) {
+void StoreHost::on(StoreId from, RaftMessage& body) {
   Range* range = find(body.range);
   const ReplicaId to = body.message.to;
   if (range == nullptr) {
@@ -55,8 +55,7 @@ void StoreHost::on(StoreId from, const RaftMessage& body) {
     }
     return;
   }
-  range->step(from, body.message);
-  touch(body.range);
+  address(body.range, Received{from, std::move(body.message)});
 }
 
 /// Creates a replica that this store should have but does not. It starts empty, and waits for a
@@ -115,8 +114,7 @@ void StoreHost::on(StoreId from, const MembershipQuery& body) {
   }
   const std::uint64_t id = next_query_++;
   queries_[id] = {from, body.range, body.replica};
-  range->read({id, 0, {}});
-  touch(body.range);
+  address(body.range, ReadRequest{id, 0, {}});
 }
 
 /// Answers queries after a read of our own: it proves that this replica still led.
@@ -166,17 +164,12 @@ void StoreHost::on(StoreId, const MembershipAnswer& body) {
 void StoreHost::on(StoreId, const SnapshotAck& body) { pending_.acks.push_back(body); }
 
 void StoreHost::on(StoreId, const VisibleReport& body) {
-  if (Range* range = find(body.range)) {
-    range->on_report(body.replica, body.term, {body.number, body.visible});
-    touch(body.range);
-  }
+  if (find(body.range) != nullptr) address(body.range, body);
 }
 
 void StoreHost::on(StoreId, const LeaseGrant& body) {
-  Range* range = find(body.range);
-  if (range == nullptr || range->id() != body.replica) return;
-  range->on_grant(body.number, body.duration_us);
-  touch(body.range);
+  const Range* range = find(body.range);
+  if (range != nullptr && range->id() == body.replica) address(body.range, body);
 }
 
 SnapshotAck::Status StoreHost::judge_snapshot(const Descriptor& descriptor, ReplicaId to) const {

@@ -1,5 +1,5 @@
 range_sources = files('applier.cc', 'backup_file.cc', 'command.cc', 'descriptor.cc',
-  'first_replica.cc', 'host_messages.cc', 'host_start.cc', 'lane_pieces.cc',
+  'first_replica.cc', 'host_messages.cc', 'host_start.cc', 'input.cc', 'lane_pieces.cc',
   'lanes.cc', 'load.cc', 'range.cc', 'range_copies.cc', 'range_manage.cc', 'range_serve.cc',
   'read_stores.cc', 'recovery.cc', 'serve_lease.cc', 'snapshot_receiver.cc', 'snapshot_sender.cc',
   'store_host.cc', 'tombstone.cc')

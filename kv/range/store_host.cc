@@ -11,10 +11,10 @@ namespace skald::range {
 Range& StoreHost::add(RangeStart start) {
   const RangeId id = start.key.range;
   std::unique_ptr<Machine> machine = start.state ? options_.make_machine() : nullptr;
-  slots_[id] = {next_instance_++, false, ticks_, {}, {}};
+  slots_[id] = {next_instance_++, false, ticks_, {}, {}, {}};
   auto& place = ranges_[id];
   place =
-      std::make_unique<Range>(options_.range, std::move(start), std::move(machine), random_.fork());
+      std::make_shared<Range>(options_.range, std::move(start), std::move(machine), random_.fork());
   touch(id);
   return *place;
 }
@@ -45,49 +45,60 @@ void StoreHost::bootstrap(const Descriptor& descriptor, store::Space space,
        RangeStart::State{std::move(first.record), at, descriptor}, 0});
 }
 
+void StoreHost::address(RangeId range, Input input) {
+  Slot& slot = slots_.at(range);
+  if (slot.dying) return;
+  if (slot.inputs.empty()) addressed_.push_back(range);
+  slot.inputs.push_back(std::move(input));
+}
+
+/// Inputs end with their replica, if that was destroyed or replaced meanwhile.
+std::vector<std::pair<RangeId, Inputs>> StoreHost::take_inputs() {
+  std::vector<std::pair<RangeId, Inputs>> all;
+  all.reserve(addressed_.size());
+  for (const RangeId id : addressed_) {
+    const auto slot = slots_.find(id);
+    if (slot == slots_.end() || slot->second.dying || slot->second.inputs.empty()) continue;
+    all.emplace_back(id, std::exchange(slot->second.inputs, {}));
+    touch(id);
+  }
+  addressed_.clear();
+  return all;
+}
+
+void StoreHost::step_ranges() {
+  for (const auto& [id, inputs] : take_inputs()) {
+    for (const Input& input : inputs) step(*ranges_.at(id), input);
+  }
+}
+
 void StoreHost::tick(std::uint64_t now_us, std::uint64_t wall_us) {
   ++ticks_;
   wall_us_ = wall_us;
-  for (const auto& [id, range] : ranges_) {
-    if (slots_.at(id).dying) continue;
-    range->tick(now_us);
-    touch(id);
-  }
+  for (const auto& [id, range] : ranges_) address(id, Ticked{now_us});
 }
 
 void StoreHost::store_disconnected(StoreId store) {
-  for (const auto& [id, range] : ranges_) {
-    if (slots_.at(id).dying) continue;
-    range->store_disconnected(store);
-    touch(id);
-  }
+  for (const auto& [id, range] : ranges_) address(id, Disconnected{store});
 }
 
-void StoreHost::request(RangeId id, const DataRequest& request) {
-  if (Range* range = find(id)) {
-    range->request(request, wall_us_);
-    touch(id);
-  } else {
-    pending_.replies.push_back({request.id, Reply{Outcome::kNoRange, {}, 0, {}, {}}});
-  }
+/// False: the range is not here, and the request has its reply.
+bool StoreHost::can_ask(RangeId range, std::uint64_t request) {
+  if (find(range) != nullptr) return true;
+  pending_.replies.push_back({request, Reply{Outcome::kNoRange, {}, 0, {}, {}}});
+  return false;
+}
+
+void StoreHost::request(RangeId id, DataRequest request) {
+  if (can_ask(id, request.id)) address(id, Timed<DataRequest>{std::move(request), wall_us_});
 }
 
 void StoreHost::read(RangeId id, const ReadRequest& request) {
-  if (Range* range = find(id)) {
-    range->read(request);
-    touch(id);
-  } else {
-    pending_.replies.push_back({request.id, Reply{Outcome::kNoRange, {}, 0, {}, {}}});
-  }
+  if (can_ask(id, request.id)) address(id, request);
 }
 
-void StoreHost::manage(RangeId id, const ManageRequest& request) {
-  if (Range* range = find(id)) {
-    range->manage(request, wall_us_);
-    touch(id);
-  } else {
-    pending_.replies.push_back({request.id, Reply{Outcome::kNoRange, {}, 0, {}, {}}});
-  }
+void StoreHost::manage(RangeId id, ManageRequest request) {
+  if (can_ask(id, request.id)) address(id, Timed<ManageRequest>{std::move(request), wall_us_});
 }
 
 void StoreHost::logged(std::uint64_t commit) {

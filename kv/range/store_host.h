@@ -1,4 +1,4 @@
-// The ranges of one store: passes messages to their replicas, creates and destroys replicas, and
+// The ranges of one store: sorts inputs by replica (input.h), creates and destroys replicas, and
 // combines their writes into one group commit.
 //
 // Owned by the store's shell, used from one thread. A pure core: it does not touch the two
@@ -27,6 +27,7 @@
 #include <utility>
 #include <vector>
 
+#include "kv/range/input.h"
 #include "kv/range/messages.h"
 #include "kv/range/range.h"
 #include "kv/range/tombstone.h"
@@ -127,13 +128,20 @@ class StoreHost {
   /// Commands that are asked for from now on are stamped with this time, or with the latest stamp
   /// of their range. It may go back: a node that begins takes over the time of others.
   void set_wall(std::uint64_t wall_us) { wall_us_ = wall_us; }
-  void receive(const Packet& packet);
+  void receive(Packet packet);
   /// All stores of the subcluster that gossip knows. A replica without data asks them.
   void set_peers(std::set<StoreId> peers) { peers_ = std::move(peers); }
   void store_disconnected(StoreId store);
-  void request(RangeId range, const DataRequest& request);
+  void request(RangeId range, DataRequest request);
   void read(RangeId range, const ReadRequest& request);
-  void manage(RangeId range, const ManageRequest& request);
+  void manage(RangeId range, ManageRequest request);
+  /// What the functions above have addressed to each replica. The caller steps them with it, before
+  /// take_ready().
+  std::vector<std::pair<RangeId, Inputs>> take_inputs();
+  bool has_inputs() const { return !addressed_.empty(); }
+  /// Does both, for a shell whose replicas have no owners of their own.
+  void step_ranges();
+
   void logged(std::uint64_t commit);
   /// Needed with serve leases; see Range::published.
   void published(RangeId range, raft::Index index);
@@ -164,7 +172,9 @@ class StoreHost {
   Range* find(RangeId range);
   /// True if this store's replica may answer matches at `now_us` of tick()'s clock.
   bool may_serve(RangeId range, std::uint64_t now_us);
-  const std::map<RangeId, std::unique_ptr<Range>>& ranges() const { return ranges_; }
+  const std::map<RangeId, std::shared_ptr<Range>>& ranges() const { return ranges_; }
+  /// Grows whenever ranges() changes.
+  std::uint64_t version() const { return next_instance_ + counters_.destroyed; }
   std::optional<ReplicaId> tombstone(RangeId range) const;
   StoreId store() const { return options_.range.store; }
   const HostCounters& counters() const { return counters_; }
@@ -189,6 +199,7 @@ class StoreHost {
     std::uint64_t born = 0;   ///< tick
     StoreId maker;            ///< the store whose message created it
     std::set<StoreId> hints;  ///< stores that may know if it is still a member
+    Inputs inputs;
   };
 
   store::ReplicaKey key(RangeId range, ReplicaId replica) const {
@@ -198,6 +209,8 @@ class StoreHost {
   static raft::MemoryLog log_of(const HostStart::Log& found);
   raft::Index replay_floor(const store::ReplicaKey& key) const;
   void touch(RangeId range) { touched_.insert(range); }
+  void address(RangeId range, Input input);
+  bool can_ask(RangeId range, std::uint64_t request);
   void post(StoreId to, bool control, Body body);
 
   // host_start.cc
@@ -207,7 +220,7 @@ class StoreHost {
   Status start_log(const HostStart::Log& found);
 
   // host_messages.cc
-  void on(StoreId from, const RaftMessage& body);
+  void on(StoreId from, RaftMessage& body);
   void on(StoreId from, const MembershipQuery& body);
   void on(StoreId from, const MembershipAnswer& body);
   void on(StoreId from, const SnapshotChunk&) { static_cast<void>(from); }  // the shell's
@@ -228,11 +241,12 @@ class StoreHost {
 
   const HostOptions options_;
   Random random_;
-  std::map<RangeId, std::unique_ptr<Range>> ranges_;
+  std::map<RangeId, std::shared_ptr<Range>> ranges_;
   std::map<RangeId, Slot> slots_;
   std::map<RangeId, Embryo> embryos_;
   std::map<RangeId, Tombstone> tombstones_;
   std::set<StoreId> peers_;
+  std::vector<RangeId> addressed_;  ///< they have inputs
   std::set<RangeId> touched_;
   std::map<std::pair<StoreId, bool>, Packet> outbox_;
   HostReady pending_;

@@ -12,18 +12,19 @@ namespace {
 
 class DistReplica final : public host::Replica {
  public:
-  explicit DistReplica(Node& node) : node_(node) {}
+  DistReplica(std::shared_ptr<range::Range> range, Node& node)
+      : Replica(std::move(range)), node_(node) {}
 
  private:
-  void applied(range::Range& range) override {
-    dispatch::take_routes(routes_of(range), node_.receivers());
-    if (range.applier().lanes().ended() == ended_) return;
-    ended_ = range.applier().lanes().ended();
+  void applied() override {
+    dispatch::take_routes(routes_of(range()), node_.receivers());
+    if (range().applier().lanes().ended() == ended_) return;
+    ended_ = range().applier().lanes().ended();
     node_.publish_ended(ended_);
   }
   /// The loops' routes are replaced in slices, too.
-  Stage last_stage(range::Range& range) override {
-    return [swap = std::make_shared<dispatch::RouteSwap>(routes_of(range), node_.receivers())](
+  Stage last_stage() override {
+    return [swap = std::make_shared<dispatch::RouteSwap>(routes_of(range()), node_.receivers())](
                std::size_t filters) { return swap->step(filters); };
   }
 
@@ -33,8 +34,8 @@ class DistReplica final : public host::Replica {
 
 }  // namespace
 
-std::unique_ptr<host::Replica> DistService::make_replica(RangeId) {
-  return std::make_unique<DistReplica>(node());
+std::shared_ptr<host::Replica> DistService::make_replica(std::shared_ptr<range::Range> range) {
+  return std::make_shared<DistReplica>(std::move(range), node());
 }
 
 /// dist stays one range. Null if it is not here.
@@ -71,7 +72,7 @@ void DistService::carry_out(NodeLives::Ready todo, const range::Range& dist) {
   }
   tell_lapsed();
   if (!todo.renewal) return;
-  if (const NodeId at = store().leader_elsewhere(id)) {
+  if (const NodeId at = store().placement().leader_elsewhere(id)) {
     store().tell(at, host::Frame::Channel::lazy, lives::encode_life_message(*todo.renewal));
   } else {
     take(lives_.answer(*todo.renewal, dist, node().now_us()));

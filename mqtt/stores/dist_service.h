@@ -22,7 +22,7 @@ class DistService final : public Service {
       : Service(options, data, node) {}
 
  private:
-  std::unique_ptr<host::Replica> make_replica(RangeId range) override;
+  std::shared_ptr<host::Replica> make_replica(std::shared_ptr<range::Range> range) override;
   void on_tick() override;
   void on_failed() override { lives_.stop_leading(); }
   void hear(NodeId from, std::string_view bytes) override;

@@ -16,9 +16,9 @@ void InboxPeers::send(NodeId to, const inbox::PeerMessage& message) {
 
 void InboxPeers::ask(const broker::SessionStateWanted& wanted) {
   const std::string key = inbox::inbox_prefix(wanted.name);
-  const NodeId at = store_.leader_elsewhere(key);
+  const NodeId at = placement_.leader_elsewhere(key);
   if (!at) {
-    ready_.states.push_back(find_state(wanted, store_.led_here(key)));
+    ready_.states.push_back(find_state(wanted, placement_.led_here(key)));
     return;
   }
   put({.session = wanted.session, .from = {}, .at = at, .since_ms = store_.now_ms()},
@@ -27,9 +27,9 @@ void InboxPeers::ask(const broker::SessionStateWanted& wanted) {
 
 void InboxPeers::ask(const broker::FetchMessages& wanted) {
   const std::string key = inbox::inbox_prefix(wanted.name);
-  const NodeId at = store_.leader_elsewhere(key);
+  const NodeId at = placement_.leader_elsewhere(key);
   if (!at) {
-    ready_.fetched.push_back(fetch_messages(wanted, store_.led_here(key), store_.data()));
+    ready_.fetched.push_back(fetch_messages(wanted, placement_.led_here(key), store_.data()));
     return;
   }
   put({.session = wanted.session, .from = wanted.from, .at = at, .since_ms = store_.now_ms()},
@@ -75,7 +75,7 @@ void InboxPeers::lose(NodeId node, std::uint64_t before_ms) {
 void InboxPeers::pass_on(const broker::PassOn& pass) {
   std::map<NodeId, inbox::PassOnQos0> elsewhere;
   for (const inbox::Unlogged& item : pass.items) {
-    if (const NodeId at = store_.leader_elsewhere(inbox::inbox_prefix(item.target.name))) {
+    if (const NodeId at = placement_.leader_elsewhere(inbox::inbox_prefix(item.target.name))) {
       elsewhere[at].items.push_back(item);
     } else {
       pass_on_here(item);
@@ -85,14 +85,14 @@ void InboxPeers::pass_on(const broker::PassOn& pass) {
 }
 
 void InboxPeers::pass_on_here(const inbox::Unlogged& item) {
-  range::Range* range = store_.led_here(inbox::inbox_prefix(item.target.name));
+  range::Range* range = placement_.led_here(inbox::inbox_prefix(item.target.name));
   if (range == nullptr || !may_pass_on(*range, service_.node().now_us())) return;
   stores::pass_on(item, range, service_.life(), out_);
 }
 
 /// Lost on its way to another node, the intents are carried out again, which changes nothing.
 void InboxPeers::intents_done(const broker::IntentsDone& done) {
-  if (const NodeId at = store_.leader_elsewhere(done.range)) {
+  if (const NodeId at = placement_.leader_elsewhere(done.range)) {
     send(at, inbox::CarriedOut{done.range.value, done.intents});
   } else {
     done_here(done.range, done.intents);
@@ -121,8 +121,9 @@ void InboxPeers::hear(NodeId from, inbox::PeerMessage& message) {
 }
 
 void InboxPeers::hear_one(NodeId from, const inbox::StateQuestion& question) {
-  broker::SessionStateFound found = find_state({question.name, 0, question.incarnation},
-                                               store_.led_here(inbox::inbox_prefix(question.name)));
+  broker::SessionStateFound found =
+      find_state({question.name, 0, question.incarnation},
+                 placement_.led_here(inbox::inbox_prefix(question.name)));
   send(from, inbox::StateAnswer{question.id, std::move(found.state)});
 }
 
@@ -139,7 +140,7 @@ void InboxPeers::hear_one(NodeId from, const inbox::FetchQuestion& question) {
                       .from = question.from,
                       .max_messages = question.max_messages,
                       .max_bytes = static_cast<std::size_t>(question.max_bytes)},
-                     store_.led_here(inbox::inbox_prefix(question.name)), store_.data());
+                     placement_.led_here(inbox::inbox_prefix(question.name)), store_.data());
   send(from, inbox::FetchAnswer{question.id, std::move(fetched.messages), fetched.next,
                                 fetched.at_tail, fetched.failed});
 }

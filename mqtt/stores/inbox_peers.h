@@ -28,6 +28,7 @@ class InboxPeers {
   InboxPeers(Service& service, InboxReplica::Out& out, std::uint64_t first_question)
       : service_(service),
         store_(service.store()),
+        placement_(store_.placement()),
         ready_(service.ready()),
         out_(out),
         last_question_(first_question) {}
@@ -73,6 +74,7 @@ class InboxPeers {
 
   Service& service_;
   host::Store& store_;
+  const host::Placement& placement_;
   Ready& ready_;
   InboxReplica::Out& out_;
   std::map<std::uint64_t, Question> questions_;

@@ -3,7 +3,6 @@
 #include <variant>
 
 #include "config/base/assert.h"
-#include "kv/host/store_view.h"
 #include "kv/timing.h"
 #include "mqtt/broker/guards.h"
 #include "mqtt/inbox/client.h"
@@ -14,18 +13,23 @@
 namespace skald::stores {
 
 bool may_pass_on(const range::Range& range, std::uint64_t now_us) {
-  return host::leads_surely(range, now_us) || !SKALD_GUARD(broker::Guard::kOldStays);
+  if (!SKALD_GUARD(broker::Guard::kOldStays)) return true;
+  if (!range.leads_up_to_date()) return false;
+  const std::optional<std::uint64_t> anchor_us = range.raft().lease_anchor();
+  return range.raft().config().voters.size() < 2 || !anchor_us ||
+         now_us < *anchor_us + timing::kLeadsSurelyUs;
 }
 
-void InboxReplica::applied(range::Range& range) {
-  inbox::StateMachine& machine = inbox_of(range);
+void InboxReplica::applied() {
+  inbox::StateMachine& machine = inbox_of(range());
   for (const std::string& prefix : machine.take_forgotten()) {
     service_.node().visitors().forgotten(prefix);
   }
-  usage_.tell_tenants(machine, range.leads_up_to_date());
+  usage_.tell_tenants(machine, range().leads_up_to_date());
 }
 
 void InboxReplica::requested(std::string_view command) {
+  if (service_.store().options().alone) return;  // no balancer asks for the load
   const std::uint64_t now_us = service_.node().now_us();
   if (!load_.on_command(command.size(), now_us)) return;
   const Result<inbox::Command> read = inbox::decode_command(command);
@@ -35,25 +39,29 @@ void InboxReplica::requested(std::string_view command) {
   }
 }
 
-std::optional<std::uint64_t> InboxReplica::next_due_ms(range::Range& range) {
-  const auto due_us = inbox_of(range).next_due_us();
+std::optional<std::uint64_t> InboxReplica::next_due_ms() {
+  const auto due_us = inbox_of(range()).next_due_us();
   if (!due_us) return std::nullopt;
   return (*due_us + 999) / 1000;
 }
 
-void InboxReplica::tick(range::Range& range) {
-  applied(range);  // a reload may just have brought the first limit
-  usage_.tell_memory(inbox_of(range), service_.store().options().in_memory);
-  if (!range.leads_up_to_date()) {
+void InboxReplica::tick() {
+  applied();  // a reload may just have brought the first limit
+  usage_.tell_memory(inbox_of(range()), service_.store().options().in_memory);
+  if (!range().leads_up_to_date()) {
     leads_ = false;
     return;
   }
-  const auto due_ms = next_due_ms(range);
+  const auto due_ms = next_due_ms();
   propose_some(due_ms && *due_ms <= service_.store().wall_ms());
-  repeat(range);
+  repeat();
 }
 
-/// Proposes one command at a time: due events, and intents that have been carried out_.
+bool InboxReplica::is_busy() {
+  return !done_.empty() || usage_.is_behind() || !inbox_of(range()).evictions().empty();
+}
+
+/// Proposes one command at a time: due events, and intents that have been carried out.
 void InboxReplica::propose_some(bool due) {
   if (proposing_ || (!due && done_.empty())) return;
   inbox::Command command;
@@ -61,7 +69,7 @@ void InboxReplica::propose_some(bool due) {
   if (!done_.empty()) command.operations.emplace_back(inbox::OutboxDone{done_});
   done_proposed_ = std::exchange(done_, {});
   proposing_ = true;
-  service_.store().propose(range_, inbox::encode_command(command));
+  service_.store().propose(id(), inbox::encode_command(command));
 }
 
 /// Refused or of unknown outcome: intents are told again, which changes nothing.
@@ -81,11 +89,11 @@ void InboxReplica::intents_done(const std::vector<std::uint64_t>& intents) {
 
 /// Tells again what was lost on its way to connections. A leader that died may have committed
 /// messages and evictions without telling anybody.
-void InboxReplica::repeat(range::Range& range) {
+void InboxReplica::repeat() {
   const Life life = service_.life();
   const std::uint64_t now_us = service_.node().now_us();
   const bool begins = !std::exchange(leads_, true);
-  const inbox::StateMachine& machine = inbox_of(range);
+  const inbox::StateMachine& machine = inbox_of(range());
   if ((begins || !lost_.empty()) && SKALD_GUARD(broker::Guard::kQueuesTold)) {
     machine.for_each_queue([&](const inbox::Waiting& waiting) {
       if (!begins && !lost_.contains(waiting.owner.life.node)) return;
@@ -97,8 +105,8 @@ void InboxReplica::repeat(range::Range& range) {
   evicted_us_ = now_us;
   std::vector<std::uint64_t> over;
   for (inbox::Evict evict : machine.evictions()) {
-    evict.range = range_.value;
-    if (range.applier().lanes().has_ended(evict.owner.life)) {
+    evict.range = id().value;
+    if (range().applier().lanes().has_ended(evict.owner.life)) {
       over.push_back(evict.intent);
     } else if (SKALD_GUARD(broker::Guard::kEvictedAgain)) {
       out_.address(evict.owner, life, [&](auto& to) { to.evictions.push_back(evict); });
@@ -107,22 +115,22 @@ void InboxReplica::repeat(range::Range& range) {
   done_.insert(done_.end(), over.begin(), over.end());  // proposed with the next tick
 }
 
-void InboxReplica::effect(range::Range& range, std::string_view ticket) {
+void InboxReplica::effect(std::string_view ticket) {
   const Life life = service_.life();
-  for (inbox::Effect& effect : static_cast<inbox::Machine&>(range.machine()).take(ticket)) {
+  for (inbox::Effect& effect : static_cast<inbox::Machine&>(range().machine()).take(ticket)) {
     if (auto* deliver = std::get_if<inbox::Deliver>(&effect)) {
-      if (deliver->seq == 0 && !may_pass_on(range, service_.node().now_us())) continue;
+      if (deliver->seq == 0 && !may_pass_on(range(), service_.node().now_us())) continue;
       const inbox::Owner owner = deliver->owner;
       out_.address(owner, life, [&](auto& to) { to.deliveries.push_back(std::move(*deliver)); });
     } else if (auto* evict = std::get_if<inbox::Evict>(&effect)) {
-      evict->range = range_.value;
+      evict->range = id().value;
       out_.address(evict->owner, life, [&](auto& to) { to.evictions.push_back(*evict); });
     } else if (const auto* settled = std::get_if<inbox::Settled>(&effect)) {
       out_.address(settled->owner, life, [&](auto& to) { to.settled.push_back(*settled); });
     } else if (auto* will = std::get_if<inbox::PublishWill>(&effect)) {
-      out_.parcels[0].wills.emplace_back(range_, std::move(*will));
+      out_.parcels[0].wills.emplace_back(id(), std::move(*will));
     } else {
-      out_.removals.emplace_back(range_, std::move(std::get<inbox::RemoveRoutes>(effect)));
+      out_.removals.emplace_back(id(), std::move(std::get<inbox::RemoveRoutes>(effect)));
     }
   }
 }

@@ -52,34 +52,34 @@ class InboxReplica final : public host::Replica {
     }
   };
 
-  InboxReplica(RangeId range, Service& service, Out& out)
-      : range_(range), service_(service), out_(out), usage_(service.node()) {}
+  InboxReplica(std::shared_ptr<range::Range> range, Service& service, Out& out)
+      : Replica(std::move(range)), service_(service), out_(out), usage_(service.node()) {}
 
   /// Intents that have been carried out.
   void intents_done(const std::vector<std::uint64_t>& intents);
   /// Messages to the node were lost, or may have been.
   void lost(NodeId node) { lost_.insert(node); }
-  range::LoadReport load(const range::Boundary& boundary) {
-    return load_.report(boundary, service_.node().now_us());
+  range::LoadReport load() {
+    return load_.report(range().descriptor().boundary, service_.node().now_us());
   }
 
  private:
-  void applied(range::Range& range) override;
-  void tick(range::Range& range) override;
-  std::optional<std::uint64_t> next_due_ms(range::Range& range) override;
+  void applied() override;
+  void tick() override;
+  bool is_busy() override;
+  std::optional<std::uint64_t> next_due_ms() override;
   void requested(std::string_view command) override;
   void proposed(const range::Reply& reply) override;
-  void effect(range::Range& range, std::string_view ticket) override;
+  void effect(std::string_view ticket) override;
   void gone() override { usage_.take_back(); }
 
   void propose_some(bool due);
-  void repeat(range::Range& range);
+  void repeat();
 
-  const RangeId range_;
   Service& service_;
   Out& out_;
   StoredUsage usage_;
-  range::LoadMeter load_{Random(range_.value)};
+  range::LoadMeter load_{Random(id().value)};
   bool proposing_ = false;
   bool leads_ = false;            // at the last repeat()
   std::set<NodeId> lost_;         // whose sessions may not know of messages in their queues

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "config/base/hex.h"
-#include "kv/host/store_view.h"
 #include "mqtt/inbox/keys.h"
 
 namespace skald::stores {
@@ -29,8 +28,8 @@ InboxService::InboxService(const Options& options, store::DataStore& data, Node&
   out_.parcels.resize(options.loops);
 }
 
-std::unique_ptr<host::Replica> InboxService::make_replica(RangeId range) {
-  return std::make_unique<InboxReplica>(range, *this, out_);
+std::shared_ptr<host::Replica> InboxService::make_replica(std::shared_ptr<range::Range> range) {
+  return std::make_shared<InboxReplica>(std::move(range), *this, out_);
 }
 
 void InboxService::on_round_end() {
@@ -48,13 +47,12 @@ void InboxService::on_round_end() {
 
 void InboxService::add_to(host::Announcement& announcement) {
   for (const auto& [id, replica] : store().replicas()) {
-    const range::Range* range = store().find(id);
-    if (range == nullptr || !range->leads_up_to_date()) continue;
+    if (!replica->range().leads_up_to_date()) continue;
     range::LoadReport& load = announcement.loads[id];
-    load = static_cast<InboxReplica&>(*replica).load(range->descriptor().boundary);
-    if (!store().options().in_memory) load.stored = stored_halves(*range, store().data());
+    load = static_cast<InboxReplica&>(*replica).load();
+    if (!store().options().in_memory) load.stored = stored_halves(replica->range(), store().data());
   }
-  node().set_has_all(host::holds_all(*store().host()));
+  node().set_has_all(store().placement().holds_all());
 }
 
 /// Clients of the names that have a record need a command (mqtt/inbox/visitors.h).

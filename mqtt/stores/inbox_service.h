@@ -19,7 +19,7 @@ class InboxService final : public Service {
   InboxPeers* sessions() override { return &sessions_; }
 
  private:
-  std::unique_ptr<host::Replica> make_replica(RangeId range) override;
+  std::shared_ptr<host::Replica> make_replica(std::shared_ptr<range::Range> range) override;
   void on_round_end() override;
   /// Loops route their commands by what they know of the ranges.
   void on_range(const range::Descriptor& range) override { out_.tell(range); }

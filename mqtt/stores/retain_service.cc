@@ -1,6 +1,7 @@
 #include "mqtt/stores/retain_service.h"
 
 #include <optional>
+#include <utility>
 
 namespace skald::stores {
 
@@ -8,21 +9,20 @@ namespace {
 
 class RetainReplica final : public host::Replica {
  public:
-  explicit RetainReplica(Service& service) : service_(service) {}
+  RetainReplica(std::shared_ptr<range::Range> range, Service& service)
+      : Replica(std::move(range)), service_(service) {}
 
  private:
-  void applied(range::Range& range) override {
-    service_.node().publish_retained(retained_of(range).messages());
+  void applied() override { service_.node().publish_retained(retained_of(range()).messages()); }
+  std::optional<std::uint64_t> next_due_ms() override {
+    return retained_of(range()).next_expiry_ms();
   }
-  std::optional<std::uint64_t> next_due_ms(range::Range& range) override {
-    return retained_of(range).next_expiry_ms();
-  }
-  void tick(range::Range& range) override {
-    if (is_expiring_ || !range.leads_up_to_date()) return;
-    const auto due = next_due_ms(range);
+  void tick() override {
+    if (is_expiring_ || !range().leads_up_to_date()) return;
+    const auto due = next_due_ms();
     if (!due || *due > service_.store().wall_ms()) return;
     is_expiring_ = true;
-    service_.store().propose(range.key().range, retain::encode_command(retain::Expire{}));
+    service_.store().propose(id(), retain::encode_command(retain::Expire{}));
   }
   void proposed(const range::Reply&) override { is_expiring_ = false; }
 
@@ -32,8 +32,8 @@ class RetainReplica final : public host::Replica {
 
 }  // namespace
 
-std::unique_ptr<host::Replica> RetainService::make_replica(RangeId) {
-  return std::make_unique<RetainReplica>(*this);
+std::shared_ptr<host::Replica> RetainService::make_replica(std::shared_ptr<range::Range> range) {
+  return std::make_shared<RetainReplica>(std::move(range), *this);
 }
 
 }  // namespace skald::stores

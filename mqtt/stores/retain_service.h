@@ -19,7 +19,7 @@ class RetainService final : public Service {
       : Service(options, data, node) {}
 
  private:
-  std::unique_ptr<host::Replica> make_replica(RangeId range) override;
+  std::shared_ptr<host::Replica> make_replica(std::shared_ptr<range::Range> range) override;
 };
 
 }  // namespace skald::stores

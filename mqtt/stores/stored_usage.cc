@@ -18,7 +18,8 @@ void StoredUsage::each_difference(const Held& before, const Held& now, Each each
 }
 
 void StoredUsage::tell_tenants(inbox::StateMachine& machine, bool leads) {
-  if (!node_.wants_stored()) return;
+  is_wanted_ = node_.wants_stored();
+  if (!is_wanted_) return;
   set_leads(leads);
   for (const std::string& tenant : machine.take_touched()) {
     const inbox::Usage& usage = machine.usages().find(tenant)->second;

@@ -20,6 +20,8 @@ class StoredUsage {
   /// The other nodes are told only by the leader, so that no replica counts twice.
   void tell_tenants(inbox::StateMachine& machine, bool leads);
   void tell_memory(const inbox::StateMachine& machine, bool in_memory);
+  /// A reload has brought the first limit, or taken the last, since tell_tenants().
+  bool is_behind() const { return is_wanted_ != node_.wants_stored(); }
   /// The replica is gone.
   void take_back();
 
@@ -39,6 +41,7 @@ class StoredUsage {
   // As the node was told.
   Node& node_;
   std::map<std::string, Held, std::less<>> tenants_;
+  bool is_wanted_ = false;
   bool leads_ = false;
   std::uint64_t memory_ = 0;
 };

@@ -94,6 +94,7 @@ class Store {
   /// One round: a commit, if there is something to commit, and what can be applied.
   void round() {
     if (since(last_tick_) > 0.05) tick();
+    host_->step_ranges();
     range::HostReady ready = host_->take_ready();
     for (const store::DataBatch& batch : ready.data) write(batch);
     if (ready.flush) SKALD_ASSERT(data_->flush().ok());

@@ -87,6 +87,7 @@ void Node::work(RangeId id) {
 void Node::drain(std::vector<Packet>& wire, std::uint64_t now_us) {
   for (Packet& packet : std::exchange(inbox, {})) wire.push_back(std::move(packet));
   while (true) {
+    host_->step_ranges();
     HostReady ready = host_->take_ready();
     std::vector<RangeId> due = host_->to_rebuild();
     if (applies) {

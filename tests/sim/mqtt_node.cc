@@ -110,7 +110,8 @@ void MqttNode::break_data(StoreKind kind, Micros duration) { store(kind).break_d
 bool MqttNode::split_inbox(std::uint64_t hint, RangeId child) {
   const std::string key(1, static_cast<char>(hint >> 56));
   StoreShell& inboxes = store(StoreKind::inbox);
-  const range::Range* range = up_ && paused_until_ == 0 ? inboxes.store().led_here(key) : nullptr;
+  const range::Range* range =
+      up_ && paused_until_ == 0 ? inboxes.store().placement().led_here(key) : nullptr;
   if (range == nullptr) return false;
   const wire::Request split{range->key().range,
                             range::ManageRequest{0, range->epoch(), range::SplitAt{key, child}}};
@@ -128,7 +129,7 @@ std::size_t MqttNode::inbox_splits() const {
 
 NodeId MqttNode::leader_of(const std::string& client) const {
   const std::string key = inbox::inbox_prefix({std::string(auth::kDefaultTenant), client});
-  const NodeId elsewhere = store(StoreKind::inbox).store().leader_elsewhere(key);
+  const NodeId elsewhere = store(StoreKind::inbox).store().placement().leader_elsewhere(key);
   return elsewhere ? elsewhere : id_;
 }
 

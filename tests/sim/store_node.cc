@@ -218,6 +218,7 @@ void StoreNode::drain() {
   if (draining_) return;
   draining_ = true;
   while (up()) {
+    host_->step_ranges();
     range::HostReady ready = host_->take_ready();
     if (ready.empty()) break;
     observer_.on_ready(*this, ready);

@@ -108,6 +108,7 @@ void MqttNode::StoreShell::on_peer(NodeId node, bool connected) {
 
 void MqttNode::StoreShell::round() {
   for (bool more = true; more;) {
+    for (const auto& [id, inputs] : store().take_mail().inputs) store().replica(id)->step(inputs);
     more = store().gather();
     if (more) carry_out();
     more |= store().apply();

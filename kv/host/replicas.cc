@@ -1,0 +1,99 @@
+#include "kv/host/replicas.h"
+
+#include <algorithm>
+#include <string>
+#include <variant>
+
+#include "config/base/hex.h"
+
+namespace skald::host {
+
+namespace {
+
+constexpr std::size_t kRebuildRecords = 1000;  // in one step, of all ranges together
+
+}  // namespace
+
+Replica* Replicas::find(RangeId range) const {
+  const auto found = all_.find(range);
+  return found == all_.end() ? nullptr : found->second.get();
+}
+
+void Replicas::match() {
+  const std::uint64_t version = host_ ? host_->version() : 0;
+  if (std::exchange(matched_, version) == version) return;
+  std::erase_if(all_, [this](const auto& one) {
+    const auto& [id, replica] = one;
+    if (host_ && host_->ranges().contains(id) &&
+        host_->ranges().at(id).get() == &replica->range()) {
+      return false;
+    }
+    replica->end();
+    mail_.replicas.emplace_back(id, nullptr);
+    return true;
+  });
+  if (!host_) return;
+  for (const auto& [id, range] : host_->ranges()) {
+    if (all_.contains(id)) continue;
+    mail_.replicas.emplace_back(id, all_[id] = application_.make_replica(range));
+  }
+}
+
+/// In a cluster even an idle range needs its ticks, for heartbeats and elections.
+Mail Replicas::take_mail(std::uint64_t wall_ms) {
+  match();
+  if (host_ && host_->has_inputs()) mail_.inputs = host_->take_inputs();
+  const auto is_tick = [](const auto& input) {
+    return std::holds_alternative<range::Ticked>(input);
+  };
+  std::erase_if(mail_.inputs, [&](const auto& one) {
+    return options_.alone && std::ranges::all_of(one.second, is_tick) &&
+           find(one.first)->is_idle(wall_ms);
+  });
+  return std::exchange(mail_, {});
+}
+
+Result<bool> Replicas::apply(store::DataStore& data) {
+  const auto tell = [this](Notice::Level level, RangeId id, const std::string& text) {
+    ready_.notice(level, options_.name, "range " + hex_id(id.value) + text);
+  };
+  match();
+  const std::vector<RangeId> to_rebuild = host_->to_rebuild();
+  for (const RangeId id : to_rebuild) {
+    Replica& replica = *find(id);
+    const Status read = replica.rebuild(data, kRebuildRecords / to_rebuild.size() + 1, ready_);
+    if (!read) {
+      tell(Notice::Level::fatal, id, " cannot be read: " + read.error().message);
+      return read.error();
+    }
+    if (replica.has_machine()) publish(replica);
+  }
+  const std::vector<RangeId> to_apply = host_->to_apply();
+  for (const RangeId id : to_apply) {
+    store::DataBatch batch =
+        host_->apply(id, options_.apply_bytes, [&data] { return data.allocate_space(); });
+    upkeep_.applied(batch);
+    if (options_.in_memory && !options_.reads_data) batch.writes.clear();
+    if (const Status written = data.write(batch); !written) return written.error();
+    Replica& replica = *find(id);
+    if (const auto& halted = replica.range().halted()) {
+      // In a cluster its other replicas go on.
+      tell(options_.alone ? Notice::Level::fatal : Notice::Level::critical, id,
+           " stands still here: " + halted->message +
+               ". Please report that. A newer release may apply the entry; in a cluster `skald ctl "
+               "skip` leaves it out");
+    } else {
+      publish(replica);
+    }
+  }
+  return !to_rebuild.empty() || !to_apply.empty();
+}
+
+/// Matches see the range's state from now on: only then may its replies leave.
+void Replicas::publish(Replica& replica) {
+  placement_.learn(replica.range().descriptor());
+  replica.applied();
+  if (!options_.alone) host_->published(replica.id(), replica.range().applier().applied().index);
+}
+
+}  // namespace skald::host

@@ -1,0 +1,66 @@
+// The replicas of a store: it makes one for each range, sorts their mail, and lets each of them
+// rebuild and apply a slice in every step of a round.
+//
+// A part of a store (store.h).
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "kv/host/application.h"
+#include "kv/host/options.h"
+#include "kv/host/placement.h"
+#include "kv/host/replica.h"
+#include "kv/host/upkeep.h"
+
+namespace skald::host {
+
+/// For the owners of the replicas, in field order.
+struct Mail {
+  /// Replicas that have begun here; null: the range's replica has ended.
+  std::vector<std::pair<RangeId, std::shared_ptr<Replica>>> replicas;
+  /// For Replica::step(). A range is named once at most.
+  std::vector<std::pair<RangeId, range::Inputs>> inputs;
+};
+
+class Replicas {
+ public:
+  /// The arguments outlive it. `host` is null while the store has failed.
+  Replicas(const Options& options, const std::unique_ptr<range::StoreHost>& host,
+           Application& application, Placement& placement, Upkeep& upkeep, Ready& ready)
+      : options_(options),
+        host_(host),
+        application_(application),
+        placement_(placement),
+        upkeep_(upkeep),
+        ready_(ready) {}
+
+  /// Null if the range is not here.
+  Replica* find(RangeId range) const;
+  const std::map<RangeId, std::shared_ptr<Replica>>& all() const { return all_; }
+
+  /// `wall_ms`: the node's time at the last tick.
+  Mail take_mail(std::uint64_t wall_ms);
+  /// True: there was something to rebuild or to apply. An Error: the data has failed.
+  Result<bool> apply(store::DataStore& data);
+  /// Makes the replicas fit the ranges of the host.
+  void match();
+
+ private:
+  void publish(Replica& replica);
+
+  const Options& options_;
+  const std::unique_ptr<range::StoreHost>& host_;
+  Application& application_;
+  Placement& placement_;
+  Upkeep& upkeep_;
+  Ready& ready_;
+  std::map<RangeId, std::shared_ptr<Replica>> all_;
+  std::uint64_t matched_ = 0;  // StoreHost::version()
+  Mail mail_;
+};
+
+}  // namespace skald::host

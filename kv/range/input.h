@@ -1,0 +1,45 @@
+// What is addressed to one replica of a range: ticks, messages of its peers, requests, commands.
+//
+// The StoreHost sorts its inputs by range. The owner of a replica steps it with those of a round.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "kv/range/messages.h"
+#include "kv/range/requests.h"
+
+namespace skald::range {
+
+class Range;
+
+struct Ticked {
+  std::uint64_t now_us = 0;
+};
+struct Received {
+  StoreId from;
+  raft::Message message;
+};
+struct Disconnected {
+  StoreId store;
+};
+/// `wall_us`: the node's time when the request came, for the stamp of its command.
+template <class Request>
+struct Timed {
+  Request request;
+  std::uint64_t wall_us = 0;
+};
+
+using Input = std::variant<Ticked, Received, Disconnected, VisibleReport, LeaseGrant, ReadRequest,
+                           Timed<DataRequest>, Timed<ManageRequest>>;
+/// In the order in which they came.
+using Inputs = std::vector<Input>;
+
+void step(Range& range, const Input& input);
+
+/// For operators: "transfer at epoch 3.1". A balancer and the replica use the same words.
+std::string describe(const ManageRequest& command);
+
+}  // namespace skald::range
