@@ -15,7 +15,6 @@
 #include <string>
 #include <vector>
 
-#include "actors/admin/answers.h"
 #include "actors/admin/gathering.h"
 #include "actors/monitor/figures.h"
 #include "actors/rpc/network.h"

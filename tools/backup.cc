@@ -48,13 +48,8 @@ class Backup {
     range::BackupRange head;
   };
 
-  /// Refused is an Error, too.
   Result<admin::RangeCopy> ask(const admin::CopyRange& question) const {
-    const Result<admin::Answer> answer = ask_(question);
-    if (!answer) return answer.error();
-    if (const auto* copy = std::get_if<admin::RangeCopy>(&*answer)) return *copy;
-    if (const auto* refused = std::get_if<admin::Refused>(&*answer)) return Error{refused->reason};
-    return Error{"an answer to another question"};
+    return admin::expect<admin::RangeCopy>(ask_(question));
   }
 
   /// All at about the same time, so that the backup shows one moment of the cluster.

@@ -15,7 +15,6 @@
 #include <utility>
 #include <vector>
 
-#include "actors/admin/answer_views.h"
 #include "actors/admin/console_client.h"
 #include "actors/admin/views.h"
 #include "config/keys.h"
@@ -55,10 +54,8 @@ class Connection {
     Status last;
     for (int i = 0; i < kTries; ++i) {
       if (i > 0) std::this_thread::sleep_for(kTryAgain);
-      Result<admin::Answer> open = ask_by_socket(data_, admin::OpenConsole{});
-      if (!open) return open.error();
-      const auto* at = std::get_if<admin::ConsoleOpen>(&*open);
-      if (at == nullptr) return Error{std::get<admin::Refused>(*open).reason};
+      const auto at = admin::expect<admin::ConsoleOpen>(ask_by_socket(data_, admin::OpenConsole{}));
+      if (!at) return at.error();
       auto client = actors::ConsoleClient::connect(*at);
       if (client) {
         client_ = std::move(*client);
@@ -99,16 +96,15 @@ class Top {
 
  private:
   Result<std::string> page() {
-    Result<admin::Answer> look = ask_(admin::Look{});
-    if (!look) return look.error();
-    if (const auto* no = std::get_if<admin::Refused>(&*look)) return Error{no->reason};
-    const auto& picture = std::get<admin::Picture>(*look);
-    std::string text = admin::status_text(picture) + "\n";
-    if (const auto actors = ask_(admin::ListActors{}); actors) {
-      if (const auto* all = std::get_if<admin::Actors>(&*actors)) text += busiest(*all) + "\n";
-    }
-    const auto waits = ask_(admin::ListWaits{kBusiest});
-    return waits ? text + admin::text_of(*waits, picture) : text;
+    const auto picture = admin::expect<admin::Picture>(ask_(admin::Look{}));
+    if (!picture) return picture.error();
+    std::string text = admin::status_text(*picture) + "\n";
+    const auto actors = admin::expect<admin::Actors>(ask_(admin::ListActors{}));
+    if (actors) text += busiest(*actors) + "\n";
+    const admin::ListWaits question{kBusiest};
+    const auto waits = admin::expect<admin::Waits>(ask_(question));
+    if (!waits) return text + waits.error().message + "\n";
+    return text + admin::descriptor_of(question).view(*waits, *picture);
   }
 
   std::string busiest(const admin::Actors& all) {
@@ -131,7 +127,7 @@ class Top {
     at_ = now;
     std::ranges::stable_sort(rates, std::greater(), &decltype(rates)::value_type::first);
     rates.resize(std::min(rates.size(), kBusiest));
-    std::vector<std::vector<std::string>> rows = {
+    admin::Rows rows = {
         {"THREAD", "ACTOR", is_first ? "HANDLED" : "HANDLED/S", "WAITING", "STATE"}};
     for (const auto& [rate, one] : rates) {
       rows.push_back({one->thread, one->kind, std::to_string(rate), std::to_string(one->waiting),
@@ -145,17 +141,15 @@ class Top {
   std::chrono::steady_clock::time_point at_;
 };
 
+int run_top(const Invocation& call) {
+  return call.json ? call.fail("top has no --json; status, actors and waits have")
+                   : Top(call.ask).run();
+}
+
 void add_commands(CLI::App& to, OperatorArguments& arguments) {
   add_operator_commands(to, arguments);
   to.add_subcommand("top", "what the node is busy with, refreshed every two seconds")
-      ->callback([&arguments] { arguments.command = "top"; });
-}
-
-int run_one(const OperatorArguments& arguments, const Ask& ask, const std::string& program) {
-  if (arguments.command != "top") return run_operator(arguments, ask, program);
-  if (!arguments.json) return Top(ask).run();
-  std::fprintf(stderr, "%stop has no --json; status, actors and waits have\n", program.c_str());
-  return 1;
+      ->callback([&arguments] { arguments.run = run_top; });
 }
 
 std::string first_word(const std::string& line) {
@@ -196,69 +190,73 @@ void run_line(const std::string& line, bool json, const Ask& ask, int& result) {
     return;
   }
   arguments.json |= json;
-  result = run_one(arguments, ask, "");
+  if (arguments.run) result = run_operator(arguments, ask, "");
 }
 
-/// For `limits` and `limit`: a tenant that has limits, then the name of a limit.
-std::vector<std::string> limit_words(const std::string& before, const Ask& ask) {
+/// A tenant that has limits; behind it, the name of a limit if the command `takes_limit`.
+std::vector<std::string> limit_words(const std::string& before, bool takes_limit, const Ask& ask) {
   std::istringstream all(before);
   std::string command, tenant;
   all >> command >> tenant;
-  const auto answer = ask(admin::ListLimits{tenant});
-  const auto* found = answer ? std::get_if<admin::Limits>(&*answer) : nullptr;
+  const auto found = admin::expect<admin::Limits>(ask(admin::ListLimits{tenant}));
+  if (!found || (!takes_limit && !tenant.empty())) return {};
   std::set<std::string> words;
   if (tenant.empty()) words.insert("default");
-  if (found == nullptr || (command == "limits" && !tenant.empty())) return {};
   for (const admin::LimitSeen& one : found->limits) {
     words.insert(tenant.empty() ? one.tenant : one.name);
   }
   return {words.begin(), words.end()};
 }
 
-/// Commands at first, then names that the node knows.
-std::vector<std::string> completions(const std::string& before, const std::string& word,
-                                     const Ask& ask) {
-  static const std::set<std::string> kOfClients = {"client", "clients", "queue", "disconnect",
-                                                   "end"};
-  static const std::set<std::string> kOfNodes = {"actors", "drain", "remove", "transfer"};
+/// The words that may come next: commands at first, then names that the node knows.
+std::vector<std::string> next_words(const std::string& before, const std::string& word,
+                                    const Ask& ask) {
   std::vector<std::string> words;
-  const auto add = [&](const std::string& name) {
-    // The line editor prints completions as they are, and clients choose their ids.
-    if (name.starts_with(word) && config::escaped(name) == name) words.push_back(name);
-  };
   const std::string command = first_word(before);
   if (command.empty()) {
     OperatorArguments none;
     CLI::App commands("", "");
     add_line_commands(commands, none);
     for (const CLI::App* one : commands.get_subcommands([](const CLI::App*) { return true; })) {
-      add(one->get_name());
+      words.push_back(one->get_name());
     }
-  } else if (kOfClients.contains(command)) {
-    const auto answer = ask(admin::ListClients{{}, word, {}, {}, kCompletions});
-    const auto* found = answer ? std::get_if<admin::Clients>(&*answer) : nullptr;
-    if (found == nullptr) return words;
-    for (const admin::ClientSeen& one : found->clients) add(one.name.id);
-  } else if (command == "limits" || command == "limit") {
-    for (const std::string& one : limit_words(before, ask)) add(one);
-  } else if (command == "trace") {
-    for (const char* subject : {"client", "topic"}) add(subject);
-  } else if (kOfNodes.contains(command)) {
-    const auto answer = ask(admin::Look{});
-    const auto* picture = answer ? std::get_if<admin::Picture>(&*answer) : nullptr;
-    if (picture == nullptr) return words;
-    for (const admin::NodeSeen& one : picture->nodes) add(one.name);
   }
+  const admin::Descriptor* const descriptor = admin::find_descriptor(command);
+  if (descriptor == nullptr) return words;
+  admin::Question question = descriptor->question;
+  if (std::holds_alternative<admin::ReadTrace>(question)) return {"client", "topic"};
+  if (std::holds_alternative<admin::ListLimits>(question)) return limit_words(before, false, ask);
+  if (std::holds_alternative<admin::SetLimit>(question)) return limit_words(before, true, ask);
+  for (const admin::Parameter& parameter : descriptor->parameters(question)) {
+    if (parameter.is_client) {
+      const auto found =
+          admin::expect<admin::Clients>(ask(admin::ListClients{{}, word, {}, {}, kCompletions}));
+      if (!found) break;
+      for (const admin::ClientSeen& one : found->clients) words.push_back(one.name.id);
+    } else if (std::holds_alternative<NodeId*>(parameter.value) && !parameter.word.empty()) {
+      const auto picture = admin::expect<admin::Picture>(ask(admin::Look{}));
+      if (!picture) break;
+      for (const admin::NodeSeen& one : picture->nodes) words.push_back(one.name);
+    }
+  }
+  return words;
+}
+
+std::vector<std::string> completions(const std::string& before, const std::string& word,
+                                     const Ask& ask) {
+  std::vector<std::string> words = next_words(before, word, ask);
+  // The line editor prints completions as they are, and clients choose their ids.
+  std::erase_if(words, [&word](const std::string& one) {
+    return !one.starts_with(word) || config::escaped(one) != one;
+  });
   return words;
 }
 
 /// `json`: for the answers to all lines.
 int run_lines(bool json, const Ask& ask) {
-  Result<admin::Answer> look = ask(admin::Look{});
-  const auto* picture = look ? std::get_if<admin::Picture>(&*look) : nullptr;
-  if (picture == nullptr) {
-    const std::string why = look ? std::get<admin::Refused>(*look).reason : look.error().message;
-    std::fprintf(stderr, "skald console: %s\n", why.c_str());
+  const auto picture = admin::expect<admin::Picture>(ask(admin::Look{}));
+  if (!picture) {
+    std::fprintf(stderr, "skald console: %s\n", picture.error().message.c_str());
     return 1;
   }
   const char* const home = std::getenv("HOME");
@@ -297,9 +295,8 @@ int run_console(const ConsoleArguments& arguments) {
   const Ask ask = [connection](admin::Question question) {
     return connection->ask(std::move(question));
   };
-  const int code = arguments.command.command.empty()
-                       ? run_lines(arguments.command.json, ask)
-                       : run_one(arguments.command, ask, "skald console: ");
+  const int code = !arguments.command.run ? run_lines(arguments.command.json, ask)
+                                          : run_operator(arguments.command, ask, "skald console: ");
   std::fflush(stdout);
   // CAF's threads may still wait for a node that hangs.
   std::_Exit(code);

@@ -9,7 +9,7 @@
 #include <cstring>
 #include <utility>
 
-#include "actors/admin/codec.h"
+#include "actors/admin/admin_codec.h"
 #include "actors/admin/socket.h"
 #include "config/base/coding.h"
 #include "tools/backup.h"
@@ -72,14 +72,14 @@ Result<int> connect_to_node(const std::string& data) {
 Result<admin::Answer> ask_by_socket(const std::string& data, admin::Question question) {
   const Result<int> fd = connect_to_node(data);
   if (!fd) return fd.error();
-  const bool sent = send_all(*fd, admin::framed(admin::encode(std::move(question))));
+  const bool sent = send_all(*fd, admin::framed(admin::encode(question)));
   const std::string bytes = sent ? receive_all(*fd) : std::string();
   close(*fd);
   Reader in(bytes);
   if (in.be32() != in.rest().size() || !in.ok()) {
     return Error{"the node has closed the connection without an answer; its log may say why"};
   }
-  return admin::decode_answer(in.rest());
+  return admin::decode_answer(in.rest(), question);
 }
 
 CLI::App* add_ctl_command(CLI::App& app, CtlArguments& arguments) {
@@ -92,7 +92,6 @@ CLI::App* add_ctl_command(CLI::App& app, CtlArguments& arguments) {
   CLI::App* backup =
       ctl->add_subcommand("backup", "copy sessions and retained messages into a file");
   backup->add_option("file", arguments.backup, "an older one is replaced")->required();
-  backup->callback([&arguments] { arguments.command.command = "backup"; });
   backup->add_option("--rate", arguments.backup_megabytes, "at most so many MB a second")
       ->check(CLI::Range(1, 10'000))
       ->capture_default_str();
@@ -103,7 +102,7 @@ int run_ctl(const CtlArguments& arguments) {
   const auto ask = [&arguments](admin::Question question) {
     return ask_by_socket(arguments.data, std::move(question));
   };
-  if (arguments.command.command == "backup") {
+  if (!arguments.command.run) {  // no command of add_operator_commands()
     return back_up(arguments.backup, arguments.backup_megabytes, arguments.command.json, ask);
   }
   return run_operator(arguments.command, ask, "skald ctl: ");

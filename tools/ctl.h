@@ -4,7 +4,7 @@
 #include <CLI/CLI.hpp>
 #include <string>
 
-#include "actors/admin/answers.h"
+#include "actors/admin/questions.h"
 #include "config/base/result.h"
 #include "tools/operator.h"
 

@@ -77,11 +77,7 @@ struct Present {
 
 template <class Page>
 Result<Page> ask(const std::string& data_dir, admin::Question question) {
-  Result<admin::Answer> answer = ask_by_socket(data_dir, std::move(question));
-  if (!answer) return answer.error();
-  if (auto* page = std::get_if<Page>(&*answer)) return std::move(*page);
-  const auto* refused = std::get_if<admin::Refused>(&*answer);
-  return Error{refused != nullptr ? refused->reason : "the node answers something else"};
+  return admin::expect<Page>(ask_by_socket(data_dir, std::move(question)));
 }
 
 Result<Present> look_at(const std::string& data_dir) {
@@ -96,6 +92,7 @@ Result<Present> look_at(const std::string& data_dir) {
     if (more) retained.after = page->messages.back().topic;
   }
   admin::ListClients clients;
+  clients.limit = admin::kRowsMax;
   for (bool more = true; more;) {
     const auto page = ask<admin::Clients>(data_dir, clients);
     if (!page) return page.error();

@@ -8,7 +8,7 @@
 #include <cstring>
 #include <utility>
 
-#include "actors/admin/codec.h"
+#include "actors/admin/admin_codec.h"
 #include "actors/admin/socket.h"
 #include "config/base/coding.h"
 #include "mqtt/codec/decoder.h"
@@ -47,7 +47,8 @@ Status LocalClient::ask_for_mqtt(const std::string& tenant) {
     Reader answer(in_);
     const std::uint32_t size = answer.be32();
     if (answer.ok() && answer.rest().size() >= size) {
-      const Result<admin::Answer> said = admin::decode_answer(answer.rest().substr(0, size));
+      const Result<admin::Answer> said =
+          admin::decode_answer(answer.rest().substr(0, size), admin::OpenClient{});
       if (!said) return said.error();
       const auto* refused = std::get_if<admin::Refused>(&*said);
       in_.clear();  // nothing else can have come

@@ -6,10 +6,9 @@
 #include <chrono>
 #include <cstdio>
 #include <utility>
-#include <variant>
 #include <vector>
 
-#include "actors/admin/codec.h"
+#include "actors/admin/json.h"
 #include "actors/admin/trace_view.h"
 #include "actors/admin/views.h"
 #include "config/keys.h"
@@ -72,33 +71,22 @@ class TracePrinter {
 
 }  // namespace
 
-int run_trace(const OperatorArguments& arguments, const admin::Picture& picture, const Ask& ask,
-              const std::string& program) {
-  const auto fail = [&program](const std::string& reason) {
-    std::fprintf(stderr, "%s%s\n", program.c_str(), config::escaped_lines(reason).c_str());
-    return 1;
-  };
-  const bool is_client = arguments.subject == "client";
-  admin::ReadTrace question;
-  question.name.tenant = arguments.tenant;
-  (is_client ? question.name.id : question.filter) = arguments.name;
-  const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(arguments.seconds);
+int run_trace(admin::ReadTrace question, std::uint64_t seconds, const Invocation& call) {
+  const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(seconds);
   const Interrupts interrupts;
-  TracePrinter printer(arguments.json, picture);
+  TracePrinter printer(call.json, call.picture);
   for (bool is_first = true; stop_asked == 0; is_first = false) {
-    const Result<admin::Answer> answer = ask(question);
-    if (!answer) return fail(answer.error().message);
-    if (const auto* refused = std::get_if<admin::Refused>(&*answer)) return fail(refused->reason);
-    const auto& trace = std::get<admin::Trace>(*answer);
-    if (trace.busy) return fail("there are too many other traces; try again in some seconds");
+    const Result<admin::Trace> trace = admin::expect<admin::Trace>(call.ask(question));
+    if (!trace) return call.fail(trace.error().message);
+    if (trace->busy) return call.fail("there are too many other traces; try again in some seconds");
     if (is_first) {
       std::fprintf(stderr, "Tracing for %llu s. Ctrl-C ends this.\n",
-                   static_cast<unsigned long long>(arguments.seconds));
+                   static_cast<unsigned long long>(seconds));
     }
-    printer.print(trace);
-    question.after = trace.next;
+    printer.print(*trace);
+    question.after = trace->next;
     if (std::chrono::steady_clock::now() >= end) break;
-    if (!trace.more) poll(nullptr, 0, kAskAgainMs);
+    if (!trace->more) poll(nullptr, 0, kAskAgainMs);
   }
   return 0;
 }

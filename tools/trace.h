@@ -1,16 +1,14 @@
 // `trace` of `skald ctl` and `skald console`: follows a client or a topic live, over all nodes.
 #pragma once
 
-#include <string>
+#include <cstdint>
 
-#include "actors/admin/answers.h"
+#include "actors/admin/questions.h"
 #include "tools/operator.h"
 
 namespace skald::tools {
 
-/// Prints lines until Ctrl-C, or until OperatorArguments::seconds are over. Returns the exit code.
-/// `picture` has the names of the nodes; `program`: for complaints.
-int run_trace(const OperatorArguments& arguments, const admin::Picture& picture, const Ask& ask,
-              const std::string& program);
+/// Prints lines until Ctrl-C, or until the seconds are over. Returns the exit code.
+int run_trace(admin::ReadTrace question, std::uint64_t seconds, const Invocation& call);
 
 }  // namespace skald::tools

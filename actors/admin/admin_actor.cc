@@ -3,21 +3,18 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
-#include <array>
 #include <caf/send.hpp>
 #include <iterator>
 #include <utility>
 
-#include "actors/admin/codec.h"
+#include "actors/admin/admin_codec.h"
+#include "actors/admin/descriptor.h"
 #include "actors/admin/known_tenants.h"
 #include "actors/admin/tenant_limits.h"
 #include "actors/cluster/limit_settings.h"
 #include "actors/entropy.h"
-#include "actors/fail_points.h"
-#include "actors/logging.h"
 #include "config/base/assert.h"
 #include "mqtt/auth/directory.h"
-#include "mqtt/topic/topic.h"
 
 namespace skald::actors {
 
@@ -29,23 +26,6 @@ constexpr std::uint64_t kUsPerS = 1'000'000;
 
 /// Empty: the default one.
 bool may_be_tenant(const std::string& name) { return name.empty() || auth::is_tenant_name(name); }
-
-admin::Answer set_level(const admin::SetLogLevel& command) {
-  constexpr std::array kLevels = {"error", "warning", "notice", "info", "debug"};
-  const auto* const level = std::ranges::find(kLevels, command.level);
-  if (level == kLevels.end())
-    return admin::Refused{"levels are error, warning, notice, info, debug"};
-  set_log_level(static_cast<config::LogLevel>(level - kLevels.begin()));
-  return admin::Done{"this node logs " + command.level +
-                     " and above, until the next reload of its configuration"};
-}
-
-admin::Answer switch_fail_points(const admin::SetFailPoints& command) {
-  const Status set = set_fail_points(command.points);
-  if (!set) return admin::Refused{set.error().message};
-  return admin::Done{"fail points of this node: " +
-                     (command.points.empty() ? "none" : command.points)};
-}
 
 }  // namespace
 
@@ -88,9 +68,8 @@ caf::behavior AdminActor::make_behavior() {
           },
           [this](Commanded& done) { answer(done.asker, std::move(done.answer)); },
           [this](const PartWanted& wanted) {
-            const bool from_peer = from_peers_.contains(wanted.question);
             return PartSeen{wanted.question, wanted.actor,
-                            own_.look(wanted.question, *wanted.what, wanted.resume, from_peer)};
+                            own_.look(wanted.question, *wanted.what, is_peer(wanted.question))};
           },
           [this](PartSeen& seen) {
             gatherings_.heard(seen.question, seen.actor, std::move(seen.part));
@@ -147,7 +126,7 @@ void AdminActor::tick() {
                 [now_us](const auto& one) { return now_us - one.second.since_us > kForgetUs; });
 }
 
-/// True when the connection is a client's now. Otherwise command() says why not.
+/// True when the connection is a client's now. Otherwise handle() says why not.
 bool AdminActor::lend(std::uint64_t asker, const Result<admin::Question>& question) {
   const auto* open = question ? std::get_if<admin::OpenClient>(&*question) : nullptr;
   if (open == nullptr || !node_.all_up || !may_be_tenant(open->tenant)) return false;
@@ -162,8 +141,7 @@ void AdminActor::asked(const Result<admin::Question>& question,
   const std::uint64_t asker = add([answer_bytes = std::move(answer_bytes)](admin::Answer answer) {
     answer_bytes(admin::encode(std::move(answer)));
   });
-  if (!question) return answer(asker, admin::Refused{question.error().message});
-  carry_out(asker, *question);
+  carry_out(asker, question);
 }
 
 std::uint64_t AdminActor::add(std::function<void(admin::Answer)> reply, bool is_peer) {
@@ -171,68 +149,95 @@ std::uint64_t AdminActor::add(std::function<void(admin::Answer)> reply, bool is_
   return last_asker_;
 }
 
-void AdminActor::carry_out(std::uint64_t asker, const admin::Question& question) {
-  if (std::holds_alternative<admin::Look>(question)) {
-    waiting_.push_back(asker);
-    if (asking_.empty()) look();
-    return;
-  }
-  if (admin::is_gathered(question)) return gather(asker, question, false);
-  command(asker, question);
+// -- the questions of admin::Handler::admin
+
+template <class Question>
+void AdminActor::handle(std::uint64_t asker, Question&) {
+  answer(asker, admin::Refused{"no actor answers this"});
 }
 
-void AdminActor::command(std::uint64_t asker, const admin::Question& question) {
-  if (const auto* level = std::get_if<admin::SetLogLevel>(&question)) {
-    return answer(asker, set_level(*level));
+template <>
+void AdminActor::handle(std::uint64_t asker, admin::Look&) {
+  waiting_.push_back(asker);
+  if (asking_.empty()) look();
+}
+
+template <>
+void AdminActor::handle(std::uint64_t asker, admin::OpenClient&) {
+  answer(asker, admin::Refused{"only programs on the node's machine can do this, in a tenant"});
+}
+
+template <>
+void AdminActor::handle(std::uint64_t asker, admin::Publish& command) {
+  run_errand(asker, command.tenant, admin::Errand(command, random_u64()));
+}
+
+template <>
+void AdminActor::handle(std::uint64_t asker, admin::EndSession& command) {
+  run_errand(asker, command.name.tenant, admin::Errand(command));
+}
+
+template <>
+void AdminActor::handle(std::uint64_t asker, admin::SetLimit& command) {
+  if (const Status checked = check_limit(command, node_); !checked) {
+    return answer(asker, admin::Refused{checked.error().message});
   }
-  if (const auto* points = std::get_if<admin::SetFailPoints>(&question)) {
-    return answer(asker, switch_fail_points(*points));
+  if (node_.cluster) return send(node_.cluster, OperatorCommand{asker, std::move(command)});
+  if (!settings_.change(setting_of(command), command.value, node_.life.node,
+                        node_.clock.now_us())) {
+    return answer(asker, admin::Refused{"too many limits were changed"});
   }
-  if (std::holds_alternative<admin::OpenConsole>(question)) return open_console(asker);
-  if (std::holds_alternative<admin::FollowTopic>(question)) {
-    return answer(asker, admin::Refused{"only the HTTP API follows topics"});
+  node_.limit_changes.publish(std::make_shared<const tenant::Changes>(limits_in(settings_)));
+  answer(asker, limit_set(command));
+}
+
+/// Opening takes some hundredths of a second, on a thread of its own.
+template <>
+void AdminActor::handle(std::uint64_t asker, admin::OpenConsole&) {
+  if (console_open_ && !console_->ended()) return answer(asker, *console_open_);
+  console_askers_.push_back(asker);
+  if (console_ && !console_->ended()) return;
+  console_open_.reset();
+  console_.reset();
+  const auto self = caf::actor_cast<caf::actor>(ctrl());
+  console_ = std::make_unique<ConsoleGateway>(
+      node_.options.node.data_dir, node_.ctl,
+      [self](std::string question, std::function<void(std::string)> answer) {
+        caf::anon_send(self, ConsoleAsked{std::move(question), std::move(answer)});
+      },
+      [self](admin::Answer answer) { caf::anon_send(self, ConsoleOpened{std::move(answer)}); });
+}
+
+/// Takes the question to the actors that its descriptor names.
+void AdminActor::carry_out(std::uint64_t asker, Result<admin::Question> question) {
+  using admin::Handler;
+  const auto refuse = [&](std::string why) { answer(asker, admin::Refused{std::move(why)}); };
+  if (!question) return refuse(question.error().message);
+  const Handler& handler = admin::descriptor_of(*question).handler;
+  const bool is_open = node_.stores_up;
+  const bool is_ready = handler.needs == Handler::service ? node_.all_up.load() : is_open;
+  if (handler.needs != Handler::nothing && !is_ready) {
+    return refuse(is_open || handler.way == Handler::parts
+                      ? "this node does not serve yet; `status` tells why"
+                      : "this node has not started yet");
   }
-  if (!node_.stores_up) return answer(asker, admin::Refused{"this node has not started yet"});
-  if (const auto* transfer = std::get_if<admin::TransferLeader>(&question)) {
-    return to_store(asker, *transfer);
-  }
-  if (const auto* split = std::get_if<admin::SplitRange>(&question)) {
-    return to_store(asker, *split);
-  }
-  if (const auto* skip = std::get_if<admin::SkipEntry>(&question)) return to_store(asker, *skip);
-  if (!node_.all_up) {
-    return answer(asker, admin::Refused{"this node does not serve yet; `status` tells why"});
-  }
-  if (std::holds_alternative<admin::OpenClient>(question)) {
-    return answer(asker,
-                  admin::Refused{"only programs on the node's machine can do this, in a tenant"});
-  }
-  if (const auto* publish = std::get_if<admin::Publish>(&question)) {
-    if (topic::check_name(publish->topic) != topic::Refusal::none || publish->qos > 2) {
-      return answer(asker, admin::Refused{"this is no topic name, or no quality of service"});
+  if (const Status fits = admin::prepare(*question); !fits) return refuse(fits.error().message);
+  switch (handler.way) {
+    case Handler::admin:
+      return std::visit([&](auto& one) { handle(asker, one); }, *question);
+    case Handler::cluster:
+      if (!node_.cluster) return refuse("this node is in no cluster");
+      return send(node_.cluster, OperatorCommand{asker, std::move(*question)});
+    case Handler::store: {
+      const std::vector<caf::actor> stores = actors_for(*question);
+      if (stores.empty()) return refuse("there is no store of that name");
+      return send(stores.front(), OperatorCommand{asker, std::move(*question)});
     }
-    return run_errand(asker, publish->tenant, admin::Errand(*publish, random_u64()));
+    case Handler::parts:
+      return gather(asker, *question);
+    case Handler::stream:
+      return refuse("only the HTTP API follows topics");
   }
-  if (const auto* end = std::get_if<admin::EndSession>(&question)) {
-    if (end->name.id.empty()) return answer(asker, admin::Refused{"a client id is missing"});
-    return run_errand(asker, end->name.tenant, admin::Errand(*end));
-  }
-  if (const auto* limits = std::get_if<admin::ListLimits>(&question)) {
-    return answer(asker, list_limits(*limits, node_));
-  }
-  if (const auto* limit = std::get_if<admin::SetLimit>(&question)) return set_limit(asker, *limit);
-  if (!node_.cluster) return answer(asker, admin::Refused{"this node is in no cluster"});
-  send(node_.cluster, OperatorCommand{asker, question});
-}
-
-template <class Command>
-void AdminActor::to_store(std::uint64_t asker, const Command& command) {
-  for (const StoreKind kind : kStoreKinds) {
-    if (command.store != store_name(kind)) continue;
-    send(node_.stores[static_cast<std::size_t>(kind)], OperatorCommand{asker, command});
-    return;
-  }
-  answer(asker, admin::Refused{"there is no store of that name"});
 }
 
 void AdminActor::look() {
@@ -327,19 +332,6 @@ void AdminActor::answer(std::uint64_t asker, admin::Answer answer) {
   if (!found.empty()) found.mapped().reply(std::move(answer));
 }
 
-void AdminActor::set_limit(std::uint64_t asker, admin::SetLimit command) {
-  if (const Status checked = check_limit(command, node_); !checked) {
-    return answer(asker, admin::Refused{checked.error().message});
-  }
-  if (node_.cluster) return send(node_.cluster, OperatorCommand{asker, std::move(command)});
-  if (!settings_.change(setting_of(command), command.value, node_.life.node,
-                        node_.clock.now_us())) {
-    return answer(asker, admin::Refused{"too many limits were changed"});
-  }
-  node_.limit_changes.publish(std::make_shared<const tenant::Changes>(limits_in(settings_)));
-  answer(asker, limit_set(command));
-}
-
 /// The acceptor serves the other end of the socket pair like a bridge's.
 void AdminActor::run_errand(std::uint64_t asker, const std::string& tenant, admin::Errand errand) {
   if (!may_be_tenant(tenant)) return answer(asker, admin::Refused{"this is no tenant's name"});
@@ -356,22 +348,6 @@ void AdminActor::run_errand(std::uint64_t asker, const std::string& tenant, admi
                                                    enter();
                                                    answer(asker, std::move(result));
                                                  }));
-}
-
-/// Opening takes some hundredths of a second, on a thread of its own.
-void AdminActor::open_console(std::uint64_t asker) {
-  if (console_open_ && !console_->ended()) return answer(asker, *console_open_);
-  console_askers_.push_back(asker);
-  if (console_ && !console_->ended()) return;
-  console_open_.reset();
-  console_.reset();
-  const auto self = caf::actor_cast<caf::actor>(ctrl());
-  console_ = std::make_unique<ConsoleGateway>(
-      node_.options.node.data_dir, node_.ctl,
-      [self](std::string question, std::function<void(std::string)> answer) {
-        caf::anon_send(self, ConsoleAsked{std::move(question), std::move(answer)});
-      },
-      [self](admin::Answer answer) { caf::anon_send(self, ConsoleOpened{std::move(answer)}); });
 }
 
 void AdminActor::console_opened(admin::Answer opened) {

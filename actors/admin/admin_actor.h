@@ -19,11 +19,11 @@
 #include <string_view>
 #include <vector>
 
-#include "actors/admin/answers.h"
 #include "actors/admin/console_gateway.h"
 #include "actors/admin/errand_run.h"
 #include "actors/admin/gathering.h"
 #include "actors/admin/own_parts.h"
+#include "actors/admin/questions.h"
 #include "actors/admin/socket.h"
 #include "actors/loop/pinned.h"
 #include "actors/loop/ticker.h"
@@ -57,23 +57,22 @@ class AdminActor final : public Pinned {
   bool lend(std::uint64_t asker, const Result<admin::Question>& question);
   void asked(const Result<admin::Question>& question, std::function<void(std::string)> answer);
   std::uint64_t add(std::function<void(admin::Answer)> reply, bool is_peer = false);
-  void carry_out(std::uint64_t asker, const admin::Question& question);
-  void command(std::uint64_t asker, const admin::Question& question);
-  template <class Command>
-  void to_store(std::uint64_t asker, const Command& command);
+  void carry_out(std::uint64_t asker, Result<admin::Question> question);
+  /// Specialised for each question of admin::Handler::admin.
+  template <class Question>
+  void handle(std::uint64_t asker, Question& question);
   void look();
   void complete();
   std::vector<std::string> waits() const;
   void add_lives(const std::vector<Life>& lives);
   void answer(std::uint64_t asker, admin::Answer answer);
-  void set_limit(std::uint64_t asker, admin::SetLimit command);
   void run_errand(std::uint64_t asker, const std::string& tenant, admin::Errand errand);
-  void open_console(std::uint64_t asker);
   void console_opened(admin::Answer answer);
 
   // admin_gathering.cc
-  void gather(std::uint64_t asker, admin::Question question, bool from_peer);
-  std::vector<caf::actor> actors_for(const admin::Question& question) const;
+  void gather(std::uint64_t asker, const admin::Question& question);
+  std::vector<caf::actor> actors_for(const admin::Question& question);
+  bool is_peer(std::uint64_t asker) const;
   void carry_out_gatherings();
   void listen();
   void hear(const PeerFrames& frames);
@@ -101,7 +100,6 @@ class AdminActor final : public Pinned {
   std::vector<std::uint64_t> console_askers_;
   // Gathered questions.
   admin::Gatherings gatherings_;
-  std::set<std::uint64_t> from_peers_;  // of them: of these the asking node lists what all know
   OwnParts own_;
   gossip::Settings settings_;  // of a node without a cluster
   bool listening_ = false;     // to other nodes

@@ -10,7 +10,7 @@
 #include <thread>
 #include <utility>
 
-#include "actors/admin/codec.h"
+#include "actors/admin/admin_codec.h"
 #include "actors/admin/console_system.h"
 
 namespace skald::actors {
@@ -39,7 +39,7 @@ class Client final : public ConsoleClient {
   Result<admin::Answer> ask(admin::Question question) override {
     if (lost_) return Error{"the node has closed the console, or has ended"};
     // No request: one to a dead process would wait for its whole time-out.
-    self_->send(gateway_, ++last_, admin::encode(std::move(question)));
+    self_->send(gateway_, ++last_, admin::encode(question));
     std::optional<std::string> answer;
     const auto until = std::chrono::steady_clock::now() + kAnswerPatience;
     while (!answer && !lost_ && std::chrono::steady_clock::now() < until) {
@@ -49,7 +49,7 @@ class Client final : public ConsoleClient {
           },
           [&](const caf::down_msg&) { lost_ = true; }, caf::after(kAnswerPatience) >> [] {});
     }
-    if (answer) return admin::decode_answer(*answer);
+    if (answer) return admin::decode_answer(*answer, question);
     return Error{lost_ ? "the node has closed the console, or has ended"
                        : "the node does not answer"};
   }

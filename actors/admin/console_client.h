@@ -5,7 +5,7 @@
 #include <memory>
 #include <string>
 
-#include "actors/admin/answers.h"
+#include "actors/admin/questions.h"
 #include "config/base/result.h"
 
 namespace skald::actors {

@@ -13,7 +13,7 @@
 #include <memory>
 #include <utility>
 
-#include "actors/admin/codec.h"
+#include "actors/admin/admin_codec.h"
 #include "actors/admin/console_certificate.h"
 #include "actors/admin/console_door.h"
 #include "actors/admin/console_system.h"

@@ -22,7 +22,7 @@
 #include <string>
 #include <thread>
 
-#include "actors/admin/answers.h"
+#include "actors/admin/questions.h"
 #include "actors/admin/socket.h"
 #include "config/base/result.h"
 

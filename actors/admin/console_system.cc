@@ -10,8 +10,7 @@ void configure_console(caf::actor_system_config& config, const std::string& cert
   config.set("scheduler.policy", caf::atom("sharing"));
   config.set("scheduler.max-threads", std::size_t{1});
   config.set("middleman.workers", std::size_t{0});
-  // Messages have no version of their own: a field more would shift the rest.
-  config.set("middleman.app-identifiers", std::vector<std::string>{"skald-console-" SKALD_VERSION});
+  config.set("middleman.app-identifiers", std::vector<std::string>{"skald-console"});
   config.openssl_certificate = certificate;
   config.openssl_key = certificate;
   config.openssl_cafile = certificate;

@@ -11,7 +11,7 @@
 #include <string_view>
 #include <utility>
 
-#include "actors/admin/answers.h"
+#include "actors/admin/questions.h"
 #include "mqtt/codec/decoder.h"
 #include "mqtt/codec/packets.h"
 

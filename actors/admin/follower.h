@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "actors/admin/answers.h"
+#include "actors/admin/questions.h"
 #include "mqtt/codec/decoder.h"
 #include "mqtt/codec/packets.h"
 

@@ -16,7 +16,7 @@
 #include <utility>
 #include <vector>
 
-#include "actors/admin/answers.h"
+#include "actors/admin/questions.h"
 
 namespace skald::admin {
 
@@ -25,19 +25,6 @@ struct Part {
   Answer answer;
   std::string resume;  ///< not empty: there is more; ask again with this
 };
-
-/// The question is for several actors, or for several nodes.
-bool is_gathered(const Question& question);
-/// The nodes that are to be asked too: all, or the one that the question names.
-enum class Reach : std::uint8_t { here, named, everywhere };
-Reach reach_of(const Question& question);
-
-/// The rows that one answer may have.
-std::uint64_t rows_of(std::uint64_t limit);
-/// The answer when nobody knows anything.
-Answer nothing_of(const Question& question);
-/// Adds what another actor or node knows: rows in order of their keys, up to the question's limit.
-void merge(Answer& whole, Answer part, const Question& question);
 
 class Gatherings {
  public:

@@ -1,7 +1,14 @@
 jansson = dependency('jansson')
-admin_lib = static_library('skald_admin',
-  files('answer_views.cc', 'codec.cc', 'errand.cc', 'follower.cc', 'gathering.cc', 'recovery.cc',
+admin_schema = custom_target('admin_schema', input: 'admin.capnp',
+  output: ['admin.capnp.h', 'admin.capnp.c++'], command: capnp_compile)
+admin_schema_lib = static_library('skald_admin_schema', admin_schema, dependencies: capnp_dep,
+  override_options: ['werror=false', 'warning_level=0'], cpp_args: '-w')
+admin_lib = static_library('skald_admin', admin_schema[0],
+  files('admin_codec.cc', 'client_questions.cc', 'cluster_questions.cc', 'descriptor.cc',
+        'errand.cc', 'follower.cc', 'gathering.cc', 'json.cc', 'node_questions.cc', 'recovery.cc',
         'socket.cc', 'trace_marks.cc', 'trace_view.cc', 'units.cc', 'views.cc'),
   include_directories: root, implicit_include_directories: false,
-  dependencies: [config, auth, codec, jansson, libevent], override_options: units)
-admin = declare_dependency(link_with: admin_lib, dependencies: [config, auth, codec, libevent])
+  cpp_args: [version_argument, unit_args],
+  dependencies: [config, auth, codec, capnp_dep, jansson, libevent], override_options: units)
+admin = declare_dependency(link_with: [admin_lib, admin_schema_lib],
+  dependencies: [config, auth, codec, libevent])

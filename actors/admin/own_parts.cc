@@ -1,9 +1,13 @@
 #include "actors/admin/own_parts.h"
 
 #include <algorithm>
+#include <array>
 #include <memory>
 #include <utility>
 
+#include "actors/admin/tenant_limits.h"
+#include "actors/fail_points.h"
+#include "actors/logging.h"
 #include "actors/loop/actor_card.h"
 #include "actors/loop/loop_survey.h"
 
@@ -17,17 +21,12 @@ constexpr const char* kStored = "through its queue";
 
 }  // namespace
 
-admin::Part OwnParts::look(std::uint64_t number, const admin::Question& question,
-                           const std::string&, bool from_peer) {
-  if (from_peer && std::holds_alternative<admin::ShowRoute>(question)) return {admin::Route{}, {}};
-  return std::visit(
-      [&](const auto& one) -> admin::Part {
-        if constexpr (requires { part(number, one); }) return part(number, one);
-        return {admin::Refused{}, {}};
-      },
-      question);
+template <class Question>
+admin::Part OwnParts::part(std::uint64_t, const Question&) {
+  return {admin::Refused{"no actor answers this"}, {}};
 }
 
+template <>
 admin::Part OwnParts::part(std::uint64_t number, const admin::ListRetained& question) {
   admin::Retained found;
   auto walk = walks_.find(number);
@@ -55,7 +54,8 @@ admin::Part OwnParts::part(std::uint64_t number, const admin::ListRetained& ques
 
 /// Persistent sessions, and members of shared groups that are: every node has their routes. Loops
 /// know the others.
-admin::Part OwnParts::part(std::uint64_t, const admin::ShowRoute& question) const {
+template <>
+admin::Part OwnParts::part(std::uint64_t, const admin::ShowRoute& question) {
   admin::Route found;
   dispatch::ReceiverTries tries;
   std::uint64_t version = 0;
@@ -95,7 +95,8 @@ admin::Part OwnParts::part(std::uint64_t, const admin::ShowRoute& question) cons
   return {std::move(found), {}};
 }
 
-admin::Part OwnParts::part(std::uint64_t, const admin::ListActors&) const {
+template <>
+admin::Part OwnParts::part(std::uint64_t, const admin::ListActors&) {
   admin::Actors found;
   for (ActorCard::Seen& card : ActorCard::all()) {
     found.actors.push_back({node_.life.node, std::move(card.kind), std::move(card.thread),
@@ -112,13 +113,15 @@ admin::Part OwnParts::part(std::uint64_t, const admin::ListActors&) const {
   return {std::move(found), {}};
 }
 
-admin::Part OwnParts::part(std::uint64_t, const admin::ListBalancers&) const {
+template <>
+admin::Part OwnParts::part(std::uint64_t, const admin::ListBalancers&) {
   admin::Balancers found{{}, node_.balancers.all()};
   for (admin::BalancerSeen& one : found.balancers) one.node = node_.life.node;
   return {std::move(found), {}};
 }
 
-admin::Part OwnParts::part(std::uint64_t, const admin::ListWaits&) const {
+template <>
+admin::Part OwnParts::part(std::uint64_t, const admin::ListWaits&) {
   admin::Waits found;
   const std::uint64_t now_us = Clock::monotonic_us();
   for (const ActorCard::Seen& card : ActorCard::all()) {
@@ -133,11 +136,42 @@ admin::Part OwnParts::part(std::uint64_t, const admin::ListWaits&) const {
   return {std::move(found), {}};
 }
 
-admin::Part OwnParts::part(std::uint64_t, const admin::ListFigures&) const {
+template <>
+admin::Part OwnParts::part(std::uint64_t, const admin::ListFigures&) {
   admin::Figures found;
   std::uint64_t any = 0;
   if (const auto figures = node_.figures.newer(any)) found.nodes.push_back(*figures);
   return {std::move(found), {}};
+}
+
+template <>
+admin::Part OwnParts::part(std::uint64_t, const admin::ListLimits& question) {
+  return {list_limits(question, node_), {}};
+}
+
+template <>
+admin::Part OwnParts::part(std::uint64_t, const admin::SetLogLevel& command) {
+  constexpr std::array kLevels = {"error", "warning", "notice", "info", "debug"};
+  const auto* const level = std::ranges::find(kLevels, command.level);
+  if (level == kLevels.end()) {
+    return {admin::Refused{"levels are error, warning, notice, info, debug"}, {}};
+  }
+  set_log_level(static_cast<config::LogLevel>(level - kLevels.begin()));
+  const char* const until = " and above, until the next reload of its configuration";
+  return {admin::Done{"this node logs " + command.level + until}, {}};
+}
+
+template <>
+admin::Part OwnParts::part(std::uint64_t, const admin::SetFailPoints& command) {
+  const Status set = set_fail_points(command.points);
+  if (!set) return {admin::Refused{set.error().message}, {}};
+  const std::string points = command.points.empty() ? "none" : command.points;
+  return {admin::Done{"fail points of this node: " + points}, {}};
+}
+
+admin::Part OwnParts::look(std::uint64_t number, const admin::Question& question, bool from_peer) {
+  if (from_peer && std::holds_alternative<admin::ShowRoute>(question)) return {admin::Route{}, {}};
+  return std::visit([&](const auto& one) { return part(number, one); }, question);
 }
 
 void OwnParts::tick(std::uint64_t now_us) {

@@ -16,11 +16,10 @@ namespace skald::actors {
 
 class OwnParts {
  public:
-  explicit OwnParts(const NodeState& node) : node_(node) {}
+  explicit OwnParts(NodeState& node) : node_(node) {}
 
   /// `number`: of the question. `from_peer`: another node asks, which knows the routes itself.
-  admin::Part look(std::uint64_t number, const admin::Question& question, const std::string& resume,
-                   bool from_peer);
+  admin::Part look(std::uint64_t number, const admin::Question& question, bool from_peer);
   /// The question is answered.
   void forget(std::uint64_t number) { walks_.erase(number); }
   /// To be called once a second: notices actors that stand still.
@@ -32,14 +31,11 @@ class OwnParts {
     std::uint64_t since_us = 0;  // it has handled nothing, though messages wait
   };
 
-  admin::Part part(std::uint64_t number, const admin::ListRetained& question);
-  admin::Part part(std::uint64_t number, const admin::ShowRoute& question) const;
-  admin::Part part(std::uint64_t number, const admin::ListActors& question) const;
-  admin::Part part(std::uint64_t number, const admin::ListBalancers& question) const;
-  admin::Part part(std::uint64_t number, const admin::ListWaits& question) const;
-  admin::Part part(std::uint64_t number, const admin::ListFigures& question) const;
+  /// Specialised for each question of admin::Handler::own.
+  template <class Question>
+  admin::Part part(std::uint64_t number, const Question& question);
 
-  const NodeState& node_;
+  NodeState& node_;
   std::map<std::uint64_t, retain::RetainWalk> walks_;  // by question
   std::map<std::uint64_t, Progress> progress_;         // by actor
 };

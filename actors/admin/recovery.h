@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "actors/admin/answers.h"
+#include "actors/admin/questions.h"
 
 namespace skald::admin {
 

@@ -92,8 +92,7 @@ admin::Answer list_limits(const admin::ListLimits& question, NodeState& node) {
   return found;
 }
 
-Status check_limit(admin::SetLimit& command, const NodeState& node) {
-  if (command.tenant.empty()) command.tenant = auth::kDefaultTenant;
+Status check_limit(const admin::SetLimit& command, const NodeState& node) {
   if (Status known = check_tenant_may_exist(command.tenant, node); !known) return known;
   const Result<TenantKey> limit = tenant::find_limit(command.name);
   if (!limit) return limit.error();

@@ -3,7 +3,7 @@
 // Used by the admin actor.
 #pragma once
 
-#include "actors/admin/answers.h"
+#include "actors/admin/questions.h"
 #include "actors/node_state.h"
 
 namespace skald::actors {
@@ -11,7 +11,7 @@ namespace skald::actors {
 /// Limits, or why there are none.
 admin::Answer list_limits(const admin::ListLimits& question, NodeState& node);
 
-/// Checks the command, and names the default tenant if it names none.
-Status check_limit(admin::SetLimit& command, const NodeState& node);
+/// The tenant may exist, and name and value fit a limit.
+Status check_limit(const admin::SetLimit& command, const NodeState& node);
 
 }  // namespace skald::actors

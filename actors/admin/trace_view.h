@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "actors/admin/answers.h"
+#include "actors/admin/questions.h"
 
 namespace skald::admin {
 

@@ -11,8 +11,6 @@ namespace skald::admin {
 
 namespace {
 
-using Rows = std::vector<std::vector<std::string>>;
-
 constexpr std::size_t kIdDigits = 4;  // with fewer, an id is not meant
 
 bool is_reached(const Picture& picture, const NodeSeen& node) {
@@ -70,6 +68,15 @@ std::string table(const Rows& rows) {
     }
     line.erase(line.find_last_not_of(' ') + 1);
     text += line + "\n";
+  }
+  return text;
+}
+
+std::string below(const Scope& scope, const Picture& picture, bool more) {
+  std::string text;
+  if (more) text += "There are more: see --after and --limit.\n";
+  for (const NodeId node : scope.silent) {
+    text += "Node " + name_of(picture, node) + " has not answered: what it knows is missing.\n";
   }
   return text;
 }
@@ -176,7 +183,7 @@ std::string nodes_text(const Picture& picture) {
 std::string ranges_text(const Picture& picture) {
   Rows rows = {
       {"STORE", "RANGE", "EPOCH", "LEADER", "VOTERS", "LEARNERS", "APPLIED", "BEHIND", "SIZE"}};
-  std::string below;
+  std::string halted;
   for (const RangeSeen& range : picture.ranges) {
     const std::string epoch =
         std::to_string(range.conf_ver) + "." + std::to_string(range.boundary_ver);
@@ -188,11 +195,11 @@ std::string ranges_text(const Picture& picture) {
          names_of(picture, range.learners), range.here ? std::to_string(range.applied) : "-",
          range.here ? std::to_string(behind) : "-", range.here ? size_text(range.bytes) : "-"});
     if (!range.halted.empty()) {
-      below += "range " + hex_id(range.id.value) +
-               " stands still on this node: " + config::escaped(range.halted) + "\n";
+      halted += "range " + hex_id(range.id.value) +
+                " stands still on this node: " + config::escaped(range.halted) + "\n";
     }
   }
-  return table(rows) + below;
+  return table(rows) + halted;
 }
 
 }  // namespace skald::admin

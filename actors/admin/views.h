@@ -5,10 +5,12 @@
 #include <string_view>
 #include <vector>
 
-#include "actors/admin/answers.h"
+#include "actors/admin/questions.h"
 #include "config/base/result.h"
 
 namespace skald::admin {
+
+using Rows = std::vector<std::vector<std::string>>;
 
 std::string status_text(const Picture& picture);
 std::string nodes_text(const Picture& picture);
@@ -17,7 +19,9 @@ std::string ranges_text(const Picture& picture);
 /// A cell with text that others may have chosen.
 std::string or_dash(const std::string& text);
 /// The first row has the titles. Numbers are aligned to the right.
-std::string table(const std::vector<std::vector<std::string>>& rows);
+std::string table(const Rows& rows);
+/// The lines below a table that tell what it lacks.
+std::string below(const Scope& scope, const Picture& picture, bool more);
 
 /// The node that an operator means: by its name, its address, or the beginning of its id.
 Result<NodeId> find_node(const Picture& picture, std::string_view word);

@@ -7,7 +7,6 @@
 #include <memory>
 #include <utility>
 
-#include "actors/api/parameters.h"
 #include "config/keys.h"
 
 namespace skald::api {
@@ -105,21 +104,25 @@ Status add_json(std::string_view body, Arguments& to) {
   return {};
 }
 
-Result<admin::Question> question_of(const Operation& operation, const Arguments& arguments) {
+Result<admin::Question> question_of(const admin::Descriptor& operation,
+                                    const Arguments& arguments) {
   admin::Question question = operation.question;
   std::string wrong;
   std::size_t known = 0;
   std::string names;
-  for_each_parameter(question, [&](const std::string& name, auto& value) {
-    names += (names.empty() ? "" : ", ") + name;
-    const auto found = arguments.find(name);
+  for (const admin::Parameter& one : operation.parameters(question)) {
+    names.append(names.empty() ? "" : ", ").append(one.name);
+    const auto found = arguments.find(one.name);
     if (found == arguments.end()) {
-      if (is_required(operation, name)) wrong = quoted(name) + " is missing";
-      return;
+      if (one.required) wrong = quoted(one.name) + " is missing";
+      continue;
     }
     ++known;
-    if (!read(found->second, value)) wrong = quoted(name) + " must be " + kind_of(value);
-  });
+    const auto take = [&](auto* value) {
+      if (!read(found->second, *value)) wrong = quoted(one.name) + " must be " + kind_of(*value);
+    };
+    std::visit(take, one.value);
+  }
   if (!wrong.empty()) return Error{wrong};
   if (known < arguments.size()) {
     return Error{names.empty() ? "this operation has no parameters"

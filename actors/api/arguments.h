@@ -8,8 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "actors/admin/questions.h"
-#include "actors/api/operations.h"
+#include "actors/admin/descriptor.h"
 #include "config/base/result.h"
 
 namespace skald::api {
@@ -23,6 +22,6 @@ Status add_query(std::string_view query, Arguments& to);
 Status add_json(std::string_view body, Arguments& to);
 
 /// The operation's question with these arguments; the error names the one that does not fit.
-Result<admin::Question> question_of(const Operation& operation, const Arguments& arguments);
+Result<admin::Question> question_of(const admin::Descriptor& operation, const Arguments& arguments);
 
 }  // namespace skald::api

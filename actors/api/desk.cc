@@ -7,11 +7,10 @@
 #include <memory>
 #include <utility>
 
-#include "actors/admin/codec.h"
+#include "actors/admin/json.h"
 #include "actors/api/arguments.h"
 #include "actors/api/openapi.h"
 #include "actors/api/token_hash.h"
-#include "mqtt/topic/topic.h"
 
 namespace skald::api {
 
@@ -53,7 +52,7 @@ Response wrong_method(std::string_view allowed) {
 }
 
 /// The question that the request asks, or what is wrong with it.
-Result<admin::Question> read(const Operation& operation, const Request& request) {
+Result<admin::Question> read(const admin::Descriptor& operation, const Request& request) {
   Arguments arguments;
   if (const Status query = add_query(request.query, arguments); !query) return query.error();
   if (request.content_type.starts_with(kBytes)) {
@@ -62,31 +61,28 @@ Result<admin::Question> read(const Operation& operation, const Request& request)
     if (const Status body = add_json(request.body, arguments); !body) return body.error();
   }
   Result<admin::Question> question = question_of(operation, arguments);
-  if (const auto* follow = question ? std::get_if<admin::FollowTopic>(&*question) : nullptr) {
-    const topic::Filter filter = topic::parse_filter(follow->filter);
-    if (!filter.ok()) return Error{"this is no topic filter"};
-    if (filter.shared()) {
-      return Error{
-          "a stream would take messages away from the members of the group; leave out "
-          "$share/GROUP/"};
-    }
+  if (question &&
+      operation.handler.way == admin::Handler::stream) {  // the admin actor never sees it
+    if (const Status fits = operation.check(*question); !fits) return fits.error();
   }
   return question;
 }
 
-Response forbidden(const config::ApiToken& token, const Operation& operation) {
+Response forbidden(const config::ApiToken& token, const admin::Descriptor& operation) {
   return error_response(403, "forbidden",
                         "the token \"" + token.name + "\" has the role " +
                             std::string(config::name_of(token.role)) + "; this needs " +
-                            std::string(config::name_of(operation.role)));
+                            std::string(config::name_of(*operation.role)));
 }
 
-void drop_payloads(admin::Answer& answer) {
-  if (auto* queue = std::get_if<admin::Queue>(&answer)) {
-    for (admin::QueuedMessage& message : queue->messages) message.payload.clear();
-  }
-  if (auto* retained = std::get_if<admin::Retained>(&answer)) {
-    for (admin::RetainedMessage& message : retained->messages) message.payload.clear();
+/// Wherever they are in an answer, so that a new question cannot forget it.
+template <class T>
+void drop_payloads(T& value) {
+  if constexpr (requires { value.payload; }) value.payload.clear();
+  if constexpr (admin::Record<T>) {
+    value.each_field([](std::string_view, auto& field) { drop_payloads(field); });
+  } else if constexpr (admin::List<T>) {
+    for (auto& item : value) drop_payloads(item);
   }
 }
 
@@ -134,15 +130,15 @@ Desk::Reply Desk::take(const Request& request) const {
                                 ? "send a token: Authorization: Bearer TOKEN"
                                 : "this node does not know the token"));
   }
-  const Operation* const operation = find_operation(id);
-  if (operation == nullptr) {
+  const admin::Descriptor* const operation = admin::find_descriptor(id);
+  if (operation == nullptr || !operation->role) {
     return now(error_response(404, "not_found", "no such operation; see /api/openapi.json"),
                *token);
   }
   if (is_get ? operation->method() != "GET" : operation->method() != request.method) {
     return now(wrong_method(operation->method()), *token);
   }
-  if (token->role < operation->role) return now(forbidden(*token, *operation), *token);
+  if (token->role < *operation->role) return now(forbidden(*token, *operation), *token);
   Result<admin::Question> question = read(*operation, request);
   if (!question) return now(error_response(400, "bad_request", question.error().message), *token);
   return {{}, std::move(*question), operation, *token};
@@ -157,7 +153,7 @@ Response response_to(admin::Answer answer, config::Role role) {
   if (const auto* refused = std::get_if<admin::Refused>(&answer)) {
     return error_response(409, "refused", refused->reason);
   }
-  if (role < config::Role::watch) drop_payloads(answer);
+  if (role < config::Role::watch) std::visit([](auto& one) { drop_payloads(one); }, answer);
   std::string text = admin::json_of(std::move(answer));
   if (text.size() > kAnswerMax) {
     return error_response(409, "too_large",

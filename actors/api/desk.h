@@ -9,8 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "actors/admin/answers.h"
-#include "actors/api/operations.h"
+#include "actors/admin/descriptor.h"
 #include "actors/http/exchange.h"
 #include "config/api_token.h"
 
@@ -24,10 +23,10 @@ inline constexpr std::string_view kRoot = "/api/";
 class Desk {
  public:
   struct Reply {
-    std::optional<Response> response;         ///< absent: for the answer to `question`
-    std::optional<admin::Question> question;  ///< for the admin actor
-    const Operation* operation = nullptr;     ///< of the question
-    std::optional<config::ApiToken> token;    ///< of the request, if it is valid
+    std::optional<Response> response;              ///< absent: for the answer to `question`
+    std::optional<admin::Question> question;       ///< for the admin actor
+    const admin::Descriptor* operation = nullptr;  ///< of the question
+    std::optional<config::ApiToken> token;         ///< of the request, if it is valid
   };
 
   /// Entries of `[admin] tokens`, which are valid.

@@ -5,7 +5,7 @@ page_files = custom_target('page_files', output: 'page_files.cc',
           'page/ranges.js', 'page/topics.js', 'page/words.js', chart_js],
   command: [find_program('python3'), '@INPUT0@', '@OUTPUT@', '@INPUT@'])
 api_lib = static_library('skald_api',
-  files('arguments.cc', 'desk.cc', 'openapi.cc', 'operations.cc', 'page.cc', 'token_hash.cc'),
+  files('arguments.cc', 'desk.cc', 'openapi.cc', 'page.cc', 'token_hash.cc'),
   page_files, include_directories: root, implicit_include_directories: false,
   cpp_args: version_argument, dependencies: [config, admin, jansson, crypto],
   override_options: units)

@@ -2,12 +2,12 @@
 
 #include <jansson.h>
 
+#include <cctype>
 #include <cstdlib>
 #include <memory>
 #include <type_traits>
 
-#include "actors/api/operations.h"
-#include "actors/api/parameters.h"
+#include "actors/admin/descriptor.h"
 
 namespace skald::api {
 
@@ -15,84 +15,64 @@ namespace {
 
 json_t* text(std::string_view value) { return json_stringn(value.data(), value.size()); }
 
+json_t* object_schema(json_t* properties, json_t* required) {
+  return json_pack("{s:s,s:o,s:o}", "type", "object", "properties", properties, "required",
+                   required);
+}
+
+/// As admin::json_of() prints it.
 template <class T>
-constexpr bool is_id = false;
-template <class Tag>
-constexpr bool is_id<Id<Tag>> = !std::is_same_v<Id<Tag>, LifeNumber>;
-
-/// Makes the schema of an answer from its fields, as admin::json_of() prints them.
-class SchemaMaker {
- public:
-  template <class T>
-  void operator()(const char* name, T& value) {
-    json_object_set_new(properties_, name, make(value));
-    json_array_append_new(required_, json_string(name));
-  }
-
-  static json_t* make(bool) { return json_pack("{s:s}", "type", "boolean"); }
-  static json_t* make(std::uint64_t) {
+json_t* schema_of(T value) {
+  if constexpr (admin::Record<T>) {
+    json_t* const properties = json_object();
+    json_t* const required = json_array();
+    value.each_field([&](std::string_view name, auto& field) {
+      json_object_set_new(properties, std::string(name).c_str(), schema_of(field));
+      json_array_append_new(required, text(name));
+    });
+    return object_schema(properties, required);
+  } else if constexpr (admin::List<T>) {
+    return json_pack("{s:s,s:o}", "type", "array", "items", schema_of(typename T::value_type{}));
+  } else if constexpr (std::is_same_v<T, std::string> || std::is_same_v<T, bool>) {
+    return json_pack("{s:s}", "type", std::is_same_v<T, bool> ? "boolean" : "string");
+  } else if constexpr (std::is_same_v<T, std::uint64_t> || std::is_same_v<T, LifeNumber>) {
     return json_pack("{s:s,s:s,s:i}", "type", "integer", "format", "int64", "minimum", 0);
-  }
-  static json_t* make(std::string&) { return json_pack("{s:s}", "type", "string"); }
-  static json_t* make(LifeNumber life) { return make(life.value); }
-  template <class Tag>
-  static json_t* make(Id<Tag>) {
+  } else {
     return json_pack("{s:s,s:b,s:s}", "type", "string", "nullable", 1, "pattern", "^[0-9a-f]{16}$");
   }
-  template <class T>
-  static json_t* make(std::vector<T>&) {
-    T item{};
-    return json_pack("{s:s,s:o}", "type", "array", "items", make(item));
-  }
-  template <class T>
-  static json_t* make(T& value) {
-    SchemaMaker maker;
-    admin::fields(maker, value);
-    return json_pack("{s:s,s:o,s:o}", "type", "object", "properties", maker.properties_, "required",
-                     maker.required_);
-  }
+}
 
- private:
-  json_t* properties_ = json_object();
-  json_t* required_ = json_array();
-};
-
-/// Of a parameter, with its default.
-template <class T>
-json_t* schema_of(const T& value) {
-  T copy = value;
-  json_t* const schema = SchemaMaker::make(copy);
-  if constexpr (is_id<T>) json_object_del(schema, "nullable");
-  if constexpr (std::is_same_v<T, std::uint64_t>) {
-    if (value != 0) json_object_set_new(schema, "default", json_integer(static_cast<int>(value)));
+/// With its default.
+json_t* parameter_schema(const admin::Parameter& parameter) {
+  json_t* const schema = std::visit([](auto* value) { return schema_of(*value); }, parameter.value);
+  json_object_del(schema, "nullable");
+  if (auto* const* number = std::get_if<std::uint64_t*>(&parameter.value);
+      number && **number != 0) {
+    json_object_set_new(schema, "default", json_integer(static_cast<int>(**number)));
   }
   return schema;
 }
 
-json_t* query_parameters(const Operation& operation) {
+json_t* query_parameters(const admin::Parameters& parameters) {
   json_t* const all = json_array();
-  admin::Question question = operation.question;
-  for_each_parameter(question, [&](const std::string& name, auto& value) {
+  for (const admin::Parameter& one : parameters) {
     json_array_append_new(
-        all, json_pack("{s:s,s:s,s:o,s:b,s:o}", "name", name.c_str(), "in", "query", "description",
-                       text(about_parameter(name)), "required",
-                       static_cast<int>(is_required(operation, name)), "schema", schema_of(value)));
-  });
+        all, json_pack("{s:s,s:s,s:s,s:b,s:o}", "name", one.name, "in", "query", "description",
+                       one.help, "required", int{one.required}, "schema", parameter_schema(one)));
+  }
   return all;
 }
 
-json_t* body_schema(const Operation& operation) {
+json_t* body_schema(const admin::Parameters& parameters) {
   json_t* const properties = json_object();
   json_t* const required = json_array();
-  admin::Question question = operation.question;
-  for_each_parameter(question, [&](const std::string& name, auto& value) {
-    json_t* const schema = schema_of(value);
-    json_object_set_new(schema, "description", text(about_parameter(name)));
-    json_object_set_new(properties, name.c_str(), schema);
-    if (is_required(operation, name)) json_array_append_new(required, text(name));
-  });
-  return json_pack("{s:s,s:o,s:o}", "type", "object", "properties", properties, "required",
-                   required);
+  for (const admin::Parameter& one : parameters) {
+    json_t* const schema = parameter_schema(one);
+    json_object_set_new(schema, "description", text(one.help));
+    json_object_set_new(properties, one.name, schema);
+    if (one.required) json_array_append_new(required, text(one.name));
+  }
+  return object_schema(properties, required);
 }
 
 json_t* json_content(json_t* schema) {
@@ -105,13 +85,13 @@ json_t* reference_to(const char* kind, std::string_view name) {
 }
 
 /// Answers have schemas of their own, by the name of their operation; commands share one.
-std::string schema_name(const Operation& operation) {
-  return operation.is_command() ? "done" : std::string(operation.id);
+std::string schema_name(const admin::Descriptor& operation) {
+  return operation.is_command() ? "done" : std::string(operation.name);
 }
 
-json_t* describe(const Operation& operation) {
+json_t* describe(const admin::Descriptor& operation) {
   json_t* const responses = json_object();
-  const bool is_stream = std::holds_alternative<admin::FollowTopic>(operation.question);
+  const bool is_stream = operation.handler.way == admin::Handler::stream;
   json_t* const content =
       is_stream ? json_pack("{s:{s:{s:s}}}", "text/event-stream", "schema", "type", "string")
                 : json_content(reference_to("schemas", schema_name(operation)));
@@ -121,17 +101,22 @@ json_t* describe(const Operation& operation) {
     json_object_set_new(responses, status, reference_to("responses", "error"));
   }
   const std::string needs =
-      "The token needs at least the role " + std::string(config::name_of(operation.role)) + ".";
+      "The token needs at least the role " + std::string(config::name_of(*operation.role)) + ".";
+  std::string summary(operation.help);
+  summary[0] = static_cast<char>(std::toupper(summary[0]));
+  if (!operation.details.empty()) summary.append(". ").append(operation.details);
   json_t* const about =
-      json_pack("{s:o,s:o,s:o,s:[s],s:o}", "operationId", text(operation.id), "summary",
-                text(operation.summary), "description", text(needs), "tags",
+      json_pack("{s:o,s:o,s:o,s:[s],s:o}", "operationId", text(operation.name), "summary",
+                text(summary), "description", text(needs), "tags",
                 operation.is_command() ? "commands" : "questions", "responses", responses);
+  admin::Question defaults = operation.question;
+  const admin::Parameters parameters = operation.parameters(defaults);
   if (!operation.is_command()) {
-    json_object_set_new(about, "parameters", query_parameters(operation));
+    json_object_set_new(about, "parameters", query_parameters(parameters));
   } else {
     json_object_set_new(
         about, "requestBody",
-        json_pack("{s:b,s:o}", "required", 1, "content", json_content(body_schema(operation))));
+        json_pack("{s:b,s:o}", "required", 1, "content", json_content(body_schema(parameters))));
   }
   return about;
 }
@@ -139,13 +124,13 @@ json_t* describe(const Operation& operation) {
 json_t* make_document() {
   json_t* const paths = json_object();
   json_t* const schemas = json_object();
-  for (const Operation& operation : operations()) {
-    const std::string path = "/api/" + std::string(operation.id);
+  for (const admin::Descriptor& operation : admin::descriptors()) {
+    if (!operation.role) continue;
+    const std::string path = "/api/" + std::string(operation.name);
     const char* const method = operation.is_command() ? "post" : "get";
     json_object_set_new(paths, path.c_str(), json_pack("{s:o}", method, describe(operation)));
-    admin::Answer answer = operation.answer;
     json_object_set_new(schemas, schema_name(operation).c_str(),
-                        std::visit([](auto& one) { return SchemaMaker::make(one); }, answer));
+                        std::visit([](auto& one) { return schema_of(one); }, operation.answer));
   }
   json_object_set_new(
       schemas, "error",

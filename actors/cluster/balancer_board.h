@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "actors/admin/answers.h"
+#include "actors/admin/questions.h"
 
 namespace skald::actors {
 

@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "actors/admin/answers.h"
+#include "actors/admin/questions.h"
 #include "gossip/settings.h"
 #include "mqtt/tenant/changes.h"
 

@@ -109,15 +109,12 @@ admin::ClientSeen LoopSurvey::describe(const broker::Connection& connection) con
   return seen;
 }
 
-admin::Part LoopSurvey::look(const admin::Question& question, const std::string& resume) {
-  return std::visit(
-      [&](const auto& one) -> admin::Part {
-        if constexpr (requires { part(one, resume); }) return part(one, resume);
-        return {admin::Refused{}, {}};
-      },
-      question);
+template <class Question>
+admin::Part LoopSurvey::part(const Question&, const std::string&) {
+  return {admin::Refused{}, {}};
 }
 
+template <>
 admin::Part LoopSurvey::part(const admin::ListClients& question, const std::string& resume) {
   admin::Clients found;
   std::string next = each(resume, [&](const broker::Connection& connection) {
@@ -134,6 +131,7 @@ admin::Part LoopSurvey::part(const admin::ListClients& question, const std::stri
   return {std::move(found), std::move(next)};
 }
 
+template <>
 admin::Part LoopSurvey::part(const admin::ShowClient& question, const std::string& resume) {
   admin::ClientDetail found;
   std::string next = each(resume, [&](const broker::Connection& connection) {
@@ -150,6 +148,7 @@ admin::Part LoopSurvey::part(const admin::ShowClient& question, const std::strin
   return {std::move(found), std::move(next)};
 }
 
+template <>
 admin::Part LoopSurvey::part(const admin::ShowQueue& question, const std::string& resume) {
   admin::Queue found;
   std::string next = each(resume, [&](const broker::Connection& connection) {
@@ -171,6 +170,7 @@ admin::Part LoopSurvey::part(const admin::ShowQueue& question, const std::string
 
 /// Connected clients of this loop, unless their sessions are persistent: those have their messages
 /// through their queues, and the node that was asked lists them.
+template <>
 admin::Part LoopSurvey::part(const admin::ShowRoute& question, const std::string&) {
   admin::Route found;
   dispatch::ReceiverTries tries;
@@ -206,6 +206,7 @@ admin::Part LoopSurvey::part(const admin::ShowRoute& question, const std::string
   return {std::move(found), {}};
 }
 
+template <>
 admin::Part LoopSurvey::part(const admin::ListWaits& question, const std::string& resume) {
   admin::Waits found;
   const mqtt::TimeMs now_ms = broker_.now_ms();
@@ -231,6 +232,7 @@ admin::Part LoopSurvey::part(const admin::ListWaits& question, const std::string
   return {std::move(found), std::move(next)};
 }
 
+template <>
 admin::Part LoopSurvey::part(const admin::Disconnect& command, const std::string& resume) {
   admin::Answer answer = admin::Refused{};
   std::string next = each(resume, [&](broker::Connection& connection) {
@@ -242,6 +244,7 @@ admin::Part LoopSurvey::part(const admin::Disconnect& command, const std::string
   return {std::move(answer), std::move(next)};
 }
 
+template <>
 admin::Part LoopSurvey::part(const admin::ReadTrace& question, const std::string&) {
   const NodeId node = node_.life.node;
   trace::Tracer::Answer read =
@@ -269,6 +272,10 @@ admin::Part LoopSurvey::part(const admin::ReadTrace& question, const std::string
                            .reason = std::move(line.reason)});
   }
   return {std::move(found), {}};
+}
+
+admin::Part LoopSurvey::look(const admin::Question& question, const std::string& resume) {
+  return std::visit([&](const auto& one) { return part(one, resume); }, question);
 }
 
 }  // namespace skald::actors

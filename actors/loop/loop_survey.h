@@ -30,13 +30,9 @@ class LoopSurvey {
   std::string each(const std::string& resume, Visit visit);
   admin::ClientSeen describe(const broker::Connection& connection) const;
 
-  admin::Part part(const admin::ListClients& question, const std::string& resume);
-  admin::Part part(const admin::ShowClient& question, const std::string& resume);
-  admin::Part part(const admin::ShowQueue& question, const std::string& resume);
-  admin::Part part(const admin::ShowRoute& question, const std::string& resume);
-  admin::Part part(const admin::ListWaits& question, const std::string& resume);
-  admin::Part part(const admin::Disconnect& command, const std::string& resume);
-  admin::Part part(const admin::ReadTrace& question, const std::string& resume);
+  /// Specialised for each question of admin::Handler::loops.
+  template <class Question>
+  admin::Part part(const Question& question, const std::string& resume);
 
   broker::Broker& broker_;
   const NodeState& node_;

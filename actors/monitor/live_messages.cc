@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "actors/admin/codec.h"
+#include "actors/admin/json.h"
 #include "actors/clock.h"
 #include "actors/entropy.h"
 #include "config/base/assert.h"

@@ -32,7 +32,7 @@ std::optional<http::Response> Monitor::ask(std::uint64_t number, const http::Req
     return api::error_response(503, "busy", "this node answers other questions; ask again");
   }
   if (reply.operation->role != config::Role::read) {
-    spdlog::info("api: {} by the token \"{}\"", reply.operation->id, reply.token->name);
+    spdlog::info("api: {} by the token \"{}\"", reply.operation->name, reply.token->name);
   }
   if (const auto* follow = std::get_if<admin::FollowTopic>(&*reply.question)) {
     return this->follow(number, *follow, *reply.token);

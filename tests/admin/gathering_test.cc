@@ -37,27 +37,32 @@ ListClients first(std::uint64_t limit) {
   return question;
 }
 
+/// The answer when one actor after the other has given its part.
+Answer gathered(const Question& question, const std::vector<Answer>& parts) {
+  Gatherings gatherings(kSelf);
+  gatherings.begin(1, question, parts.size(), {}, 0);
+  for (std::size_t actor = 0; actor < parts.size(); ++actor) {
+    gatherings.heard(1, actor, {parts[actor], ""});
+  }
+  return gatherings.take_ready().answers.at(0).second;
+}
+
 BOOST_AUTO_TEST_SUITE(gathering)
 
 BOOST_AUTO_TEST_CASE(a_page_has_the_first_rows_of_all_parts) {
-  const Question question = first(3);
-  Answer whole = nothing_of(question);
-  merge(whole, clients({"d", "b"}), question);
+  Answer whole = gathered(first(3), {clients({"d", "b"})});
   BOOST_TEST(ids_of(whole) == "bd");
   BOOST_TEST(!std::get<Clients>(whole).more);
-  merge(whole, clients({"a", "e", "c"}), question);
+  whole = gathered(first(3), {clients({"d", "b"}), clients({"a", "e", "c"})});
   BOOST_TEST(ids_of(whole) == "abc");
   BOOST_TEST(std::get<Clients>(whole).more);
 }
 
 BOOST_AUTO_TEST_CASE(a_connection_and_its_inbox_are_one_client) {
-  const Question question = first(10);
-  Answer whole = nothing_of(question);
   Clients stored = clients({"a", "b"}, false);
   stored.clients[0].queued = 7;
   stored.clients[0].persistent = true;
-  merge(whole, stored, question);
-  merge(whole, clients({"a"}), question);
+  const Answer whole = gathered(first(10), {stored, clients({"a"})});
   BOOST_TEST(ids_of(whole) == "ab");
   const ClientSeen& a = std::get<Clients>(whole).clients[0];
   BOOST_TEST(a.connected);
@@ -127,9 +132,9 @@ BOOST_AUTO_TEST_CASE(a_trace_goes_on_from_where_each_loop_was) {
   before.set(kSelf, 0, 5);
   before.set(kOther, 0, 40);
   question.after = before.text();
-  Answer whole = nothing_of(question);
-  merge(whole, trace_of(kSelf, 0, 8, 2000), question);
-  merge(whole, trace_of(kSelf, 1, 3, 1000), question);
+  BOOST_TEST(std::get<Trace>(gathered(question, {})).next == question.after);
+  const Answer whole =
+      gathered(question, {trace_of(kSelf, 0, 8, 2000), trace_of(kSelf, 1, 3, 1000)});
   const Trace& trace = std::get<Trace>(whole);
   BOOST_REQUIRE(trace.lines.size() == 2U);
   BOOST_TEST(trace.lines[0].at_ms == 1000U);
@@ -146,11 +151,9 @@ BOOST_AUTO_TEST_CASE(a_trace_goes_on_from_where_each_loop_was) {
 
 BOOST_AUTO_TEST_CASE(a_command_is_done_when_one_has_done_it) {
   const Question question = Disconnect{{"default", "a"}};
-  Answer whole = nothing_of(question);
-  merge(whole, Refused{}, question);
+  Answer whole = gathered(question, {Refused{}});
   BOOST_TEST(std::get<Refused>(whole).reason == "no such client is connected");
-  merge(whole, Done{"closed"}, question);
-  merge(whole, Refused{}, question);
+  whole = gathered(question, {Refused{}, Done{"closed"}, Refused{}});
   BOOST_TEST(std::get<Done>(whole).text == "closed");
 }
 

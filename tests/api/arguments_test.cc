@@ -14,7 +14,7 @@ Arguments of_query(std::string_view query) {
 
 /// The error, or empty.
 std::string refusal(std::string_view id, const Arguments& arguments) {
-  const auto question = question_of(*find_operation(id), arguments);
+  const auto question = question_of(*admin::find_descriptor(id), arguments);
   return question ? "" : question.error().message;
 }
 
@@ -45,8 +45,9 @@ BOOST_AUTO_TEST_CASE(bodies_are_objects_of_plain_values) {
 }
 
 BOOST_AUTO_TEST_CASE(arguments_become_the_fields_of_the_question) {
-  const auto clients = question_of(
-      *find_operation("clients"), of_query("prefix=m&after_tenant=t&after_id=m1&tenant=x&limit=7"));
+  const auto clients =
+      question_of(*admin::find_descriptor("clients"),
+                  of_query("prefix=m&after_tenant=t&after_id=m1&tenant=x&limit=7"));
   BOOST_REQUIRE(clients.ok());
   const auto& list = std::get<admin::ListClients>(*clients);
   BOOST_TEST(list.prefix == "m");
@@ -54,7 +55,7 @@ BOOST_AUTO_TEST_CASE(arguments_become_the_fields_of_the_question) {
   BOOST_TEST(list.after.tenant == "t");
   BOOST_TEST(list.after.id == "m1");
   BOOST_TEST(list.limit == 7);
-  const auto one = question_of(*find_operation("client"), of_query("id=m1"));
+  const auto one = question_of(*admin::find_descriptor("client"), of_query("id=m1"));
   BOOST_REQUIRE(one.ok());
   BOOST_TEST(std::get<admin::ShowClient>(*one).name.id == "m1");
   BOOST_TEST(std::get<admin::ShowClient>(*one).limit == 100);  // the default

@@ -1,12 +1,9 @@
 // The API's table of operations, and the roles that tokens need for them.
 #include "actors/api/desk.h"
 
-#include <algorithm>
 #include <boost/test/unit_test.hpp>
-#include <set>
 
 #include "actors/api/openapi.h"
-#include "actors/api/parameters.h"
 #include "actors/api/token_hash.h"
 
 namespace skald::api {
@@ -29,17 +26,21 @@ Request request(std::string method, std::string path, const std::string& token =
   return one;
 }
 
+std::vector<admin::Descriptor> operations() {
+  std::vector<admin::Descriptor> all = admin::descriptors();
+  std::erase_if(all, [](const admin::Descriptor& one) { return !one.role; });
+  return all;
+}
+
 /// Arguments that every operation understands.
-std::string arguments_of(const Operation& operation) {
+std::string arguments_of(const admin::Descriptor& operation) {
   std::string query;
   admin::Question question = operation.question;
-  for_each_parameter(question, [&](const std::string& name, auto& value) {
-    if (!is_required(operation, name)) return;
-    using T = std::decay_t<decltype(value)>;
-    const char* sample = "0000000000000001";  // an id, a number, or text
-    if (std::is_same_v<T, bool>) sample = "true";
-    query += (query.empty() ? "" : "&") + name + "=" + sample;
-  });
+  for (const admin::Parameter& one : operation.parameters(question)) {
+    // The digits are an id, a number, or text.
+    const char* sample = std::holds_alternative<bool*>(one.value) ? "true" : "0000000000000001";
+    if (one.required) query += std::string(one.name) + "=" + sample + "&";
+  }
   return query;
 }
 
@@ -47,54 +48,40 @@ int status_of(const Desk::Reply& reply) { return reply.response ? reply.response
 
 BOOST_AUTO_TEST_SUITE(desk)
 
-BOOST_AUTO_TEST_CASE(every_question_and_command_of_operators_is_an_operation_once) {
-  std::set<std::size_t> questions;
-  std::set<std::string_view> ids;
-  for (const Operation& one : operations()) {
-    BOOST_TEST(questions.insert(one.question.index()).second, one.id);
-    BOOST_TEST(ids.insert(one.id).second, one.id);
-  }
-  // All but OpenConsole, CopyRange, ListCopies and OpenClient: programs on the node's machine ask
-  // these. SetFailPoints is for test builds, and must not be reachable from the network.
-  BOOST_TEST(questions.size() == std::variant_size_v<admin::Question> - 5);
-  BOOST_TEST(!questions.contains(admin::Question(admin::SetFailPoints{}).index()));
-}
-
-BOOST_AUTO_TEST_CASE(parameters_are_described_and_required_ones_exist) {
-  for (const Operation& one : operations()) {
-    std::size_t required = 0;
-    admin::Question question = one.question;
-    for_each_parameter(question, [&](const std::string& name, auto&) {
-      BOOST_TEST(!about_parameter(name).empty(), one.id << " " << name);
-      required += is_required(one, name) ? 1 : 0;
-    });
-    const auto words = one.required.empty() ? 0 : std::ranges::count(one.required, ' ') + 1;
-    BOOST_TEST(required == static_cast<std::size_t>(words), one.id);
+/// Programs on the node's machine ask these. `fail` must not be reachable from the network.
+BOOST_AUTO_TEST_CASE(all_questions_but_five_are_operations) {
+  BOOST_TEST(operations().size() == std::variant_size_v<admin::Question> - 5);
+  for (const std::string name : {"open_console", "copy_range", "copies", "open_client", "fail"}) {
+    BOOST_REQUIRE(admin::find_descriptor(name) != nullptr);
+    for (const char* method : {"GET", "POST"}) {
+      BOOST_TEST(status_of(desk_with_tokens().take(request(method, "/api/" + name, kOperator))) ==
+                 404);
+    }
   }
 }
 
 BOOST_AUTO_TEST_CASE(roles_decide_about_each_operation) {
   const Desk desk = desk_with_tokens();
-  for (const Operation& one : operations()) {
+  for (const admin::Descriptor& one : operations()) {
     const std::string method(one.method());
-    const std::string path = "/api/" + std::string(one.id);
+    const std::string path = "/api/" + std::string(one.name);
     const bool is_question = !one.is_command();
     const auto asked = [&](const std::string& token) {
       Request full = request(method, path, token);
       full.query = arguments_of(one);
       return desk.take(full);
     };
-    BOOST_TEST(status_of(asked({})) == 401, one.id);
-    BOOST_TEST(status_of(asked("skald_wrong")) == 401, one.id);
-    BOOST_TEST(status_of(asked(kReader)) == (is_question && one.id != "messages" ? 0 : 403),
-               one.id);
-    BOOST_TEST(status_of(asked(kWatcher)) == (is_question ? 0 : 403), one.id);
+    BOOST_TEST(status_of(asked({})) == 401, one.name);
+    BOOST_TEST(status_of(asked("skald_wrong")) == 401, one.name);
+    BOOST_TEST(status_of(asked(kReader)) == (is_question && path != "/api/messages" ? 0 : 403),
+               one.name);
+    BOOST_TEST(status_of(asked(kWatcher)) == (is_question ? 0 : 403), one.name);
     const Desk::Reply reply = asked(kOperator);
-    BOOST_REQUIRE_MESSAGE(reply.question.has_value(), one.id);
+    BOOST_REQUIRE_MESSAGE(reply.question.has_value(), one.name);
     BOOST_TEST(reply.question->index() == one.question.index());
     BOOST_TEST(reply.token->name == "ops");
     const Request wrong = request(is_question ? "POST" : "GET", path, kOperator);
-    BOOST_TEST(status_of(desk.take(wrong)) == 405, one.id);
+    BOOST_TEST(status_of(desk.take(wrong)) == 405, one.name);
   }
 }
 
@@ -153,8 +140,8 @@ BOOST_AUTO_TEST_CASE(only_answers_that_are_redacted_have_payloads) {
 }
 
 BOOST_AUTO_TEST_CASE(the_document_has_every_operation) {
-  for (const Operation& one : operations()) {
-    const std::string id = "\"operationId\": \"" + std::string(one.id) + "\"";
+  for (const admin::Descriptor& one : operations()) {
+    const std::string id = "\"operationId\": \"" + std::string(one.name) + "\"";
     BOOST_TEST(openapi_document().find(id) != std::string::npos, id);
   }
 }

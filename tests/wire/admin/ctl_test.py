@@ -81,6 +81,19 @@ def question_about_status(place):
 
 
 @OWN
+def test_a_question_of_another_release_is_refused_by_its_name():
+    with folder() as place:
+        question = question_about_status(place).replace(b"status", b"future")
+        data = os.path.join(place, "data")
+        with Node(arguments=("--port", "0", "--data", data)), \
+                socket.socket(socket.AF_UNIX) as connection:
+            connection.connect(os.path.join(data, "ctl"))
+            connection.sendall(question)
+            answer = connection.recv(4096)
+            check(b'does not know "future"' in answer, f"the answer: {answer}")
+
+
+@OWN
 def test_a_node_stops_in_order_while_it_is_asked():
     with folder() as place:
         question = question_about_status(place)

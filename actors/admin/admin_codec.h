@@ -1,0 +1,19 @@
+// Questions and answers as messages of admin.capnp. Pure functions; decoding takes any bytes.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "actors/admin/questions.h"
+#include "config/base/result.h"
+
+namespace skald::admin {
+
+std::string encode(Question question);
+std::string encode(Answer answer);
+/// The error names a question that this release does not know.
+Result<Question> decode_question(std::string_view bytes);
+/// The answer to `question`.
+Result<Answer> decode_answer(std::string_view bytes, const Question& question);
+
+}  // namespace skald::admin

@@ -1,0 +1,136 @@
+// The descriptors of the questions and commands about nodes, ranges and balancers.
+#include <tuple>
+
+#include "actors/admin/descriptor.h"
+#include "actors/admin/units.h"
+#include "actors/admin/views.h"
+
+namespace skald::admin {
+
+namespace {
+
+/// Also for nodes that have lost their quorum, and so do not serve.
+constexpr Handler kNamedStore{.way = Handler::store, .needs = Handler::open_stores};
+constexpr Handler kStoreOfNode{Handler::parts, Handler::stores, Handler::named,
+                               Handler::open_stores};
+
+/// The range that a command is for, as the asker knows it; then `others`.
+template <class Command>
+Parameters range_parameters(Command& q, const Parameters& others) {
+  Parameters all = {{"store", &q.store, {}, "dist, inbox or retain", kRequired},
+                    {"range", &q.range, "range", "the range", kRequired}};
+  if constexpr (requires { q.conf_ver; }) {
+    all.push_back({"conf_ver", &q.conf_ver, {}, "of the range, as in `status`", kRequired});
+    all.push_back({"boundary_ver", &q.boundary_ver, {}, "of the range, as in `status`", kRequired});
+  }
+  all.insert(all.end(), others.begin(), others.end());
+  return all;
+}
+
+Parameter balancer_parameter(std::string& name) {
+  return {"balancer", &name, "name", "of the balancer: inbox.range_split, say", kRequired};
+}
+
+std::string balancers_text(const Balancers& answer, const Picture& picture) {
+  if (answer.balancers.empty()) return "There are no balancers: this node is in no cluster.\n";
+  Rows rows = {{"BALANCER", "NODE", "ON", "DECIDED (UTC)", "LAST DECISION", "OUTCOME"}};
+  for (const BalancerSeen& one : answer.balancers) {
+    rows.push_back({one.name, name_of(picture, one.node), one.on ? "yes" : "no",
+                    one.decided_ms == 0 ? "-" : time_text(one.decided_ms), or_dash(one.decision),
+                    or_dash(one.outcome)});
+  }
+  return table(rows) + below(answer.scope, picture, false);
+}
+
+}  // namespace
+
+// clang-format off
+const std::vector<Descriptor> kClusterQuestions = {
+  DescriptorOf<Look, Picture>{
+    .name = "status", .help = "whether the node serves its clients, and what it waits for",
+    .details = "The answer has the nodes and ranges of the cluster, as this node knows them.",
+    .role = config::Role::read, .handler = {.needs = Handler::nothing},
+    .view = [](const Picture& picture, const Picture&) { return status_text(picture); }},
+
+  DescriptorOf<RemoveNode>{
+    .name = "remove", .help = "take a node, dead or alive, out of the cluster for good",
+    .role = config::Role::operate, .handler = {Handler::cluster},
+    .parameters = [](RemoveNode& q) -> Parameters { return {
+      {"node", &q.node, "node", "the node", kRequired}}; }},
+
+  DescriptorOf<DrainNode>{
+    .name = "drain", .help = "let a node's clients go to other nodes; it takes no new ones",
+    .details = "This goes on after a restart, until it is ended or no node of the cluster runs.",
+    .role = config::Role::operate, .handler = {Handler::cluster},
+    .parameters = [](DrainNode& q) -> Parameters { return {
+      {"node", &q.node, "node", "the node", kRequired}, {"on", &q.on, {}, "false ends the drain"},
+      {"rate", &q.rate, "--rate", "clients to ask a second, up to 100000; 0: those there may stay",
+       !kRequired, {}, {0, 100'000}}}; }},
+
+  DescriptorOf<TransferLeader>{
+    .name = "transfer", .help = "let another node lead a range",
+    .role = config::Role::operate, .handler = kNamedStore,
+    .parameters = [](TransferLeader& q) {
+      return range_parameters(q, {{"node", &q.node, "node", "the new leader", kRequired}}); }},
+
+  DescriptorOf<SplitRange>{
+    .name = "split", .help = "make two ranges of one, so that two nodes can share its work",
+    .details = "Only in the inbox store.", .role = config::Role::operate, .handler = kNamedStore,
+    .parameters = [](SplitRange& q) { return range_parameters(q, {}); }},
+
+  DescriptorOf<ListBalancers, Balancers>{
+    .name = "balancers", .help = "the balancers of all nodes, and the last decision of each",
+    .role = config::Role::read, .handler = {Handler::parts, Handler::own, Handler::all},
+    .merge = [](Balancers& to, Balancers& from, const ListBalancers&) {
+      const auto key = [](const BalancerSeen& one) { return std::tie(one.name, one.node); };
+      join(to.balancers, from.balancers, key); },
+    .view = balancers_text},
+
+  DescriptorOf<SwitchBalancer>{
+    .name = "balancer", .help = "switch a balancer on or off, on all nodes",
+    .role = config::Role::operate, .handler = {Handler::cluster},
+    .parameters = [](SwitchBalancer& q) -> Parameters { return {
+      balancer_parameter(q.balancer), {"on", &q.on, "state", "whether it works", kRequired}}; }},
+
+  DescriptorOf<TuneBalancer>{
+    .name = "tune", .help = "show or change the settings of a balancer, on all nodes",
+    .details = "A change holds for as long as one node runs. Without a value, what the "
+               "configuration says holds again. The answer names all settings of the balancer.",
+    .role = config::Role::operate, .handler = {Handler::cluster},
+    .parameters = [](TuneBalancer& q) -> Parameters { return {
+      balancer_parameter(q.balancer),
+      {"setting", &q.setting, "[setting]", "max_ranges, say; without it, none changes"},
+      {"value", &q.value, "[value]", "a number"}}; }},
+
+  DescriptorOf<RecoverRange>{
+    .name = "recover",
+    .help = "go on with the copies that are left of ranges whose other voters are lost",
+    .details = "For one range. What only the lost voters had is lost.",
+    .role = config::Role::operate, .handler = kStoreOfNode,
+    .parameters = [](RecoverRange& q) -> Parameters { return {
+      {"store", &q.store, {}, "dist, inbox or retain", kRequired},
+      {"range", &q.range, {}, "the range", kRequired},
+      {"node", &q.node, {}, "the node whose copy goes on, if not the one that is asked"}}; }},
+
+  DescriptorOf<SkipEntry>{
+    .name = "skip", .help = "leave out an entry that this node's copy of a range cannot apply",
+    .details = "Its change is lost.", .role = config::Role::operate, .handler = kNamedStore,
+    .parameters = [](SkipEntry& q) { return range_parameters(q, {
+      {"entry", &q.entry, {}, "its index: one more than the range's `applied`", kRequired}}); }},
+
+  DescriptorOf<ListCopies, Copies>{
+    .name = "copies",
+    .handler = {Handler::parts, Handler::stores, Handler::all, Handler::open_stores},
+    .merge = [](Copies& to, Copies& from, const ListCopies&) {
+      const auto key = [](const CopySeen& one) { return std::tie(one.range, one.node); };
+      join(to.copies, from.copies, key); }},
+
+  DescriptorOf<CopyRange, RangeCopy>{
+    .name = "copy_range", .handler = kStoreOfNode,
+    .parameters = [](CopyRange& q) { return range_parameters(q, {
+      {"node", &q.node}, {"copy", &q.copy}, {"from", &q.from}, {"max_bytes", &q.max_bytes},
+      {"closes", &q.closes}}); }},
+};
+// clang-format on
+
+}  // namespace skald::admin

@@ -1,0 +1,126 @@
+// The descriptors of the questions and commands about the work and the settings of nodes.
+#include <tuple>
+
+#include "actors/admin/descriptor.h"
+#include "actors/admin/units.h"
+#include "actors/admin/views.h"
+#include "config/keys.h"
+
+namespace skald::admin {
+
+namespace {
+
+constexpr Handler kThisProcess{Handler::parts, Handler::own, Handler::asked, Handler::nothing};
+
+std::string actors_text(const Actors& answer, const Picture& picture) {
+  Rows rows = {{"NODE", "THREAD", "ACTOR", "WAITING", "HANDLED", "STATE"}};
+  for (const ActorSeen& one : answer.actors) {
+    rows.push_back({name_of(picture, one.node), one.thread, one.kind, std::to_string(one.waiting),
+                    std::to_string(one.handled), or_dash(one.state)});
+  }
+  return table(rows) + below(answer.scope, picture, false);
+}
+
+std::string figures_text(const Figures& answer, const Picture& picture) {
+  Rows rows = {{"NODE", "CLIENTS", "SESSIONS", "QUEUED", "RETAINED", "RECEIVED", "SENT", "DROPPED",
+                "MEMORY", "UP"}};
+  for (const NodeFigures& one : answer.nodes) {
+    rows.push_back({name_of(picture, one.node), std::to_string(one.clients),
+                    std::to_string(one.sessions), std::to_string(one.queued),
+                    std::to_string(one.retained), std::to_string(one.received),
+                    std::to_string(one.sent), std::to_string(one.dropped),
+                    size_text(one.memory_bytes), duration_text(one.uptime_s)});
+  }
+  return table(rows) + below(answer.scope, picture, false);
+}
+
+std::string waits_text(const Waits& answer, const Picture& picture) {
+  if (answer.waits.empty()) {
+    return "Nothing waits for longer than a second.\n" + below(answer.scope, picture, false);
+  }
+  Rows rows = {{"NODE", "WHAT", "NAME", "SINCE", "REASON"}};
+  for (const WaitSeen& one : answer.waits) {
+    rows.push_back({name_of(picture, one.node), one.what, config::escaped(one.name),
+                    duration_text(one.waits_ms / 1000), config::escaped(one.reason)});
+  }
+  return table(rows) + below(answer.scope, picture, answer.more);
+}
+
+std::string limits_text(const Limits& answer, const Picture&) {
+  if (answer.limits.empty()) return "No tenant has limits of its own.\n";
+  Rows rows = {{"TENANT", "LIMIT", "VALUE", "USED", "CHANGED"}};
+  for (const LimitSeen& one : answer.limits) {
+    rows.push_back({one.tenant, one.name, std::to_string(one.value),
+                    one.counted ? std::to_string(one.used) : "-",
+                    one.changed ? "from " + std::to_string(one.configured) : "-"});
+  }
+  return table(rows) + (answer.more ? "There are more: name a tenant.\n" : "");
+}
+
+}  // namespace
+
+// clang-format off
+const std::vector<Descriptor> kNodeQuestions = {
+  DescriptorOf<ListActors, Actors>{
+    .name = "actors", .help = "the actors of a node: their threads, mailboxes and work",
+    .role = config::Role::read, .handler = {Handler::parts, Handler::own, Handler::named},
+    .parameters = [](ListActors& q) -> Parameters { return {
+      {"node", &q.node, "[node]", "the node, if not the one that is asked"}}; },
+    .merge = [](Actors& to, Actors& from, const ListActors&) {
+      const auto key = [](const ActorSeen& a) { return std::tie(a.node, a.thread, a.kind); };
+      join(to.actors, from.actors, key); },
+    .view = actors_text},
+
+  DescriptorOf<ListFigures, Figures>{
+    .name = "figures", .help = "clients, messages and memory of each node",
+    .role = config::Role::read, .handler = {Handler::parts, Handler::own, Handler::all},
+    .merge = [](Figures& to, Figures& from, const ListFigures&) {
+      join(to.nodes, from.nodes, &NodeFigures::node); },
+    .view = figures_text},
+
+  DescriptorOf<ListWaits, Waits>{
+    .name = "waits", .help = "clients, requests and actors that have waited for over a second",
+    .role = config::Role::read,
+    .handler = {Handler::parts, Handler::loops | Handler::stores | Handler::own, Handler::all},
+    .parameters = [](ListWaits& q) -> Parameters { return {limit_parameter(q.limit)}; },
+    .merge = [](Waits& to, Waits& from, const ListWaits& q) {
+      const auto longest_first = [](const WaitSeen& one) { return ~one.waits_ms; };
+      to.more |= join(to.waits, from.waits, longest_first, rows_of(q.limit)); },
+    .view = waits_text},
+
+  DescriptorOf<ListLimits, Limits>{
+    .name = "limits", .help = "limits of a tenant, and what the cluster uses of them",
+    .role = config::Role::read, .handler = {Handler::parts, Handler::own},
+    .parameters = [](ListLimits& q) -> Parameters { return {
+      {"tenant", &q.tenant, "[tenant]", "without it: what is set for any tenant"}}; },
+    .view = limits_text},
+
+  DescriptorOf<SetLimit>{
+    .name = "limit", .help = "change a limit of a tenant, on all nodes",
+    .details = "It holds for as long as one node runs. Without a value, what the configuration "
+               "says holds again.",
+    .role = config::Role::operate,
+    .parameters = [](SetLimit& q) -> Parameters { return {
+      tenant_parameter(q.tenant, "tenant"),
+      {"name", &q.name, "name", "as in the configuration: TotalConnections, say", kRequired},
+      {"value", &q.value, {}, "a number, or \"true\" or \"false\""}}; }},
+
+  DescriptorOf<SetLogLevel>{
+    .name = "log", .help = "set the log level of the node, until its next reload",
+    .role = config::Role::operate, .handler = kThisProcess,
+    .parameters = [](SetLogLevel& q) -> Parameters { return {
+      {"level", &q.level, "level", "error, warning, notice, info or debug", kRequired}}; }},
+
+  // Without a role: it must not be reachable from the network.
+  DescriptorOf<SetFailPoints>{
+    .name = "fail", .help = "test builds only: give the node these faults, and no others",
+    .handler = kThisProcess,
+    .parameters = [](SetFailPoints& q) -> Parameters { return {
+      {"points", &q.points, "[points]", "sync_ms 200, say; without them: none"}}; }},
+
+  DescriptorOf<OpenConsole, ConsoleOpen>{
+    .name = "open_console", .handler = {.needs = Handler::nothing}},
+};
+// clang-format on
+
+}  // namespace skald::admin

@@ -1,0 +1,57 @@
+// The descriptors are complete, and fit their questions.
+#include "actors/admin/descriptor.h"
+
+#include <boost/test/unit_test.hpp>
+#include <set>
+
+namespace skald::admin {
+namespace {
+
+BOOST_AUTO_TEST_SUITE(descriptor)
+
+BOOST_AUTO_TEST_CASE(each_question_has_one_under_a_name_of_its_own) {
+  BOOST_TEST(descriptors().size() == std::variant_size_v<Question>);
+  for (const Descriptor& one : descriptors()) {
+    BOOST_TEST(&descriptor_of(one.question) == &one, one.name);
+    BOOST_TEST(find_descriptor(one.name) == &one, one.name);
+  }
+}
+
+/// A field that is no parameter would not reach the node. Each field takes whole words.
+BOOST_AUTO_TEST_CASE(all_fields_of_a_question_are_parameters) {
+  for (const Descriptor& one : descriptors()) {
+    Question question = one.question;
+    std::set<std::string_view> names;
+    std::size_t words = 0;
+    for (const Parameter& parameter : one.parameters(question)) {
+      BOOST_TEST(names.insert(parameter.name).second, one.name << " " << parameter.name);
+      BOOST_TEST((one.help.empty() || *parameter.help != 0), one.name << " " << parameter.name);
+      words += std::visit([](auto* value) { return (sizeof *value + 7) / 8; }, parameter.value);
+    }
+    BOOST_TEST(words == std::visit([](auto& all) { return sizeof all / 8; }, question), one.name);
+  }
+}
+
+BOOST_AUTO_TEST_CASE(answers_to_commands_of_the_command_line_have_a_view) {
+  for (const Descriptor& one : descriptors()) {
+    if (!one.is_typed() || std::holds_alternative<Trace>(one.answer)) continue;  // trace_view.h
+    BOOST_TEST(one.view(one.answer, Picture{}).ends_with("\n"), one.name);
+  }
+}
+
+BOOST_AUTO_TEST_CASE(the_node_completes_and_checks_a_question) {
+  Question retained = ListRetained{};
+  BOOST_REQUIRE(prepare(retained).ok());
+  BOOST_TEST(std::get<ListRetained>(retained).tenant == "default");
+  BOOST_TEST(std::get<ListRetained>(retained).filter == "#");
+  Question clients = ListClients{"red", {}, {}, {{}, "a"}};
+  BOOST_REQUIRE(prepare(clients).ok());
+  BOOST_TEST(std::get<ListClients>(clients).after.tenant == "red");
+  Question route = ShowRoute{{}, "a/#"};
+  BOOST_TEST(prepare(route).error().message == "this is no topic name");
+}
+
+BOOST_AUTO_TEST_SUITE_END()
+
+}  // namespace
+}  // namespace skald::admin
