@@ -1,7 +1,7 @@
 // Finds the changes in a new configuration that need a restart.
 //
-// Pure. Every key that is read only at the start must be listed here; otherwise a reload would
-// ignore its change silently. Users and tenants are not keys; a reload always applies them.
+// Pure. Key::needs (config/keys.h) says it for each key. Users and tenants are not keys; a reload
+// always applies them.
 #pragma once
 
 #include <string>

@@ -26,6 +26,13 @@ struct ChoiceField {
 using Field = std::variant<bool*, std::uint16_t*, std::uint32_t*, std::int32_t*, std::uint64_t*,
                            std::string*, std::vector<std::string>*, ChoiceField>;
 
+/// The step that puts a new value of a key in force.
+enum class Needs : std::uint8_t {
+  restart,
+  reload,
+  reload_within_tls,  ///< a restart only if it switches TLS between nodes on or off
+};
+
 struct Key {
   std::string_view section;
   std::string_view name;
@@ -36,6 +43,7 @@ struct Key {
   std::string_view unit;
   std::string_view doc;
   std::span<const std::string_view> choices;
+  Needs needs = Needs::restart;
   Secret secret = Secret::no;
 };
 

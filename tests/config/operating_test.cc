@@ -134,6 +134,8 @@ BOOST_AUTO_TEST_CASE(what_a_reload_does_not_take_is_told) {
                     "[admin] port = 0 (now 9883)", "[log] file = \"/a\" (now \"\")"}));
   BOOST_TEST((changes("", "[[listener]]\nport = 1\n[[listener]]\nport = 2") ==
               Lines{"2 [[listener]] (now 1)", "[[listener]] port = 1 (now 1883)"}));
+  BOOST_TEST((changes("", "[store.inbox.balancer.range_leader]\nenabled = false") ==
+              Lines{"[store.inbox.balancer.range_leader] enabled = false (now true)"}));
 }
 
 }  // namespace
