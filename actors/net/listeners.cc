@@ -40,22 +40,23 @@ Status Listeners::make(const config::Options& options) {
   return {};
 }
 
-Result<std::vector<ListeningSocket>> Listeners::open() const {
-  std::vector<ListeningSocket> sockets;
+Result<std::vector<ListeningSocket>> Listeners::open() {
+  sockets_.clear();
   for (const auto& listener : all_) {
     if (listener == admin_) continue;
     auto opened = open_listener(listener);
     if (!opened) return opened.error();
-    sockets.insert(sockets.end(), opened->begin(), opened->end());
+    sockets_.insert(sockets_.end(), opened->begin(), opened->end());
   }
-  return sockets;
+  return sockets_;
 }
 
-Result<std::optional<ListeningSocket>> Listeners::open_admin() const {
-  if (!admin_) return std::optional<ListeningSocket>();
+Result<std::optional<ListeningSocket>> Listeners::open_admin() {
+  if (!admin_) return admin_socket_;
   auto opened = open_listener(admin_);
   if (!opened) return opened.error();
-  return std::optional(std::move(opened->front()));
+  admin_socket_ = std::move(opened->front());
+  return admin_socket_;
 }
 
 Result<std::vector<Certificates>> Listeners::read_certificates() const {

@@ -20,9 +20,12 @@ class Listeners {
   /// Reads the certificates. Once, before all others. Errors name section, key and file.
   Status make(const config::Options& options);
   /// Binds and listens for MQTT clients.
-  Result<std::vector<ListeningSocket>> open() const;
+  Result<std::vector<ListeningSocket>> open();
   /// The same for operators; absent: there is no admin port.
-  Result<std::optional<ListeningSocket>> open_admin() const;
+  Result<std::optional<ListeningSocket>> open_admin();
+  /// The sockets that were opened last, for their addresses. Any thread, once the node serves.
+  const std::vector<ListeningSocket>& sockets() const { return sockets_; }
+  const std::optional<ListeningSocket>& admin_socket() const { return admin_socket_; }
 
   /// Reads their certificate files as they are now, in the order of the listeners.
   Result<std::vector<Certificates>> read_certificates() const;
@@ -35,6 +38,8 @@ class Listeners {
  private:
   std::vector<std::shared_ptr<Listener>> all_;
   std::shared_ptr<Listener> admin_;  // one of them, or null
+  std::vector<ListeningSocket> sockets_;
+  std::optional<ListeningSocket> admin_socket_;
 };
 
 }  // namespace skald::actors::net
