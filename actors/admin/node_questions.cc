@@ -34,6 +34,16 @@ std::string figures_text(const Figures& answer, const Picture& picture) {
   return table(rows) + below(answer.scope, picture, false);
 }
 
+std::string listeners_text(const Listeners& answer, const Picture& picture) {
+  Rows rows = {{"NODE", "ADDRESS", "PROTOCOL", "TLS", "CERTIFICATE ENDS (UTC)", "PROXY"}};
+  for (const ListenerSeen& one : answer.listeners) {
+    rows.push_back({name_of(picture, one.node), or_dash(one.address), or_dash(one.protocol),
+                    one.tls ? "yes" : "no", one.tls ? time_text(one.certificate_ends_ms) : "-",
+                    one.proxy ? "yes" : "no"});
+  }
+  return table(rows) + below(answer.scope, picture, false);
+}
+
 std::string waits_text(const Waits& answer, const Picture& picture) {
   if (answer.waits.empty()) {
     return "Nothing waits for longer than a second.\n" + below(answer.scope, picture, false);
@@ -77,6 +87,13 @@ const std::vector<Descriptor> kNodeQuestions = {
     .merge = [](Figures& to, Figures& from, const ListFigures&) {
       join(to.nodes, from.nodes, &NodeFigures::node); },
     .view = figures_text},
+
+  DescriptorOf<ListListeners, Listeners>{
+    .name = "listeners", .help = "the addresses on which each node listens, and their protocols",
+    .role = config::Role::read, .handler = {Handler::parts, Handler::own, Handler::all},
+    .merge = [](Listeners& to, Listeners& from, const ListListeners&) {
+      join(to.listeners, from.listeners, &ListenerSeen::node); },
+    .view = listeners_text},
 
   DescriptorOf<ListWaits, Waits>{
     .name = "waits", .help = "clients, requests and actors that have waited for over a second",

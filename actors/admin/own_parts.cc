@@ -145,6 +145,22 @@ admin::Part OwnParts::part(std::uint64_t, const admin::ListFigures&) {
 }
 
 template <>
+admin::Part OwnParts::part(std::uint64_t, const admin::ListListeners&) {
+  admin::Listeners found;
+  const auto add = [&](const net::ListeningSocket& socket, const char* protocol) {
+    const net::Listener& listener = *socket.listener;
+    found.listeners.push_back({node_.life.node, net::name_of(socket), protocol, listener.has_tls(),
+                               static_cast<std::uint64_t>(listener.certificate_ends_s()) * 1000,
+                               listener.options().proxy || listener.options().forwarded_for});
+  };
+  for (const net::ListeningSocket& socket : node_.listeners.sockets()) {
+    add(socket, config::has_websocket(socket.listener->options().protocol) ? "websocket" : "mqtt");
+  }
+  if (const auto& socket = node_.listeners.admin_socket()) add(*socket, "http");
+  return {std::move(found), {}};
+}
+
+template <>
 admin::Part OwnParts::part(std::uint64_t, const admin::ListLimits& question) {
   return {list_limits(question, node_), {}};
 }

@@ -170,6 +170,7 @@ struct ListActors {
   NodeId node;
 };
 struct ListFigures {};
+struct ListListeners {};
 struct ListWaits {
   std::uint64_t limit = kRowsUsual;
 };
@@ -191,12 +192,12 @@ struct SetFailPoints {
 /// Opens the port of `skald console` on this machine; see console_gateway.h.
 struct OpenConsole {};
 
-using Question =
-    std::variant<Look, RemoveNode, DrainNode, TransferLeader, SplitRange, ListBalancers,
-                 SwitchBalancer, TuneBalancer, RecoverRange, SkipEntry, ListCopies, CopyRange,
-                 ListClients, ShowClient, ShowQueue, ShowRoute, ListRetained, FollowTopic,
-                 ReadTrace, Disconnect, EndSession, Publish, OpenClient, ListActors, ListFigures,
-                 ListWaits, ListLimits, SetLimit, SetLogLevel, SetFailPoints, OpenConsole>;
+using Question = std::variant<Look, RemoveNode, DrainNode, TransferLeader, SplitRange,
+                              ListBalancers, SwitchBalancer, TuneBalancer, RecoverRange, SkipEntry,
+                              ListCopies, CopyRange, ListClients, ShowClient, ShowQueue, ShowRoute,
+                              ListRetained, FollowTopic, ReadTrace, Disconnect, EndSession, Publish,
+                              OpenClient, ListActors, ListFigures, ListWaits, ListLimits, SetLimit,
+                              SetLogLevel, SetFailPoints, OpenConsole, ListListeners>;
 
 // -- answers --------------------------------------------------------------------------------------
 
@@ -420,6 +421,22 @@ struct Figures {
   SKALD_RECORD(scope, nodes)
 };
 
+/// A socket on which a node listens for clients or operators.
+struct ListenerSeen {
+  NodeId node;
+  std::string address;   ///< "127.0.0.1:1883", or the path of a unix socket
+  std::string protocol;  ///< "mqtt", "websocket" (with MQTT in it), or "http" for operators
+  bool tls = false;
+  std::uint64_t certificate_ends_ms = 0;  ///< since 1970; 0: there is none
+  bool proxy = false;                     ///< a proxy tells the addresses of clients
+  SKALD_RECORD(node, address, protocol, tls, certificate_ends_ms, proxy)
+};
+struct Listeners {
+  Scope scope;
+  std::vector<ListenerSeen> listeners;
+  SKALD_RECORD(scope, listeners)
+};
+
 /// Where `skald console` connects to.
 struct ConsoleOpen {
   std::uint64_t port = 0;   ///< on 127.0.0.1
@@ -512,8 +529,8 @@ struct Done {
   SKALD_RECORD(text)
 };
 
-using Answer =
-    std::variant<Refused, Picture, Done, Clients, ClientDetail, Queue, Route, Retained, Actors,
-                 Balancers, Waits, ConsoleOpen, Figures, RangeCopy, Copies, Trace, Limits>;
+using Answer = std::variant<Refused, Picture, Done, Clients, ClientDetail, Queue, Route, Retained,
+                            Actors, Balancers, Waits, ConsoleOpen, Figures, RangeCopy, Copies,
+                            Trace, Limits, Listeners>;
 
 }  // namespace skald::admin

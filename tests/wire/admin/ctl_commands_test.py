@@ -3,11 +3,13 @@ import contextlib
 import json
 import os
 import sys
+import time
 
 from tests.wire.admin.ctl_test import EXPIRY, READY, ctl
 from tests.wire.auth.auth_service_test import Service
+from tests.wire.certificates import Authority
 from tests.wire.harness import brokers, folder, main, memory
-from tools.testbed import Cluster, Node, check, equal, until
+from tools.testbed import Cluster, Node, check, equal, free_ports, until
 from tools.testbed.packets import connect, publish, subscribe
 
 OWN = brokers(None)
@@ -179,6 +181,30 @@ def test_a_client_that_waits_is_named():
 
 
 @OWN
+def test_listeners():
+    with folder() as place:
+        data, config = os.path.join(place, "data"), os.path.join(place, "node.toml")
+        certificate, key = Authority(place).sign("node", days=30)
+        admin = free_ports(1)[0]
+        with open(config, "w", encoding="utf-8") as file:
+            file.write(f"[admin]\nport = {admin}\n[[listener]]\nbind = '{place}/mqtt'\n"
+                       "[[listener]]\nbind = '127.0.0.1'\nport = 0\nprotocol = 'wss'\n"
+                       f"proxy = true\ncertificate_file = '{certificate}'\nkey_file = '{key}'\n")
+        with Node(arguments=("--config", config, "--data", data)) as broker:
+            until(lambda: len(broker.ports) == 2, "its log names both listeners")
+            port = broker.ports["MQTT over WebSocket and TLS"]
+            until(lambda: "clients   served" in ctl(data, "status"), "it serves")
+            found = ask(data, "listeners")["listeners"]
+            equal([(one["address"], one["protocol"], one["tls"], one["proxy"]) for one in found],
+                  [(f"{place}/mqtt", "mqtt", False, False),
+                   (f"127.0.0.1:{port}", "websocket", True, True),
+                   (f"127.0.0.1:{admin}", "http", False, False)])
+            equal(round((found[1]["certificate_ends_ms"] / 1000 - time.time()) / 86400), 30, "days")
+            equal(ctl(data, "listeners").splitlines()[3].split()[1:],
+                  [f"127.0.0.1:{admin}", "http", "no", "-", "no"], "in words")
+
+
+@OWN
 @memory(400)
 def test_every_node_answers_for_the_cluster():
     with Cluster() as cluster:
@@ -198,6 +224,8 @@ def test_every_node_answers_for_the_cluster():
         equal({one["node"] for one in actors}, {other["id"]}, "actors of another node")
         balancers = ask(cluster.data(0), "balancers")["balancers"]
         check(len({one["node"] for one in balancers}) == 3, f"balancers of all nodes: {balancers}")
+        equal({one["address"] for one in ask(cluster.data(0), "listeners")["listeners"]},
+              {f"127.0.0.1:{one.port}" for one in cluster.nodes}, "listeners of all nodes")
 
         def figures():
             nodes = ask(cluster.data(1), "figures")["nodes"]

@@ -107,6 +107,7 @@ def ask(api, node):
     until(lambda: len(api.call("figures").nodes) == 3, "figures of all nodes", READY)
     check(api.call("actors", node=nodes["node2"]).actors, "actors of another node")
     check(len({one.node for one in api.call("balancers").balancers}) == 3, "balancers of all nodes")
+    check(api.call("listeners").listeners, "listeners")
     api.call("waits")
     api.call("limits", tenant="default")
     api.call("trace", id="reader")
