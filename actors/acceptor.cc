@@ -26,7 +26,7 @@ caf::behavior Acceptor::make_behavior() {
                                 &Acceptor::on_acceptable, this);
     SKALD_ASSERT(to.accept_event != nullptr && event_add(to.accept_event, nullptr) == 0);
   }
-  return {[this](const BridgeClient& client) { take_bridge(client); },
+  return {[this](const OwnClient& client) { take_own(client); },
           [this](Stop) {
             close_all();
             return Stopped{"acceptor"};
@@ -63,19 +63,20 @@ void Acceptor::hand_out(std::vector<AcceptedSockets> by_loop) {
   }
 }
 
-/// Bridges do not count against the limit of connections: there are few.
-void Acceptor::take_bridge(const BridgeClient& client) {
-  if (!for_bridges_) {
+/// The node's own clients do not count against the limit of connections: there are few.
+void Acceptor::take_own(const OwnClient& client) {
+  if (!for_own_) {
     auto made = net::Listener::make(config::Listener{});
     SKALD_ASSERT(made.ok());
-    for_bridges_ = std::move(*made);
+    for_own_ = std::move(*made);
   }
   std::vector<AcceptedSockets> by_loop(node_.post_offices.size());
   Accepted& accepted = place(client.fd, by_loop);
   accepted.from.address = "bridge";
   accepted.from.loopback = true;
-  accepted.from.bridge_tenant = client.tenant;
-  accepted.listener = for_bridges_.get();
+  accepted.from.own = client.identity;
+  accepted.from.queue = client.queue;
+  accepted.listener = for_own_.get();
   hand_out(std::move(by_loop));
 }
 

@@ -29,7 +29,7 @@ class Acceptor final : public Pinned {
 
   static void on_acceptable(evutil_socket_t fd, short what, void* self) noexcept;
   void accept_some(int fd);
-  void take_bridge(const BridgeClient& client);
+  void take_own(const OwnClient& client);
   Accepted& place(int fd, std::vector<AcceptedSockets>& by_loop);
   void hand_out(std::vector<AcceptedSockets> by_loop);
   bool accept_one(int fd, std::vector<AcceptedSockets>& by_loop);
@@ -45,7 +45,7 @@ class Acceptor final : public Pinned {
   NodeState& node_;
   std::vector<Listening> listening_;
   event* resume_event_ = nullptr;
-  std::shared_ptr<net::Listener> for_bridges_;  // plain MQTT, without an address
+  std::shared_ptr<net::Listener> for_own_;  // plain MQTT, without an address
   std::uint64_t next_stranger_line_us_ = 0;
   std::uint64_t last_number_ = 0;  // broker::Peer::number
 };

@@ -64,10 +64,12 @@ struct AcceptedSockets {
   std::vector<Accepted> sockets;
 };
 
-/// Bridge -> acceptor: one end of a socket pair, to be served like a client of this tenant.
-struct BridgeClient {
+/// Bridge, monitor or admin actor -> acceptor: a socket, to be served as a client of the node
+/// itself.
+struct OwnClient {
   int fd = -1;
-  std::string tenant;  // empty: the default tenant
+  auth::IdentityRef identity;                         // auth::own_identity()
+  std::shared_ptr<const dist::InboxMatches> queue{};  // see broker::Peer
 };
 
 /// Node -> bridge: what it is to do from now on; null: nothing.
@@ -321,7 +323,7 @@ struct Tick {};
 
 CAF_BEGIN_TYPE_ID_BLOCK(skald, caf::first_custom_type_id)
 CAF_ADD_TYPE_ID(skald, (skald::actors::AcceptedSockets))
-CAF_ADD_TYPE_ID(skald, (skald::actors::BridgeClient))
+CAF_ADD_TYPE_ID(skald, (skald::actors::OwnClient))
 CAF_ADD_TYPE_ID(skald, (skald::actors::BridgeWanted))
 CAF_ADD_TYPE_ID(skald, (skald::actors::RouteWishes))
 CAF_ADD_TYPE_ID(skald, (skald::actors::RouteAnswers))
@@ -395,7 +397,7 @@ CAF_ADD_TYPE_ID(skald, (skald::actors::ApiAnswered))
 CAF_END_TYPE_ID_BLOCK(skald)
 
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::AcceptedSockets)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::BridgeClient)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::OwnClient)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::BridgeWanted)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::RouteWishes)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::RouteAnswers)

@@ -31,16 +31,6 @@ Error no_node(const std::string& data) {
   return {std::move(why)};
 }
 
-bool send_all(int fd, std::string_view bytes) {
-  while (!bytes.empty()) {
-    const ssize_t sent = send(fd, bytes.data(), bytes.size(), MSG_NOSIGNAL);
-    if (sent < 0 && errno == EINTR) continue;
-    if (sent <= 0) return false;
-    bytes.remove_prefix(static_cast<std::size_t>(sent));
-  }
-  return true;
-}
-
 /// The node closes the connection behind its answer.
 std::string receive_all(int fd) {
   std::string all;
@@ -54,6 +44,16 @@ std::string receive_all(int fd) {
 }
 
 }  // namespace
+
+bool send_all(int fd, std::string_view bytes) {
+  while (!bytes.empty()) {
+    const ssize_t sent = send(fd, bytes.data(), bytes.size(), MSG_NOSIGNAL);
+    if (sent < 0 && errno == EINTR) continue;
+    if (sent <= 0) return false;
+    bytes.remove_prefix(static_cast<std::size_t>(sent));
+  }
+  return true;
+}
 
 Result<int> connect_to_node(const std::string& data) {
   const Result<sockaddr_un> address = admin::address_in(data);

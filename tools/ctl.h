@@ -3,6 +3,7 @@
 
 #include <CLI/CLI.hpp>
 #include <string>
+#include <string_view>
 
 #include "actors/admin/questions.h"
 #include "config/base/result.h"
@@ -24,6 +25,8 @@ int run_ctl(const CtlArguments& arguments);
 /// A connection to the node that runs with this data directory, by its socket
 /// (actors/admin/socket.h).
 Result<int> connect_to_node(const std::string& data);
+/// Blocks. False: that connection has ended, or has taken nothing for a minute.
+bool send_all(int fd, std::string_view bytes);
 /// Asks that node.
 Result<admin::Answer> ask_by_socket(const std::string& data, admin::Question question);
 

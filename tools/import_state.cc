@@ -16,10 +16,8 @@
 #include "config/file.h"
 #include "config/keys.h"
 #include "mqtt/auth/load_directory.h"
-#include "mqtt/codec/encoder.h"
 #include "mqtt/codec/reasons.h"
 #include "tools/ctl.h"
-#include "tools/import_flow.h"
 #include "tools/local_client.h"
 #include "tools/private_node.h"
 #include "tools/service_user.h"
@@ -34,19 +32,20 @@ using mosquitto::QueuedMessage;
 using mosquitto::StoredMessage;
 using mosquitto::StoredSession;
 
-constexpr codec::Version kVersion = codec::Version::v5;
-constexpr std::string_view kNobody;  // the node finds a client id for a clean session
 /// Sessions that are moved at the same time: they share the syncs of the disk. Fewer than
 /// admin::Socket::kConnectionsMax.
 constexpr std::size_t kAtOnce = 12;
-/// SUBSCRIBE packets of one session without their SUBACK.
-constexpr std::size_t kInFlight = 100;
+/// Packets of one connection without their answer.
+constexpr std::size_t kSubscribesOpen = 100;
+constexpr std::size_t kPublishesOpen = 500;
 
-codec::Connect connect_as(std::string_view client_id) {
-  codec::Connect connect;
-  connect.version = kVersion;
-  connect.client_id = client_id;
-  return connect;
+codec::PublishHead head_of(const StoredMessage& message, codec::QoS qos, bool retain) {
+  return {.topic = message.topic,
+          .forward_properties = message.properties,
+          .subscription_ids = {},
+          .message_expiry_s = {},
+          .qos = qos,
+          .retain = retain};
 }
 
 struct Counts {
@@ -189,35 +188,51 @@ class StateMover {
   }
 
   /// The client gets one message at most, which it does not acknowledge: it stays in the queue.
-  Status open(const std::string& id, const StoredSession& session, LocalClient& client) const {
-    codec::Connect connect = connect_as(id);
+  LocalClient open(const std::string& id, const StoredSession& session) const {
+    codec::Connect connect;
+    connect.version = codec::Version::v5;
+    connect.client_id = id;
     connect.clean_start = false;
     connect.session_expiry_s = expiry_of(session);
     connect.receive_maximum = 1;
     const auth::IdentityRef owner = owner_of(session);
-    connect.user_name = owner->user;
-    return client.connect(options_.node.data_dir, owner->tenant, connect);
+    return {options_.node.data_dir, {.tenant = owner->tenant, .user = owner->user}, connect};
+  }
+
+  /// With a clean session, for which the node finds a client id.
+  LocalClient open(const admin::OpenClient& as) const {
+    codec::Connect connect;
+    connect.version = codec::Version::v5;
+    return {options_.node.data_dir, as, connect};
+  }
+
+  void publish(LocalClient& client, const StoredMessage& message, codec::QoS qos, bool retain) {
+    codec::PublishHead head = head_of(message, qos, retain);
+    if (message.expires_s != 0) {
+      head.message_expiry_s = static_cast<std::uint32_t>(message.expires_s - now_s_);
+    }
+    client.mqtt().request(head, message.payload);
+    client.await_room(kPublishesOpen - 1);
+  }
+
+  /// Moves the client's refused requests from `count` to those that were refused.
+  Status finish(LocalClient& client, std::uint32_t expiry_s, std::size_t& count) {
+    const Status status = client.finish(expiry_s);
+    count -= client.refused();
+    counts_.refused += client.refused();
+    return status;
   }
 
   Status publish_retained() {
-    LocalClient client;
-    const codec::Connect connect = connect_as(kNobody);
-    if (Status done = client.connect(options_.node.data_dir, {}, connect); !done) return done;
-    Flow flow(client);
+    LocalClient client = open({});
     for (const std::uint64_t key : database_.retained) {
       const StoredMessage* message = message_of(key);
       if (message == nullptr) continue;
-      if (present_.topics.contains(std::string(message->topic))) {
-        ++counts_.newer;
-        continue;
-      }
-      if (Status sent = flow.publish(*message, message->qos, true, now_s_); !sent) return sent;
-      ++counts_.retained;
+      const bool is_newer = present_.topics.contains(std::string(message->topic));
+      if (!is_newer) publish(client, *message, message->qos, true);
+      ++(is_newer ? counts_.newer : counts_.retained);
     }
-    if (Status done = flow.finish(); !done) return done;
-    counts_.retained -= flow.refused();
-    counts_.refused += flow.refused();
-    return client.disconnect(0);
+    return finish(client, 0, counts_.retained);
   }
 
   static bool is_due(const QueuedMessage& queued, const StoredMessage& message) {
@@ -234,15 +249,17 @@ class StateMover {
       ++counts_.clean;
       return {};
     }
-    LocalClient client;
-    if (Status done = open(id, session, client); !done) return done;
-    const bool is_new = !client.session_present();  // otherwise its client has come meanwhile
+    LocalClient client = open(id, session);
+    if (!client.status()) return client.status();
+    const bool is_new = client.mqtt().link.fresh;  // otherwise its client has come meanwhile
     if (Status done = fill(tenant, id, session); !done) return done;
-    if (is_new) {
-      if (Status done = subscribe(client, session); !done) return done;
+    for (std::size_t i = 0; is_new && i < session.subscriptions.size(); ++i) {
+      client.mqtt().request(session.subscriptions[i]);
+      client.await_room(kSubscribesOpen - 1);
+      ++counts_.subscriptions;
     }
     ++(is_new ? counts_.sessions : counts_.met);
-    return client.disconnect(expiry_of(session));
+    return finish(client, expiry_of(session), counts_.subscriptions);
   }
 
   /// A connection for each row of messages that have the same subscription identifier.
@@ -258,45 +275,16 @@ class StateMover {
   }
 
   Status put(const std::string& tenant, const std::string& id, std::span<const QueuedMessage> row) {
-    LocalClient client;
-    const std::string name =
-        std::string(auth::kQueueClients) + std::to_string(row.front().subscription_id) + "/" + id;
-    if (Status done = client.connect(options_.node.data_dir, tenant, connect_as(name)); !done) {
-      return done;
-    }
-    Flow flow(client);
+    LocalClient client =
+        open({.tenant = tenant, .queue = id, .subscription_id = row.front().subscription_id});
     for (const QueuedMessage& queued : row) {
       const StoredMessage* message = message_of(queued.message);
       if (message == nullptr || !is_due(queued, *message)) continue;
       // QoS 0 does not wait for a client that is away.
-      const codec::QoS qos = std::max(queued.qos, codec::QoS::at_least_once);
-      if (Status sent = flow.publish(*message, qos, false, now_s_); !sent) return sent;
+      publish(client, *message, std::max(queued.qos, codec::QoS::at_least_once), false);
       ++counts_.queued;
     }
-    if (Status done = flow.finish(); !done) return done;
-    counts_.queued -= flow.refused();
-    counts_.refused += flow.refused();
-    return client.disconnect(0);
-  }
-
-  Status subscribe(LocalClient& client, const StoredSession& session) {
-    for (std::size_t at = 0; at < session.subscriptions.size(); at += kInFlight) {
-      const std::size_t end = std::min(at + kInFlight, session.subscriptions.size());
-      std::string out;
-      for (std::size_t i = at; i < end; ++i) {
-        codec::Subscribe one = session.subscriptions[i];
-        one.packet_id = static_cast<std::uint16_t>(i - at + 1);
-        codec::encode(one, kVersion, out);
-      }
-      if (Status sent = client.send(out); !sent) return sent;
-      for (std::size_t i = at; i < end; ++i) {
-        const Result<codec::Suback> answer = expect<codec::Suback>(client);
-        if (!answer) return answer.error();
-        const bool refused = answer->reasons.empty() || codec::is_error(answer->reasons.front());
-        ++(refused ? counts_.refused : counts_.subscriptions);
-      }
-    }
-    return {};
+    return finish(client, 0, counts_.queued);
   }
 
   /// With the same packet ids, so that the client's own repetition counts as one.
@@ -304,27 +292,17 @@ class StateMover {
     if (session.incoming.empty()) return {};
     if (present_.sessions.contains({owner_of(session)->tenant, id}))
       return {};  // it does it itself
-    LocalClient client;
-    if (Status done = open(id, session, client); !done) return done;
+    LocalClient client = open(id, session);
     for (const QueuedMessage& queued : session.incoming) {
       const StoredMessage* message = message_of(queued.message);
       if (message == nullptr || queued.packet_id == 0) continue;
-      std::string out;
-      codec::encode_publish_head({.topic = message->topic,
-                                  .forward_properties = message->properties,
-                                  .subscription_ids = {},
-                                  .message_expiry_s = {},
-                                  .packet_id = queued.packet_id,
-                                  .qos = codec::QoS::exactly_once,
-                                  .retain = message->retain},
-                                 message->payload.size(), kVersion, out);
-      out.append(message->payload);
-      if (Status sent = client.send(out); !sent) return sent;
-      const Result<codec::Ack> answer = expect<codec::Ack>(client);
-      if (!answer) return answer.error();
-      ++(codec::is_error(answer->reason) ? counts_.refused : counts_.open);
+      codec::PublishHead head = head_of(*message, codec::QoS::exactly_once, message->retain);
+      head.packet_id = queued.packet_id;
+      client.mqtt().send(head, message->payload);
+      const client::Event answer = client.await(client::Event::Kind::ack);
+      ++(codec::is_error(answer.reason) ? counts_.refused : counts_.open);
     }
-    return client.disconnect(expiry_of(session));
+    return client.finish(expiry_of(session));
   }
 
   const Database& database_;

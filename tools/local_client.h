@@ -1,54 +1,51 @@
-// A blocking MQTT 5 client of a node on this machine, for `skald import`. It comes by the socket in
-// the node's data directory, and so needs no login (admin::OpenClient).
+// The blocking shell of a client::Client for `skald import`. It comes by the socket in the data
+// directory of a node on this machine, and so needs no login (admin::OpenClient).
+//
+// After its first failure it does nothing; finish() tells that failure. The node may take a minute
+// for each answer. Messages of the node are not acknowledged.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
-#include <string_view>
-#include <variant>
 
+#include "actors/admin/questions.h"
 #include "config/base/result.h"
-#include "mqtt/codec/packets.h"
+#include "mqtt/client/client.h"
 
 namespace skald::tools {
 
 class LocalClient {
  public:
-  LocalClient() = default;
+  /// Waits for the CONNACK.
+  LocalClient(const std::string& data_dir, const admin::OpenClient& as,
+              const codec::Connect& packet);
   ~LocalClient();
   LocalClient(const LocalClient&) = delete;
   LocalClient& operator=(const LocalClient&) = delete;
 
-  /// Sends CONNECT, and fails unless the node accepts it. `tenant`: empty: the default one.
-  Status connect(const std::string& data_dir, const std::string& tenant,
-                 const codec::Connect& packet);
-  /// Fails if the node has closed the connection, or takes nothing for a long time.
-  Status send(std::string_view bytes);
-  /// The next packet that is no PUBLISH; those are only counted.
-  Result<codec::ControlPacket> next();
-  std::uint64_t publishes() const { return publishes_; }
-  bool session_present() const { return session_present_; }
-  /// Sends DISCONNECT and waits until the node has closed the connection.
-  Status disconnect(std::uint32_t session_expiry_s);
+  const Status& status() const { return status_; }
+  client::Client& mqtt() { return client_; }
+  /// Sends the client's output, and waits for a packet of this kind.
+  client::Event await(client::Event::Kind kind);
+  /// Waits until no more than `open` requests are unanswered.
+  void await_room(std::size_t open);
+  /// Waits for all answers, disconnects, and waits until the node has closed the connection.
+  Status finish(std::uint32_t session_expiry_s);
+  /// Requests that the node has answered with an error.
+  std::size_t refused() const { return refused_; }
 
  private:
-  Status ask_for_mqtt(const std::string& tenant);
+  Status ask_for_mqtt(const admin::OpenClient& as);
+  Status send(const std::string& bytes);
   Status receive();
 
   int fd_ = -1;
+  Status status_;
+  client::Client client_;
   std::string in_;
-  std::size_t taken_ = 0;  // bytes at the head of `in_` that were handed out
-  std::uint64_t publishes_ = 0;
-  bool session_present_ = false;
+  std::size_t taken_ = 0;  // bytes at the head of `in_` that the client has read
+  std::size_t refused_ = 0;
 };
-
-/// The next packet, which must be a T.
-template <class T>
-Result<T> expect(LocalClient& client) {
-  Result<codec::ControlPacket> packet = client.next();
-  if (!packet) return packet.error();
-  if (T* wanted = std::get_if<T>(&*packet)) return std::move(*wanted);
-  return Error{"the node answers with something else than expected"};
-}
 
 }  // namespace skald::tools

@@ -12,9 +12,9 @@
 #include "actors/admin/known_tenants.h"
 #include "actors/admin/tenant_limits.h"
 #include "actors/cluster/limit_settings.h"
-#include "actors/entropy.h"
 #include "config/base/assert.h"
 #include "mqtt/auth/directory.h"
+#include "mqtt/dist/route_snapshot.h"
 
 namespace skald::actors {
 
@@ -114,7 +114,7 @@ void AdminActor::tick() {
   if (socket_) socket_->tick();
   if (awaited_ > 0 && now_us - round_us_ > kPatienceUs) complete();
   if (!listening_) listen();
-  std::erase_if(errands_, [](const auto& one) { return one->ended(); });
+  std::erase_if(errands_, [](const auto& one) { return !one->tick(); });
   if (console_ && console_->ended()) {
     console_.reset();
     console_open_.reset();
@@ -130,8 +130,12 @@ void AdminActor::tick() {
 bool AdminActor::lend(std::uint64_t asker, const Result<admin::Question>& question) {
   const auto* open = question ? std::get_if<admin::OpenClient>(&*question) : nullptr;
   if (open == nullptr || !node_.all_up || !may_be_tenant(open->tenant)) return false;
+  if (open->subscription_id > codec::kMaxVarint) return false;
   const int fd = socket_->hand_over(asker, admin::encode(admin::Done{"speak MQTT"}));
-  if (fd >= 0) send(node_.acceptor, BridgeClient{fd, open->tenant});
+  OwnClient own{fd, auth::own_identity(auth::ClientKind::importer, open->tenant, open->user)};
+  const auto id = static_cast<std::uint32_t>(open->subscription_id);
+  if (!open->queue.empty()) own.queue = dist::InboxMatches::named(open->queue, id);
+  if (fd >= 0) send(node_.acceptor, std::move(own));
   return true;
 }
 
@@ -169,12 +173,14 @@ void AdminActor::handle(std::uint64_t asker, admin::OpenClient&) {
 
 template <>
 void AdminActor::handle(std::uint64_t asker, admin::Publish& command) {
-  run_errand(asker, command.tenant, admin::Errand(command, random_u64()));
+  const auto qos = static_cast<codec::QoS>(command.qos);
+  run_errand(asker, command.tenant,
+             client::OperatorTask::Publish{command.topic, command.payload, qos, command.retain});
 }
 
 template <>
 void AdminActor::handle(std::uint64_t asker, admin::EndSession& command) {
-  run_errand(asker, command.name.tenant, admin::Errand(command));
+  run_errand(asker, command.name.tenant, client::OperatorTask::EndSession{command.name.id});
 }
 
 template <>
@@ -332,22 +338,19 @@ void AdminActor::answer(std::uint64_t asker, admin::Answer answer) {
   if (!found.empty()) found.mapped().reply(std::move(answer));
 }
 
-/// The acceptor serves the other end of the socket pair like a bridge's.
-void AdminActor::run_errand(std::uint64_t asker, const std::string& tenant, admin::Errand errand) {
+void AdminActor::run_errand(std::uint64_t asker, const std::string& tenant,
+                            client::OperatorTask::Request request) {
   if (!may_be_tenant(tenant)) return answer(asker, admin::Refused{"this is no tenant's name"});
   if (const Status known = check_tenant_may_exist(tenant, node_); !known) {
     return answer(asker, admin::Refused{known.error().message});
   }
-  int ends[2];
-  if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends) != 0) {
-    return answer(asker, admin::Refused{"the node has no file descriptor left"});
-  }
-  send(node_.acceptor, BridgeClient{ends[1], tenant});
-  errands_.push_back(std::make_unique<ErrandRun>(loop().base(), ends[0], std::move(errand),
-                                                 [this, asker](admin::Answer result) {
-                                                   enter();
-                                                   answer(asker, std::move(result));
-                                                 }));
+  const auto done = [this, asker](const Result<std::string>& result) {
+    enter();
+    result ? answer(asker, admin::Done{*result})
+           : answer(asker, admin::Refused{result.error().message});
+  };
+  errands_.push_back(std::make_unique<OperatorClient>(loop().base(), node_.acceptor, tenant,
+                                                      std::move(request), done));
 }
 
 void AdminActor::console_opened(admin::Answer opened) {

@@ -20,11 +20,11 @@
 #include <vector>
 
 #include "actors/admin/console_gateway.h"
-#include "actors/admin/errand_run.h"
 #include "actors/admin/gathering.h"
 #include "actors/admin/own_parts.h"
 #include "actors/admin/questions.h"
 #include "actors/admin/socket.h"
+#include "actors/client/operator_client.h"
 #include "actors/loop/pinned.h"
 #include "actors/loop/ticker.h"
 #include "actors/messages.h"
@@ -66,7 +66,8 @@ class AdminActor final : public Pinned {
   std::vector<std::string> waits() const;
   void add_lives(const std::vector<Life>& lives);
   void answer(std::uint64_t asker, admin::Answer answer);
-  void run_errand(std::uint64_t asker, const std::string& tenant, admin::Errand errand);
+  void run_errand(std::uint64_t asker, const std::string& tenant,
+                  client::OperatorTask::Request request);
   void console_opened(admin::Answer answer);
 
   // admin_gathering.cc
@@ -93,7 +94,7 @@ class AdminActor final : public Pinned {
   std::vector<std::uint64_t> waiting_;  // for the next round: this one may be older than a command
   admin::Picture picture_;
   std::vector<Life> lives_;
-  std::vector<std::unique_ptr<ErrandRun>> errands_;
+  std::vector<std::unique_ptr<OperatorClient>> errands_;
   // `skald console`; its gateway exists while somebody uses it.
   std::unique_ptr<ConsoleGateway> console_;
   std::optional<admin::Answer> console_open_;

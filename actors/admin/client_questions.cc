@@ -321,7 +321,9 @@ const std::vector<Descriptor> kClientQuestions = {
 
   DescriptorOf<OpenClient>{
     .name = "open_client",
-    .parameters = [](OpenClient& q) -> Parameters { return {{"tenant", &q.tenant}}; }},
+    .parameters = [](OpenClient& q) -> Parameters { return {
+      {"tenant", &q.tenant}, {"user", &q.user}, {"queue", &q.queue},
+      {"subscription_id", &q.subscription_id}}; }},
 };
 // clang-format on
 

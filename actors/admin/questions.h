@@ -95,11 +95,13 @@ struct Publish {
   bool retain = false;
 };
 
-/// From now on this connection is that of an MQTT client of the node itself, in this tenant. It
-/// needs no login, may be in the place of any user (auth::own_identity) and fill queues
-/// (auth::kQueueClients). Only the Unix socket takes it.
+/// From now on this connection is that of an MQTT client of the kind auth::ClientKind::importer.
+/// Only the Unix socket takes it.
 struct OpenClient {
-  std::string tenant;
+  std::string tenant{};
+  std::string user{};   ///< the owner of the session that it begins; empty: anonymous
+  std::string queue{};  ///< its publishes go into the queue of this client id; empty: as usual
+  std::uint64_t subscription_id = 0;  ///< which they get there; 0: none
 };
 
 // -- about nodes, ranges and balancers: cluster_questions.cc --------------------------------------

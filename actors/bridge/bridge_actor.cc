@@ -1,11 +1,7 @@
 #include "actors/bridge/bridge_actor.h"
 
 #include <spdlog/spdlog.h>
-#include <sys/socket.h>
 
-#include <caf/send.hpp>
-#include <cerrno>
-#include <cstring>
 #include <utility>
 
 #include "actors/entropy.h"
@@ -114,7 +110,8 @@ bool BridgeActor::connect_or_close(Side side) {
     if (side == Side::remote) {
       plug.connect(core_->settings().options, core_->address());
     } else {
-      plug_into_node();
+      const std::string& tenant = core_->settings().options.tenant;
+      plug.connect(acceptor_, auth::own_identity(auth::ClientKind::bridge, tenant));
     }
   }
   plug.poll();
@@ -124,15 +121,6 @@ bool BridgeActor::connect_or_close(Side side) {
     plug.close();
   }
   return plug.state() != before;
-}
-
-void BridgeActor::plug_into_node() {
-  int ends[2];
-  if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends) != 0) {
-    return core_->closed(Side::local, std::strerror(errno), now_ms());
-  }
-  plugs_[Side::local]->adopt(ends[0]);
-  send(acceptor_, BridgeClient{ends[1], core_->settings().options.tenant});
 }
 
 /// True if the core has taken something.

@@ -9,7 +9,7 @@
 #include <memory>
 #include <string>
 
-#include "actors/bridge/plug.h"
+#include "actors/client/plug.h"
 #include "actors/loop/pinned.h"
 #include "actors/messages.h"
 #include "actors/node_state.h"
@@ -36,7 +36,6 @@ class BridgeActor final : public Pinned {
   void settle();
   bool connect_or_close(Side side);
   bool read(Side side);
-  void plug_into_node();
   void report();
   void end();
 

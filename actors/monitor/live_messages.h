@@ -1,18 +1,16 @@
 // Streams of the HTTP API: messages on topics, while they are published.
 //
-// Each is an admin::Follower, whose connection the acceptor serves like a bridge's. Used on the
+// Each is an OperatorClient that follows a filter. Used on the
 // control loop. Bounds: kStreamsMax streams; what a reader does not take is left out and counted.
 #pragma once
-
-#include <event2/bufferevent.h>
 
 #include <cstdint>
 #include <map>
 #include <memory>
 #include <string>
 
-#include "actors/admin/follower.h"
 #include "actors/api/desk.h"
+#include "actors/client/operator_client.h"
 #include "actors/http/server.h"
 
 namespace skald::actors {
@@ -21,15 +19,13 @@ class LiveMessages {
  public:
   static constexpr std::size_t kStreamsMax = 8;
 
-  LiveMessages(event_base* base, http::Server& server);
-  ~LiveMessages();
+  LiveMessages(event_base* base, http::Server& server) : base_(base), server_(server) {}
   LiveMessages(const LiveMessages&) = delete;
   LiveMessages& operator=(const LiveMessages&) = delete;
 
   bool has_room() const { return streams_.size() < kStreamsMax; }
-  /// Answers the request `number` until its peer goes. Takes over `fd`, whose other end the
-  /// acceptor serves.
-  void begin(std::uint64_t number, int fd, const admin::FollowTopic& question,
+  /// Answers the request `number` until its peer goes.
+  void begin(std::uint64_t number, const caf::actor& acceptor, const admin::FollowTopic& question,
              const config::ApiToken& token);
   /// Ends the streams whose tokens are gone, or have lost the role for them.
   void end_revoked(const api::Desk& desk);
@@ -37,14 +33,17 @@ class LiveMessages {
   void tick();
 
  private:
-  struct Stream;
+  struct Stream {
+    std::unique_ptr<OperatorClient> client;
+    std::string token_hash;
+    std::uint64_t left_out = 0;  // because the reader was too slow
+  };
 
-  static void on_read(bufferevent* events, void* self) noexcept;
-  static void on_end(bufferevent* events, short what, void* self) noexcept;
+  void tell(std::uint64_t number, const std::string& head, const std::string& data);
 
   event_base* const base_;
   http::Server& server_;
-  std::map<std::uint64_t, std::unique_ptr<Stream>> streams_;  // by number of the request
+  std::map<std::uint64_t, Stream> streams_;  // by number of the request
   std::uint64_t ticks_ = 0;
 };
 

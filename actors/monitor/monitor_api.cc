@@ -1,6 +1,5 @@
 // The part of the monitor that serves HTTP: the page and the API for operators.
 #include <spdlog/spdlog.h>
-#include <sys/socket.h>
 
 #include <caf/send.hpp>
 #include <utility>
@@ -42,7 +41,6 @@ std::optional<http::Response> Monitor::ask(std::uint64_t number, const http::Req
   return std::nullopt;
 }
 
-/// The acceptor serves the other end of the socket pair like a bridge's.
 std::optional<http::Response> Monitor::follow(std::uint64_t number,
                                               const admin::FollowTopic& question,
                                               const config::ApiToken& token) {
@@ -50,13 +48,10 @@ std::optional<http::Response> Monitor::follow(std::uint64_t number,
   if (const Status known = check_tenant_exists(question.tenant, node_); !known) {
     return api::error_response(409, "refused", known.error().message);
   }
-  int ends[2];
-  if (!live_->has_room() ||
-      socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends) != 0) {
+  if (!live_->has_room()) {
     return api::error_response(503, "busy", "others follow topics already; ask again later");
   }
-  send(node_.acceptor, BridgeClient{ends[1], question.tenant});
-  live_->begin(number, ends[0], question, token);
+  live_->begin(number, node_.acceptor, question, token);
   return std::nullopt;
 }
 

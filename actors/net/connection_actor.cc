@@ -84,7 +84,7 @@ void ConnectionActor::read() {
 /// Only when the peer has sent MQTT or made a mistake: health checks leave no line.
 void ConnectionActor::announce() {
   announced_ = true;
-  if (!connection_.peer().bridge_tenant) log_connection(connection_.peer());
+  if (!connection_.peer().own) log_connection(connection_.peer());
 }
 
 /// Serves bytes that the transport holds for client or broker: no event of the socket announces

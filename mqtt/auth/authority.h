@@ -27,12 +27,10 @@ struct Origin {
   std::optional<std::string> certified_user{};
 };
 
-/// Client ids of bridges begin so. Other clients may not use them: a clean start would end the
-/// session of a bridge that is away, with all messages that wait for it.
-inline constexpr std::string_view kBridgeClients = "$bridge/";
-/// `skald import` fills the queue of one client by publishing as a client whose id begins so, and
-/// goes on with a subscription identifier or 0, `/`, and the id of the client that has the queue.
-inline constexpr std::string_view kQueueClients = "$bridge/$queue/";
+/// The client ids of the node's own clients begin so. That gives no right. But clients of the
+/// network are refused such an id, because a clean start would end the session of a bridge that is
+/// away.
+inline constexpr std::string_view kOwnClientIds = "$bridge/";
 
 struct ConnectVerdict {
   codec::ReasonCode reason = codec::ReasonCode::not_authorized;

@@ -179,7 +179,7 @@ ConnectVerdict Directory::verdict_on(const LoginAnswer& answer) const {
 }
 
 bool Directory::is_stale(const Identity& identity, bool loopback) const {
-  if (identity.credential == kByNode) return false;
+  if (identity.is_own()) return false;
   if (is_vouched(identity.credential)) {
     if (identity.bare_name.empty()) return !accepts(identity.credential);
     const IdentityRef now =
@@ -228,7 +228,7 @@ std::vector<const RuleSet*> Directory::rules_of(const Identity& identity) const 
 std::vector<const RuleSet*> Directory::rules_of_user(const Identity& identity) const {
   const Account* account = nullptr;
   // For their sessions, while they are away.
-  if (identity.user == kBridgeUser) return {&everything_};
+  if (identity.is_own()) return {&everything_};
   if (identity.user == kUnrestrictedUser && unrestricted_) return {&everything_};
   if (!identity.user.empty()) {
     account = by_user(identity.tenant, identity.user);

@@ -110,7 +110,7 @@ class Directory {
   bool knows(std::string_view tenant, std::string_view user) const {
     if (user.empty()) return source_.anonymous_listeners || admits_anonymous(true);
     if (user == kUnrestrictedUser) return unrestricted_ != nullptr;
-    return user == kBridgeUser || source_.certified_users || has_vouchers() ||
+    return stored_identity(tenant, user).is_own() || source_.certified_users || has_vouchers() ||
            by_user(tenant, user) != nullptr;
   }
   /// True if there are any permissions; otherwise everybody may do everything.

@@ -9,6 +9,8 @@ namespace {
 
 constexpr std::size_t kMaxTenantBytes = 64;
 constexpr std::size_t kMaxUserBytes = 65'535;
+/// Part of the format of records, routes and backups: see stored_identity().
+constexpr std::string_view kOwnMark = "$bridge";
 
 /// The position of the `/` behind the tenant; npos if the name has no tenant.
 std::size_t end_of_tenant(std::string_view login) {
@@ -52,7 +54,7 @@ Result<Identity> make_identity(Claims claims) {
   if (claims.user.size() > kMaxUserBytes || claims.user.find('\0') != std::string::npos) {
     return Error{"the user name is longer than MQTT allows, or holds a NUL byte"};
   }
-  if (claims.user == kBridgeUser || claims.user == kUnrestrictedUser) {
+  if (claims.user == kOwnMark || claims.user == kUnrestrictedUser) {
     return Error{"this user name is reserved for bridges and unrestricted listeners"};
   }
   return Identity{.tenant = claims.tenant.value_or(std::string(kDefaultTenant)),
@@ -67,12 +69,17 @@ const GivenRulesRef& all_rights() {
   return everything;
 }
 
-IdentityRef own_identity(std::string tenant, std::string user) {
+IdentityRef own_identity(ClientKind kind, std::string tenant, std::string user) {
   if (tenant.empty()) tenant = kDefaultTenant;
-  return std::make_shared<const Identity>(Identity{.tenant = std::move(tenant),
-                                                   .user = std::move(user),
-                                                   .credential = kByNode,
-                                                   .given = all_rights()});
+  if (kind != ClientKind::importer) user = kOwnMark;
+  return std::make_shared<const Identity>(Identity{
+      .tenant = std::move(tenant), .user = std::move(user), .given = all_rights(), .kind = kind});
+}
+
+Identity stored_identity(std::string_view tenant, std::string_view user) {
+  return {.tenant = std::string(tenant),
+          .user = std::string(user),
+          .kind = user == kOwnMark ? ClientKind::bridge : ClientKind::network};
 }
 
 }  // namespace skald::auth

@@ -19,15 +19,23 @@ namespace skald::auth {
 inline constexpr std::string_view kDefaultTenant = "default";
 
 /// In place of a hash of the password: the source that says that a client is this user.
-enum Voucher : std::uint64_t { kByCertificate = 1, kByToken = 2, kByService = 3, kByNode = 4 };
+enum Voucher : std::uint64_t { kByCertificate = 1, kByToken = 2, kByService = 3 };
 
-// Users that may do everything within their tenant. Nobody can log in with these names.
-/// The user of the bridges of a node.
-inline constexpr std::string_view kBridgeUser = "$bridge";
-/// The user of all clients of a listener with `anonymous = "unrestricted"`.
+/// The user of all clients of a listener with `anonymous = "unrestricted"`. It may do everything
+/// within its tenant. Nobody can log in with this name.
 inline constexpr std::string_view kUnrestrictedUser = "$unrestricted";
 
-/// What a source says about a client. Not validated yet.
+/// How a client has come. Only the node gives a kind other than `network`, to its own clients, by
+/// own_identity(); nothing that a client sends can. They need no login, may do everything in their
+/// tenant, count against no limit of connections, and stay while the node is drained.
+enum class ClientKind : std::uint8_t {
+  network,    ///< by a listener
+  bridge,     ///< gets the retained messages again that its queue has not kept
+  operator_,  ///< carries out a command, or shows a topic; may end the session of any user
+  importer,   ///< `skald import`: begins the sessions of users, and fills their queues
+};
+
+/// The statements of a source about a client. Not validated yet.
 struct Claims {
   std::uint64_t credential = 0;         // see Identity
   std::optional<std::string> tenant{};  // absent: the source names none
@@ -44,6 +52,9 @@ struct Identity {
   GivenRulesRef given{};         // null: those of its user
   /// The name as a source gave it without a tenant. A reload may give this name another tenant.
   std::string bare_name{};
+  ClientKind kind = ClientKind::network;
+
+  bool is_own() const { return kind != ClientKind::network; }
 };
 using IdentityRef = std::shared_ptr<const Identity>;
 
@@ -65,9 +76,12 @@ Result<Identity> make_identity(Claims claims);
 /// Rules that allow everything.
 const GivenRulesRef& all_rights();
 
-/// The identity of a client that the node itself has connected: a bridge, a command of an operator.
-/// It may do everything in its tenant. `tenant`: a valid name; empty: the default one. `user`: for
-/// `skald import`, the user whose session it begins; empty: an anonymous one.
-IdentityRef own_identity(std::string tenant, std::string user = std::string(kBridgeUser));
+/// The identity of a client that the node itself has connected. `tenant`: a valid name; empty: the
+/// default one. `user`: of an importer, the owner of the session that it begins; empty: anonymous.
+IdentityRef own_identity(ClientKind kind, std::string tenant, std::string user = {});
+
+/// The owner of a session without a connection, from its record. Records have no field for the
+/// kind: those of bridges hold a mark in place of the user, which make_identity() gives to nobody.
+Identity stored_identity(std::string_view tenant, std::string_view user);
 
 }  // namespace skald::auth

@@ -55,7 +55,7 @@ class Judge {
                   std::string_view topic);
   /// False if decide() would always answer `unknown` for sessions without a connection.
   bool knows_absent_clients() const;
-  /// What the rules of the files say, whatever tokens and services might.
+  /// Decides by the rules of the files alone, without tokens and services.
   bool files_allow(const Identity& identity, Action action, std::string_view client_id,
                    std::string_view topic);
   /// False if decide() would allow the client everything, and need not be called.

@@ -1,4 +1,4 @@
-// What a token or an HTTP service says about a login, and the reading of its claims from JSON.
+// The answer of a token or an HTTP service about a login, and the reading of its claims from JSON.
 //
 // Pure. A claim that is missing or `null` is absent. A claim that is present and invalid refuses
 // the client: ignoring it would put the client into the default tenant, or give it wider rights.

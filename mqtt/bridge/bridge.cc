@@ -5,14 +5,12 @@
 #include <utility>
 
 #include "config/keys.h"
-#include "mqtt/bridge/loose_fields.h"
-#include "mqtt/codec/encoder.h"
 #include "mqtt/codec/reasons.h"
 
 namespace skald::bridge {
 
 using codec::ReasonCode;
-using codec::Version;
+using Kind = client::Event::Kind;
 
 namespace {
 
@@ -33,8 +31,6 @@ constexpr std::uint64_t kRepeatMs = 30 * kSecond;
 constexpr std::uint64_t kAnnounceMs = 2 * kSecond;
 /// Nodes that start or reload together tell each other of their bridges within this time.
 constexpr std::uint64_t kOrphanMs = 3 * kSecond;
-/// The other broker may not know the node's limit, or ignore it. The relay drops larger messages.
-constexpr std::size_t kLargestPacket = std::size_t{codec::kMaxVarint} + 5;
 
 /// The broker has understood the CONNECT, so an older dialect would be refused as well.
 bool is_about_the_login(ReasonCode reason) {
@@ -48,18 +44,6 @@ bool is_about_the_connection(ReasonCode reason) {
   return (codec::passes_by_itself(reason) && reason != ReasonCode::unspecified_error) ||
          reason == ReasonCode::quota_exceeded || reason == ReasonCode::message_rate_too_high ||
          reason == ReasonCode::use_another_server || reason == ReasonCode::server_moved;
-}
-
-std::string reason_text(ReasonCode reason, const std::optional<std::string>& words) {
-  return codec::name(reason) + (words ? " (" + config::escaped(*words) + ")" : "");
-}
-
-Link link_of(const codec::Connack& connack, Version version) {
-  return {.version = version,
-          .max_packet = connack.maximum_packet_size.value_or(codec::kMaxVarint + 5),
-          .max_qos = connack.maximum_qos.value_or(codec::QoS::exactly_once),
-          .retains = connack.retain_available.value_or(true),
-          .takes_subscription_ids = connack.subscription_identifiers_available.value_or(true)};
 }
 
 }  // namespace
@@ -134,7 +118,8 @@ bool Bridge::reads(Side side) const {
   if (phase_ != Phase::up) return side == Side::local && wants(side);
   // The node is never made to wait: it holds at most receive_maximum_ messages for the bridge, and
   // two ends that both wait for the other one would wait for ever.
-  const bool full = side == Side::remote && relay_.output(Side::local).size() > Relay::kOutputHigh;
+  const bool full =
+      side == Side::remote && relay_.client(Side::local).output().size() > Relay::kOutputHigh;
   return !full && !waits_[side] && !relay_.is_releasing(other(side));
 }
 
@@ -162,7 +147,10 @@ void Bridge::tick(std::uint64_t now_ms) {
     note_refusals(now_ms);
     go_on(now_ms);
     waits_ = {};
-    return keep_alive(now_ms);
+    bool heard = false;
+    if (!end(Side::remote).is_ping_due(now_ms, heard)) return;
+    if (!heard && reads(Side::remote)) return down("the other broker is silent", now_ms);
+    return ping(Side::remote);
   }
   if (now_ms < deadline_ms_) return;
   if (phase_ == Phase::resting) {
@@ -174,19 +162,9 @@ void Bridge::tick(std::uint64_t now_ms) {
   phase_ == Phase::greeting_remote ? greeting_failed(false, why, now_ms) : down(why, now_ms);
 }
 
-/// Twice in each interval, however busy the link is: so a link that is dead, but takes what is
-/// sent, is noticed as well.
-void Bridge::keep_alive(std::uint64_t now_ms) {
-  if (keep_alive_s_ == 0 || now_ms - ping_ms_ < keep_alive_s_ * kSecond / 2) return;
-  if (!heard_ && reads(Side::remote)) return down("the other broker is silent", now_ms);
-  ping_ms_ = now_ms;
-  heard_ = false;
-  ping(Side::remote);
-}
-
 void Bridge::ping(Side side) {
   relay_.watch(side).pinged();
-  send(side, codec::Pingreq{});
+  end(side).send(codec::Pingreq{});
 }
 
 void Bridge::check_releasing(std::uint64_t now_ms) {
@@ -197,7 +175,8 @@ void Bridge::check_releasing(std::uint64_t now_ms) {
 /// While messages wait at the node, it refills its window as soon as half of it is free.
 void Bridge::check_backlog(std::uint64_t now_ms) {
   if (relay_.retained().is_caught_up()) return;
-  const std::size_t window = std::min(settings_.options.max_inflight, receive_maximum_);
+  const std::size_t window =
+      std::min(settings_.options.max_inflight, link(Side::remote).receive_maximum);
   if (!relay_.subscriber(Side::local).is_done() || !reads(Side::local) ||
       2 * relay_.watch(Side::remote).in_flight() >= window) {
     relay_.retained().backlog_seen(now_ms);
@@ -248,19 +227,14 @@ void Bridge::note_refusals(std::uint64_t now_ms) {
 // -- connections
 
 void Bridge::connected(Side side, std::uint64_t now_ms) {
-  const bool expected = side == Side::remote
-                            ? phase_ == Phase::calling_remote
-                            : phase_ == Phase::calling_local || phase_ == Phase::calling_teller;
-  if (!expected) return;
-  relay_.output(side).clear();  // left over from an earlier connection
-  if (phase_ == Phase::calling_remote) {
-    send(side, hello_to_remote(settings_, dialects_.current()));
+  if (side == Side::remote && phase_ == Phase::calling_remote) {
+    end(side).connect(hello_to_remote(settings_, dialects_.current()));
     enter(Phase::greeting_remote, now_ms + kAnswerMs);
-  } else if (phase_ == Phase::calling_local) {
-    send(side, hello_to_node(settings_, receive_maximum_));
+  } else if (side == Side::local && phase_ == Phase::calling_local) {
+    end(side).connect(hello_to_node(settings_, link(Side::remote).receive_maximum));
     enter(Phase::greeting_local, now_ms + kAnswerMs);
-  } else {
-    send(side, hello_to_node(settings_, 1));
+  } else if (side == Side::local && phase_ == Phase::calling_teller) {
+    end(side).connect(hello_to_node(settings_, 1));
     enter(Phase::greeting_teller, now_ms + kAnswerMs);
   }
 }
@@ -318,52 +292,43 @@ std::uint64_t Bridge::next_pause_ms() {
   return random_.between(pause / 2, pause);
 }
 
-/// The will of the bridge tells that it is down, so it is wanted.
-void Bridge::say_goodbye(Side side) {
-  if (!std::exchange(greeted_[side], false)) {
-    relay_.output(side).clear();
-  } else if (links_[side].version == Version::v5) {
-    codec::Disconnect end;
-    end.reason = ReasonCode::disconnect_with_will;
-    send(side, end);
-  }
-}
-
 // -- packets
 
 std::size_t Bridge::received(Side side, std::string_view in, std::uint64_t now_ms) {
   std::size_t taken = 0;
-  if (side == Side::remote && !in.empty()) heard_ = true;
   while (reads(side)) {
-    const codec::FrameResult next = codec::next_frame(in.substr(taken), kLargestPacket);
-    if (next.status == codec::FrameStatus::need_more) break;
-    if (next.status != codec::FrameStatus::complete) {
-      const std::string why = std::string(name_of(side)) + " sends bytes that are no MQTT";
-      phase_ == Phase::greeting_remote ? greeting_failed(false, why, now_ms) : down(why, now_ms);
-      break;
-    }
-    if (take(side, next.frame, now_ms)) taken += next.frame.bytes.size();
+    const client::Event event = end(side).read(in.substr(taken));
+    if (event.kind == Kind::none) break;
+    if (take(side, event, now_ms)) taken += event.frame.bytes.size();
   }
   if (phase_ == Phase::up) go_on(now_ms);
   return taken;
 }
 
-bool Bridge::take(Side side, const codec::Frame& frame, std::uint64_t now_ms) {
-  const codec::PacketType type = frame.type();
-  if (phase_ == Phase::telling) {
-    if (type != codec::PacketType::puback) return true;  // messages stay in the session
+bool Bridge::take(Side side, const client::Event& event, std::uint64_t now_ms) {
+  if (event.is_end()) {
+    on_end(side, event, now_ms);
+  } else if (event.kind == Kind::accepted) {
+    fresh_[side] |= link(side).fresh;
+    if (phase_ == Phase::greeting_teller) {
+      on_teller(now_ms);
+    } else {
+      side == Side::remote ? on_remote(now_ms) : on_local(now_ms);
+    }
+  } else if (phase_ == Phase::telling) {  // messages stay in the session
+    if (event.frame.type() != codec::PacketType::puback) return true;
     state_told_ = true;
     say_goodbye(side);
     rest(now_ms, next_pause_ms());
-  } else if (phase_ != Phase::up) {
-    on_connack(side, frame, now_ms);
-  } else if (type < codec::PacketType::publish || type > codec::PacketType::pubcomp) {
-    on_control(side, frame, now_ms);
-  } else {
+  } else if (event.kind == Kind::pong) {
+    relay_.watch(side).ponged(now_ms);
+  } else if (event.kind == Kind::suback) {
+    on_suback(side, event, now_ms);
+  } else if (event.kind != Kind::other) {
     // A packet must not wait for an answer of a side that is not read because of this side.
     const bool may_wait =
         !relay_.is_releasing(side) && (side == Side::local || !waits_[Side::local]);
-    const Relay::Outcome outcome = relay_.take(side, frame, may_wait, now_ms);
+    const Relay::Outcome outcome = relay_.take(side, event, may_wait, now_ms);
     if (outcome.waits) {
       waits_[Side::remote] = false;
       waits_[side] = true;
@@ -372,35 +337,22 @@ bool Bridge::take(Side side, const codec::Frame& frame, std::uint64_t now_ms) {
     check_backlog(now_ms);
     if (!outcome.trouble.empty()) down(outcome.trouble, now_ms);
   }
-  if (type != codec::PacketType::publish) waits_[other(side)] = false;
+  if (event.kind != Kind::message) waits_[other(side)] = false;
   return true;
 }
 
-void Bridge::on_connack(Side side, const codec::Frame& frame, std::uint64_t now_ms) {
-  const bool remote = side == Side::remote;
-  const auto fail = [&](bool ruled_out, const std::string& what) {
-    const std::string why = name_of(side) + what;
-    remote ? greeting_failed(ruled_out, why, now_ms) : down(why, now_ms);
-  };
-  if (frame.type() != codec::PacketType::connack) return fail(false, " sends no CONNACK");
-  const auto decoded =
-      codec::decode_control(frame, remote ? dialects_.current().version : Version::v5);
-  const auto* packet = std::get_if<codec::ControlPacket>(&decoded);
-  // The refusal of an MQTT 3 broker is no CONNACK of MQTT 5. Its code 3 means "unavailable".
-  if (packet == nullptr) return fail(number_at(frame.body, 0) != 3, " sends a malformed CONNACK");
-  const auto& connack = std::get<codec::Connack>(*packet);
-  if (codec::is_error(connack.reason)) {
-    const std::string what =
-        " refuses the bridge: " + reason_text(connack.reason, connack.reason_string);
-    if (is_about_the_login(connack.reason)) return down(name_of(side) + what, now_ms);
-    const bool ruled_out = connack.reason == ReasonCode::unsupported_protocol_version;
-    if (!ruled_out && round_why_.empty()) round_why_ = name_of(side) + what;
-    return fail(ruled_out, what);
+void Bridge::on_end(Side side, const client::Event& event, std::uint64_t now_ms) {
+  const std::string why = name_of(side) + event.why;
+  const bool refused = event.kind == Kind::refused;
+  if (event.kind == Kind::closed && !is_about_the_connection(event.reason)) {
+    return hung_up(side, why, now_ms);
   }
-  greeted_[side] = true;
-  fresh_[side] |= !connack.session_present;
-  if (phase_ == Phase::greeting_teller) return on_teller(now_ms);
-  remote ? on_remote(connack, now_ms) : on_local(connack, now_ms);
+  if (phase_ != Phase::greeting_remote || (refused && is_about_the_login(event.reason))) {
+    return down(why, now_ms);
+  }
+  const bool ruled_out = event.reason == ReasonCode::unsupported_protocol_version;
+  if (refused && !ruled_out && round_why_.empty()) round_why_ = why;
+  greeting_failed(ruled_out, why, now_ms);
 }
 
 /// The PUBACK of the state comes after all SUBACKs.
@@ -412,9 +364,8 @@ void Bridge::on_teller(std::uint64_t now_ms) {
   subscriber.begin(links,
                    fresh_[Side::local] ? Subscriber::Replay::none : Subscriber::Replay::missed);
   for (; subscriber.next(true) != nullptr; subscriber.sent())
-    send(Side::local, *subscriber.next(true));
-  tell_state(settings_.local_state_topic(), false, codec::QoS::at_least_once, Link{},
-             relay_.output(Side::local));
+    end(Side::local).send(*subscriber.next(true));
+  tell_state(settings_.local_state_topic(), false, codec::QoS::at_least_once, end(Side::local));
   enter(Phase::telling, now_ms + kAnswerMs);
 }
 
@@ -426,31 +377,26 @@ void Bridge::greeting_failed(bool ruled_out, const std::string& why, std::uint64
   rest(now_ms, 0);
 }
 
-void Bridge::on_remote(const codec::Connack& connack, std::uint64_t now_ms) {
-  Link& link = links_[Side::remote] = link_of(connack, dialects_.current().version);
+void Bridge::on_remote(std::uint64_t now_ms) {
   if (!dialects_.accepted()) {
     say_goodbye(Side::remote);
     dialects_.rewind();
     return rest(now_ms, 0);
   }
   const std::uint32_t granted_s =
-      connack.session_expiry_s.value_or(settings_.options.session_expiry_s);
+      link(Side::remote).session_expiry_s.value_or(settings_.options.session_expiry_s);
   if (!settings_.options.clean_start && std::exchange(granted_expiry_s_, granted_s) != granted_s &&
       granted_s < settings_.options.session_expiry_s) {
     log(true, "the other broker keeps the session for " + std::to_string(granted_s) +
                   " s only, less than session_expiry_s");
   }
-  link.retains &= settings_.options.outgoing_retain;
-  receive_maximum_ = connack.receive_maximum.value_or(65535);
-  keep_alive_s_ = connack.server_keep_alive_s.value_or(settings_.options.keep_alive_s);
+  link(Side::remote).retains &= settings_.options.outgoing_retain;
   enter(Phase::calling_local, now_ms + kAnswerMs);
 }
 
-void Bridge::on_local(const codec::Connack& connack, std::uint64_t now_ms) {
-  links_[Side::local] = link_of(connack, Version::v5);
+void Bridge::on_local(std::uint64_t now_ms) {
   enter(Phase::up, 0);
-  up_ms_ = ping_ms_ = now_ms;
-  heard_ = true;
+  up_ms_ = now_ms;
   announced_ = false;
   waits_ = owed_state_ = {};
   for (const Side side : {Side::local, Side::remote}) {
@@ -459,52 +405,24 @@ void Bridge::on_local(const codec::Connack& connack, std::uint64_t now_ms) {
       log(true, std::string(name_of(side)) +
                     " has no session of the bridge any more: messages that waited there are lost");
     }
-    links_[side].fresh = fresh_[side];
+    link(side).fresh = fresh_[side];
     lost_[side] |= fresh_[side];
   }
   fresh_ = {};
-  relay_.begin(links_, now_ms);
+  relay_.begin(now_ms);
   for (const Side side : {Side::local, Side::remote}) {
     // With `clean_start` the other broker has lost nothing but the session.
     const bool is_wanted = side == Side::local && settings_.options.clean_start;
-    relay_.subscriber(side).begin(links_, !lost_[other(side)] ? Subscriber::Replay::missed
-                                          : is_wanted         ? Subscriber::Replay::own
-                                                              : Subscriber::Replay::all);
+    relay_.subscriber(side).begin(relay_.links(), !lost_[other(side)] ? Subscriber::Replay::missed
+                                                  : is_wanted         ? Subscriber::Replay::own
+                                                                      : Subscriber::Replay::all);
   }
 }
 
-void Bridge::on_control(Side side, const codec::Frame& frame, std::uint64_t now_ms) {
-  switch (frame.type()) {
-    case codec::PacketType::pingresp:
-      return relay_.watch(side).ponged(now_ms);
-    case codec::PacketType::suback:
-      return on_suback(side, frame, now_ms);
-    case codec::PacketType::unsuback:
-      return;
-    case codec::PacketType::disconnect:
-      return on_disconnect(side, frame, now_ms);
-    default:
-      return down(std::string(name_of(side)) + " sends a packet that does not belong here", now_ms);
-  }
-}
-
-void Bridge::on_disconnect(Side side, const codec::Frame& frame, std::uint64_t now_ms) {
-  const ReasonCode reason = frame.body.empty() ? ReasonCode::success : reason_of(frame.body[0]);
-  const auto decoded = codec::decode_control(frame, links_[side].version);
-  std::optional<std::string> words;
-  if (const auto* packet = std::get_if<codec::ControlPacket>(&decoded)) {
-    words = std::get<codec::Disconnect>(*packet).reason_string;
-  }
-  const std::string why =
-      std::string(name_of(side)) + " ends the connection: " + reason_text(reason, words);
-  is_about_the_connection(reason) ? down(why, now_ms) : hung_up(side, why, now_ms);
-}
-
-/// Each SUBSCRIBE has one filter, so its code is the last byte.
-void Bridge::on_suback(Side side, const codec::Frame& frame, std::uint64_t now_ms) {
-  if (frame.body.size() < 3) return;
-  const std::uint16_t id = number_at(frame.body, 0);
-  const ReasonCode reason = reason_of(frame.body.back());
+/// Each SUBSCRIBE has one filter.
+void Bridge::on_suback(Side side, const client::Event& suback, std::uint64_t now_ms) {
+  const std::uint16_t id = suback.id;
+  const ReasonCode reason = suback.reason;
   if (codec::is_error(reason)) {
     relay_.watch(side).refused(Request::Kind::filter, id, now_ms);
   } else {
@@ -516,7 +434,7 @@ void Bridge::on_suback(Side side, const codec::Frame& frame, std::uint64_t now_m
                   codec::name(reason));
   }
   for (const codec::Unsubscribe& packet : relay_.subscriber(side).take_needless()) {
-    send(side, packet);
+    end(side).send(packet);
   }
 }
 
@@ -544,7 +462,7 @@ void Bridge::subscribe(Side side, std::uint64_t now_ms) {
     if (!aside) {
       if (!watch.admits(request, now_ms)) return;
       watch.sent(std::move(request), now_ms);
-      send(side, *packet);
+      end(side).send(*packet);
     }
     subscriber.sent();
     if (aside) subscriber.answered(id, false);
@@ -555,14 +473,13 @@ void Bridge::subscribe(Side side, std::uint64_t now_ms) {
 void Bridge::announce(std::uint64_t now_ms) {
   if (announced_ || !relay_.subscriber(Side::local).is_done()) return;
   const Subscriber& remote = relay_.subscriber(Side::remote);
-  const bool has_session = !links_[Side::remote].fresh && remote.only_waits();
+  const bool has_session = !link(Side::remote).fresh && remote.only_waits();
   if (!remote.is_done() && !(has_session && now_ms - up_ms_ >= kAnnounceMs)) return;
   announced_ = state_told_ = true;
   owed_state_ = {true, settings_.options.tell_remote};
   ++connects_;
   last_why_.clear();
-  log(false,
-      "connected to " + address() + " with MQTT " + codec::name(links_[Side::remote].version));
+  log(false, "connected to " + address() + " with MQTT " + codec::name(link(Side::remote).version));
 }
 
 void Bridge::tell_up(Side side, std::uint64_t now_ms) {
@@ -573,14 +490,9 @@ void Bridge::tell_up(Side side, std::uint64_t now_ms) {
   if (!watch.is_set_aside(request, now_ms)) {
     if (!watch.admits(request, now_ms)) return;
     watch.sent(std::move(request), now_ms);
-    tell_state(topic, true, codec::QoS::at_most_once, links_[side], relay_.output(side));
+    tell_state(topic, true, codec::QoS::at_most_once, end(side));
   }
   owed_state_[side] = false;
-}
-
-void Bridge::send(Side side, const codec::ControlPacket& packet) {
-  const Version version = side == Side::local ? Version::v5 : dialects_.current().version;
-  codec::encode(packet, version, relay_.output(side));
 }
 
 void Bridge::log(bool warning, const std::string& text) {

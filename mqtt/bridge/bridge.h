@@ -63,7 +63,7 @@ class Bridge {
   /// There should be a connection. Between two connections to a side it is false for a while.
   bool wants(Side side) const;
   bool reads(Side side) const;
-  std::string& output(Side side) { return relay_.output(side); }
+  std::string& output(Side side) { return end(side).output(); }
   /// Of the other broker, for the next connection.
   const std::string& address() const { return settings_.options.addresses[address_]; }
 
@@ -94,17 +94,17 @@ class Bridge {
     telling,
   };
 
+  client::Client& end(Side side) { return relay_.client(side); }
+  Link& link(Side side) { return end(side).link; }
   void enter(Phase phase, std::uint64_t deadline_ms);
   /// False: the packet has to wait.
-  bool take(Side side, const codec::Frame& frame, std::uint64_t now_ms);
-  void on_connack(Side side, const codec::Frame& frame, std::uint64_t now_ms);
+  bool take(Side side, const client::Event& event, std::uint64_t now_ms);
+  void on_end(Side side, const client::Event& event, std::uint64_t now_ms);
   void greeting_failed(bool ruled_out, const std::string& why, std::uint64_t now_ms);
-  void on_remote(const codec::Connack& connack, std::uint64_t now_ms);
-  void on_local(const codec::Connack& connack, std::uint64_t now_ms);
+  void on_remote(std::uint64_t now_ms);
+  void on_local(std::uint64_t now_ms);
   void on_teller(std::uint64_t now_ms);
-  void on_control(Side side, const codec::Frame& frame, std::uint64_t now_ms);
-  void on_disconnect(Side side, const codec::Frame& frame, std::uint64_t now_ms);
-  void on_suback(Side side, const codec::Frame& frame, std::uint64_t now_ms);
+  void on_suback(Side side, const client::Event& suback, std::uint64_t now_ms);
   void hung_up(Side side, const std::string& why, std::uint64_t now_ms);
   /// Sends the bridge's own requests whose turn has come.
   void go_on(std::uint64_t now_ms);
@@ -112,13 +112,12 @@ class Bridge {
   void announce(std::uint64_t now_ms);
   void tell_up(Side side, std::uint64_t now_ms);
   void ping(Side side);
-  void keep_alive(std::uint64_t now_ms);
   void check_releasing(std::uint64_t now_ms);
   void check_backlog(std::uint64_t now_ms);
   void check_stuck(Side to, std::uint64_t now_ms);
   void note_refusals(std::uint64_t now_ms);
-  void send(Side side, const codec::ControlPacket& packet);
-  void say_goodbye(Side side);
+  /// The will of the bridge tells that it is down, so it is wanted.
+  void say_goodbye(Side side) { end(side).disconnect(codec::ReasonCode::disconnect_with_will); }
   void down(const std::string& why, std::uint64_t now_ms);
   void rest(std::uint64_t now_ms, std::uint64_t pause_ms);
   std::uint64_t next_pause_ms();
@@ -131,8 +130,6 @@ class Bridge {
   Phase phase_ = Phase::stopped;
   std::uint64_t deadline_ms_ = 0;  // of the phase
   std::size_t address_ = 0;
-  Both<Link> links_;
-  Both<bool> greeted_;       // its CONNACK has come
   Both<bool> fresh_;         // a CONNACK since the last time in Phase::up has told of no session
   Both<bool> lost_;          // the same, until the other side has been asked for retained messages
   Both<bool> waits_;         // its next packet waits for its turn
@@ -140,16 +137,12 @@ class Bridge {
   Both<std::string> stuck_;  // the report about the requests to this side
   Both<std::uint64_t> stuck_line_ms_;  // when it was logged
   std::string round_why_;  // the first refusal in this round of dialects that names a reason
-  std::uint16_t receive_maximum_ = 65535;
-  std::uint16_t keep_alive_s_ = 0;
   std::optional<std::uint32_t> granted_expiry_s_;  // by the other broker
   std::uint64_t up_ms_ = 0;                        // since when
-  std::uint64_t ping_ms_ = 0;  // when the last PINGREQ of the keep-alive was sent
-  bool heard_ = false;         // from the other broker since then
-  bool announced_ = false;     // that this connection is up
-  bool tell_next_ = false;     // that the bridge is down, before the next attempt
-  bool state_told_ = false;    // the state topic of this node has been set since the start
-  unsigned failures_ = 0;      // since the last time that the bridge was up for a while
+  bool announced_ = false;                         // that this connection is up
+  bool tell_next_ = false;   // that the bridge is down, before the next attempt
+  bool state_told_ = false;  // the state topic of this node has been set since the start
+  unsigned failures_ = 0;    // since the last time that the bridge was up for a while
   std::uint64_t connects_ = 0;
   std::optional<std::uint64_t> orphan_ms_;  // since when stand_by() has named a runner
   std::string orphan_;                      // the report about that

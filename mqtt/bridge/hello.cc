@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "mqtt/codec/encoder.h"
-
 namespace skald::bridge {
 namespace {
 
@@ -54,15 +52,13 @@ codec::Connect hello_to_node(const Settings& settings, std::uint16_t receive_max
   return connect;
 }
 
-void tell_state(const std::string& topic, bool up, codec::QoS qos, const Link& link,
-                std::string& out) {
+void tell_state(const std::string& topic, bool up, codec::QoS qos, client::Client& client) {
   codec::PublishHead head;
   head.topic = topic;
   head.packet_id = 1;
   head.qos = qos;
-  head.retain = link.retains;
-  codec::encode_publish_head(head, 1, link.version, out);
-  out.push_back(up ? '1' : '0');
+  head.retain = client.link.retains;
+  client.send(head, up ? "1" : "0");
 }
 
 }  // namespace skald::bridge

@@ -17,8 +17,7 @@ codec::Connect hello_to_remote(const Settings& settings, const Dialect& dialect)
 /// `receive_maximum`: that of the other broker, which gets the messages under the same packet ids.
 codec::Connect hello_to_node(const Settings& settings, std::uint16_t receive_maximum);
 
-/// Appends a message with the state of the bridge, retained if the broker allows that.
-void tell_state(const std::string& topic, bool up, codec::QoS qos, const Link& link,
-                std::string& out);
+/// Sends a message with the state of the bridge, retained if the broker allows that.
+void tell_state(const std::string& topic, bool up, codec::QoS qos, client::Client& client);
 
 }  // namespace skald::bridge

@@ -5,7 +5,6 @@
 #include <optional>
 #include <utility>
 
-#include "mqtt/bridge/loose_fields.h"
 #include "mqtt/codec/encoder.h"
 #include "mqtt/codec/reasons.h"
 
@@ -67,67 +66,64 @@ void Relay::forget() {
   }
 }
 
-void Relay::begin(const Both<Link>& links, std::uint64_t now_ms) {
-  links_ = links;
+void Relay::begin(std::uint64_t now_ms) {
   for (const Side side : {Side::local, Side::remote}) {
     if (!knows_held_) held_[side].set();
     releasing_[side].reset();
     received_[side].clear();
     watches_[side].begin(now_ms);
-    if (links[side].fresh) {
+    if (link_to(side).fresh) {
       held_[side].reset();
-    } else if (links[other(side)].fresh) {
+    } else if (link_to(other(side)).fresh) {
       release(side);
     }
   }
   knows_held_ = true;
-  if (links[Side::remote].fresh) retained_.forget();
+  if (link_to(Side::remote).fresh) retained_.forget();
   retained_.begin(watches_[Side::remote].pongs(), now_ms);
 }
 
 void Relay::release(Side side) {
-  if (links_[side].max_qos == QoS::exactly_once) {
+  if (link_to(side).max_qos == QoS::exactly_once) {
     releasing_[side] = std::exchange(held_[side], {});
     releasing_[side].reset(0);
     for (std::size_t id = 1; id < releasing_[side].size(); ++id) {
-      if (releasing_[side][id]) send(side, PacketType::pubrel, static_cast<std::uint16_t>(id));
+      if (releasing_[side][id])
+        clients_[side].send(PacketType::pubrel, static_cast<std::uint16_t>(id));
     }
   }
 }
 
-/// Only the packet id and the reason code of an ack are read. Brokers send codes that the standard
-/// does not allow there, and would send them again on each connection.
-Relay::Outcome Relay::take(Side from, const codec::Frame& frame, bool may_wait,
+Relay::Outcome Relay::take(Side from, const client::Event& event, bool may_wait,
                            std::uint64_t now_ms) {
   const Arrival arrival{from, may_wait, now_ms};
-  if (frame.type() == PacketType::publish) return publish(arrival, frame);
-  const std::uint16_t id = number_at(frame.body, 0);
-  if (id == 0) return {.trouble = std::string(name_of(from)) + " sends an ack without a packet id"};
-  if (frame.type() == PacketType::pubrel) return released(arrival, id);
-  if (frame.type() == PacketType::pubcomp) {
-    completed(from, id);
-    return {};
-  }
-  const bool has_reason = links_[from].version == codec::Version::v5 && frame.body.size() > 2;
-  return acked(from, frame.type(), id, has_reason ? reason_of(frame.body[2]) : ReasonCode::success);
+  const PacketType type = event.frame.type();
+  if (type == PacketType::publish) return publish(arrival, event);
+  if (type == PacketType::pubrel) return released(arrival, event.id);
+  if (type != PacketType::pubcomp) return acked(from, type, event.id, event.reason);
+  completed(from, event.id);
+  return {};
 }
 
 // -- messages
 
-Relay::Outcome Relay::publish(const Arrival& arrival, const codec::Frame& frame) {
+Relay::Outcome Relay::publish(const Arrival& arrival, const client::Event& event) {
   const Side from = arrival.from;
   codec::PublishView message;
   codec::DecodeError error;
-  subscription_ids_.clear();
-  if (!codec::decode_server_publish(frame, links_[from].version, message, scratch_,
-                                    subscription_ids_, error)) {
-    return drop_malformed(from, frame, error.message);
+  if (!clients_[from].decode(event, message, error)) {
+    // The broker would repeat it for ever, so it gets an ack if it has a packet id.
+    std::string text = std::string(name_of(from)) + " sends a malformed message: " + error.message;
+    const bool has_id = message.qos <= QoS::exactly_once && message.packet_id != 0;
+    if (message.qos != QoS::at_most_once && !has_id) return {.trouble = std::move(text)};
+    drop(from, message, std::move(text));
+    return {};
   }
   const std::optional<TopicMap::Translation> name = topics_.translate(from, message.topic);
   if (from == Side::local && message.retain) retained_.retained_seen(arrival.now_ms);
   const bool stale = from == Side::local && message.retain && message.qos == QoS::at_most_once &&
                      retained_.is_stale(message.topic, message.payload);
-  if (stale || subscribers_[from].is_copy(message.topic, subscription_ids_)) {
+  if (stale || subscribers_[from].is_copy(message.topic, clients_[from].subscription_ids())) {
     acknowledge(from, message);
   } else if (!name) {
     drop(from, message, "no line of `topics` passes " + message_on(message.topic));
@@ -141,25 +137,11 @@ Relay::Outcome Relay::publish(const Arrival& arrival, const codec::Frame& frame)
   return {};
 }
 
-/// The broker would repeat it for ever, so it gets an ack if it has a packet id.
-Relay::Outcome Relay::drop_malformed(Side from, const codec::Frame& frame, const char* why) {
-  std::string text = std::string(name_of(from)) + " sends a malformed message: " + why;
-  codec::PublishView message;
-  message.qos = static_cast<QoS>(frame.flags() >> 1 & 3);
-  message.packet_id = number_at(frame.body, 2 + std::size_t{number_at(frame.body, 0)});
-  if (message.qos != QoS::at_most_once &&
-      (message.qos > QoS::exactly_once || message.packet_id == 0)) {
-    return {.trouble = std::move(text)};
-  }
-  drop(from, message, std::move(text));
-  return {};
-}
-
 Relay::Outcome Relay::pass_on(const Arrival& arrival, const codec::PublishView& message,
                               const TopicMap::Translation& name) {
   const Side from = arrival.from;
   const Side to = other(from);
-  const Link& link = links_[to];
+  const Link& link = link_to(to);
   // It crosses a value of the node, which replaces it at the other broker: so it must not replace
   // that value here.
   const bool is_overtaken = from == Side::remote && message.retain && name.two_way &&
@@ -178,7 +160,7 @@ Relay::Outcome Relay::pass_on(const Arrival& arrival, const codec::PublishView& 
     drop(from, message, request.text() + " is too large for " + name_of(to));
     return {};
   }
-  if (message.qos == QoS::at_most_once && out_[to].size() > kOutputHigh) {
+  if (message.qos == QoS::at_most_once && clients_[to].output().size() > kOutputHigh) {
     // Nothing would send a retained value again.
     if (message.retain && from == Side::local && arrival.may_wait) return {.waits = true};
     ++passages_[from].dropped;
@@ -192,8 +174,7 @@ Relay::Outcome Relay::pass_on(const Arrival& arrival, const codec::PublishView& 
   if (arrival.may_wait && !watches_[to].admits(request, arrival.now_ms)) return {.waits = true};
   watches_[to].sent(std::move(request), arrival.now_ms);
   ++passages_[from].passed;
-  codec::encode_publish_head(head, message.payload.size(), link.version, out_[to]);
-  out_[to].append(message.payload);
+  clients_[to].send(head, message.payload);
   of_qos_2_[to][message.packet_id] = message.qos == QoS::exactly_once;
   lowered_[to].reset(message.packet_id);
   if (head.qos == QoS::exactly_once) held_[to].set(message.packet_id);
@@ -219,10 +200,10 @@ void Relay::drop(Side from, const codec::PublishView& message, std::string why) 
 /// The message goes no further. Its PUBREL passes if the receiver may hold the id from an earlier
 /// try.
 void Relay::acknowledge(Side from, const codec::PublishView& message) {
-  if (message.qos == QoS::at_least_once) send(from, PacketType::puback, message.packet_id);
+  if (message.qos == QoS::at_least_once) clients_[from].send(PacketType::puback, message.packet_id);
   if (message.qos != QoS::exactly_once) return;
   lowered_[other(from)][message.packet_id] = !held_[other(from)][message.packet_id];
-  send(from, PacketType::pubrec, message.packet_id);
+  clients_[from].send(PacketType::pubrec, message.packet_id);
 }
 
 // -- acks
@@ -230,22 +211,22 @@ void Relay::acknowledge(Side from, const codec::PublishView& message) {
 Relay::Outcome Relay::released(const Arrival& arrival, std::uint16_t id) {
   const Side to = other(arrival.from);
   Request request = Request::of(Request::Kind::release, id, {}, id);
-  if (links_[to].max_qos != QoS::exactly_once || lowered_[to][id] ||
+  if (link_to(to).max_qos != QoS::exactly_once || lowered_[to][id] ||
       watches_[to].is_set_aside(request, arrival.now_ms)) {
-    send(arrival.from, PacketType::pubcomp, id);
+    clients_[arrival.from].send(PacketType::pubcomp, id);
     return {};
   }
   if (arrival.may_wait && !watches_[to].admits(request, arrival.now_ms)) return {.waits = true};
   if (auto topic = received_[to].extract(id)) request.name = std::move(topic.mapped());
   watches_[to].sent(std::move(request), arrival.now_ms);
-  send(to, PacketType::pubrel, id);
+  clients_[to].send(PacketType::pubrel, id);
   return {};
 }
 
 void Relay::completed(Side from, std::uint16_t id) {
   held_[from].reset(id);
   watches_[from].answered(Request::Kind::release, id);
-  if (!releasing_[from][id]) send(other(from), PacketType::pubcomp, id);
+  if (!releasing_[from][id]) clients_[other(from)].send(PacketType::pubcomp, id);
   releasing_[from].reset(id);
 }
 
@@ -271,25 +252,14 @@ Relay::Outcome Relay::acked(Side from, PacketType type, std::uint16_t id, Reason
     type = PacketType::pubrec;
   } else if (type == PacketType::pubrec && !topic.empty()) {  // to a message of QoS 1
     releasing_[from][id] = !refused;
-    if (!refused) send(from, PacketType::pubrel, id);
+    if (!refused) clients_[from].send(PacketType::pubrel, id);
     type = PacketType::puback;
   }
   if (refused && !codec::reason_allowed(type, static_cast<std::uint8_t>(reason))) {
     reason = ReasonCode::unspecified_error;
   }
-  send(to, type, id, refused ? reason : ReasonCode::success);
+  clients_[to].send(type, id, refused ? reason : ReasonCode::success);
   return {};
-}
-
-void Relay::send(Side to, PacketType type, std::uint16_t id, ReasonCode reason) {
-  if (reason == ReasonCode::success || links_[to].version != codec::Version::v5) {
-    return codec::encode_plain_ack(type, id, out_[to]);
-  }
-  codec::Ack ack;
-  ack.type = type;
-  ack.packet_id = id;
-  ack.reason = reason;
-  codec::encode(ack, links_[to].version, out_[to]);
 }
 
 }  // namespace skald::bridge

@@ -18,7 +18,6 @@
 #include <string>
 #include <string_view>
 #include <utility>
-#include <vector>
 
 #include "mqtt/bridge/retained_sync.h"
 #include "mqtt/bridge/settings.h"
@@ -26,8 +25,7 @@
 #include "mqtt/bridge/subscriber.h"
 #include "mqtt/bridge/topic_map.h"
 #include "mqtt/bridge/watch.h"
-#include "mqtt/codec/decoder.h"
-#include "mqtt/codec/packets.h"
+#include "mqtt/client/client.h"
 
 namespace skald::bridge {
 
@@ -48,7 +46,7 @@ class Relay {
   /// Another process may have run the bridge meanwhile: any id may be held.
   void forget();
   /// Both brokers have accepted their client.
-  void begin(const Both<Link>& links, std::uint64_t now_ms);
+  void begin(std::uint64_t now_ms);
   /// Ids are being released at `side`: no messages for it may be handed in.
   bool is_releasing(Side side) const { return releasing_[side].any(); }
   /// The broker does not answer for ids that it does not know.
@@ -62,10 +60,11 @@ class Relay {
     std::string trouble{};
   };
   /// Takes a PUBLISH or one of the four acks. `may_wait` false: it is taken in any case.
-  Outcome take(Side from, const codec::Frame& frame, bool may_wait, std::uint64_t now_ms);
+  Outcome take(Side from, const client::Event& event, bool may_wait, std::uint64_t now_ms);
 
-  std::string& output(Side side) { return out_[side]; }
-  const std::string& output(Side side) const { return out_[side]; }
+  client::Client& client(Side side) { return clients_[side]; }
+  const client::Client& client(Side side) const { return clients_[side]; }
+  Both<Link> links() const { return {link_to(Side::local), link_to(Side::remote)}; }
   /// Of the messages from `side`.
   const Passage& passage(Side from) const { return passages_[from]; }
   /// Why the last message was dropped; empty: none since the last call.
@@ -87,8 +86,8 @@ class Relay {
     std::uint64_t now_ms = 0;
   };
 
-  Outcome publish(const Arrival& arrival, const codec::Frame& frame);
-  Outcome drop_malformed(Side from, const codec::Frame& frame, const char* why);
+  const Link& link_to(Side side) const { return clients_[side].link; }
+  Outcome publish(const Arrival& arrival, const client::Event& event);
   Outcome pass_on(const Arrival& arrival, const codec::PublishView& message,
                   const TopicMap::Translation& name);
   void remember_retained(Side from, const codec::PublishView& message,
@@ -98,8 +97,6 @@ class Relay {
   Outcome released(const Arrival& arrival, std::uint16_t id);
   void completed(Side from, std::uint16_t id);
   Outcome acked(Side from, codec::PacketType type, std::uint16_t id, codec::ReasonCode reason);
-  void send(Side to, codec::PacketType type, std::uint16_t id,
-            codec::ReasonCode reason = codec::ReasonCode::success);
   void release(Side side);
 
   const TopicMap topics_;
@@ -107,12 +104,9 @@ class Relay {
   Both<Watch> watches_;
   Both<Subscriber> subscribers_;
   RetainedSync retained_;
-  Both<Link> links_;
-  Both<std::string> out_;
+  Both<client::Client> clients_{client::Client("the bridge"), client::Client("the bridge")};
   Both<Passage> passages_;
   std::string refusal_;
-  std::string scratch_;
-  std::vector<std::uint32_t> subscription_ids_;
   /// By receiver: ids of QoS 2 messages that it may hold. At first it may hold any.
   Both<Ids> held_{};
   bool knows_held_ = false;

@@ -23,7 +23,7 @@ struct Settings {
   /// Requires: `options` are those of a configuration that was accepted.
   static Settings of(const config::BridgeOptions& options, const config::MqttOptions& mqtt);
 
-  /// At the own node. No other client can have it: see auth::kBridgeClients.
+  /// At the own node. No other client can have it: see auth::kOwnClientIds.
   std::string local_client_id() const { return "$bridge/" + options.name; }
   const std::string& remote_client_id() const {
     return options.client_id.empty() ? options.name : options.client_id;

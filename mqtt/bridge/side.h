@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <utility>
 
-#include "mqtt/codec/types.h"
+#include "mqtt/client/client.h"
 
 namespace skald::bridge {
 
@@ -33,14 +33,6 @@ class Both {
   std::array<T, 2> values_{};
 };
 
-/// The connection to one broker, as its CONNACK describes it.
-struct Link {
-  codec::Version version = codec::Version::v5;
-  bool fresh = false;  // the broker had no session of this client
-  std::uint32_t max_packet = codec::kMaxVarint + 5;
-  codec::QoS max_qos = codec::QoS::exactly_once;
-  bool retains = true;
-  bool takes_subscription_ids = true;
-};
+using client::Link;
 
 }  // namespace skald::bridge

@@ -1,7 +1,5 @@
 #include "mqtt/bridge/state_guard.h"
 
-#include "mqtt/auth/authority.h"
-#include "mqtt/auth/identity.h"
 #include "mqtt/bridge/settings.h"
 
 namespace skald::bridge {
@@ -15,18 +13,18 @@ void StateGuard::set(const std::vector<config::BridgeOptions>& bridges) {
   }
 }
 
-bool StateGuard::allows(std::string_view tenant, std::string_view client_id,
+bool StateGuard::allows(const auth::Identity& client, std::string_view client_id,
                         std::string_view topic) const {
   if (ignores(topic)) return true;
   bool is_owned = false;
   for (const Owned& one : owned_) {
-    if (one.tenant != tenant || one.topic != topic) continue;
-    if (client_id == one.client_id) return true;
+    if (one.tenant != client.tenant || one.topic != topic) continue;
+    if (client.kind == auth::ClientKind::bridge && client_id == one.client_id) return true;
     is_owned = true;
   }
   if (is_owned) return false;
-  // Only the node's own clients have such ids: operators, and bridges that carry these topics.
-  return client_id.starts_with(auth::kBridgeClients) || topic == state_topic_of(client_id);
+  // Operators may set these topics, and bridges may carry them.
+  return client.is_own() || topic == state_topic_of(client_id);
 }
 
 }  // namespace skald::bridge

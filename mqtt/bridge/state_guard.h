@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "config/options.h"
+#include "mqtt/auth/identity.h"
 #include "mqtt/topic/topic.h"
 
 namespace skald::bridge {
@@ -21,7 +22,8 @@ class StateGuard {
 
   /// True for all topics that the guard does not judge.
   static bool ignores(std::string_view topic) { return !topic.starts_with(topic::kBridgeStates); }
-  bool allows(std::string_view tenant, std::string_view client_id, std::string_view topic) const;
+  bool allows(const auth::Identity& client, std::string_view client_id,
+              std::string_view topic) const;
 
  private:
   struct Owned {

@@ -45,6 +45,7 @@ void Attachments::attach(Connection& actor) {
   if (client_id.empty()) {
     // No other node gives it, even if both began in the same millisecond.
     client_id = "auto-" + short_text(loop_.node.life.node.value) + "-" + short_text(id);
+    if (actor.peer().own) client_id = std::string(auth::kOwnClientIds) + "$" + client_id;
   }
   session.set_client_id(client_id);
   actor.access().rights = nullptr;  // of the id that the client has not chosen
@@ -62,10 +63,7 @@ void Attachments::submit(Connection& actor) {
   attach.name = {tenant, session.client_id()};
   attach.owner = {loop_.node.life, actor.session_id};
   attach.user = actor.identity()->user;
-  // A client of this node itself with another client's id, in nobody's place: an operator ends that
-  // session.
-  const bool ends = actor.peer().bridge_tenant && attach.user == auth::kBridgeUser &&
-                    !attach.name.client_id.starts_with(auth::kBridgeClients);
+  const bool ends = actor.identity()->kind == auth::ClientKind::operator_;
   attach.take_from_others = ends || foreign_session_ == config::ForeignSession::replace;
   const Attaching& attaching = attaching_.at(actor.session_id);
   attach.take_from = attaching.take_from;

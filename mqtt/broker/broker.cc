@@ -1,7 +1,6 @@
 #include "mqtt/broker/broker.h"
 
 #include <algorithm>
-#include <charconv>
 #include <string>
 #include <utility>
 #include <variant>
@@ -19,16 +18,6 @@ namespace {
 
 /// A tick that comes later than this was not delayed by work but by the process standing still.
 constexpr mqtt::TimeMs kStandstillMs = 1000;
-
-/// The queue that a client of this name fills: see auth::kQueueClients.
-std::shared_ptr<const dist::InboxMatches> queue_of(std::string_view client_id) {
-  client_id.remove_prefix(auth::kQueueClients.size());
-  const std::size_t slash = std::min(client_id.find('/'), client_id.size());
-  std::uint32_t subscription_id = 0;
-  std::from_chars(client_id.data(), client_id.data() + slash, subscription_id);
-  client_id.remove_prefix(std::min(slash + 1, client_id.size()));
-  return dist::InboxMatches::named(std::string(client_id), subscription_id);
-}
 
 void trace_end(const Session& session) {
   std::string why(event_name(event_of(session.end(), true)));
@@ -132,9 +121,8 @@ void Broker::tick_lease() {
 void Broker::send_away(std::size_t count, const char* why) {
   for (std::size_t left = connections_.size(); left > 0 && count > 0;) {
     Connection& client = connections_.at(--left);
-    const bool is_own = client.peer().bridge_tenant.has_value();
     const bool is_connected = client.session().state() == Session::State::connected;
-    if (is_own || !is_connected || client.has_left()) continue;
+    if (client.peer().own || !is_connected || client.has_left()) continue;
     client.close(ReasonCode::use_another_server, End::shutting_down, why);
     --count;
   }
@@ -268,8 +256,8 @@ void Broker::publish(Connection& from) {
   }
   if (session.persistent() && session.accepted_before()) return publishes_.hand_out_again(from);
   const dispatch::PublishResult result =
-      from.fills_queue ? loop_.dispatch.put_into(queue_of(session.client_id()), publication)
-                       : loop_.dispatch.publish(publication, &session, loop_.now_ms);
+      from.peer().queue ? loop_.dispatch.put_into(from.peer().queue, publication)
+                        : loop_.dispatch.publish(publication, &session, loop_.now_ms);
   const bool awaited = result.pending || (result.awaits_nodes && SKALD_GUARD(Guard::kNodesAwaited));
   if (!awaited || !SKALD_GUARD(Guard::kAckStored)) {
     session.acknowledge(result.matched ? ReasonCode::success : ReasonCode::no_matching_subscribers);
@@ -466,6 +454,7 @@ LoopLoad Broker::load() {
           .lane_bytes = nodes_.waiting_bytes(),
           .lane_dropped_total = nodes_.dropped(),
           .frames_held = lease_.frames(),
+          .clients_held = connections_.unleased(),
           .wills_held = lease_.wills(),
           .shared_held = lease_.shared()};
 }

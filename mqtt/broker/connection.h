@@ -97,6 +97,7 @@ class Connection {
   void on_timer();
 
   bool is_open() const { return phase_ == Phase::open; }
+  bool awaits_lease() const { return unleased_; }
   /// The client has gone, though the broker has not read that yet.
   bool has_left() const { return is_open() && wire_.has_ended(); }
   /// The peer closed before it sent a byte of MQTT, as the health check of a load balancer does.
@@ -143,7 +144,6 @@ class Connection {
   bool read_failed = false;       // not to be read before the next tick
   bool resting = false;           // in the list of those that wait for bandwidth or the lease
   bool tried_again = false;       // it has been kept out before, and that was told
-  bool fills_queue = false;       // see auth::kQueueClients
   std::uint16_t takeovers = 0;    // in a row that led here: see mqtt/inbox/duel.h
   std::uint32_t subscribing = 0;  // SUBSCRIBE packets whose routes are awaited
   inbox::Incarnation incarnation = 0;

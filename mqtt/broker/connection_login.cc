@@ -46,12 +46,7 @@ void Connection::on_connect() {
 }
 
 void Connection::log_in() {
-  if (peer_.bridge_tenant) {
-    const auto& user = session_.connect_packet().user_name;  // only `skald import` names one
-    return on_verdict({.reason = codec::ReasonCode::success,
-                       .identity = user ? auth::own_identity(*peer_.bridge_tenant, *user)
-                                        : auth::own_identity(*peer_.bridge_tenant)});
-  }
+  if (peer_.own) return on_verdict({.reason = codec::ReasonCode::success, .identity = peer_.own});
   if (broker_.is_drained()) {
     return refuse(codec::ReasonCode::use_another_server, End::server_busy,
                   "an operator drains the node");
@@ -99,12 +94,11 @@ void Connection::on_verdict(const auth::ConnectVerdict& verdict) {
 }
 
 void Connection::enter() {
-  const bool reserved = session_.connect_packet().client_id.starts_with(auth::kBridgeClients);
-  if (reserved && !peer_.bridge_tenant) {
+  const bool reserved = session_.connect_packet().client_id.starts_with(auth::kOwnClientIds);
+  if (reserved && !peer_.own) {
     return refuse(codec::ReasonCode::client_identifier_not_valid, End::client_id_invalid,
                   "only bridges of this node have such a client identifier");
   }
-  fills_queue = session_.connect_packet().client_id.starts_with(auth::kQueueClients);
   const auto& will = session_.connect_packet().will;
   if (will && access_.service) {
     const auth::TopicUse use{.topic = will->topic};

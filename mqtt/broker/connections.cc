@@ -26,6 +26,10 @@ void Connections::wake_rested() {
   }
 }
 
+std::size_t Connections::unleased() const {
+  return static_cast<std::size_t>(std::ranges::count_if(resting_, &Connection::awaits_lease));
+}
+
 void Connections::advance_wheel() {
   wheel_.advance(loop_.now_ms, [](TimingWheel::Timer& timer) {
     static_cast<ConnectionTimer&>(timer).connection->on_timer();

@@ -35,6 +35,8 @@ class Connections {
   /// A copy: who goes through them may close some.
   std::vector<Connection*> all() const { return open_; }
   std::size_t size() const { return open_.size(); }
+  /// How many are not read because the node has no lease.
+  std::size_t unleased() const;
   /// Requires: `position` < size(). The order changes when one ends.
   Connection& at(std::size_t position) { return *open_[position]; }
 

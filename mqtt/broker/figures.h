@@ -48,9 +48,10 @@ struct LoopLoad {
   std::uint64_t deaf = 0;        // clients whose window has been full for a minute
   std::uint64_t lane_bytes = 0;  // for other nodes, not acknowledged
   std::uint64_t lane_dropped_total = 0;
-  std::uint64_t frames_held = 0;  // of other nodes, for want of a serve lease
-  std::uint64_t wills_held = 0;   // for the same reason
-  std::uint64_t shared_held = 0;  // likewise: messages for shared groups
+  std::uint64_t frames_held = 0;   // of other nodes, for want of a serve lease
+  std::uint64_t clients_held = 0;  // not read, for the same reason
+  std::uint64_t wills_held = 0;    // for the same reason
+  std::uint64_t shared_held = 0;   // likewise: messages for shared groups
 };
 
 /// Broker -> monitor. `round` and `events` are filled in by the shell.

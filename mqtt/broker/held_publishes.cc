@@ -109,7 +109,7 @@ std::vector<std::pair<std::uint64_t, codec::ControlPacket>> HeldPublishes::take_
 void HeldPublishes::publish_will(RangeId range, const inbox::PublishWill& will) {
   const InsertWait wait{
       .session = kWillSession | ++last_will_, .intent_range = range, .intent = will.intent};
-  const auth::Identity identity{std::string(will.publication->tenant()), will.user};
+  const auth::Identity identity = auth::stored_identity(will.publication->tenant(), will.user);
   if (!loop_.rights.may_publish_will(identity, will.name.client_id, will.publication->topic())) {
     loop_.figures.done(EventKind::will_dist_error, identity.tenant, will.publication->topic());
     parts_.publishes.settle(wait, ReasonCode::not_authorized);

@@ -60,10 +60,6 @@ void visit_subscriptions(const Connection& client, std::string_view name, Filter
   if (const auto* transient = client.session().subscriptions()) visit_all(*transient);
 }
 
-auth::Identity absent_user(std::string_view tenant, std::string_view user) {
-  return {.tenant = std::string(tenant), .user = std::string(user)};
-}
-
 }  // namespace
 
 LoopRights::LoopRights(LoopState& loop) : loop_(loop), now_ms_(loop.now_ms) {
@@ -146,7 +142,7 @@ bool LoopRights::may_publish_will(const auth::Identity& identity, std::string_vi
 /// A message of unknown right is queued. The connection decides before it sends.
 bool LoopRights::may_receive(std::string_view tenant, std::string_view user,
                              std::string_view client_id, std::string_view topic) {
-  return judge_.decide(absent_user(tenant, user), Action::receive, client_id, topic) !=
+  return judge_.decide(auth::stored_identity(tenant, user), Action::receive, client_id, topic) !=
          Decision::denied;
 }
 
@@ -156,7 +152,7 @@ bool LoopRights::may_take(std::string_view tenant, std::string_view user,
   if (users.has_rights_service() || (users.has_vouchers() && !users.by_user(tenant, user))) {
     return true;
   }
-  return judge_.files_allow(absent_user(tenant, user), Action::receive, client_id, topic);
+  return judge_.files_allow(auth::stored_identity(tenant, user), Action::receive, client_id, topic);
 }
 
 // -- questions

@@ -49,7 +49,7 @@ class LoopRights final : public session::ReceiveRights, public dispatch::InboxRi
   auth::Decision decide(auth::Access& access, auth::Action action, std::string_view client_id,
                         std::string_view topic) {
     if (action == auth::Action::publish && !bridge::StateGuard::ignores(topic) &&
-        !bridge_states_.allows(access.identity->tenant, client_id, topic)) [[unlikely]] {
+        !bridge_states_.allows(*access.identity, client_id, topic)) [[unlikely]] {
       return auth::Decision::denied;
     }
     return judge_.decide(access, action, client_id, topic, now_ms_);

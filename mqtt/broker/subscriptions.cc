@@ -105,6 +105,7 @@ Subscriptions::PendingAck Subscriptions::pending_ack(const Connection& from,
   if (!session.persistent()) return pending;
   pending.durable = from.durable;
   pending.name = {from.identity()->tenant, session.client_id()};
+  pending.of_bridge = from.identity()->kind == auth::ClientKind::bridge;
   pending.incarnation = from.incarnation;
   pending.max_group_members = session.limits().max_group_members;
   return pending;
@@ -246,8 +247,7 @@ void Subscriptions::want_retained(const topic::Filter& parsed,
   const auto handling = subscription.options.retain_handling;
   const bool again = handling == codec::RetainHandling::send_if_new && replaced;
   // A bridge of this node that returns gets the retained messages that its queue has not kept.
-  const bool is_bridge = pending.name.client_id.starts_with(auth::kBridgeClients);
-  if (handling == codec::RetainHandling::do_not_send || (again && !is_bridge)) return;
+  if (handling == codec::RetainHandling::do_not_send || (again && !pending.of_bridge)) return;
   pending.wants.push_back({.wanted = {.filter = std::string(parsed.filter),
                                       .qos = subscription.options.qos,
                                       .subscription_id = subscription.id,

@@ -79,6 +79,7 @@ class Subscriptions {
     inbox::Name name{};
     inbox::Incarnation incarnation = 0;
     std::uint32_t max_group_members = 0;
+    bool of_bridge = false;
     /// The life has ended, or the session was taken: nobody knows what was carried out. The client
     /// gets no answer, and is closed for that reason.
     bool is_fenced = false;

@@ -17,8 +17,6 @@ namespace {
 
 absl::string_view key(std::string_view tenant) { return {tenant.data(), tenant.size()}; }
 
-bool is_own(const Connection& actor) { return actor.identity()->credential == auth::kByNode; }
-
 }  // namespace
 
 /// Sessions point to the limits of their CONNECT, so these stay; equal ones are the same object.
@@ -52,7 +50,7 @@ const session::Limits& TenantLimits::of(std::string_view tenant) const {
 ReasonCode TenantLimits::enter(Connection& actor) {
   const std::string& tenant = actor.identity()->tenant;
   const ReasonCode reason = actor.session().use_limits(of(tenant));
-  if (reason != ReasonCode::success || is_own(actor)) return reason;
+  if (reason != ReasonCode::success || actor.identity()->is_own()) return reason;
   if (!loop_.node.usage.spend(tenant, TenantKey::total_connect_per_second, 1, loop_.now_ms)) {
     if (!actor.tried_again) {
       loop_.figures.refused(EventKind::out_of_tenant_resource, tenant, actor, "connect rate");
@@ -64,7 +62,9 @@ ReasonCode TenantLimits::enter(Connection& actor) {
   return ReasonCode::success;
 }
 
-bool TenantLimits::has_place(const Connection& actor) { return actor.counted || is_own(actor); }
+bool TenantLimits::has_place(const Connection& actor) {
+  return actor.counted || actor.identity()->is_own();
+}
 
 void TenantLimits::renew(Session& session) {
   const session::Limits& before = session.limits();
@@ -83,7 +83,7 @@ void TenantLimits::leave(Connection& actor) {
 bool TenantLimits::take_subscription(const Session& session, bool shared) {
   tenant::Totals& usage = loop_.node.usage;
   const bool taken =
-      is_own(Connection::of(session)) ||
+      Connection::of(session).identity()->is_own() ||
       (usage.spend(session.tenant(), TenantKey::total_transient_subscribe_per_second, 1,
                    loop_.now_ms) &&
        usage.take(session.tenant(), shared ? TenantKey::total_shared_subscriptions
@@ -103,7 +103,7 @@ void TenantLimits::give_back_subscription(const Session& session, bool shared) {
   TenantFigures& figures = loop_.figures.of(session.tenant());
   --figures.subscriptions;
   if (shared) --figures.shared;
-  if (is_own(Connection::of(session))) return;
+  if (Connection::of(session).identity()->is_own()) return;
   loop_.node.usage.give_back(session.tenant(), shared ? TenantKey::total_shared_subscriptions
                                                       : TenantKey::total_transient_subscriptions);
 }

@@ -41,6 +41,17 @@ Admission ask(const Directory& directory, const Origin& origin,
   return examine(directory, connect, origin);
 }
 
+BOOST_AUTO_TEST_CASE(the_stored_session_of_a_bridge_keeps_its_rights) {
+  const DirectoryRef users = directory_of({.accounts = {account("bob")}});
+  // As data directories have it.
+  BOOST_TEST(own_identity(ClientKind::bridge, "")->user == "$bridge");
+  BOOST_TEST(users->knows("default", "$bridge"));
+  const std::vector<const RuleSet*> rules = users->rules_of(stored_identity("default", "$bridge"));
+  BOOST_TEST((rules.size() == 1 && rules.front()->everything));
+  BOOST_TEST(!stored_identity("default", "bob").is_own());
+  BOOST_TEST(users->rules_of({.tenant = "default", .user = "$bridge"}).empty());
+}
+
 BOOST_AUTO_TEST_CASE(anonymous_clients) {
   const DirectoryRef none = directory_of({});
   const DirectoryRef open = directory_of({.allow_anonymous = true, .accounts = {account("bob")}});

@@ -167,14 +167,28 @@ BOOST_AUTO_TEST_CASE(only_a_bridge_writes_its_state) {
   StateGuard guard;
   guard.set({settings_of({"# out"}).options});
   const std::string cloud = state_topic_of("cloud");
-  BOOST_TEST(guard.allows("default", "$bridge/cloud", cloud));
-  BOOST_TEST(!guard.allows("default", "cloud", cloud));
-  BOOST_TEST(!guard.allows("default", "$bridge/other", cloud));
-  BOOST_TEST(guard.allows("home", "cloud", cloud));
-  BOOST_TEST(guard.allows("default", "far", state_topic_of("far")));
-  BOOST_TEST(!guard.allows("default", "near", state_topic_of("far")));
-  BOOST_TEST(!guard.allows("default", "far", state_topic_of("far") + "/more"));
-  BOOST_TEST(guard.allows("default", "far", "state"));
+  const auth::Identity bridge = *auth::own_identity(auth::ClientKind::bridge, "");
+  const auth::Identity client{.tenant = "default", .user = ""};
+  BOOST_TEST(guard.allows(bridge, "$bridge/cloud", cloud));
+  BOOST_TEST(!guard.allows(client, "cloud", cloud));
+  BOOST_TEST(!guard.allows(bridge, "$bridge/other", cloud));
+  BOOST_TEST(guard.allows({.tenant = "home", .user = ""}, "cloud", cloud));
+  BOOST_TEST(guard.allows(client, "far", state_topic_of("far")));
+  BOOST_TEST(!guard.allows(client, "near", state_topic_of("far")));
+  BOOST_TEST(!guard.allows(client, "far", state_topic_of("far") + "/more"));
+  BOOST_TEST(guard.allows(client, "far", "state"));
+}
+
+BOOST_AUTO_TEST_CASE(the_names_of_a_bridge_give_no_right_to_a_state) {
+  StateGuard guard;
+  guard.set({settings_of({"# out"}).options});
+  const auth::Identity bridge = *auth::own_identity(auth::ClientKind::bridge, "");
+  const auth::Identity namesake{.tenant = bridge.tenant, .user = bridge.user};
+  BOOST_TEST(guard.allows(bridge, "$bridge/cloud", state_topic_of("far")));
+  BOOST_TEST(!guard.allows(namesake, "$bridge/cloud", state_topic_of("far")));
+  BOOST_TEST(!guard.allows(namesake, "$bridge/cloud", state_topic_of("cloud")));
+  const auth::Identity person = *auth::own_identity(auth::ClientKind::operator_, "");
+  BOOST_TEST(!guard.allows(person, "$bridge/cloud", state_topic_of("cloud")));
 }
 
 BOOST_AUTO_TEST_CASE(a_stopped_bridge_wants_nothing) {

@@ -31,6 +31,22 @@ def owned(setting, more=""):
 # -- whose a session is
 
 @OWN
+def test_the_names_of_own_clients_give_nothing():
+    """Without users, a node believes no name and lets everybody in. So a client can say that it is
+    `$bridge`. It gets neither a reserved client id nor the topics that only own clients write."""
+    with Lasting(ANYONE) as broker:
+        for client in ("$bridge/far", "$bridge/$auto-1-1", "$bridge/$queue/0/device"):
+            broker.refused(0x85, "$bridge", client=client)
+        namesake = broker.user("$bridge", "mine")
+        sends(namesake, "$SYS/broker/connection/other/state", NOT_AUTHORIZED)
+        sends(namesake, "$SYS/broker/connection/mine/state", 0x10)
+    with Lasting(owned("refuse")) as broker:
+        leave(broker.stays("bob", "device"))
+        broker.refused(0x86, "$bridge", client="device", clean=False)
+        silent(broker.resumes("bob", "device", 1))
+
+
+@OWN
 def test_a_session_is_of_who_made_it():
     """foreign_session = refuse: nobody else gets it, by no version, while it is online, offline,
     and after kill -9; what waits in it stays its owner's. A clean start, which needs nothing of

@@ -1,4 +1,4 @@
-#include "actors/bridge/lookup.h"
+#include "actors/client/lookup.h"
 
 #include <cstring>
 #include <mutex>

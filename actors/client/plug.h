@@ -1,4 +1,4 @@
-// One end of a bridge: a connection to the other broker or to the own node, as bytes in and out.
+// The connection of a client::Client to another broker or to the own node, as bytes in and out.
 //
 // Used on the thread of its loop. Connecting goes on in the background; the owner calls poll() now
 // and then, and is told by the events of the socket.
@@ -6,17 +6,19 @@
 
 #include <event2/event.h>
 
+#include <caf/fwd.hpp>
 #include <cstddef>
 #include <functional>
 #include <memory>
 #include <string>
 #include <vector>
 
-#include "actors/bridge/lookup.h"
+#include "actors/client/lookup.h"
 #include "actors/net/client_tls.h"
 #include "actors/net/tls_layer.h"
 #include "actors/net/transport.h"
 #include "config/options.h"
+#include "mqtt/auth/identity.h"
 
 namespace skald::actors {
 
@@ -32,8 +34,8 @@ class Plug {
 
   /// To the other broker. Requires: closed.
   void connect(const config::BridgeOptions& options, const std::string& address);
-  /// Takes over a connected socket. Requires: closed.
-  void adopt(int fd);
+  /// To the own node, by a socket pair whose other end the acceptor serves. Requires: closed.
+  void connect(const caf::actor& acceptor, auth::IdentityRef identity);
   /// Goes on with connecting, as far as that is possible at once.
   void poll();
   /// Sends what it can at once, and ends the connection.

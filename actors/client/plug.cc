@@ -1,14 +1,17 @@
-#include "actors/bridge/plug.h"
+#include "actors/client/plug.h"
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <caf/send.hpp>
 #include <cerrno>
 #include <cstring>
 #include <utility>
 
+#include "actors/messages.h"
 #include "config/base/assert.h"
 
 namespace skald::actors {
@@ -45,9 +48,14 @@ void Plug::connect(const config::BridgeOptions& options, const std::string& addr
   lookup_.start(*to);
 }
 
-void Plug::adopt(int fd) {
+void Plug::connect(const caf::actor& acceptor, auth::IdentityRef identity) {
   SKALD_ASSERT(state_ == State::closed);
-  transport_ = std::make_unique<net::Transport>(fd);
+  int ends[2];
+  if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends) != 0) {
+    return fail(std::strerror(errno));
+  }
+  caf::anon_send(acceptor, OwnClient{ends[1], std::move(identity)});
+  transport_ = std::make_unique<net::Transport>(ends[0]);
   state_ = State::open;
 }
 

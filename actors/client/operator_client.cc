@@ -1,0 +1,35 @@
+#include "actors/client/operator_client.h"
+
+#include <utility>
+
+#include "actors/clock.h"
+
+namespace skald::actors {
+
+OperatorClient::OperatorClient(event_base* base, const caf::actor& acceptor,
+                               const std::string& tenant, client::OperatorTask::Request request,
+                               Done done)
+    : task_(std::move(request), Clock::monotonic_us() / 1000),
+      done_(std::move(done)),
+      plug_(base, [this] { settle(); }) {
+  plug_.connect(acceptor, auth::own_identity(auth::ClientKind::operator_, tenant));
+  plug_.write(task_.output());
+  plug_.watch(true);
+}
+
+bool OperatorClient::tick() {
+  const bool goes_on = task_.tick(Clock::monotonic_us() / 1000);
+  settle();
+  return goes_on && plug_.state() == Plug::State::open;
+}
+
+void OperatorClient::settle() {
+  plug_.read(in_);
+  task_.received(in_, Clock::monotonic_us() / 1000);
+  if (plug_.state() == Plug::State::failed) task_.closed(plug_.why());
+  plug_.write(task_.output());
+  plug_.watch(true);
+  if (task_.result() && done_) std::exchange(done_, nullptr)(*task_.result());
+}
+
+}  // namespace skald::actors

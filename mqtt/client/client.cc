@@ -1,0 +1,176 @@
+#include "mqtt/client/client.h"
+
+#include <utility>
+#include <variant>
+
+#include "config/keys.h"
+#include "mqtt/codec/reasons.h"
+
+namespace skald::client {
+
+using codec::PacketType;
+using codec::ReasonCode;
+using Kind = Event::Kind;
+
+namespace {
+
+/// 0 if `body` is too short.
+std::uint8_t byte_at(std::string_view body, std::size_t at) {
+  return at < body.size() ? static_cast<std::uint8_t>(body[at]) : std::uint8_t{0};
+}
+
+std::uint16_t number_at(std::string_view body, std::size_t at) {
+  if (body.size() < at + 2) return 0;
+  return static_cast<std::uint16_t>(byte_at(body, at) << 8 | byte_at(body, at + 1));
+}
+
+std::string reason_text(ReasonCode reason, const std::optional<std::string>& words) {
+  return codec::name(reason) + (words ? " (" + config::escaped(*words) + ")" : "");
+}
+
+Event broken(const char* why, ReasonCode reason = ReasonCode::malformed_packet) {
+  return {.kind = Kind::broken, .reason = reason, .why = why};
+}
+
+}  // namespace
+
+void Client::connect(const codec::Connect& packet) {
+  *this = Client(name_);
+  link.version = packet.version;
+  keep_alive_s_ = packet.keep_alive_s;
+  codec::encode(packet, out_);
+}
+
+/// A DISCONNECT of MQTT 3 has no reason, and would take the will away.
+void Client::disconnect(ReasonCode reason, std::optional<std::uint32_t> session_expiry_s) {
+  if (!std::exchange(accepted_, false)) return out_.clear();
+  if (link.version != codec::Version::v5 && reason != ReasonCode::success) return;
+  codec::Disconnect packet;
+  packet.reason = reason;
+  packet.session_expiry_s = session_expiry_s;
+  send(packet);
+}
+
+/// The broker may not know the client's limit on packets, or ignore it.
+Event Client::read(std::string_view in) {
+  heard_ |= !in.empty();
+  const codec::FrameResult next = codec::next_frame(in, std::size_t{codec::kMaxVarint} + 5);
+  if (next.status == codec::FrameStatus::need_more) return {};
+  if (next.status != codec::FrameStatus::complete) return broken(" sends bytes that are no MQTT");
+  Event event = accepted_ ? on_packet(next.frame) : on_connack(next.frame);
+  event.frame = next.frame;
+  return open_ > 0 ? on_answer(std::move(event)) : event;
+}
+
+Event Client::on_connack(const codec::Frame& frame) {
+  if (frame.type() != PacketType::connack) return broken(" sends no CONNACK");
+  const auto decoded = codec::decode_control(frame, link.version);
+  const auto* packet = std::get_if<codec::ControlPacket>(&decoded);
+  if (packet == nullptr) {
+    // The refusal of an MQTT 3 broker is no CONNACK of MQTT 5. Its code 3 means "unavailable".
+    return broken(" sends a malformed CONNACK", number_at(frame.body, 0) == 3
+                                                    ? ReasonCode::server_unavailable
+                                                    : ReasonCode::unsupported_protocol_version);
+  }
+  const auto& connack = std::get<codec::Connack>(*packet);
+  if (codec::is_error(connack.reason)) {
+    const std::string text = reason_text(connack.reason, connack.reason_string);
+    return {.kind = Kind::refused,
+            .reason = connack.reason,
+            .why = std::string(" refuses ") + name_ + ": " + text};
+  }
+  accepted_ = true;
+  keep_alive_s_ = connack.server_keep_alive_s.value_or(keep_alive_s_);
+  link = {.version = link.version,
+          .fresh = !connack.session_present,
+          .max_packet = connack.maximum_packet_size.value_or(link.max_packet),
+          .max_qos = connack.maximum_qos.value_or(link.max_qos),
+          .retains = connack.retain_available.value_or(true),
+          .takes_subscription_ids = connack.subscription_identifiers_available.value_or(true),
+          .receive_maximum = connack.receive_maximum.value_or(link.receive_maximum),
+          .session_expiry_s = connack.session_expiry_s};
+  return {.kind = Kind::accepted};
+}
+
+/// Of an ack only the packet id and the reason code are read. Brokers send codes that the standard
+/// does not allow there.
+Event Client::on_packet(const codec::Frame& frame) {
+  const std::uint16_t id = number_at(frame.body, 0);
+  const auto reason_at = [&](std::size_t at) { return ReasonCode{byte_at(frame.body, at)}; };
+  const PacketType type = frame.type();
+  if (type == PacketType::publish) return {.kind = Kind::message};
+  if (type >= PacketType::puback && type <= PacketType::pubcomp) {
+    if (id == 0) return broken(" sends an ack without a packet id");
+    const bool has_reason = link.version == codec::Version::v5;
+    return {.kind = Kind::ack, .id = id, .reason = has_reason ? reason_at(2) : ReasonCode::success};
+  }
+  if (type == PacketType::suback && frame.body.size() >= 3) {
+    return {.kind = Kind::suback, .id = id, .reason = reason_at(frame.body.size() - 1)};
+  }
+  if (type == PacketType::suback || type == PacketType::unsuback) return {.kind = Kind::other};
+  if (type == PacketType::pingresp) return {.kind = Kind::pong};
+  if (type != PacketType::disconnect) return broken(" sends a packet that does not belong here");
+  const auto decoded = codec::decode_control(frame, link.version);
+  const auto* packet = std::get_if<codec::ControlPacket>(&decoded);
+  const auto words = packet ? std::get<codec::Disconnect>(*packet).reason_string : std::nullopt;
+  return {.kind = Kind::closed,
+          .reason = reason_at(0),
+          .why = " ends the connection: " + reason_text(reason_at(0), words)};
+}
+
+Event Client::on_answer(Event event) {
+  if (event.kind != Kind::ack && event.kind != Kind::suback) return event;
+  if (event.frame.type() == PacketType::pubrel) return event;  // of a message of the broker
+  const bool goes_on = event.frame.type() == PacketType::pubrec && !codec::is_error(event.reason);
+  if (goes_on) send(PacketType::pubrel, event.id);
+  if (!goes_on) --open_;
+  event.kind = goes_on ? Kind::other : Kind::done;
+  return event;
+}
+
+bool Client::decode(const Event& message, codec::PublishView& out, codec::DecodeError& error) {
+  const codec::Frame& frame = message.frame;
+  subscription_ids_.clear();
+  if (codec::decode_server_publish(frame, link.version, out, scratch_, subscription_ids_, error)) {
+    return true;
+  }
+  out.qos = static_cast<codec::QoS>(frame.flags() >> 1 & 3);
+  out.packet_id = number_at(frame.body, 2 + std::size_t{number_at(frame.body, 0)});
+  return false;
+}
+
+std::uint16_t Client::begin_request() {
+  ++open_;
+  return last_id_ = static_cast<std::uint16_t>(last_id_ % 0xFFFF + 1);
+}
+
+void Client::request(codec::PublishHead head, std::string_view payload) {
+  if (head.qos != codec::QoS::at_most_once) head.packet_id = begin_request();
+  send(head, payload);
+}
+
+void Client::request(codec::Subscribe packet) {
+  packet.packet_id = begin_request();
+  send(std::move(packet));
+}
+
+void Client::send(const codec::PublishHead& head, std::string_view payload) {
+  codec::encode_publish_head(head, payload.size(), link.version, out_);
+  out_.append(payload);
+}
+
+void Client::send(PacketType ack, std::uint16_t id, ReasonCode reason) {
+  if (reason == ReasonCode::success) return codec::encode_plain_ack(ack, id, out_);
+  send(codec::Ack{ack, id, reason, {}, {}});
+}
+
+bool Client::is_ping_due(std::uint64_t now_ms, bool& heard) {
+  if (!accepted_ || keep_alive_s_ == 0) return false;
+  if (!ping_ms_) ping_ms_ = now_ms;
+  if (now_ms - *ping_ms_ < keep_alive_s_ * std::uint64_t{500}) return false;
+  ping_ms_ = now_ms;
+  heard = std::exchange(heard_, false);
+  return true;
+}
+
+}  // namespace skald::client

@@ -1,0 +1,120 @@
+// The client's end of one MQTT connection. Bridges, commands of operators, views of topics and the
+// importer all speak through it.
+//
+// Pure: its owner sends output(), and passes the broker's bytes to read(). It reads leniently. A
+// server can close on a client that breaks the standard. A client cannot, because the broker would
+// send the same packet on the next connection.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "mqtt/codec/decoder.h"
+#include "mqtt/codec/encoder.h"
+
+namespace skald::client {
+
+/// The connection to one broker, as its CONNACK describes it.
+struct Link {
+  codec::Version version = codec::Version::v5;
+  bool fresh = false;  // the broker had no session of this client
+  std::uint32_t max_packet = codec::kMaxVarint + 5;
+  codec::QoS max_qos = codec::QoS::exactly_once;
+  bool retains = true;
+  bool takes_subscription_ids = true;
+  std::uint16_t receive_maximum = 65535;
+  std::optional<std::uint32_t> session_expiry_s{};  // absent: as the client has asked
+};
+
+/// One packet of the broker.
+struct Event {
+  enum class Kind : std::uint8_t {
+    none,      ///< no whole packet yet
+    accepted,  ///< CONNACK
+    message,   ///< see Client::decode()
+    ack,       ///< PUBACK, PUBREC, PUBREL or PUBCOMP
+    suback,    ///< `reason` is that of the last filter
+    done,      ///< the last answer to a Client::request()
+    pong,
+    other,  ///< nothing to do
+    // The connection is over:
+    refused,  ///< CONNACK with an error
+    closed,   ///< DISCONNECT
+    broken,   ///< bytes that do not belong here
+  };
+
+  Kind kind = Kind::none;
+  codec::Frame frame{};
+  std::uint16_t id = 0;
+  codec::ReasonCode reason = codec::ReasonCode::success;  ///< any byte, known or not
+  std::string why{};  ///< of an end, to follow the broker's name: " sends no CONNACK"
+
+  bool is_end() const { return kind >= Kind::refused; }
+};
+
+class Client {
+ public:
+  /// `name`: a literal for the client in Event::why.
+  explicit Client(const char* name = "the client") : name_(name) {}
+
+  /// Begins a connection, and forgets the one before.
+  void connect(const codec::Connect& packet);
+  /// Says goodbye if the broker has accepted the client; otherwise drops the output.
+  void disconnect(codec::ReasonCode reason = codec::ReasonCode::success,
+                  std::optional<std::uint32_t> session_expiry_s = {});
+
+  /// The packet at the head of `in`; the caller then removes `frame.bytes`. A message or an ack
+  /// that has to wait may be read again.
+  Event read(std::string_view in);
+  /// False: the message is malformed; then `out` has only its QoS and packet id, which may be
+  /// invalid. `out` and subscription_ids() are valid until the next call.
+  bool decode(const Event& message, codec::PublishView& out, codec::DecodeError& error);
+  const std::vector<std::uint32_t>& subscription_ids() const { return subscription_ids_; }
+
+  /// The client chooses the packet id, and finishes the handshake. Not to be mixed on one
+  /// connection with packets whose ids the caller chooses.
+  void request(codec::PublishHead head, std::string_view payload);
+  void request(codec::Subscribe packet);
+  /// Requests without their last answer. The caller keeps this within Link::receive_maximum.
+  std::size_t open() const { return open_; }
+
+  // With the caller's packet ids; the answers are the caller's, too.
+  void send(const codec::ControlPacket& packet) { codec::encode(packet, link.version, out_); }
+  void send(const codec::PublishHead& head, std::string_view payload);
+  void send(codec::PacketType ack, std::uint16_t id,
+            codec::ReasonCode reason = codec::ReasonCode::success);
+
+  /// To be asked often. True twice in each keep-alive interval, however busy the link is: so a link
+  /// that is dead, but takes what is sent, is noticed as well. Then `heard` tells whether bytes
+  /// have come since the last time, and the caller sends PINGREQ.
+  bool is_ping_due(std::uint64_t now_ms, bool& heard);
+
+  std::string& output() { return out_; }
+  const std::string& output() const { return out_; }
+
+  /// Set by CONNACK. The owner may narrow it.
+  Link link;
+
+ private:
+  Event on_connack(const codec::Frame& frame);
+  Event on_packet(const codec::Frame& frame);
+  Event on_answer(Event event);
+  std::uint16_t begin_request();
+
+  const char* name_;
+  std::string out_;
+  bool accepted_ = false;
+  std::uint16_t keep_alive_s_ = 0;
+  std::optional<std::uint64_t> ping_ms_;
+  bool heard_ = false;
+  std::uint16_t last_id_ = 0;
+  std::size_t open_ = 0;
+  std::string scratch_;
+  std::vector<std::uint32_t> subscription_ids_;
+};
+
+}  // namespace skald::client
