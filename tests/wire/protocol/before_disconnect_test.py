@@ -2,12 +2,13 @@
 the answer; and subscriptions that change faster than their inboxes can answer."""
 import socket
 import sys
+import time
 
 from tests.wire.harness import brokers, main
 from tests.wire.retained.helpers import retain, retained_now
 from tests.wire.sessions.durable_test import clear, durable, keeps, leave, send
 from tests.wire.tenants.helpers import Lasting
-from tools.testbed import Node, elapse, equal
+from tools.testbed import PATIENCE, Node, check, elapse, equal
 from tools.testbed.packets import (PINGREQ, connect, disconnect, puback, pubcomp, publish, pubrec,
                                    suback, subscribe, unsuback, unsubscribe)
 
@@ -31,16 +32,22 @@ def drain(client):
 
 
 def waiting(client):
-    """What comes to a client that takes it, until two pings in a row are answered alone."""
-    payloads, alone = [], 0
-    while alone < 2:
+    """What comes to a client that takes it, until each PUBREC has its PUBREL and two pings in a
+    row are answered alone."""
+    payloads, alone, unreleased = [], 0, set()
+    deadline = time.monotonic() + PATIENCE
+    while alone < 2 or unreleased:
+        check(time.monotonic() < deadline or alone < 2, f"no PUBREL for {unreleased}")
         got, alone = client.ask(PINGREQ), alone + 1
         while got.type != 13:
             if got.type == 3:
                 payloads.append(got.payload.decode())
                 if got.qos:
                     client.send((puback if got.qos == 1 else pubrec)(got.packet_id))
+                if got.qos == 2:
+                    unreleased.add(got.packet_id)
             elif got.type == 6:
+                unreleased.discard(got.packet_id)
                 client.send(pubcomp(got.packet_id))
             got, alone = client.next(), 0
         elapse(0.02)
