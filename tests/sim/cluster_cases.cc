@@ -3,6 +3,7 @@
 #include <map>
 #include <string>
 
+#include "kv/timing.h"
 #include "tests/broker/world.h"
 #include "tests/sim/cases.h"
 
@@ -269,6 +270,8 @@ Violation an_eviction_outlives_the_leader_that_ordered_it() {
 /// 242: the publisher's node stands still until its life is over, before it has sent a message on,
 /// or knows that it was lost. The client has sent it again by another node.
 Violation nothing_comes_late_from_an_ended_life() {
+  // If the node leads dist, its life counts anew from the election of another leader.
+  constexpr Micros kPause = 4 * timing::kElectionUs + timing::kLifeUs;
   for (Micros moment = 0; moment < 6 * kMillisecond; moment += kMillisecond / 4) {
     Cluster world(kThree);
     begin_anew_by_itself(*world.cluster.nodes[0]);
@@ -279,12 +282,16 @@ Violation nothing_comes_late_from_an_ended_life() {
     writer.publish("a", QoS::at_least_once);
     world.pass(moment);
     world.cluster.links.network().reset(1, 2);
-    world.cluster.nodes[0]->pause(5 * kSecond);  // if it leads dist, an election comes first
+    const LifeNumber ended_before = newest_ended(*world.cluster.nodes[1], NodeId{1});
+    world.cluster.nodes[0]->pause(kPause);
     world.pass(100 * kMillisecond);
     writer.abort();
     world.pass(kSecond);
     world.begin_to_connect(3, session);
-    world.pass(3800 * kMillisecond);
+    world.pass(kPause - 1200 * kMillisecond);
+    if (newest_ended(*world.cluster.nodes[1], NodeId{1}) == ended_before) {
+      return {"liveness", "the life of a node that stands still does not end"};
+    }
     const std::size_t before = world.delivered(reader);
     world.pass(5 * kSecond);
     if (before == 0) return {"I1", "not delivered"};
