@@ -18,7 +18,7 @@ std::string actors_text(const Actors& answer, const Picture& picture) {
     rows.push_back({name_of(picture, one.node), one.thread, one.kind, std::to_string(one.waiting),
                     std::to_string(one.handled), or_dash(one.state)});
   }
-  return table(rows) + below(answer.scope, picture, false);
+  return table(rows) + below(answer.scope, picture, answer.more);
 }
 
 std::string figures_text(const Figures& answer, const Picture& picture) {
@@ -79,6 +79,17 @@ const std::vector<Descriptor> kNodeQuestions = {
     .merge = [](Actors& to, Actors& from, const ListActors&) {
       const auto key = [](const ActorSeen& a) { return std::tie(a.node, a.thread, a.kind); };
       join(to.actors, from.actors, key); },
+    .view = actors_text},
+
+  DescriptorOf<ListSessions, Actors>{
+    .name = "sessions", .help = "the actors of the sessions on a node, one by one",
+    .role = config::Role::read, .handler = {Handler::parts, Handler::loops, Handler::named},
+    .parameters = [](ListSessions& q) -> Parameters { return {
+      {"node", &q.node, "[node]", "the node, if not the one that is asked"},
+      {"after", &q.after, "--after", "state of the last actor of the page before"},
+      limit_parameter(q.limit)}; },
+    .merge = [](Actors& to, Actors& from, const ListSessions& q) {
+      to.more |= join(to.actors, from.actors, &ActorSeen::state, rows_of(q.limit)); },
     .view = actors_text},
 
   DescriptorOf<ListFigures, Figures>{

@@ -103,12 +103,9 @@ admin::Part OwnParts::part(std::uint64_t, const admin::ListActors&) {
                             card.waiting, card.handled, std::move(card.state)});
   }
   for (std::size_t loop = 0; loop < node_.connections.size(); ++loop) {
-    const std::string thread = "loop " + std::to_string(loop);
-    const auto office = std::ranges::find_if(found.actors, [&](const admin::ActorSeen& one) {
-      return one.kind == "post_office" && one.thread == thread;
-    });
-    if (office == found.actors.end()) continue;
-    office->state = "connections: " + std::to_string(node_.connections[loop].load());
+    const std::string count = std::to_string(node_.connections[loop].load());
+    found.actors.push_back({node_.life.node, "sessions", "loop " + std::to_string(loop), 0, 0,
+                            count + " connected, each an actor"});
   }
   return {std::move(found), {}};
 }

@@ -171,6 +171,11 @@ struct CopyRange {
 struct ListActors {
   NodeId node;
 };
+struct ListSessions {
+  NodeId node;
+  std::string after;  ///< an ActorSeen::state
+  std::uint64_t limit = kRowsUsual;
+};
 struct ListFigures {};
 struct ListListeners {};
 struct ListWaits {
@@ -199,7 +204,7 @@ using Question = std::variant<Look, RemoveNode, DrainNode, TransferLeader, Split
                               ListCopies, CopyRange, ListClients, ShowClient, ShowQueue, ShowRoute,
                               ListRetained, FollowTopic, ReadTrace, Disconnect, EndSession, Publish,
                               OpenClient, ListActors, ListFigures, ListWaits, ListLimits, SetLimit,
-                              SetLogLevel, SetFailPoints, OpenConsole, ListListeners>;
+                              SetLogLevel, SetFailPoints, OpenConsole, ListListeners, ListSessions>;
 
 // -- answers --------------------------------------------------------------------------------------
 
@@ -364,7 +369,8 @@ struct ActorSeen {
 struct Actors {
   Scope scope;
   std::vector<ActorSeen> actors;
-  SKALD_RECORD(scope, actors)
+  bool more = false;
+  SKALD_RECORD(scope, actors, more)
 };
 
 struct BalancerSeen {

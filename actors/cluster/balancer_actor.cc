@@ -19,6 +19,7 @@ BalancerActor::BalancerActor(caf::actor_config& config, NodeState& node, StoreKi
       pace_(balancer_.patience_us) {}
 
 caf::behavior BalancerActor::make_behavior() {
+  card().say(full_name_);
   return {[this](const BalancersLook& seen) { look(*seen.view); },
           [this](const RangeManaged& managed) { answered(managed); }};
 }
@@ -31,6 +32,8 @@ void BalancerActor::look(const balancers::View& view) {
                             "range " + hex_id(command.range.value) + " " + asked);
     ManageRange manage{command.range, {0, command.epoch, {}}};
     std::visit([&](auto& body) { manage.request.body = std::move(body); }, command.body);
+    card().say(full_name_ + ", last command: " + range::describe(manage.request) + " to range " +
+               hex_id(manage.range.value));
     send(node_.stores[static_cast<std::size_t>(store_)], std::move(manage));
   }
 }

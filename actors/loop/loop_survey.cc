@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "actors/admin/trace_marks.h"
+#include "config/keys.h"
 #include "mqtt/broker/connection.h"
 #include "mqtt/codec/reasons.h"
 
@@ -127,6 +128,21 @@ admin::Part LoopSurvey::part(const admin::ListClients& question, const std::stri
         std::pair(session.tenant(), std::string_view(session.client_id())) >
             std::pair(std::string_view(question.after.tenant), std::string_view(question.after.id));
     if (fits) found.clients.push_back(describe(connection));
+  });
+  return {std::move(found), std::move(next)};
+}
+
+/// They are driven by their sockets, and get no messages while they run.
+template <>
+admin::Part LoopSurvey::part(const admin::ListSessions& question, const std::string& resume) {
+  admin::Actors found;
+  std::string next = each(resume, [&](const broker::Connection& connection) {
+    if (!is_connected(connection)) return;
+    const Session& session = connection.session();
+    std::string name = config::escaped(std::string(session.tenant()) + "/" + session.client_id());
+    if (name <= question.after) return;
+    found.actors.push_back(
+        {node_.life.node, "session", "loop " + std::to_string(loop_), 0, 0, std::move(name)});
   });
   return {std::move(found), std::move(next)};
 }

@@ -32,7 +32,6 @@ class Ticker {
 
   /// The next tick comes with the next beat of this period.
   void set_period(std::uint64_t period_ms);
-  std::uint64_t period_ms() const { return period_ms_; }
   /// The next tick comes in `ms` at the latest, off the beat if need be. Requires: ms > 0.
   void tick_within(std::uint64_t ms);
   /// The most that a tick has been late.

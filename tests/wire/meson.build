@@ -19,7 +19,7 @@ wire_tests = {
   'process': ['node_test', 'process_environment_test', 'options_test', 'created_files_test',
               'printed_text_test', 'cert_test'],
   'admin': ['ctl_test', 'ctl_commands_test', 'console_test', 'trace_test', 'monitor_test',
-            'api_test', 'https_test', 'openapi_test', 'roles_test', 'page_test'],
+            'api_test', 'https_test', 'openapi_test', 'roles_test', 'page_test', 'actors_test'],
   'clients': ['stock_test', 'transports_test', 'browser_test', 'client_patterns_test'],
   'bridges': ['bridge_test', 'bridge_interop_test'],
   'migration': ['import_test', 'import_database_test'],
