@@ -31,10 +31,14 @@ class Cluster:
                                    seeds=self.seeds, host=addresses[index], bind="127.0.0.1",
                                    env=env, certificates=self.certificates)
                         for index in range(count)]
-        for config in self.configs:
-            config.write()
+        for index in range(count):
+            self.configure(index, self.seeds)
         if start:
             self.start_all()
+
+    def configure(self, index, seeds):
+        """Writes the file of a node. A subclass may write another."""
+        self.configs[index].write(seeds=seeds)
 
     def start_all(self, **options):
         for index in range(len(self.nodes)):

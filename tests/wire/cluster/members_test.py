@@ -216,8 +216,8 @@ def test_a_node_finds_its_cluster_by_a_domain_name():
     """All nodes behind a name have the same port, so this one has an address of its own."""
     with Cluster(start=False) as cluster:
         for index in range(2):
-            cluster.configs[index].write(seeds=cluster.seeds[:2])
-        cluster.configs[2].write(seeds=[])
+            cluster.configure(index, cluster.seeds[:2])
+        cluster.configure(2, [])
         cluster.start(2, env={"cluster.domain_name": "localhost", "cluster.port": cluster.ports[0],
                               "cluster.host": "127.0.0.9", "cluster.bind": "127.0.0.9"})
         cluster.start(0)

@@ -383,7 +383,7 @@ def spend_moving_day(retained, sessions, each):
             watch.start()
             for command in moving_day(site):
                 if command.startswith("systemctl stop mosquitto"):
-                    old.__exit__()
+                    old.stop()
                 elif command.startswith("systemctl start skald"):
                     new = Moved(site)
                 else:
