@@ -19,11 +19,11 @@ void CoreActors::watch(const caf::actor& actor) {
   watched_.emplace_back(actor.address(), local == nullptr ? "?" : local->name());
 }
 
-std::string CoreActors::name_of(const caf::actor_addr& actor) const {
-  for (const auto& [watched, name] : watched_) {
-    if (watched == actor) return name;
-  }
-  return "unknown";
+void CoreActors::on_down(const caf::actor_addr& gone) {
+  std::erase_if(watched_, [&](const auto& one) {
+    if (one.first == gone && ended_.empty()) ended_ = one.second;
+    return one.first == gone;
+  });
 }
 
 bool CoreActors::stop(const std::vector<caf::actor>& actors,
@@ -32,23 +32,16 @@ bool CoreActors::stop(const std::vector<caf::actor>& actors,
   std::size_t left = actors.size();
   const auto deadline = std::chrono::steady_clock::now() + kStopGrace;
   while (left > 0 && std::chrono::steady_clock::now() < deadline) {
-    take_mail(
-        std::chrono::milliseconds(100), [&](const Stopped&) { --left; },
-        [&](const caf::down_msg& down) { forget(down.source); });
+    take_mail(std::chrono::milliseconds(100), [&](const Stopped&) { --left; });
     meanwhile();
   }
   return left == 0;
 }
 
-void CoreActors::forget(const caf::actor_addr& gone) {
-  std::erase_if(watched_, [&](const auto& one) { return one.first == gone; });
-}
-
 bool CoreActors::wait_for_end() {
   const auto deadline = std::chrono::steady_clock::now() + kStopGrace;
   while (!watched_.empty() && std::chrono::steady_clock::now() < deadline) {
-    take_mail(std::chrono::milliseconds(100),
-              [&](const caf::down_msg& down) { forget(down.source); });
+    take_mail(std::chrono::milliseconds(100));
   }
   for (const auto& [address, name] : watched_) spdlog::error("still alive: {}", name);
   return watched_.empty();

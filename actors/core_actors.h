@@ -6,6 +6,8 @@
 
 #include <algorithm>
 #include <caf/actor.hpp>
+#include <caf/message_handler.hpp>
+#include <caf/others.hpp>
 #include <caf/scoped_actor.hpp>
 #include <chrono>
 #include <functional>
@@ -20,7 +22,9 @@ namespace skald::actors {
 
 class CoreActors {
  public:
-  explicit CoreActors(caf::actor_system& system) : main_(system) {}
+  /// `otherwise` takes the messages that nobody waits for.
+  CoreActors(caf::actor_system& system, caf::message_handler otherwise)
+      : main_(system), otherwise_(std::move(otherwise)) {}
 
   /// For messages to the main thread.
   caf::actor address() { return caf::actor(main_); }
@@ -38,24 +42,20 @@ class CoreActors {
       if (std::chrono::steady_clock::now() >= until) return false;
       std::this_thread::sleep_for(std::min(patience, std::chrono::milliseconds(20)));
     }
+    const auto other = [this](caf::message_view& view) -> caf::result<caf::message> {
+      caf::message message = view.move_content_to_message();
+      otherwise_(message);
+      return caf::delegated<caf::message>{};  // no answer
+    };
     main_->receive(
-        std::move(handlers)..., caf::after(std::chrono::milliseconds(0)) >> [] {});
+        std::move(handlers)..., [this](const caf::down_msg& down) { on_down(down.source); },
+        caf::others >> other, caf::after(std::chrono::milliseconds(0)) >> [] {});
     return true;
   }
 
-  /// Its unexpected end is told by look().
   void watch(const caf::actor& actor);
-  /// Takes all mail. Returns the name of an actor that has ended unexpectedly, or nothing.
-  /// `handlers` are for the other messages: CAF sets aside a message that one take_mail() does not
-  /// handle, and the next one would not see it.
-  template <class... Handlers>
-  std::string look(Handlers... handlers) {
-    std::string dead;
-    const auto on_down = [&](const caf::down_msg& down) { dead = name_of(down.source); };
-    while (take_mail(std::chrono::milliseconds(0), on_down, handlers...)) {
-    }
-    return dead;
-  }
+  /// The name of the first watched actor that has ended; empty: none has.
+  const std::string& ended() const { return ended_; }
 
   /// Sends Stop to all and waits for their answers, `meanwhile` being called now and then; false
   /// when one is late.
@@ -64,11 +64,12 @@ class CoreActors {
   bool wait_for_end();
 
  private:
-  std::string name_of(const caf::actor_addr& actor) const;
-  void forget(const caf::actor_addr& gone);
+  void on_down(const caf::actor_addr& gone);
 
   std::vector<std::pair<caf::actor_addr, std::string>> watched_;
+  std::string ended_;
   caf::scoped_actor main_;
+  caf::message_handler otherwise_;
 };
 
 }  // namespace skald::actors

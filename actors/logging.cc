@@ -182,6 +182,13 @@ std::uint64_t lines_dropped() {
   return lost + (pool == nullptr ? 0 : pool->overrun_counter());
 }
 
+void log_notice(std::string_view prefix, const Notice& notice) {
+  const auto level = notice.level == Notice::Level::info      ? spdlog::level::info
+                     : notice.level == Notice::Level::warning ? spdlog::level::warn
+                                                              : spdlog::level::err;
+  spdlog::log(level, "{}{}", prefix, notice.text);
+}
+
 bool write_last_lines() {
   // Not spdlog::shutdown(): it takes the logger away from threads that still use it.
   spdlog::default_logger_raw()->flush();

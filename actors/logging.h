@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "config/base/notice.h"
 #include "config/base/result.h"
 #include "config/options.h"
 
@@ -29,6 +30,8 @@ bool is_logged(LineLevel level);
 /// Logs `text`; in JSON, also the kind and the fields.
 void log_event(LineLevel level, std::string_view kind, std::string_view text,
                std::initializer_list<LineField> fields);
+/// Any thread.
+void log_notice(std::string_view prefix, const Notice& notice);
 /// Before the process ends: waits until the queued lines are written. Other threads may go on
 /// logging. Returns false if that takes too long, for example because nobody reads a pipe: a thread
 /// then hangs in the write, and the process can end only by std::_Exit or std::abort.

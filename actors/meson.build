@@ -11,7 +11,8 @@ subdir('api')
 subdir('http')
 actors_dependencies = [config, net, admin, api, http_server, store, range, route, landscape, lives,
   kv_wire, cluster_wire, mqtt_wire, balancers, gossip, auth, dist, inbox, retain, dispatch, session,
-  tenant, broker, services, bridge, caf, curl, libevent, prometheus, spdlog, threads]
+  tenant, broker, services, lifecycle, bridge, caf,
+  curl, libevent, prometheus, spdlog, threads]
 fail_point_sources = []
 if get_option('fail_points')
   fail_point_sources = files('fail_points.cc', 'store/failing_disk.cc')
@@ -40,8 +41,7 @@ actors_lib = static_library('skald_actors', fail_point_sources,
 # One compilation for all files: the headers cost more than the code.
 stores_lib = static_library('skald_stores',
   files('cluster/balancer_actor.cc', 'cluster/balancer_library.cc', 'cluster/cluster_actor.cc',
-        'cluster/cluster_admin.cc', 'cluster/limit_settings.cc', 'cluster/membership.cc',
-        'cluster/directory_watch.cc', 'cluster/node_drains.cc', 'cluster/node_removals.cc',
+        'cluster/limit_settings.cc', 'cluster/membership.cc',
         'cluster/tenant_news.cc', 'store/disk_watch.cc', 'store/holdings.cc',
         'store/log_gate.cc', 'store/replica_actor.cc',
         'store/restore.cc', 'store/store_actor.cc', 'store/store_admin.cc',

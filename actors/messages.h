@@ -18,10 +18,10 @@
 #include "actors/admin/gathering.h"
 #include "actors/monitor/figures.h"
 #include "actors/rpc/network.h"
+#include "balancers/cluster/ready.h"
 #include "config/base/cluster_id.h"
 #include "config/base/store_kind.h"
 #include "config/options.h"
-#include "kv/landscape/known_node.h"
 #include "kv/landscape/landscape.h"
 #include "kv/range/load.h"
 #include "kv/range/reply.h"
@@ -38,9 +38,6 @@
 #include "mqtt/publication.h"
 #include "mqtt/retain/types.h"
 
-namespace skald::balancers {
-struct View;
-}
 namespace skald::bridge {
 struct Settings;
 }
@@ -150,12 +147,22 @@ struct EndLifeEverywhere {
   Life life;
 };
 
-/// Cluster -> node, once: whether this node founds the cluster or joins it, and which one.
-struct ClusterDecided {
-  bool founds = false;
-  ClusterId cluster;
+/// Store -> node: the other nodes have ended this node's life.
+struct LifeEnded {};
+
+/// Cluster -> node. `then`, if any, is called when the news are in force and stored.
+struct ClusterNews {
+  cluster::News news;
+  std::function<void(const Status&)> then;
 };
-/// Node -> cluster: that is in its data directory; others may hear of it.
+/// Cluster -> RangeBootstrap. Answered by BootstrapPlanned.
+struct BootstrapLook {
+  balancers::BootstrapView view;
+};
+struct BootstrapPlanned {
+  balancers::BootstrapPlan plan;
+};
+/// Node -> cluster: the data directory names the cluster; others may hear of it.
 struct ClusterSettled {};
 /// Store -> cluster: its announcement. Once a second, and when its ranges have changed.
 struct StoreAnnounced {
@@ -171,10 +178,9 @@ struct StoresSeen {
 struct BalancersLook {
   std::shared_ptr<const balancers::View> view;
 };
-/// Balancer -> store: a command for a range that it leads; answered by RangeManaged.
+/// Balancer -> store; answered by RangeManaged.
 struct ManageRange {
-  RangeId range;
-  range::ManageRequest request;
+  balancers::Command command;
 };
 struct RangeManaged {
   RangeId range;
@@ -244,21 +250,9 @@ struct ConsoleOpened {
 /// nodes to take its clients. Answered by HandedOver, after a moment at the latest.
 struct HandOver {};
 struct HandedOver {};
-/// Cluster -> node: the other nodes of the cluster, to be kept in the data directory.
-struct MembersMet {
-  std::vector<landscape::KnownNode> all;
-};
-/// Cluster -> node: to be kept in the data directory. Answered by RemovalsKept.
-struct NodesRemoved {
-  std::vector<landscape::KnownNode> all;
-};
-struct RemovalsKept {
-  std::size_t count = 0;
-  Status status;
-};
 
-/// Node -> store: the life that has begun, and the addresses of loops and route keeper. Until then
-/// the store keeps its messages for them.
+/// Node -> store, cluster: the life that has begun, and the addresses of loops and route keeper.
+/// Until then the store keeps its messages for them.
 struct NodeServes {
   Life life;
   std::vector<caf::actor> post_offices;
@@ -376,15 +370,15 @@ CAF_ADD_TYPE_ID(skald, (skald::actors::StoresSeen))
 CAF_ADD_TYPE_ID(skald, (skald::actors::BalancersLook))
 CAF_ADD_TYPE_ID(skald, (skald::actors::ManageRange))
 CAF_ADD_TYPE_ID(skald, (skald::actors::RangeManaged))
-CAF_ADD_TYPE_ID(skald, (skald::actors::ClusterDecided))
+CAF_ADD_TYPE_ID(skald, (skald::actors::ClusterNews))
 CAF_ADD_TYPE_ID(skald, (skald::actors::ClusterSettled))
 CAF_ADD_TYPE_ID(skald, (skald::actors::LookWanted))
 CAF_ADD_TYPE_ID(skald, (skald::actors::ClusterSeen))
 CAF_ADD_TYPE_ID(skald, (skald::actors::RangesSeen))
 CAF_ADD_TYPE_ID(skald, (skald::actors::Commanded))
-CAF_ADD_TYPE_ID(skald, (skald::actors::NodesRemoved))
-CAF_ADD_TYPE_ID(skald, (skald::actors::MembersMet))
-CAF_ADD_TYPE_ID(skald, (skald::actors::RemovalsKept))
+CAF_ADD_TYPE_ID(skald, (skald::actors::BootstrapLook))
+CAF_ADD_TYPE_ID(skald, (skald::actors::BootstrapPlanned))
+CAF_ADD_TYPE_ID(skald, (skald::actors::LifeEnded))
 CAF_ADD_TYPE_ID(skald, (skald::actors::OperatorCommand))
 CAF_ADD_TYPE_ID(skald, (skald::actors::HandOver))
 CAF_ADD_TYPE_ID(skald, (skald::actors::HandedOver))
@@ -450,15 +444,15 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::StoresSeen)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::BalancersLook)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::ManageRange)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::RangeManaged)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::ClusterDecided)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::ClusterNews)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::ClusterSettled)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::LookWanted)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::ClusterSeen)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::RangesSeen)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::Commanded)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::NodesRemoved)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::MembersMet)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::RemovalsKept)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::BootstrapLook)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::BootstrapPlanned)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::LifeEnded)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::OperatorCommand)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::HandOver)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::HandedOver)

@@ -16,6 +16,7 @@
 #include "actors/bridge/bridges.h"
 #include "actors/capacity.h"
 #include "actors/certificates_in_force.h"
+#include "actors/cluster/cluster_actor.h"
 #include "actors/cluster/membership.h"
 #include "actors/core_actors.h"
 #include "actors/entropy.h"
@@ -26,6 +27,7 @@
 #include "actors/monitor/monitor.h"
 #include "actors/node_lines.h"
 #include "actors/route_keeper_actor.h"
+#include "actors/rpc/open_network.h"
 #include "actors/rules_in_force.h"
 #include "actors/signals.h"
 #include "actors/store/background.h"
@@ -39,6 +41,7 @@
 #include "kv/store/files.h"
 #include "kv/timing.h"
 #include "mqtt/auth/load_directory.h"
+#include "mqtt/node/lifecycle.h"
 
 namespace skald::actors {
 
@@ -64,7 +67,7 @@ class Node {
   explicit Node(const config::Options& options)
       : capacity_(capacity_for(options)),
         system_(configure(config_, capacity_.workers)),
-        core_(system_) {
+        core_(system_, mail()) {
     state_.options = options;
     state_.life = {NodeId{random_u64()}, LifeNumber{state_.clock.now_ms()}};
     state_.seed = random_u64();
@@ -86,44 +89,23 @@ class Node {
     if (Status made = certificates_.begin(); !made) return made;
     auto sockets = state_.listeners.open();
     if (!sockets) return sockets.error();
+    sockets_ = std::move(*sockets);
     auto admin = state_.listeners.open_admin();
     if (!admin) return admin.error();
+    admin_socket_ = std::move(*admin);
     if (Status opened = open_directory(); !opened) return opened;
-    const bool clustered = state_.options.cluster.port != 0;
-    if (clustered) {
-      // They can be opened. Clients that connect while this node waits are better off elsewhere.
-      for (const net::ListeningSocket& socket : *sockets) net::close_listening(socket);
-      start_monitor(std::move(*admin));
-      if (Status found = membership_.find(*control_loop_, *data_, certificates_.of_cluster());
-          !found) {
-        return found;
-      }
+    if (state_.options.cluster.port == 0) {
+      lifecycle_.emplace(node::Start{});
+    } else if (Status opened = open_cluster(); !opened) {
+      return opened;
     }
-    if (Status opened = open_stores(); !opened) return opened;
-    if (!begin_life() || !wait_for_voters()) {
+    for (;; core_.take_mail(std::chrono::milliseconds(20))) {
+      if (Status done = go_on(); !done || state_.state().has_loops()) return done;
+      if (!told_to_end()) continue;
       // Nobody was served, nothing acknowledged: there is nothing to end in order.
-      const bool told = told_to_end();
-      if (told) spdlog::warn("told to end before this node served; {}", state_.waits_for.get());
-      std::_Exit(ended(told ? 0 : 1));
+      spdlog::warn("told to end before this node served; {}", state_.waits_for.get());
+      std::_Exit(ended(0));
     }
-    watch_disk();
-    if (clustered) sockets = open_again();
-    if (!sockets) return sockets.error();
-    const std::vector<net::ListeningSocket> named = *sockets;
-    spawn_all(std::move(*sockets));
-    state_.answered_us = Clock::monotonic_us();
-    if (!monitor_) start_monitor(std::move(*admin));
-    state_.waits_for.set({});
-    for (auto& loop : loops_) loop->start();
-    state_.all_up = true;
-    for (const net::ListeningSocket& socket : named) {
-      spdlog::info(
-          "Skald listens on {} for {} (node {}, pid {}, {} loops, {} workers, at most {} "
-          "connections: {} file descriptors)",
-          net::name_of(socket), socket.listener->speaks(), state_.options.node.name, getpid(),
-          loops_.size(), capacity_.workers, state_.connections_max, capacity_.descriptors);
-    }
-    return {};
   }
 
   /// Takes all settings that can change without a restart, or none of them when anything is wrong.
@@ -156,10 +138,11 @@ class Node {
   bool lives() const { return state_.lives(); }
 
   /// start() has failed, but will not when the node begins anew.
-  bool left_own_cluster() const { return membership_.left_own_cluster(); }
+  bool left_own_cluster() const { return left_own_cluster_; }
 
   /// Ends the actors that run while a node waits for others.
   bool stop_waiting() {
+    membership_.reset();  // news that still come are not for the emptied directory
     std::vector<caf::actor> running = observers();
     running.push_back(state_.cluster);
     if (!core_.stop(running, [] {})) return false;
@@ -167,26 +150,14 @@ class Node {
       caf::anon_send_exit(actor, caf::exit_reason::user_shutdown);
     }
     if (!core_.wait_for_end()) return false;
-    membership_.close();
+    close_network();
     monitor_ = nullptr;
     state_.admin = nullptr;
     control_loop_->stop();
     return true;
   }
 
-  /// The cluster has ended this node's life, or surely will.
-  bool must_begin_anew() const {
-    const std::uint64_t until_us = state_.life_until_us;
-    return state_.life_ended ||
-           (until_us != 0 && Clock::monotonic_us() > until_us + timing::kKeepClientsUs);
-  }
-
-  /// For the log.
-  const char* why_anew() const {
-    if (state_.life_ended) return "the cluster has ended this life of the node";
-    return "this node has stood still, or reaches no majority of its cluster; if most nodes are "
-           "lost for good, see `skald ctl recover`";
-  }
+  const char* why_begin_anew() const { return lifecycle_->why_begin_anew(); }
 
   /// True when everyone ended in time.
   bool stop() {
@@ -197,8 +168,12 @@ class Node {
     }
     // The order is the design: no new clients, then the clients, then the actors that they need.
     if (!stop_and_wait({acceptor_})) return false;
-    hand_over();
-    if (!stop_post_offices()) return false;
+    watch();
+    lifecycle_->stop();
+    while (go_on() && state_.state().phase == node::Phase::handing_over) {
+      core_.take_mail(std::chrono::milliseconds(20));
+    }
+    if (!are_clients_gone_) return false;
     caf::anon_send_exit(state_.gatekeeper, caf::exit_reason::user_shutdown);
     caf::anon_send_exit(state_.route_keeper, caf::exit_reason::user_shutdown);
     caf::anon_send_exit(acceptor_, caf::exit_reason::user_shutdown);
@@ -217,7 +192,7 @@ class Node {
       caf::anon_send_exit(state_.cluster, caf::exit_reason::user_shutdown);
     }
     if (!core_.wait_for_end()) return false;
-    membership_.close();
+    close_network();
     bridges_.close();
     acceptor_ = nullptr;
     state_.acceptor = nullptr;
@@ -242,16 +217,81 @@ class Node {
   /// second.
   std::string look() {
     caf::anon_send(state_.route_keeper, Tick{});
-    watch_disk();
-    membership_.watch_directory();
     rules_.look();
     certificates_.look();
     queue_watch_.look(state_.queue_memory);
-    return core_.look([this](const MembersMet& members) { membership_.keep(members); },
-                      [this](const NodesRemoved& removed) { membership_.keep(removed); });
+    while (core_.take_mail({})) {
+    }
+    watch();
+    return core_.ended();
   }
 
  private:
+  /// The inputs of the lifecycle.
+  caf::message_handler mail() {
+    return {[this](const ClusterNews& told) {
+              const Status kept = membership_ ? membership_->keep(told.news) : Status{};
+              if (told.news.status) lifecycle_->on_status(*told.news.status);
+              state_.lifecycle = lifecycle_->state();
+              if (told.then) told.then(kept);
+            },
+            [this](StoreReady& store) {
+              state_.ranges[index(store.store)] = std::move(store.ranges);
+              lifecycle_->store_started(store.ended, store.stamp_us);
+            },
+            [this](const EndLifeEverywhere&) { lifecycle_->last_life_ended(); },
+            [this](LifeEnded) { lifecycle_->life_ended(); },
+            [this](HandedOver) { lifecycle_->handed_over(); }};
+  }
+
+  /// A tick of the lifecycle.
+  void watch() {
+    if (network_) membership_->watch_counters();
+    lifecycle_->tick(
+        Clock::monotonic_us(),
+        {.life_until_us = state_.life_until_us,
+         .disk_fails = (log_writer_ && log_writer_->failing()) || state_.stores_failing > 0,
+         .disk_is_low = disk_watch_.is_low(state_.options.node)});
+    for (const Notice& notice : lifecycle_->take_notices()) log_notice("", notice);
+    state_.lifecycle = lifecycle_->state();
+  }
+
+  /// Takes the steps that are due.
+  Status go_on() {
+    for (;;) {
+      watch();
+      const std::optional<node::Step> step = lifecycle_->next_step();
+      if (!step) return {};
+      if (Status done = take(*step); !done) return done;
+    }
+  }
+
+  Status take(node::Step step) {
+    switch (step) {
+      case node::Step::empty_directory:
+        return empty_directory();
+      case node::Step::begin_founding:
+        return data_->begin_founding(lifecycle_->cluster());
+      case node::Step::settle:
+        return settle();
+      case node::Step::open_stores:
+        return open_stores();
+      case node::Step::begin_life:
+        begin_life();
+        break;
+      case node::Step::open_listeners:
+        return open_listeners();
+      case node::Step::hand_over:
+        core_.send(state_.cluster, HandOver{});
+        for (const caf::actor& store : stores()) core_.send(store, HandOver{});
+        break;
+      case node::Step::close_clients:
+        are_clients_gone_ = stop_and_wait(state_.post_offices);
+        break;
+    }
+    return {};
+  }
+
   Result<auth::DirectoryRef> load_users(const config::Options& options) {
     return auth::load_directory(options, config::read_account_file, state_.seed, ++rules_version_);
   }
@@ -273,13 +313,48 @@ class Node {
     return {};
   }
 
-  /// Certificates may have been renewed while this node waited for its cluster.
-  Result<std::vector<net::ListeningSocket>> open_again() {
-    if (Status renewed = certificates_.renew(state_.options); !renewed) return renewed.error();
-    return state_.listeners.open();
+  Status open_cluster() {
+    // They can be opened. Clients that connect while this node waits are better off elsewhere.
+    for (const net::ListeningSocket& socket : sockets_) net::close_listening(socket);
+    start_monitor();
+    Result<cluster::Start> start = membership_.emplace(state_, *data_).read();
+    if (!start) return start.error();
+    lifecycle_.emplace(node::Start{true, start->self.cluster, data_->in_use()});
+    auto network = open_network(system_, state_.options, state_.life.node, state_.clock,
+                                state_.counters, certificates_.of_cluster());
+    if (!network) return network.error();
+    network_ = std::move(*network);
+    state_.network = network_.get();
+    state_.cluster =
+        spawn_pinned<ClusterActor>(*control_loop_, state_, std::move(*start), core_.address());
+    core_.watch(state_.cluster);
+    return {};
   }
 
-  void start_monitor(std::optional<net::ListeningSocket> admin) {
+  /// The cluster actor has ended.
+  void close_network() {
+    network_.reset();
+    state_.network = nullptr;
+    state_.cluster = nullptr;
+  }
+
+  Status empty_directory() {
+    spdlog::info("{} held nothing for clients: emptied, to join the cluster",
+                 state_.options.node.data_dir);
+    if (Status emptied = data_->empty(NodeId{random_u64()}); !emptied) return emptied;
+    left_own_cluster_ = true;
+    return Error{"beginning anew, as a node of that cluster"};
+  }
+
+  Status settle() {
+    if (Status joined = data_->join(lifecycle_->cluster()); !joined) return joined;
+    network_->set_cluster(lifecycle_->cluster().value);
+    core_.send(state_.cluster, ClusterSettled{});
+    return {};
+  }
+
+  void start_monitor() {
+    std::optional<net::ListeningSocket> admin = std::move(admin_socket_);
     control_loop_ = std::make_unique<Loop>(system_, 0, "control");
     if (admin) {
       spdlog::info("{}://{}/ for operators, /metrics",
@@ -326,80 +401,47 @@ class Node {
       core_.watch(store);
     }
     for (auto& loop : store_loops_) loop->start();
-    state_.stores_up = true;
+    lifecycle_->stores_opened();
     return {};
   }
 
-  /// Waits until every range leads. The earlier life of this node ends everywhere before this one
-  /// serves. As long as the disk refuses, this waits, for a disk with room or for a signal to end.
-  bool begin_life() {
-    LifeNumber ended;
-    std::uint64_t stamp_us = 0;
-    const bool ready = wait_for_stores<StoreReady>([&](StoreReady& store) {
-      stamp_us = std::max(stamp_us, store.stamp_us);
-      ended = std::max(ended, store.ended);
-      state_.ranges[index(store.store)] = std::move(store.ranges);
-    });
-    if (!ready) return false;
-    if (state_.founds.exchange(false) && state_.network != nullptr) {
-      if (const Status settled = membership_.settle(); !settled) {
-        log_errors("", settled.error().message);
-        return false;
-      }
-    }
+  void begin_life() {
     // Stamps only grow: with a clock behind them nothing would expire until it had caught up.
-    if (const std::uint64_t behind_us = state_.clock.not_before(stamp_us); behind_us > 1'000'000) {
+    const std::uint64_t behind_us = state_.clock.not_before(lifecycle_->newest_stamp_us());
+    if (behind_us > 1'000'000) {
       spdlog::warn(
           "the clock is {} s behind the newest stored time; continuing from the stored time",
           behind_us / 1'000'000);
     }
     state_.clock.settle();
-    state_.life.number = LifeNumber{std::max(state_.clock.now_ms(), ended.value + 2)};
+    state_.life.number = lifecycle_->begin_life(state_.clock.now_ms());
     const Life before{state_.life.node, LifeNumber{state_.life.number.value - 1}};
     for (const caf::actor& store : stores()) core_.send(store, EndLifeEverywhere{before});
-    return wait_for_stores<EndLifeEverywhere>([](EndLifeEverywhere&) {});
   }
 
-  /// What a client is told is kept has to survive the loss of a node, also in the first second of a
-  /// cluster. A removed node waits for ever: with other removed ones it could have a majority.
-  bool wait_for_voters() {
-    const std::uint64_t give_up_us = Clock::monotonic_us() + timing::kWaitForVotersUs;
-    while (state_.network != nullptr && (!state_.ranges_have_voters || state_.is_removed)) {
-      membership_.watch_directory();
-      if (told_to_end()) return false;
-      if (Clock::monotonic_us() > give_up_us && !state_.is_removed) {
-        spdlog::warn(
-            "cluster: some ranges still have too few voters after {} s; this node serves, but no "
-            "other node may stop or lose its disk now (`skald ctl ranges` shows the voters)",
-            timing::kWaitForVotersUs / 1'000'000);
-        return true;
-      }
-      core_.take_mail(
-          std::chrono::milliseconds(20),
-          [this](const MembersMet& members) { membership_.keep(members); },
-          [this](const NodesRemoved& removed) { membership_.keep(removed); });
+  Status open_listeners() {
+    if (network_) {  // certificates may have been renewed while this node waited for its cluster
+      if (Status renewed = certificates_.renew(state_.options); !renewed) return renewed;
+      auto sockets = state_.listeners.open();
+      if (!sockets) return sockets.error();
+      sockets_ = std::move(*sockets);
     }
-    return true;
-  }
-
-  template <class Message>
-  bool wait_for_stores(const std::function<void(Message&)>& each) {
-    for (std::size_t left = std::size(kStoreKinds); left > 0;) {
-      core_.take_mail(
-          std::chrono::milliseconds(200),
-          [&](Message& message) {
-            --left;
-            each(message);
-          },
-          [this](const MembersMet& members) { membership_.keep(members); },
-          [this](const NodesRemoved& removed) { membership_.keep(removed); });
-      membership_.watch_directory();
-      if (told_to_end()) return false;
+    spawn_all(sockets_);
+    state_.answered_us = Clock::monotonic_us();
+    if (!monitor_) start_monitor();
+    state_.waits_for.set({});
+    for (auto& loop : loops_) loop->start();
+    lifecycle_->listens();
+    state_.lifecycle = lifecycle_->state();
+    for (const net::ListeningSocket& socket : std::exchange(sockets_, {})) {
+      spdlog::info(
+          "Skald listens on {} for {} (node {}, pid {}, {} loops, {} workers, at most {} "
+          "connections: {} file descriptors)",
+          net::name_of(socket), socket.listener->speaks(), state_.options.node.name, getpid(),
+          loops_.size(), capacity_.workers, state_.connections_max, capacity_.descriptors);
     }
-    return true;
+    return {};
   }
-
-  void watch_disk() { disk_watch_.look(state_, *log_writer_); }
 
   void spawn_all(std::vector<net::ListeningSocket> sockets) {
     state_.gatekeeper = system_.spawn(gatekeeper, &state_);
@@ -415,39 +457,13 @@ class Node {
     core_.watch(acceptor_);
     state_.acceptor = acceptor_;
     bridges_.set(state_.options, acceptor_);
-    for (const caf::actor& store : stores()) {
-      core_.send(store, NodeServes{state_.life, state_.post_offices, state_.route_keeper});
-    }
-  }
-
-  /// Other nodes lead the ranges from now on. So their clients do not wait for elections, and those
-  /// here detach as usual.
-  void hand_over() {
-    if (state_.network == nullptr) return;
-    core_.send(state_.cluster, HandOver{});
-    for (const caf::actor& store : stores()) core_.send(store, HandOver{});
-    const std::uint64_t give_up_us = Clock::monotonic_us() + timing::kAwaitHandOverUs;
-    for (std::size_t left = std::size(kStoreKinds) + 1;
-         left > 0 && Clock::monotonic_us() < give_up_us;) {
-      core_.take_mail(std::chrono::milliseconds(20), [&left](HandedOver) { --left; });
-    }
-  }
-
-  /// Sessions detach from their inboxes on the way out. The node waits for that only while it can
-  /// be committed; otherwise the state is as after a crash. Nothing of an ended life is committed.
-  bool stop_post_offices() {
-    const std::uint64_t patience_us = must_begin_anew() ? 0 : timing::kKeepClientsUs;
-    const std::uint64_t give_up_us = Clock::monotonic_us() + patience_us;
-    return core_.stop(state_.post_offices, [this, give_up_us] {
-      watch_disk();
-      if (state_.network != nullptr && Clock::monotonic_us() > give_up_us) {
-        state_.disk_failing = true;
-      }
-    });
+    const NodeServes serves{state_.life, state_.post_offices, state_.route_keeper};
+    for (const caf::actor& store : stores()) core_.send(store, serves);
+    if (network_) core_.send(state_.cluster, serves);
   }
 
   bool stop_and_wait(const std::vector<caf::actor>& actors) {
-    return core_.stop(actors, [this] { watch_disk(); });
+    return core_.stop(actors, [this] { watch(); });
   }
 
   const Capacity capacity_;
@@ -463,20 +479,27 @@ class Node {
   std::unique_ptr<Loop> control_loop_;
   caf::actor acceptor_;
   caf::actor monitor_;
+  std::vector<net::ListeningSocket> sockets_;  // until the acceptor has them
+  std::optional<net::ListeningSocket> admin_socket_;
+  std::optional<node::Lifecycle> lifecycle_;
+  bool left_own_cluster_ = false;
+  bool are_clients_gone_ = false;
   std::uint64_t rules_version_ = 0;
   CertificatesInForce certificates_{state_};
   DiskWatch disk_watch_;
   QueueWatch queue_watch_;
   CoreActors core_;
   RulesInForce rules_{state_, core_};
-  Membership membership_{system_, state_, core_};
+  std::optional<Membership> membership_;
+  std::unique_ptr<Network> network_;
   Bridges bridges_{system_, state_, core_};
 };
 
 /// Serves until a signal ends it (false), or until the node has to begin anew.
 bool serve(Node& node, const Reload& reload, ServiceManager& manager) {
-  while (!node.must_begin_anew()) {
-    const int signal = next_signal(std::chrono::milliseconds(until_beat_us(200) / 1000 + 1));
+  while (node.why_begin_anew() == nullptr) {
+    const int signal =
+        next_signal(std::chrono::milliseconds(until_beat_us(timing::kClusterTickMs) / 1000 + 1));
     if (signal == SIGTERM || signal == SIGINT) return false;
     if (signal == SIGHUP) {
       manager.reloading();
@@ -524,7 +547,7 @@ int run_node(const config::Loaded& config, const Reload& reload, const Supervisi
     manager.ready();
     again = serve(node, reload, manager);
     if (again) {
-      spdlog::warn("closing all clients, to begin anew: {}", node.why_anew());
+      spdlog::warn("closing all clients, to begin anew: {}", node.why_begin_anew());
     } else {
       manager.stopping();
       spdlog::info("stopping");

@@ -22,7 +22,6 @@
 #include "actors/bridge/board.h"
 #include "actors/clock.h"
 #include "actors/cluster/balancer_board.h"
-#include "actors/cluster/range_voters.h"
 #include "actors/net/expiries.h"
 #include "actors/net/listeners.h"
 #include "actors/published.h"
@@ -34,12 +33,12 @@
 #include "actors/shared_visitors.h"
 #include "actors/store/log_figures.h"
 #include "actors/tenant_usage.h"
+#include "balancers/cluster/ready.h"
 #include "config/base/ids.h"
 #include "config/options.h"
-#include "kv/landscape/known_node.h"
 #include "kv/range/descriptor.h"
 #include "mqtt/auth/directory.h"
-#include "mqtt/broker/drain.h"
+#include "mqtt/node/state.h"
 #include "mqtt/retain/state_machine.h"
 #include "mqtt/session/stuck_messages.h"
 #include "mqtt/tenant/changes.h"
@@ -138,44 +137,21 @@ struct NodeState {
   /// start.
   std::atomic<std::uint64_t> answered_us{Clock::monotonic_us()};
 
-  /// The disk refuses writes, or has little room left: nothing is taken that would have to be kept.
-  std::atomic<bool> disk_full{false};
-  /// The disk refuses writes: nothing that must be committed will be, for now.
-  std::atomic<bool> disk_failing{false};
+  /// By the main thread. The addresses below are set before it says that their actors exist.
+  std::atomic<node::State> lifecycle{};
+  node::State state() const { return lifecycle; }
   std::atomic<unsigned> stores_failing{0};  // whose data is not open
 
-  Published<std::vector<RangeVoters>> voters;  // by the cluster actor
-  /// The other nodes that this one had met when it started.
-  std::vector<landscape::KnownNode> members;
-  /// Nodes that operators had removed from the cluster when this one started.
-  std::vector<landscape::KnownNode> removed;
+  Published<std::vector<cluster::RangeVoters>> voters;  // by the cluster actor
   SharedCounters counters;
   /// To other nodes; null: there is no cluster.
   Network* network = nullptr;
   WaitsFor waits_for;  // nothing: clients are served
-  /// `stores`, or all addresses below, are set and can be read by the control loop.
-  std::atomic<bool> stores_up{false};
-  std::atomic<bool> all_up{false};
   /// By CLOCK_BOOTTIME: until then this node's copies of routes and retained messages are those
   /// that a publish must see, and its life holds. After a socket read, loops look at
   /// act_until_us().
   std::array<std::atomic<std::uint64_t>, 4> serve_until_us{};  // by StoreKind; dist and retain
   std::atomic<std::uint64_t> life_until_us{0};
-  /// The other nodes have ended the life of this one: its clients must go, and it begins anew.
-  std::atomic<bool> life_ended{false};
-  /// A store that has nothing makes its first ranges. Otherwise it waits for replicas from others.
-  std::atomic<bool> founds{true};
-  /// The cluster actor has seen the voters of every range: none depends on a single node that could
-  /// share it.
-  std::atomic<bool> ranges_have_voters{false};
-  /// An operator has removed this node: it does not begin to serve.
-  std::atomic<bool> is_removed{false};
-
-  /// An operator drains this node (admin::DrainNode): see broker::Drain::set().
-  std::atomic<std::uint32_t> drain_rate{broker::Drain::kOff};
-
-  /// This node leads the first range of persistent sessions, so it runs the cluster's bridges.
-  std::atomic<bool> leads_bridges{false};
 
   // Addresses, set while wiring.
   net::Listeners listeners;
@@ -192,7 +168,7 @@ struct NodeState {
   }
   /// False: a loop or a store stands still for so long that only a new start helps.
   bool lives() const {
-    if (!all_up) return true;  // it waits for other nodes
+    if (!state().has_loops()) return true;  // it waits for other nodes
     constexpr std::uint64_t kPatienceUs = 20'000'000;
     return Clock::monotonic_us() - answered_us.load(std::memory_order_relaxed) < kPatienceUs;
   }
@@ -204,6 +180,7 @@ struct NodeState {
                      serve_until_us[3].load(std::memory_order_relaxed),
                      life_until_us.load(std::memory_order_relaxed)});
   }
+  bool has_lease() const { return Clock::monotonic_us() < act_until_us(); }
   /// The ranges of each store when the node began to serve; lanes learn later ones from replies.
   std::array<std::vector<range::Descriptor>, 4> ranges;
 };

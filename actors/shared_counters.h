@@ -1,5 +1,5 @@
 // The counters of data directories (gossip/counters.h) for the threads of a node: the RPC thread
-// tells and learns them, the main thread counts and stores them (cluster/directory_watch.h).
+// tells and learns them, the main thread counts and stores them (cluster/membership.h).
 #pragma once
 
 #include <mutex>

@@ -3,8 +3,10 @@
 #include "balancers/node_drain.h"
 #include "balancers/range_leader.h"
 #include "balancers/range_split.h"
+#include "balancers/redundant_epoch_removal.h"
 #include "balancers/replica_cnt.h"
 #include "balancers/unreachable_replica_removal.h"
+#include "kv/timing.h"
 
 namespace skald::balancers {
 namespace {
@@ -18,21 +20,27 @@ SplitLimits limits_of(const config::StoreOptions& settings) {
 
 }  // namespace
 
-std::vector<Balancer> balancers_of(const config::StoreOptions& options, bool may_split) {
-  constexpr std::uint64_t kSecond = 1'000'000;
+const config::StoreOptions& options_of(StoreKind store, const config::Options& options) {
+  if (store == StoreKind::dist) return options.dist_store;
+  return store == StoreKind::inbox ? options.inbox_store : options.retain_store;
+}
+
+std::vector<Balancer> balancers_of(StoreKind store, const config::Options& of_node) {
+  const config::StoreOptions& options = options_of(store, of_node);
   const ReplicaCount wanted{options.voter_count, options.learner_count};
   std::vector<Balancer> all;
   all.push_back({"replica_cnt", options.replica_cnt, 0,
                  [wanted](const View& view) { return replica_cnt(view, wanted); }});
-  all.push_back({"range_leader", options.range_leader, 2 * kSecond, [](const View& view) {
+  all.push_back({"range_leader", options.range_leader, timing::kMoveLeaderUs, [](const View& view) {
                    const std::optional<Command> command = range_leader(view);
                    return command ? std::vector{*command} : std::vector<Command>{};
                  }});
   all.push_back({"node_drain", true, 0, node_drain});
-  all.push_back({"unreachable_replica_removal", options.unreachable_replica_removal, 15 * kSecond,
-                 unreachable_replica_removal});
-  if (may_split) {
-    all.push_back({"range_split", options.range_split, 10 * kSecond,
+  all.push_back({"unreachable_replica_removal", options.unreachable_replica_removal,
+                 timing::kUnreachableUs, unreachable_replica_removal});
+  all.push_back({"redundant_epoch_removal", true, timing::kRedundantUs, redundant_epoch_removal});
+  if (store == StoreKind::inbox) {  // of the others, every node has everything anyway
+    all.push_back({"range_split", options.range_split, timing::kSplitUs,
                    [](const View& view) { return range_split(view, limits_of(view.settings)); }});
   }
   return all;

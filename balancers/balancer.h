@@ -1,8 +1,6 @@
 // The balancers of the stores of one kind: their names, and how they plan.
 //
-// RangeBootstrap is not among them: it decides before there are any ranges. What an older epoch
-// left behind is removed by the stores themselves, on proof only (RedundantEpochRemoval, see
-// kv/range/host_messages.cc).
+// RangeBootstrap is not among them: it decides before there are any ranges (range_bootstrap.h).
 #pragma once
 
 #include <cstdint>
@@ -12,6 +10,7 @@
 #include <vector>
 
 #include "balancers/view.h"
+#include "config/base/store_kind.h"
 #include "config/options.h"
 
 namespace skald::balancers {
@@ -26,7 +25,7 @@ struct Balancer {
   std::shared_ptr<const std::string> failure = nullptr;
 };
 
-/// `may_split`: not for dist and retain, of which every node has everything anyway.
-std::vector<Balancer> balancers_of(const config::StoreOptions& options, bool may_split);
+const config::StoreOptions& options_of(StoreKind store, const config::Options& options);
+std::vector<Balancer> balancers_of(StoreKind store, const config::Options& options);
 
 }  // namespace skald::balancers

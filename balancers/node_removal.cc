@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "balancers/guards.h"
 #include "kv/timing.h"
 
 namespace skald::balancers {
@@ -30,7 +31,7 @@ std::string why_not_removed(range::StoreId store, const std::vector<StoreSeen>& 
   if (!others) return "no other node is alive that could take over";
   const auto stuck = std::ranges::count_if(
       ranges, [&stores](const auto& one) { return !has_live_quorum(one.second, stores); });
-  if (stuck == 0) return {};
+  if (stuck == 0 || !SKALD_GUARD(Guard::kRemovalNeedsQuorum)) return {};
   return std::to_string(stuck) +
          " ranges have lost most of their voters, and cannot change their members; start more of "
          "the dead nodes first, or `recover` if they are lost for good";

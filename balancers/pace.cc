@@ -39,7 +39,8 @@ std::vector<Command> Pace::due(std::vector<Command> plan, const View& view, std:
   std::vector<Command> due;
   const std::map<RangeId, Wanted> before = std::exchange(wanted_, {});
   for (Command& command : plan) {
-    if (view.leader_of(command.range) != view.self) continue;
+    const bool is_for_leader = !std::holds_alternative<AskMembership>(command.body);
+    if (is_for_leader && view.leader_of(command.range) != view.self) continue;
     const auto known = before.find(command.range);
     const bool is_same = known != before.end() && is_same_wish(known->second.command, command);
     const std::uint64_t since_us = is_same ? known->second.since_us : now_us;

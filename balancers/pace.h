@@ -21,7 +21,7 @@ class Pace {
  public:
   explicit Pace(std::uint64_t patience_us) : patience_us_(patience_us) {}
 
-  /// Those of `plan` that are to leave now, for ranges that `view.self` leads.
+  /// Those of `plan` that are to leave now. Commands for a leader leave only on its node.
   std::vector<Command> due(std::vector<Command> plan, const View& view, std::uint64_t now_us);
   /// The range has answered. Without an answer the command is given up after a while.
   void answered(RangeId range);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "balancers/guards.h"
 #include "kv/timing.h"
 
 namespace skald::balancers {
@@ -75,7 +76,7 @@ BootstrapPlan found_with_seeds(const BootstrapView& view) {
                                joined(peer->says.seeds) + "]");
     }
   }
-  if (!missing.empty()) {
+  if (!missing.empty() && SKALD_GUARD(Guard::kAllSeedsAnswer)) {
     plan.waits_for = std::to_string(answers) + " of " + std::to_string(self.seeds.size()) +
                      (answers == 1 ? " seeds answers" : " seeds answer") + "; waiting for " +
                      joined(missing);

@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 
+#include "balancers/guards.h"
 #include "kv/timing.h"
 
 namespace skald::balancers {
@@ -65,7 +66,9 @@ std::set<StoreId> choose_voters(const Picture& picture, std::uint32_t wanted) {
     if (candidate == candidates.end()) continue;
     const bool learns = picture.now.learners.contains(*candidate);
     const std::uint64_t patience_us = learns ? timing::kToLearnerUs : timing::kToNewCopyUs;
-    if (!leaves && picture.silent_us.at(voter) < patience_us) continue;
+    const bool may_return = picture.silent_us.at(voter) < patience_us &&
+                            (!picture.is_dead(voter) || SKALD_GUARD(Guard::kDeadAwaited));
+    if (!leaves && may_return) continue;
     voters.erase(voter);
     voters.insert(*candidate++);
   }

@@ -2,8 +2,8 @@
 // although it is alive. ReplicaCnt then puts a new one there.
 //
 // A pure function. A store makes an empty replica as soon as the leader's first message comes. So
-// one that is missing for longer than kPatienceUs does not come any more: its store refuses it, as
-// an older one that it has destroyed.
+// one that is missing for longer than timing::kUnreachableUs does not come any more: its store
+// refuses it, as an older one that it has destroyed.
 //
 // The range may have an even number of voters for a moment. It survives as much with them as with
 // one voter more that does not vote.

@@ -15,12 +15,28 @@ range::StoreId View::leader_of(RangeId range) const {
   return view == nullptr ? range::StoreId{} : view->leader;
 }
 
+range::StoreId View::leader_of_first() const {
+  const range::Descriptor* first = landscape->find("");
+  return first == nullptr ? range::StoreId{} : leader_of(first->id);
+}
+
+range::ManageRequest request_of(const Command& command) {
+  range::ManageRequest request{0, command.epoch, {}};
+  std::visit(
+      [&request](const auto& body) {
+        if constexpr (requires { request.body = body; }) request.body = body;
+      },
+      command.body);
+  return request;
+}
+
 std::string describe(const Command& command, const View& view) {
   if (const auto* change = std::get_if<range::ChangeReplicas>(&command.body)) {
     return "has " + std::to_string(change->voters.size()) + " voters and " +
            std::to_string(change->learners.size()) + " learners";
   }
   if (std::holds_alternative<range::SplitAt>(command.body)) return "is to be split";
+  if (std::holds_alternative<AskMembership>(command.body)) return "needs no replica here";
   const range::StoreId to = std::get<range::TransferTo>(command.body).store;
   const auto name = view.names.find(to);
   return "is to be led by " + (name == view.names.end() ? std::to_string(to.value) : name->second);

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <variant>
 #include <vector>
@@ -47,21 +48,33 @@ struct View {
   bool is_alive(range::StoreId store) const;
   /// 0: nobody is known to lead it.
   range::StoreId leader_of(RangeId range) const;
+  /// Of the range with the first key. For inboxes, its node runs the bridges of the cluster.
+  range::StoreId leader_of_first() const;
   /// By id.
   const std::map<RangeId, range::Descriptor>& ranges() const {
     return landscape->routes().ranges();
   }
 };
 
-/// For the leader of a range. The epoch makes sure that it is carried out once, and not on a range
-/// that has changed since.
+/// The replica on this node asks these stores whether it is still a member.
+struct AskMembership {
+  std::set<range::StoreId> stores;
+
+  bool operator==(const AskMembership&) const = default;
+};
+
+/// For the leader of a range, but for AskMembership. The epoch makes sure that it is carried out
+/// once, and not on a range that has changed since.
 struct Command {
   RangeId range;
   range::Epoch epoch;
-  std::variant<range::ChangeReplicas, range::TransferTo, range::SplitAt> body;
+  std::variant<range::ChangeReplicas, range::TransferTo, range::SplitAt, AskMembership> body;
 
   bool operator==(const Command&) const = default;
 };
+
+/// Requires: the command is for the leader.
+range::ManageRequest request_of(const Command& command);
 
 /// Adds the command to give the range these members.
 void change_replicas(std::vector<Command>& commands, const range::Descriptor& range,

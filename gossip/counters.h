@@ -11,7 +11,9 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
+#include <utility>
 
 #include "config/base/ids.h"
 
@@ -46,6 +48,25 @@ struct Counters {
     return theirs.at_start != 0 && known != seen.end() && known->second.process != process &&
            known->second.count > theirs.at_start;
   }
+};
+
+/// The counters as the data directory has them, and when they are written again.
+class StoredCounters {
+ public:
+  explicit StoredCounters(Counters found) : stored_(std::move(found)) {
+    stored_.at_start = stored_.count;
+  }
+
+  const Counters& get() const { return stored_; }
+  /// Call it several times a second, with what the node has learnt. `write` syncs, and returns
+  /// false if that fails. True: the count has gone up, and the other nodes are to be told.
+  bool keep(Counters known, std::uint64_t now_us, bool has_lease,
+            const std::function<bool(const Counters&)>& write);
+
+ private:
+  Counters stored_;
+  std::uint64_t count_at_us_ = 0;
+  std::uint64_t retry_at_us_ = 0;  // after a write that failed
 };
 
 }  // namespace skald::gossip

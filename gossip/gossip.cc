@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "gossip/guards.h"
 #include "kv/timing.h"
 
 namespace skald::gossip {
@@ -86,7 +87,7 @@ void Gossip::receive(NodeId from, const Message& message) {
   answer.deltas = registry_.missing_from(message.digest, kMessageBytes);
   if (message.settings_hash == settings_.hash()) {
     knows_settings_ = true;
-  } else {
+  } else if (SKALD_GUARD(Guard::kSettingsCompared)) {
     answer.settings = settings_.all();
   }
   if (message.asks) {

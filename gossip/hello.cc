@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "gossip/guards.h"
 #include "kv/timing.h"
 
 namespace skald::gossip {
@@ -56,7 +57,8 @@ Verdict judge_hello(const Hello& ours, const Hello& theirs) {
 }
 
 bool is_outdated(const Hello& node, const Hello& witness) {
-  return witness.counters.outdates(node.node, node.process, node.counters);
+  return witness.counters.outdates(node.node, node.process, node.counters) &&
+         SKALD_GUARD(Guard::kOutdatedRefused);
 }
 
 bool takes_time_of(const Hello& ours, const Hello& theirs) {

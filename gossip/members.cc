@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "config/base/coding.h"
+#include "gossip/guards.h"
 
 namespace skald::gossip {
 namespace {
@@ -16,7 +17,7 @@ Nodes alive(NodeId self, const std::map<NodeId, Nodes>& hears) {
     to_ask.pop_back();
     if (says == hears.end()) continue;
     for (const NodeId heard : says->second) {
-      if (alive.insert(heard).second) to_ask.push_back(heard);
+      if (alive.insert(heard).second && SKALD_GUARD(Guard::kHeardByOthers)) to_ask.push_back(heard);
     }
   }
   return alive;

@@ -1,5 +1,5 @@
-gossip_lib = static_library('skald_gossip', 'address_book.cc', 'detour.cc', 'gossip.cc', 'hello.cc',
-  'members.cc', 'pairing.cc', 'registry.cc', 'settings.cc',
-  include_directories: root, implicit_include_directories: false, dependencies: [config],
-  override_options: units)
+gossip_sources = files('address_book.cc', 'counters.cc', 'detour.cc', 'gossip.cc', 'hello.cc',
+  'members.cc', 'pairing.cc', 'registry.cc', 'settings.cc')
+gossip_lib = static_library('skald_gossip', gossip_sources, include_directories: root,
+  implicit_include_directories: false, dependencies: [config], override_options: units)
 gossip = declare_dependency(link_with: gossip_lib, dependencies: [config])

@@ -141,6 +141,7 @@ inline constexpr std::uint64_t kRelayRepeatUs = 500'000;
 
 // -- Members and balancers
 
+/// Of the cluster, and of a node's lifecycle.
 inline constexpr std::uint64_t kClusterTickMs = 200;
 inline constexpr std::uint64_t kIntroduceUs = 1'000'000;
 inline constexpr std::uint64_t kGossipRoundUs = 500'000;
@@ -156,6 +157,12 @@ inline constexpr std::uint64_t kWaitForCallUs = 10'000'000;
 /// A new cluster serves without the copies of its ranges after so long.
 inline constexpr std::uint64_t kWaitForVotersUs = 10'000'000;
 inline constexpr std::uint64_t kBalanceUs = 1'000'000;
+/// A command has to be wanted for so long: to even out leaders, to split a range, to give up a
+/// replica that its store does not have, and to doubt one that no range names.
+inline constexpr std::uint64_t kMoveLeaderUs = 2'000'000;
+inline constexpr std::uint64_t kSplitUs = 10'000'000;
+inline constexpr std::uint64_t kUnreachableUs = 15'000'000;
+inline constexpr std::uint64_t kRedundantUs = 5'000'000;
 /// A balancer repeats a command after so long, at first and at most (balancers/pace.h).
 inline constexpr std::uint64_t kBalanceAgainUs = 5'000'000;
 inline constexpr std::uint64_t kBalanceAgainMaxUs = 600'000'000;

@@ -20,6 +20,7 @@ LAYERS = {
     "actors": {"config", "kv", "gossip", "balancers", "mqtt", "actors"},
     "tools": {"config", "kv", "gossip", "balancers", "mqtt", "actors", "tools"},
 }
+WIDER = {"balancers/cluster/*": {"gossip"}}  # folders that know more than their layer
 FOR_ALL_LAYERS = {"kv/timing.h"}  # but config/; it includes nothing of ours
 CORES = ["config/*", "kv/*", "gossip/*", "balancers/*", "mqtt/*"]
 CODE = [*CORES, "actors/*", "tools/*", "tests/*"]
@@ -286,7 +287,8 @@ class Tidy:
                 self.complain("include-path", path, number, f"{target}: write it from the root")
             if target in FOR_ALL_LAYERS and layer != "config":
                 continue
-            if layer in LAYERS and target.split("/")[0] not in LAYERS[layer]:
+            more = [known for folder, known in WIDER.items() if matches(path, [folder])]
+            if layer in LAYERS and target.split("/")[0] not in LAYERS[layer].union(*more):
                 self.complain("layer", path, number, f"{layer}/ must not know {target}")
 
     def function_lengths(self, path):

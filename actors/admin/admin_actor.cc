@@ -129,7 +129,7 @@ void AdminActor::tick() {
 /// True when the connection is a client's now. Otherwise handle() says why not.
 bool AdminActor::lend(std::uint64_t asker, const Result<admin::Question>& question) {
   const auto* open = question ? std::get_if<admin::OpenClient>(&*question) : nullptr;
-  if (open == nullptr || !node_.all_up || !may_be_tenant(open->tenant)) return false;
+  if (open == nullptr || !node_.state().has_loops() || !may_be_tenant(open->tenant)) return false;
   if (open->subscription_id > codec::kMaxVarint) return false;
   const int fd = socket_->hand_over(asker, admin::encode(admin::Done{"speak MQTT"}));
   OwnClient own{fd, auth::own_identity(auth::ClientKind::importer, open->tenant, open->user)};
@@ -220,8 +220,8 @@ void AdminActor::carry_out(std::uint64_t asker, Result<admin::Question> question
   const auto refuse = [&](std::string why) { answer(asker, admin::Refused{std::move(why)}); };
   if (!question) return refuse(question.error().message);
   const Handler& handler = admin::descriptor_of(*question).handler;
-  const bool is_open = node_.stores_up;
-  const bool is_ready = handler.needs == Handler::service ? node_.all_up.load() : is_open;
+  const bool is_open = node_.state().has_stores();
+  const bool is_ready = handler.needs == Handler::service ? node_.state().has_loops() : is_open;
   if (handler.needs != Handler::nothing && !is_ready) {
     return refuse(is_open || handler.way == Handler::parts
                       ? "this node does not serve yet; `status` tells why"
@@ -253,7 +253,7 @@ void AdminActor::look() {
   picture_ = {};
   lives_.clear();
   // Before that the addresses are still being set.
-  if (!node_.stores_up) return complete();
+  if (!node_.state().has_stores()) return complete();
   std::vector<caf::actor> whom;
   if (node_.cluster) whom.push_back(node_.cluster);
   for (const StoreKind kind : kStoreKinds) {
@@ -297,7 +297,7 @@ void AdminActor::add_lives(const std::vector<Life>& lives) {
     LifeNumber& number = find(life.node).life;
     number = std::max(number, life.number);
   }
-  if (node_.all_up) find(picture_.self).life = node_.life.number;
+  if (node_.state().has_loops()) find(picture_.self).life = node_.life.number;
   std::ranges::sort(nodes, {}, [](const admin::NodeSeen& node) {
     return std::pair(node.name.empty(), std::pair(node.name, node.id));
   });
@@ -309,13 +309,13 @@ std::vector<std::string> AdminActor::waits() const {
   if (awaited_ > 0) {
     what.emplace_back("a store does not answer");
   }
-  if (!node_.all_up) {
+  if (!node_.state().has_loops()) {
     const std::string why = node_.waits_for.get();
     what.push_back(why.empty() ? "starting" : why);
   } else if (node_.act_until_us() < Clock::monotonic_us()) {
     what.emplace_back("this node does not reach the leaders of the dist and retain ranges");
   }
-  if (node_.drain_rate != broker::Drain::kOff) {
+  if (node_.state().is_drained()) {
     std::uint64_t connections = 0;
     for (const auto& count : node_.connections) connections += count;
     what.push_back("an operator drains this node; connections that are left: " +
@@ -327,8 +327,8 @@ std::vector<std::string> AdminActor::waits() const {
         "ranges without a leader: " + std::to_string(leaderless) +
         " (`ranges` names them; if most of their nodes are lost for good, see `recover`)");
   }
-  if (node_.disk_full) what.emplace_back("the disk is full");
-  if (node_.disk_failing) what.emplace_back("the disk refuses writes");
+  if (node_.state().disk_full) what.emplace_back("the disk is full");
+  if (node_.state().cannot_commit) what.emplace_back("the disk refuses writes");
   return what;
 }
 

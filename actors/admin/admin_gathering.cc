@@ -108,7 +108,7 @@ void AdminActor::carry_out_gatherings() {
 
 /// The network is made after this actor.
 void AdminActor::listen() {
-  if (!node_.stores_up) return;
+  if (!node_.state().has_stores()) return;
   listening_ = true;
   if (node_.network == nullptr) return;
   node_.network->listen(Port::admin, caf::actor_cast<caf::actor>(ctrl()));

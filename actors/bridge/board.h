@@ -1,6 +1,7 @@
 // The figures of all bridges of a node, for its metrics and its status.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <map>
 #include <mutex>
@@ -56,12 +57,14 @@ class BridgeBoard {
     for (const auto& [name, figures] : figures_) all.append(name).push_back('/');
     return all;
   }
-  /// The other node that runs the cluster's bridges, and its names(); empty: there is none.
-  void set_runner(std::string node, std::string names) {
+  /// Whether this node runs the cluster's bridges; or the other node that does, and its names().
+  void set_runner(bool is_here, std::string node, std::string names) {
     const std::lock_guard lock(mutex_);
+    run_here_ = is_here;
     runner_ = std::move(node);
     names_of_runner_ = std::move(names);
   }
+  bool run_here() const { return run_here_; }
   /// The name of that node if it does not know this bridge; otherwise empty.
   std::string runner_without(const std::string& bridge) const {
     const std::lock_guard lock(mutex_);
@@ -71,6 +74,7 @@ class BridgeBoard {
 
  private:
   mutable std::mutex mutex_;
+  std::atomic<bool> run_here_{false};
   std::string runner_;
   std::string names_of_runner_;
   std::map<std::string, BridgeFigures> figures_;

@@ -50,7 +50,7 @@ void BridgeActor::take(const BridgeWanted& wanted) {
 }
 
 /// In a cluster one node runs all bridges. If two believe that they do, see mqtt/bridge/bridge.h.
-bool BridgeActor::runs_here() const { return node_.network == nullptr || node_.leads_bridges; }
+bool BridgeActor::runs_here() const { return node_.network == nullptr || node_.bridges.run_here(); }
 
 void BridgeActor::end() {
   take({});

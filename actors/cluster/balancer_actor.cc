@@ -30,11 +30,11 @@ void BalancerActor::look(const balancers::View& view) {
     asked = describe(command, view);
     node_.balancers.decided(full_name_, node_.clock.now_ms(),
                             "range " + hex_id(command.range.value) + " " + asked);
-    ManageRange manage{command.range, {0, command.epoch, {}}};
-    std::visit([&](auto& body) { manage.request.body = std::move(body); }, command.body);
-    card().say(full_name_ + ", last command: " + range::describe(manage.request) + " to range " +
-               hex_id(manage.range.value));
-    send(node_.stores[static_cast<std::size_t>(store_)], std::move(manage));
+    const bool is_for_leader = !std::holds_alternative<balancers::AskMembership>(command.body);
+    card().say(full_name_ + ", last command: " +
+               (is_for_leader ? range::describe(request_of(command)) : "check of membership") +
+               " to range " + hex_id(command.range.value));
+    send(node_.stores[static_cast<std::size_t>(store_)], ManageRange{std::move(command)});
   }
 }
 

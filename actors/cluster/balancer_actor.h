@@ -1,5 +1,5 @@
-// One balancer of the stores of one kind: looks at what the nodes have told, and sends its commands
-// to the ranges that this node leads.
+// The balancers' actors. Each looks at what the nodes have told, and sends its commands to the
+// replicas of this node; that of RangeBootstrap sends its plan to the cluster actor.
 //
 // Pinned to the control loop; the cluster actor makes and ends it. What it wants, and when, is
 // decided in balancers/.
@@ -34,6 +34,19 @@ class BalancerActor final : public Pinned {
   const balancers::Balancer balancer_;
   balancers::Pace pace_;
   std::map<RangeId, std::string> asked_;  // in words; bounded by the ranges that are led here
+};
+
+class BootstrapActor final : public Pinned {
+ public:
+  using Pinned::Pinned;
+
+  const char* name() const override { return "balancer"; }
+  caf::behavior make_behavior() override {
+    card().say("range_bootstrap");
+    return {[](const BootstrapLook& look) {
+      return BootstrapPlanned{balancers::range_bootstrap(look.view)};
+    }};
+  }
 };
 
 }  // namespace skald::actors

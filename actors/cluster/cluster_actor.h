@@ -1,17 +1,14 @@
-// The cluster as this node sees it: founds or joins it, gossips with its nodes, and tells the
-// stores and balancers of this one what it learns.
+// The shell of the Cluster core (balancers/cluster/cluster.h), and the owner of the balancers'
+// actors.
 //
-// One a node, pinned to the control loop. Pure cores decide (gossip/, balancers/). Until it has
-// told the node of its decision (ClusterDecided), the node has no stores and takes no clients.
-//
-// Bounds: kNodesMax nodes are remembered; what they say is bounded by the network's frames.
+// One a node, pinned to the control loop. It decodes the frames of other nodes, and carries out the
+// core's Ready: frames go to the network, views to the balancers, news to the main thread.
 #pragma once
 
-#include <array>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -20,157 +17,52 @@
 #include "actors/loop/ticker.h"
 #include "actors/messages.h"
 #include "actors/node_state.h"
-#include "balancers/balancer.h"
-#include "balancers/node_removal.h"
-#include "balancers/range_bootstrap.h"
-#include "balancers/replica_cnt.h"
-#include "gossip/gossip.h"
-#include "kv/landscape/landscape.h"
+#include "balancers/cluster/cluster.h"
 
 namespace skald::actors {
 
-class ClusterActor final : public Pinned {
+class ClusterActor final : public Pinned, private cluster::Environment {
  public:
-  /// `main` is told ClusterDecided.
-  ClusterActor(caf::actor_config& config, NodeState& node, landscape::Introduction self,
-               caf::actor main);
+  /// `main` is told ClusterNews.
+  ClusterActor(caf::actor_config& config, NodeState& node, cluster::Start start, caf::actor main);
 
   const char* name() const override { return "cluster"; }
   caf::behavior make_behavior() override;
   void on_exit() override { close(); }
 
  private:
-  struct Peer {
-    landscape::Introduction says;
-    std::uint64_t heard_us = 0;
-  };
   struct Balancer {
-    std::string name;
-    bool is_enabled = true;                      ///< in this node's configuration
+    StoreKind store;
+    std::string name;                            ///< "inbox.range_leader"
     std::shared_ptr<const std::string> failure;  ///< see balancers::Balancer
     caf::actor actor;
-
-    bool has_failed() const { return failure != nullptr && !failure->empty(); }
-  };
-  /// The stores of one kind.
-  struct Kind {
-    landscape::Landscape landscape;
-    std::shared_ptr<const landscape::Landscape> shared;  ///< as the stores know it; null at first
-    std::vector<Balancer> balancers;
-    std::map<RangeId, range::LoadReport> loads;  ///< of those that are led here
-    bool changed = false;
   };
 
-  void tick();
+  std::uint64_t now_us() const override { return Clock::monotonic_us(); }
+  std::uint64_t wall_us() const override { return node_.clock.now_us(); }
+  std::uint64_t silent_us(NodeId node) const override { return node_.network->silent_us(node); }
+  std::string refusal() const override { return node_.network->refusal(); }
+  bool is_refused_as_removed() const override { return node_.network->is_removed(); }
+
+  void add_balancer(StoreKind store, balancers::Balancer balancer);
   void close();
-
-  // Before and after the decision: who is there?
-  void hear(const PeerFrames& frames);
-  void hear_introductions(const PeerFrames& frames);
-  void answer_lanes(const PeerFrames& frames);
-  void remember(const landscape::Introduction& member);
-  void decide();
-  void log_once(const std::string& error);
-  void introduce();
-  bool is_heard(NodeId node) const;
-  bool is_member(const Peer& peer) const;
-  std::size_t nodes_alive() const;
-
-  // Within the cluster.
-  gossip::Nodes members_heard() const;
-  void hear_gossip(const PeerFrames& frames);
-  void talk();
-  void announced(const StoreAnnounced& announced);
-  void learn_stores();
-  void learn_store(NodeId node, StoreKind store);
-  void tell_what_is_missing();
-  std::string stores_with_gaps() const;
-  bool ranges_have_voters() const;
-  void share();
-
-  std::vector<balancers::Balancer> balancers_for(StoreKind store);
-  void make_balancers();
-  void balance();
+  void tick();
+  Status hear(const PeerFrames& frames, const std::string& bytes);
+  ClusterSeen look(LookWanted wanted);
+  Result<std::string> run(const admin::Question& command);
+  void command(const OperatorCommand& wanted);
+  /// The main thread calls `then` when the news are in force and stored.
+  void carry_out(std::function<void(const Status&)> then = nullptr);
+  void show(StoreKind store, const std::shared_ptr<const balancers::View>& view);
   void place_bridges(const balancers::View& inboxes);
-  std::vector<balancers::StoreSeen> stores_seen(StoreKind of) const;
-  void warn_if_not_spared(const balancers::View& inboxes);
-  bool has_successor(NodeId node) const;
-  void count_voters(StoreKind store, const balancers::View& view,
-                    std::vector<RangeVoters>& to) const;
-
-  // cluster_admin.cc
-  ClusterSeen look(LookWanted wanted) const;
-  void carry_out(const OperatorCommand& wanted);
-  static std::string name_of(StoreKind store, const Balancer& balancer);
-  bool is_switched_on(StoreKind store, const Balancer& balancer) const;
-  admin::Answer switch_balancer(const admin::SwitchBalancer& command);
-  admin::Answer tune_balancer(const admin::TuneBalancer& command);
-  Status check_balancer(const std::string& name) const;
-  Status change_setting(const admin::TuneBalancer& command);
-  admin::Answer set_limit(const admin::SetLimit& command);
-  void follow_settings();
-  void follow_tuning();
-  /// Calls `each` with the name of every balancer, and whether it is on.
-  template <class Each>
-  void each_balancer(Each each) const {
-    for (const StoreKind store : kStoreKinds) {
-      for (const Balancer& one : kinds_[index(store)].balancers) {
-        each(name_of(store, one), is_switched_on(store, one));
-      }
-    }
-  }
-
-  // node_drains.cc
-  /// See broker::Drain::set().
-  std::uint32_t drain_rate(NodeId node) const;
-  bool drains(NodeId node) const { return drain_rate(node) != broker::Drain::kOff; }
-  void follow_drain();
-  bool has_refuge_from(NodeId node) const;
-  admin::Answer drain(const admin::DrainNode& command);
-
-  // node_removals.cc
-  void remove(std::uint64_t asker, NodeId id);
-  void learn_removals(const std::vector<landscape::KnownNode>& nodes);
-  void follow_own_removal();
-  void removals_kept(const RemovalsKept& kept);
-  std::string why_not_removed(NodeId node) const;
-  std::string after_removal() const;
-  std::vector<balancers::StoreSeen> stores_heard(StoreKind of) const;
-  void part_from_removed();
-  bool is_empty() const;
-  bool may_have_replicas(NodeId node) const;
-
-  static std::size_t index(StoreKind kind) { return static_cast<std::size_t>(kind); }
 
   NodeState& node_;
-  landscape::Introduction self_;
   caf::actor main_;
-  const std::uint64_t started_us_;
-  std::optional<Ticker> ticker_;
-  bool decided_ = false;
-  bool settled_ = false;
-  bool is_spared_ = true;  // by ReplicaCnt, if it declines inbox replicas
-  std::set<NodeId> connected_;
-  std::map<NodeId, Peer> peers_;
-  /// Members, also from before this start, until an operator removes them.
-  std::vector<landscape::KnownNode> met_;
-  gossip::Gossip gossip_;
+  cluster::Cluster cluster_;
   TenantNews tenant_news_;
-  std::array<Kind, 4> kinds_;        // by StoreKind
-  std::uint64_t settings_hash_ = 0;  // when they were last followed
-  config::Options tuned_;            // only those of stores: with the changes of `skald ctl tune`
-  std::set<std::string> logged_;
-  balancers::Removals removals_;
-  /// Answers that wait until so many removals are in the data directory.
-  struct Removing {
-    std::size_t count = 0;
-    caf::actor who;
-    Commanded answer;
-  };
-  std::vector<Removing> removing_;
-  bool news_ = true;  // for the other nodes
-  std::uint64_t introduced_us_ = 0;
-  std::uint64_t balanced_us_ = 0;
+  std::optional<Ticker> ticker_;
+  caf::actor bootstrap_;
+  std::vector<Balancer> balancers_;
 };
 
 }  // namespace skald::actors

@@ -2,17 +2,11 @@
 
 #include <spdlog/spdlog.h>
 
-#include <chrono>
 #include <cstdlib>
-#include <optional>
 #include <sstream>
-#include <utility>
 
-#include "actors/cluster/cluster_actor.h"
 #include "actors/entropy.h"
 #include "actors/logging.h"
-#include "actors/rpc/open_network.h"
-#include "actors/signals.h"
 #include "actors/store/holdings.h"
 #include "config/endpoint.h"
 #include "config/keys.h"
@@ -20,6 +14,10 @@
 namespace skald::actors {
 
 namespace {
+
+// COUNTERS: "skald-counters STATE COUNT", then "NODE COUNT PROCESS" for each other node, in hex.
+constexpr const char* kCurrent = "current";
+constexpr const char* kOutdated = "outdated";
 
 /// A node a line: its number, its endpoint or "-", its name.
 std::vector<landscape::KnownNode> nodes_of(const std::vector<std::string>& lines) {
@@ -46,92 +44,89 @@ std::vector<std::string> lines_of(const std::vector<landscape::KnownNode>& nodes
 
 }  // namespace
 
-Status Membership::find(Loop& control, store::DataDirectory& data, std::shared_ptr<SSL_CTX> tls) {
-  data_ = &data;
-  node_.members = nodes_of(data.members());
-  node_.removed = nodes_of(data.removed());
-  if (Status opened = directory_.emplace(node_, data).open(); !opened) return opened;
-  auto network = open_network(system_, node_.options, node_.life.node, node_.clock, node_.counters,
-                              std::move(tls));
-  if (!network) return network.error();
-  network_ = std::move(*network);
-  node_.network = network_.get();
-  const auto self = introduction();
-  if (!self) return self.error();
-  node_.cluster = spawn_pinned<ClusterActor>(control, node_, *self, core_.address());
-  core_.watch(node_.cluster);
-  std::optional<ClusterDecided> decided;
-  while (!decided) {
-    core_.take_mail(std::chrono::milliseconds(200),
-                    [&](const ClusterDecided& is) { decided = is; });
-    watch_directory();
-    if (told_to_end()) {
-      return Error{"told to end before this node served; " + node_.waits_for.get()};
-    }
-  }
-  if (self->cluster && decided->cluster != self->cluster) {
-    spdlog::info("{} held nothing for clients: emptied, to join the cluster",
-                 node_.options.node.data_dir);
-    if (Status emptied = data.empty(NodeId{random_u64()}); !emptied) return emptied;
-    left_own_cluster_ = true;
-    return Error{"beginning anew, as a node of that cluster"};
-  }
-  node_.founds = decided->founds && !data.in_use();
-  cluster_ = decided->cluster;
-  return node_.founds ? data.begin_founding(cluster_) : settle();
-}
-
-Result<landscape::Introduction> Membership::introduction() const {
-  const config::ClusterOptions& cluster = node_.options.cluster;
-  landscape::Introduction self;
+Result<cluster::Start> Membership::read() {
+  cluster::Start start{{}, nodes_of(data_.members()), nodes_of(data_.removed()), node_.seed};
+  if (Status current = read_counters(start.removed); !current) return current.error();
+  const config::ClusterOptions& options = node_.options.cluster;
+  landscape::Introduction& self = start.self;
   self.node = node_.life.node;
   self.name = node_.options.node.name;
-  self.endpoint = config::to_string(config::Endpoint{cluster.host, cluster.port});
-  self.cluster = data_->cluster();
-  if (!self.cluster && data_->in_use()) {
+  self.endpoint = config::to_string(config::Endpoint{options.host, options.port});
+  self.cluster = data_.cluster();
+  if (!self.cluster && data_.in_use()) {
     // It was alone until now: what it has begins a cluster, unless that is nothing.
-    const Result<bool> keeps = keeps_something(*data_);
+    const Result<bool> keeps = keeps_something(data_);
     if (!keeps) return keeps.error();
     self.cluster = ClusterId{random_u64()};
     self.yields = !*keeps;
   }
-  self.bootstrap = cluster.bootstrap;
-  for (const std::string& seed : cluster.seed_endpoints) {
-    self.seeds.push_back(config::to_string(*config::parse_endpoint(seed, cluster.port)));
+  self.bootstrap = options.bootstrap;
+  for (const std::string& seed : options.seed_endpoints) {
+    self.seeds.push_back(config::to_string(*config::parse_endpoint(seed, options.port)));
   }
-  return self;
+  return start;
 }
 
-Status Membership::settle() {
-  if (Status joined = data_->join(cluster_); !joined) return joined;
-  network_->set_cluster(cluster_.value);
-  core_.send(node_.cluster, ClusterSettled{});
+Status Membership::keep(const cluster::News& news) {
+  const Status named = news.members ? data_.set_members(lines_of(*news.members)) : Status{};
+  if (!named) spdlog::warn("the names of other nodes cannot be stored: {}", named.error().message);
+  const Status kept = news.removed ? data_.set_removed(lines_of(*news.removed)) : Status{};
+  if (kept) return {};
+  spdlog::error("the removed nodes cannot be stored: {}", kept.error().message);
+  return Error{"it is removed, but this node cannot store that: " + kept.error().message};
+}
+
+Status Membership::read_counters(const std::vector<landscape::KnownNode>& removed) {
+  const Result<std::string> text = data_.read_counters();
+  if (!text) return text.error();
+  std::istringstream words(*text);
+  std::string title, state;
+  gossip::Counters found;
+  if (!(words >> title >> state >> std::hex >> found.count)) found.count = 1;
+  if (state == kOutdated) return outdated("an earlier start has found that out");
+  NodeId node;
+  for (gossip::Counters::Seen seen; words >> node.value >> seen.count >> seen.process;) {
+    found.seen[node] = seen;
+  }
+  for (const landscape::KnownNode& one : removed) found.seen.erase(one.node);
+  counters_.emplace(found);
+  node_.counters.change([this](gossip::Counters& counters) { counters = counters_->get(); });
   return {};
 }
 
-void Membership::keep(const MembersMet& members) {
-  const Status kept = data_->set_members(lines_of(members.all));
-  if (!kept) spdlog::warn("the names of other nodes cannot be stored: {}", kept.error().message);
+void Membership::watch_counters() {
+  if (const std::string proof = node_.counters.outdated(); !proof.empty()) {
+    write_counters(counters_->get(),
+                   kOutdated);  // the next start may meet only nodes that do not know
+    spdlog::critical("{}", outdated(proof).message);
+    write_last_lines();
+    std::_Exit(1);  // during an orderly stop its replicas would still vote
+  }
+  const auto write = [this](const gossip::Counters& next) {
+    return write_counters(next, kCurrent);
+  };
+  if (!counters_->keep(node_.counters.get(), Clock::monotonic_us(), node_.has_lease(), write))
+    return;
+  node_.counters.change([this](gossip::Counters& told) { told.count = counters_->get().count; });
+  node_.network->counted();
 }
 
-void Membership::keep(const NodesRemoved& removed) {
-  const Status kept = data_->set_removed(lines_of(removed.all));
-  if (!kept) spdlog::error("the removed nodes cannot be stored: {}", kept.error().message);
-  core_.send(node_.cluster, RemovalsKept{removed.all.size(), kept});
+bool Membership::write_counters(const gossip::Counters& counters, const char* state) {
+  std::string text = fmt::format("skald-counters {} {:x}\n", state, counters.count);
+  for (const auto& [node, seen] : counters.seen) {
+    text += fmt::format("{:016x} {:x} {:016x}\n", node.value, seen.count, seen.process);
+  }
+  const Status stored = data_.write_counters(std::move(text));
+  if (!stored) spdlog::warn("{}; trying again in a minute", stored.error().message);
+  return stored.ok();
 }
 
-void Membership::watch_directory() {
-  const Status current = directory_ ? directory_->look() : Status{};
-  if (current) return;
-  spdlog::critical("{}", current.error().message);
-  write_last_lines();
-  std::_Exit(1);  // during an orderly stop its replicas would still vote
-}
-
-void Membership::close() {
-  network_.reset();
-  node_.network = nullptr;
-  node_.cluster = nullptr;
+Error Membership::outdated(const std::string& proof) const {
+  return Error{
+      node_.options.node.data_dir + " is an outdated data directory: " + proof +
+      ". With its vote the cluster could lose acknowledged messages. Choices: start this node with "
+      "its newest directory; or with an empty one, and it gets copies from the others; or, if all "
+      "nodes were set back on purpose, stop them and delete the file COUNTERS on each"};
 }
 
 }  // namespace skald::actors

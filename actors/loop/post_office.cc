@@ -112,9 +112,9 @@ void PostOffice::on_exit() {
 
 void PostOffice::new_burst() {
   broker_.set_time(node_.clock.now_ms());
-  broker_.set_disk(node_.disk_full, node_.disk_failing);
+  broker_.set_disk(node_.state().disk_full, node_.state().cannot_commit);
   broker_.set_queues_full(node_.queue_memory.full());
-  broker_.set_drain(node_.drain_rate.load(std::memory_order_relaxed));
+  broker_.set_drain(node_.state().drain_rate);
   broker_.new_burst();
 }
 

@@ -309,7 +309,7 @@ void add_voters(const NodeFacts& facts, Families& out) {
   out.begin("skald_range_voters", "replicas with a vote, of each range that this node leads",
             false);
   if (facts.voters) {
-    for (const RangeVoters& one : *facts.voters) {
+    for (const cluster::RangeVoters& one : *facts.voters) {
       char range[20];
       std::snprintf(range, sizeof range, "%016llx",
                     static_cast<unsigned long long>(one.range.value));

@@ -11,10 +11,10 @@
 #include <vector>
 
 #include "actors/bridge/board.h"
-#include "actors/cluster/range_voters.h"
 #include "actors/monitor/figures.h"
 #include "actors/rpc/peer_figures.h"
 #include "actors/store/log_figures.h"
+#include "balancers/cluster/ready.h"
 #include "mqtt/tenant/usage.h"
 
 namespace skald::actors {
@@ -69,7 +69,7 @@ struct NodeFacts {
   const LogFigures* log = nullptr;  // outlives the call
   std::vector<PeerFigures> peers;
   std::map<std::string, BridgeFigures> bridges;
-  std::shared_ptr<const std::vector<RangeVoters>> voters;  // null: there is no cluster
+  std::shared_ptr<const std::vector<cluster::RangeVoters>> voters;  // null: there is no cluster
   std::uint64_t filters = 0;
   std::uint64_t lines_dropped = 0;
   std::uint64_t http_connections = 0;

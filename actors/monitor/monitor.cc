@@ -118,7 +118,7 @@ void Monitor::tick() {
   std::erase_if(questions_, [now_us = Clock::monotonic_us()](const auto& one) {
     return now_us - one.second.since_us > kQuestionUs;
   });
-  if (awaited_ > 0 || !node_.all_up) return;
+  if (awaited_ > 0 || !node_.state().has_loops()) return;
   ++round_;
   awaited_ = loops_.size() + stores_.size();
   for (const caf::actor& office : node_.post_offices) send(office, ReportWanted{round_});
@@ -291,7 +291,7 @@ void Monitor::publish_sys() {
 
 std::string Monitor::not_ready() const {
   std::string why;
-  if (!node_.all_up) {
+  if (!node_.state().has_loops()) {
     const std::string what = node_.waits_for.get();
     return what.empty() ? "starting\n" : what + "\n";
   }
@@ -299,10 +299,8 @@ std::string Monitor::not_ready() const {
     if (failing_[i])
       why += std::string("store ") + store_name(kStoreKinds[i]) + ": cannot write to its disk\n";
   }
-  if (node_.disk_full) why += "the disk is full\n";
-  if (node_.drain_rate != broker::Drain::kOff) why += "an operator drains this node\n";
-  if (node_.network != nullptr && Clock::monotonic_us() > node_.act_until_us()) {
-    why += "this node does not reach a majority of its cluster\n";
+  for (const std::string& one : node::why_not_ready(node_.state(), node_.has_lease())) {
+    why += one + "\n";
   }
   const std::uint64_t answered = node_.answered_us.load(std::memory_order_relaxed);
   if (round_ == 0 || (round_ == 1 && awaited_ > 0)) {
@@ -347,7 +345,7 @@ NodeFacts Monitor::facts(bool ready) const {
     facts.certificates.emplace_back(expiry.file, expiry.at_s);
   }
   facts.ready = ready;
-  facts.disk_full = node_.disk_full;
+  facts.disk_full = node_.state().disk_full;
   facts.queue_memory = node_.queue_memory.kept;
   facts.queue_memory_max = node_.queue_memory.max;
   facts.events = events_.counts();
@@ -359,7 +357,7 @@ NodeFacts Monitor::facts(bool ready) const {
                   logins.http.remembered, logins.http.refused,
                   logins.http.waiting,    logins.http.running,
                   logins.key_fetches,     logins.key_fetch_failures};
-  if (node_.all_up && node_.network != nullptr) facts.peers = node_.network->figures();
+  if (node_.state().has_loops() && node_.network != nullptr) facts.peers = node_.network->figures();
   facts.bridges = node_.bridges.all();
   std::uint64_t any = 0;
   facts.voters = node_.voters.newer(any);

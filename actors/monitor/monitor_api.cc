@@ -44,7 +44,8 @@ std::optional<http::Response> Monitor::ask(std::uint64_t number, const http::Req
 std::optional<http::Response> Monitor::follow(std::uint64_t number,
                                               const admin::FollowTopic& question,
                                               const config::ApiToken& token) {
-  if (!node_.all_up) return api::error_response(409, "refused", "this node does not serve yet");
+  if (!node_.state().has_loops())
+    return api::error_response(409, "refused", "this node does not serve yet");
   if (const Status known = check_tenant_exists(question.tenant, node_); !known) {
     return api::error_response(409, "refused", known.error().message);
   }

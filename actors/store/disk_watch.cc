@@ -11,12 +11,11 @@ namespace skald::actors {
 /// Full before it is full: what the stores have in memory needs room to be flushed, and a client
 /// that acknowledges must be able to make some. Room comes back with a little to spare, or every
 /// message would change it.
-void DiskWatch::look(NodeState& node, const LogWriter& log) {
-  const std::string& directory = node.options.node.data_dir;
-  if (directory.empty()) return;
-  const bool failing = log.failing() || node.stores_failing > 0;
+bool DiskWatch::is_low(const config::NodeOptions& options) {
+  const std::string& directory = options.data_dir;
+  if (directory.empty()) return false;
   const std::int64_t free = store::free_bytes(directory);
-  const auto reserve = static_cast<std::int64_t>(node.options.node.disk_reserve_bytes);
+  const auto reserve = static_cast<std::int64_t>(options.disk_reserve_bytes);
   const std::int64_t enough = low_ ? reserve + reserve / 8 : reserve;
   const bool low = free >= 0 && free < enough;
   if (low != std::exchange(low_, low)) {
@@ -29,8 +28,7 @@ void DiskWatch::look(NodeState& node, const LogWriter& log) {
       spdlog::warn("{}: {} MB left: messages are kept again", directory, free >> 20);
     }
   }
-  node.disk_failing = failing;
-  node.disk_full = failing || low;
+  return low;
 }
 
 }  // namespace skald::actors

@@ -1,15 +1,14 @@
-// Whether the disk of the data directory still takes what has to be kept.
+// Whether the disk of the data directory has room for what has to be kept.
 #pragma once
 
-#include "actors/node_state.h"
-#include "actors/store/log_writer.h"
+#include "config/options.h"
 
 namespace skald::actors {
 
 class DiskWatch {
  public:
-  /// Five times a second. Sets NodeState::disk_full and disk_failing.
-  void look(NodeState& node, const LogWriter& log);
+  /// Five times a second. Logs each change.
+  bool is_low(const config::NodeOptions& options);
 
  private:
   bool low_ = false;

@@ -139,8 +139,13 @@ void StoreActor::hear(const PeerFrames& frames) {
 
 void StoreActor::manage(const ManageRange& wanted) {
   if (store_.host() == nullptr) return;
-  store_.request({wanted.range, wanted.request},
-                 [this, who = current_sender()->address(), id = wanted.range](const auto& reply) {
+  const balancers::Command& command = wanted.command;
+  if (const auto* ask = std::get_if<balancers::AskMembership>(&command.body)) {
+    store_.host()->ask_membership(command.range, ask->stores);
+    return send(sender(), RangeManaged{command.range, range::Outcome::kDone});
+  }
+  store_.request({command.range, balancers::request_of(command)},
+                 [this, who = current_sender()->address(), id = command.range](const auto& reply) {
                    send(caf::actor_cast<caf::actor>(who), RangeManaged{id, reply.outcome});
                  });
 }
@@ -288,9 +293,7 @@ void StoreActor::tell_of_lives(stores::Ready& ready) {
     if (const auto by = ends_asked_by_.extract(life)) send(by.mapped(), EndLifeEverywhere{life});
   }
   if (const auto& lease = ready.life_lease) {
-    if (lease->ended && !node_.life_ended.exchange(true)) {
-      spdlog::error("the other nodes have ended this node's life: it closes its clients");
-    }
+    if (lease->ended) send(setup_->main, LifeEnded{});
     node_.life_until_us = lease->until_us;
   }
   for (const Life life : ready.silent) {

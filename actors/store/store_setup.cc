@@ -21,9 +21,9 @@ class StoreEnvironment final : public stores::Node {
   std::uint64_t wall_us() const override { return node_.clock.now_us(); }
   std::uint64_t silent_us(NodeId node) const override { return node_.network->silent_us(node); }
   bool network_is_idle() const override { return node_.network->dozes(); }
-  bool disk_is_full() const override { return node_.disk_full; }
+  bool disk_is_full() const override { return node_.state().disk_full; }
   std::vector<range::Descriptor> first_ranges() override {
-    if (!node_.founds) return {};
+    if (!node_.state().founds) return {};
     const range::Replica own{store_of(node_.life.node), ReplicaId{1}, range::Replica::Role::kVoter};
     return stores::first_ranges(kind_, kInboxRanges, {own}, Random(random_u64()));
   }

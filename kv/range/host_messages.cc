@@ -82,6 +82,13 @@ Range* StoreHost::make_for(StoreId from, const RaftMessage& body) {
   return &range;
 }
 
+void StoreHost::ask_membership(RangeId id, const std::set<StoreId>& stores) {
+  Range* range = find(id);
+  if (range == nullptr) return;
+  slots_.at(id).hints = stores;
+  ask_membership(*range);
+}
+
 void StoreHost::ask_membership(Range& range) {
   const RangeId id = range.key().range;
   Slot& slot = slots_.at(id);

@@ -131,6 +131,8 @@ class StoreHost {
   void receive(Packet packet);
   /// All stores of the subcluster that gossip knows. A replica without data asks them.
   void set_peers(std::set<StoreId> peers) { peers_ = std::move(peers); }
+  /// These stores may know if the replica here is still a member. It is destroyed on proof only.
+  void ask_membership(RangeId range, const std::set<StoreId>& stores);
   void store_disconnected(StoreId store);
   void request(RangeId range, DataRequest request);
   void read(RangeId range, const ReadRequest& request);

@@ -59,7 +59,7 @@ class DataDirectory {
   /// Both require lines without line breaks.
   Status set_members(std::vector<std::string> lines);
   Status set_removed(std::vector<std::string> lines);
-  /// The text of COUNTERS (actors/cluster/directory_watch.h); empty: there is none.
+  /// The text of COUNTERS (actors/cluster/membership.cc); empty: there is none.
   Result<std::string> read_counters();
   Status write_counters(std::string text);
   /// Deletes all but the lock, and gives the node another identity: replicas that it had may still

@@ -16,20 +16,21 @@ BOOST_AUTO_TEST_CASE(an_unexpected_end_is_noticed_among_other_mail) {
   caf::actor_system_config config;
   config.add_message_types<caf::id_block::skald>();
   caf::actor_system system{config};
-  CoreActors core(system);
+  int handled = 0;
+  CoreActors core(system, {[&handled](LifeEnded) { ++handled; }});
   const caf::actor doomed = system.spawn([] { return caf::behavior{[](Tick) {}}; });
   core.watch(doomed);
-  int handled = 0;
-  const auto count = [&handled](const MembersMet&) { ++handled; };
-  caf::anon_send(core.address(), MembersMet{});
+  caf::anon_send(core.address(), LifeEnded{});
   caf::anon_send(core.address(), Tick{});  // nobody handles it
-  caf::anon_send(core.address(), MembersMet{});
-  BOOST_TEST(core.look(count).empty());
+  caf::anon_send(core.address(), LifeEnded{});
+  while (core.take_mail({})) {
+  }
+  BOOST_TEST(core.ended().empty());
   BOOST_TEST(handled == 2);
 
   caf::anon_send_exit(doomed, caf::exit_reason::kill);
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(30);
-  while (core.look(count).empty()) BOOST_REQUIRE(std::chrono::steady_clock::now() < deadline);
+  BOOST_TEST(core.take_mail(std::chrono::seconds(30)));
+  BOOST_TEST(!core.ended().empty());
 }
 
 }  // namespace

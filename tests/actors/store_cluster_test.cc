@@ -16,7 +16,6 @@
 #include "kv/route/router.h"
 #include "kv/store/memory_engine.h"
 #include "kv/store/memory_log_store.h"
-#include "kv/wire/cluster_codec.h"
 #include "mqtt/dispatch/receivers.h"
 #include "mqtt/dist/codec.h"
 #include "mqtt/dist/keys.h"
@@ -58,15 +57,19 @@ class Member {
     says.name = "node" + std::to_string(number);
     says.endpoint = "n" + std::to_string(number) + ":1";
     says.seeds = {"n1:1", "n2:1", "n3:1"};
-    state_.cluster = spawn_pinned<ClusterActor>(control_, state_, says, caf::actor(self_));
+    state_.cluster = spawn_pinned<ClusterActor>(
+        control_, state_, cluster::Start{.self = says, .seed = state_.seed}, caf::actor(self_));
   }
   ~Member() { stop(); }
 
   /// Once the cluster is known: opens the stores and waits until they can be used.
   ClusterId begin() {
-    ClusterDecided decided;
-    self_->receive([&](const ClusterDecided& is) { decided = is; });
-    state_.founds = decided.founds;
+    landscape::NodeStatus decided;
+    while (!decided.cluster) {
+      self_->receive(
+          [&](const ClusterNews& told) { decided = told.news.status.value_or(decided); });
+    }
+    state_.lifecycle = {.founds = decided.founds};
     if (!decided.founds) self_->send(state_.cluster, ClusterSettled{});
     log_ = std::make_unique<LogWriter>(std::make_unique<store::MemoryLogStore>(), background_,
                                        figures_);
@@ -83,7 +86,6 @@ class Member {
           spawn_pinned<StoreActor>(*loops_.back(), state_, setup);
     }
     for (auto& loop : loops_) loop->start();
-    state_.stores_up = true;
     if (decided.founds) {
       wait_until_ready();
       self_->send(state_.cluster, ClusterSettled{});
@@ -343,50 +345,6 @@ BOOST_AUTO_TEST_CASE(a_store_whose_disk_has_failed_passes_evictions_on) {
                   caf::after(kPatience) >> [&late] { late = true; });
   }
   BOOST_TEST(is_evicted);
-}
-
-/// A node that has missed the first introduction would never listen to this one's gossip.
-BOOST_AUTO_TEST_CASE(a_node_goes_on_introducing_itself_to_members) {
-  Config config;
-  caf::actor_system system{config};
-  LocalSwitch wires;
-  NodeState state;
-  LocalNetwork network{wires, NodeId{1}};
-  state.life.node = NodeId{1};
-  state.network = &network;
-  caf::scoped_actor other{system};
-  LocalNetwork of_other{wires, NodeId{2}};
-  for (const Port port : {Port::cluster, Port::gossip}) of_other.listen(port, caf::actor(other));
-  Loop control{system, 0};
-  control.start();
-  landscape::Introduction says;
-  says.cluster = ClusterId{7};
-  says.node = NodeId{1};
-  state.cluster = spawn_pinned<ClusterActor>(control, state, says, caf::actor(other));
-  other->send(state.cluster, ClusterSettled{});
-  says.node = NodeId{2};
-  const std::string introduction = wire::encode(says);
-  bool again = false;
-  int gossip = 0;  // it only goes to members, twice a second
-  for (bool late = false; !again && !late && gossip < 20;) {
-    other->receive(
-        [&](const PeerFrames& frames) {
-          if (frames.port == Port::gossip) {
-            ++gossip;
-          } else {
-            again = gossip > 0;
-            of_other.send(NodeId{1}, Channel::control, Port::cluster, introduction);
-          }
-        },
-        [](const ClusterDecided&) {}, [](const PeerChanged&) {},
-        caf::after(kPatience) >> [&late] { late = true; });
-  }
-  BOOST_CHECK(again);
-  other->monitor(state.cluster);
-  caf::anon_send_exit(state.cluster, caf::exit_reason::kill);
-  other->receive([](const caf::down_msg&) {});
-  state.cluster = nullptr;
-  control.stop();
 }
 
 BOOST_AUTO_TEST_SUITE_END()

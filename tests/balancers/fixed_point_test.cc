@@ -111,8 +111,7 @@ std::uint64_t seeds() {
 }
 
 BOOST_AUTO_TEST_CASE(balancers_come_to_rest) {
-  const std::vector<Balancer> balancers =
-      balancers_of({.voter_count = 0, .learner_count = 0}, true);
+  const std::vector<Balancer> balancers = balancers_of(StoreKind::inbox, {});
   std::size_t most = 0;
   std::size_t ranges = 0;
   for (std::uint64_t seed = 1; seed <= seeds(); ++seed) {

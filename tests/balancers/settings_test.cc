@@ -10,7 +10,7 @@ namespace {
 
 BOOST_AUTO_TEST_CASE(each_setting_takes_the_values_of_its_key) {
   std::size_t count = 0;
-  for (const Balancer& balancer : balancers_of({}, true)) {
+  for (const Balancer& balancer : balancers_of(StoreKind::inbox, {})) {
     for (const config::Key* key : settings_of("inbox." + balancer.name)) {
       ++count;
       config::Options options;

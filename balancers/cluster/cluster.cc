@@ -1,0 +1,414 @@
+#include "balancers/cluster/cluster.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "balancers/guards.h"
+#include "config/base/hex.h"
+#include "kv/host/store_id.h"
+#include "kv/timing.h"
+
+namespace skald::cluster {
+namespace {
+
+using balancers::Guard;
+using balancers::StoreSeen;
+using Level = Notice::Level;
+
+constexpr std::uint64_t kDrainRateMax = 100'000;
+
+/// Of the registry's entry that says whether a node holds replicas of that store: "yes" or "no".
+std::string holds_key(StoreKind store) { return std::string("holds.") + store_name(store); }
+
+std::string title_of(const KnownNode& node) {
+  return node.name + " (" + hex_id(node.node.value) + ")";
+}
+
+}  // namespace
+
+Cluster::Cluster(Start start, const config::Options& options, const Environment& environment)
+    : options_(options),
+      environment_(environment),
+      started_us_(environment.now_us()),
+      seed_(start.seed),
+      self_(std::move(start.self)),
+      gossip_(self_.node, environment.wall_us(), Random(start.seed)),
+      peers_(std::move(start.members), environment, ready_),
+      landscapes_(self_.node, gossip_, ready_),
+      controls_(options, gossip_, environment, ready_),
+      removals_(std::move(start.removed)) {}
+
+void Cluster::tick() {
+  const std::uint64_t now_us = environment_.now_us();
+  if (std::exchange(peers_changed_, false) || !status_.cluster) {
+    ready_.bootstrap = {.self = self_, .started_us = started_us_, .now_us = now_us, .peers = {}};
+    for (const auto& [node, peer] : peers_.all()) ready_.bootstrap->peers.push_back(peer);
+  }
+  if (has_news_ || now_us - introduced_us_ >= timing::kIntroduceUs) introduce();
+  if (!status_.cluster) return;
+  // A node that was away when it was removed hears of it only by being refused.
+  if (environment_.is_refused_as_removed() && SKALD_GUARD(Guard::kRefusalRemoves)) {
+    learn_removals({{self_.node, self_.endpoint, self_.name}});
+  }
+  gossip_.tick(peers_.members_heard(), now_us);
+  ready_.registry_changed = true;
+  follow_drain();
+  controls_.follow();
+  if (!serves_ && landscapes_.stores_run()) {
+    wait_for(missing());
+    status_.ranges_have_voters = ranges_have_voters();
+  }
+  landscapes_.share();
+  if (serves_ && now_us - balanced_us_ < timing::kBalanceUs) return;
+  balanced_us_ = now_us;
+  balance();
+  part_from_removed();
+}
+
+Ready Cluster::take_ready() {
+  gossip::Gossip::Ready heard = gossip_.take_ready();
+  ready_.gossip = std::move(heard.messages);
+  ready_.registry_changed |= heard.news;
+  if (heard.news) landscapes_.learn();
+  landscapes_.share();
+  status_.is_removed = removals_.has(self_.node);
+  if (std::exchange(told_, status_) != status_) ready_.news.status = status_;
+  return std::exchange(ready_, {});
+}
+
+void Cluster::note(Level level, std::string text) {
+  ready_.notices.push_back({level, std::move(text)});
+}
+
+void Cluster::wait_for(std::string what) {
+  if (std::exchange(waits_for_, what) == what) return;
+  note(Level::info, what);
+  ready_.waits_for = std::move(what);
+}
+
+// -- founding and joining -------------------------------------------------------------------------
+
+void Cluster::decide(const balancers::BootstrapPlan& plan) {
+  using Action = balancers::BootstrapPlan::Action;
+  for (const std::string& conflict : plan.conflicts) {
+    if (conflicts_.size() < kNodesMax && conflicts_.insert(conflict).second) {
+      note(Level::error, conflict);
+    }
+  }
+  if (status_.cluster) return;
+  if (plan.action == Action::kWait) return wait_for(plan.waits_for);
+  status_.founds = plan.action == Action::kFound;
+  if (status_.founds && !self_.cluster) self_.cluster = ClusterId{seed_ | 1};
+  if (plan.action == Action::kJoin) self_.cluster = plan.cluster;
+  self_.yields = false;
+  status_.cluster = self_.cluster;
+  peers_.set_cluster(self_.cluster);
+  peers_changed_ = true;
+  gossip_.set(holds_key(StoreKind::inbox), options_.inbox_store.hold_replicas ? "yes" : "no");
+  note(Level::info, hex_id(self_.cluster.value) + ": " +
+                        (status_.founds                 ? "founded by this node"
+                         : plan.action == Action::kJoin ? "this node joins it"
+                                                        : "this node belongs to it"));
+}
+
+void Cluster::settle() {
+  is_settled_ = has_news_ = true;
+  introduce();
+}
+
+/// To members, too, each time: a node that has missed it would not listen to this one's gossip.
+void Cluster::introduce() {
+  introduced_us_ = environment_.now_us();
+  ready_.is_urgent |= std::exchange(has_news_, false);
+  ready_.introduction = self_;
+  if (!is_settled_) ready_.introduction->cluster = {};
+  if (SKALD_GUARD(Guard::kRemovalSpreads)) ready_.introduction->removed = removals_.all();
+}
+
+void Cluster::on_peer(NodeId node, bool connected) {
+  peers_.set_connected(node, connected);
+  has_news_ |= connected;
+  ready_.registry_changed |= !connected;
+  if (!connected && removals_.has(node)) part_from_removed();  // before it calls again
+}
+
+void Cluster::hear(const Introduction& says) {
+  if (removals_.is_gone(says.node)) return;
+  peers_changed_ |= peers_.hear(says);
+  if (!peers_.is_member(says.node)) return;
+  learn_removals(says.removed);
+  peers_.remember(says, [this](NodeId node) { return landscapes_.may_have_replicas(node); });
+}
+
+/// A node that is not known as a member yet asks again.
+void Cluster::hear(NodeId from, const gossip::Message& message) {
+  if (peers_.is_member(from)) gossip_.receive(from, message);
+}
+
+// -- readiness ------------------------------------------------------------------------------------
+
+/// The stores are open, but their ranges need other nodes.
+std::string Cluster::missing() const {
+  if (removals_.has(self_.node)) {
+    return "an operator has removed this node from its cluster; to use it again, empty " +
+           options_.node.data_dir;
+  }
+  if (std::string why = environment_.refusal(); peers_.connected().empty() && !why.empty()) {
+    return why;
+  }
+  std::string silent, gaps;
+  for (const std::string& seed : self_.seeds) {
+    if (seed == self_.endpoint || peers_.is_heard_at(seed)) continue;
+    silent += (silent.empty() ? "; no answer from " : ", ") + seed;
+  }
+  const bool gossip_had_time = environment_.now_us() - started_us_ >= timing::kDeadUs;
+  for (const StoreKind store : kStoreKinds) {
+    if (!gossip_had_time || !landscapes_.has_gaps(store)) continue;
+    gaps += gaps.empty() ? "; no node that answers knows all ranges of " : ", ";
+    gaps += store_name(store);
+  }
+  if (!gaps.empty()) {
+    gaps += ": start the missing nodes, or restore a backup if they are lost for good";
+  }
+  return "waiting for the ranges of the cluster" + silent + gaps;
+}
+
+/// The founder has every range alone at first. A message that is acknowledged then would not
+/// survive the loss of its disk. A voter that this node has never met does not count: this node may
+/// be its replacement, and an operator who sees it serve may stop the next one.
+bool Cluster::ranges_have_voters() const {
+  if (!SKALD_GUARD(Guard::kVotersAwaited)) return true;
+  if (!peers_.connected().empty() && !gossip_.knows_settings()) return false;  // of a drain
+  std::size_t nodes = 1;  // that are in this cluster, or about to join it
+  for (const auto& [node, peer] : peers_.all()) {
+    const bool joins = !peer.says.cluster || peers_.is_member(node);
+    nodes += joins && !removals_.has(node) && peers_.is_heard(node) ? 1 : 0;
+  }
+  std::set<range::StoreId> known = {store_of(self_.node)};
+  for (const KnownNode& member : peers_.members()) known.insert(store_of(member.node));
+  return std::ranges::all_of(kStoreKinds, [&](StoreKind store) {
+    const balancers::Ranges& ranges = landscapes_.ranges(store);
+    const balancers::ReplicaCount wanted{controls_.options(store).voter_count, 0};
+    return !ranges.empty() && std::ranges::all_of(ranges, [&](const auto& range) {
+      return balancers::survives_a_loss(range.second, wanted, nodes, known);
+    });
+  });
+}
+
+// -- the balancers' views -------------------------------------------------------------------------
+
+void Cluster::balance() {
+  ready_.voters.emplace();
+  for (const StoreKind store : kStoreKinds) {
+    auto view = std::make_shared<balancers::View>(landscapes_.view(store));
+    if (view->landscape == nullptr) continue;
+    view->stores = stores_seen(store);
+    view->settings = controls_.options(store);
+    view->names[view->self] = self_.name;
+    for (const auto& [node, peer] : peers_.all()) view->names[store_of(node)] = peer.says.name;
+    count_voters(store, *view);
+    if (store == StoreKind::inbox) warn_if_not_spared(*view);
+    ready_.views.emplace_back(store, std::move(view));
+  }
+}
+
+/// Every node of the cluster, and every store with a replica.
+std::vector<StoreSeen> Cluster::stores_seen(StoreKind of) const {
+  const std::uint64_t now_us = environment_.now_us();
+  std::map<range::StoreId, std::uint64_t> silent_us;
+  for (const auto& [id, descriptor] : landscapes_.ranges(of)) {
+    for (const range::Replica& replica : descriptor.replicas) {
+      silent_us[replica.store] = now_us - started_us_;
+    }
+  }
+  const gossip::Members& members = gossip_.members();
+  for (const NodeId node : gossip_.registry().nodes()) {
+    silent_us[store_of(node)] = members.is_dead(node, now_us) ? members.silent_us(node, now_us) : 0;
+  }
+  std::vector<StoreSeen> stores;
+  for (const auto& [store, silent] : silent_us) {
+    const NodeId node = node_of(store);
+    const gossip::Entry* holds = gossip_.registry().find(node, holds_key(of));
+    stores.push_back({.store = store,
+                      .silent_us = silent,
+                      .leaves = removals_.has(node),
+                      .drains = controls_.drain_rate(node).has_value(),
+                      .declines = holds != nullptr && holds->value == "no",
+                      .is_replaced = silent >= timing::kDeadUs && peers_.has_successor(node) &&
+                                     SKALD_GUARD(Guard::kSuccessorSeated)});
+  }
+  return stores;
+}
+
+/// Gossip takes 5 s to call a node dead. An operator is not to count on one that is silent now.
+std::vector<StoreSeen> Cluster::stores_heard(StoreKind of) const {
+  std::vector<StoreSeen> stores = stores_seen(of);
+  for (StoreSeen& seen : stores) {
+    const NodeId node = node_of(seen.store);
+    if (seen.silent_us == 0 && node != self_.node && !peers_.is_heard(node)) seen.silent_us = 1;
+  }
+  return stores;
+}
+
+void Cluster::count_voters(StoreKind store, const balancers::View& view) {
+  const balancers::ReplicaCount count{view.settings.voter_count, 0};
+  std::vector<StoreSeen> heard = stores_heard(store);
+  std::erase_if(heard, [](const StoreSeen& seen) { return seen.silent_us != 0; });
+  std::set<range::StoreId> alive;
+  for (const StoreSeen& seen : heard) alive.insert(seen.store);
+  const auto wanted_with = [&count](const std::vector<StoreSeen>& stores) {
+    return balancers::voters_wanted(count, balancers::holders_of(stores, count));
+  };
+  const std::size_t most = wanted_with(view.stores);
+  // Nodes that were replaced and not removed do not make a cluster of three one of five.
+  const std::size_t least = std::max<std::size_t>(3, wanted_with(heard));
+  for (const auto& [id, range] : view.ranges()) {
+    if (view.leader_of(id) != view.self) continue;
+    const std::size_t voters = balancers::standing_of(range).voters.size();
+    ready_.voters->push_back({store_name(store), id, voters, balancers::voters_among(range, alive),
+                              std::min(most, std::max(least, voters))});
+  }
+}
+
+void Cluster::warn_if_not_spared(const balancers::View& inboxes) {
+  if (inboxes.settings.hold_replicas || !serves_) return;
+  const std::size_t holders =
+      balancers::holders_of(inboxes.stores, {inboxes.settings.voter_count, 0});
+  const bool is_spared =
+      std::cmp_less(holders, std::ranges::count(inboxes.stores, false, &StoreSeen::leaves));
+  if (!std::exchange(is_spared_, is_spared) || is_spared) return;
+  note(Level::warning,
+       "[store.inbox] hold_replicas = false has no effect, because too few other nodes hold "
+       "replicas; add a node");
+}
+
+std::vector<NodeSeen> Cluster::nodes() const {
+  std::vector<NodeSeen> nodes;
+  const auto add = [&](const KnownNode& known, bool is_connected, std::uint64_t silent_us) {
+    nodes.push_back({known, is_connected, silent_us, removals_.has(known.node),
+                     controls_.drain_rate(known.node).has_value()});
+  };
+  const std::uint64_t now_us = environment_.now_us();
+  add({self_.node, self_.endpoint, self_.name}, true, 0);
+  for (const auto& [node, peer] : peers_.all()) {
+    const bool is_connected = peers_.connected().contains(node);
+    add(peers_.find(node), is_connected,
+        is_connected ? environment_.silent_us(node) : now_us - peer.heard_us);
+  }
+  for (const KnownNode& member : peers_.members()) {
+    if (!peers_.all().contains(member.node)) add(member, false, now_us - started_us_);  // at least
+  }
+  return nodes;
+}
+
+// -- drains ---------------------------------------------------------------------------------------
+
+Result<std::string> Cluster::drain(NodeId node, std::optional<std::uint64_t> rate) {
+  if (node != self_.node && !peers_.is_member(node)) {
+    return Error{"there is no such node in this cluster"};
+  }
+  const std::string name = node == self_.node ? self_.name : peers_.find(node).name;
+  if (rate.value_or(0) > kDrainRateMax) {
+    return Error{"the rate is at most " + std::to_string(kDrainRateMax) + " clients a second"};
+  }
+  if (rate && !controls_.drain_rate(node) && !has_refuge_from(node)) {
+    return Error{"no other node could take the clients of " + name +
+                 ": all others are silent, drained or being removed"};
+  }
+  if (const Status set = controls_.set_drain(node, rate); !set) return set.error();
+  follow_drain();
+  if (!rate) return name + " takes clients";
+  return name + " takes no new clients" +
+         (*rate == 0 ? "; those that it has may stay"
+                     : ", and asks " + std::to_string(*rate) + " of its clients a second to leave");
+}
+
+/// Whatever operators say, and whatever happens to the other nodes, clients find one that takes
+/// them.
+void Cluster::follow_drain() {
+  const bool has_refuge = has_refuge_from(self_.node) || !SKALD_GUARD(Guard::kDrainNeedsRefuge);
+  const auto rate = has_refuge ? controls_.drain_rate(self_.node) : std::nullopt;
+  if (std::exchange(status_.drain_rate, rate) == rate) return;
+  balanced_us_ = 0;
+  note(Level::warning, rate ? "an operator drains this node: it takes no new clients, and asks " +
+                                  std::to_string(*rate) + " of its clients a second to leave"
+                       : has_refuge
+                           ? "this node takes clients again: an operator has ended its drain"
+                           : "this node takes clients again: no other node could take them");
+}
+
+/// Another node than `node` can take its clients.
+bool Cluster::has_refuge_from(NodeId node) const {
+  const auto takes = [&](NodeId one) {
+    return one != node && !controls_.drain_rate(one) && !removals_.has(one);
+  };
+  return takes(self_.node) || std::ranges::any_of(peers_.members_heard(), takes);
+}
+
+// -- removals -------------------------------------------------------------------------------------
+
+Result<std::string> Cluster::remove(NodeId node) {
+  if (std::string why = why_not_removed(node); !why.empty()) return Error{std::move(why)};
+  learn_removals({peers_.find(node)});
+  return "its ranges move to the other nodes; `skald ctl nodes` lists it until then. " +
+         balancers::describe_rest(stores_heard(StoreKind::dist),
+                                  {options_.inbox_store.voter_count, 0});
+}
+
+std::string Cluster::why_not_removed(NodeId node) const {
+  if (node == self_.node) return "a node cannot remove itself; ask another node";
+  if (removals_.has(node)) return "it is being removed already";
+  if (removals_.all().size() >= landscape::kRemovedMax) return "too many nodes were removed";
+  bool is_known = peers_.all().contains(node) ||
+                  std::ranges::count(peers_.members(), node, &KnownNode::node) > 0;
+  for (const StoreKind store : kStoreKinds) {
+    const balancers::Ranges& ranges = landscapes_.ranges(store);
+    is_known = is_known || balancers::has_replicas(store_of(node), ranges);
+    std::string why = balancers::why_not_removed(store_of(node), stores_heard(store), ranges);
+    if (!why.empty()) return why;
+  }
+  return is_known ? std::string() : "this node does not know it";
+}
+
+/// From an operator, or from another node.
+void Cluster::learn_removals(const std::vector<KnownNode>& nodes) {
+  const std::size_t known = removals_.all().size();
+  if (!removals_.learn(nodes)) return;
+  for (std::size_t i = known; i < removals_.all().size(); ++i) {
+    const KnownNode& node = removals_.all()[i];
+    if (node.node == self_.node) {
+      note(Level::error,
+           "an operator removes this node: its ranges move to the other nodes, then it closes its "
+           "clients. To use it again, empty " +
+               options_.node.data_dir);
+    } else {
+      note(Level::warning,
+           "an operator removes " + title_of(node) + ": its ranges move to other nodes");
+    }
+  }
+  has_news_ = true;
+  ready_.news.removed = removals_.all();
+}
+
+void Cluster::part_from_removed() {
+  const bool is_done = environment_.is_refused_as_removed() || landscapes_.is_empty_here() ||
+                       !SKALD_GUARD(Guard::kLeavesWhenEmpty);
+  if (serves_ && removals_.has(self_.node) && is_done && !std::exchange(status_.must_leave, true)) {
+    note(Level::error, "this node is removed, and its ranges are with the others");
+  }
+  const auto has_replicas = [this](NodeId node) {
+    return landscapes_.may_have_replicas(node) && SKALD_GUARD(Guard::kPartsWhenEmpty);
+  };
+  for (const KnownNode& gone :
+       removals_.take_gone(environment_.now_us(), has_replicas, peers_.connected())) {
+    if (gone.node == self_.node) continue;
+    ready_.gone.push_back(gone);
+    if (peers_.forget(gone.node)) {
+      note(Level::warning, title_of(gone) + " is removed: this node talks to it no more");
+    }
+    gossip_.forget(gone.node);
+    landscapes_.forget(gone.node);
+  }
+}
+
+}  // namespace skald::cluster

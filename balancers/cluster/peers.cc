@@ -1,0 +1,79 @@
+#include "balancers/cluster/peers.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "kv/timing.h"
+
+namespace skald::cluster {
+
+void Peers::set_connected(NodeId node, bool connected) {
+  connected ? void(connected_.insert(node)) : void(connected_.erase(node));
+}
+
+bool Peers::hear(const Introduction& says) {
+  if (peers_.size() >= kNodesMax && !peers_.contains(says.node)) return false;
+  return std::exchange(peers_[says.node], {says, environment_.now_us()}).says != says;
+}
+
+void Peers::remember(const Introduction& member,
+                     const std::function<bool(NodeId)>& may_have_replicas) {
+  const KnownNode node{member.node, member.endpoint, member.name};
+  if (std::ranges::count(members_, node) > 0) return;
+  std::erase_if(members_, [&](const KnownNode& other) {
+    const bool is_replaced = other.endpoint == node.endpoint && !is_heard(other.node);
+    return other.node == node.node || (is_replaced && !may_have_replicas(other.node));
+  });
+  if (members_.size() >= kNodesMax) return;
+  members_.push_back(node);
+  ready_.news.members = members_;
+}
+
+bool Peers::forget(NodeId node) {
+  peers_.erase(node);
+  if (std::erase_if(members_, [node](const KnownNode& one) { return one.node == node; }) == 0) {
+    return false;
+  }
+  ready_.news.members = members_;
+  return true;
+}
+
+bool Peers::is_heard(NodeId node) const {
+  return connected_.contains(node) && environment_.silent_us(node) < timing::kHeardUs;
+}
+
+bool Peers::is_member(NodeId node) const {
+  const auto peer = peers_.find(node);
+  return cluster_ && peer != peers_.end() && peer->second.says.cluster == cluster_;
+}
+
+gossip::Nodes Peers::members_heard() const {
+  gossip::Nodes heard;
+  for (const NodeId node : connected_) {
+    if (is_member(node) && is_heard(node)) heard.insert(node);
+  }
+  return heard;
+}
+
+KnownNode Peers::find(NodeId node) const {
+  if (const auto peer = peers_.find(node); peer != peers_.end()) {
+    return {node, peer->second.says.endpoint, peer->second.says.name};
+  }
+  const auto member = std::ranges::find(members_, node, &KnownNode::node);
+  return member == members_.end() ? KnownNode{node, {}, {}} : *member;
+}
+
+bool Peers::has_successor(NodeId node) const {
+  const auto known = std::ranges::find(members_, node, &KnownNode::node);
+  return known != members_.end() && std::ranges::any_of(members_heard(), [&](NodeId other) {
+           return other != node && peers_.at(other).says.endpoint == known->endpoint;
+         });
+}
+
+bool Peers::is_heard_at(const std::string& endpoint) const {
+  return std::ranges::any_of(peers_, [&](const auto& peer) {
+    return peer.second.says.endpoint == endpoint && is_heard(peer.first);
+  });
+}
+
+}  // namespace skald::cluster

@@ -1,0 +1,61 @@
+// The other nodes as they have introduced themselves, and which of them are members of this node's
+// cluster.
+//
+// A part of Cluster (cluster.h). Bound: kNodesMax nodes are remembered; further ones are ignored.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "balancers/cluster/ready.h"
+
+namespace skald::cluster {
+
+inline constexpr std::size_t kNodesMax = 1000;
+
+class Peers {
+ public:
+  using Peer = balancers::BootstrapView::Peer;
+
+  /// `members`: from the data directory. The references outlive it.
+  Peers(std::vector<KnownNode> members, const Environment& environment, Ready& ready)
+      : members_(std::move(members)), environment_(environment), ready_(ready) {}
+
+  void set_cluster(ClusterId cluster) { cluster_ = cluster; }
+  void set_connected(NodeId node, bool connected);
+  /// Returns true if the node has said something new.
+  bool hear(const Introduction& says);
+  /// Keeps the name and the address of a member. A node at the address of a silent one has replaced
+  /// it; that one is kept as long as it `may_have_replicas`.
+  void remember(const Introduction& member, const std::function<bool(NodeId)>& may_have_replicas);
+  /// Returns true if it was a member.
+  bool forget(NodeId node);
+
+  const std::map<NodeId, Peer>& all() const { return peers_; }
+  /// Also those from before this start, until an operator removes them.
+  const std::vector<KnownNode>& members() const { return members_; }
+  const std::set<NodeId>& connected() const { return connected_; }
+  bool is_heard(NodeId node) const;
+  /// It has introduced itself as a node of this cluster.
+  bool is_member(NodeId node) const;
+  gossip::Nodes members_heard() const;
+  /// Name and address are empty if the node is unknown.
+  KnownNode find(NodeId node) const;
+  /// Another member is heard at the address of `node`.
+  bool has_successor(NodeId node) const;
+  bool is_heard_at(const std::string& endpoint) const;
+
+ private:
+  ClusterId cluster_;
+  std::map<NodeId, Peer> peers_;
+  std::vector<KnownNode> members_;
+  std::set<NodeId> connected_;
+  const Environment& environment_;
+  Ready& ready_;
+};
+
+}  // namespace skald::cluster

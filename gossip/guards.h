@@ -1,0 +1,17 @@
+// The checks of gossip that a sabotage build can switch off (config/base/guard.h). It owns 461 to
+// 479, which run in the simulator's world `members`.
+#pragma once
+
+#include "config/base/guard.h"
+
+namespace skald::gossip {
+
+#define SKALD_GOSSIP_GUARDS(X)                                                              \
+  X(461, OutdatedRefused, "a node on an old copy of its directory never votes", "outdated") \
+  X(462, CountsWhileServing, "a directory counts only while its node serves", "outdated")   \
+  X(463, HeardByOthers, "a node is alive while a live node hears it", "replacement")        \
+  X(464, SettingsCompared, "nodes compare their settings in each round", "drain")
+
+SKALD_MAKE_GUARDS(SKALD_GOSSIP_GUARDS)
+
+}  // namespace skald::gossip

@@ -1,0 +1,18 @@
+// The checks of a node's lifecycle that a sabotage build can switch off (config/base/guard.h). It
+// owns 481 to 499, which run in the simulator's world `members`.
+#pragma once
+
+#include "config/base/guard.h"
+
+namespace skald::node {
+
+#define SKALD_NODE_GUARDS(X)                                                                    \
+  X(481, RemovedNeverServes, "a removed node does not begin to serve", "removal")               \
+  X(482, GivesUpWithoutLife, "a node that reaches no majority lets its clients go", "liveness") \
+  X(483, StopHandsOver, "a node that stops lets others lead first", "hand-over")                \
+  X(484, StopGivesUp, "a stop does not wait for ever for commits", "liveness")                  \
+  X(485, UnreadyWithoutLease, "a node without a lease is not ready", "readiness")
+
+SKALD_MAKE_GUARDS(SKALD_NODE_GUARDS)
+
+}  // namespace skald::node

@@ -1,0 +1,149 @@
+#include "mqtt/node/lifecycle.h"
+
+#include <algorithm>
+#include <iterator>
+#include <string>
+
+#include "config/base/store_kind.h"
+#include "kv/timing.h"
+#include "mqtt/node/guards.h"
+
+namespace skald::node {
+namespace {
+
+constexpr std::size_t kStores = std::size(kStoreKinds);
+
+}  // namespace
+
+std::vector<std::string> why_not_ready(const State& state, bool has_lease) {
+  std::vector<std::string> why;
+  if (state.disk_full) why.emplace_back("the disk is full");
+  if (state.is_drained()) why.emplace_back("an operator drains this node");
+  if (!has_lease && SKALD_GUARD(Guard::kUnreadyWithoutLease)) {
+    why.emplace_back("this node does not reach a majority of its cluster");
+  }
+  return why;
+}
+
+Lifecycle::Lifecycle(const Start& start) : start_(start) {
+  if (start.is_clustered) return;
+  state_.founds = true;
+  enter(Phase::opening, kStores, 0);
+  steps_ = {Step::open_stores};
+}
+
+void Lifecycle::enter(Phase phase, std::size_t answers, std::uint64_t patience_us) {
+  state_.phase = phase;
+  awaited_ = answers;
+  give_up_us_ = now_us_ + patience_us;
+}
+
+std::optional<Step> Lifecycle::next_step() {
+  if (steps_.empty()) return std::nullopt;
+  const Step step = steps_.front();
+  steps_.pop_front();
+  return step;
+}
+
+void Lifecycle::tick(std::uint64_t now_us, const Health& health) {
+  now_us_ = now_us;
+  health_ = health;
+  go_on();
+}
+
+void Lifecycle::on_status(const landscape::NodeStatus& status) {
+  const bool is_decided = !std::exchange(status_, status).cluster && status.cluster;
+  state_.drain_rate = status.drain_rate.value_or(broker::Drain::kOff);
+  if (is_decided) decided();
+  go_on();
+}
+
+void Lifecycle::decided() {
+  if (start_.cluster && start_.cluster != status_.cluster) {
+    return steps_.push_back(Step::empty_directory);
+  }
+  state_.founds = status_.founds && !start_.has_stores;
+  enter(Phase::opening, kStores, 0);
+  steps_ = {state_.founds ? Step::begin_founding : Step::settle, Step::open_stores};
+}
+
+void Lifecycle::store_started(LifeNumber ended, std::uint64_t stamp_us) {
+  ended_ = std::max(ended_, ended);
+  stamp_us_ = std::max(stamp_us_, stamp_us);
+  if (--awaited_ > 0) return;
+  if (std::exchange(state_.founds, false) && start_.is_clustered) steps_.push_back(Step::settle);
+  steps_.push_back(Step::begin_life);
+}
+
+/// The life before it has a number, too, that has not ended yet.
+LifeNumber Lifecycle::begin_life(std::uint64_t node_time_ms) {
+  enter(Phase::ending_last_life, kStores, 0);
+  return LifeNumber{std::max(node_time_ms, ended_.value + 2)};
+}
+
+void Lifecycle::last_life_ended() {
+  if (state_.phase != Phase::ending_last_life || --awaited_ > 0) return;
+  enter(Phase::waiting_for_voters, 0, timing::kWaitForVotersUs);
+  go_on();
+}
+
+void Lifecycle::life_ended() {
+  if (std::exchange(has_life_ended_, true)) return;
+  notices_.push_back(
+      {Notice::Level::error, "the other nodes have ended this node's life: it closes its clients"});
+}
+
+const char* Lifecycle::why_begin_anew() const {
+  if (has_life_ended_ || status_.must_leave) return "the cluster has ended this life of the node";
+  const std::uint64_t until_us = health_.life_until_us;
+  if (until_us == 0 || now_us_ <= until_us + timing::kKeepClientsUs) return nullptr;
+  if (!SKALD_GUARD(Guard::kGivesUpWithoutLife)) return nullptr;
+  return "this node has stood still, or reaches no majority of its cluster; if most nodes are "
+         "lost for good, see `skald ctl recover`";
+}
+
+/// Clients of other nodes then wait for no election, and those here detach as usual.
+void Lifecycle::stop() {
+  const bool hands_over = start_.is_clustered && SKALD_GUARD(Guard::kStopHandsOver);
+  enter(Phase::handing_over, hands_over ? kStores + 1 : 0, timing::kAwaitHandOverUs);
+  if (hands_over) steps_.push_back(Step::hand_over);
+  go_on();
+}
+
+void Lifecycle::handed_over() {
+  if (state_.phase == Phase::handing_over) --awaited_;
+  go_on();
+}
+
+/// The phases that end by time, too.
+void Lifecycle::go_on() {
+  const bool is_late = now_us_ >= give_up_us_;
+  if (state_.phase == Phase::waiting_for_voters) {
+    // With other removed nodes it could have a majority.
+    const bool is_removed = status_.is_removed && SKALD_GUARD(Guard::kRemovedNeverServes);
+    const bool lacks_voters = start_.is_clustered && !status_.ranges_have_voters;
+    if (is_removed) {
+      state_.phase = Phase::removed;
+    } else if (!lacks_voters || is_late) {
+      state_.phase = Phase::opening_listeners;
+      steps_.push_back(Step::open_listeners);
+    }
+    if (state_.phase == Phase::opening_listeners && lacks_voters) {
+      notices_.push_back({Notice::Level::warning,
+                          "cluster: some ranges still have too few voters after " +
+                              std::to_string(timing::kWaitForVotersUs / 1'000'000) +
+                              " s; this node serves, but no other node may stop or lose its disk "
+                              "now (`skald ctl ranges` shows the voters)"});
+    }
+  } else if (state_.phase == Phase::handing_over && (awaited_ == 0 || is_late)) {
+    // Nothing of an ended life is committed. Without its detaches, the state is as after a crash.
+    enter(Phase::closing_clients, 0, why_begin_anew() == nullptr ? timing::kKeepClientsUs : 0);
+    steps_.push_back(Step::close_clients);
+  }
+  const bool gives_up = state_.phase == Phase::closing_clients && start_.is_clustered &&
+                        now_us_ >= give_up_us_ && SKALD_GUARD(Guard::kStopGivesUp);
+  state_.cannot_commit = health_.disk_fails || gives_up;
+  state_.disk_full = health_.disk_fails || health_.disk_is_low;
+}
+
+}  // namespace skald::node

@@ -1,0 +1,96 @@
+// The way of a node from its start to its end: when it opens its stores, begins a life, serves,
+// begins anew and stops (state.h names the phases).
+//
+// A pure core, one for each start; the main thread and the simulator are its shells. After each
+// input the shell does what next_step() says until that is nothing; it publishes state() before and
+// after each step. Times are monotonic.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "config/base/ids.h"
+#include "config/base/notice.h"
+#include "kv/landscape/node_status.h"
+#include "mqtt/node/state.h"
+
+namespace skald::node {
+
+enum class Step : std::uint8_t {
+  empty_directory,  ///< it founded alone, holds nothing and joins another cluster: start again
+  begin_founding,   ///< DataDirectory::begin_founding()
+  settle,           ///< DataDirectory::join(); then other nodes may hear of it
+  open_stores,      ///< then stores_opened()
+  /// Node time goes on from newest_stamp_us() at least; then begin_life().
+  begin_life,
+  open_listeners,  ///< and make the loops; then listens()
+  hand_over,       ///< each store and the cluster; each answers by handed_over()
+  close_clients,   ///< the last one: when they are gone, the stores stop
+};
+
+/// The node as it starts.
+struct Start {
+  bool is_clustered = false;
+  ClusterId cluster;        ///< that its data belongs to; 0: none
+  bool has_stores = false;  ///< its data directory was in use
+};
+
+/// The surroundings that a shell looks at, five times a second.
+struct Health {
+  std::uint64_t life_until_us = 0;  ///< its liveness lease; 0: it has had none
+  bool disk_fails = false;
+  bool disk_is_low = false;
+};
+
+class Lifecycle {
+ public:
+  explicit Lifecycle(const Start& start);
+
+  void tick(std::uint64_t now_us, const Health& health);
+  void on_status(const landscape::NodeStatus& status);
+  void stores_opened() { state_.phase = Phase::waiting_for_ranges; }
+  /// Once for each store: see host::Started.
+  void store_started(LifeNumber ended, std::uint64_t stamp_us);
+  /// Returns the number of the new life. The shell ends the one before it in every store, and each
+  /// answers by last_life_ended().
+  LifeNumber begin_life(std::uint64_t node_time_ms);
+  void last_life_ended();
+  void listens() { state_.phase = Phase::serving; }
+  /// The other nodes have ended this life.
+  void life_ended();
+  /// Requires: state().has_loops(), and that no new clients come.
+  void stop();
+  void handed_over();
+
+  std::optional<Step> next_step();
+  std::vector<Notice> take_notices() { return std::exchange(notices_, {}); }
+  const State& state() const { return state_; }
+  ClusterId cluster() const { return status_.cluster; }
+  std::uint64_t newest_stamp_us() const { return stamp_us_; }
+  /// Why a node that serves has to stop and start again, for the log; null: it need not.
+  const char* why_begin_anew() const;
+
+ private:
+  void decided();
+  void enter(Phase phase, std::size_t answers, std::uint64_t patience_us);
+  void go_on();
+
+  const Start start_;
+  State state_;
+  landscape::NodeStatus status_;
+  Health health_;
+  std::deque<Step> steps_;
+  std::vector<Notice> notices_;
+  std::size_t awaited_ = 0;       // answers, in this phase
+  std::uint64_t give_up_us_ = 0;  // on this phase
+  std::uint64_t now_us_ = 0;
+  LifeNumber ended_;
+  std::uint64_t stamp_us_ = 0;
+  bool has_life_ended_ = false;
+};
+
+}  // namespace skald::node

@@ -1,0 +1,75 @@
+// The ways of a lifecycle that no simulated node takes (tests/sim/operator_cases.cc has the
+// others).
+#define BOOST_TEST_MODULE node
+#include "mqtt/node/lifecycle.h"
+
+#include <boost/test/unit_test.hpp>
+
+#include "kv/timing.h"
+
+namespace skald::node {
+namespace {
+
+std::vector<Step> steps_of(Lifecycle& lifecycle) {
+  std::vector<Step> steps;
+  while (const auto step = lifecycle.next_step()) steps.push_back(*step);
+  return steps;
+}
+
+landscape::NodeStatus of_cluster(std::uint64_t cluster, bool founds) {
+  landscape::NodeStatus status;
+  status.cluster = ClusterId{cluster};
+  status.founds = founds;
+  return status;
+}
+
+void begin(Lifecycle& lifecycle) {
+  lifecycle.stores_opened();
+  for (int i = 0; i < 3; ++i) lifecycle.store_started(LifeNumber{500}, 0);
+  BOOST_TEST(lifecycle.begin_life(100).value == 502U);  // though the clock is behind
+  for (int i = 0; i < 3; ++i) lifecycle.last_life_ended();
+}
+
+BOOST_AUTO_TEST_CASE(a_node_that_was_alone_empties_its_directory_to_join_another_cluster) {
+  Lifecycle lifecycle({true, ClusterId{1}, true});
+  lifecycle.on_status(of_cluster(2, false));
+  BOOST_CHECK(steps_of(lifecycle) == std::vector{Step::empty_directory});
+}
+
+BOOST_AUTO_TEST_CASE(a_node_that_was_alone_founds_with_the_ranges_that_it_has) {
+  Lifecycle lifecycle({true, ClusterId{1}, true});
+  lifecycle.on_status(of_cluster(1, true));
+  BOOST_CHECK(steps_of(lifecycle) == (std::vector{Step::settle, Step::open_stores}));
+  BOOST_TEST(!lifecycle.state().founds);
+}
+
+BOOST_AUTO_TEST_CASE(a_stop_without_a_majority_gives_up_commits_and_does_not_blame_the_disk) {
+  Lifecycle lifecycle({true, {}, false});
+  lifecycle.on_status(of_cluster(1, false));
+  begin(lifecycle);
+  lifecycle.tick(timing::kWaitForVotersUs, {});
+  BOOST_CHECK(steps_of(lifecycle).back() == Step::open_listeners);
+  BOOST_TEST(lifecycle.take_notices().size() == 1U);  // too few voters
+  lifecycle.listens();
+  lifecycle.stop();
+  const std::uint64_t closing_us = timing::kWaitForVotersUs + timing::kAwaitHandOverUs;
+  lifecycle.tick(closing_us, {});
+  BOOST_CHECK(steps_of(lifecycle) == (std::vector{Step::hand_over, Step::close_clients}));
+  BOOST_TEST(!lifecycle.state().cannot_commit);
+  lifecycle.tick(closing_us + timing::kKeepClientsUs, {});
+  BOOST_TEST(lifecycle.state().cannot_commit);
+  BOOST_TEST(!lifecycle.state().disk_full);
+}
+
+BOOST_AUTO_TEST_CASE(a_low_disk_keeps_nothing_more_but_still_commits) {
+  Lifecycle lifecycle({});
+  lifecycle.tick(0, {.disk_is_low = true});
+  BOOST_TEST((lifecycle.state().disk_full && !lifecycle.state().cannot_commit));
+  lifecycle.tick(0, {.disk_fails = true});
+  BOOST_TEST((lifecycle.state().disk_full && lifecycle.state().cannot_commit));
+  lifecycle.tick(0, {});
+  BOOST_TEST(why_not_ready(lifecycle.state(), true).empty());
+}
+
+}  // namespace
+}  // namespace skald::node
