@@ -30,6 +30,7 @@ struct World {
                  const sim::NetworkOptions& network = {})
       : cluster(options, network, scheduler, trace, Random(1)),
         stage(cluster, scheduler, Random(seed)) {
+    if (options.voters == 0) return;  // see sim::Site
     for (const auto& one : cluster.nodes) one->start();
     pass(options.nodes == 1 ? 2 * kSecond : 5 * kSecond);
     for (const auto& one : cluster.nodes) SKALD_ASSERT(one->serves());

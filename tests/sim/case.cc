@@ -24,12 +24,14 @@ StoreOptions store_options(const Case& one) {
 
 MqttOptions mqtt_options(const Case& one) {
   MqttOptions options = draw_mqtt_options(one.seed, one.nodes);
+  if (one.world == World::kMembers) change_members(options);
   const auto without = [&one](Fault fault) {
     return one.less.without[static_cast<std::size_t>(fault)];
   };
   if (without(Fault::kCrash)) options.crashes = 0;
   if (without(Fault::kPause)) options.pauses = 0;
   if (without(Fault::kPartition)) options.partitions = 0;
+  if (without(Fault::kDiskSlow)) options.slow_sync = 0;
   if (one.world == World::kSplits && !without(Fault::kSplit)) options.splits = 6;
   if (one.world == World::kKills) die_often(options);
   if (one.less.safety != 0) options.load_time = std::min(options.load_time, one.less.safety);
@@ -39,7 +41,8 @@ MqttOptions mqtt_options(const Case& one) {
 }  // namespace
 
 const char* name_of(World world) {
-  static constexpr const char* kNames[kWorlds] = {"group", "stores", "mqtt", "splits", "kills"};
+  static constexpr const char* kNames[kWorlds] = {"group",  "stores", "mqtt",
+                                                  "splits", "kills",  "members"};
   return kNames[static_cast<std::size_t>(world)];
 }
 

@@ -9,13 +9,14 @@
 namespace skald::sim {
 
 enum class World : std::uint8_t {
-  kGroup,   ///< one Raft group alone (group_world.h)
-  kStores,  ///< stores with many ranges (store_world.h), and leases (lease_world.h)
-  kMqtt,    ///< a node with its brokers and clients (mqtt_world.h)
-  kSplits,  ///< the same, and inbox ranges are split meanwhile
-  kKills,   ///< a cluster whose nodes die one after the other, under MQTT
+  kGroup,    ///< one Raft group alone (group_world.h)
+  kStores,   ///< stores with many ranges (store_world.h), and leases (lease_world.h)
+  kMqtt,     ///< a node with its brokers and clients (mqtt_world.h)
+  kSplits,   ///< the same, and inbox ranges are split meanwhile
+  kKills,    ///< a cluster whose nodes die one after the other, under MQTT
+  kMembers,  ///< blank nodes found a cluster whose members change, under MQTT (changes.h)
 };
-inline constexpr std::size_t kWorlds = 5;
+inline constexpr std::size_t kWorlds = 6;
 constexpr bool is_mqtt(World world) { return world >= World::kMqtt; }
 const char* name_of(World world);
 /// False: there is no such world.

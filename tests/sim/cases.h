@@ -20,6 +20,8 @@ struct ScriptedCase {
 std::span<const ScriptedCase> scripted_cases();
 /// With MQTT clients, of one node and of three.
 std::span<const ScriptedCase> mqtt_cases();
+/// Promises that are not kept yet: each of these is expected to fail.
+std::span<const ScriptedCase> failing_cases();
 
 // members_cases.cc
 Violation readded_on_the_same_store();
@@ -101,5 +103,29 @@ Violation a_request_to_a_store_that_has_failed_is_asked_again();
 Violation no_ack_waits_for_an_election_after_a_hand_over();
 Violation a_hand_over_ends_though_the_other_nodes_are_gone();
 Violation a_store_whose_data_fails_reopens_it_and_loses_nothing();
+
+// operator_cases.cc
+Violation a_first_seed_that_lost_its_disk_founds_no_second_cluster();
+Violation a_new_cluster_serves_when_it_survives_the_loss_of_its_founder();
+Violation no_node_is_removed_without_a_quorum();
+Violation a_removal_reaches_the_leaders_of_all_ranges();
+Violation a_removed_node_serves_and_is_heard_until_its_ranges_have_moved();
+Violation a_node_that_was_away_learns_of_its_removal();
+Violation a_removed_node_does_not_begin_to_serve();
+Violation drained_nodes_take_clients_when_the_last_other_one_dies();
+Violation a_drain_outlasts_a_restart();
+Violation a_new_node_at_the_address_of_a_dead_one_gets_its_seats();
+Violation a_voter_that_is_away_for_some_seconds_keeps_its_seat();
+Violation a_broken_link_kills_no_node();
+Violation a_replica_whose_members_are_all_gone_is_removed();
+Violation a_node_on_an_old_copy_of_its_directory_is_never_heard();
+Violation a_node_that_is_cut_off_turns_unready_and_lets_its_clients_go();
+Violation a_node_without_a_majority_stops_all_the_same();
+
+// failing_cases.cc
+Violation a_slow_reader_on_another_node_holds_its_publisher();
+Violation nodes_are_replaced_one_by_one_as_soon_as_they_are_ready();
+Violation one_slow_disk_delays_no_client_of_another_node();
+Violation messages_of_a_worker_that_hangs_outlive_its_node();
 
 }  // namespace skald::sim

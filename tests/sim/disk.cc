@@ -16,7 +16,7 @@ void Disk::begin() {
   syncing_ = std::move(waiting_);
   waiting_.clear();
   ++counters_.syncs;
-  Micros delay = options_.sync_min + random_.between(0, options_.sync_spread);
+  Micros delay = slower_ + options_.sync_min + random_.between(0, options_.sync_spread);
   if (random_.chance(options_.slow_per_mille, 1000)) delay += random_.below(options_.slow + 1);
   const Micros end = std::max(scheduler_.now(), stalled_until_) + delay;
   scheduler_.at(end, [this, generation = generation_] {

@@ -42,6 +42,8 @@ class Disk {
   void submit(Job job);
   /// Power is lost, or the process dies.
   void crash();
+  /// Each sync takes so much longer from now on.
+  void slow_down(Micros by) { slower_ = by; }
   void stall(Micros duration);
   /// The next sync fails: nothing or all of it is on the platter; `failed` is told.
   void fail_next(std::function<void()> failed);
@@ -65,6 +67,7 @@ class Disk {
   std::uint64_t generation_ = 0;  ///< of the process that uses it
   bool poisoned_ = false;
   bool nothing_written_ = false;  ///< by the sync that failed
+  Micros slower_ = 0;
   Micros stalled_until_ = 0;
   Counters counters_;
 };

@@ -30,6 +30,12 @@ Violation late(const std::string& what, Micros took) {
   return {"latency", what + " took " + std::to_string(took / kMillisecond) + " ms"};
 }
 
+Micros time_of_hand_over(World& world, MqttNode& node) {
+  node.stop();
+  return time_until(world, 10 * kSecond,
+                    [&node] { return node.state().phase == node::Phase::closing_clients; });
+}
+
 /// Its publishes go into the queue of a session, so their acks wait for the leader of one range.
 class Writer {
  public:
@@ -139,13 +145,13 @@ Violation a_request_to_a_store_that_has_failed_is_asked_again() {
   return took < timing::kRequestTimeoutUs ? Violation{} : late("PUBACK", took);
 }
 
-/// 407, 408
+/// 407, 408, 483
 Violation no_ack_waits_for_an_election_after_a_hand_over() {
   World world(kThree);
   Writer writer(world);
   MqttNode& node = writer.leader();
-  node.hand_over([&node] { node.pause(2900 * kMillisecond); });
-  time_until(world, 3 * kSecond, [&node] { return !node.may_act(); });
+  time_of_hand_over(world, node);
+  node.pause(2900 * kMillisecond);
   const Micros took = writer.time_of_ack();
   if (took < timing::kElectionUs / 2) return {};
   return {"hand-over", late("PUBACK", took).what};
@@ -156,10 +162,9 @@ Violation a_hand_over_ends_though_the_other_nodes_are_gone() {
   World world(kThree);
   MqttNode& node = Writer(world).leader();
   world.cut_off(static_cast<Machine>(node.id().value), true);
-  bool is_over = false;
-  node.hand_over([&is_over] { is_over = true; });
-  world.pass(timing::kAwaitHandOverUs);
-  return is_over ? Violation{} : Violation{"liveness", "the node cannot stop"};
+  const Micros took = time_of_hand_over(world, node);
+  return took < timing::kAwaitHandOverUs ? Violation{}
+                                         : Violation{"liveness", late("a hand-over", took).what};
 }
 
 Violation a_store_whose_data_fails_reopens_it_and_loses_nothing() {

@@ -6,9 +6,9 @@
 //   sim --regressions FILE                    the seeds in a file, one "world seed [nodes]" a line
 //   sim --deaths N                            how long a group is unavailable when its leader dies;
 //                                             exits with 1 beyond the promised p99
-// --world group|stores|mqtt|splits|kills runs all seeds there; without it even seeds are groups,
-// odd ones stores. --nodes N: how many the worlds with MQTT have (1).
-// What --shrink finds is said again with --without FAULT, --skip STRIKE, --strikes N, --until MS.
+// --world group|stores|mqtt|splits|kills|members runs all seeds there; without it even seeds are
+// groups, odd ones stores. --nodes N: how many the worlds with MQTT have (1). What --shrink finds
+// is said again with --without FAULT, --skip STRIKE, --strikes N, --until MS.
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
@@ -102,6 +102,11 @@ bool sane(const BatchResult& batch) {
   if (batch.of(World::kKills)[Count::kSeeds] >= 100) {
     enough = sane(batch.of(World::kKills), {{Count::kAcked, 50}, {Count::kStarts, 20}},
                   {Fault::kCrash}) &&
+             enough;
+  }
+  if (batch.of(World::kMembers)[Count::kSeeds] >= 100) {
+    enough = sane(batch.of(World::kMembers), {{Count::kAcked, 50}, {Count::kStarts, 5}},
+                  {Fault::kCrash, Fault::kPause, Fault::kPartition, Fault::kMembership}) &&
              enough;
   }
   return enough;

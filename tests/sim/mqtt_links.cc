@@ -56,11 +56,20 @@ void MqttLinks::dial(Machine a, Machine b) {
   if (network_.is_cut(a, b) || network_.is_cut(b, a)) return dial_later(a, b);
   lose(a, b);
   lose(b, a);
+  End& one = *running_.at(a);
+  End& other = *running_.at(b);
+  const End::Answer of_other = other.meet(one.hello());
+  const End::Answer of_one = one.meet(other.hello());
+  one.refused(of_other);
+  other.refused(of_one);
+  if (of_one != End::Answer::kAccepted || of_other != End::Answer::kAccepted) {
+    return scheduler_.after(timing::kCallRefusedUs, [this, a, b] { dial(a, b); });
+  }
   const std::uint64_t number = ++last_number_;
   sides_[{a, b}] = {number, scheduler_.now()};
   sides_[{b, a}] = {number, scheduler_.now()};
-  running_.at(a)->on_peer(b, true);
-  running_.at(b)->on_peer(a, true);
+  one.on_peer(b, true);
+  other.on_peer(a, true);
 }
 
 void MqttLinks::lose(Machine machine, Machine peer) {

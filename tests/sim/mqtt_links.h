@@ -1,6 +1,7 @@
 // The connections between simulated nodes. They promise what actors/rpc/network.h promises: frames
 // to one node on one channel arrive in order, each at most once, while the connection lasts. A
-// break loses frames without a word, and one end may learn of it late.
+// break loses frames without a word, and one end may learn of it late. Each node calls all others
+// that run: addresses and the way by a third node are not simulated.
 #pragma once
 
 #include <cstddef>
@@ -11,6 +12,7 @@
 #include <vector>
 
 #include "config/base/random.h"
+#include "gossip/hello.h"
 #include "tests/sim/network.h"
 #include "tests/sim/scheduler.h"
 
@@ -21,6 +23,12 @@ class MqttLinks {
   /// A node, as its connections see it.
   class End {
    public:
+    enum class Answer : std::uint8_t { kAccepted, kRefused, kRemoved };
+
+    virtual gossip::Hello hello() const = 0;
+    virtual Answer meet(const gossip::Hello& theirs) = 0;
+    /// The other end has given this answer.
+    virtual void refused(Answer answer) = 0;
     /// Both connections to `peer` stand, or one of them broke.
     virtual void on_peer(Machine peer, bool connected) = 0;
     /// False: its process stands still.
@@ -36,6 +44,8 @@ class MqttLinks {
   void start(Machine machine, End& end);
   /// It is gone. The others usually hear of that at once.
   void stop(Machine machine);
+  /// It closes its connection to `peer`.
+  void part(Machine machine, Machine peer) { network_.reset(machine, peer); }
 
   /// False: the node is not connected, nothing was taken.
   bool send(Machine from, Machine to, bool control, std::size_t bytes,

@@ -32,10 +32,42 @@ void MqttNode::send_clients_away() {
   }
 }
 
+void MqttNode::stop_loops() {
+  for (const auto& loop : loops_) {
+    tell(loop->index, [&loop = *loop](broker::Broker& broker) {
+      broker.stop();
+      loop.has_stopped = true;
+    });
+  }
+}
+
+bool MqttNode::are_loops_idle() const {
+  return std::ranges::all_of(
+      loops_, [](const auto& loop) { return loop->has_stopped && loop->broker->is_idle(); });
+}
+
+/// As `skald ctl trace` does.
+void MqttNode::read_trace(Loop& loop) {
+  for (bool more = !options_.traced.empty(); more;) {
+    const trace::Tracer::Answer answer = loop.broker->read_trace(
+        {std::string(auth::kDefaultTenant), {}, options_.traced}, loop.traced);
+    for (const trace::Line& line : answer.lines) {
+      if (line.what != trace::What::dropped || line.client.empty()) continue;
+      on_drop(line.client, line.topic.substr(line.topic.rfind('/') + 1));
+    }
+    loop.traced = answer.last;
+    more = answer.more;
+  }
+}
+
 void MqttNode::input(Loop& loop, const std::function<void(broker::Broker&)>& what) {
   loop.broker->set_time(wall_us() / 1000);
   loop.broker->new_burst();
+  loop.broker->set_disk(state().disk_full, state().cannot_commit);
+  loop.broker->set_drain(state().drain_rate);
+  read_trace(loop);
   what(*loop.broker);
+  read_trace(loop);
   if (random_.one_in(2)) carry_out(loop);  // or at the end of the round
   if (std::exchange(loop.round_comes, true)) return;
   after(random_.below(options_.message_delay + 1), [this, &loop] { end_round(loop); });
@@ -51,6 +83,7 @@ void MqttNode::end_round(Loop& loop) {
   loop.broker->set_time(wall_us() / 1000);
   loop.broker->new_burst();
   loop.broker->end_round();
+  read_trace(loop);
   carry_out(loop);
   trace_.fold(3, loop.index, loop.broker->dispatch().counters().publications);
 }

@@ -11,6 +11,7 @@
 #include "mqtt/stores/inbox_peers.h"
 #include "tests/sim/mqtt_node_parts.h"
 #include "tests/sim/mqtt_socket.h"
+#include "tests/sim/node_control.h"
 #include "tests/sim/store_shell.h"
 
 namespace skald::sim {
@@ -29,16 +30,32 @@ auth::DirectoryRef nobody() {
 
 MqttCluster::MqttCluster(const MqttNodeOptions& options, const NetworkOptions& network,
                          Scheduler& scheduler, Trace& trace, Random random)
-    : links(scheduler, random.fork(), network) {
-  for (std::uint64_t id = 1; id <= options.nodes; ++id) {
-    nodes.push_back(
-        std::make_unique<MqttNode>(NodeId{id}, options, *this, scheduler, trace, random.fork()));
+    : links(scheduler, random.fork(), network),
+      options_(options),
+      scheduler_(scheduler),
+      trace_(trace),
+      random_(random) {
+  while (nodes.size() < options.nodes) seeds.push_back(add().address);
+}
+
+MqttNode& MqttCluster::add() {
+  const NodeId id{nodes.size() + 1};
+  return *nodes.emplace_back(
+      std::make_unique<MqttNode>(id, options_, *this, scheduler_, trace_, random_.fork()));
+}
+
+std::vector<MqttNode*> MqttCluster::in_use() const {
+  std::vector<MqttNode*> all;
+  for (const auto& node : nodes) {
+    if (!node->is_retired) all.push_back(node.get());
   }
+  return all;
 }
 
 MqttNode::MqttNode(NodeId id, const MqttNodeOptions& options, MqttCluster& cluster,
                    Scheduler& scheduler, Trace& trace, Random random)
-    : id_(id),
+    : address("n" + std::to_string(id.value)),
+      id_(id),
       options_(options),
       cluster_(cluster),
       scheduler_(scheduler),
@@ -47,6 +64,7 @@ MqttNode::MqttNode(NodeId id, const MqttNodeOptions& options, MqttCluster& clust
       disk_(scheduler, random_.fork(), options.disk),
       wall_base_(kWallStartUs +
                  mix_seed(options.clock_skew + id.value) % (options.clock_skew + 1)) {
+  if (options.voters != 0) directory_.cluster = ClusterId{1};
   for (const StoreKind kind : kStoreKinds) {
     stores_.push_back(std::make_unique<StoreShell>(*this, kind));
   }
@@ -67,9 +85,9 @@ void MqttNode::start() {
   receivers_ = std::make_unique<dispatch::NodeReceivers>();
   hash_seed_ = random_.next();
   receivers_->seed(hash_seed_);
-  if (!alone()) cluster_.links.start(machine(), *this);
   visitors_ = std::make_unique<inbox::Visitors>();
-  for (const auto& store : stores_) store->start();
+  control_ = std::make_unique<Control>(*this);
+  if (!alone()) cluster_.links.start(machine(), *control_);
   beat(0);
 }
 
@@ -78,10 +96,9 @@ void MqttNode::crash() {
   trace_.fold(2, id_.value, process_);
   if (trace_.loud()) trace_.say(id_.value, "crashes");
   ++process_;
-  up_ = serves_ = begins_ = life_ended_ = false;
+  up_ = serves_ = false;
   paused_until_ = life_until_ = 0;
   ended_.clear();
-  ending_.clear();
   deferred_.clear();
   if (!alone()) cluster_.links.stop(machine());
   disk_.crash();
@@ -91,18 +108,36 @@ void MqttNode::crash() {
   sockets_.clear();  // their sessions use the workspaces of the loops
   loops_.clear();
   keeper_.reset();
+  control_.reset();
   receivers_.reset();
   visitors_.reset();
   stuck_ = {};
   retained_.reset();
 }
 
-void MqttNode::hand_over(std::function<void()> done) {
-  on_handed_over_ = std::move(done);
-  handing_over_ = stores_.size();
-  for (const auto& store : stores_) {
-    store->tell([](stores::Service& service) { service.store().hand_over(); });
+void MqttNode::stop() {
+  control_->stop([this] { crash(); });
+}
+
+Result<std::string> MqttNode::command(const Command& command) { return control_->command(command); }
+
+node::State MqttNode::state() const { return up_ ? control_->state() : node::State{}; }
+
+std::function<void()> MqttNode::copy_disk() {
+  std::vector<std::function<void()>> copies;
+  for (const auto& store : stores_) copies.push_back(store->copy_disk());
+  return [this, copies, directory = directory_] {
+    directory_ = directory;
+    for (const auto& put_back : copies) put_back();
+  };
+}
+
+std::vector<std::pair<StoreKind, range::Descriptor>> MqttNode::replicas() const {
+  std::vector<std::pair<StoreKind, range::Descriptor>> all;
+  for (const StoreKind kind : kStoreKinds) {
+    for (range::Range* range : store(kind).ranges()) all.emplace_back(kind, range->descriptor());
   }
+  return all;
 }
 
 void MqttNode::break_data(StoreKind kind, Micros duration) { store(kind).break_data(duration); }
@@ -110,8 +145,9 @@ void MqttNode::break_data(StoreKind kind, Micros duration) { store(kind).break_d
 bool MqttNode::split_inbox(std::uint64_t hint, RangeId child) {
   const std::string key(1, static_cast<char>(hint >> 56));
   StoreShell& inboxes = store(StoreKind::inbox);
-  const range::Range* range =
-      up_ && paused_until_ == 0 ? inboxes.store().placement().led_here(key) : nullptr;
+  const range::Range* range = state().has_stores() && paused_until_ == 0
+                                  ? inboxes.store().placement().led_here(key)
+                                  : nullptr;
   if (range == nullptr) return false;
   const wire::Request split{range->key().range,
                             range::ManageRequest{0, range->epoch(), range::SplitAt{key, child}}};
@@ -130,6 +166,11 @@ std::size_t MqttNode::inbox_splits() const {
 NodeId MqttNode::leader_of(const std::string& client) const {
   const std::string key = inbox::inbox_prefix({std::string(auth::kDefaultTenant), client});
   const NodeId elsewhere = store(StoreKind::inbox).store().placement().leader_elsewhere(key);
+  return elsewhere ? elsewhere : id_;
+}
+
+NodeId MqttNode::leader_of_dist() const {
+  const NodeId elsewhere = store(StoreKind::dist).store().placement().leader_elsewhere("");
   return elsewhere ? elsewhere : id_;
 }
 
@@ -163,18 +204,20 @@ void MqttNode::post(Actor to, Letter letter) {
   std::deque<Letter>& mailbox = mailboxes_[to];
   mailbox.push_back(std::move(letter));
   if (mailbox.size() == 1)
-    after(random_.below(options_.message_delay + 1), [this, to] { work(to); });
+    after(options_.work_time + random_.below(options_.message_delay + 1), [this, to] { work(to); });
 }
 
 void MqttNode::work(Actor actor) {
   // Nearly always a few at once, as a thread does that finds its mailbox full.
+  Micros busy = 0;
   for (std::uint64_t n = 1 + random_.below(8); n > 0 && !mailboxes_[actor].empty(); --n) {
+    busy += options_.work_time;
     const Letter letter = std::move(mailboxes_[actor].front());
     letter();
     mailboxes_[actor].pop_front();
   }
   if (mailboxes_[actor].empty()) return;
-  after(random_.below(options_.message_delay + 1), [this, actor] { work(actor); });
+  after(busy + random_.below(options_.message_delay + 1), [this, actor] { work(actor); });
 }
 
 /// All timers of a process keep one beat (actors/loop/ticker.h). That of the network comes when the
@@ -189,9 +232,8 @@ void MqttNode::beat(std::uint64_t beat_ms) {
             [this] { cluster_.links.flush(machine()); });
     }
     cluster_.links.tick(machine());
-    watch_life();
   }
-  if (!begins_) maybe_begin_life();
+  control_->beat(beat_ms);
   if (!keeper_) return;
   post(kKeeper, [this] {
     keeper_->tick(scheduler_.now());
@@ -199,29 +241,8 @@ void MqttNode::beat(std::uint64_t beat_ms) {
   });
 }
 
-/// See Node::must_begin_anew.
-void MqttNode::watch_life() {
-  const bool over =
-      life_ended_ || (life_until_ != 0 && scheduler_.now() > life_until_ + timing::kKeepClientsUs);
-  if (!serves_ || !over) return;
-  after(0, [this] {
-    if (on_begin_anew) on_begin_anew();
-  });
-}
-
-/// Ends the earlier life of this node everywhere before the new one serves.
-void MqttNode::maybe_begin_life() {
-  LifeNumber ended;
-  std::uint64_t stamp_us = 0;
-  for (const auto& store : stores_) {
-    if (!store->started()) return;
-    ended = std::max(ended, store->started()->ended);
-    stamp_us = std::max(stamp_us, store->started()->stamp_us);
-  }
-  begins_ = true;
-  wall_base_ = std::max(wall_base_, stamp_us - std::min(stamp_us, scheduler_.now()));
-  life_.number = LifeNumber{std::max(wall_us() / 1000, ended.value + 2)};
-  ending_ = {std::begin(kStoreKinds), std::end(kStoreKinds)};
+void MqttNode::begin_life(LifeNumber number) {
+  life_.number = number;
   for (const auto& store : stores_) {
     store->tell([this](stores::Service& service) { service.end_life(life_before()); });
   }
@@ -280,15 +301,18 @@ LifeNumber MqttNode::ended(NodeId node) const {
 // -- from the stores
 
 void MqttNode::carry_out(StoreKind kind, stores::Ready& ready) {
-  if (ready.handed_over && --handing_over_ == 0) after(0, std::exchange(on_handed_over_, nullptr));
-  for (const Life life : ready.ended_here) {
-    if (life != life_before() || ending_.erase(kind) == 0) continue;
-    if (ending_.empty()) after(0, [this] { serve(); });
+  using node::Lifecycle;
+  if (const auto& with = ready.started) {
+    control_->tell_lifecycle([ended = with->ended, stamp_us = with->stamp_us](Lifecycle& to) {
+      to.store_started(ended, stamp_us);
+    });
   }
-  if (ready.life_lease) {
-    life_until_ = ready.life_lease->until_us;
-    life_ended_ = ready.life_lease->ended;
+  if (ready.handed_over) control_->tell_lifecycle(&Lifecycle::handed_over);
+  if (std::ranges::count(ready.ended_here, life_before()) > 0 && store(kind).is_first_end()) {
+    control_->tell_lifecycle(&Lifecycle::last_life_ended);
   }
+  if (ready.life_lease) life_until_ = ready.life_lease->until_us;
+  if (ready.life_lease && ready.life_lease->ended) control_->tell_lifecycle(&Lifecycle::life_ended);
   for (const Life life : ready.silent) life_is_silent(life);
   for (const Life life : ready.over) {
     for (const StoreKind other : {StoreKind::inbox, StoreKind::retain}) {
@@ -402,12 +426,7 @@ std::string MqttNode::left_of(const std::map<NodeId, LifeNumber>& ended) const {
   return {};
 }
 
-void MqttNode::on_peer(Machine peer, bool connected) {
-  const NodeId node{peer};
-  if (trace_.loud()) {
-    trace_.say(id_.value, std::string(connected ? "is connected to" : "has lost") + " node " +
-                              std::to_string(peer));
-  }
+void MqttNode::on_peer(NodeId node, bool connected) {
   for (const auto& store : stores_) store->on_peer(node, connected);
   if (!connected) return;
   for (const auto& loop : loops_) {

@@ -5,8 +5,8 @@
 // after the other, and a loop ends its rounds some time after its inputs. A crash takes the process
 // and with it all that was not on the disk; its clients see their connections break.
 //
-// Several nodes are a cluster (MqttCluster). Then a node serves its clients only while it may
-// (design.md section 4), and begins anew when the others have ended its life.
+// Several nodes are a cluster (MqttCluster). A node is one data directory: a machine with an empty
+// disk is another node. node_control.h steers it.
 #pragma once
 
 #include <cstdint>
@@ -14,23 +14,29 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "config/base/cluster_id.h"
 #include "config/base/random.h"
 #include "config/base/store_kind.h"
 #include "config/options.h"
+#include "gossip/counters.h"
+#include "kv/landscape/known_node.h"
 #include "mqtt/broker/broker.h"
 #include "mqtt/broker/connection.h"
 #include "mqtt/broker/route_keeper.h"
+#include "mqtt/node/state.h"
 #include "mqtt/tenant/usage.h"
 #include "tests/sim/disk.h"
 #include "tests/sim/mqtt_links.h"
 #include "tests/sim/scheduler.h"
 #include "tests/sim/trace.h"
 
+namespace skald::cluster {
+class Cluster;
+}
 namespace skald::stores {
 struct Ready;
 }
@@ -40,16 +46,28 @@ namespace skald::sim {
 struct MqttNodeOptions {
   std::uint16_t loops = 2;
   std::uint32_t nodes = 1;
+  /// Of each range in the cluster that the nodes begin with. 0: they are blank, and found one.
   std::uint32_t voters = 1;
+  bool balances =
+      false;  ///< false: all balancers are off, so ranges stay where a script expects them
   /// Without a `[cluster]` section; see broker::Node::visitors. Only with one node.
   bool has_visitors = true;
   config::Options config{};
   DiskOptions disk{};
   Micros message_delay = 200;       // between two actors, at most
+  Micros work_time = 0;             // that an actor is busy with each message
   Micros network_delay = 2000;      // between a client and its socket, at most
   std::size_t socket_bytes = 8192;  // what the network holds for a client that does not read
   std::size_t flush_bytes = 4000;   // of a store's log
   Micros clock_skew = 0;            // between the wall clocks of two nodes, at most
+  /// A filter whose topics end in the numbers of their messages: see MqttNode::on_drop.
+  std::string traced{};
+
+  void set_voter_count(std::uint32_t count) {
+    for (auto* store : {&config.dist_store, &config.inbox_store, &config.retain_store}) {
+      store->voter_count = count;
+    }
+  }
 };
 
 /// The client's end of a connection.
@@ -71,12 +89,38 @@ struct MqttCluster {
 
   MqttNode& node(NodeId id) { return *nodes[id.value - 1]; }
 
+  /// A node with an empty disk and a new address. It does not run yet.
+  MqttNode& add();
+  /// Those that are not retired.
+  std::vector<MqttNode*> in_use() const;
+  std::uint32_t voter_count() const { return options_.config.inbox_store.voter_count; }
+
   MqttLinks links;
   std::vector<std::unique_ptr<MqttNode>> nodes;  // number 1 comes first
+  std::vector<std::string> seeds;                // of every node
+
+ private:
+  const MqttNodeOptions options_;
+  Scheduler& scheduler_;
+  Trace& trace_;
+  Random random_;
 };
 
-class MqttNode final : private broker::Shared, private MqttLinks::End {
+/// The small files of a data directory (kv/store/data_directory.h).
+struct Directory {
+  ClusterId cluster;
+  bool is_founding = false;
+  bool in_use = false;
+  bool is_outdated = false;
+  std::vector<landscape::KnownNode> members;
+  std::vector<landscape::KnownNode> removed;
+  gossip::Counters counters{0, 1, {}};
+};
+
+class MqttNode final : private broker::Shared {
  public:
+  using Command = std::function<Result<std::string>(cluster::Cluster&)>;
+
   MqttNode(NodeId id, const MqttNodeOptions& options, MqttCluster& cluster, Scheduler& scheduler,
            Trace& trace, Random random);
   ~MqttNode();
@@ -87,8 +131,12 @@ class MqttNode final : private broker::Shared, private MqttLinks::End {
   void crash();
   /// The process stands still.
   void pause(Micros duration);
-  /// Lets other nodes lead its ranges, as before a stop. `done` runs in an event of its own.
-  void hand_over(std::function<void()> done);
+  /// As by SIGTERM. Requires: state().has_loops().
+  void stop();
+  /// An operator's. Requires: the node is up, and in a cluster.
+  Result<std::string> command(const Command& command);
+  /// Returns the function that puts the copy back. Both require: the node is down.
+  std::function<void()> copy_disk();
   /// The next write of that store's data fails, and for so long the data cannot be reopened.
   void break_data(StoreKind kind, Micros duration);
   /// Closes all clients at once: Broker::send_away().
@@ -98,10 +146,17 @@ class MqttNode final : private broker::Shared, private MqttLinks::End {
   std::size_t inbox_splits() const;
   /// The node that leads the range of this client's session, as far as this one knows.
   NodeId leader_of(const std::string& client) const;
+  NodeId leader_of_dist() const;
   /// It has its leases, and does not stand still.
   bool may_act() const { return up_ && paused_until_ == 0 && leases().may_act(); }
   bool serves() const { return serves_; }
   bool is_up() const { return up_; }
+  /// As /readyz says.
+  bool is_ready() const { return serves_ && node::why_not_ready(state(), may_act()).empty(); }
+  node::State state() const;
+  const Directory& directory() const { return directory_; }
+  /// Those that have a state here, as they know their ranges.
+  std::vector<std::pair<StoreKind, range::Descriptor>> replicas() const;
   /// Nothing is under way in brokers and stores.
   std::string unrest();
   /// The newest ended lives of all nodes, as far as the ranges here know.
@@ -124,11 +179,17 @@ class MqttNode final : private broker::Shared, private MqttLinks::End {
   std::function<void(const std::string& client, std::string_view payload)> on_drop;
   /// The other nodes end its life, whether it knows or not.
   std::function<void()> on_life_over;
-  /// It has to be started anew.
+  /// It takes no more clients.
+  std::function<void()> on_stopping;
+  /// It has stopped, and has to be started anew. Without this function it goes on, as if its main
+  /// thread were held up.
   std::function<void()> on_begin_anew;
+  std::string address;      ///< from its next start on
+  bool is_retired = false;  ///< no client is sent to it
 
  private:
   struct Loop;
+  class Control;
   class StoreShell;
   using Socket = MqttSocket;
   using Letter = std::function<void()>;
@@ -145,13 +206,12 @@ class MqttNode final : private broker::Shared, private MqttLinks::End {
   std::uint64_t silent_us(NodeId node) const override;
   LifeNumber ended(NodeId node) const override;
   broker::Leases leases() const override;
-  // MqttLinks::End
-  void on_peer(Machine peer, bool connected) override;
-  bool answers() const override { return paused_until_ == 0; }
 
   /// An actor by its number: loops from 0 on, then these.
   using Actor = std::uint32_t;
   static constexpr Actor kKeeper = 100;
+  static constexpr Actor kMain = 101;
+  static constexpr Actor kControl = 102;
   static constexpr Actor kStores = 200;  // and the kind of store
   StoreShell& store(StoreKind kind) const { return *stores_[static_cast<std::size_t>(kind) - 1]; }
 
@@ -164,13 +224,13 @@ class MqttNode final : private broker::Shared, private MqttLinks::End {
   void awake(Letter letter);
   std::uint64_t wall_us() const { return wall_base_ + scheduler_.now(); }
   unsigned first_inbox_ranges() const { return alone() ? 4 : 2; }
-  bool alone() const { return options_.nodes == 1; }
+  bool alone() const { return options_.nodes == 1 && options_.voters != 0; }
   Machine machine() const { return static_cast<Machine>(id_.value); }
   void beat(std::uint64_t beat_ms);
-  void watch_life();
+  void on_peer(NodeId node, bool connected);
   void life_is_silent(Life life);
   Life life_before() const { return {id_, LifeNumber{life_.number.value - 1}}; }
-  void maybe_begin_life();
+  void begin_life(LifeNumber number);
   void serve();
   void request(StoreKind of, Actor asker, broker::Requests requests);
   void carry_out_keeper();
@@ -180,6 +240,9 @@ class MqttNode final : private broker::Shared, private MqttLinks::End {
 
   // mqtt_loops.cc
   void tick_loops();
+  void stop_loops();
+  bool are_loops_idle() const;
+  void read_trace(Loop& loop);
   /// What the shell does around each input of a broker.
   void input(Loop& loop, const std::function<void(broker::Broker&)>& what);
   void tell(std::uint16_t loop, std::function<void(broker::Broker&)> what);
@@ -198,15 +261,16 @@ class MqttNode final : private broker::Shared, private MqttLinks::End {
   Trace& trace_;
   Random random_;
   Disk disk_;
+  Directory directory_;
   std::uint64_t wall_base_;
   std::vector<std::unique_ptr<StoreShell>> stores_;  // dist, inbox, retain
   std::uint64_t process_ = 0;
   bool up_ = false;
   bool serves_ = false;
-  bool begins_ = false;
   Life life_;
 
   // Of the process:
+  std::unique_ptr<Control> control_;
   Micros paused_until_ = 0;
   std::deque<Letter> deferred_;  // while it stands still
   std::map<Actor, std::deque<Letter>> mailboxes_;
@@ -221,15 +285,11 @@ class MqttNode final : private broker::Shared, private MqttLinks::End {
   std::uint64_t hash_seed_ = 0;
   std::map<NodeId, LifeNumber> ended_;
   Micros life_until_ = 0;
-  bool life_ended_ = false;
   std::shared_ptr<const retain::Messages> retained_;
   std::uint64_t retained_version_ = 0;
   class Journal;
   class Totals;
   std::unique_ptr<Totals> totals_;
-  std::set<StoreKind> ending_;    // stores that end the life before this one
-  std::size_t handing_over_ = 0;  // stores
-  Letter on_handed_over_;
 };
 
 }  // namespace skald::sim

@@ -1,4 +1,4 @@
-// What the two source files of a simulated node share.
+// The small parts of a simulated node.
 #pragma once
 
 #include "tests/sim/mqtt_node.h"
@@ -55,6 +55,8 @@ struct MqttNode::Loop {
   Journal journal;
   std::unique_ptr<broker::Broker> broker;
   mqtt::TimeMs held_since_ms = ~mqtt::TimeMs{0};
+  std::uint64_t traced = 0;  // the number of the last line
+  bool has_stopped = false;
   bool round_comes = false;
   bool gates_watched = false;
 };

@@ -77,7 +77,7 @@ Script read(MqttStage& stage, Reader reader) {
 
 struct Writer {
   std::string client;
-  std::vector<std::string> topics;
+  std::vector<std::string> topics;  // one that ends in a slash gets the number of its message
   std::vector<std::uint64_t> qos;
   std::uint32_t expiry_s = 0;
   bool v5 = true;
@@ -102,7 +102,8 @@ Script write(MqttStage& stage, Writer writer) {
       const std::size_t n =
           std::min<std::size_t>(connection.room(), random.below(writer.burst + 1));
       for (std::size_t i = 0; i < n; ++i) {
-        const std::string& topic = writer.topics[random.below(writer.topics.size())];
+        std::string topic = writer.topics[random.below(writer.topics.size())];
+        if (topic.ends_with('/')) topic += std::to_string(stage.history.last_message() + 1);
         const bool slow = std::ranges::any_of(
             writer.read_slowly, [&](const std::string& start) { return topic.starts_with(start); });
         const std::optional<std::uint32_t> expiry =
@@ -392,6 +393,12 @@ void begin_groups(MqttStage& stage) {
                            .expiry_s = mixed,
                            .absences = i > 0}));
   }
+  for (std::size_t i = 3; i < stage.group_size; ++i) {
+    stage.run(read(stage, {.client = numbered("w4-m-", i),
+                           .filters = {"$share/m/w4/+"},
+                           .expiry_s = i % 2 == 0 ? 0 : kLasting,
+                           .absences = true}));
+  }
 }
 
 void begin_retained(MqttStage& stage) {
@@ -424,7 +431,8 @@ MqttSession& MqttStage::session(std::string client, std::uint32_t expiry_s, bool
 
 MqttConnection& MqttStage::connect(MqttSession& session, std::optional<bool> clean,
                                    const std::optional<MqttWill>& will) {
-  MqttNode& node = *cluster_.nodes[random_.below(cluster_.nodes.size())];
+  const std::vector<MqttNode*> nodes = cluster_.in_use();
+  MqttNode& node = *nodes[random_.below(nodes.size())];
   connections_.push_back(std::make_unique<MqttConnection>(node, history, scheduler_, session));
   const auto loop = static_cast<std::uint16_t>(random_.below(2));
   connections_.back()->connect(loop, clean.value_or(session.expiry_s == 0), will);
@@ -487,6 +495,20 @@ void begin(MqttStage& stage, MqttLoad load) {
       for (std::size_t i = 0; i < 4; ++i) stage.run(device(stage, i));
       return;
   }
+}
+
+/// The publishers' sessions end with their connections, so no message is offered twice.
+void begin_full_queues(MqttStage& stage) {
+  for (std::size_t i = 0; i < 2; ++i) {
+    stage.run(write(
+        stage,
+        {.client = numbered("w8-pub-", i), .topics = {"w8/"}, .qos = {1}, .read_slowly = {"w8/"}}));
+  }
+  const std::vector<std::string> all = {"w8/#"};
+  stage.run(
+      read(stage, {.client = "w8-0", .filters = all, .expiry_s = kLasting, .absences = true}));
+  stage.run(read(stage, {.client = "w8-1", .filters = all, .expiry_s = kLasting, .slow = true}));
+  stage.run(read(stage, {.client = "w8-2", .filters = all, .slow = true}));
 }
 
 void read_retained(MqttStage& stage) {

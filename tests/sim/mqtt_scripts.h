@@ -29,6 +29,7 @@ class MqttStage {
   /// New publishes and absences end; connections are kept, and made again.
   bool paused = false;
   bool stopping = false;
+  std::size_t group_size = 3;  ///< of the shared group with members of both kinds
 
   /// How long retained messages may take. In a cluster they wait until the node hears the others.
   Micros feed_time() const { return (cluster_.nodes.size() == 1 ? 1 : 10) * kSecond; }
@@ -80,6 +81,8 @@ inline constexpr std::size_t kMqttLoads = 7;
 
 /// Starts the scripts of a load.
 void begin(MqttStage& stage, MqttLoad load);
+/// For small limits of queues, in place of all other loads. Its topics are to be traced: "w8/#".
+void begin_full_queues(MqttStage& stage);
 /// After the last fault, everything at rest: each retained topic is read once more.
 void read_retained(MqttStage& stage);
 

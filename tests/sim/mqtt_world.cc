@@ -29,6 +29,9 @@ constexpr Micros kLeaderless = 3 * kSecond;
 /// have repeated what was lost.
 constexpr Micros kCaughtUp = 6 * kSecond;
 
+constexpr bool kLastingSlowDisks = true;
+constexpr bool kLargeGroups = true;
+
 class MqttWorld {
  public:
   MqttWorld(const MqttOptions& options, bool loud)
@@ -36,25 +39,28 @@ class MqttWorld {
         random_(mix_seed(options.seed) ^ 0x3a77),
         trace_(scheduler_, loud),
         cluster_(options.node, options.network, scheduler_, trace_, random_.fork()),
-        stage_(cluster_, scheduler_, random_.fork()) {}
+        stage_(cluster_, scheduler_, random_.fork()),
+        operator_(cluster_, stage_, scheduler_, random_.fork()) {}
 
   Outcome run() {
-    for (const auto& node : cluster_.nodes) begin_node(*node);
-    run_until(scheduler_.now() + kSecond);
-    while (!all_serve() && scheduler_.now() < kPatience) {
-      run_until(scheduler_.now() + 100 * kMillisecond);
-    }
+    start_nodes();
+    stage_.group_size = options_.group_size;
+    if (!options_.node.traced.empty()) begin_full_queues(stage_);
     for (std::size_t i = 0; i < kMqttLoads; ++i) {
       if (options_.loads[i]) begin(stage_, static_cast<MqttLoad>(i));
     }
-    schedule_faults();
     schedule_splits();
     kills_left_ = options_.kills;
     schedule_kill();
-    run_until(scheduler_.now() + options_.load_time);
-    while (kills_left_ > 0) run_until(scheduler_.now() + 100 * kMillisecond);
+    if (options_.changes.empty()) under_faults([] {});
+    for (const Change change : options_.changes) {
+      ++stats_[Fault::kMembership];
+      if (trace_.loud()) trace_.say(0, std::string("the operator begins: ") + name_of(change));
+      under_faults([&] { make(change, operator_, random_); });
+    }
+    while (kills_left_ > 0) operator_.pass(100 * kMillisecond);
     Outcome outcome;
-    outcome.violation = come_to_rest();
+    outcome.violation = operator_.violation().none() ? come_to_rest() : operator_.violation();
     if (outcome.violation.none()) {
       outcome.violation = judge();
     } else if (trace_.loud()) {
@@ -63,6 +69,7 @@ class MqttWorld {
     outcome.trace_hash = mix(trace_.hash(), hash_of(stage_.history.text()));
     outcome.stats = stats_;
     outcome.stats[Count::kSeeds] = 1;
+    outcome.stats[Count::kStarts] = operator_.starts();
     outcome.stats[Count::kEvents] = scheduler_.executed();
     outcome.stats[Count::kMicros] = scheduler_.now();
     outcome.stats[Count::kAcked] = stage_.history.acked;
@@ -71,30 +78,44 @@ class MqttWorld {
     for (const auto& node : cluster_.nodes) {
       outcome.stats[Count::kSyncs] += node->disk().counters().syncs;
     }
-    outcome.stats[Count::kSplits] = cluster_.nodes.front()->inbox_splits();
+    outcome.stats[Count::kSplits] = operator_.members().front()->inbox_splits();
     return outcome;
   }
 
  private:
-  void run_until(Micros end) {
-    while (scheduler_.step(end)) {
+  bool alone() const { return options_.node.nodes == 1 && options_.changes.empty(); }
+  bool all_serve() const { return std::ranges::all_of(operator_.members(), &MqttNode::serves); }
+
+  /// Blank nodes start one after the other, and one may die while they found their cluster.
+  void start_nodes() {
+    const bool are_blank = options_.node.voters == 0;
+    if (are_blank && options_.crashes > 0) {
+      scheduler_.after(random_.below(3 * kSecond),
+                       [this] { operator_.crash(operator_.any_member()); });
     }
+    for (MqttNode* node : operator_.members()) {
+      if (are_blank) operator_.pass(random_.below(500 * kMillisecond));
+      operator_.start(*node);
+    }
+    operator_.pass(3 * kSecond);
+    operator_.await("liveness", [this] { return all_serve() ? "" : "the nodes do not serve"; });
+    if (are_blank) operator_.await_balance();
   }
 
-  void begin_node(MqttNode& node) {
-    node.on_drop = [this](const std::string& client, std::string_view payload) {
-      stage_.history.log("drop id=" + client + " m=" + std::string(payload));
-    };
-    // For its clients this is as if the node had died then.
-    node.on_life_over = [this, &node] { lost(node); };
-    node.on_begin_anew = [this, &node] { crash(node); };
-    ++stats_[Count::kStarts];
-    node.start();
-  }
-
-  bool alone() const { return options_.node.nodes == 1; }
-  bool all_serve() const {
-    return std::ranges::all_of(cluster_.nodes, [](const auto& node) { return node->serves(); });
+  /// Clients work and faults strike for `load_time`, however long `work` takes.
+  void under_faults(const std::function<void()>& work) {
+    const Micros end = scheduler_.now() + options_.load_time;
+    Disk& slow = operator_.any_member().disk();
+    slow.slow_down(options_.slow_sync);
+    stats_[Fault::kDiskSlow] += options_.slow_sync > 0 ? 1 : 0;
+    stage_.paused = false;
+    scheduler_.at(end, [this, &slow] {
+      stage_.paused = kills_left_ == 0;
+      slow.slow_down(0);
+    });
+    schedule_faults();
+    work();
+    if (scheduler_.now() <= end) operator_.pass(end + 1 - scheduler_.now());
   }
 
   void schedule_faults() {
@@ -102,11 +123,11 @@ class MqttWorld {
       for (std::uint32_t i = 0; i < times; ++i) {
         scheduler_.after(random_.below(options_.load_time), [this, fault, what] {
           ++stats_[fault];
-          what(*cluster_.nodes[random_.below(cluster_.nodes.size())]);
+          what(operator_.any_member());
         });
       }
     };
-    strike(options_.crashes, Fault::kCrash, [this](MqttNode& node) { crash(node); });
+    strike(options_.crashes, Fault::kCrash, [this](MqttNode& node) { operator_.crash(node); });
     strike(options_.pauses, Fault::kPause, [this](MqttNode& node) {
       const Micros duration = random_.between(5, 5000) * kMillisecond;
       node.pause(duration);
@@ -138,7 +159,7 @@ class MqttWorld {
       if (all_serve()) {
         --kills_left_;
         ++stats_[Fault::kCrash];
-        crash(*cluster_.nodes[random_.below(cluster_.nodes.size())]);
+        operator_.crash(operator_.any_member());
       }
       schedule_kill();
     });
@@ -146,32 +167,6 @@ class MqttWorld {
 
   void silent_for(Micros duration) {
     silences_.push_back({scheduler_.now(), scheduler_.now() + duration + kCaughtUp});
-  }
-
-  /// For the checker: from now on the others may take its clients for gone, or learn late that they
-  /// are.
-  void lost(const MqttNode& node) { log_node("kill", node); }
-  void log_node(const std::string& what, const MqttNode& node) {
-    stage_.history.log(what + " n=" + std::to_string(node.id().value));
-  }
-
-  void crash(MqttNode& node) {
-    if (!node.is_up()) return;
-    lost(node);
-    node.crash();
-    scheduler_.after(random_.below(kSecond), [this, &node] {
-      ++stats_[Count::kStarts];
-      node.start();
-      await_service(node);
-    });
-  }
-
-  void await_service(MqttNode& node) {
-    if (node.serves()) {
-      log_node("up", node);
-    } else if (node.is_up()) {
-      scheduler_.after(10 * kMillisecond, [this, &node] { await_service(node); });
-    }
   }
 
   /// Everybody comes back, all that is queued is read, nobody waits.
@@ -182,7 +177,7 @@ class MqttWorld {
     std::string why;
     do {
       if (scheduler_.now() >= end + (reads() ? kReading : 0)) return {"liveness", why};
-      run_until(scheduler_.now() + 100 * kMillisecond);
+      operator_.pass(100 * kMillisecond);
       why = unrest();
     } while (!why.empty());
     for (const auto& connection : stage_.connections()) {
@@ -190,13 +185,13 @@ class MqttWorld {
     }
     if (options_.loads[static_cast<std::size_t>(MqttLoad::kRetained)]) read_retained(stage_);
     // A connection that lost its session shows itself by staying open.
-    run_until(scheduler_.now() + (alone() ? 4 : 16) * kSecond);
+    operator_.pass((alone() ? 4 : 16) * kSecond);
     stage_.stopping = true;
     return {};
   }
 
   std::string unrest() {
-    for (const auto& node : cluster_.nodes) {
+    for (MqttNode* node : operator_.members()) {
       const std::string why = node->unrest();
       if (!why.empty()) return "node " + std::to_string(node->id().value) + ": " + why;
     }
@@ -233,12 +228,13 @@ class MqttWorld {
     checker::Options options;
     options.silences = silences_;
     options.eps_us = !silences_.empty() ? kApart
-                     : !alone() && options_.crashes + options_.kills > 0
+                     : !alone() && options_.crashes + options_.kills + options_.changes.size() > 0
                          ? kLeaderless
                          : Micros{200 * kMillisecond};
     options.eps_us += options_.node.clock_skew;
     // The inbox and the dist range, one after the other; each may wait for two slow syncs.
     if (options_.node.disk.slow_per_mille > 0) options.request_us = 4 * options_.node.disk.slow;
+    options.request_us += 4 * options_.slow_sync;
     options.weak_transients = !alone();
     // In a cluster the life of a node ends 3 s after it was heard last, when there is a quorum.
     options.kill_grace_us = (alone() ? 3 : 15) * kSecond;
@@ -261,6 +257,7 @@ class MqttWorld {
   Trace trace_;
   MqttCluster cluster_;
   MqttStage stage_;
+  Operator operator_;
   std::vector<checker::Silence> silences_;
   Stats stats_;
   std::uint32_t kills_left_ = 0;
@@ -268,6 +265,8 @@ class MqttWorld {
 
 void draw_cluster(Random& random, MqttOptions& options) {
   options.node.voters = options.node.nodes < 5 || random.one_in(2) ? 3 : 5;
+  options.node.balances = true;
+  options.node.set_voter_count(options.node.voters);
   options.crashes = static_cast<std::uint32_t>(random.below(3));
   options.pauses = static_cast<std::uint32_t>(random.below(3));
   options.partitions = static_cast<std::uint32_t>(random.below(3));
@@ -323,11 +322,42 @@ void die_often(MqttOptions& options) {
   options.crashes = options.pauses = options.partitions = 0;
 }
 
+void change_members(MqttOptions& options) {
+  Random random(mix_seed(options.seed) ^ 0xc4a9);
+  static constexpr std::uint32_t kFounders[] = {1, 2, 3, 3, 3, 4, 5};
+  options.node.nodes = kFounders[random.below(std::size(kFounders))];
+  options.node.has_visitors = false;
+  draw_cluster(random, options);
+  options.node.voters = 0;
+  config::Options& config = options.node.config;
+  options.node.set_voter_count(random.one_in(2) || options.node.nodes < 3 ? 0 : 3);
+  for (std::uint64_t n = random.between(2, 4); n > 0; --n) {
+    options.changes.push_back(static_cast<Change>(random.below(kChanges)));
+  }
+  for (auto* times : {&options.crashes, &options.pauses, &options.partitions}) {
+    *times = random.one_in(3) ? 1 : 0;
+  }
+  options.load_time = random.between(2, 6) * kSecond;
+  options.node.work_time = random.one_in(2) ? 0 : random.between(10, 200);
+  if (random.one_in(4) && kLastingSlowDisks)
+    options.slow_sync = random.between(20, 300) * kMillisecond;
+  if (random.one_in(2) && kLargeGroups) options.group_size = random.between(4, 60);
+  if (!random.one_in(5)) return;
+  options.loads = {};
+  options.node.traced = "w8/#";
+  config.mqtt.max_queued_messages = static_cast<std::uint32_t>(random.between(5, 100));
+  config.mqtt.slow_receiver_timeout_ms = static_cast<std::uint32_t>(random.between(100, 2000));
+}
+
 std::string describe(const MqttOptions& options) {
   std::string text = "mqtt seed " + std::to_string(options.seed) + ":";
   for (std::size_t i = 0; i < kMqttLoads; ++i) {
     if (options.loads[i]) text += std::string(" ") + kLoadNames[i];
   }
+  if (!options.node.traced.empty()) text += " full queues";
+  for (const Change change : options.changes) text += std::string(", ") + name_of(change);
+  if (options.slow_sync > 0) text += ", a slow disk";
+  if (options.group_size > 3) text += ", groups of " + std::to_string(options.group_size);
   text += ", " + std::to_string(options.crashes) + " crashes";
   if (options.kills > 0) text += ", " + std::to_string(options.kills) + " kills";
   if (options.splits > 0) text += ", " + std::to_string(options.splits) + " splits";

@@ -13,9 +13,12 @@
 #include <sstream>
 #include <utility>
 
+#include "balancers/guards.h"
+#include "gossip/guards.h"
 #include "kv/host/guards.h"
 #include "kv/range/guards.h"
 #include "mqtt/broker/guards.h"
+#include "mqtt/node/guards.h"
 #include "mqtt/wire/guards.h"
 #include "tests/raft/script.h"
 #include "tests/sim/cases.h"
@@ -33,6 +36,7 @@ constexpr std::uint64_t kSeedsFirst = 200;
 constexpr int kFirstOfMqtt = 200;
 /// Guards from here on are about several nodes.
 constexpr int kFirstOfCluster = 231;
+constexpr int kFirstOfMembers = 431;
 
 /// How the absence of a guard showed first.
 struct Catch {
@@ -105,14 +109,15 @@ Catch hunt(const GuardInfo& guard, std::uint64_t seeds, unsigned jobs) {
   sabotaged_guard = guard.number;
   const std::uint32_t nodes = guard.number >= kFirstOfCluster ? 3 : 1;
   const bool of_raft = guard.number < 100;
-  const World world = of_raft                       ? World::kGroup
-                      : guard.number < kFirstOfMqtt ? World::kStores
-                                                    : World::kMqtt;
+  const World world = of_raft                          ? World::kGroup
+                      : guard.number < kFirstOfMqtt    ? World::kStores
+                      : guard.number < kFirstOfMembers ? World::kMqtt
+                                                       : World::kMembers;
   Catch found = by_mqtt_case(guard.number);  // which takes a second, and 200 seeds a minute
   if (found.where.empty()) {
     found = by_seeds(world, nodes, 1, std::min(seeds, kSeedsFirst), jobs);
   }
-  if (found.where.empty() && world != World::kMqtt) {
+  if (found.where.empty() && !is_mqtt(world)) {
     found = of_raft ? by_golden_script() : by_case();
   }
   if (found.where.empty()) found = by_seeds(world, nodes, kSeedsFirst + 1, seeds, jobs);
@@ -137,7 +142,8 @@ const char* const kTableHead =
     "Written by `./dev sabotage --table tests/sim/SABOTAGE.md`: each guard is switched off alone "
     "in one build, and seeds\n(Raft: group world, ranges: store world, brokers: mqtt world, from "
     "231 on with "
-    "three nodes) are run from 1 on until a checker complains; where they do not, a script "
+    "three nodes, from 431 on the members world) are run from 1 on until a checker complains; "
+    "where they do not, a script "
     "does. From 201 on,\nscripts come first.\n\n"
     "| number | guard | invariant | checker that caught it | seeds to catch, or script |\n"
     "|---|---|---|---|---|\n";
@@ -158,11 +164,12 @@ int run(const Arguments& arguments) {
     std::printf("%s fails though nothing is sabotaged\n", broken.where.c_str());
     return 1;
   }
-  std::vector<GuardInfo> guards(std::begin(raft::kGuards), std::end(raft::kGuards));
-  guards.insert(guards.end(), std::begin(range::kGuards), std::end(range::kGuards));
-  guards.insert(guards.end(), std::begin(broker::kGuards), std::end(broker::kGuards));
-  guards.insert(guards.end(), std::begin(wire::kGuards), std::end(wire::kGuards));
-  guards.insert(guards.end(), std::begin(host::kGuards), std::end(host::kGuards));
+  std::vector<GuardInfo> guards;
+  for (const auto table : std::initializer_list<std::span<const GuardInfo>>{
+           raft::kGuards, range::kGuards, broker::kGuards, wire::kGuards, host::kGuards,
+           balancers::kGuards, gossip::kGuards, node::kGuards}) {
+    guards.insert(guards.end(), table.begin(), table.end());
+  }
   std::string table = kTableHead;
   std::size_t missed = 0;
   std::size_t tried = 0;

@@ -5,6 +5,7 @@
 #include "config/base/assert.h"
 #include "kv/host/store_id.h"
 #include "kv/range/read_stores.h"
+#include "tests/sim/node_control.h"
 
 namespace skald::sim {
 
@@ -30,13 +31,18 @@ void MqttNode::StoreShell::start() {
   process_->service = stores::make_service(std::move(options), *data_, *this);
   SKALD_ASSERT(store().open(*range::read_log(log_, store().options().host.number)).ok());
   store().start();
+  for (const NodeId node : node_.control_->connected()) store().on_peer(node, true);
   round();
 }
 
-/// All nodes begin with the same ranges; how a cluster grows is the balancers' matter.
 std::vector<range::Descriptor> MqttNode::StoreShell::first_ranges() {
   using Role = range::Replica::Role;
   const MqttNodeOptions& options = node_.options_;
+  if (options.voters == 0) {
+    if (!node_.state().founds) return {};
+    const range::Replica own{store_of(node_.id_), ReplicaId{1}, Role::kVoter};
+    return stores::first_ranges(kind_, node_.first_inbox_ranges(), {own}, node_.random_.fork());
+  }
   const std::uint32_t copies = kind_ == StoreKind::inbox ? options.voters : options.nodes;
   if (node_.id_.value > copies) return {};
   std::vector<range::Replica> replicas;
@@ -54,6 +60,15 @@ void MqttNode::StoreShell::crash() {
   engine_->crash(random.one_in(2) ? 0 : random.below(engine_->unflushed() + 1));
   engine_->refuse_reopen(std::nullopt);
   SKALD_ASSERT(data_->reopen().ok());
+}
+
+std::function<void()> MqttNode::StoreShell::copy_disk() {
+  return [this, log = log_, engine = *engine_] {
+    log_ = log;
+    auto copy = std::make_unique<store::MemoryEngine>(engine);
+    engine_ = copy.get();
+    data_ = std::move(*store::DataStore::open(std::move(copy)));
+  };
 }
 
 void MqttNode::StoreShell::break_data(Micros duration) {
@@ -74,6 +89,7 @@ std::vector<range::Range*> MqttNode::StoreShell::ranges() const {
 // -- inputs
 
 void MqttNode::StoreShell::tell(Input input) {
+  if (!process_) return;  // nobody listens yet
   node_.post(actor(), [this, input = std::move(input)] {
     input(*process_->service);
     if (node_.mailboxes_[actor()].size() == 1 || node_.random_.one_in(2)) round();
@@ -81,7 +97,7 @@ void MqttNode::StoreShell::tell(Input input) {
 }
 
 void MqttNode::StoreShell::beat(std::uint64_t beat_ms) {
-  if (beat_ms % process_->period_ms == 0) tick();
+  if (process_ && beat_ms % process_->period_ms == 0) tick();
 }
 
 void MqttNode::StoreShell::tick() {
@@ -103,6 +119,19 @@ void MqttNode::StoreShell::on_peer(NodeId node, bool connected) {
   tell([this, node, connected](stores::Service&) {
     collect();
     store().on_peer(node, connected);
+  });
+}
+
+void MqttNode::StoreShell::manage(const balancers::Command& command, Letter done) {
+  tell([this, command, done](stores::Service&) {
+    if (store().host() == nullptr) return;
+    if (const auto* ask = std::get_if<balancers::AskMembership>(&command.body)) {
+      store().host()->ask_membership(command.range, ask->stores);
+      return done();
+    }
+    store().request({command.range, request_of(command)}, [done](const range::Reply& reply) {
+      if (reply.outcome == range::Outcome::kDone) done();
+    });
   });
 }
 
@@ -131,10 +160,16 @@ void MqttNode::StoreShell::carry_out() {
     node_.after(ready.tick_within_ms * kMillisecond, [this] { tick(); });
   for (const host::Notice& notice : ready.notices) {
     if (node_.trace_.loud()) node_.trace_.say(node_.id_.value, notice.text);
-    SKALD_ASSERT(notice.level <= host::Notice::Level::error);
+    const bool is_outdated = notice.level == host::Notice::Level::outdated;
+    SKALD_ASSERT(notice.level <= host::Notice::Level::error || is_outdated);
+    if (is_outdated) node_.control_->end_as_outdated();
   }
-  if (ready.announcement) announce(std::move(ready.announcement->says));
-  if (ready.started) process_->started = std::move(ready.started);
+  if (ready.announcement) {
+    node_.control_->tell_cluster([kind = kind_, news = *ready.announcement](cluster::Cluster& to) {
+      to.landscapes().announce(kind, news.says, news.loads);
+    });
+  }
+  if (ready.started) process_->started = ready.started;
   node_.carry_out(kind_, ready);
   ready.clear();
 }
@@ -145,6 +180,7 @@ bool MqttNode::StoreShell::send(const host::Frame& frame) {
   const bool is_lazy = frame.channel == host::Frame::Channel::lazy;
   auto arrive = [&to = node_.cluster_.node(frame.to).store(kind_), from = node_.id_, is_lazy,
                  body = frame.body] {
+    if (!to.process_) return;
     to.process_->arrived.emplace_back(from, body);
     if (!is_lazy) to.tell([&to](stores::Service&) { to.collect(); });
   };
@@ -184,26 +220,6 @@ void MqttNode::StoreShell::use_disks(stores::Ready& ready) {
   node_.disk_.submit({[] {}, after_sync([this](stores::Service&) {
                         store().reopened(range::read_log(log_, store().options().host.number));
                       })});
-}
-
-/// In place of gossip, which this world does not have.
-void MqttNode::StoreShell::announce(landscape::StoreAnnouncement says) {
-  says.store = store_of(node_.id_);
-  says.node = node_.id_;
-  says.version = now_us();
-  see(says);
-  for (const auto& other : node_.cluster_.nodes) {
-    if (other.get() == &node_) continue;
-    node_.cluster_.links.send_soon(node_.machine(), other->machine(),
-                                   [&to = other->store(kind_), says] { to.see(says); });
-  }
-}
-
-void MqttNode::StoreShell::see(const landscape::StoreAnnouncement& says) {
-  tell([this, says](stores::Service&) {
-    process_->landscape.announce(says);
-    store().see(std::make_shared<const landscape::Landscape>(process_->landscape));
-  });
 }
 
 }  // namespace skald::sim

@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "balancers/view.h"
 #include "kv/store/memory_engine.h"
 #include "kv/store/memory_log_store.h"
 #include "mqtt/stores/service.h"
@@ -31,6 +32,8 @@ class MqttNode::StoreShell final : private stores::Node {
   void start();
   /// The process is gone. The disk has been told.
   void crash();
+  /// See MqttNode::copy_disk().
+  std::function<void()> copy_disk();
   /// The next write of the data fails, and for so long it cannot be reopened.
   void break_data(Micros duration);
   /// By way of the mailbox. A round follows, after this input or a later one.
@@ -38,13 +41,17 @@ class MqttNode::StoreShell final : private stores::Node {
   /// Every timing::kTickMs.
   void beat(std::uint64_t beat_ms);
   void on_peer(NodeId node, bool connected);
+  /// A balancer's. `done` is called if the range carries it out.
+  void manage(const balancers::Command& command, Letter done);
+  /// True once in each process: the actor answers each EndLifeEverywhere once.
+  bool is_first_end() { return !std::exchange(process_->has_ended_last_life, true); }
 
   /// Requires: the node is up.
   host::Store& store() const { return process_->service->store(); }
   /// Those that have a state here; none while the node is down or the store has failed.
   std::vector<range::Range*> ranges() const;
   const std::optional<host::Started>& started() const { return process_->started; }
-  Micros serve_until() const { return process_->serve_until; }
+  Micros serve_until() const { return process_ ? process_->serve_until : 0; }
 
  private:
   struct Process {
@@ -52,7 +59,7 @@ class MqttNode::StoreShell final : private stores::Node {
     std::uint64_t period_ms = timing::kTickMs;
     std::vector<std::pair<NodeId, wire::StoreFrame>> arrived;  // until the next collect()
     Status flushed;                                            // see actors/store/log_gate.h
-    landscape::Landscape landscape;
+    bool has_ended_last_life = false;
     std::optional<host::Started> started;
     Micros serve_until = 0;
   };
@@ -89,8 +96,6 @@ class MqttNode::StoreShell final : private stores::Node {
   void carry_out();
   bool send(const host::Frame& frame);
   void use_disks(stores::Ready& ready);
-  void announce(landscape::StoreAnnouncement says);
-  void see(const landscape::StoreAnnouncement& says);
 
   MqttNode& node_;
   const StoreKind kind_;
