@@ -17,7 +17,8 @@ namespace skald::balancers {
   X(438, DrainNeedsRefuge, "a drain rests while no other node takes clients", "drain")        \
   X(439, SuccessorSeated, "a new node at a dead one's address gets its seats", "replacement") \
   X(440, DeadAwaited, "a dead voter keeps its seat for a while", "replacement")               \
-  X(441, RedundantAsked, "a replica that no range names asks for proof", "left over")
+  X(441, RedundantAsked, "a replica that no range names asks for proof", "left over")         \
+  X(442, SuspectUnseated, "a node that is not heard gets no new seat", "replacement")
 
 SKALD_MAKE_GUARDS(SKALD_BALANCER_GUARDS)
 

@@ -25,9 +25,14 @@ struct Picture {
   Standing now;
   std::map<StoreId, std::uint64_t> silent_us;  ///< of every member and node
   std::set<StoreId> leaving;
+  std::set<StoreId> suspects{};
 
   std::size_t nodes() const { return silent_us.size() - leaving.size(); }
   bool is_dead(StoreId store) const { return silent_us.at(store) != 0; }
+  /// A change that names a store which does not answer holds up all others for a minute.
+  bool may_get_a_seat(StoreId store) const {
+    return !is_dead(store) && (!suspects.contains(store) || !SKALD_GUARD(Guard::kSuspectUnseated));
+  }
 
   /// Stores that learn already first: they have most of the data.
   void sort(std::vector<StoreId>& stores) const {
@@ -50,7 +55,7 @@ StoreId most_dispensable(const Picture& picture, const std::set<StoreId>& voters
 std::set<StoreId> choose_voters(const Picture& picture, std::uint32_t wanted) {
   std::vector<StoreId> candidates;
   for (const auto& [store, silent] : picture.silent_us) {
-    const bool may = silent == 0 && !picture.leaving.contains(store);
+    const bool may = picture.may_get_a_seat(store) && !picture.leaving.contains(store);
     if (may && !picture.now.voters.contains(store)) candidates.push_back(store);
   }
   picture.sort(candidates);
@@ -90,7 +95,7 @@ std::set<StoreId> choose_learners(const Picture& picture, const std::set<StoreId
   std::vector<StoreId> others;
   for (const auto& [store, silent] : picture.silent_us) {
     // A dead store cannot begin to learn; one that learns already stays a learner while it is away.
-    const bool may = silent == 0 || picture.now.learners.contains(store);
+    const bool may = picture.may_get_a_seat(store) || picture.now.learners.contains(store);
     if (may && !picture.leaving.contains(store) && !voters.contains(store)) others.push_back(store);
   }
   picture.sort(others);
@@ -154,6 +159,7 @@ std::optional<range::ChangeReplicas> replica_cnt(const range::Descriptor& range,
   for (const StoreSeen& seen : stores) {
     picture.silent_us[seen.store] = seen.is_replaced ? timing::kToNewCopyUs : seen.silent_us;
     if (seen.leaves) picture.leaving.insert(seen.store);
+    if (seen.is_suspect) picture.suspects.insert(seen.store);
   }
   spare_those_that_decline(picture, stores, wanted);
   // A member that was not heard of since this node started is dead, but not for long.

@@ -32,6 +32,8 @@ struct StoreSeen {
   bool declines = false;
   /// It is dead, and a new node has its address: nobody waits for its return.
   bool is_replaced = false;
+  /// It is not heard, but not dead yet (SWIM 4.2): it keeps its seats, and gets no new ones.
+  bool is_suspect = false;
 };
 
 struct View {

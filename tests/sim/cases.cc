@@ -91,6 +91,7 @@ constexpr ScriptedCase kWithClients[] = {
     SKALD_CASE(a_new_node_at_the_address_of_a_dead_one_gets_its_seats, 439),
     SKALD_CASE(a_voter_that_is_away_for_some_seconds_keeps_its_seat, 440),
     SKALD_CASE(a_replica_whose_members_are_all_gone_is_removed, 441),
+    SKALD_CASE(a_node_that_has_just_died_gets_no_seat, 442),
     SKALD_CASE(a_node_on_an_old_copy_of_its_directory_is_never_heard, 461),
     SKALD_CASE(a_node_on_an_old_copy_of_its_directory_is_never_heard, 462),
     SKALD_CASE(a_broken_link_kills_no_node, 463),

@@ -173,7 +173,8 @@ class MqttWorld {
   Violation come_to_rest() {
     stage_.paused = true;
     cluster_.links.calm();
-    const Micros end = scheduler_.now() + kPatience;
+    // A loop remembers for a minute that a queue was long (mqtt/inbox/gates.h).
+    const Micros end = scheduler_.now() + (options_.node.traced.empty() ? 1 : 2) * kPatience;
     std::string why;
     do {
       if (scheduler_.now() >= end + (reads() ? kReading : 0)) return {"liveness", why};

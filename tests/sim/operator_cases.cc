@@ -151,6 +151,16 @@ Violation a_new_node_at_the_address_of_a_dead_one_gets_its_seats() {
   return site.in_balance();
 }
 
+/// 442: for some seconds there seem to be five nodes, which would call for five voters.
+Violation a_node_that_has_just_died_gets_no_seat() {
+  Site site(4);
+  std::size_t learner = 1;
+  while (dist_voters(site[1]).contains(range::StoreId{learner})) ++learner;
+  site.by.replace(site[learner], true);
+  site.by.await_balance(20 * kSecond);
+  return site.by.violation();
+}
+
 /// 440
 Violation a_voter_that_is_away_for_some_seconds_keeps_its_seat() {
   Site site(4);
