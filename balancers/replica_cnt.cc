@@ -29,9 +29,10 @@ struct Picture {
 
   std::size_t nodes() const { return silent_us.size() - leaving.size(); }
   bool is_dead(StoreId store) const { return silent_us.at(store) != 0; }
+  bool is_heard(StoreId store) const { return !is_dead(store) && !suspects.contains(store); }
   /// A change that names a store which does not answer holds up all others for a minute.
   bool may_get_a_seat(StoreId store) const {
-    return !is_dead(store) && (!suspects.contains(store) || !SKALD_GUARD(Guard::kSuspectUnseated));
+    return SKALD_GUARD(Guard::kSuspectUnseated) ? is_heard(store) : !is_dead(store);
   }
 
   /// Stores that learn already first: they have most of the data.
@@ -78,6 +79,11 @@ std::set<StoreId> choose_voters(const Picture& picture, std::uint32_t wanted) {
     voters.insert(*candidate++);
   }
   if (wanted != 0) count = wanted;
+  // A voter that is not heard may have been replaced by one of the nodes that seem to be new.
+  const bool all_heard =
+      std::ranges::all_of(voters, [&](StoreId one) { return picture.is_heard(one); });
+  if (!all_heard && SKALD_GUARD(Guard::kGrowsWhenHeard))
+    count = std::min(count, picture.now.voters.size());
   std::optional<StoreId> added;
   while (voters.size() < count && candidate != candidates.end()) {
     added = *candidate;
