@@ -430,12 +430,14 @@ void InboxPublishes::trace_failures(const inbox::Completion& completion) {
   const mqtt::PublicationRef publication = std::move(found->second);
   traced_.erase(found);
   for (const inbox::Completion::Failure& failure : completion.failures) {
-    const char* const words = failure.result == inbox::Result::full ? "its queue has no room"
-                              : failure.result == inbox::Result::no_inbox
-                                  ? "its session has ended"
-                                  : "this node has lost the others, and its life has ended";
-    loop_.tell_tracer(What::dropped, publication->tenant(), *publication,
-                      failure.target.name.client_id, words);
+    const bool is_full = failure.result == inbox::Result::full;
+    const bool is_dropped = is_full || failure.result == inbox::Result::no_inbox;
+    const char* const words =
+        is_full      ? "its queue has no room"
+        : is_dropped ? "its session has ended"
+                     : "this node has lost the others; an earlier try may have queued it";
+    loop_.tell_tracer(is_dropped ? What::dropped : What::refused, publication->tenant(),
+                      *publication, failure.target.name.client_id, words);
   }
 }
 

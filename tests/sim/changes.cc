@@ -8,6 +8,12 @@ namespace {
 
 constexpr std::size_t kMembersMax = 6;
 
+// A node is ready before another one may be lost, and a dead voter at another address keeps its
+// seat for minutes (failing_cases.cc). Until that is mended, the operator is more careful than a
+// rolling update is.
+constexpr bool kOperatorAwaitsBalance = true;
+constexpr bool kOperatorRemovesLostNodes = true;
+
 void restart(Operator& by, MqttNode& node, Random& random) {
   const bool drains = random.one_in(2);
   if (drains) {
@@ -86,7 +92,7 @@ void make(Change change, Operator& by, Random& random) {
       break;
     case Change::kOtherMachine:
       by.replace(node, false);
-      by.remove(node);
+      if (kOperatorRemovesLostNodes) by.remove(node);
       break;
     case Change::kOldDisk:
       roll_back(by, node);
@@ -95,7 +101,7 @@ void make(Change change, Operator& by, Random& random) {
       remove(by, node, random.one_in(2));
       break;
   }
-  by.await_balance();
+  kOperatorAwaitsBalance ? by.await_balance() : by.await_ready(*by.members().back());
 }
 
 }  // namespace skald::sim

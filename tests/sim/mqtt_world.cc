@@ -29,9 +29,6 @@ constexpr Micros kLeaderless = 3 * kSecond;
 /// have repeated what was lost.
 constexpr Micros kCaughtUp = 6 * kSecond;
 
-constexpr bool kLastingSlowDisks = true;
-constexpr bool kLargeGroups = true;
-
 class MqttWorld {
  public:
   MqttWorld(const MqttOptions& options, bool loud)
@@ -340,9 +337,8 @@ void change_members(MqttOptions& options) {
   }
   options.load_time = random.between(2, 6) * kSecond;
   options.node.work_time = random.one_in(2) ? 0 : random.between(10, 200);
-  if (random.one_in(4) && kLastingSlowDisks)
-    options.slow_sync = random.between(20, 300) * kMillisecond;
-  if (random.one_in(2) && kLargeGroups) options.group_size = random.between(4, 60);
+  if (random.one_in(4)) options.slow_sync = random.between(20, 300) * kMillisecond;
+  if (random.one_in(2)) options.group_size = random.between(4, 60);
   if (!random.one_in(5)) return;
   options.loads = {};
   options.node.traced = "w8/#";
