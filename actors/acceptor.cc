@@ -49,7 +49,7 @@ void Acceptor::on_acceptable(evutil_socket_t fd, short, void* self) noexcept {
 }
 
 void Acceptor::accept_some(int fd) {
-  std::vector<AcceptedSockets> by_loop(node_.post_offices.size());
+  std::vector<AcceptedSockets> by_loop(node_.loop_actors.size());
   for (int i = 0; i < kAcceptsPerWake; ++i) {
     if (!accept_one(fd, by_loop)) break;
   }
@@ -58,8 +58,7 @@ void Acceptor::accept_some(int fd) {
 
 void Acceptor::hand_out(std::vector<AcceptedSockets> by_loop) {
   for (std::size_t to = 0; to < by_loop.size(); ++to) {
-    if (!by_loop[to].sockets.empty())
-      caf::anon_send(node_.post_offices[to], std::move(by_loop[to]));
+    if (!by_loop[to].sockets.empty()) caf::anon_send(node_.loop_actors[to], std::move(by_loop[to]));
   }
 }
 
@@ -70,7 +69,7 @@ void Acceptor::take_own(const OwnClient& client) {
     SKALD_ASSERT(made.ok());
     for_own_ = std::move(*made);
   }
-  std::vector<AcceptedSockets> by_loop(node_.post_offices.size());
+  std::vector<AcceptedSockets> by_loop(node_.loop_actors.size());
   Accepted& accepted = place(client.fd, by_loop);
   accepted.from.address = "bridge";
   accepted.from.loopback = true;

@@ -22,7 +22,7 @@ class Clock {
   /// Moves node time to `us`, forwards or backwards, as long as this node serves nobody. False: it
   /// is settled.
   bool take_over(std::uint64_t us);
-  /// From now on node time only goes on: this node begins a life.
+  /// From now on node time only goes on: this node begins a liveness epoch.
   void settle();
   bool is_settled() const { return settled_.load(std::memory_order_relaxed); }
 

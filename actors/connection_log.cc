@@ -145,8 +145,8 @@ void ConnectionLog::ended(mqtt::TimeMs now_ms, const broker::Connection& connect
   const LineLevel level = connection.was_probe() ? LineLevel::debug : LineLevel::notice;
   if (!is_logged(level)) return events_.count(kind);
   const codec::Connect* refused = session.refused();
-  const std::string& wished = refused != nullptr ? refused->client_id : session.client_id();
-  const std::string id = wished.empty() ? "<unknown>" : escaped(wished);
+  const std::string& requested = refused != nullptr ? refused->client_id : session.client_id();
+  const std::string id = requested.empty() ? "<unknown>" : escaped(requested);
   const std::string user =
       refused != nullptr && refused->user_name ? escaped(*refused->user_name) : "";
   const auto line = [&] {
@@ -197,12 +197,12 @@ void ConnectionLog::done(mqtt::TimeMs now_ms, EventKind kind, std::string_view t
       {{"tenant", escaped(tenant)}, {"client_id", escaped(client_id)}, {"what", escaped(what)}});
 }
 
-void ConnectionLog::deaf(mqtt::TimeMs now_ms, const broker::Connection& connection,
-                         const mqtt::Publication& next) {
+void ConnectionLog::stalled(mqtt::TimeMs now_ms, const broker::Connection& connection,
+                            const mqtt::Publication& next) {
   const std::string client = escaped(connection.session().client_id());
   const std::string topic = escaped(next.topic());
   const std::size_t bytes = next.payload().size();
-  events_.note(EventKind::client_deaf, LineLevel::warning, now_ms,
+  events_.note(EventKind::client_stalled, LineLevel::warning, now_ms,
                {{"tenant", escaped(connection.session().tenant())},
                 {"client_id", client},
                 {"topic", topic},

@@ -33,8 +33,8 @@ class ConnectionLog final : public broker::Journal {
                const broker::Connection& connection, std::string_view what) override;
   void done(mqtt::TimeMs now_ms, EventKind kind, std::string_view tenant, std::string_view what,
             std::string_view client_id) override;
-  void deaf(mqtt::TimeMs now_ms, const broker::Connection& connection,
-            const mqtt::Publication& next) override;
+  void stalled(mqtt::TimeMs now_ms, const broker::Connection& connection,
+               const mqtt::Publication& next) override;
   void stuck(mqtt::TimeMs now_ms, const broker::Connection& connection,
              const mqtt::Publication& message, std::uint32_t ends, bool dropped) override;
   /// Once in ten minutes for each client id.

@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "actors/admin/gathering.h"
-#include "actors/monitor/figures.h"
+#include "actors/monitor/stats.h"
 #include "actors/rpc/network.h"
 #include "balancers/cluster/ready.h"
 #include "config/base/cluster_id.h"
@@ -28,7 +28,7 @@
 #include "kv/range/store_host.h"
 #include "kv/route/router.h"
 #include "mqtt/auth/directory.h"
-#include "mqtt/auth/gate.h"
+#include "mqtt/auth/login_scheduler.h"
 #include "mqtt/broker/messages.h"
 #include "mqtt/broker/peer.h"
 #include "mqtt/dispatch/dispatch.h"
@@ -56,7 +56,7 @@ struct Accepted {
   const net::Listener* listener = nullptr;
 };
 
-/// Acceptor -> post office: sockets that are the loop's from now on.
+/// Acceptor -> loop actor: sockets that are the loop's from now on.
 struct AcceptedSockets {
   std::vector<Accepted> sockets;
 };
@@ -79,15 +79,15 @@ using broker::ClientLeft;
 using broker::CredentialVerdict;
 using broker::Evicted;
 using broker::FetchMessages;
+using broker::InboxBatch;
 using broker::IntentsDone;
-using broker::LoopParcel;
 using broker::MessagesFetched;
 using broker::PassOn;
 using broker::RightsTold;
 using broker::RouteAnswer;
 using broker::RouteAnswers;
-using broker::RouteWish;
-using broker::RouteWishes;
+using broker::RouteRequest;
+using broker::RouteRequests;
 using broker::ServiceQuestion;
 using broker::SessionStateFound;
 using broker::SessionStateWanted;
@@ -95,13 +95,13 @@ using broker::SysUpdate;
 using broker::TokenCheck;
 using broker::Vouched;
 
-/// Post office -> itself: feeds have more to give (broker::Ready::feed).
+/// Loop actor -> itself: feeds have more to give (broker::Ready::feed).
 struct FeedMore {
   mqtt::TimeMs held_since_ms = 0;
 };
 
-/// Post office or route keeper -> store: on the sender's lane. Store -> sender: the replies, by the
-/// ids of the requests.
+/// Loop actor or route keeper -> store: on the sender's command channel. Store -> sender: the
+/// replies, by the ids of the requests.
 struct RangeRequests {
   std::vector<route::Router::Request> requests;
 };
@@ -133,22 +133,22 @@ struct DataTidied {
   std::optional<store::Garbage> worth;
 };
 /// Store -> node, once: its ranges can be asked, and what this node matches on is rebuilt and may
-/// be served. `ended`: the newest life of this node that the store knows to be over. `stamp_us`: of
-/// the newest command in any range.
+/// be served. `ended`: the newest liveness epoch of this node that the store knows to be over.
+/// `stamp_us`: of the newest command in any range.
 struct StoreReady {
   StoreKind store = StoreKind::dist;
-  LifeNumber ended;
+  EpochNumber ended;
   std::uint64_t stamp_us = 0;
   std::vector<range::Descriptor> ranges;
 };
-/// Node -> store: the life, and those of the node before it, are over in every range; answered by
+/// Node -> store: the epoch, and those of the node before it, are over in every range; answered by
 /// the same when that is applied.
-struct EndLifeEverywhere {
-  Life life;
+struct EndEpochEverywhere {
+  LivenessEpoch epoch;
 };
 
-/// Store -> node: the other nodes have ended this node's life.
-struct LifeEnded {};
+/// Store -> node: the other nodes have ended this node's epoch.
+struct EpochEnded {};
 
 /// Cluster -> node. `then`, if any, is called when the news are in force and stored.
 struct ClusterNews {
@@ -194,13 +194,13 @@ struct LookWanted {
 struct ClusterSeen {
   std::uint64_t round = 0;
   ClusterId cluster;
-  std::vector<admin::NodeSeen> nodes;  // without their lives
+  std::vector<admin::NodeSeen> nodes;  // without their epochs
   std::vector<std::string> balancers_off;
 };
 struct RangesSeen {
   std::uint64_t round = 0;
   std::vector<admin::RangeSeen> ranges;
-  std::vector<Life> lives;  // that the dist range knows
+  std::vector<LivenessEpoch> epochs;  // that the dist range knows
 };
 
 /// Admin -> cluster, store: a command of an operator. Answered by Commanded.
@@ -213,7 +213,7 @@ struct Commanded {
   std::uint64_t asker = 0;
   admin::Answer answer;
 };
-/// Admin -> post offices, inbox store, itself: a part of the answer to an operator's question.
+/// Admin -> loop actors, inbox store, itself: a part of the answer to an operator's question.
 /// Answered by PartSeen.
 struct PartWanted {
   std::uint64_t question = 0;  // its number
@@ -251,17 +251,17 @@ struct ConsoleOpened {
 struct HandOver {};
 struct HandedOver {};
 
-/// Node -> store, cluster: the life that has begun, and the addresses of loops and route keeper.
+/// Node -> store, cluster: the epoch that has begun, and the addresses of loops and route keeper.
 /// Until then the store keeps its messages for them.
 struct NodeServes {
-  Life life;
-  std::vector<caf::actor> post_offices;
+  LivenessEpoch epoch;
+  std::vector<caf::actor> loop_actors;
   caf::actor route_keeper;
 };
 
-/// Dist store -> post offices: the nodes of these lives have no serve lease now.
-struct LivesLapsed {
-  std::vector<Life> lives;
+/// Dist store -> loop actors: the nodes of these epochs have no serve lease now.
+struct EpochsLapsed {
+  std::vector<LivenessEpoch> epochs;
 };
 
 /// Inbox store -> route keeper: routes of an ended session. Answered to the store by IntentsDone.
@@ -270,17 +270,17 @@ struct EndedRoutes {
   inbox::RemoveRoutes remove;
 };
 
-/// Post office -> post office: the publications of one read burst for the other loop.
+/// Loop actor -> loop actor: the publications of one read burst for the other loop.
 struct Handover {
   std::shared_ptr<const dispatch::LoopBatch> batch;
 };
-/// Post office -> post office: credit of handed over batches comes back.
+/// Loop actor -> loop actor: credit of handed over batches comes back.
 struct CreditReturn {
   std::vector<dispatch::Credit> credits;
 };
 
-/// Post office -> gatekeeper: compare a password. Gatekeeper -> hasher: the same. The login's id is
-/// `loop << 48 | token`, the token being of the loop's authority.
+/// Loop actor -> authenticator: compare a password. Authenticator -> hasher: the same. The login's
+/// id is `loop << 48 | token`, the token being of the loop's authority.
 struct Credentials {
   auth::Login login;
 };
@@ -288,7 +288,7 @@ struct HashDone {
   auth::Login login;
   auth::PasswordHash::Match match = auth::PasswordHash::Match::failed;
 };
-/// HTTP client -> gatekeeper: the service's answer about a login.
+/// HTTP client -> authenticator: the service's answer about a login.
 struct LoginTold {
   auth::Login login;
   auth::LoginAnswer answer;
@@ -298,14 +298,14 @@ struct KeysFetched {
   long status = 0;
   std::string body;
 };
-/// Node -> post offices and gatekeeper: the rules of a reload. Post office -> node: it holds.
+/// Node -> loop actors and authenticator: the rules of a reload. Loop actor -> node: it holds.
 struct NewRules {
   auth::DirectoryRef users;
   std::shared_ptr<const config::Options> options;
 };
 struct RulesTaken {};
 
-/// Node -> post office: close every session (0x8B); answered by Stopped when the last is gone.
+/// Node -> loop actor: close every session (0x8B); answered by Stopped when the last is gone.
 /// Node -> acceptor: stop listening; answered by Stopped.
 struct Stop {};
 struct Stopped {
@@ -319,7 +319,7 @@ CAF_BEGIN_TYPE_ID_BLOCK(skald, caf::first_custom_type_id)
 CAF_ADD_TYPE_ID(skald, (skald::actors::AcceptedSockets))
 CAF_ADD_TYPE_ID(skald, (skald::actors::OwnClient))
 CAF_ADD_TYPE_ID(skald, (skald::actors::BridgeWanted))
-CAF_ADD_TYPE_ID(skald, (skald::actors::RouteWishes))
+CAF_ADD_TYPE_ID(skald, (skald::actors::RouteRequests))
 CAF_ADD_TYPE_ID(skald, (skald::actors::RouteAnswers))
 CAF_ADD_TYPE_ID(skald, (skald::actors::FeedMore))
 CAF_ADD_TYPE_ID(skald, (skald::actors::Handover))
@@ -347,8 +347,8 @@ CAF_ADD_TYPE_ID(skald, (skald::actors::LogRead))
 CAF_ADD_TYPE_ID(skald, (skald::actors::DataFlushed))
 CAF_ADD_TYPE_ID(skald, (skald::actors::DataTidied))
 CAF_ADD_TYPE_ID(skald, (skald::actors::StoreReady))
-CAF_ADD_TYPE_ID(skald, (skald::actors::EndLifeEverywhere))
-CAF_ADD_TYPE_ID(skald, (skald::actors::LoopParcel))
+CAF_ADD_TYPE_ID(skald, (skald::actors::EndEpochEverywhere))
+CAF_ADD_TYPE_ID(skald, (skald::actors::InboxBatch))
 CAF_ADD_TYPE_ID(skald, (skald::actors::EndedRoutes))
 CAF_ADD_TYPE_ID(skald, (skald::actors::IntentsDone))
 CAF_ADD_TYPE_ID(skald, (skald::actors::Evicted))
@@ -357,7 +357,7 @@ CAF_ADD_TYPE_ID(skald, (skald::actors::SessionStateFound))
 CAF_ADD_TYPE_ID(skald, (skald::actors::FetchMessages))
 CAF_ADD_TYPE_ID(skald, (skald::actors::MessagesFetched))
 CAF_ADD_TYPE_ID(skald, (skald::actors::NodeServes))
-CAF_ADD_TYPE_ID(skald, (skald::actors::LivesLapsed))
+CAF_ADD_TYPE_ID(skald, (skald::actors::EpochsLapsed))
 CAF_ADD_TYPE_ID(skald, (skald::actors::PassOn))
 CAF_ADD_TYPE_ID(skald, (skald::actors::ReportWanted))
 CAF_ADD_TYPE_ID(skald, (skald::actors::LoopReport))
@@ -378,7 +378,7 @@ CAF_ADD_TYPE_ID(skald, (skald::actors::RangesSeen))
 CAF_ADD_TYPE_ID(skald, (skald::actors::Commanded))
 CAF_ADD_TYPE_ID(skald, (skald::actors::BootstrapLook))
 CAF_ADD_TYPE_ID(skald, (skald::actors::BootstrapPlanned))
-CAF_ADD_TYPE_ID(skald, (skald::actors::LifeEnded))
+CAF_ADD_TYPE_ID(skald, (skald::actors::EpochEnded))
 CAF_ADD_TYPE_ID(skald, (skald::actors::OperatorCommand))
 CAF_ADD_TYPE_ID(skald, (skald::actors::HandOver))
 CAF_ADD_TYPE_ID(skald, (skald::actors::HandedOver))
@@ -393,7 +393,7 @@ CAF_END_TYPE_ID_BLOCK(skald)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::AcceptedSockets)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::OwnClient)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::BridgeWanted)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::RouteWishes)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::RouteRequests)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::RouteAnswers)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::FeedMore)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::Handover)
@@ -421,8 +421,8 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::LogRead)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::DataFlushed)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::DataTidied)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::StoreReady)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::EndLifeEverywhere)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::LoopParcel)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::EndEpochEverywhere)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::InboxBatch)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::EndedRoutes)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::IntentsDone)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::Evicted)
@@ -431,7 +431,7 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::SessionStateFound)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::FetchMessages)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::MessagesFetched)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::NodeServes)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::LivesLapsed)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::EpochsLapsed)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::PassOn)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::ReportWanted)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::LoopReport)
@@ -452,7 +452,7 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::RangesSeen)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::Commanded)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::BootstrapLook)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::BootstrapPlanned)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::LifeEnded)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::EpochEnded)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::OperatorCommand)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::HandOver)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::HandedOver)

@@ -13,6 +13,7 @@
 
 #include "actors/acceptor.h"
 #include "actors/admin/admin_actor.h"
+#include "actors/authenticator.h"
 #include "actors/bridge/bridges.h"
 #include "actors/capacity.h"
 #include "actors/certificates_in_force.h"
@@ -20,9 +21,8 @@
 #include "actors/cluster/membership.h"
 #include "actors/core_actors.h"
 #include "actors/entropy.h"
-#include "actors/gatekeeper.h"
 #include "actors/logging.h"
-#include "actors/loop/post_office.h"
+#include "actors/loop/loop_actor.h"
 #include "actors/loop/ticker.h"
 #include "actors/monitor/monitor.h"
 #include "actors/node_lines.h"
@@ -69,7 +69,7 @@ class Node {
         system_(configure(config_, capacity_.workers)),
         core_(system_, mail()) {
     state_.options = options;
-    state_.life = {NodeId{random_u64()}, LifeNumber{state_.clock.now_ms()}};
+    state_.epoch = {NodeId{random_u64()}, EpochNumber{state_.clock.now_ms()}};
     state_.seed = random_u64();
     state_.receivers.seed(state_.seed);
     state_.connections = std::vector<std::atomic<std::uint64_t>>(capacity_.loops);
@@ -135,7 +135,7 @@ class Node {
     log_who_is_let_in(*rules.users, state_.options);  // its listeners are those of the start
   }
 
-  bool lives() const { return state_.lives(); }
+  bool is_alive() const { return state_.is_alive(); }
 
   /// start() has failed, but will not when the node begins anew.
   bool left_own_cluster() const { return left_own_cluster_; }
@@ -174,14 +174,14 @@ class Node {
       core_.take_mail(std::chrono::milliseconds(20));
     }
     if (!are_clients_gone_) return false;
-    caf::anon_send_exit(state_.gatekeeper, caf::exit_reason::user_shutdown);
+    caf::anon_send_exit(state_.authenticator, caf::exit_reason::user_shutdown);
     caf::anon_send_exit(state_.route_keeper, caf::exit_reason::user_shutdown);
     caf::anon_send_exit(acceptor_, caf::exit_reason::user_shutdown);
     for (const caf::actor& one : observers()) {
       caf::anon_send_exit(one, caf::exit_reason::user_shutdown);
     }
-    for (const caf::actor& office : state_.post_offices) {
-      caf::anon_send_exit(office, caf::exit_reason::user_shutdown);
+    for (const caf::actor& loop_actor : state_.loop_actors) {
+      caf::anon_send_exit(loop_actor, caf::exit_reason::user_shutdown);
     }
     if (!stop_and_wait(stores())) return false;
     for (const caf::actor& store : stores()) {
@@ -198,9 +198,9 @@ class Node {
     state_.acceptor = nullptr;
     monitor_ = nullptr;
     state_.admin = nullptr;
-    state_.post_offices.clear();
+    state_.loop_actors.clear();
     state_.route_keeper = nullptr;
-    state_.gatekeeper = nullptr;
+    state_.authenticator = nullptr;
     state_.stores = {};
     background_.stop();
     control_loop_->stop();
@@ -239,8 +239,8 @@ class Node {
               state_.ranges[index(store.store)] = std::move(store.ranges);
               lifecycle_->store_started(store.ended, store.stamp_us);
             },
-            [this](const EndLifeEverywhere&) { lifecycle_->last_life_ended(); },
-            [this](LifeEnded) { lifecycle_->life_ended(); },
+            [this](const EndEpochEverywhere&) { lifecycle_->last_epoch_ended(); },
+            [this](EpochEnded) { lifecycle_->epoch_ended(); },
             [this](HandedOver) { lifecycle_->handed_over(); }};
   }
 
@@ -249,7 +249,7 @@ class Node {
     if (network_) membership_->watch_counters();
     lifecycle_->tick(
         Clock::monotonic_us(),
-        {.life_until_us = state_.life_until_us,
+        {.epoch_until_us = state_.epoch_until_us,
          .disk_fails = (log_writer_ && log_writer_->failing()) || state_.stores_failing > 0,
          .disk_is_low = disk_watch_.is_low(state_.options.node)});
     for (const Notice& notice : lifecycle_->take_notices()) log_notice("", notice);
@@ -276,8 +276,8 @@ class Node {
         return settle();
       case node::Step::open_stores:
         return open_stores();
-      case node::Step::begin_life:
-        begin_life();
+      case node::Step::begin_epoch:
+        begin_epoch();
         break;
       case node::Step::open_listeners:
         return open_listeners();
@@ -286,7 +286,7 @@ class Node {
         for (const caf::actor& store : stores()) core_.send(store, HandOver{});
         break;
       case node::Step::close_clients:
-        are_clients_gone_ = stop_and_wait(state_.post_offices);
+        are_clients_gone_ = stop_and_wait(state_.loop_actors);
         break;
     }
     return {};
@@ -309,7 +309,7 @@ class Node {
         store::DataDirectory::open(files_, state_.options.node.data_dir, NodeId{random_u64()});
     if (!opened) return opened.error();
     data_ = std::move(*opened);
-    state_.life.node = data_->node();
+    state_.epoch.node = data_->node();
     return {};
   }
 
@@ -320,7 +320,7 @@ class Node {
     Result<cluster::Start> start = membership_.emplace(state_, *data_).read();
     if (!start) return start.error();
     lifecycle_.emplace(node::Start{true, start->self.cluster, data_->in_use()});
-    auto network = open_network(system_, state_.options, state_.life.node, state_.clock,
+    auto network = open_network(system_, state_.options, state_.epoch.node, state_.clock,
                                 state_.counters, certificates_.of_cluster());
     if (!network) return network.error();
     network_ = std::move(*network);
@@ -405,7 +405,7 @@ class Node {
     return {};
   }
 
-  void begin_life() {
+  void begin_epoch() {
     // Stamps only grow: with a clock behind them nothing would expire until it had caught up.
     const std::uint64_t behind_us = state_.clock.not_before(lifecycle_->newest_stamp_us());
     if (behind_us > 1'000'000) {
@@ -414,9 +414,9 @@ class Node {
           behind_us / 1'000'000);
     }
     state_.clock.settle();
-    state_.life.number = lifecycle_->begin_life(state_.clock.now_ms());
-    const Life before{state_.life.node, LifeNumber{state_.life.number.value - 1}};
-    for (const caf::actor& store : stores()) core_.send(store, EndLifeEverywhere{before});
+    state_.epoch.number = lifecycle_->begin_epoch(state_.clock.now_ms());
+    const LivenessEpoch before{state_.epoch.node, EpochNumber{state_.epoch.number.value - 1}};
+    for (const caf::actor& store : stores()) core_.send(store, EndEpochEverywhere{before});
   }
 
   Status open_listeners() {
@@ -444,20 +444,20 @@ class Node {
   }
 
   void spawn_all(std::vector<net::ListeningSocket> sockets) {
-    state_.gatekeeper = system_.spawn(gatekeeper, &state_);
-    core_.watch(state_.gatekeeper);
+    state_.authenticator = system_.spawn(authenticator, &state_);
+    core_.watch(state_.authenticator);
     state_.route_keeper = system_.spawn(route_keeper, &state_);
     core_.watch(state_.route_keeper);
     for (std::size_t i = 0; i < state_.connections.size(); ++i) {
       loops_.push_back(std::make_unique<Loop>(system_, static_cast<std::uint16_t>(i)));
-      state_.post_offices.push_back(spawn_pinned<PostOffice>(*loops_.back(), state_));
-      core_.watch(state_.post_offices.back());
+      state_.loop_actors.push_back(spawn_pinned<LoopActor>(*loops_.back(), state_));
+      core_.watch(state_.loop_actors.back());
     }
     acceptor_ = spawn_pinned<Acceptor>(*loops_.front(), state_, std::move(sockets));
     core_.watch(acceptor_);
     state_.acceptor = acceptor_;
     bridges_.set(state_.options, acceptor_);
-    const NodeServes serves{state_.life, state_.post_offices, state_.route_keeper};
+    const NodeServes serves{state_.epoch, state_.loop_actors, state_.route_keeper};
     for (const caf::actor& store : stores()) core_.send(store, serves);
     if (network_) core_.send(state_.cluster, serves);
   }
@@ -513,7 +513,7 @@ bool serve(Node& node, const Reload& reload, ServiceManager& manager) {
       spdlog::info("{}: ignored; use SIGHUP to reload the configuration and reopen the log file",
                    signal == SIGUSR1 ? "SIGUSR1" : "SIGUSR2");
     }
-    if (node.lives()) manager.alive();
+    if (node.is_alive()) manager.alive();
     const std::string dead = node.look();
     if (dead.empty()) continue;
     spdlog::critical("{} ended unexpectedly", dead);

@@ -1,4 +1,4 @@
-// A node: wires loops and actors together, serves until told to stop, and stops in order.
+// A node: connects loops and actors together, serves until told to stop, and stops in order.
 #pragma once
 
 #include <caf/actor_system.hpp>

@@ -28,10 +28,10 @@
 #include "actors/queue_memory.h"
 #include "actors/rpc/network.h"
 #include "actors/shared_counters.h"
+#include "actors/shared_in_memory_sessions.h"
 #include "actors/shared_receivers.h"
 #include "actors/shared_retained.h"
-#include "actors/shared_visitors.h"
-#include "actors/store/log_figures.h"
+#include "actors/store/log_stats.h"
 #include "actors/tenant_usage.h"
 #include "balancers/cluster/ready.h"
 #include "config/base/ids.h"
@@ -102,7 +102,7 @@ struct TenantRules {
 struct NodeState {
   config::Options options;
   Clock clock;
-  Life life;
+  LivenessEpoch epoch;
   std::uint64_t seed = 0;
   std::uint64_t connections_max = 0;  // by the limit of file descriptors
   /// At the start; a reload sends the next one to each loop.
@@ -110,23 +110,24 @@ struct NodeState {
   AuthCounters auth_counters;
   QueueMemory queue_memory;
   StuckTable stuck;
-  LogFigures log_figures;
+  LogStats log_stats;
   BridgeBoard bridges;
   BalancerBoard balancers;
-  Published<admin::NodeFigures> figures;  // by the monitor, once a second
+  Published<admin::NodeStats> stats;  // by the monitor, once a second
   admin::SocketCounters ctl;
   net::Expiries expiries;  // of the certificates of listeners and cluster
   TenantUsage usage;
   Published<TenantRules> tenant_rules;  // by the main thread
   Published<tenant::Changes>
       limit_changes;  // by the cluster actor; without one, by the admin actor
-  /// Of each tenant that this node has figures of; by the monitor, once a second.
+  /// Of each tenant that this node has stats of; by the monitor, once a second.
   Published<std::map<std::string, retain::StateMachine::Usage>> retained_use;
   InternedNames tenants;
   SharedReceivers receivers;
-  /// Of each node the newest life that has ended, as far as this node's dist replica knows.
-  Published<std::map<NodeId, LifeNumber>> ended_lives;
-  SharedVisitors visitors;  // only used without a cluster
+  /// Of each node the newest liveness epoch that has ended, as far as this node's dist replica
+  /// knows.
+  Published<std::map<NodeId, EpochNumber>> ended_epochs;
+  SharedInMemorySessions in_memory_sessions;  // only used without a cluster
   SharedRetained retained;
   /// Open connections by loop; the acceptor fills the emptiest.
   std::vector<std::atomic<std::uint64_t>> connections;
@@ -148,18 +149,18 @@ struct NodeState {
   Network* network = nullptr;
   WaitsFor waits_for;  // nothing: clients are served
   /// By CLOCK_BOOTTIME: until then this node's copies of routes and retained messages are those
-  /// that a publish must see, and its life holds. After a socket read, loops look at
+  /// that a publish must see, and its epoch holds. After a socket read, loops look at
   /// act_until_us().
   std::array<std::atomic<std::uint64_t>, 4> serve_until_us{};  // by StoreKind; dist and retain
-  std::atomic<std::uint64_t> life_until_us{0};
+  std::atomic<std::uint64_t> epoch_until_us{0};
 
   // Addresses, set while wiring.
   net::Listeners listeners;
   caf::actor admin;
   caf::actor cluster;  // null without a network
-  std::vector<caf::actor> post_offices;
+  std::vector<caf::actor> loop_actors;
   caf::actor route_keeper;
-  caf::actor gatekeeper;
+  caf::actor authenticator;
   caf::actor acceptor;
 
   std::size_t hash_threads() const {
@@ -167,7 +168,7 @@ struct NodeState {
     return std::max(1U, std::thread::hardware_concurrency() / 2);
   }
   /// False: a loop or a store stands still for so long that only a new start helps.
-  bool lives() const {
+  bool is_alive() const {
     if (!state().has_loops()) return true;  // it waits for other nodes
     constexpr std::uint64_t kPatienceUs = 20'000'000;
     return Clock::monotonic_us() - answered_us.load(std::memory_order_relaxed) < kPatienceUs;
@@ -178,10 +179,11 @@ struct NodeState {
     if (network == nullptr) return ~std::uint64_t{0};
     return std::min({serve_until_us[1].load(std::memory_order_relaxed),
                      serve_until_us[3].load(std::memory_order_relaxed),
-                     life_until_us.load(std::memory_order_relaxed)});
+                     epoch_until_us.load(std::memory_order_relaxed)});
   }
   bool has_lease() const { return Clock::monotonic_us() < act_until_us(); }
-  /// The ranges of each store when the node began to serve; lanes learn later ones from replies.
+  /// The ranges of each store when the node began to serve; command channels learn later ones from
+  /// replies.
   std::array<std::vector<range::Descriptor>, 4> ranges;
 };
 

@@ -11,13 +11,13 @@ using Self = RouteKeeperActor*;
 
 void send_answers(Self self, const NodeState& node,
                   const std::vector<dispatch::NodeRoutes::Answer>& answers) {
-  std::vector<RouteAnswers> by_loop(node.post_offices.size());
+  std::vector<RouteAnswers> by_loop(node.loop_actors.size());
   for (const auto& answer : answers) {
     by_loop[answer.loop].answers.push_back({answer.token, answer.outcome});
   }
   for (std::size_t loop = 0; loop < by_loop.size(); ++loop) {
     if (by_loop[loop].answers.empty()) continue;
-    self->send(node.post_offices[loop], std::move(by_loop[loop]));
+    self->send(node.loop_actors[loop], std::move(by_loop[loop]));
   }
 }
 
@@ -40,9 +40,9 @@ void carry_out(Self self, NodeState& node) {
 
 caf::behavior route_keeper(Self self, NodeState* node) {
   self->state.core = std::make_unique<broker::RouteKeeper>(
-      node->life, node->ranges[static_cast<std::size_t>(StoreKind::dist)]);
-  return {[self, node](const RouteWishes& wishes) {
-            self->state.core->on_wishes(wishes);
+      node->epoch, node->ranges[static_cast<std::size_t>(StoreKind::dist)]);
+  return {[self, node](const RouteRequests& route_requests) {
+            self->state.core->on_route_requests(route_requests);
             carry_out(self, *node);
           },
           [self, node](const EndedRoutes& ended) {

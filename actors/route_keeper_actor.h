@@ -13,7 +13,7 @@
 
 namespace skald::actors {
 
-/// Takes RouteWishes, EndedRoutes, RangeReplies and Tick; answers RouteAnswers when a route is
+/// Takes RouteRequests, EndedRoutes, RangeReplies and Tick; answers RouteAnswers when a route is
 /// visible to all, and IntentsDone.
 struct RouteKeeperState {
   static inline const char* name = "route_keeper";

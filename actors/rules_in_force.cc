@@ -48,9 +48,9 @@ void RulesInForce::apply() {
   options.tenants = tenant::with_changes(std::move(options.tenants), *changes_);
   const NewRules rules{users_, std::make_shared<const config::Options>(std::move(options))};
   node_.usage.set_limits(*rules.options);
-  core_.send(node_.gatekeeper, rules);
-  for (const caf::actor& office : node_.post_offices) core_.send(office, rules);
-  std::size_t left = node_.post_offices.size();
+  core_.send(node_.authenticator, rules);
+  for (const caf::actor& loop_actor : node_.loop_actors) core_.send(loop_actor, rules);
+  std::size_t left = node_.loop_actors.size();
   bool late = false;
   while (left > 0 && !late) late = !core_.take_mail(kGrace, [&left](RulesTaken) { --left; });
 }

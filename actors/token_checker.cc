@@ -61,7 +61,7 @@ void check_token(TokenCheckerActor* self, NodeState& node, const TokenCheck& wan
   if (answer.result == auth::ServiceResult::allow) ++counters.tokens;
   if (answer.result == auth::ServiceResult::deny) ++counters.failures;
   counters.token_bytes.fetch_sub(wanted.token.size(), std::memory_order_relaxed);
-  self->send(node.post_offices[broker::asking_loop(wanted.id)],
+  self->send(node.loop_actors[broker::asking_loop(wanted.id)],
              Vouched{broker::token_of(wanted.id), std::move(answer)});
   fetch_keys_if_due(self, node);
 }

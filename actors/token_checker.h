@@ -1,7 +1,7 @@
 // Checks JSON Web Tokens, and fetches the keys of their issuer as mqtt/auth/jwks_cache.h decides.
 //
 // It has a thread of its own: a token takes up to half a millisecond, and must not wait behind
-// passwords. The gatekeeper starts it, and limits the tokens that wait for it.
+// passwords. The authenticator starts it, and limits the tokens that wait for it.
 #pragma once
 
 #include <caf/event_based_actor.hpp>
@@ -25,7 +25,7 @@ struct TokenCheckerState {
   bool ticks = false;
   bool failing = false;  // it is logged once
   http::Counters counters;
-  /// Not the gatekeeper's, because the headers for the services must not reach the issuer.
+  /// Not the authenticator's, because the headers for the services must not reach the issuer.
   std::unique_ptr<http::Client> http;
 };
 using TokenCheckerActor = caf::stateful_actor<TokenCheckerState>;

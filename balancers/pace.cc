@@ -11,7 +11,7 @@ namespace {
 
 /// The epoch is another one after each change, so only the rest counts. Where a range has its work
 /// changes all the time: that makes no other split of it.
-bool is_same_wish(const Command& a, const Command& b) {
+bool is_same_request(const Command& a, const Command& b) {
   const auto* one = std::get_if<range::SplitAt>(&a.body);
   const auto* other = std::get_if<range::SplitAt>(&b.body);
   return one != nullptr && other != nullptr ? one->child == other->child : a.body == b.body;
@@ -25,7 +25,7 @@ bool Pace::may_leave(const Command& command, std::uint64_t now_us) {
     asked_[command.range] = {command, now_us};
     return true;
   }
-  const bool is_same = is_same_wish(last->second.command, command);
+  const bool is_same = is_same_request(last->second.command, command);
   const bool has_waited = now_us - last->second.at_us >= last->second.wait_us;
   if (!has_waited && (is_same || !last->second.is_answered)) return false;
   const std::uint64_t wait_us = is_same
@@ -39,10 +39,10 @@ std::vector<Command> Pace::due(std::vector<Command> plan, const View& view, std:
   std::vector<Command> due;
   const std::map<RangeId, Wanted> before = std::exchange(wanted_, {});
   for (Command& command : plan) {
-    const bool is_for_leader = !std::holds_alternative<AskMembership>(command.body);
+    const bool is_for_leader = !std::holds_alternative<MembershipRequest>(command.body);
     if (is_for_leader && view.leader_of(command.range) != view.self) continue;
     const auto known = before.find(command.range);
-    const bool is_same = known != before.end() && is_same_wish(known->second.command, command);
+    const bool is_same = known != before.end() && is_same_request(known->second.command, command);
     const std::uint64_t since_us = is_same ? known->second.since_us : now_us;
     wanted_[command.range] = {command, since_us};
     if (now_us - since_us < patience_us_ || !may_leave(command, now_us)) continue;

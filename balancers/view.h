@@ -59,18 +59,18 @@ struct View {
 };
 
 /// The replica on this node asks these stores whether it is still a member.
-struct AskMembership {
+struct MembershipRequest {
   std::set<range::StoreId> stores;
 
-  bool operator==(const AskMembership&) const = default;
+  bool operator==(const MembershipRequest&) const = default;
 };
 
-/// For the leader of a range, but for AskMembership. The epoch makes sure that it is carried out
-/// once, and not on a range that has changed since.
+/// For the leader of a range, but for MembershipRequest. The epoch makes sure that it is carried
+/// out once, and not on a range that has changed since.
 struct Command {
   RangeId range;
   range::Epoch epoch;
-  std::variant<range::ChangeReplicas, range::TransferTo, range::SplitAt, AskMembership> body;
+  std::variant<range::ChangeReplicas, range::TransferTo, range::SplitAt, MembershipRequest> body;
 
   bool operator==(const Command&) const = default;
 };

@@ -286,7 +286,7 @@ constexpr Key kKeys[] = {
   {"admin", "sys_interval_s", in<kAdmin, &D::sys_interval_s>, 0, 3600, "s",
    "how often `$SYS/broker/...` topics are updated; 0 = no such topics", {}},
   {"admin", "tenant", in<kAdmin, &D::tenant>, 0, 64, "",
-   "tenant of the operators: its clients see the figures of all tenants in `$SYS/broker/...`; "
+   "tenant of the operators: its clients see the stats of all tenants in `$SYS/broker/...`; "
    "empty = none", {}},
 
   {"cluster", "env", in<kCluster, &C::env>, 1, 32, "",

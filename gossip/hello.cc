@@ -62,7 +62,7 @@ bool is_outdated(const Hello& node, const Hello& witness) {
 }
 
 bool takes_time_of(const Hello& ours, const Hello& theirs) {
-  return theirs.has_life && !ours.has_life && apart(ours, theirs) > timing::kMaxClockDifferenceMs;
+  return theirs.has_epoch && !ours.has_epoch && apart(ours, theirs) > timing::kMaxClockDifferenceMs;
 }
 
 std::string common_name(const std::string& env, const std::string& node) {

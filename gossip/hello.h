@@ -30,7 +30,7 @@ struct Hello {
   std::string version;  ///< of the program, for log lines
   /// Node time when it was said; the network sets it. 0: that was too long ago to be compared.
   std::uint64_t clock_ms = 0;
-  bool has_life = false;                  ///< it serves, or is about to; the network sets it
+  bool has_epoch = false;                 ///< it serves, or is about to; the network sets it
   std::uint64_t accounts_digest = 0;      ///< of users, rights and tenants
   config::Endpoint address;               ///< where the node wants to be called
   std::vector<config::Endpoint> members;  ///< where others do that it knows; the network sets it

@@ -1,4 +1,4 @@
-gossip_sources = files('address_book.cc', 'counters.cc', 'detour.cc', 'gossip.cc', 'hello.cc',
+gossip_sources = files('address_book.cc', 'counters.cc', 'relay_path.cc', 'gossip.cc', 'hello.cc',
   'members.cc', 'pairing.cc', 'registry.cc', 'settings.cc')
 gossip_lib = static_library('skald_gossip', gossip_sources, include_directories: root,
   implicit_include_directories: false, dependencies: [config], override_options: units)

@@ -29,26 +29,26 @@ inline constexpr std::uint64_t kSnapshotIdleUs = 20'000'000;
 /// A leader that a quorum has followed so recently has not been replaced during a standstill.
 inline constexpr std::uint64_t kLeadsSurelyUs = 1'000'000;
 
-// -- Serve leases (kv/range/serve_lease.h) and lives (kv/lives/life_lease.h)
+// -- Serve leases (kv/range/serve_lease.h) and liveness epochs (kv/liveness/liveness_lease.h)
 
 inline constexpr std::uint64_t kServeLeaseUs = 1'000'000;
 inline constexpr std::uint32_t kLeaseReportTicks = 4;
 /// With less of its lease left, an idle store sends its reports at once.
 inline constexpr std::uint64_t kLeaseMarginUs = 450'000;
-inline constexpr std::uint64_t kLifeUs = 3'000'000;
+inline constexpr std::uint64_t kLivenessUs = 3'000'000;
 inline constexpr std::uint64_t kRenewUs = 200'000;
-/// A ledger of lives that was not ticked for so long stood still. Then renewals wait to be read.
+/// A ledger of epochs that was not ticked for so long stood still. Then renewals wait to be read.
 inline constexpr std::uint64_t kLedgerStandstillUs = 500'000;
-/// The command that begins or ends a life is repeated after so long.
-inline constexpr std::uint64_t kLifeRetryUs = 500'000;
-/// The dist leader's list of lapsed lives counts for so long. The leader repeats it earlier.
+/// The command that begins or ends an epoch is repeated after so long.
+inline constexpr std::uint64_t kLivenessRetryUs = 500'000;
+/// The dist leader's list of lapsed epochs counts for so long. The leader repeats it earlier.
 inline constexpr std::uint64_t kLapsedUs = 3 * kRenewUs;
 /// Without a lease, a loop holds back frames of other nodes for so long; then it refuses new
 /// clients; then it sends all clients away.
 inline constexpr std::uint64_t kHoldFramesMs = 400;
 inline constexpr std::uint64_t kRefuseClientsMs = 700;
 inline constexpr std::uint64_t kSendClientsAwayMs = 10'000;
-/// A node that cannot renew its life keeps its clients for so long, in case it can again.
+/// A node that cannot renew its epoch keeps its clients for so long, in case it can again.
 inline constexpr std::uint64_t kKeepClientsUs = 5'000'000;
 
 // -- Stores
@@ -82,10 +82,10 @@ inline constexpr std::uint64_t kFlushAfterMs = 10 * 60 * 1000;
 /// Between two attempts to reopen data that could not be written.
 inline constexpr std::uint64_t kReopenAfterMs = 1000;
 
-// -- Publishes for other nodes (mqtt/wire/lane.h)
+// -- Publishes for other nodes (mqtt/wire/delivery_channel.h)
 
-inline constexpr std::uint64_t kLaneRepeatUs = 200'000;
-inline constexpr std::uint64_t kLaneRepeatMaxUs = 2'000'000;
+inline constexpr std::uint64_t kDeliveryRepeatUs = 200'000;
+inline constexpr std::uint64_t kDeliveryRepeatMaxUs = 2'000'000;
 /// No publisher waits for a node that has been silent for so long; nor for one that answers, and
 /// takes nothing.
 inline constexpr std::uint64_t kSilentUs = 500'000;
@@ -125,13 +125,13 @@ inline constexpr std::uint64_t kForgetAddressUs = 3'600'000'000;
 /// A node that begins takes over the time of others if its own differs by more.
 inline constexpr std::uint64_t kMaxClockDifferenceMs = 500;
 
-// -- The way by a third node (gossip/detour.h)
+// -- The way by a third node (gossip/relay_path.h)
 
 /// Idle nodes send each other something every 100 ms, and answer within 100 ms.
 inline constexpr std::uint64_t kRelayDoubtUs = 260'000;
 inline constexpr std::uint64_t kRelayBrokenUs = 400'000;
 inline constexpr std::uint64_t kRelayBrokenMaxUs = 1'200'000;
-inline constexpr std::uint64_t kRelayCalmUs = 30'000'000;
+inline constexpr std::uint64_t kRelayStableUs = 30'000'000;
 inline constexpr std::uint64_t kRelayAskUs = 100'000;
 inline constexpr std::uint64_t kRelayFreshUs = 1'000'000;
 inline constexpr std::uint64_t kRelayTiredUs = 5'000'000;
@@ -196,12 +196,13 @@ static_assert(kLeaseMarginUs > 2 * kIdleNetworkMs * 1000,
               "a report that waits at both ends arrives before the lease ends");
 static_assert(kLeaseMarginUs + kLeaseReportTicks * kTickUs + kIdleSilenceUs < kServeLeaseUs,
               "a lease that was renewed between idle nodes is above the margin");
-static_assert(kServeLeaseUs + 2 * kElectionUs < kLifeUs, "an election ends no life");
-static_assert(kRenewUs + 4 * kIdleNetworkMs * 1000 < kLifeUs / 2, "idle nodes renew in time");
+static_assert(kServeLeaseUs + 2 * kElectionUs < kLivenessUs, "an election ends no liveness epoch");
+static_assert(kRenewUs + 4 * kIdleNetworkMs * 1000 < kLivenessUs / 2, "idle nodes renew in time");
 static_assert(kIdleNetworkMs * 1000 < kLedgerStandstillUs, "an idle tick is no standstill");
 static_assert(kHoldFramesMs * 1000 < kStuckUs, "a node that holds frames back is not stuck");
-static_assert(kLifeUs + kKeepClientsUs < kSendClientsAwayMs * 1000,
-              "a node that cannot renew its life begins anew before its loops send clients away");
+static_assert(
+    kLivenessUs + kKeepClientsUs < kSendClientsAwayMs * 1000,
+    "a node that cannot renew its liveness epoch begins anew before its loops send clients away");
 static_assert(kIdleSilenceUs < kSilentUs && kIdleSilenceUs < kStalledPeerUs &&
                   kIdleSilenceUs < kRelayBrokenUs && kIdleSilenceUs < kHeardUs,
               "an idle node is not taken for a silent one");
@@ -212,7 +213,8 @@ static_assert(2 * kElectionUs < kHandOverMs * 1000 && kHandOverMs * 1000 < kAwai
 static_assert(kSnapshotRetryUs < kSnapshotIdleUs && kSnapshotIdleUs < kSnapshotGiveUpUs,
               "a sender repeats before the receiver drops a snapshot");
 static_assert(kPingBulkUs < kConnectionSilenceUs, "a quiet connection is pinged before it ends");
-static_assert(kLifeUs < kHeardUs + kDeadUs && kDeadUs < kToLearnerUs && kToLearnerUs < kToNewCopyUs,
+static_assert(kLivenessUs < kHeardUs + kDeadUs && kDeadUs < kToLearnerUs &&
+                  kToLearnerUs < kToNewCopyUs,
               "the costlier a reaction to a silent node, the later it comes");
 static_assert(kIntroduceUs < kFoundingAnswerUs && kCallAgainMaxUs < kWaitForCallUs,
               "a node that is up is heard before another one founds a cluster");

@@ -20,19 +20,19 @@ using TimeMs = std::uint64_t;
 
 /// The publisher of a publication. Receivers deduplicate by (publisher, sequence).
 struct Publisher {
-  Life life;
-  std::uint64_t session = 0;  // incarnation of the session, unique in its life
+  LivenessEpoch epoch;
+  std::uint64_t session = 0;  // incarnation of the session, unique in its liveness epoch
 
   bool operator==(const Publisher&) const = default;
 };
 
-/// The identity of a persistent session as a publisher, the same on every node. A life number of 0
-/// tells it from the sessions of a node; `birth` tells it from earlier sessions of its name.
+/// The identity of a persistent session as a publisher, the same on every node. An epoch number of
+/// 0 tells it from the sessions of a node; `birth` tells it from earlier sessions of its name.
 /// Stable, because it is stored and sent. Never a zero node id.
-Life persistent_life(std::string_view tenant, std::string_view client_id);
+LivenessEpoch persistent_epoch(std::string_view tenant, std::string_view client_id);
 inline Publisher persistent_publisher(std::string_view tenant, std::string_view client_id,
                                       std::uint64_t birth) {
-  return {persistent_life(tenant, client_id), birth};
+  return {persistent_epoch(tenant, client_id), birth};
 }
 
 /// The data of a publication in addition to its bytes.

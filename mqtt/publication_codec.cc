@@ -22,9 +22,9 @@ void put_info(std::string& out, const PublicationInfo& info) {
   char* at = head;
   *at++ = static_cast<char>(static_cast<unsigned>(info.qos) | (info.retain ? kRetain : 0U));
   for (int shift = 56; shift >= 0; shift -= 8) {
-    *at++ = static_cast<char>((info.publisher.life.node.value >> shift) & 0xff);
+    *at++ = static_cast<char>((info.publisher.epoch.node.value >> shift) & 0xff);
   }
-  for (const std::uint64_t v : {info.publisher.life.number.value, info.publisher.session,
+  for (const std::uint64_t v : {info.publisher.epoch.number.value, info.publisher.session,
                                 info.sequence, info.trace_id, info.stamp_ms, info.expiry_ms}) {
     at = write_varint(at, v);
   }
@@ -46,8 +46,8 @@ bool read_publication(Reader& reader, PublicationView& publication) {
   PublicationInfo& info = publication.info;
   info.retain = (flags & kRetain) != 0;
   info.qos = static_cast<codec::QoS>(flags & 3U);
-  info.publisher.life.node.value = reader.be64();
-  info.publisher.life.number.value = reader.varint();
+  info.publisher.epoch.node.value = reader.be64();
+  info.publisher.epoch.number.value = reader.varint();
   info.publisher.session = reader.varint();
   info.sequence = reader.varint();
   info.trace_id = reader.varint();

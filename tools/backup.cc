@@ -30,7 +30,7 @@ volatile std::sig_atomic_t interrupted = 0;
 
 class Backup {
  public:
-  Backup(const Ask& ask, NewFile& file, std::uint64_t bytes_per_second)
+  Backup(const AskFunction& ask, NewFile& file, std::uint64_t bytes_per_second)
       : ask_(ask), file_(file), bytes_per_second_(bytes_per_second) {}
 
   Status run() {
@@ -170,7 +170,7 @@ class Backup {
     }
   }
 
-  const Ask& ask_;
+  const AskFunction& ask_;
   NewFile& file_;
   const std::uint64_t bytes_per_second_;
   std::uint64_t number_ = actors::random_u64();
@@ -181,7 +181,7 @@ class Backup {
 
 }  // namespace
 
-int back_up(const std::string& file, std::uint64_t megabytes, bool json, const Ask& ask) {
+int back_up(const std::string& file, std::uint64_t megabytes, bool json, const AskFunction& ask) {
   if (file.empty()) {
     std::fputs("skald ctl: the name of the file is empty\n", stderr);
     return 1;

@@ -73,7 +73,7 @@ class Connection {
 /// Shows what a node is busy with, again and again until a key is pressed; once without a terminal.
 class Top {
  public:
-  explicit Top(const Ask& ask) : ask_(ask) {}
+  explicit Top(const AskFunction& ask) : ask_(ask) {}
 
   int run() {
     const bool refreshes = isatty(STDOUT_FILENO) == 1 && isatty(STDIN_FILENO) == 1;
@@ -136,7 +136,7 @@ class Top {
     return admin::table(rows);
   }
 
-  const Ask& ask_;
+  const AskFunction& ask_;
   std::map<std::string, std::uint64_t> handled_;  // by thread, kind and number, at the page before
   std::chrono::steady_clock::time_point at_;
 };
@@ -168,7 +168,7 @@ void add_line_commands(CLI::App& to, OperatorArguments& arguments) {
 }
 
 /// One line of the user. The last `result` is the exit code of a script.
-void run_line(const std::string& line, bool json, const Ask& ask, int& result) {
+void run_line(const std::string& line, bool json, const AskFunction& ask, int& result) {
   OperatorArguments arguments;
   CLI::App commands("", "");
   add_line_commands(commands, arguments);
@@ -194,7 +194,8 @@ void run_line(const std::string& line, bool json, const Ask& ask, int& result) {
 }
 
 /// A tenant that has limits; behind it, the name of a limit if the command `takes_limit`.
-std::vector<std::string> limit_words(const std::string& before, bool takes_limit, const Ask& ask) {
+std::vector<std::string> limit_words(const std::string& before, bool takes_limit,
+                                     const AskFunction& ask) {
   std::istringstream all(before);
   std::string command, tenant;
   all >> command >> tenant;
@@ -210,7 +211,7 @@ std::vector<std::string> limit_words(const std::string& before, bool takes_limit
 
 /// The words that may come next: commands at first, then names that the node knows.
 std::vector<std::string> next_words(const std::string& before, const std::string& word,
-                                    const Ask& ask) {
+                                    const AskFunction& ask) {
   std::vector<std::string> words;
   const std::string command = first_word(before);
   if (command.empty()) {
@@ -243,7 +244,7 @@ std::vector<std::string> next_words(const std::string& before, const std::string
 }
 
 std::vector<std::string> completions(const std::string& before, const std::string& word,
-                                     const Ask& ask) {
+                                     const AskFunction& ask) {
   std::vector<std::string> words = next_words(before, word, ask);
   // The line editor prints completions as they are, and clients choose their ids.
   std::erase_if(words, [&word](const std::string& one) {
@@ -253,7 +254,7 @@ std::vector<std::string> completions(const std::string& before, const std::strin
 }
 
 /// `json`: for the answers to all lines.
-int run_lines(bool json, const Ask& ask) {
+int run_lines(bool json, const AskFunction& ask) {
   const auto picture = admin::expect<admin::Picture>(ask(admin::Look{}));
   if (!picture) {
     std::fprintf(stderr, "skald console: %s\n", picture.error().message.c_str());
@@ -292,7 +293,7 @@ CLI::App* add_console_command(CLI::App& app, ConsoleArguments& arguments) {
 
 int run_console(const ConsoleArguments& arguments) {
   const auto connection = std::make_shared<Connection>(arguments.data);
-  const Ask ask = [connection](admin::Question question) {
+  const AskFunction ask = [connection](admin::Question question) {
     return connection->ask(std::move(question));
   };
   const int code = !arguments.command.run ? run_lines(arguments.command.json, ask)

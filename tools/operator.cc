@@ -310,7 +310,8 @@ void add_operator_commands(CLI::App& to, OperatorArguments& arguments) {
   add_shorthands(to, arguments);
 }
 
-int run_operator(const OperatorArguments& arguments, const Ask& ask, const std::string& program) {
+int run_operator(const OperatorArguments& arguments, const AskFunction& ask,
+                 const std::string& program) {
   Invocation call{ask, program, arguments.json};
   Result<admin::Picture> picture = admin::expect<admin::Picture>(ask(admin::Look{}));
   if (!picture) return call.fail(picture.error().message);

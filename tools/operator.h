@@ -12,11 +12,11 @@
 namespace skald::tools {
 
 /// Takes a question to the node, and brings its answer back.
-using Ask = std::function<Result<admin::Answer>(admin::Question)>;
+using AskFunction = std::function<Result<admin::Answer>(admin::Question)>;
 
 /// The surroundings of a command while it runs. Its functions return the exit code.
 struct Invocation {
-  const Ask& ask;
+  const AskFunction& ask;
   std::string program;  ///< stands before complaints
   bool json = false;
   admin::Picture picture{};  ///< has the names of nodes and ranges
@@ -35,6 +35,7 @@ struct OperatorArguments {
 void add_operator_commands(CLI::App& to, OperatorArguments& arguments);
 
 /// Prints the answer. Returns the exit code. `program`: for complaints.
-int run_operator(const OperatorArguments& arguments, const Ask& ask, const std::string& program);
+int run_operator(const OperatorArguments& arguments, const AskFunction& ask,
+                 const std::string& program);
 
 }  // namespace skald::tools

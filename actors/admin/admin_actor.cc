@@ -34,7 +34,7 @@ AdminActor::AdminActor(caf::actor_config& config, NodeState& node, int fd)
       node_(node),
       started_us_(Clock::monotonic_us()),
       fd_(fd),
-      gatherings_(node.life.node),
+      gatherings_(node.epoch.node),
       own_(node) {}
 
 caf::behavior AdminActor::make_behavior() {
@@ -63,7 +63,7 @@ caf::behavior AdminActor::make_behavior() {
           [this](RangesSeen& seen) {
             if (seen.round != round_) return;
             std::ranges::move(seen.ranges, std::back_inserter(picture_.ranges));
-            std::ranges::move(seen.lives, std::back_inserter(lives_));
+            std::ranges::move(seen.epochs, std::back_inserter(epochs_));
             if (--awaited_ == 0) complete();
           },
           [this](Commanded& done) { answer(done.asker, std::move(done.answer)); },
@@ -103,7 +103,7 @@ caf::behavior AdminActor::make_behavior() {
 
 void AdminActor::close() {
   console_.reset();
-  errands_.clear();
+  internal_clients_.clear();
   askers_.clear();
   socket_.reset();
   ticker_.reset();
@@ -114,7 +114,7 @@ void AdminActor::tick() {
   if (socket_) socket_->tick();
   if (awaited_ > 0 && now_us - round_us_ > kPatienceUs) complete();
   if (!listening_) listen();
-  std::erase_if(errands_, [](const auto& one) { return !one->tick(); });
+  std::erase_if(internal_clients_, [](const auto& one) { return !one->tick(); });
   if (console_ && console_->ended()) {
     console_.reset();
     console_open_.reset();
@@ -174,13 +174,15 @@ void AdminActor::handle(std::uint64_t asker, admin::OpenClient&) {
 template <>
 void AdminActor::handle(std::uint64_t asker, admin::Publish& command) {
   const auto qos = static_cast<codec::QoS>(command.qos);
-  run_errand(asker, command.tenant,
-             client::OperatorTask::Publish{command.topic, command.payload, qos, command.retain});
+  run_internal_client(
+      asker, command.tenant,
+      client::OperatorTask::Publish{command.topic, command.payload, qos, command.retain});
 }
 
 template <>
 void AdminActor::handle(std::uint64_t asker, admin::EndSession& command) {
-  run_errand(asker, command.name.tenant, client::OperatorTask::EndSession{command.name.id});
+  run_internal_client(asker, command.name.tenant,
+                      client::OperatorTask::EndSession{command.name.id});
 }
 
 template <>
@@ -189,7 +191,7 @@ void AdminActor::handle(std::uint64_t asker, admin::SetLimit& command) {
     return answer(asker, admin::Refused{checked.error().message});
   }
   if (node_.cluster) return send(node_.cluster, OperatorCommand{asker, std::move(command)});
-  if (!settings_.change(setting_of(command), command.value, node_.life.node,
+  if (!settings_.change(setting_of(command), command.value, node_.epoch.node,
                         node_.clock.now_us())) {
     return answer(asker, admin::Refused{"too many limits were changed"});
   }
@@ -251,7 +253,7 @@ void AdminActor::look() {
   ++round_;
   round_us_ = Clock::monotonic_us();
   picture_ = {};
-  lives_.clear();
+  epochs_.clear();
   // Before that the addresses are still being set.
   if (!node_.state().has_stores()) return complete();
   std::vector<caf::actor> whom;
@@ -264,13 +266,13 @@ void AdminActor::look() {
 }
 
 void AdminActor::complete() {
-  picture_.self = node_.life.node;
+  picture_.self = node_.epoch.node;
   picture_.version = SKALD_VERSION;
   picture_.uptime_s = (Clock::monotonic_us() - started_us_) / kUsPerS;
   if (picture_.nodes.empty()) {
     picture_.nodes.push_back({picture_.self, node_.options.node.name, {}, true, 0, {}});
   }
-  add_lives(lives_);
+  add_epochs(epochs_);
   std::ranges::stable_sort(picture_.ranges, {}, &admin::RangeSeen::store);
   picture_.waits = waits();
   picture_.bridge_troubles = node_.bridges.troubles();
@@ -281,7 +283,7 @@ void AdminActor::complete() {
 }
 
 /// Also adds the nodes that are known only by their replicas.
-void AdminActor::add_lives(const std::vector<Life>& lives) {
+void AdminActor::add_epochs(const std::vector<LivenessEpoch>& epochs) {
   auto& nodes = picture_.nodes;
   const auto find = [&nodes](NodeId node) -> admin::NodeSeen& {
     admin::NodeSeen fresh;
@@ -293,11 +295,11 @@ void AdminActor::add_lives(const std::vector<Life>& lives) {
     for (const NodeId node : range.voters) find(node);
     for (const NodeId node : range.learners) find(node);
   }
-  for (const Life& life : lives) {
-    LifeNumber& number = find(life.node).life;
-    number = std::max(number, life.number);
+  for (const LivenessEpoch& epoch : epochs) {
+    EpochNumber& number = find(epoch.node).epoch;
+    number = std::max(number, epoch.number);
   }
-  if (node_.state().has_loops()) find(picture_.self).life = node_.life.number;
+  if (node_.state().has_loops()) find(picture_.self).epoch = node_.epoch.number;
   std::ranges::sort(nodes, {}, [](const admin::NodeSeen& node) {
     return std::pair(node.name.empty(), std::pair(node.name, node.id));
   });
@@ -338,8 +340,8 @@ void AdminActor::answer(std::uint64_t asker, admin::Answer answer) {
   if (!found.empty()) found.mapped().reply(std::move(answer));
 }
 
-void AdminActor::run_errand(std::uint64_t asker, const std::string& tenant,
-                            client::OperatorTask::Request request) {
+void AdminActor::run_internal_client(std::uint64_t asker, const std::string& tenant,
+                                     client::OperatorTask::Request request) {
   if (!may_be_tenant(tenant)) return answer(asker, admin::Refused{"this is no tenant's name"});
   if (const Status known = check_tenant_may_exist(tenant, node_); !known) {
     return answer(asker, admin::Refused{known.error().message});
@@ -349,8 +351,8 @@ void AdminActor::run_errand(std::uint64_t asker, const std::string& tenant,
     result ? answer(asker, admin::Done{*result})
            : answer(asker, admin::Refused{result.error().message});
   };
-  errands_.push_back(std::make_unique<OperatorClient>(loop().base(), node_.acceptor, tenant,
-                                                      std::move(request), done));
+  internal_clients_.push_back(std::make_unique<OperatorClient>(loop().base(), node_.acceptor,
+                                                               tenant, std::move(request), done));
 }
 
 void AdminActor::console_opened(admin::Answer opened) {

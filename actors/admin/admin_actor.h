@@ -64,10 +64,10 @@ class AdminActor final : public Pinned {
   void look();
   void complete();
   std::vector<std::string> waits() const;
-  void add_lives(const std::vector<Life>& lives);
+  void add_epochs(const std::vector<LivenessEpoch>& epochs);
   void answer(std::uint64_t asker, admin::Answer answer);
-  void run_errand(std::uint64_t asker, const std::string& tenant,
-                  client::OperatorTask::Request request);
+  void run_internal_client(std::uint64_t asker, const std::string& tenant,
+                           client::OperatorTask::Request request);
   void console_opened(admin::Answer answer);
 
   // admin_gathering.cc
@@ -93,8 +93,8 @@ class AdminActor final : public Pinned {
   std::vector<std::uint64_t> asking_;   // who gets this round's Picture
   std::vector<std::uint64_t> waiting_;  // for the next round: this one may be older than a command
   admin::Picture picture_;
-  std::vector<Life> lives_;
-  std::vector<std::unique_ptr<OperatorClient>> errands_;
+  std::vector<LivenessEpoch> epochs_;
+  std::vector<std::unique_ptr<OperatorClient>> internal_clients_;
   // `skald console`; its gateway exists while somebody uses it.
   std::unique_ptr<ConsoleGateway> console_;
   std::optional<admin::Answer> console_open_;

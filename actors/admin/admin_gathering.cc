@@ -51,7 +51,7 @@ void AdminActor::gather(std::uint64_t asker, const admin::Question& question) {
   std::set<NodeId> nodes;
   std::size_t actors = actors_for(question).size();
   if (handler.nodes == Handler::all && !is_peer(asker)) nodes = connected_;
-  if (const NodeId named = named_node(question); named && named != node_.life.node) {
+  if (const NodeId named = named_node(question); named && named != node_.epoch.node) {
     if (!connected_.contains(named)) {
       return answer(asker, admin::Refused{"this node is not connected to that one"});
     }
@@ -72,7 +72,7 @@ std::vector<caf::actor> AdminActor::actors_for(const admin::Question& question) 
   const Handler& handler = admin::descriptor_of(question).handler;
   const unsigned wanted = handler.way == Handler::store ? Handler::stores : handler.actors;
   std::vector<caf::actor> actors;
-  if (wanted & Handler::loops) actors = node_.post_offices;
+  if (wanted & Handler::loops) actors = node_.loop_actors;
   for (const StoreKind kind : kStoreKinds) {
     const unsigned bits = Handler::stores | (kind == StoreKind::inbox ? Handler::inbox : 0U);
     if ((wanted & bits) && is_for(question, kind)) {
@@ -90,13 +90,13 @@ bool AdminActor::is_peer(std::uint64_t asker) const {
 
 void AdminActor::carry_out_gatherings() {
   admin::Gatherings::Ready ready = gatherings_.take_ready();
-  for (admin::Gatherings::Ready::Ask& ask : ready.asks) {
-    const admin::Question* question = gatherings_.find(ask.question);
+  for (admin::Gatherings::Ready::PartRequest& request : ready.part_requests) {
+    const admin::Question* question = gatherings_.find(request.question);
     if (question == nullptr) continue;
     const std::vector<caf::actor> actors = actors_for(*question);
-    send(actors[ask.actor],
-         PartWanted{ask.question, ask.actor, std::make_shared<const admin::Question>(*question),
-                    std::move(ask.resume)});
+    send(actors[request.actor],
+         PartWanted{request.question, request.actor,
+                    std::make_shared<const admin::Question>(*question), std::move(request.resume)});
   }
   for (auto& [number, whole] : ready.answers) {
     own_.forget(number);

@@ -35,7 +35,7 @@ void Gatherings::begin(std::uint64_t number, const Question& question, std::size
   Gathering fresh{question, nothing_of(question), {}, std::move(nodes), {}, now_us};
   for (std::size_t actor = 0; actor < actors; ++actor) {
     fresh.actors.insert(actor);
-    ready_.asks.push_back({number, actor, {}});
+    ready_.part_requests.push_back({number, actor, {}});
   }
   maybe_finish(open_.insert_or_assign(number, std::move(fresh)).first);
 }
@@ -45,7 +45,7 @@ void Gatherings::heard(std::uint64_t number, std::size_t actor, Part part) {
   if (found == open_.end() || !found->second.actors.contains(actor)) return;
   merge(found->second.answer, std::move(part.answer), found->second.question);
   if (!part.resume.empty()) {
-    ready_.asks.push_back({number, actor, std::move(part.resume)});
+    ready_.part_requests.push_back({number, actor, std::move(part.resume)});
     return;
   }
   found->second.actors.erase(actor);

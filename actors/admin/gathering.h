@@ -29,15 +29,15 @@ struct Part {
 class Gatherings {
  public:
   struct Ready {
-    struct Ask {
+    struct PartRequest {
       std::uint64_t question = 0;  ///< its number
       std::size_t actor = 0;       ///< a number below `actors` of begin()
       std::string resume;
     };
-    std::vector<Ask> asks;
+    std::vector<PartRequest> part_requests;
     std::vector<std::pair<std::uint64_t, Answer>> answers;  ///< by number of the question
 
-    bool empty() const { return asks.empty() && answers.empty(); }
+    bool empty() const { return part_requests.empty() && answers.empty(); }
   };
 
   explicit Gatherings(NodeId self) : self_(self) {}

@@ -42,7 +42,7 @@ json_t* make_json(T& value) {
     return json_boolean(value);
   } else if constexpr (std::is_same_v<T, std::uint64_t>) {
     return json_integer(static_cast<json_int_t>(value));
-  } else if constexpr (std::is_same_v<T, LifeNumber>) {
+  } else if constexpr (std::is_same_v<T, EpochNumber>) {
     return make_json(value.value);
   } else {
     return value ? make_text(hex_id(value.value)) : json_null();

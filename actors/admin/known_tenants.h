@@ -1,6 +1,6 @@
 // Whether a tenant that an operator names is there.
 //
-// A node keeps the name and the figures of each tenant that has had a client, for good. So requests
+// A node keeps the name and the stats of each tenant that has had a client, for good. So requests
 // that a client of the node's own carries out must not invent tenants. Any thread.
 #pragma once
 

@@ -21,10 +21,10 @@ std::string actors_text(const Actors& answer, const Picture& picture) {
   return table(rows) + below(answer.scope, picture, answer.more);
 }
 
-std::string figures_text(const Figures& answer, const Picture& picture) {
+std::string stats_text(const Stats& answer, const Picture& picture) {
   Rows rows = {{"NODE", "CLIENTS", "SESSIONS", "QUEUED", "RETAINED", "RECEIVED", "SENT", "DROPPED",
                 "MEMORY", "UP"}};
-  for (const NodeFigures& one : answer.nodes) {
+  for (const NodeStats& one : answer.nodes) {
     rows.push_back({name_of(picture, one.node), std::to_string(one.clients),
                     std::to_string(one.sessions), std::to_string(one.queued),
                     std::to_string(one.retained), std::to_string(one.received),
@@ -92,12 +92,12 @@ const std::vector<Descriptor> kNodeQuestions = {
       to.more |= join(to.actors, from.actors, &ActorSeen::state, rows_of(q.limit)); },
     .view = actors_text},
 
-  DescriptorOf<ListFigures, Figures>{
-    .name = "figures", .help = "clients, messages and memory of each node",
+  DescriptorOf<ListStats, Stats>{
+    .name = "stats", .help = "clients, messages and memory of each node",
     .role = config::Role::read, .handler = {Handler::parts, Handler::own, Handler::all},
-    .merge = [](Figures& to, Figures& from, const ListFigures&) {
-      join(to.nodes, from.nodes, &NodeFigures::node); },
-    .view = figures_text},
+    .merge = [](Stats& to, Stats& from, const ListStats&) {
+      join(to.nodes, from.nodes, &NodeStats::node); },
+    .view = stats_text},
 
   DescriptorOf<ListListeners, Listeners>{
     .name = "listeners", .help = "the addresses on which each node listens, and their protocols",

@@ -99,12 +99,12 @@ template <>
 admin::Part OwnParts::part(std::uint64_t, const admin::ListActors&) {
   admin::Actors found;
   for (ActorCard::Seen& card : ActorCard::all()) {
-    found.actors.push_back({node_.life.node, std::move(card.kind), std::move(card.thread),
+    found.actors.push_back({node_.epoch.node, std::move(card.kind), std::move(card.thread),
                             card.waiting, card.handled, std::move(card.state)});
   }
   for (std::size_t loop = 0; loop < node_.connections.size(); ++loop) {
     const std::string count = std::to_string(node_.connections[loop].load());
-    found.actors.push_back({node_.life.node, "sessions", "loop " + std::to_string(loop), 0, 0,
+    found.actors.push_back({node_.epoch.node, "sessions", "loop " + std::to_string(loop), 0, 0,
                             count + " connected, each an actor"});
   }
   return {std::move(found), {}};
@@ -113,7 +113,7 @@ admin::Part OwnParts::part(std::uint64_t, const admin::ListActors&) {
 template <>
 admin::Part OwnParts::part(std::uint64_t, const admin::ListBalancers&) {
   admin::Balancers found{{}, node_.balancers.all()};
-  for (admin::BalancerSeen& one : found.balancers) one.node = node_.life.node;
+  for (admin::BalancerSeen& one : found.balancers) one.node = node_.epoch.node;
   return {std::move(found), {}};
 }
 
@@ -126,7 +126,7 @@ admin::Part OwnParts::part(std::uint64_t, const admin::ListWaits&) {
     if (known == progress_.end() || known->second.since_us == 0) continue;
     const std::uint64_t waits_us = now_us - known->second.since_us;
     if (waits_us < kLongUs || card.handled != known->second.handled) continue;
-    found.waits.push_back({node_.life.node, "actor", card.kind + " on " + card.thread,
+    found.waits.push_back({node_.epoch.node, "actor", card.kind + " on " + card.thread,
                            waits_us / 1000,
                            std::to_string(card.waiting) + " messages wait, and it handles none"});
   }
@@ -134,10 +134,10 @@ admin::Part OwnParts::part(std::uint64_t, const admin::ListWaits&) {
 }
 
 template <>
-admin::Part OwnParts::part(std::uint64_t, const admin::ListFigures&) {
-  admin::Figures found;
+admin::Part OwnParts::part(std::uint64_t, const admin::ListStats&) {
+  admin::Stats found;
   std::uint64_t any = 0;
-  if (const auto figures = node_.figures.newer(any)) found.nodes.push_back(*figures);
+  if (const auto stats = node_.stats.newer(any)) found.nodes.push_back(*stats);
   return {std::move(found), {}};
 }
 
@@ -146,7 +146,7 @@ admin::Part OwnParts::part(std::uint64_t, const admin::ListListeners&) {
   admin::Listeners found;
   const auto add = [&](const net::ListeningSocket& socket, const char* protocol) {
     const net::Listener& listener = *socket.listener;
-    found.listeners.push_back({node_.life.node, net::name_of(socket), protocol, listener.has_tls(),
+    found.listeners.push_back({node_.epoch.node, net::name_of(socket), protocol, listener.has_tls(),
                                static_cast<std::uint64_t>(listener.certificate_ends_s()) * 1000,
                                listener.options().proxy || listener.options().forwarded_for});
   };

@@ -176,7 +176,7 @@ struct ListSessions {
   std::string after;  ///< an ActorSeen::state
   std::uint64_t limit = kRowsUsual;
 };
-struct ListFigures {};
+struct ListStats {};
 struct ListListeners {};
 struct ListWaits {
   std::uint64_t limit = kRowsUsual;
@@ -203,7 +203,7 @@ using Question = std::variant<Look, RemoveNode, DrainNode, TransferLeader, Split
                               ListBalancers, SwitchBalancer, TuneBalancer, RecoverRange, SkipEntry,
                               ListCopies, CopyRange, ListClients, ShowClient, ShowQueue, ShowRoute,
                               ListRetained, FollowTopic, ReadTrace, Disconnect, EndSession, Publish,
-                              OpenClient, ListActors, ListFigures, ListWaits, ListLimits, SetLimit,
+                              OpenClient, ListActors, ListStats, ListWaits, ListLimits, SetLimit,
                               SetLogLevel, SetFailPoints, OpenConsole, ListListeners, ListSessions>;
 
 // -- answers --------------------------------------------------------------------------------------
@@ -221,10 +221,10 @@ struct NodeSeen {
   std::string address;  ///< where other nodes call it; empty: not known, or there is no cluster
   bool connected = false;
   std::uint64_t silent_ms = 0;  ///< since it last said something; of a node that is not connected
-  LifeNumber life;              ///< ms since 1970 when it began to serve; 0: it does not
+  EpochNumber epoch;            ///< ms since 1970 when it began to serve; 0: it does not
   bool leaves = false;          ///< an operator removes it
   bool drains = false;          ///< an operator drains it: see DrainNode
-  SKALD_RECORD(id, name, address, connected, silent_ms, life, leaves, drains)
+  SKALD_RECORD(id, name, address, connected, silent_ms, epoch, leaves, drains)
 };
 
 /// A range, and this node's copy of it.
@@ -405,7 +405,7 @@ struct Waits {
 
 /// Counters grow from the start of the process. The nodes together have each client, session and
 /// waiting message once, and each of them has all retained messages.
-struct NodeFigures {
+struct NodeStats {
   NodeId node;
   std::uint64_t measured_ms = 0;  ///< since 1970
   std::uint64_t uptime_s = 0;
@@ -423,9 +423,9 @@ struct NodeFigures {
   SKALD_RECORD(node, measured_ms, uptime_s, clients, sessions, queued, retained, received, sent,
                dropped, received_bytes, sent_bytes, cpu_ms, memory_bytes)
 };
-struct Figures {
+struct Stats {
   Scope scope;
-  std::vector<NodeFigures> nodes;
+  std::vector<NodeStats> nodes;
   SKALD_RECORD(scope, nodes)
 };
 
@@ -537,8 +537,8 @@ struct Done {
   SKALD_RECORD(text)
 };
 
-using Answer = std::variant<Refused, Picture, Done, Clients, ClientDetail, Queue, Route, Retained,
-                            Actors, Balancers, Waits, ConsoleOpen, Figures, RangeCopy, Copies,
-                            Trace, Limits, Listeners>;
+using Answer =
+    std::variant<Refused, Picture, Done, Clients, ClientDetail, Queue, Route, Retained, Actors,
+                 Balancers, Waits, ConsoleOpen, Stats, RangeCopy, Copies, Trace, Limits, Listeners>;
 
 }  // namespace skald::admin

@@ -67,7 +67,7 @@ admin::Answer list_limits(const admin::ListLimits& question, NodeState& node) {
   }
   const Used used = used_by_all(node);
   const config::TenantSettings home;
-  admin::Limits found{.asked = node.life.node, .limits = {}};
+  admin::Limits found{.asked = node.epoch.node, .limits = {}};
   for (const auto& [tenant, settings] : in_force) {
     const config::TenantSettings before = settings_of(configured, tenant);
     for (std::size_t i = 0; i < config::kTenantKeys; ++i) {

@@ -172,10 +172,10 @@ std::string status_text(const Picture& picture) {
 std::string nodes_text(const Picture& picture) {
   Rows rows = {{"NODE", "ID", "ADDRESS", "STATE", "SERVES SINCE (UTC)"}};
   for (const NodeSeen& node : picture.nodes) {
-    const bool serves = node.life && is_reached(picture, node);
+    const bool serves = node.epoch && is_reached(picture, node);
     rows.push_back({name_of(picture, node.id), hex_id(node.id.value),
                     node.address.empty() ? "-" : config::escaped(node.address),
-                    state_of(picture, node), serves ? time_text(node.life.value) : "-"});
+                    state_of(picture, node), serves ? time_text(node.epoch.value) : "-"});
   }
   return table(rows);
 }

@@ -35,7 +35,7 @@ json_t* schema_of(T value) {
     return json_pack("{s:s,s:o}", "type", "array", "items", schema_of(typename T::value_type{}));
   } else if constexpr (std::is_same_v<T, std::string> || std::is_same_v<T, bool>) {
     return json_pack("{s:s}", "type", std::is_same_v<T, bool> ? "boolean" : "string");
-  } else if constexpr (std::is_same_v<T, std::uint64_t> || std::is_same_v<T, LifeNumber>) {
+  } else if constexpr (std::is_same_v<T, std::uint64_t> || std::is_same_v<T, EpochNumber>) {
     return json_pack("{s:s,s:s,s:i}", "type", "integer", "format", "int64", "minimum", 0);
   } else {
     return json_pack("{s:s,s:b,s:s}", "type", "string", "nullable", 1, "pattern", "^[0-9a-f]{16}$");

@@ -1,4 +1,4 @@
-// The figures of all bridges of a node, for its metrics and its status.
+// The stats of all bridges of a node, for its metrics and its status.
 #pragma once
 
 #include <atomic>
@@ -11,7 +11,7 @@
 
 namespace skald::actors {
 
-struct BridgeFigures {
+struct BridgeStats {
   bool up = false;
   std::uint64_t connects = 0;
   std::uint64_t sent = 0;  // messages to the other broker
@@ -28,24 +28,24 @@ struct BridgeFigures {
 /// Any thread.
 class BridgeBoard {
  public:
-  void set(const std::string& bridge, const BridgeFigures& figures) {
+  void set(const std::string& bridge, const BridgeStats& stats) {
     const std::lock_guard lock(mutex_);
-    figures_[bridge] = figures;
+    stats_[bridge] = stats;
   }
   void drop(const std::string& bridge) {
     const std::lock_guard lock(mutex_);
-    figures_.erase(bridge);
+    stats_.erase(bridge);
   }
-  std::map<std::string, BridgeFigures> all() const {
+  std::map<std::string, BridgeStats> all() const {
     const std::lock_guard lock(mutex_);
-    return figures_;
+    return stats_;
   }
   /// Those of all bridges, each after its name.
   std::vector<std::string> troubles() const {
     const std::lock_guard lock(mutex_);
     std::vector<std::string> all;
-    for (const auto& [name, figures] : figures_) {
-      for (const std::string& what : figures.troubles) all.push_back(name + ": " + what);
+    for (const auto& [name, stats] : stats_) {
+      for (const std::string& what : stats.troubles) all.push_back(name + ": " + what);
     }
     return all;
   }
@@ -54,7 +54,7 @@ class BridgeBoard {
   std::string names() const {
     const std::lock_guard lock(mutex_);
     std::string all(1, '/');
-    for (const auto& [name, figures] : figures_) all.append(name).push_back('/');
+    for (const auto& [name, stats] : stats_) all.append(name).push_back('/');
     return all;
   }
   /// Whether this node runs the cluster's bridges; or the other node that does, and its names().
@@ -77,7 +77,7 @@ class BridgeBoard {
   std::atomic<bool> run_here_{false};
   std::string runner_;
   std::string names_of_runner_;
-  std::map<std::string, BridgeFigures> figures_;
+  std::map<std::string, BridgeStats> stats_;
 };
 
 }  // namespace skald::actors

@@ -30,7 +30,7 @@ void BalancerActor::look(const balancers::View& view) {
     asked = describe(command, view);
     node_.balancers.decided(full_name_, node_.clock.now_ms(),
                             "range " + hex_id(command.range.value) + " " + asked);
-    const bool is_for_leader = !std::holds_alternative<balancers::AskMembership>(command.body);
+    const bool is_for_leader = !std::holds_alternative<balancers::MembershipRequest>(command.body);
     card().say(full_name_ + ", last command: " +
                (is_for_leader ? range::describe(request_of(command)) : "check of membership") +
                " to range " + hex_id(command.range.value));

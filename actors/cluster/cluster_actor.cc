@@ -13,7 +13,7 @@
 #include "kv/host/store_id.h"
 #include "kv/timing.h"
 #include "kv/wire/cluster_codec.h"
-#include "mqtt/wire/earlier_life.h"
+#include "mqtt/wire/earlier_epoch.h"
 #include "mqtt/wire/loop_codec.h"
 
 namespace skald::actors {
@@ -33,8 +33,9 @@ caf::behavior ClusterActor::make_behavior() {
   });
   const auto self = caf::actor_cast<caf::actor>(ctrl());
   for (const Port port : {Port::cluster, Port::gossip}) node_.network->listen(port, self);
-  for (std::uint16_t lane = 0; lane < kLanes; ++lane) {  // until the loops take these ports
-    node_.network->listen(port_of_loop(lane), self);
+  // until the loops take these ports
+  for (std::uint16_t channel = 0; channel < kDeliveryChannels; ++channel) {
+    node_.network->listen(port_of_loop(channel), self);
   }
   bootstrap_ = spawn_pinned<BootstrapActor, caf::hidden>(loop());
   for (const StoreKind store : kStoreKinds) {
@@ -118,12 +119,13 @@ Status ClusterActor::hear(const PeerFrames& frames, const std::string& bytes) {
     const Result<gossip::Message> message = decode_gossip(bytes);
     if (!message) return message.error();
     cluster_.hear(frames.from, *message);
-  } else if (!node_.clock.is_settled()) {  // otherwise it may be for the life that has begun
+    // otherwise it may be for the liveness epoch that has begun
+  } else if (!node_.clock.is_settled()) {
     const Result<wire::LoopFrame> frame = wire::decode_loop_frame(bytes);
-    const auto* batch = frame ? std::get_if<wire::LaneBatch>(&*frame) : nullptr;
+    const auto* batch = frame ? std::get_if<wire::DeliveryBatch>(&*frame) : nullptr;
     if (batch == nullptr || batch->to.node != cluster_.self().node) return {};
     node_.network->send(frames.from, Channel::bulk, frames.port,
-                        wire::encode(wire::life_is_over(*batch)));
+                        wire::encode(wire::epoch_is_over(*batch)));
   }
   return {};
 }
@@ -134,7 +136,7 @@ ClusterSeen ClusterActor::look(LookWanted wanted) {
   ClusterSeen seen{wanted.round, cluster_.self().cluster, {}, cluster_.controls().switched_off()};
   for (const cluster::NodeSeen& one : cluster_.nodes()) {
     seen.nodes.push_back({one.known.node, one.known.name, one.known.endpoint, one.is_connected,
-                          one.silent_us / 1000, LifeNumber{}, one.leaves, one.drains});
+                          one.silent_us / 1000, EpochNumber{}, one.leaves, one.drains});
   }
   return seen;
 }

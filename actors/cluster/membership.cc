@@ -49,7 +49,7 @@ Result<cluster::Start> Membership::read() {
   if (Status current = read_counters(start.removed); !current) return current.error();
   const config::ClusterOptions& options = node_.options.cluster;
   landscape::Introduction& self = start.self;
-  self.node = node_.life.node;
+  self.node = node_.epoch.node;
   self.name = node_.options.node.name;
   self.endpoint = config::to_string(config::Endpoint{options.host, options.port});
   self.cluster = data_.cluster();

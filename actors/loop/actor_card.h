@@ -1,6 +1,6 @@
-// Figures of each long-lived actor of this process, as `skald ctl actors` shows them.
+// Stats of each long-lived actor of this process, as `skald ctl actors` shows them.
 //
-// Every actor that runs all the time has a card, with figures that any thread can read. So an actor
+// Every actor that runs all the time has a card, with stats that any thread can read. So an actor
 // that hangs can be seen, too. Connections have none; they are counted by their loop.
 #pragma once
 

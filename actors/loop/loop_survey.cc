@@ -90,7 +90,7 @@ admin::ClientSeen LoopSurvey::describe(const broker::Connection& connection) con
   seen.name = {std::string(session.tenant()), session.client_id()};
   if (connection.identity()) seen.user = connection.identity()->user;
   seen.connected = true;
-  seen.node = node_.life.node;
+  seen.node = node_.epoch.node;
   seen.address = text_of(connection.peer());
   seen.version = text_of(session.version());
   seen.keep_alive_s = session.keep_alive_s();
@@ -142,7 +142,7 @@ admin::Part LoopSurvey::part(const admin::ListSessions& question, const std::str
     std::string name = config::escaped(std::string(session.tenant()) + "/" + session.client_id());
     if (name <= question.after) return;
     found.actors.push_back(
-        {node_.life.node, "session", "loop " + std::to_string(loop_), 0, 0, std::move(name)});
+        {node_.epoch.node, "session", "loop " + std::to_string(loop_), 0, 0, std::move(name)});
   });
   return {std::move(found), std::move(next)};
 }
@@ -200,7 +200,7 @@ admin::Part LoopSurvey::part(const admin::ShowRoute& question, const std::string
     found.more |= found.receivers.size() == most;
     if (found.more) return;
     found.receivers.push_back({session.client_id(), filter, std::move(group),
-                               way_to(session, question.topic), node_.life.node,
+                               way_to(session, question.topic), node_.epoch.node,
                                static_cast<std::uint64_t>(qos), no_local});
   };
   trie->match_named(question.topic, [&](const std::string& filter, const auto& receivers) {
@@ -213,7 +213,7 @@ admin::Part LoopSurvey::part(const admin::ShowRoute& question, const std::string
     (*receivers.routes())->groups.for_each([&](const auto& group) {
       for (const auto& entry : group.value.members) {
         const auto* member = std::get_if<dist::SessionMember>(&entry->member);
-        if (member == nullptr || member->life != node_.life || member->loop != loop_) continue;
+        if (member == nullptr || member->epoch != node_.epoch || member->loop != loop_) continue;
         const Session* session = broker_.dispatch().find(member->session);
         if (session != nullptr) add(*session, filter, std::string(group.key()), member->qos, false);
       }
@@ -243,7 +243,7 @@ admin::Part LoopSurvey::part(const admin::ListWaits& question, const std::string
     }
     if (reason.empty()) return;
     name = (name.empty() ? "(no client id)" : name) + " " + text_of(connection.peer());
-    found.waits.push_back({node_.life.node, "client", std::move(name), waits_ms, reason});
+    found.waits.push_back({node_.epoch.node, "client", std::move(name), waits_ms, reason});
   });
   return {std::move(found), std::move(next)};
 }
@@ -262,7 +262,7 @@ admin::Part LoopSurvey::part(const admin::Disconnect& command, const std::string
 
 template <>
 admin::Part LoopSurvey::part(const admin::ReadTrace& question, const std::string&) {
-  const NodeId node = node_.life.node;
+  const NodeId node = node_.epoch.node;
   trace::Tracer::Answer read =
       broker_.read_trace({question.name.tenant, question.name.id, question.filter},
                          admin::TraceMarks(question.after).of(node, loop_));

@@ -41,17 +41,17 @@ class Families {
     begin(name, help, false);
     value({}, now);
   }
-  void latency(std::string name, std::string help, const LogFigures& log) {
+  void latency(std::string name, std::string help, const LogStats& log) {
     families_.push_back({.name = std::move(name),
                          .help = std::move(help),
                          .type = prometheus::MetricType::Histogram,
                          .metric = {}});
     prometheus::ClientMetric metric;
     for (std::size_t i = 0; i < log.syncs.size(); ++i) {
-      const bool last = i == LogFigures::kBoundsUs.size();
+      const bool last = i == LogStats::kBoundsUs.size();
       metric.histogram.sample_count += log.syncs[i].load(std::memory_order_relaxed);
       const double bound =
-          last ? std::numeric_limits<double>::infinity() : LogFigures::kBoundsUs[i] / 1e6;
+          last ? std::numeric_limits<double>::infinity() : LogStats::kBoundsUs[i] / 1e6;
       metric.histogram.bucket.push_back({metric.histogram.sample_count, bound});
     }
     metric.histogram.sample_sum =
@@ -75,40 +75,40 @@ using T = TenantSummary;
 // clang-format off
 constexpr TenantMetric kTenantMetrics[] = {
   {"skald_clients_connected", "connected clients", false,
-   [](const T& t) { return t.figures.clients; }},
+   [](const T& t) { return t.stats.clients; }},
   {"skald_client_connects_total", "clients that connected successfully", true,
-   [](const T& t) { return t.figures.clients_total; }},
+   [](const T& t) { return t.stats.clients_total; }},
   {"skald_received_bytes_total", "bytes received from clients", true,
-   [](const T& t) { return t.figures.traffic.bytes_received; }},
+   [](const T& t) { return t.stats.traffic.bytes_received; }},
   {"skald_sent_bytes_total", "bytes sent to clients", true,
-   [](const T& t) { return t.figures.traffic.bytes_sent; }},
+   [](const T& t) { return t.stats.traffic.bytes_sent; }},
   {"skald_packets_received_total", "MQTT packets received from clients", true,
-   [](const T& t) { return t.figures.traffic.packets_received; }},
+   [](const T& t) { return t.stats.traffic.packets_received; }},
   {"skald_packets_sent_total", "MQTT packets sent to clients", true,
-   [](const T& t) { return t.figures.traffic.packets_sent; }},
+   [](const T& t) { return t.stats.traffic.packets_sent; }},
   {"skald_publishes_received_total", "PUBLISH packets received from clients", true,
-   [](const T& t) { return t.figures.traffic.publishes_received; }},
+   [](const T& t) { return t.stats.traffic.publishes_received; }},
   {"skald_publishes_received_payload_bytes_total",
    "payload bytes of PUBLISH packets received", true,
-   [](const T& t) { return t.figures.traffic.payload_bytes_received; }},
+   [](const T& t) { return t.stats.traffic.payload_bytes_received; }},
   {"skald_publishes_refused_total",
    "PUBLISH packets refused for their topic, payload format or QoS", true,
-   [](const T& t) { return t.figures.traffic.publishes_refused; }},
+   [](const T& t) { return t.stats.traffic.publishes_refused; }},
   {"skald_publishes_sent_total", "PUBLISH packets sent to clients", true,
-   [](const T& t) { return t.figures.traffic.deliveries; }},
+   [](const T& t) { return t.stats.traffic.deliveries; }},
   {"skald_publishes_sent_payload_bytes_total", "payload bytes of PUBLISH packets sent", true,
-   [](const T& t) { return t.figures.traffic.payload_bytes_sent; }},
+   [](const T& t) { return t.stats.traffic.payload_bytes_sent; }},
   {"skald_deliveries_queued_total",
    "messages that had to wait because a client had too many in flight", true,
-   [](const T& t) { return t.figures.traffic.deliveries_queued; }},
+   [](const T& t) { return t.stats.traffic.deliveries_queued; }},
   {"skald_refused_by_rights_total",
    "publishes and subscriptions refused for lack of permission", true,
-   [](const T& t) { return t.figures.refused_by_rights; }},
+   [](const T& t) { return t.stats.refused_by_rights; }},
   {"skald_refused_by_limits_total",
    "connections, subscriptions and publishes above a limit of the tenant", true,
-   [](const T& t) { return t.figures.refused_by_limits; }},
+   [](const T& t) { return t.stats.refused_by_limits; }},
   {"skald_retained_refused_total", "retained messages refused", true,
-   [](const T& t) { return t.figures.retained_refused; }},
+   [](const T& t) { return t.stats.retained_refused; }},
   {"skald_subscriptions", "subscriptions of all sessions", false,
    [](const T& t) { return t.subscriptions(); }},
   {"skald_shared_subscriptions", "shared subscriptions of all sessions", false,
@@ -118,9 +118,9 @@ constexpr TenantMetric kTenantMetrics[] = {
   {"skald_retained_bytes", "bytes of retained messages, with topics and properties", false,
    [](const T& t) { return t.retained.bytes; }},
   {"skald_sessions", "sessions, connected or not", false,
-   [](const T& t) { return t.inboxes.sessions + t.figures.visitors; }},
+   [](const T& t) { return t.inboxes.sessions + t.stats.in_memory_sessions; }},
   {"skald_sessions_online", "sessions with a connected client", false,
-   [](const T& t) { return t.inboxes.online + t.figures.visitors; }},
+   [](const T& t) { return t.inboxes.online + t.stats.in_memory_sessions; }},
   {"skald_sessions_expired_total", "sessions that expired before their client returned", true,
    [](const T& t) { return t.inboxes.expired; }},
   {"skald_queued_messages", "messages in the queues of persistent sessions", false,
@@ -132,18 +132,18 @@ constexpr TenantMetric kTenantMetrics[] = {
 };
 
 constexpr TenantMetric kDrops[] = {
-  {"queue_full", "", true, [](const T& t) { return t.figures.traffic.dropped_queue_full; }},
-  {"set_aside", "", true, [](const T& t) { return t.figures.dropped_set_aside; }},
-  {"inbox_full", "", true, [](const T& t) { return t.figures.dropped_inbox_full; }},
-  {"fan_out", "", true, [](const T& t) { return t.figures.dropped_fan_out; }},
-  {"qos0_slow", "", true, [](const T& t) { return t.figures.traffic.dropped_qos0_slow; }},
-  {"too_large", "", true, [](const T& t) { return t.figures.traffic.dropped_too_large; }},
+  {"queue_full", "", true, [](const T& t) { return t.stats.traffic.dropped_queue_full; }},
+  {"set_aside", "", true, [](const T& t) { return t.stats.dropped_set_aside; }},
+  {"inbox_full", "", true, [](const T& t) { return t.stats.dropped_inbox_full; }},
+  {"fan_out", "", true, [](const T& t) { return t.stats.dropped_fan_out; }},
+  {"qos0_slow", "", true, [](const T& t) { return t.stats.traffic.dropped_qos0_slow; }},
+  {"too_large", "", true, [](const T& t) { return t.stats.traffic.dropped_too_large; }},
   {"expired", "", true,
-   [](const T& t) { return t.figures.traffic.dropped_expired + t.inboxes.dropped_expired; }},
+   [](const T& t) { return t.stats.traffic.dropped_expired + t.inboxes.dropped_expired; }},
   {"not_authorized", "", true,
-   [](const T& t) { return t.figures.traffic.dropped_not_authorized; }},
+   [](const T& t) { return t.stats.traffic.dropped_not_authorized; }},
   {"oldest", "", true, [](const T& t) { return t.inboxes.dropped_oldest; }},
-  {"by_client", "", true, [](const T& t) { return t.figures.traffic.dropped_by_client; }},
+  {"by_client", "", true, [](const T& t) { return t.stats.traffic.dropped_by_client; }},
 };
 // clang-format on
 
@@ -206,14 +206,15 @@ constexpr LoadMetric kLoads[] = {
     {"skald_slow_receivers_total",
      "times that a client was too slow for its publishers to wait any longer", true,
      &LoopLoad::slow_receivers_total},
-    {"skald_clients_deaf", "clients that have acknowledged nothing for a minute", false,
-     &LoopLoad::deaf},
+    {"skald_clients_stalled", "clients that have acknowledged nothing for a minute", false,
+     &LoopLoad::stalled},
     {"skald_sys_values", "values of $SYS that loops hold", false, &LoopLoad::sys_values},
-    {"skald_lane_bytes", "bytes of publications that other nodes have not acknowledged yet", false,
-     &LoopLoad::lane_bytes},
-    {"skald_lane_dropped_total",
+    {"skald_delivery_channel_bytes",
+     "bytes of publications that other nodes have not acknowledged yet", false,
+     &LoopLoad::delivery_channel_bytes},
+    {"skald_delivery_channel_dropped_total",
      "publications dropped because too many bytes waited for another node", true,
-     &LoopLoad::lane_dropped_total},
+     &LoopLoad::delivery_channel_dropped_total},
     {"skald_lease_held_frames",
      "messages of other nodes that wait because this node has just lost its serve lease", false,
      &LoopLoad::frames_held},
@@ -262,13 +263,14 @@ void add_stores(const NodeFacts& facts, Families& out) {
     for (const auto& [store, load] : facts.stores) out.value({{"store", store}}, load.*metric.of);
   }
   out.begin("skald_store_tick_delay_max_seconds",
-            "longest time that a tick of Raft, leases and lives had to wait, since the node began",
+            "longest time that a tick of Raft, leases and liveness epochs had to wait, since the "
+            "node began",
             false);
   for (const auto& [store, load] : facts.stores) {
     out.number({{"store", store}}, static_cast<double>(load.tick_delay_us) / 1e6);
   }
   if (facts.log == nullptr) return;
-  const LogFigures& log = *facts.log;
+  const LogStats& log = *facts.log;
   out.latency("skald_log_sync_seconds", "duration of synced writes to the log", log);
   out.counter("skald_log_write_failures_total", "writes to the log that failed", log.failures);
   out.counter("skald_log_entries_total", "entries written to the log", log.entries);
@@ -286,22 +288,22 @@ struct ChannelMetric {
   const char* name;
   const char* help;
   bool counter;
-  std::uint64_t ChannelFigures::*of;
+  std::uint64_t ChannelStats::*of;
 };
 constexpr ChannelMetric kChannelMetrics[] = {
     {"skald_peer_sent_frames_total", "messages sent to the other node", true,
-     &ChannelFigures::frames_sent},
+     &ChannelStats::frames_sent},
     {"skald_peer_sent_bytes_total", "bytes sent to the other node", true,
-     &ChannelFigures::bytes_sent},
+     &ChannelStats::bytes_sent},
     {"skald_peer_received_frames_total", "messages received from the other node", true,
-     &ChannelFigures::frames_received},
+     &ChannelStats::frames_received},
     {"skald_peer_received_bytes_total", "bytes received from the other node", true,
-     &ChannelFigures::bytes_received},
+     &ChannelStats::bytes_received},
     {"skald_peer_refused_total",
      "messages refused because too many bytes waited for the other node", true,
-     &ChannelFigures::refused},
+     &ChannelStats::refused},
     {"skald_peer_waiting_bytes", "bytes that the other node has not acknowledged yet", false,
-     &ChannelFigures::waiting_bytes},
+     &ChannelStats::waiting_bytes},
 };
 
 void add_voters(const NodeFacts& facts, Families& out) {
@@ -327,25 +329,25 @@ void add_voters(const NodeFacts& facts, Families& out) {
 void add_peers(const NodeFacts& facts, Families& out) {
   constexpr const char* kChannelNames[kChannels] = {"control", "bulk"};
   out.begin("skald_peer_connected", "1 while this node is connected to the other node", false);
-  for (const PeerFigures& peer : facts.peers) {
+  for (const PeerStats& peer : facts.peers) {
     out.value({{"peer", peer.name}}, peer.connected ? 1 : 0);
   }
-  out.begin("skald_peer_by_detour",
+  out.begin("skald_peer_by_relay",
             "1 while the link to the other node is broken, and its messages go by way of a third "
             "node",
             false);
-  for (const PeerFigures& peer : facts.peers) {
-    out.value({{"peer", peer.name}}, peer.by_detour ? 1 : 0);
+  for (const PeerStats& peer : facts.peers) {
+    out.value({{"peer", peer.name}}, peer.by_relay ? 1 : 0);
   }
   out.begin("skald_peer_connects_total", "connections made to the other node", true);
-  for (const PeerFigures& peer : facts.peers) out.value({{"peer", peer.name}}, peer.connects);
+  for (const PeerStats& peer : facts.peers) out.value({{"peer", peer.name}}, peer.connects);
   out.begin("skald_peer_round_trip_seconds", "smoothed duration of a ping", false);
-  for (const PeerFigures& peer : facts.peers) {
+  for (const PeerStats& peer : facts.peers) {
     out.number({{"peer", peer.name}}, static_cast<double>(peer.round_trip_us) / 1e6);
   }
   for (const ChannelMetric& metric : kChannelMetrics) {
     out.begin(metric.name, metric.help, metric.counter);
-    for (const PeerFigures& peer : facts.peers) {
+    for (const PeerStats& peer : facts.peers) {
       for (std::size_t i = 0; i < kChannels; ++i) {
         out.value({{"peer", peer.name}, {"channel", kChannelNames[i]}},
                   peer.channels[i].*metric.of);
@@ -390,22 +392,22 @@ void add_bridges(const NodeFacts& facts, Families& out) {
   for (const auto& [name, bridge] : facts.bridges) out.value({{"bridge", name}}, bridge.connects);
   const auto both = [&](const char* name, const char* help, auto sent, auto received) {
     out.begin(name, help, std::string_view(name).ends_with("_total"));
-    for (const auto& [bridge, figures] : facts.bridges) {
-      out.value({{"bridge", bridge}, {"direction", "out"}}, figures.*sent);
-      out.value({{"bridge", bridge}, {"direction", "in"}}, figures.*received);
+    for (const auto& [bridge, stats] : facts.bridges) {
+      out.value({{"bridge", bridge}, {"direction", "out"}}, stats.*sent);
+      out.value({{"bridge", bridge}, {"direction", "in"}}, stats.*received);
     }
   };
-  both("skald_bridge_messages_total", "messages that the bridge has passed on",
-       &BridgeFigures::sent, &BridgeFigures::received);
+  both("skald_bridge_messages_total", "messages that the bridge has passed on", &BridgeStats::sent,
+       &BridgeStats::received);
   both("skald_bridge_dropped_total",
        "messages that the bridge dropped: refused or too large at the other side, under no topic "
        "of the bridge any more, or QoS 0 while the other side was slow",
-       &BridgeFigures::sent_dropped, &BridgeFigures::received_dropped);
+       &BridgeStats::sent_dropped, &BridgeStats::received_dropped);
   both("skald_bridge_set_aside_total",
        "of those, messages that the receiving broker refused by closing the connection",
-       &BridgeFigures::sent_set_aside, &BridgeFigures::received_set_aside);
+       &BridgeStats::sent_set_aside, &BridgeStats::received_set_aside);
   both("skald_bridge_stuck", "1 while the oldest message has made no progress for 30 s",
-       &BridgeFigures::sent_stuck, &BridgeFigures::received_stuck);
+       &BridgeStats::sent_stuck, &BridgeStats::received_stuck);
 }
 
 /// Adds the totals that a tenant's table limits.

@@ -1,4 +1,4 @@
-// The figures of a node in the text format of Prometheus. Pure.
+// The stats of a node in the text format of Prometheus. Pure.
 //
 // The labels are `tenant`, `kind`, `loop`, `store`, `range`, `reason`, `peer`, `channel`, `bridge`
 // and `direction`, and once the node's name; never a topic or a client id. Only the first
@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "actors/bridge/board.h"
-#include "actors/monitor/figures.h"
-#include "actors/rpc/peer_figures.h"
-#include "actors/store/log_figures.h"
+#include "actors/monitor/stats.h"
+#include "actors/rpc/peer_stats.h"
+#include "actors/store/log_stats.h"
 #include "balancers/cluster/ready.h"
 #include "mqtt/tenant/usage.h"
 
@@ -21,7 +21,7 @@ namespace skald::actors {
 
 constexpr std::size_t kMetricTenants = 1000;
 
-struct AuthFigures {
+struct AuthStats {
   std::uint64_t failures = 0;
   std::uint64_t limited = 0;
   std::uint64_t refused_busy = 0;
@@ -39,7 +39,7 @@ struct AuthFigures {
   std::uint64_t key_fetches = 0;
   std::uint64_t key_fetch_failures = 0;
 };
-struct ProcessFigures {
+struct ProcessStats {
   double cpu_s = 0;
   double start_time_s = 0;  // since 1970
   std::uint64_t resident_bytes = 0;
@@ -62,13 +62,13 @@ struct NodeFacts {
   std::vector<std::pair<std::string, bool>> stores_failing;
   std::vector<std::pair<std::string, std::int64_t>> certificates;  // by file: when it expires
   EventCounts events{};                                            // the monitor's own
-  AuthFigures logins;
-  ProcessFigures process;
+  AuthStats logins;
+  ProcessStats process;
   std::vector<std::pair<std::string, StoreLoad>> stores;
   std::vector<tenant::Usage::Limited> limited;
-  const LogFigures* log = nullptr;  // outlives the call
-  std::vector<PeerFigures> peers;
-  std::map<std::string, BridgeFigures> bridges;
+  const LogStats* log = nullptr;  // outlives the call
+  std::vector<PeerStats> peers;
+  std::map<std::string, BridgeStats> bridges;
   std::shared_ptr<const std::vector<cluster::RangeVoters>> voters;  // null: there is no cluster
   std::uint64_t filters = 0;
   std::uint64_t lines_dropped = 0;

@@ -21,35 +21,35 @@ constexpr std::uint64_t kNotReadyUs = 5 * kUsPerSecond;
 constexpr std::uint64_t kQuestionUs = 60 * kUsPerSecond;
 
 /// Reads /proc/self, which never waits for a disk.
-ProcessFigures process_figures() {
-  ProcessFigures figures;
+ProcessStats process_stats() {
+  ProcessStats stats;
   rusage usage{};
   if (getrusage(RUSAGE_SELF, &usage) == 0) {
     const auto seconds = [](const timeval& time) {
       return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_usec) / 1e6;
     };
-    figures.cpu_s = seconds(usage.ru_utime) + seconds(usage.ru_stime);
+    stats.cpu_s = seconds(usage.ru_utime) + seconds(usage.ru_stime);
   }
   std::ifstream status("/proc/self/status");
   for (std::string word; status >> word;) {
-    if (word == "VmHWM:" && status >> figures.resident_bytes_max) {
-      figures.resident_bytes_max *= 1024;
+    if (word == "VmHWM:" && status >> stats.resident_bytes_max) {
+      stats.resident_bytes_max *= 1024;
     }
-    if (word == "VmRSS:" && status >> figures.resident_bytes) figures.resident_bytes *= 1024;
-    if (word == "Threads:") status >> figures.threads;
+    if (word == "VmRSS:" && status >> stats.resident_bytes) stats.resident_bytes *= 1024;
+    if (word == "Threads:") status >> stats.threads;
   }
-  return figures;
+  return stats;
 }
 
 /// Done only for a scrape: with very many connections, it takes milliseconds.
-void count_descriptors(ProcessFigures& figures) {
+void count_descriptors(ProcessStats& stats) {
   if (DIR* folder = opendir("/proc/self/fd")) {
-    while (const dirent* entry = readdir(folder)) figures.open_fds += entry->d_name[0] != '.';
+    while (const dirent* entry = readdir(folder)) stats.open_fds += entry->d_name[0] != '.';
     closedir(folder);
-    --figures.open_fds;  // the descriptor of the open folder itself
+    --stats.open_fds;  // the descriptor of the open folder itself
   }
   rlimit limit{};
-  if (getrlimit(RLIMIT_NOFILE, &limit) == 0) figures.max_fds = limit.rlim_cur;
+  if (getrlimit(RLIMIT_NOFILE, &limit) == 0) stats.max_fds = limit.rlim_cur;
 }
 
 }  // namespace
@@ -87,7 +87,7 @@ caf::behavior Monitor::make_behavior() {
           },
           [this](const StoreReport& report) {
             if (report.round != round_) return;
-            // the first store is meta, which has no figures yet
+            // the first store is meta, which has no stats yet
             stores_[report.store - 1] = report;
             if (--awaited_ == 0) complete();
           },
@@ -121,7 +121,7 @@ void Monitor::tick() {
   if (awaited_ > 0 || !node_.state().has_loops()) return;
   ++round_;
   awaited_ = loops_.size() + stores_.size();
-  for (const caf::actor& office : node_.post_offices) send(office, ReportWanted{round_});
+  for (const caf::actor& loop_actor : node_.loop_actors) send(loop_actor, ReportWanted{round_});
   for (const StoreKind kind : kStoreKinds) {
     send(node_.stores[static_cast<std::size_t>(kind)], ReportWanted{round_});
   }
@@ -137,31 +137,31 @@ void Monitor::complete() {
   note_disks();
   note_expired();
   publish_sys();
-  publish_figures();
+  publish_stats();
 }
 
-void Monitor::publish_figures() {
+void Monitor::publish_stats() {
   const TenantSummary whole = whole_of(summary_);
-  const session::Counters& traffic = whole.figures.traffic;
-  const ProcessFigures process = process_figures();
-  auto figures = std::make_shared<admin::NodeFigures>();
-  figures->node = node_.life.node;
-  figures->measured_ms = node_.clock.now_ms();
-  figures->uptime_s = (Clock::monotonic_us() - started_us_) / kUsPerSecond;
-  figures->clients = whole.figures.clients;
+  const session::Counters& traffic = whole.stats.traffic;
+  const ProcessStats process = process_stats();
+  auto stats = std::make_shared<admin::NodeStats>();
+  stats->node = node_.epoch.node;
+  stats->measured_ms = node_.clock.now_ms();
+  stats->uptime_s = (Clock::monotonic_us() - started_us_) / kUsPerSecond;
+  stats->clients = whole.stats.clients;
   for (const StoreReport& store : stores_) {
-    figures->sessions += store.led.persistent;
-    figures->queued += store.led.messages;
+    stats->sessions += store.led.persistent;
+    stats->queued += store.led.messages;
   }
-  figures->retained = whole.retained.messages;
-  figures->received = traffic.publishes_received;
-  figures->sent = traffic.deliveries;
-  figures->dropped = whole.dropped();
-  figures->received_bytes = traffic.bytes_received;
-  figures->sent_bytes = traffic.bytes_sent;
-  figures->cpu_ms = static_cast<std::uint64_t>(process.cpu_s * 1e3);
-  figures->memory_bytes = process.resident_bytes;
-  node_.figures.publish(std::move(figures));
+  stats->retained = whole.retained.messages;
+  stats->received = traffic.publishes_received;
+  stats->sent = traffic.deliveries;
+  stats->dropped = whole.dropped();
+  stats->received_bytes = traffic.bytes_received;
+  stats->sent_bytes = traffic.bytes_sent;
+  stats->cpu_ms = static_cast<std::uint64_t>(process.cpu_s * 1e3);
+  stats->memory_bytes = process.resident_bytes;
+  node_.stats.publish(std::move(stats));
   auto retained = std::make_shared<std::map<std::string, retain::StateMachine::Usage>>();
   for (const auto& [name, tenant] : summary_.tenants) retained->emplace(name, tenant.retained);
   node_.retained_use.publish(std::move(retained));
@@ -198,15 +198,14 @@ void Monitor::note_drops(const std::string& name, const TenantSummary& before,
         {{"tenant", escaped(name)}, {"reason", reason}, {"count", std::to_string(is - was)}},
         is - was);
   };
-  const session::Counters& old = before.figures.traffic;
-  const session::Counters& traffic = now.figures.traffic;
+  const session::Counters& old = before.stats.traffic;
+  const session::Counters& traffic = now.stats.traffic;
   const std::string client = most_affected(name);
   note(EventKind::overflowed, "queue_full", old.dropped_queue_full, traffic.dropped_queue_full,
        client);
-  note(EventKind::overflowed, "inbox_full", before.figures.dropped_inbox_full,
-       now.figures.dropped_inbox_full, client);
-  note(EventKind::overflowed, "fan_out", before.figures.dropped_fan_out,
-       now.figures.dropped_fan_out);
+  note(EventKind::overflowed, "inbox_full", before.stats.dropped_inbox_full,
+       now.stats.dropped_inbox_full, client);
+  note(EventKind::overflowed, "fan_out", before.stats.dropped_fan_out, now.stats.dropped_fan_out);
   note(EventKind::qos0_dropped, "slow", old.dropped_qos0_slow, traffic.dropped_qos0_slow);
   note(EventKind::oversize_packet_dropped, "too_large", old.dropped_too_large,
        traffic.dropped_too_large);
@@ -250,7 +249,7 @@ SysValues Monitor::sys_values(const std::string& tenant, const TenantSummary& su
   if (tenant != node_.options.admin.tenant) {
     return sys.topics.values(summary, nullptr, uptime_s, passed_ms);
   }
-  const ProcessFigures process = process_figures();
+  const ProcessStats process = process_stats();
   const SysNode node{.sockets = summary_.connections,
                      .sockets_total = summary_.connections_total,
                      .memory_bytes = process.resident_bytes,
@@ -286,7 +285,7 @@ void Monitor::publish_sys() {
   }
   if (due) sys_told_us_ = now_us;
   if (update->empty()) return;
-  for (const caf::actor& office : node_.post_offices) send(office, SysUpdate{update});
+  for (const caf::actor& loop_actor : node_.loop_actors) send(loop_actor, SysUpdate{update});
 }
 
 std::string Monitor::not_ready() const {
@@ -317,8 +316,8 @@ http::Response Monitor::metrics_or_health(std::string_view path) {
                           .text = std::make_shared<const std::string>(std::move(words))};
   };
   if (path == "/livez") {
-    const bool lives = node_.lives();
-    return text(lives ? 200 : 503, lives ? "ok\n" : "a loop or a store does not answer\n");
+    const bool is_alive = node_.is_alive();
+    return text(is_alive ? 200 : 503, is_alive ? "ok\n" : "a loop or a store does not answer\n");
   }
   const std::string why = not_ready();
   if (path == "/readyz") return text(why.empty() ? 200 : 503, why.empty() ? "ok\n" : why);
@@ -357,15 +356,15 @@ NodeFacts Monitor::facts(bool ready) const {
                   logins.http.remembered, logins.http.refused,
                   logins.http.waiting,    logins.http.running,
                   logins.key_fetches,     logins.key_fetch_failures};
-  if (node_.state().has_loops() && node_.network != nullptr) facts.peers = node_.network->figures();
+  if (node_.state().has_loops() && node_.network != nullptr) facts.peers = node_.network->stats();
   facts.bridges = node_.bridges.all();
   std::uint64_t any = 0;
   facts.voters = node_.voters.newer(any);
-  facts.process = process_figures();
+  facts.process = process_stats();
   count_descriptors(facts.process);
   facts.process.start_time_s = started_s_;
   facts.limited = node_.usage.limited(kMetricTenants);
-  facts.log = &node_.log_figures;
+  facts.log = &node_.log_stats;
   facts.filters = node_.receivers.size();
   facts.lines_dropped = lines_dropped();
   facts.http_connections = http_->connections();

@@ -1,4 +1,4 @@
-// The monitor asks every loop and store for its figures once a second, and publishes them.
+// The monitor asks every loop and store for its stats once a second, and publishes them.
 //
 // There is one for each node, pinned to a loop of its own without clients. Each complete round of
 // answers gives the metrics, the values of $SYS, the events about dropped messages and disks, and
@@ -19,9 +19,9 @@
 #include "actors/loop/ticker.h"
 #include "actors/messages.h"
 #include "actors/monitor/events.h"
-#include "actors/monitor/figures.h"
 #include "actors/monitor/live_messages.h"
 #include "actors/monitor/metrics_text.h"
+#include "actors/monitor/stats.h"
 #include "actors/monitor/sys_topics.h"
 #include "actors/net/listening_socket.h"
 #include "actors/node_state.h"
@@ -61,7 +61,7 @@ class Monitor final : public Pinned {
   void publish_sys();
   SysValues sys_values(const std::string& tenant, const TenantSummary& summary, Sys& sys,
                        std::uint64_t passed_ms) const;
-  void publish_figures();
+  void publish_stats();
   std::optional<http::Response> answer(std::uint64_t number, const http::Request& request);
   std::optional<http::Response> ask(std::uint64_t number, const http::Request& request);
   std::optional<http::Response> follow(std::uint64_t number, const admin::FollowTopic& question,

@@ -21,9 +21,9 @@ std::string two_decimals(double value) {
 
 SysValues SysTopics::values(const TenantSummary& tenant, const SysNode* node,
                             std::uint64_t uptime_s, std::uint64_t passed_ms) {
-  const session::Counters& traffic = tenant.figures.traffic;
-  const std::uint64_t connected = tenant.figures.clients;
-  // A session whose node is gone counts as online until that node's life is ended.
+  const session::Counters& traffic = tenant.stats.traffic;
+  const std::uint64_t connected = tenant.stats.clients;
+  // A session whose node is gone counts as online until that node's liveness epoch is ended.
   const std::uint64_t offline =
       tenant.inboxes.sessions - std::min(tenant.inboxes.sessions, tenant.inboxes.online);
   most_clients_ = std::max(most_clients_, connected + offline);
@@ -71,7 +71,7 @@ SysValues SysTopics::values(const TenantSummary& tenant, const SysNode* node,
 
 void SysTopics::add_loads(const TenantSummary& tenant, const SysNode* node, std::uint64_t passed_ms,
                           SysValues& out) {
-  const session::Counters& traffic = tenant.figures.traffic;
+  const session::Counters& traffic = tenant.stats.traffic;
   static constexpr const char* kNames[kLoads] = {
       "messages/received", "messages/sent", "publish/received", "publish/sent", "publish/dropped",
       "bytes/received",    "bytes/sent",    "connections",      "sockets"};
@@ -82,7 +82,7 @@ void SysTopics::add_loads(const TenantSummary& tenant, const SysNode* node, std:
                                         tenant.dropped(),
                                         traffic.bytes_received,
                                         traffic.bytes_sent,
-                                        tenant.figures.clients_total,
+                                        tenant.stats.clients_total,
                                         node == nullptr ? 0 : node->sockets_total};
   for (std::size_t i = 0; i < kLoads; ++i) {
     if (i == kSockets && node == nullptr) continue;

@@ -1,4 +1,4 @@
-// The values of $SYS/broker/..., under Mosquitto's names: of one tenant, from its own figures only;
+// The values of $SYS/broker/..., under Mosquitto's names: of one tenant, from its own stats only;
 // or, for operators, of the whole node.
 //
 // Pure. Load averages are Mosquitto's: exponentially damped, by the minute, over 1, 5, 15 minutes.
@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "actors/monitor/figures.h"
+#include "actors/monitor/stats.h"
 #include "mqtt/broker/sys_topic.h"
 
 namespace skald::actors {

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "actors/connection_log.h"
-#include "actors/loop/post_office.h"
+#include "actors/loop/loop_actor.h"
 #include "actors/net/listener.h"
 #include "config/base/assert.h"
 
@@ -26,18 +26,19 @@ bool is_last_ack(char first_byte) {
 
 }  // namespace
 
-ConnectionActor::ConnectionActor(caf::actor_config& config, PostOffice& office, Accepted accepted)
+ConnectionActor::ConnectionActor(caf::actor_config& config, LoopActor& loop_actor,
+                                 Accepted accepted)
     : LightActor(config),
-      office_(office),
+      loop_actor_(loop_actor),
       listener_(*accepted.listener),
       transport_(listener_.open(accepted.fd)),
       from_proxy_(accepted.from_proxy),
-      connection_(office.broker(), *this, std::move(accepted.from)) {}
+      connection_(loop_actor.broker(), *this, std::move(accepted.from)) {}
 
 void ConnectionActor::on_exit_message(const caf::exit_msg&) {
   enter();
   if (!connection_.is_open()) return;
-  office_.new_burst();
+  loop_actor_.new_burst();
   connection_.close(codec::ReasonCode::administrative_action, session::End::administrative);
 }
 
@@ -54,20 +55,20 @@ void ConnectionActor::on_readable(evutil_socket_t, short, void* self) noexcept {
   session->enter();
   if (!session->connection_.may_read()) return;
   session->read();
-  session->office_.carry_out();
+  session->loop_actor_.carry_out();
 }
 
 void ConnectionActor::on_writable(evutil_socket_t, short, void* self) noexcept {
   auto* session = static_cast<ConnectionActor*>(self);
   session->enter();
-  session->office_.new_burst();
+  session->loop_actor_.new_burst();
   session->connection_.writable();
 }
 
 void ConnectionActor::read() {
   const broker::Connection::Space space = connection_.space();
   const net::Io io = transport_.read(space.at, space.size);
-  office_.new_burst();  // after the read: see Broker::new_burst
+  loop_actor_.new_burst();  // after the read: see Broker::new_burst
   const bool ends_flow = io.size > 0 && io.size <= kAckMax && is_last_ack(space.at[0]);
   if (!announced_ && (io.size > 0 || *transport_.failure() != '\0')) [[unlikely]]
     announce();
@@ -96,8 +97,8 @@ void ConnectionActor::serve_transport() {
 
 // -- for the broker's connection
 
-broker::Wire::Written ConnectionActor::write(const session::Output::Piece* pieces,
-                                             std::size_t count) {
+broker::ClientTransport::Written ConnectionActor::write(const session::Output::Piece* pieces,
+                                                        std::size_t count) {
   if (count == 0 && !transport_.has_output()) return {};
   iovec vectors[kPiecesMax];
   for (std::size_t i = 0; i < count; ++i) {
@@ -147,7 +148,7 @@ void ConnectionActor::end() {
   event_del(&read_event_);
   if (write_event_ != nullptr) event_free(std::exchange(write_event_, nullptr));
   transport_.close();
-  office_.closed();
+  loop_actor_.closed();
   enter();
   cleanup(caf::exit_reason::user_shutdown, &loop());
   self_ = nullptr;  // often the last reference: *this may be gone

@@ -14,16 +14,16 @@
 #include "actors/loop/light_actor.h"
 #include "actors/messages.h"
 #include "actors/net/transport.h"
+#include "mqtt/broker/client_transport.h"
 #include "mqtt/broker/connection.h"
-#include "mqtt/broker/wire.h"
 
 namespace skald::actors {
 
-class PostOffice;
+class LoopActor;
 
-class ConnectionActor final : public LightActor, private broker::Wire {
+class ConnectionActor final : public LightActor, private broker::ClientTransport {
  public:
-  ConnectionActor(caf::actor_config& config, PostOffice& office, Accepted accepted);
+  ConnectionActor(caf::actor_config& config, LoopActor& loop_actor, Accepted accepted);
 
   const char* name() const override { return "connection"; }
   broker::Connection& connection() { return connection_; }
@@ -39,7 +39,7 @@ class ConnectionActor final : public LightActor, private broker::Wire {
   void announce();
   void serve_transport();
 
-  // broker::Wire
+  // broker::ClientTransport
   Written write(const session::Output::Piece* pieces, std::size_t count) override;
   void await_room() override;
   void watch(bool reading) override;
@@ -51,7 +51,7 @@ class ConnectionActor final : public LightActor, private broker::Wire {
   void end_output() override;
   void end() override;
 
-  PostOffice& office_;
+  LoopActor& loop_actor_;
   const net::Listener& listener_;
   net::Transport transport_;
   const bool from_proxy_;   // the peer may tell for which client it speaks

@@ -51,12 +51,12 @@ kj::Promise<void> Call::connect(Channel channel) {
 kj::Promise<void> Call::greet(Channel channel, Stream stream) {
   connection_ = kj::heap<Connection>(kj::mv(stream));
   greeting_ = true;
-  auto request = connection_->gate().helloRequest();
+  auto request = connection_->handshake().helloRequest();
   write_hello(caller_.ours(), request.initHello());
   return request.send().then([this, channel](auto&& answer) { return greeted(channel, answer); });
 }
 
-kj::Promise<void> Call::greeted(Channel channel, schema::Gate::HelloResults::Reader answer) {
+kj::Promise<void> Call::greeted(Channel channel, schema::Handshake::HelloResults::Reader answer) {
   greeting_ = false;
   if (channel == Channel::bulk) return open(channel);
   const gossip::Hello theirs = read_hello(answer.getHello());
@@ -78,14 +78,14 @@ kj::Promise<void> Call::greeted(Channel channel, schema::Gate::HelloResults::Rea
 }
 
 kj::Promise<void> Call::open(Channel channel) {
-  auto request = connection_->gate().openRequest();
+  auto request = connection_->handshake().openRequest();
   request.setChannel(static_cast<std::uint8_t>(channel));
   request.setPair(pair_);
   request.setLink(peer_->serve(channel, pair_));
   return request.send().then([this, channel](auto&& answer) { return opened(channel, answer); });
 }
 
-kj::Promise<void> Call::opened(Channel channel, schema::Gate::OpenResults::Reader answer) {
+kj::Promise<void> Call::opened(Channel channel, schema::Handshake::OpenResults::Reader answer) {
   if (answer.getRefused().size() > 0) return kj::READY_NOW;  // calls have crossed
   if (channel == Channel::control && !peer_->pairing().answered(pair_)) return kj::READY_NOW;
   peer_->adopt(channel, pair_, kj::mv(connection_), answer.getLink());

@@ -1,6 +1,7 @@
 // One attempt to connect to an address: two connections, on each a hello and a link.
 //
-// Lives on the RPC thread and is owned by the switchboard, which ends it when it takes too long.
+// Lives on the RPC thread and is owned by the connection manager, which ends it when it takes too
+// long.
 #pragma once
 
 #include <kj/async-io.h>
@@ -27,7 +28,7 @@ struct CallResult {
 
 class Call {
  public:
-  /// The switchboard's part in a call.
+  /// The connection manager's part in a call.
   class Caller {
    public:
     virtual ~Caller() = default;
@@ -55,9 +56,9 @@ class Call {
  private:
   kj::Promise<void> connect(Channel channel);
   kj::Promise<void> greet(Channel channel, Stream stream);
-  kj::Promise<void> greeted(Channel channel, schema::Gate::HelloResults::Reader answer);
+  kj::Promise<void> greeted(Channel channel, schema::Handshake::HelloResults::Reader answer);
   kj::Promise<void> open(Channel channel);
-  kj::Promise<void> opened(Channel channel, schema::Gate::OpenResults::Reader answer);
+  kj::Promise<void> opened(Channel channel, schema::Handshake::OpenResults::Reader answer);
   void end();
 
   Caller& caller_;

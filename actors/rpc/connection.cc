@@ -57,16 +57,16 @@ Connection::Connection(Stream stream)
       network_(*stream_.bytes, capnp::rpc::twoparty::Side::CLIENT, reader_options()),
       rpc_(capnp::makeRpcClient(network_)) {}
 
-Connection::Connection(Stream stream, schema::Gate::Client gate)
+Connection::Connection(Stream stream, schema::Handshake::Client handshake)
     : stream_(buffered(kj::mv(stream))),
       network_(*stream_.bytes, capnp::rpc::twoparty::Side::SERVER, reader_options()),
-      rpc_(capnp::makeRpcServer(network_, kj::mv(gate))) {}
+      rpc_(capnp::makeRpcServer(network_, kj::mv(handshake))) {}
 
-schema::Gate::Client Connection::gate() {
+schema::Handshake::Client Connection::handshake() {
   capnp::MallocMessageBuilder message(4);
   auto vat = message.initRoot<capnp::rpc::twoparty::VatId>();
   vat.setSide(capnp::rpc::twoparty::Side::SERVER);
-  return rpc_.bootstrap(vat).castAs<schema::Gate>();
+  return rpc_.bootstrap(vat).castAs<schema::Handshake>();
 }
 
 }  // namespace skald::actors

@@ -29,13 +29,13 @@ std::string remote_address(kj::AsyncIoStream& stream);
 
 class Connection {
  public:
-  /// One that this node has dialled: the other one serves a Gate.
+  /// One that this node has dialled: the other one serves a Handshake.
   explicit Connection(Stream stream);
   /// One that this node has accepted.
-  Connection(Stream stream, schema::Gate::Client gate);
+  Connection(Stream stream, schema::Handshake::Client handshake);
 
   /// Requires: dialled.
-  schema::Gate::Client gate();
+  schema::Handshake::Client handshake();
   /// Fulfilled when the connection has ended. The only sign of that: calls also fail for other
   /// reasons, and with the same type of exception.
   kj::Promise<void> ended() { return network_.onDisconnect(); }

@@ -61,7 +61,7 @@ void write_hello(const gossip::Hello& hello, schema::Hello::Builder to) {
   to.setProtocol(hello.protocol);
   to.setVersion(hello.version);
   to.setClockMs(hello.clock_ms);
-  to.setHasLife(hello.has_life);
+  to.setHasEpoch(hello.has_epoch);
   to.setAccountsDigest(hello.accounts_digest);
   write_counters(hello.counters, to);
   write_endpoint(hello.address, to.initAddress());
@@ -81,7 +81,7 @@ gossip::Hello read_hello(schema::Hello::Reader from) {
   hello.protocol = from.getProtocol();
   hello.version = text(from.getVersion());
   hello.clock_ms = from.getClockMs();
-  hello.has_life = from.getHasLife();
+  hello.has_epoch = from.getHasEpoch();
   hello.accounts_digest = from.getAccountsDigest();
   hello.counters = read_counters(from);
   hello.address = read_endpoint(from.getAddress());

@@ -129,7 +129,8 @@ void KjLoop::tick() {
   if (on_tick_) on_tick_();
   // KJ counts from the start of this turn, so a tick may come a little early. The next one is then
   // that of the following beat.
-  const std::uint64_t period_ms = dozes() ? 2 * timing::kNetworkTickMs : timing::kNetworkTickMs;
+  const std::uint64_t period_ms =
+      in_idle_mode() ? 2 * timing::kNetworkTickMs : timing::kNetworkTickMs;
   const std::uint64_t wait_us =
       timing::kNetworkJitterMs * 1000 +
       until_beat_us(period_ms, period_ms + timing::kNetworkBehindMs - timing::kNetworkJitterMs);

@@ -7,8 +7,8 @@
 // still while the thread does not run, so a process that was stopped for a while does not find that
 // everybody else has been silent (KJ's own timers would).
 //
-// A loop that dozes leaves out every other tick. A tick still counts about kNetworkTickMs then, so
-// peers that doze, too, do not look silent.
+// A loop in idle mode leaves out every other tick. A tick still counts about kNetworkTickMs then,
+// so peers that are in idle mode, too, do not look silent.
 #pragma once
 
 #include <kj/async-io.h>
@@ -50,14 +50,16 @@ class KjLoop final : public caf::execution_unit, private kj::TaskSet::ErrorHandl
 
   /// Any thread.
   std::uint64_t awake_us() const { return awake_us_.load(std::memory_order_relaxed); }
-  bool dozes() const { return dozes_.load(std::memory_order_relaxed); }
+  bool in_idle_mode() const { return in_idle_mode_.load(std::memory_order_relaxed); }
 
   // The rest is for the loop's thread.
   kj::AsyncIoContext& io() { return *io_; }
   /// Called at each tick; replaces the one before.
   void on_tick(std::function<void()> callback) { on_tick_ = std::move(callback); }
   /// From the callback of a tick.
-  void doze(bool dozes) { dozes_.store(dozes, std::memory_order_relaxed); }
+  void set_idle_mode(bool in_idle_mode) {
+    in_idle_mode_.store(in_idle_mode, std::memory_order_relaxed);
+  }
   /// Runs `promise` to its end; a failure is logged.
   void run(kj::Promise<void> promise) { tasks_->add(kj::mv(promise)); }
   /// Destroys `object` when none of its callbacks is running.
@@ -77,7 +79,7 @@ class KjLoop final : public caf::execution_unit, private kj::TaskSet::ErrorHandl
   void tick();
 
   std::atomic<std::uint64_t> awake_us_{1};
-  std::atomic<bool> dozes_{false};
+  std::atomic<bool> in_idle_mode_{false};
   std::uint64_t ticked_us_ = 0;  // by CLOCK_BOOTTIME
   std::function<void()> on_tick_;
   std::deque<caf::resumable*> jobs_;  // only the loop's thread

@@ -40,12 +40,12 @@ bool Line::add(Channel channel, Waiting waiting) {
     Queue& to = queue(channel);
     if (!connected_) return false;
     // A frame may be larger than the window; then it goes alone.
-    if (to.figures.waiting_bytes >= windows_[static_cast<std::size_t>(channel)] ||
+    if (to.stats.waiting_bytes >= windows_[static_cast<std::size_t>(channel)] ||
         waiting.frame.size() > kMaxFrameBytes || refuses_frame(static_cast<int>(waiting.port))) {
-      ++to.figures.refused;
+      ++to.stats.refused;
       return false;
     }
-    to.figures.waiting_bytes += waiting.frame.size();
+    to.stats.waiting_bytes += waiting.frame.size();
     to.frames.push_back(std::move(waiting));
     if (wakes && !std::exchange(notified_, true)) notify = peer_;
   }
@@ -63,11 +63,11 @@ bool Line::is_reached() const {
   return connected_ || way_ != nullptr;
 }
 
-PeerFigures Line::figures() const {
+PeerStats Line::stats() const {
   const std::lock_guard lock(mutex_);
-  PeerFigures figures{node_, name_, connected_, way_ != nullptr, connects_, round_trip_us_, {}};
-  for (std::size_t i = 0; i < kChannels; ++i) figures.channels[i] = queues_[i].figures;
-  return figures;
+  PeerStats stats{node_, name_, connected_, way_ != nullptr, connects_, round_trip_us_, {}};
+  for (std::size_t i = 0; i < kChannels; ++i) stats.channels[i] = queues_[i].stats;
+  return stats;
 }
 
 void Line::set_peer(caf::actor peer) {
@@ -87,7 +87,7 @@ void Line::set_connected(bool connected, const std::string& name) {
   notified_ = false;
   for (Queue& one : queues_) {
     one.frames.clear();
-    one.figures.waiting_bytes = 0;
+    one.stats.waiting_bytes = 0;
   }
 }
 
@@ -121,14 +121,14 @@ std::vector<Line::Piece> Line::take(Channel channel, std::size_t max_bytes) {
       taken.push_back({first.port, first.frame.substr(first.sent, max_bytes), left - max_bytes,
                        first.to, first.from});
       first.sent += max_bytes;
-      from.figures.bytes_sent += max_bytes;
+      from.stats.bytes_sent += max_bytes;
       break;
     }
     taken.push_back({first.port,
                      first.sent > 0 ? first.frame.substr(first.sent) : std::move(first.frame), 0,
                      first.to, first.from, first.soon});
-    ++from.figures.frames_sent;
-    from.figures.bytes_sent += left;
+    ++from.stats.frames_sent;
+    from.stats.bytes_sent += left;
     bytes += left + kFrameOverhead;
     from.frames.pop_front();
   }
@@ -137,14 +137,14 @@ std::vector<Line::Piece> Line::take(Channel channel, std::size_t max_bytes) {
 
 void Line::answered(Channel channel, std::uint64_t bytes) {
   const std::lock_guard lock(mutex_);
-  queue(channel).figures.waiting_bytes -= bytes;
+  queue(channel).stats.waiting_bytes -= bytes;
 }
 
 void Line::received(Channel channel, std::uint64_t frames, std::uint64_t bytes) {
   const std::lock_guard lock(mutex_);
-  ChannelFigures& figures = queue(channel).figures;
-  figures.frames_received += frames;
-  figures.bytes_received += bytes;
+  ChannelStats& stats = queue(channel).stats;
+  stats.frames_received += frames;
+  stats.bytes_received += bytes;
 }
 
 }  // namespace skald::actors

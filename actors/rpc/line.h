@@ -1,7 +1,8 @@
-// The queues of frames for one other node, and the figures about it: the part of a peer that any
+// The queues of frames for one other node, and the stats about it: the part of a peer that any
 // thread uses.
 //
-// While there is no connection, frames go by way of a third node (gossip/detour.h): by its line.
+// While there is no connection, frames go by way of a third node (gossip/relay_path.h): by its
+// line.
 //
 // Each channel has a window: bytes that wait or are under way, until the other node has answered
 // for them. Above it a frame is refused, because the library itself would queue without a limit.
@@ -18,7 +19,7 @@
 #include <vector>
 
 #include "actors/rpc/network.h"
-#include "actors/rpc/peer_figures.h"
+#include "actors/rpc/peer_stats.h"
 
 namespace skald::actors {
 
@@ -56,7 +57,7 @@ class Line {
   bool is_reached() const;
   /// The last answer that came from it, whichever way.
   std::uint64_t heard_us() const { return heard_us_.load(std::memory_order_relaxed); }
-  PeerFigures figures() const;
+  PeerStats stats() const;
 
   // The RPC thread.
 
@@ -86,7 +87,7 @@ class Line {
   };
   struct Queue {
     std::deque<Waiting> frames;
-    ChannelFigures figures;
+    ChannelStats stats;
   };
 
   std::shared_ptr<Line> way() const;

@@ -44,12 +44,12 @@ void Lines::listen(Port port, caf::actor actor, bool lazily) {
   listeners_[port] = {std::move(actor), lazily ? std::make_shared<Pile>() : nullptr};
 }
 
-std::vector<PeerFigures> Lines::figures() const {
+std::vector<PeerStats> Lines::stats() const {
   const std::shared_lock lock(mutex_);
-  std::vector<PeerFigures> all;
+  std::vector<PeerStats> all;
   for (const auto& [node, line] : lines_) {
-    PeerFigures figures = line->figures();
-    if (figures.connects > 0) all.push_back(std::move(figures));
+    PeerStats stats = line->stats();
+    if (stats.connects > 0) all.push_back(std::move(stats));
   }
   return all;
 }
@@ -127,12 +127,12 @@ std::vector<PeerFrames> Lines::collect(Port port) {
 void Lines::set_connected(Line& line, const PeerChanged& change, const std::string& name) {
   // Under the lock, so that an actor that begins to listen meanwhile hears of it once.
   const std::unique_lock lock(mutex_);
-  const bool had_detour = change.connected && line.is_reached();
+  const bool had_relay = change.connected && line.is_reached();
   line.set_connected(change.connected, name);
   for (const auto& [port, listener] : listeners_) {
-    // Frames that still take the detour may arrive behind newer ones, which their receivers refuse:
+    // Frames that still take the relay may arrive behind newer ones, which their receivers refuse:
     // so listeners must send them again.
-    if (had_detour) caf::anon_send(listener.actor, PeerChanged{change.node, false});
+    if (had_relay) caf::anon_send(listener.actor, PeerChanged{change.node, false});
     caf::anon_send(listener.actor, change);
   }
 }

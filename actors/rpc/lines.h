@@ -36,7 +36,7 @@ class Lines {
   std::vector<PeerFrames> collect(Port port);
   /// Makes the line if there is none, so that a way to the node is looked for.
   std::shared_ptr<Line> want(NodeId node);
-  std::vector<PeerFigures> figures() const;
+  std::vector<PeerStats> stats() const;
   std::string refusal() const;
   bool is_removed() const { return is_removed_; }
   /// Bytes that actors have been given and not handled yet.
@@ -52,11 +52,11 @@ class Lines {
   void set_connected(Line& line, const PeerChanged& change, const std::string& name);
   /// Likewise. `via`: 0 when there is no way to the node. True: that is news.
   bool set_way(NodeId node, NodeId via);
-  /// The detour to the node has lost frames: all who listen hear the same as of another way.
+  /// The relay to the node has lost frames: all who listen hear the same as of another way.
   void renew_way(NodeId node);
   std::vector<std::pair<NodeId, std::shared_ptr<Line>>> all() const;
   void release_listeners();
-  /// Its figures go, too.
+  /// Its stats go, too.
   void forget(NodeId node);
   void set_refusal(std::string reason);
   void set_removed() { is_removed_ = true; }

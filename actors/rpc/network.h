@@ -3,11 +3,11 @@
 // A frame is the bytes of one Cap'n Proto message, encoded by the thread where it arises and
 // decoded by the actor that it is for; the RPC thread in between only carries it. Every pair of
 // nodes has two connections, one for each Channel, so that a snapshot delays no heartbeat. Where
-// none can be made, frames go by way of a third node that reaches both (gossip/detour.h).
+// none can be made, frames go by way of a third node that reaches both (gossip/relay_path.h).
 //
 // The promise: frames to one node on one channel arrive in the order of send(), each at most once,
 // while the connection lasts. A break loses frames without a word, and a stopped process swallows
-// them. So an actor that needs more (Raft, lanes, routers) repeats on its own.
+// them. So an actor that needs more (Raft, delivery channels, routers) repeats on its own.
 #pragma once
 
 #include <caf/actor.hpp>
@@ -17,7 +17,7 @@
 #include <utility>
 #include <vector>
 
-#include "actors/rpc/peer_figures.h"
+#include "actors/rpc/peer_stats.h"
 #include "config/base/ids.h"
 
 struct ssl_ctx_st;  // OpenSSL's SSL_CTX
@@ -36,17 +36,18 @@ enum class Port : std::uint16_t {
   inbox_store = 3,   ///< the same of the inbox ranges
   retain_store = 4,  ///< the same of the retain range
   gossip = 5,        ///< within a cluster: gossip/gossip.h
-  detour = 6,        ///< the network itself: is there a way by a third node?
+  relay = 6,         ///< the network itself: is there a way by a third node?
   admin = 7,         ///< questions of operators that all nodes are asked
   loops = 16,        ///< and above: see port_of_loop
 };
 
-/// Publishes for clients of the other node, and their answers: each loop has its lanes
-/// (mqtt/wire/lane.h) and talks to the loop of the same number, modulo how many there are.
-constexpr Port port_of_loop(std::uint16_t lane) {
-  return static_cast<Port>(static_cast<std::uint16_t>(Port::loops) + lane);
+/// Publishes for clients of the other node, and their answers: each loop has its delivery channels
+/// (mqtt/wire/delivery_channel.h) and talks to the loop of the same number, modulo how many there
+/// are.
+constexpr Port port_of_loop(std::uint16_t channel) {
+  return static_cast<Port>(static_cast<std::uint16_t>(Port::loops) + channel);
 }
-inline constexpr std::uint16_t kLanes = 64;
+inline constexpr std::uint16_t kDeliveryChannels = 64;
 
 /// Network -> the actor that listens on `port`: frames from one node, in order; or none, see
 /// Network::listen_lazily().
@@ -60,7 +61,7 @@ struct PeerFrames {
 };
 
 /// Network -> every listening actor: `node` can be reached from now on, or not any more. Frames
-/// that were under way before may be lost; when another way is taken, or a detour has lost frames,
+/// that were under way before may be lost; when another way is taken, or a relay has lost frames,
 /// both come at once. A stopped process breaks nothing at first: see silent_us(). An actor that
 /// begins to listen is told of the nodes that can be reached already.
 struct PeerChanged {
@@ -82,7 +83,7 @@ class Network {
   }
   /// All nodes answer, and for a second no bulk came or left. Then frames of send_soon() wait
   /// twice as long, and a lazy listener may collect half as often. Any thread.
-  virtual bool dozes() const { return false; }
+  virtual bool in_idle_mode() const { return false; }
   /// From now on frames for `port` go to `actor`; those that came before are dropped.
   virtual void listen(Port port, caf::actor actor) = 0;
   /// The same for an actor that calls collect() every 100 ms, and when it gets PeerFrames or
@@ -116,7 +117,7 @@ class Network {
   /// A node has refused this one because an operator has removed it. Any thread.
   virtual bool is_removed() const { return false; }
   /// One for each node that was ever connected. Any thread.
-  virtual std::vector<PeerFigures> figures() const { return {}; }
+  virtual std::vector<PeerStats> stats() const { return {}; }
 };
 
 }  // namespace skald::actors

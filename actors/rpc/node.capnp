@@ -1,8 +1,8 @@
 # Messages between nodes on the connections of actors/rpc. The content of a frame is the matter of
 # its port: kv/wire/, mqtt/wire/.
 #
-# The node that dials finds a Gate. It tells who it is, then opens a link over the same connection:
-# first the one for control, then, over a second connection, the one for bulk.
+# The node that dials finds a Handshake. It tells who it is, then opens a link over the same
+# connection: first the one for control, then, over a second connection, the one for bulk.
 @0xd2f5a0c47b1e9683;
 
 using Cxx = import "/capnp/c++.capnp";
@@ -26,7 +26,7 @@ struct Hello {  # gossip/hello.h
   accountsDigest @9 :UInt64;
   address @10 :Endpoint;
   members @11 :List(Endpoint);
-  hasLife @12 :Bool;
+  hasEpoch @12 :Bool;
   countAtStart @13 :UInt64;  # gossip/counters.h
   count @14 :UInt64;
   seen @15 :List(SeenCount);
@@ -47,7 +47,7 @@ struct Frame {
   soon @5 :Bool;  # the receiver need not be woken for it (Network::send_soon)
 }
 
-interface Gate {
+interface Handshake @0xbbd7cbe746b9b5a0 {
   hello @0 (hello :Hello) -> (hello :Hello, refused :Text, removed :Bool);
   # `refused` is empty when the nodes may talk. `removed`: an operator has taken the caller out of
   # the cluster.

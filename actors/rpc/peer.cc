@@ -133,7 +133,7 @@ bool Peer::is_idle() const {
 
 std::optional<std::uint64_t> Peer::silent_us() const {
   if (!is_connected()) return std::nullopt;
-  return loop().awake_us() - wire(*pair_, Channel::control).answered_us;
+  return loop().awake_us() - link_of(*pair_, Channel::control).answered_us;
 }
 
 bool Peer::accept(std::uint64_t pair) {
@@ -159,7 +159,7 @@ void Peer::adopt(Channel channel, std::uint64_t pair, kj::Own<Connection> connec
     pair_->since_us = loop().awake_us();
     pair_->tasks = kj::heap<kj::TaskSet>(static_cast<kj::TaskSet::ErrorHandler&>(*this));
   }
-  Wire& one = wire(*pair_, channel);
+  ChannelLink& one = link_of(*pair_, channel);
   pair_->tasks->add(connection->ended().then([this, pair] { lose(pair, "the connection ended"); }));
   one.connection = kj::mv(connection);
   one.link = kj::mv(link);
@@ -173,7 +173,7 @@ void Peer::connected() {
   line_->set_heard(loop().awake_us());
   lines_->set_connected(*line_, {hello_.node, true}, hello_.name);
   spdlog::info("cluster: connected to {} at {}", describe(hello_),
-               wire(*pair_, Channel::control).connection->remote());
+               link_of(*pair_, Channel::control).connection->remote());
   for (auto& [source, frames] : std::exchange(pair_->early, {})) {
     lines_->deliver(source.first, source.second, std::move(frames));
   }
@@ -196,7 +196,7 @@ void Peer::lose(std::uint64_t pair, const std::string& reason) {
 
 void Peer::check_certificates(SSL_CTX* context) {
   if (pair_ == nullptr) return;
-  for (const Wire& one : pair_->wires) {
+  for (const ChannelLink& one : pair_->channel_links) {
     if (one.connection.get() == nullptr) continue;
     const std::string refusal = net::refusal_of_node(one.connection->tls(), context);
     if (!refusal.empty()) return lose(pair_->id, "its certificate is refused now: " + refusal);
@@ -212,7 +212,7 @@ void Peer::tick() {
     return;
   }
   for (const Channel channel : kBoth) {
-    Wire& one = wire(*pair_, channel);
+    ChannelLink& one = link_of(*pair_, channel);
     answer(one);
     pump(channel);  // the pair stays: a call that fails says so in a later turn
     const std::uint64_t silent_us = now_us - one.answered_us;
@@ -228,13 +228,13 @@ void Peer::tick() {
 }
 
 void Peer::ping(Channel channel) {
-  wire(*pair_, channel).pinging = true;
+  link_of(*pair_, channel).pinging = true;
   const std::uint64_t begin_us = Clock::monotonic_us();
-  auto request = wire(*pair_, channel).link.pingRequest(capnp::MessageSize{4, 0});
+  auto request = link_of(*pair_, channel).link.pingRequest(capnp::MessageSize{4, 0});
   pair_->tasks->add(request.send().then(
       [this, channel, pair = pair_->id, begin_us](auto&& response) {
         keep(pair, channel, kj::mv(response));
-        if (Pair* same = answered(channel, pair)) wire(*same, channel).pinging = false;
+        if (Pair* same = answered(channel, pair)) link_of(*same, channel).pinging = false;
         if (channel == Channel::control) {
           line_->set_round_trip(Clock::monotonic_us() - begin_us);
         }
@@ -245,7 +245,7 @@ void Peer::ping(Channel channel) {
 
 void Peer::tell(const gossip::Hello& ours) {
   if (!is_connected()) return;
-  auto request = wire(*pair_, Channel::control).link.tellRequest();
+  auto request = link_of(*pair_, Channel::control).link.tellRequest();
   write_hello(ours, request.initHello());
   pair_->tasks->add(request.send().then([](auto&&) {}, [](kj::Exception&&) {}));
 }
@@ -260,13 +260,13 @@ void Peer::part() {
 /// When all is answered, so that it comes last on both channels.
 void Peer::say_farewell() {
   if (!parting_ || !is_connected()) return;
-  const PeerFigures figures = line_->figures();
-  for (const ChannelFigures& channel : figures.channels) {
+  const PeerStats stats = line_->stats();
+  for (const ChannelStats& channel : stats.channels) {
     if (channel.waiting_bytes > 0) return;
   }
   parting_ = false;
   for (const Channel channel : kBoth) {
-    auto request = wire(*pair_, channel).link.farewellRequest();
+    auto request = link_of(*pair_, channel).link.farewellRequest();
     pair_->tasks->add(
         request.send().then([this](auto&&) { --farewells_; }, [](kj::Exception&&) {}));
   }
@@ -274,7 +274,7 @@ void Peer::say_farewell() {
 
 void Peer::pump(Channel channel) {
   while (is_connected()) {
-    Wire& one = wire(*pair_, channel);
+    ChannelLink& one = link_of(*pair_, channel);
     one.is_full = one.calls >= kCallsUnderWay || one.bytes >= kBytesUnderWay;
     if (one.is_full) return;
     std::vector<Line::Piece> pieces = line_->take(channel, kCallBytes);
@@ -284,7 +284,7 @@ void Peer::pump(Channel channel) {
 }
 
 void Peer::push(Channel channel, std::vector<Line::Piece> taken) {
-  Wire& one = wire(*pair_, channel);
+  ChannelLink& one = link_of(*pair_, channel);
   answer(one);
   const auto kept = one.pieces.insert(one.pieces.end(), std::move(taken));
   std::size_t bytes = 0;
@@ -310,7 +310,7 @@ void Peer::push(Channel channel, std::vector<Line::Piece> taken) {
 void Peer::pushed(std::uint64_t pair, Channel channel, Pieces::iterator pieces, std::size_t bytes) {
   Pair* same = answered(channel, pair);
   if (same == nullptr) return;
-  Wire& one = wire(*same, channel);
+  ChannelLink& one = link_of(*same, channel);
   one.pieces.erase(pieces);
   --one.calls;
   one.bytes -= bytes;
@@ -323,7 +323,7 @@ void Peer::pushed(std::uint64_t pair, Channel channel, Pieces::iterator pieces, 
 Peer::Pair* Peer::answered(Channel channel, std::uint64_t pair) {
   Pair* const same = current(pair);
   if (same == nullptr) return nullptr;
-  wire(*same, channel).answered_us = loop().awake_us();
+  link_of(*same, channel).answered_us = loop().awake_us();
   if (channel == Channel::control) line_->set_heard(loop().awake_us());
   return same;
 }
@@ -332,7 +332,7 @@ kj::Promise<void> Peer::take(Channel channel, std::uint64_t pair,
                              capnp::List<schema::Frame>::Reader frames) {
   Pair* const same = current(pair);
   if (same == nullptr) return KJ_EXCEPTION(DISCONNECTED, "this pair of connections has ended");
-  std::string& partial = wire(*same, channel).partial;
+  std::string& partial = link_of(*same, channel).partial;
   std::map<Source, Arrived> arrived;
   std::size_t bytes = 0;
   std::uint64_t count = 0;
@@ -359,7 +359,7 @@ kj::Promise<void> Peer::take(Channel channel, std::uint64_t pair,
   }
   for (auto& [source, whole] : arrived) {
     if (same->is_whole) {
-      const bool is_relayed = source.first != hello_.node && source.second != Port::detour;
+      const bool is_relayed = source.first != hello_.node && source.second != Port::relay;
       if (is_relayed) reports_.relayed(*this, source.first);
       lines_->deliver(source.first, source.second, std::move(whole.frames), whole.may_wait);
     } else {
@@ -369,14 +369,14 @@ kj::Promise<void> Peer::take(Channel channel, std::uint64_t pair,
   line_->received(channel, count, bytes);
   if (channel == Channel::bulk) bulk_us_ = loop().awake_us();
   if (channel == Channel::control || lines_->unhandled_bytes() <= kUnhandledBytes) {
-    return answer_soon(wire(*same, channel), bytes);
+    return answer_soon(link_of(*same, channel), bytes);
   }
   auto held = kj::newPromiseAndFulfiller<void>();
   same->held.push_back(kj::mv(held.fulfiller));
   return kj::mv(held.promise);
 }
 
-kj::Promise<void> Peer::answer_soon(Wire& one, std::size_t bytes) {
+kj::Promise<void> Peer::answer_soon(ChannelLink& one, std::size_t bytes) {
   one.unanswered_bytes += bytes;
   if (one.unanswered.size() >= kUnansweredCalls || one.unanswered_bytes >= kUnansweredBytes) {
     answer(one);
@@ -387,7 +387,7 @@ kj::Promise<void> Peer::answer_soon(Wire& one, std::size_t bytes) {
   return kj::mv(answered.promise);
 }
 
-void Peer::answer(Wire& one) {
+void Peer::answer(ChannelLink& one) {
   for (auto& call : std::exchange(one.unanswered, {})) call->fulfill();
   one.unanswered_bytes = 0;
 }

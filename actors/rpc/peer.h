@@ -1,8 +1,8 @@
 // One other node: its pair of connections, the calls on them, and whether it still answers.
 //
 // A CAF actor pinned to the RPC thread. Senders write to its Line and wake it by one message a
-// burst; a call then carries all that waits. The switchboard, on the same thread, hands it its
-// connections by plain calls.
+// burst; a call then carries all that waits. The connection manager, on the same thread, hands it
+// its connections by plain calls.
 #pragma once
 
 #include <kj/async.h>
@@ -31,7 +31,7 @@ class Peer final : public KjPinned, private kj::TaskSet::ErrorHandler {
   /// 80 ms, so that a ping behind it is not taken for silence.
   static constexpr std::size_t kCallBytes = 1 << 20;
 
-  /// Callbacks by which the peer notifies the switchboard.
+  /// Callbacks by which the peer notifies the connection manager.
   struct Reports {
     /// The other node has sent a changed hello.
     std::function<void(Peer&)> told;
@@ -86,7 +86,7 @@ class Peer final : public KjPinned, private kj::TaskSet::ErrorHandler {
 
   using PushResponse = capnp::Response<schema::Link::PushResults>;
   using Pieces = std::list<std::vector<Line::Piece>>;
-  struct Wire {
+  struct ChannelLink {
     /// Of the calls under way, each until it is answered. Before the connection, which writes them
     /// in place, also after a call has failed.
     Pieces pieces;
@@ -111,29 +111,29 @@ class Peer final : public KjPinned, private kj::TaskSet::ErrorHandler {
     bool is_whole = false;
     bool is_leaving = false;  // it has said goodbye
     std::uint64_t since_us = 0;
-    std::array<Wire, kChannels> wires;
+    std::array<ChannelLink, kChannels> channel_links;
     /// Came before the second connection was here; the other node knew of it first.
     std::vector<std::pair<Source, std::vector<std::string>>> early;
     std::vector<kj::Own<kj::PromiseFulfiller<void>>> held;  // answers, until there is room
     kj::Own<kj::TaskSet> tasks;                             // last: its promises use the rest
   };
 
-  static Wire& wire(Pair& pair, Channel channel) {
-    return pair.wires[static_cast<std::size_t>(channel)];
+  static ChannelLink& link_of(Pair& pair, Channel channel) {
+    return pair.channel_links[static_cast<std::size_t>(channel)];
   }
   void taskFailed(kj::Exception&& exception) override;
   void connected();
   void pump(Channel channel);
   void push(Channel channel, std::vector<Line::Piece> taken);
   void pushed(std::uint64_t pair, Channel channel, Pieces::iterator pieces, std::size_t bytes);
-  kj::Promise<void> answer_soon(Wire& one, std::size_t bytes);
-  static void answer(Wire& one);
+  kj::Promise<void> answer_soon(ChannelLink& one, std::size_t bytes);
+  static void answer(ChannelLink& one);
   template <class Response>
   void keep(std::uint64_t pair, Channel channel, Response&& response) {
     constexpr std::size_t kMostRead = 64;
     Pair* const same = current(pair);
     if (same == nullptr) return;
-    auto& read = wire(*same, channel).read;
+    auto& read = link_of(*same, channel).read;
     if (read.size() >= kMostRead) read.clear();
     read.push_back(std::make_shared<std::decay_t<Response>>(kj::mv(response)));
   }

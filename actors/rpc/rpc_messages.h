@@ -17,31 +17,31 @@ namespace skald::actors {
 /// A node's Line -> its peer actor: frames wait. One message, however many there are.
 struct FramesWait {};
 
-/// Anyone -> switchboard: another node may be there; it is called until it answers, and again
-/// whenever it is lost. With `all`, the host is a domain name with an address for each node.
+/// Anyone -> connection manager: another node may be there; it is called until it answers, and
+/// again whenever it is lost. With `all`, the host is a domain name with an address for each node.
 struct DialWanted {
   config::Endpoint endpoint;
   bool all = false;
 };
 
-/// Anyone -> switchboard: this node says something else of itself from now on.
+/// Anyone -> connection manager: this node says something else of itself from now on.
 struct HelloChanged {
   std::optional<std::uint64_t> cluster;
   std::optional<std::uint64_t> accounts_digest;
 };
 
-/// RpcNetwork -> switchboard: see Network::forget().
+/// RpcNetwork -> connection manager: see Network::forget().
 struct ForgetNode {
   NodeId node;
   config::Endpoint address;
 };
 
-/// RpcNetwork -> switchboard: see Network::renew_tls().
+/// RpcNetwork -> connection manager: see Network::renew_tls().
 struct TlsRenewed {
   std::shared_ptr<SSL_CTX> context;
 };
 
-/// RpcNetwork -> switchboard: say goodbye to all nodes, and end.
+/// RpcNetwork -> connection manager: say goodbye to all nodes, and end.
 struct HangUp {};
 
 }  // namespace skald::actors

@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "actors/entropy.h"
+#include "actors/rpc/connection_manager.h"
 #include "actors/rpc/open_network.h"
 #include "actors/rpc/rpc_messages.h"
-#include "actors/rpc/switchboard.h"
 #include "config/accounts.h"
 
 namespace skald::actors {
@@ -47,9 +47,9 @@ Result<std::unique_ptr<RpcNetwork>> RpcNetwork::open(caf::actor_system& system,
             .wait(loop.io().waitScope);
     network->port_ = static_cast<std::uint16_t>(receiver->getPort());
     if (options.hello.address.port == 0) options.hello.address.port = network->port_;
-    network->switchboard_ =
-        spawn_kj_pinned<Switchboard>(loop, network->clock_, network->counters_, options.hello,
-                                     network->lines_, kj::mv(receiver), options.tls, random_u64());
+    network->connection_manager_ = spawn_kj_pinned<ConnectionManager>(
+        loop, network->clock_, network->counters_, options.hello, network->lines_, kj::mv(receiver),
+        options.tls, random_u64());
   });
   if (!status) {
     return Error{"[cluster] port = " + std::to_string(options.port) + " on " + options.bind + ": " +
@@ -60,20 +60,20 @@ Result<std::unique_ptr<RpcNetwork>> RpcNetwork::open(caf::actor_system& system,
 
 RpcNetwork::~RpcNetwork() {
   lines_->release_listeners();
-  if (!switchboard_) return;
+  if (!connection_manager_) return;
   caf::scoped_actor self(system_);
-  caf::anon_send(switchboard_, HangUp{});
-  self->wait_for(switchboard_);
-  switchboard_ = nullptr;
+  caf::anon_send(connection_manager_, HangUp{});
+  self->wait_for(connection_manager_);
+  connection_manager_ = nullptr;
   loop_.stop();
 }
 
 void RpcNetwork::dial(const config::Endpoint& address) {
-  caf::anon_send(switchboard_, DialWanted{address, false});
+  caf::anon_send(connection_manager_, DialWanted{address, false});
 }
 
 void RpcNetwork::dial_all(const config::Endpoint& domain) {
-  caf::anon_send(switchboard_, DialWanted{domain, true});
+  caf::anon_send(connection_manager_, DialWanted{domain, true});
 }
 
 bool RpcNetwork::send(NodeId to, Channel channel, Port port, std::string frame) {
@@ -100,18 +100,18 @@ std::uint64_t RpcNetwork::silent_us(NodeId node) const {
 }
 
 void RpcNetwork::set_cluster(std::uint64_t cluster) {
-  caf::anon_send(switchboard_, HelloChanged{cluster, std::nullopt});
+  caf::anon_send(connection_manager_, HelloChanged{cluster, std::nullopt});
 }
 
-void RpcNetwork::counted() { caf::anon_send(switchboard_, HelloChanged{}); }
+void RpcNetwork::counted() { caf::anon_send(connection_manager_, HelloChanged{}); }
 
 void RpcNetwork::forget(NodeId node, const std::string& endpoint) {
   const auto address = config::parse_endpoint(endpoint, 0);
-  caf::anon_send(switchboard_, ForgetNode{node, address.value_or(config::Endpoint{})});
+  caf::anon_send(connection_manager_, ForgetNode{node, address.value_or(config::Endpoint{})});
 }
 
 void RpcNetwork::renew_tls(std::shared_ptr<SSL_CTX> context) {
-  caf::anon_send(switchboard_, TlsRenewed{std::move(context)});
+  caf::anon_send(connection_manager_, TlsRenewed{std::move(context)});
 }
 
 Result<std::unique_ptr<Network>> open_network(caf::actor_system& system,

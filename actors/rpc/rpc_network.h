@@ -55,14 +55,14 @@ class RpcNetwork final : public Network {
   void listen_lazily(Port port, caf::actor actor) override;
   std::vector<PeerFrames> collect(Port port) override { return lines_->collect(port); }
   std::uint64_t silent_us(NodeId node) const override;
-  bool dozes() const override { return loop_.dozes(); }
+  bool in_idle_mode() const override { return loop_.in_idle_mode(); }
   void set_cluster(std::uint64_t cluster) override;
   void counted() override;
   void forget(NodeId node, const std::string& endpoint) override;
   void renew_tls(std::shared_ptr<SSL_CTX> context) override;
   std::string refusal() const override { return lines_->refusal(); }
   bool is_removed() const override { return lines_->is_removed(); }
-  std::vector<PeerFigures> figures() const override { return lines_->figures(); }
+  std::vector<PeerStats> stats() const override { return lines_->stats(); }
 
  private:
   RpcNetwork(caf::actor_system& system, const RpcOptions& options);
@@ -74,7 +74,7 @@ class RpcNetwork final : public Network {
   SharedCounters& counters_;
   std::shared_ptr<Lines> lines_;
   KjLoop loop_;
-  caf::actor switchboard_;
+  caf::actor connection_manager_;
   std::uint16_t port_ = 0;
 };
 

@@ -1,7 +1,7 @@
 // Slow work on the disks that no client waits for: flushes, garbage, compactions.
 //
-// One thread, one task at a time, in order. Owned by the node, or by a LogGate; ends before the
-// objects that the tasks use.
+// One thread, one task at a time, in order. Owned by the node, or by a FlushBarrier; ends before
+// the objects that the tasks use.
 #pragma once
 
 #include <condition_variable>

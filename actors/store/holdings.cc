@@ -15,7 +15,7 @@ namespace {
 bool is_kept(StoreKind kind, std::string_view key, std::string_view value) {
   if (kind == StoreKind::retain) return true;
   const auto parsed = inbox::parse_key(key);
-  if (!parsed.ok() || parsed->is_ended_life || parsed->tag != inbox::Tag::session) return false;
+  if (!parsed.ok() || parsed->is_ended_epoch || parsed->tag != inbox::Tag::session) return false;
   const auto session = inbox::read_session(value);
   return !session || session->quota.has_value();
 }
@@ -32,13 +32,13 @@ Result<bool> has_records(StoreKind kind, store::DataStore& data) {
   return false;
 }
 
-/// Commands of clients have a lane.
+/// Commands of clients have a channel.
 bool is_of_a_client(const store::LogEntry& entry) {
   if (entry.kind != static_cast<std::uint8_t>(raft::EntryKind::kCommand)) return false;
   const auto command = range::decode_command(entry.data);
   if (!command) return true;
   const auto* user = std::get_if<range::UserCommand>(&command->body);
-  return user != nullptr && user->lane.life.node;
+  return user != nullptr && user->channel.epoch.node;
 }
 
 }  // namespace

@@ -75,11 +75,10 @@ bool merge(store::WriteSet& set, store::WriteSet& more) {
   return true;
 }
 
-LogWriter::LogWriter(std::unique_ptr<store::LogStore> log, Background& background,
-                     LogFigures& figures)
+LogWriter::LogWriter(std::unique_ptr<store::LogStore> log, Background& background, LogStats& stats)
     : log_(std::move(log)),
       background_(background),
-      figures_(figures),
+      stats_(stats),
       compacted_bytes_(0 - kCompactIdleBytes) {}
 
 void LogWriter::start() {
@@ -98,7 +97,7 @@ void LogWriter::stop() {
 
 void LogWriter::submit(store::WriteSet set, std::uint64_t commit, caf::actor who) {
   bool was_empty = false;
-  figures_.waiting.fetch_add(1, std::memory_order_relaxed);
+  stats_.waiting.fetch_add(1, std::memory_order_relaxed);
   {
     const std::lock_guard lock(mutex_);
     was_empty = waiting_.empty();
@@ -156,26 +155,26 @@ Status LogWriter::append(const store::WriteSet& set) {
   Status written = log_->append(set);
   const auto took = std::chrono::steady_clock::now() - begun;
   if (written) {
-    figures_.note_sync(static_cast<std::uint64_t>(
+    stats_.note_sync(static_cast<std::uint64_t>(
         std::chrono::duration_cast<std::chrono::microseconds>(took).count()));
   } else {
-    figures_.failures.fetch_add(1, std::memory_order_relaxed);
+    stats_.failures.fetch_add(1, std::memory_order_relaxed);
   }
   return written;
 }
 
-/// Updates the figures, once a second or when the thread becomes idle.
+/// Updates the stats, once a second or when the thread becomes idle.
 void LogWriter::measure() {
   const auto now = std::chrono::steady_clock::now();
   if (now - measured_at_ < kMeasureEvery) return;
   measured_at_ = now;
   const store::LogCounters counters = log_->counters();
-  figures_.entries.store(counters.entries, std::memory_order_relaxed);
-  figures_.bytes.store(counters.bytes, std::memory_order_relaxed);
-  figures_.garbage.store(counters.garbage_entries, std::memory_order_relaxed);
+  stats_.entries.store(counters.entries, std::memory_order_relaxed);
+  stats_.bytes.store(counters.bytes, std::memory_order_relaxed);
+  stats_.garbage.store(counters.garbage_entries, std::memory_order_relaxed);
   const store::LogStore::Size size = log_->size();
-  figures_.memory_bytes.store(size.memory_bytes, std::memory_order_relaxed);
-  figures_.disk_bytes.store(size.disk_bytes, std::memory_order_relaxed);
+  stats_.memory_bytes.store(size.memory_bytes, std::memory_order_relaxed);
+  stats_.disk_bytes.store(size.disk_bytes, std::memory_order_relaxed);
 }
 
 /// Returns false if the node stops while the disk still refuses writes.
@@ -217,7 +216,7 @@ Result<range::HostStart> LogWriter::contents(store::StoreNumber number) {
 
 void LogWriter::finish(const std::deque<Job>& done) {
   for (const Job& job : done) {
-    if (!job.read) figures_.waiting.fetch_sub(1, std::memory_order_relaxed);
+    if (!job.read) stats_.waiting.fetch_sub(1, std::memory_order_relaxed);
     if (job.read) {
       caf::anon_send(job.who,
                      LogRead{std::make_shared<Result<range::HostStart>>(contents(job.number))});

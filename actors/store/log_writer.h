@@ -25,7 +25,7 @@
 #include <thread>
 
 #include "actors/store/background.h"
-#include "actors/store/log_figures.h"
+#include "actors/store/log_stats.h"
 #include "kv/range/read_stores.h"
 #include "kv/store/log_store.h"
 
@@ -34,7 +34,7 @@ namespace skald::actors {
 class LogWriter {
  public:
   /// `background` gives disk space back, now and then; it stops before this.
-  LogWriter(std::unique_ptr<store::LogStore> log, Background& background, LogFigures& figures);
+  LogWriter(std::unique_ptr<store::LogStore> log, Background& background, LogStats& stats);
   ~LogWriter() { stop(); }
   LogWriter(const LogWriter&) = delete;
   LogWriter& operator=(const LogWriter&) = delete;
@@ -73,7 +73,7 @@ class LogWriter {
 
   const std::unique_ptr<store::LogStore> log_;
   Background& background_;
-  LogFigures& figures_;
+  LogStats& stats_;
   std::mutex mutex_;
   std::condition_variable wake_;
   std::deque<Job> waiting_;  // guarded by mutex_
@@ -82,7 +82,7 @@ class LogWriter {
   std::atomic<bool> failing_{false};
   // The disk thread's: nothing to do since note_idle(); what was there at the last compaction.
   bool noted_ = true;
-  std::uint64_t compacted_bytes_;  // behind, at first: an earlier life may have left much
+  std::uint64_t compacted_bytes_;  // behind, at first: an earlier liveness epoch may have left much
   std::uint64_t compacted_deletes_ = 0;
   std::chrono::steady_clock::time_point compacted_at_{};
   std::chrono::steady_clock::time_point measured_at_{};

@@ -31,7 +31,7 @@ Result<OpenedStores> open_stores(NodeState& node, store::DataDirectory* director
   auto log = open_log(directory);
   if (!log) return log.error();
   OpenedStores opened;
-  opened.log = std::make_unique<LogWriter>(std::move(*log), background, node.log_figures);
+  opened.log = std::make_unique<LogWriter>(std::move(*log), background, node.log_stats);
   for (const StoreKind kind : kStoreKinds) {
     auto data = open_data(directory, kind);
     if (!data) return data.error();

@@ -29,7 +29,7 @@ void ReplicaActor::step(const range::Inputs& inputs) {
   for (const range::Input& input : inputs) {
     ticked = ticked || std::holds_alternative<range::Ticked>(input);
     const auto* command = std::get_if<range::Timed<range::ManageRequest>>(&input);
-    if (command == nullptr || std::holds_alternative<range::EndLife>(command->request.body))
+    if (command == nullptr || std::holds_alternative<range::EndEpoch>(command->request.body))
       continue;
     command_ = ", last command: " + range::describe(command->request);
   }

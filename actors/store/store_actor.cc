@@ -36,7 +36,7 @@ StoreActor::StoreActor(caf::actor_config& config, NodeState& node,
       service_(*setup_->service),
       store_(service_.store()),
       port_(port_of(service_.kind())),
-      log_gate_(store_.data(), setup_->log),
+      flush_barrier_(store_.data(), setup_->log),
       backups_(store_) {}
 
 // -- inputs ---------------------------------------------------------------------------------------
@@ -51,9 +51,9 @@ caf::behavior StoreActor::make_behavior() {
           [this](const LogRead& read) { store_.reopened(std::move(*read.found)); },
           [this](const DataFlushed& done) { store_.flushed(done.status); },
           [this](const DataTidied& done) { store_.tidied(done.status, done.worth); },
-          [this](const EndLifeEverywhere& end) {
-            if (current_sender()) ends_asked_by_[end.life] = sender();
-            service_.end_life(end.life);
+          [this](const EndEpochEverywhere& end) {
+            if (current_sender()) ends_asked_by_[end.epoch] = sender();
+            service_.end_epoch(end.epoch);
           },
           [this](const PeerFrames& frames) {
             collect();
@@ -72,7 +72,7 @@ caf::behavior StoreActor::make_behavior() {
           [this](const Evicted& evicted) { service_.sessions()->previous_gone(evicted); },
           [this](const NodeServes& serves) {
             serves_ = serves;
-            service_.serve(serves.life);
+            service_.serve(serves.epoch);
           },
           [](Tick) {},  // only wakes the loop: there is more to apply
           [this](const ReportWanted& wanted) { return report(wanted); },
@@ -97,7 +97,7 @@ void StoreActor::on_exit() {
       send_exit(replica, caf::exit_reason::user_shutdown);
     }
   });
-  log_gate_.reset();
+  flush_barrier_.reset();
   serves_ = {};
   askers_.clear();
   ends_asked_by_.clear();
@@ -116,7 +116,7 @@ void StoreActor::tick() {
   enter();
   store_.begin_tick();
   collect();
-  store_.fail(log_gate_.status());
+  store_.fail(flush_barrier_.status());
   store_.tick();
   backups_.tick();
 }
@@ -140,8 +140,8 @@ void StoreActor::hear(const PeerFrames& frames) {
 void StoreActor::manage(const ManageRange& wanted) {
   if (store_.host() == nullptr) return;
   const balancers::Command& command = wanted.command;
-  if (const auto* ask = std::get_if<balancers::AskMembership>(&command.body)) {
-    store_.host()->ask_membership(command.range, ask->stores);
+  if (const auto* request = std::get_if<balancers::MembershipRequest>(&command.body)) {
+    store_.host()->ask_membership(command.range, request->stores);
     return send(sender(), RangeManaged{command.range, range::Outcome::kDone});
   }
   store_.request({command.range, balancers::request_of(command)},
@@ -221,7 +221,7 @@ void StoreActor::carry_out() {
   if (ready.tick_within_ms != 0) ticker_->tick_within(ready.tick_within_ms);
   for (const host::Notice& notice : ready.notices) log(notice);
   tell_node(ready);
-  tell_of_lives(ready);
+  tell_of_epochs(ready);
   tell_loops(ready);
   ready.clear();
 }
@@ -238,8 +238,8 @@ bool StoreActor::send_frame(const host::Frame& frame) {
 
 void StoreActor::use_disks(stores::Ready& ready) {
   Background& background = setup_->background;
-  if (ready.flush_before_log) log_gate_.flush_first();
-  if (!ready.log.empty()) log_gate_.submit(std::move(ready.log), ready.commit, self());
+  if (ready.flush_before_log) flush_barrier_.flush_first();
+  if (!ready.log.empty()) flush_barrier_.submit(std::move(ready.log), ready.commit, self());
   if (ready.flush) {
     background.submit([&data = store_.data(), self = self()] {
       caf::anon_send(self, DataFlushed{data.flush()});
@@ -255,8 +255,8 @@ void StoreActor::use_disks(stores::Ready& ready) {
   if (!ready.to_free.empty()) {
     background.submit([all = std::move(ready.to_free)]() mutable { all.clear(); });
   }
-  if (!ready.reopen || log_gate_.is_busy()) return;
-  log_gate_.reset();
+  if (!ready.reopen || flush_barrier_.is_busy()) return;
+  flush_barrier_.reset();
   if (store_.reopen()) setup_->log.read(store_.options().host.number, self());
 }
 
@@ -288,32 +288,33 @@ void StoreActor::tell_node(stores::Ready& ready) {
   if (ready.handed_over) send(std::exchange(hands_over_for_, nullptr), HandedOver{});
 }
 
-void StoreActor::tell_of_lives(stores::Ready& ready) {
-  for (const Life life : ready.ended_here) {
-    if (const auto by = ends_asked_by_.extract(life)) send(by.mapped(), EndLifeEverywhere{life});
+void StoreActor::tell_of_epochs(stores::Ready& ready) {
+  for (const LivenessEpoch epoch : ready.ended_here) {
+    if (const auto by = ends_asked_by_.extract(epoch)) send(by.mapped(), EndEpochEverywhere{epoch});
   }
-  if (const auto& lease = ready.life_lease) {
-    if (lease->ended) send(setup_->main, LifeEnded{});
-    node_.life_until_us = lease->until_us;
+  if (const auto& lease = ready.liveness_lease) {
+    if (lease->ended) send(setup_->main, EpochEnded{});
+    node_.epoch_until_us = lease->until_us;
   }
-  for (const Life life : ready.silent) {
-    spdlog::warn("node {:x} has not been heard for {} s: its life ends, its sessions are detached",
-                 life.node.value, timing::kLifeUs / 1'000'000);
+  for (const LivenessEpoch epoch : ready.silent) {
+    spdlog::warn(
+        "node {:x} has not been heard for {} s: its liveness epoch ends, its sessions are detached",
+        epoch.node.value, timing::kLivenessUs / 1'000'000);
   }
-  for (const Life life : ready.over) {
+  for (const LivenessEpoch epoch : ready.over) {
     for (const StoreKind kind : {StoreKind::inbox, StoreKind::retain}) {
-      caf::anon_send(node_.stores[static_cast<std::size_t>(kind)], EndLifeEverywhere{life});
+      caf::anon_send(node_.stores[static_cast<std::size_t>(kind)], EndEpochEverywhere{epoch});
     }
   }
   if (!ready.lapsed) return;
-  for (const caf::actor& loop : serves_.post_offices) send(loop, LivesLapsed{*ready.lapsed});
+  for (const caf::actor& loop : serves_.loop_actors) send(loop, EpochsLapsed{*ready.lapsed});
 }
 
 void StoreActor::tell_loops(stores::Ready& ready) {
   for (SessionStateFound& one : ready.states) tell_loop(stores::loop_of(one.session), one);
   for (MessagesFetched& one : ready.fetched) tell_loop(stores::loop_of(one.session), one);
   for (Evicted& one : ready.gone) tell_loop(stores::loop_of(one.owner.session), one);
-  for (auto& [loop, parcel] : ready.parcels) tell_loop(loop, parcel);
+  for (auto& [loop, batch] : ready.batches) tell_loop(loop, batch);
   for (auto& [range, remove] : ready.removals) {
     send(serves_.route_keeper, EndedRoutes{range, std::move(remove)});
   }

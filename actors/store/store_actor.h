@@ -17,7 +17,7 @@
 #include "actors/loop/ticker.h"
 #include "actors/messages.h"
 #include "actors/node_state.h"
-#include "actors/store/log_gate.h"
+#include "actors/store/flush_barrier.h"
 #include "actors/store/store_backup.h"
 #include "actors/store/store_setup.h"
 
@@ -51,11 +51,11 @@ class StoreActor final : public Pinned, private Loop::Client {
   void use_disks(stores::Ready& ready);
   void log(const host::Notice& notice);
   void tell_node(stores::Ready& ready);
-  void tell_of_lives(stores::Ready& ready);
+  void tell_of_epochs(stores::Ready& ready);
   void tell_loops(stores::Ready& ready);
   template <class Message>
   void tell_loop(std::size_t loop, Message& message) {
-    if (loop < serves_.post_offices.size()) send(serves_.post_offices[loop], std::move(message));
+    if (loop < serves_.loop_actors.size()) send(serves_.loop_actors[loop], std::move(message));
   }
 
   NodeState& node_;
@@ -63,13 +63,13 @@ class StoreActor final : public Pinned, private Loop::Client {
   stores::Service& service_;
   host::Store& store_;
   const Port port_;
-  LogGate log_gate_;
+  FlushBarrier flush_barrier_;
   StoreBackups backups_;
   std::optional<Ticker> ticker_;
   std::map<RangeId, caf::actor> replicas_;
   NodeServes serves_;               // nobody until the node serves
   std::vector<caf::actor> askers_;  // by host::Asker: loops and the route keeper
-  std::map<Life, caf::actor> ends_asked_by_;
+  std::map<LivenessEpoch, caf::actor> ends_asked_by_;
   caf::actor hands_over_for_;
   bool is_failing_ = false;  // as counted in NodeState::stores_failing
 };

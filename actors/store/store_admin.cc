@@ -100,7 +100,7 @@ RangesSeen look_at_ranges(stores::Service& service, LookWanted wanted) {
       one.bytes = store.data().approximate_bytes(here->applier().record().extents);
     }
     if (here->halted()) one.halted = here->halted()->message;
-    if (service.kind() == StoreKind::dist) seen.lives = here->applier().lanes().lives();
+    if (service.kind() == StoreKind::dist) seen.epochs = here->applier().channels().epochs();
   }
   return seen;
 }

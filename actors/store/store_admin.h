@@ -23,7 +23,7 @@ admin::Answer recover_range(host::Store& store, const admin::RecoverRange& comma
 /// Any question but admin::CopyRange (store_backup.h).
 admin::Part survey_store(host::Store& store, const std::string& node_name,
                          const PartWanted& wanted);
-/// Without the figures that only the actor knows.
+/// Without the stats that only the actor knows.
 StoreReport report_of(stores::Service& service);
 
 }  // namespace skald::actors

@@ -20,17 +20,18 @@ class StoreEnvironment final : public stores::Node {
   std::uint64_t now_us() const override { return Clock::monotonic_us(); }
   std::uint64_t wall_us() const override { return node_.clock.now_us(); }
   std::uint64_t silent_us(NodeId node) const override { return node_.network->silent_us(node); }
-  bool network_is_idle() const override { return node_.network->dozes(); }
+  bool network_is_idle() const override { return node_.network->in_idle_mode(); }
   bool disk_is_full() const override { return node_.state().disk_full; }
   std::vector<range::Descriptor> first_ranges() override {
     if (!node_.state().founds) return {};
-    const range::Replica own{store_of(node_.life.node), ReplicaId{1}, range::Replica::Role::kVoter};
+    const range::Replica own{store_of(node_.epoch.node), ReplicaId{1},
+                             range::Replica::Role::kVoter};
     return stores::first_ranges(kind_, kInboxRanges, {own}, Random(random_u64()));
   }
 
   dispatch::NodeReceivers& receivers() override { return node_.receivers; }
-  void publish_ended(const std::map<NodeId, LifeNumber>& ended) override {
-    node_.ended_lives.publish(std::make_shared<const std::map<NodeId, LifeNumber>>(ended));
+  void publish_ended(const std::map<NodeId, EpochNumber>& ended) override {
+    node_.ended_epochs.publish(std::make_shared<const std::map<NodeId, EpochNumber>>(ended));
   }
   std::shared_ptr<retain::Messages> make_retained() override {
     return std::make_shared<SharedMessages>(node_.seed);
@@ -38,7 +39,7 @@ class StoreEnvironment final : public stores::Node {
   void publish_retained(const std::shared_ptr<retain::Messages>& messages) override {
     node_.retained.changed(messages);
   }
-  inbox::Visitors& visitors() override { return node_.visitors; }
+  inbox::InMemorySessions& in_memory_sessions() override { return node_.in_memory_sessions; }
   void add_queue_memory(std::uint64_t bytes) override { node_.queue_memory.kept += bytes; }
   bool wants_stored() const override { return node_.usage.wants_stored(); }
   void stored(std::string_view tenant, config::TenantKey total, std::int64_t more) override {
@@ -62,7 +63,7 @@ StoreSetup::StoreSetup(NodeState& node, StoreKind kind, std::unique_ptr<store::D
       log(writer),
       background(slow) {
   stores::Options options{.kind = kind,
-                          .node = node.life.node,
+                          .node = node.epoch.node,
                           .loops = node.connections.size(),
                           .hash_seed = node.seed};
   options.store.name = store_name(kind);

@@ -24,7 +24,7 @@ struct StoreSetup {
   std::unique_ptr<stores::Service> service;
   LogWriter& log;
   Background& background;
-  caf::actor main;  // told StoreReady and LifeEnded
+  caf::actor main;  // told StoreReady and EpochEnded
 };
 
 }  // namespace skald::actors

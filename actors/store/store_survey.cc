@@ -1,5 +1,5 @@
 // What a store tells operators and the monitor: copies of ranges, persistent sessions of the ranges
-// that it leads, requests that wait, figures. It looks at kAtOnce sessions in one go.
+// that it leads, requests that wait, stats. It looks at kAtOnce sessions in one go.
 #include <algorithm>
 #include <iterator>
 #include <utility>
@@ -115,14 +115,14 @@ admin::Part part(host::Store& store, const admin::ShowQueue& question, const std
 /// Requests that another node has not answered.
 admin::Part part(host::Store& store, const admin::ListWaits& question, const std::string&) {
   admin::Waits found;
-  for (const host::Requests::Open& ask : store.requests().all()) {
-    const std::uint64_t waits_ms = store.now_ms() - std::min(store.now_ms(), ask.since_ms);
-    if (waits_ms < kLongWaitMs || ask.is_answered) continue;
+  for (const host::Requests::Open& request : store.requests().all()) {
+    const std::uint64_t waits_ms = store.now_ms() - std::min(store.now_ms(), request.since_ms);
+    if (waits_ms < kLongWaitMs || request.is_answered) continue;
     if (found.waits.size() == admin::rows_of(question.limit)) break;
     found.waits.push_back(
         {store.node(), "request", "to the store " + store.options().name, waits_ms,
-         ask.at ? "node " + hex_id(ask.at.value) + " has not answered"
-                : std::string("no majority of the range's copies has committed it")});
+         request.at ? "node " + hex_id(request.at.value) + " has not answered"
+                    : std::string("no majority of the range's copies has committed it")});
   }
   return {std::move(found), {}};
 }
@@ -144,7 +144,7 @@ admin::Part part(host::Store& store, const admin::ListCopies&, const std::string
   return {std::move(found), {}};
 }
 
-void add_figures(StoreKind kind, range::Range& range, StoreReport& to) {
+void add_stats(StoreKind kind, range::Range& range, StoreReport& to) {
   if (kind == StoreKind::dist) {
     to.load.routes += stores::routes_of(range).size();
   } else if (kind == StoreKind::retain) {
@@ -201,7 +201,7 @@ StoreReport report_of(stores::Service& service) {
   }
   for (const auto& [id, replica] : store.replicas()) {
     report.load.ranges += replica->range().initialised() ? 1 : 0;
-    if (replica->has_machine()) add_figures(service.kind(), replica->range(), report);
+    if (replica->has_machine()) add_stats(service.kind(), replica->range(), report);
   }
   return report;
 }

@@ -19,18 +19,18 @@ struct Id {
 /// The lasting identity of a node, kept in its data directory.
 using NodeId = Id<struct NodeIdTag>;
 /// One start of a process, granted by the meta range (design.md section 4). Never reused.
-using LifeNumber = Id<struct LifeNumberTag>;
+using EpochNumber = Id<struct EpochNumberTag>;
 /// One range of a key space.
 using RangeId = Id<struct RangeIdTag>;
 /// One replica of a range; never reused on a store.
 using ReplicaId = Id<struct ReplicaIdTag>;
 
-/// The owner of a session or a route: a node in one of its lives.
-struct Life {
+/// The owner of a session or a route: a node in one of its liveness epochs.
+struct LivenessEpoch {
   NodeId node;
-  LifeNumber number;
+  EpochNumber number;
 
-  constexpr auto operator<=>(const Life&) const = default;
+  constexpr auto operator<=>(const LivenessEpoch&) const = default;
 };
 
 }  // namespace skald

@@ -62,16 +62,16 @@ bool IdleMode::wake() {
 }
 
 void IdleMode::heard(const range::Packet& packet) {
-  if (packet.calm || !SKALD_GUARD(Guard::kAwaitedAnswered)) return;
+  if (packet.idle || !SKALD_GUARD(Guard::kAwaitedAnswered)) return;
   awaited_ticks_ = 2;  // leases are granted by the next tick
   set(is_on_);
 }
 
 Frame IdleMode::frame_for(range::Packet packet, std::uint64_t lease_left_us) const {
   const bool hurries = lease_left_us < timing::kLeaseMarginUs && SKALD_GUARD(Guard::kLeaseHurries);
-  packet.calm = quiet_ticks_ == timing::kIdleTicks && is_routine(packet) && !hurries;
+  packet.idle = quiet_ticks_ == timing::kIdleTicks && is_routine(packet) && !hurries;
   Frame::Channel channel = packet.control ? Frame::Channel::control : Frame::Channel::bulk;
-  if (packet.calm && awaited_ticks_ == 0) channel = Frame::Channel::lazy;
+  if (packet.idle && awaited_ticks_ == 0) channel = Frame::Channel::lazy;
   const NodeId to = node_of(packet.to);
   return {to, channel, std::move(packet)};
 }

@@ -1,6 +1,6 @@
 host_sources = files('hand_over.cc', 'idle_mode.cc', 'placement.cc', 'replica.cc', 'replicas.cc',
   'requests.cc', 'snapshots.cc', 'store.cc', 'upkeep.cc')
-host_dependencies = [store, range, route, landscape, lives]
+host_dependencies = [store, range, route, landscape, liveness]
 # In one unit: most of what each file compiles is the same headers.
 host_lib = static_library('skald_host', host_sources, include_directories: root,
   implicit_include_directories: false, dependencies: host_dependencies, cpp_args: unit_args,

@@ -4,7 +4,7 @@
 #include <set>
 
 #include "kv/host/store_id.h"
-#include "kv/lives/end_life_driver.h"
+#include "kv/liveness/end_epoch_driver.h"
 #include "kv/timing.h"
 
 namespace skald::host {
@@ -14,7 +14,7 @@ namespace {
 /// The ranges here that have a state and are `good` cover all keys.
 template <class Good>
 bool cover_all(const range::StoreHost& host, Good good) {
-  lives::KeyCover cover;
+  liveness::KeyCover cover;
   for (const auto& [id, range] : host.ranges()) {
     if (range->initialised() && good(*range)) cover.add(range->descriptor().boundary);
   }
@@ -118,7 +118,7 @@ std::optional<Started> Placement::started(std::uint64_t now_us) const {
   for (const auto& [id, range] : host_->ranges()) {
     if (!range->initialised()) continue;
     with.stamp_us = std::max(with.stamp_us, range->applier().stamp_us());
-    with.ended = std::max(with.ended, range->applier().lanes().ended(node_of(host_->store())));
+    with.ended = std::max(with.ended, range->applier().channels().ended(node_of(host_->store())));
   }
   for (const auto& [id, range] : known_.ranges()) with.ranges.push_back(range);
   return with;

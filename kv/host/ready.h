@@ -57,7 +57,7 @@ struct Announcement {
 
 /// Clients can be served as far as this store goes.
 struct Started {
-  LifeNumber ended;            ///< the newest life of this node that a range knows to be over
+  EpochNumber ended;  ///< the newest liveness epoch of this node that a range knows to be over
   std::uint64_t stamp_us = 0;  ///< of the newest command in any range
   std::vector<range::Descriptor> ranges;
 };

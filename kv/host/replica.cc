@@ -49,7 +49,7 @@ Status Replica::rebuild(store::DataStore& data, std::size_t records, Ready& read
   return {};
 }
 
-/// The range's own records are few: its lanes and ended lives.
+/// The range's own records are few: its command channels and ended liveness epochs.
 Status Replica::begin_rebuild(store::DataStore& data) {
   rebuild_ = std::make_shared<Rebuild>();
   rebuild_->replaced = range_->begin_rebuild();

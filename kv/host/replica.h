@@ -6,7 +6,7 @@
 //
 // It fills the memory of the state machine from the stored records: at the start, and after a
 // snapshot or a split. That happens in slices of a few milliseconds, because ticks, leases and
-// lives need the same thread (design.md section 3).
+// liveness epochs need the same thread (design.md section 3).
 #pragma once
 
 #include <cstdint>
@@ -62,7 +62,7 @@ class Replica {
   virtual void tick() {}
   /// True: tick() has work, though nothing was applied since the last one and nothing is due.
   virtual bool is_busy() { return false; }
-  /// A command of a lane arrives for the range.
+  /// A command of a channel arrives for the range.
   virtual void requested(std::string_view) {}
   /// See end(). Not called when the process ends.
   virtual void gone() {}

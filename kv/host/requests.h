@@ -3,7 +3,8 @@
 //
 // A part of a store (store.h). Requests and replies of a round leave together, with flush().
 //
-// Bounds: the lanes' windows, and Raft's limit of uncommitted bytes (then ranges answer kBusy).
+// Bounds: the command channels' windows, and Raft's limit of uncommitted bytes (then ranges answer
+// kBusy).
 #pragma once
 
 #include <cstdint>
@@ -49,7 +50,7 @@ class Requests {
   void give_up(NodeId at, std::uint64_t before_ms);
   /// The same for requests that could not leave; their askers' replies go to `ready` at once.
   void not_sent(NodeId to, const std::vector<wire::Request>& requests, Ready& ready);
-  /// The ranges are gone. Lanes and other nodes get no reply: they ask again.
+  /// The ranges are gone. Command channels and other nodes get no reply: they ask again.
   void drop_all();
   void flush(Ready& ready);
 

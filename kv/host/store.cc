@@ -185,7 +185,7 @@ void Store::propose(RangeId id, std::string bytes) {
   const range::Range* range = find(id);
   if (range == nullptr) return;
   range::DataRequest command{
-      .boundary_ver = range->epoch().boundary_ver, .lane = {}, .bytes = std::move(bytes)};
+      .boundary_ver = range->epoch().boundary_ver, .channel = {}, .bytes = std::move(bytes)};
   request_here({id, std::move(command)}, [this, id](const range::Reply& reply) {
     if (Replica* proposer = replica(id)) proposer->proposed(reply);
   });

@@ -15,8 +15,8 @@
 // passes a request on to the leader, and the reply comes back the same way.
 //
 // A data engine that fails is poisoned. The store then drops its ranges, reopens the data, which
-// goes back to its last flush, and starts again from the log. Lanes repeat what was in flight. It
-// tries every timing::kReopenAfterMs until the disk lets it.
+// goes back to its last flush, and starts again from the log. Command channels repeat what was in
+// flight. It tries every timing::kReopenAfterMs until the disk lets it.
 #pragma once
 
 #include <cstdint>
@@ -65,13 +65,13 @@ class Store {
 
   /// Ends idle mode. Needed before ranges are changed through host(): they know only ticks' times.
   void wake();
-  /// Of a lane. Dropped while the store has failed.
+  /// Of a command channel. Dropped while the store has failed.
   void request(Asker asker, const std::vector<route::Router::Request>& requests);
   /// To the range's leader, wherever it is. Requires: host().
   void request(wire::Request request, Done done);
   /// To the replica here, whether it leads or not. Requires: host().
   void request_here(wire::Request request, Done done);
-  /// A command of the range's own, on no lane. Replica::proposed() gets the reply.
+  /// A command of the range's own, on no channel. Replica::proposed() gets the reply.
   void propose(RangeId range, std::string bytes);
 
   // -- other nodes

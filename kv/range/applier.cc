@@ -41,7 +41,7 @@ Applier::Applier(std::unique_ptr<Machine> machine, store::ReplicaRecord record,
 }
 
 Status Applier::load_local(std::string_view key, std::string_view value) {
-  if (key != kStampKey) return lanes_.load(key, value);
+  if (key != kStampKey) return channels_.load(key, value);
   Reader in(value);
   in.version(kLocalVersion);
   stamp_us_ = in.varint();
@@ -72,9 +72,9 @@ ApplyResult Applier::pass_over(const raft::Entry& entry) {
   const Result<Command> command =
       decode_command(entry.data ? std::string_view(*entry.data) : "", level_);
   const auto* user = command ? std::get_if<UserCommand>(&command->body) : nullptr;
-  if (user != nullptr && user->lane != LaneId{} &&
-      lanes_.check(user->lane, user->seq).verdict == Lanes::Verdict::apply) {
-    lanes_.record(user->lane, user->seq, {});
+  if (user != nullptr && user->channel != CommandChannelId{} &&
+      channels_.check(user->channel, user->seq).verdict == CommandChannels::Verdict::apply) {
+    channels_.record(user->channel, user->seq, {});
   }
   applied_ = {entry.index, entry.term};
   result.entries = 1;
@@ -84,7 +84,7 @@ ApplyResult Applier::pass_over(const raft::Entry& entry) {
 
 /// The range's own records go into the same batch as the writes of the entries.
 void Applier::finish(ApplyResult& result) {
-  for (auto& [key, value] : lanes_.take_changes()) {
+  for (auto& [key, value] : channels_.take_changes()) {
     result.batch.writes.push_back({record_.local_space, key, std::move(value)});
   }
   if (stamp_changed_) {
@@ -112,12 +112,12 @@ Status Applier::apply_one(const raft::Entry& entry, ApplyResult& result) {
   context.stamp_us = stamp_us_;
   context.level = descriptor_.level;
   if (auto* user = std::get_if<UserCommand>(&decoded->body)) {
-    context.lane = user->lane;
+    context.channel = user->channel;
     context.seq = user->seq;
     return apply_user(context, *user, result);
   }
-  if (auto* end = std::get_if<EndLifeCommand>(&decoded->body)) {
-    return apply_end_life(context, *end, result);
+  if (auto* end = std::get_if<EndEpochCommand>(&decoded->body)) {
+    return apply_end_epoch(context, *end, result);
   }
   if (auto* split = std::get_if<SplitCommand>(&decoded->body)) {
     return apply_split(entry, *split, result);
@@ -155,18 +155,18 @@ Reply Applier::stale() const {
   return reply;
 }
 
-/// Checks the lane first, then the epoch: a command that was applied before a split is still
-/// answered after it.
+/// Checks the command channel first, then the range epoch: a command that was applied before a
+/// split is still answered after it.
 Status Applier::apply_user(const ApplyContext& context, const UserCommand& command,
                            ApplyResult& result) {
-  const bool own = command.lane == LaneId{};
-  Lanes::Check check;
-  if (!own) check = lanes_.check(command.lane, command.seq);
-  using Verdict = Lanes::Verdict;
-  if (check.verdict == Verdict::answered && !SKALD_GUARD(Guard::kLaneOnce)) {
+  const bool own = command.channel == CommandChannelId{};
+  CommandChannels::Check check;
+  if (!own) check = channels_.check(command.channel, command.seq);
+  using Verdict = CommandChannels::Verdict;
+  if (check.verdict == Verdict::answered && !SKALD_GUARD(Guard::kChannelOnce)) {
     check.verdict = Verdict::apply;
   }
-  if (check.verdict == Verdict::gap && !SKALD_GUARD(Guard::kLaneGap)) {
+  if (check.verdict == Verdict::gap && !SKALD_GUARD(Guard::kChannelGap)) {
     check.verdict = Verdict::apply;
   }
   Reply reply;
@@ -181,8 +181,8 @@ Status Applier::apply_user(const ApplyContext& context, const UserCommand& comma
       if (!command.bytes.empty()) {
         if (Status s = run_machine(context, command.bytes, result, reply.bytes); !s.ok()) return s;
       }
-      if (!own && lanes_.check(command.lane, command.seq).verdict == Verdict::apply) {
-        lanes_.record(command.lane, command.seq, reply.bytes);
+      if (!own && channels_.check(command.channel, command.seq).verdict == Verdict::apply) {
+        channels_.record(command.channel, command.seq, reply.bytes);
       }
       break;
     case Verdict::answered:
@@ -201,7 +201,7 @@ Status Applier::apply_user(const ApplyContext& context, const UserCommand& comma
       reply.outcome = Outcome::kTooMany;
       break;
   }
-  reply.next_seq = own ? 0 : lanes_.next(command.lane);
+  reply.next_seq = own ? 0 : channels_.next(command.channel);
   result.answers.push_back({context.index, context.term, std::move(reply)});
   return {};
 }
@@ -227,9 +227,9 @@ Status Applier::run_machine(const ApplyContext& context, std::string_view bytes,
   return {};
 }
 
-Status Applier::apply_end_life(const ApplyContext& context, const EndLifeCommand& command,
-                               ApplyResult& result) {
-  lanes_.end_life(command.life);
+Status Applier::apply_end_epoch(const ApplyContext& context, const EndEpochCommand& command,
+                                ApplyResult& result) {
+  channels_.end_epoch(command.epoch);
   Reply reply;
   reply.descriptors.push_back(descriptor_);  // the keys that now know of the end
   if (!command.bytes.empty()) {
@@ -240,7 +240,7 @@ Status Applier::apply_end_life(const ApplyContext& context, const EndLifeCommand
 }
 
 /// Both halves get a new boundary_ver. The child gets replicas 1 to n on the parent's stores, all
-/// lanes, and the parent's keys above the cut, which stay where they are.
+/// channels, and the parent's keys above the cut, which stay where they are.
 Status Applier::apply_split(const raft::Entry& entry, const SplitCommand& command,
                             ApplyResult& result) {
   const bool inside =
@@ -263,7 +263,7 @@ Status Applier::apply_split(const raft::Entry& entry, const SplitCommand& comman
   ++descriptor_.epoch.boundary_ver;
   result.descriptor_changed = true;
 
-  SplitOff split{child, std::move(right), lanes_.pieces(), entry.index};
+  SplitOff split{child, std::move(right), channels_.pieces(), entry.index};
   split.local.push_back(stamp_record(stamp_us_));
   result.split = std::move(split);
   result.visible = true;

@@ -1,7 +1,7 @@
 // The replicated state of a range and how committed entries change it.
 //
-// Deterministic: equal entries lead every replica to equal descriptors, lanes, stamps, machine
-// writes and replies. Owned by one Range; could run on an apply thread of its own.
+// Deterministic: equal entries lead every replica to equal descriptors, command channels, stamps,
+// machine writes and replies. Owned by one Range; could run on an apply thread of its own.
 //
 // Invariant: one DataBatch has everything that an entry changes, together with the new applied
 // index. After a crash, the data is at the end of some such batch, and the log is applied again
@@ -18,7 +18,7 @@
 
 #include "kv/raft/types.h"
 #include "kv/range/command.h"
-#include "kv/range/lanes.h"
+#include "kv/range/command_channels.h"
 #include "kv/range/machine.h"
 #include "kv/range/reply.h"
 #include "kv/store/data_types.h"
@@ -59,7 +59,7 @@ std::pair<std::string, std::string> stamp_record(std::uint64_t stamp_us);
 
 class Applier {
  public:
-  /// `applied` and `record` are those of the data store. Lanes and stamp follow by load_local(),
+  /// `applied` and `record` are those of the data store. Channels and stamp follow by load_local(),
   /// the machine's records by its rebuild. `level`: RangeOptions::level.
   Applier(std::unique_ptr<Machine> machine, store::ReplicaRecord record, store::Applied applied,
           Descriptor descriptor, std::uint32_t level);
@@ -70,15 +70,16 @@ class Applier {
   /// Applies `entries` in order, up to their end or up to and including a split. Requires: they
   /// follow applied().
   ApplyResult apply(const std::vector<raft::Entry>& entries);
-  /// Leaves out an entry that apply() could not understand. Its lane goes on behind it; who repeats
-  /// the command gets an empty reply. The machine's memory is not to be relied on afterwards.
+  /// Leaves out an entry that apply() could not understand. Its channel goes on behind it; who
+  /// repeats the command gets an empty reply. The machine's memory is not to be relied on
+  /// afterwards.
   ApplyResult pass_over(const raft::Entry& entry);
 
   const Descriptor& descriptor() const { return descriptor_; }
   const store::ReplicaRecord& record() const { return record_; }
   const store::Applied& applied() const { return applied_; }
   std::uint64_t stamp_us() const { return stamp_us_; }
-  const Lanes& lanes() const { return lanes_; }
+  const CommandChannels& channels() const { return channels_; }
   Machine& machine() { return *machine_; }
   const Machine& machine() const { return *machine_; }
 
@@ -86,8 +87,8 @@ class Applier {
   Status apply_one(const raft::Entry& entry, ApplyResult& result);
   Status apply_config(const raft::Entry& entry, ApplyResult& result);
   Status apply_user(const ApplyContext& context, const UserCommand& command, ApplyResult& result);
-  Status apply_end_life(const ApplyContext& context, const EndLifeCommand& command,
-                        ApplyResult& result);
+  Status apply_end_epoch(const ApplyContext& context, const EndEpochCommand& command,
+                         ApplyResult& result);
   Status apply_split(const raft::Entry& entry, const SplitCommand& command, ApplyResult& result);
   Status run_machine(const ApplyContext& context, std::string_view bytes, ApplyResult& result,
                      std::string& reply);
@@ -101,7 +102,7 @@ class Applier {
   const std::uint32_t level_;
   std::optional<Descriptor> last_child_;  ///< of this process's last split, for stale requests
   std::map<ReplicaId, StoreId> stores_;
-  Lanes lanes_;
+  CommandChannels channels_;
   std::uint64_t stamp_us_ = 0;
   bool stamp_changed_ = false;
 };

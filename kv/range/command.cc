@@ -14,30 +14,30 @@ std::uint32_t read_u32(Reader& in) {
   return static_cast<std::uint32_t>(value);
 }
 
-Life read_life(Reader& in) {
-  Life life;
-  life.node.value = in.varint();
-  life.number.value = in.varint();
-  return life;
+LivenessEpoch read_liveness_epoch(Reader& in) {
+  LivenessEpoch epoch;
+  epoch.node.value = in.varint();
+  epoch.number.value = in.varint();
+  return epoch;
 }
 
-void put_life(std::string& out, const Life& life) {
-  put_varint(out, life.node.value);
-  put_varint(out, life.number.value);
+void put_liveness_epoch(std::string& out, const LivenessEpoch& epoch) {
+  put_varint(out, epoch.node.value);
+  put_varint(out, epoch.number.value);
 }
 
 struct Put {
   std::string& out;
 
   void operator()(const UserCommand& command) const {
-    put_life(out, command.lane.life);
-    put_varint(out, command.lane.number);
+    put_liveness_epoch(out, command.channel.epoch);
+    put_varint(out, command.channel.number);
     put_varint(out, command.seq);
     put_varint(out, command.boundary_ver);
     put_bytes(out, command.bytes);
   }
-  void operator()(const EndLifeCommand& command) const {
-    put_life(out, command.life);
+  void operator()(const EndEpochCommand& command) const {
+    put_liveness_epoch(out, command.epoch);
     put_bytes(out, command.bytes);
   }
   void operator()(const SplitCommand& command) const {
@@ -74,8 +74,8 @@ Result<Command> decode_command(std::string_view bytes, std::uint32_t level) {
   switch (in.u8()) {
     case 0: {
       UserCommand user;
-      user.lane.life = read_life(in);
-      user.lane.number = read_u32(in);
+      user.channel.epoch = read_liveness_epoch(in);
+      user.channel.number = read_u32(in);
       user.seq = in.varint();
       user.boundary_ver = in.varint();
       user.bytes = in.bytes();
@@ -83,8 +83,8 @@ Result<Command> decode_command(std::string_view bytes, std::uint32_t level) {
       break;
     }
     case 1: {
-      EndLifeCommand end;
-      end.life = read_life(in);
+      EndEpochCommand end;
+      end.epoch = read_liveness_epoch(in);
       end.bytes = in.bytes();
       command.body = std::move(end);
       break;

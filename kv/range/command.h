@@ -1,5 +1,5 @@
-// The contents of a command entry in a range's log: a user's command with its lane, or one of the
-// range's own commands.
+// The contents of a command entry in a range's log: a user's command with its channel, or one of
+// the range's own commands.
 //
 // All have the same head: version, the level that a replica must understand, and the leader's
 // stamp. A replica that cannot decode an entry, or is below its level, halts (design.md section 6).
@@ -19,10 +19,11 @@ namespace skald::range {
 /// The highest level that this release understands.
 inline constexpr std::uint32_t kLevelNow = 1;
 
-/// A command for the state machine. An all-zero lane: proposed by the range, not deduplicated.
-/// Empty: it takes the place of a command that was too large, so that its lane has no gap.
+/// A command for the state machine. An all-zero command channel: proposed by the range, not
+/// deduplicated. Empty: it takes the place of a command that was too large, so that its channel has
+/// no gap.
 struct UserCommand {
-  LaneId lane;
+  CommandChannelId channel;
   std::uint64_t seq = 0;
   std::uint64_t boundary_ver = 0;
   std::string bytes;
@@ -30,13 +31,13 @@ struct UserCommand {
   bool operator==(const UserCommand&) const = default;
 };
 
-/// A life has ended: its lanes are deleted, and its commands refused from now on. `bytes`, unless
-/// empty, is the machine's own command for that.
-struct EndLifeCommand {
-  Life life;
+/// A liveness epoch has ended: its channels are deleted, and its commands refused from now on.
+/// `bytes`, unless empty, is the machine's own command for that.
+struct EndEpochCommand {
+  LivenessEpoch epoch;
   std::string bytes;
 
-  bool operator==(const EndLifeCommand&) const = default;
+  bool operator==(const EndEpochCommand&) const = default;
 };
 
 /// Keys from `key` on become range `child`, on the same stores. Void unless the epoch is `epoch`
@@ -60,7 +61,7 @@ struct SetLevelCommand {
 struct Command {
   std::uint32_t level = 1;  ///< a replica must understand at least this
   std::uint64_t stamp_us = 0;
-  std::variant<UserCommand, EndLifeCommand, SplitCommand, SetLevelCommand> body;
+  std::variant<UserCommand, EndEpochCommand, SplitCommand, SetLevelCommand> body;
 
   bool operator==(const Command&) const = default;
 };

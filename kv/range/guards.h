@@ -7,9 +7,9 @@
 namespace skald::range {
 
 #define SKALD_RANGE_GUARDS(X)                                                                      \
-  X(101, LaneOnce, "a command that was applied is answered, not applied again",                    \
-    "lanes once and in order")                                                                     \
-  X(102, LaneGap, "a command after a gap is refused", "lanes once and in order")                   \
+  X(101, ChannelOnce, "a command that was applied is answered, not applied again",                 \
+    "commands once and in order")                                                                  \
+  X(102, ChannelGap, "a command after a gap is refused", "commands once and in order")             \
   X(103, EpochAtApply, "a command routed by an old boundary is refused when applied",              \
     "keys in their range")                                                                         \
   X(105, TombstoneHeld, "a replica id that was destroyed is not created again",                    \

@@ -25,7 +25,7 @@ void step(Range& range, const Input& input) {
 
 std::string describe(const ManageRequest& command) {
   constexpr const char* kNames[] = {"change of replicas", "split", "transfer", "new level",
-                                    "end of a life"};
+                                    "end of a liveness epoch"};
   static_assert(std::size(kNames) == std::variant_size_v<decltype(command.body)>);
   return std::string(kNames[command.body.index()]) + " at epoch " +
          std::to_string(command.epoch.conf_ver) + "." + std::to_string(command.epoch.boundary_ver);

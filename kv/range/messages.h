@@ -95,7 +95,7 @@ struct Packet {
   StoreId to;
   bool control = true;  ///< else for the bulk connection
   std::vector<Body> bodies;
-  bool calm = false;  ///< nobody waits for the answers
+  bool idle = false;  ///< nobody waits for the answers
 };
 
 }  // namespace skald::range

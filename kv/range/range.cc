@@ -187,9 +187,9 @@ void Range::request(const DataRequest& request, std::uint64_t wall_us) {
   if (serves() && !raft_.leads()) return reply(request.id, Outcome::kNotLeader);
   if (held_.size() >= kHeldMax) return reply(request.id, Outcome::kBusy);
   const Descriptor& now = descriptor();
-  const Lanes::Check check = applier_->lanes().check(request.lane, request.seq);
-  if (request.lane != LaneId{} && check.verdict == Lanes::Verdict::answered &&
-      SKALD_GUARD(Guard::kLaneOnce)) {
+  const CommandChannels::Check check = applier_->channels().check(request.channel, request.seq);
+  if (request.channel != CommandChannelId{} &&
+      check.verdict == CommandChannels::Verdict::answered && SKALD_GUARD(Guard::kChannelOnce)) {
     Reply known;
     known.bytes = check.reply;
     if (!SKALD_GUARD(Guard::kRetryWaitsVisible)) return reply(request.id, std::move(known));
@@ -201,11 +201,11 @@ void Range::request(const DataRequest& request, std::uint64_t wall_us) {
   }
   if (request.boundary_ver < now.epoch.boundary_ver && SKALD_GUARD(Guard::kEpochAtApply)) {
     Reply answer = stale();
-    answer.next_seq = applier_->lanes().next(request.lane);
+    answer.next_seq = applier_->channels().next(request.channel);
     return reply(request.id, std::move(answer));
   }
   if (request.level > now.level) return reply(request.id, Outcome::kLevel);
-  UserCommand command{request.lane, request.seq, request.boundary_ver, request.bytes};
+  UserCommand command{request.channel, request.seq, request.boundary_ver, request.bytes};
   propose(request.id, stamped(std::move(command), request.level, wall_us));
 }
 
@@ -220,7 +220,7 @@ void Range::read(const ReadRequest& request) {
   const std::uint64_t context = next_read_++;
   const raft::Refusal refused = raft_.read(context);
   if (refused != raft::Refusal::kNone) return reply(request.id, refusal(refused));
-  reads_[context] = {request.id, request.lane};
+  reads_[context] = {request.id, request.channel};
 }
 
 void Range::answer_reads() {
@@ -229,7 +229,8 @@ void Range::answer_reads() {
                                  !SKALD_GUARD(Guard::kReadApplied))) {
     const PendingRead read = due_reads_.extract(due_reads_.begin()).mapped();
     Reply answer;
-    answer.next_seq = read.lane == LaneId{} ? 0 : applier_->lanes().next(read.lane);
+    answer.next_seq =
+        read.channel == CommandChannelId{} ? 0 : applier_->channels().next(read.channel);
     answer.descriptors.push_back(descriptor());
     reply(read.id, std::move(answer));
   }

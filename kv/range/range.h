@@ -1,4 +1,5 @@
-// One replica of a range: Raft, lanes, epochs, requests, and the calls to the state machine.
+// One replica of a range: Raft, command channels, range epochs, requests, and the calls to the
+// state machine.
 //
 // Owned by a StoreHost. A pure core: takes ticks, stamps, messages and reports, and returns a
 // RangeReady, whose comment is the contract. An *uninitialised* replica was created by a message of
@@ -232,7 +233,7 @@ class Range {
   };
   struct PendingRead {
     std::uint64_t id = 0;
-    LaneId lane;
+    CommandChannelId channel;
   };
   struct Change {
     enum class Phase : std::uint8_t { kLearners, kCatchUp, kVoters };
@@ -273,7 +274,7 @@ class Range {
   void manage_body(std::uint64_t id, const SplitAt& split, std::uint64_t wall_us);
   void manage_body(std::uint64_t id, const TransferTo& transfer, std::uint64_t wall_us);
   void manage_body(std::uint64_t id, const SetLevel& level, std::uint64_t wall_us);
-  void manage_body(std::uint64_t id, const EndLife& end, std::uint64_t wall_us);
+  void manage_body(std::uint64_t id, const EndEpoch& end, std::uint64_t wall_us);
   ReplicaId replica_for(StoreId store);
   raft::Refusal propose_members(const std::vector<ReplicaId>& voters,
                                 const std::vector<ReplicaId>& learners);

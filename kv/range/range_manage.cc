@@ -1,5 +1,5 @@
-// Management by the leader: members, splits, leadership, level, ended lives, and the length of the
-// log.
+// Management by the leader: members, splits, leadership, level, ended liveness epochs, and the
+// length of the log.
 #include <algorithm>
 
 #include "config/base/assert.h"
@@ -11,7 +11,7 @@ namespace skald::range {
 void Range::manage(const ManageRequest& request, std::uint64_t wall_us) {
   if (!initialised() || halted_) return reply(request.id, Outcome::kNoRange);
   if (!raft_.leads()) return reply(request.id, Outcome::kNotLeader);
-  const bool any_epoch = std::holds_alternative<EndLife>(request.body);
+  const bool any_epoch = std::holds_alternative<EndEpoch>(request.body);
   const Epoch now = descriptor().epoch;
   if (!any_epoch && request.epoch != now) {
     const bool newer =
@@ -59,8 +59,8 @@ void Range::manage_body(std::uint64_t id, const SetLevel& level, std::uint64_t w
   propose(id, stamped(SetLevelCommand{level.level}, level.level, wall_us));
 }
 
-void Range::manage_body(std::uint64_t id, const EndLife& end, std::uint64_t wall_us) {
-  propose(id, stamped(EndLifeCommand{end.life, end.bytes}, 1, wall_us));
+void Range::manage_body(std::uint64_t id, const EndEpoch& end, std::uint64_t wall_us) {
+  propose(id, stamped(EndEpochCommand{end.epoch, end.bytes}, 1, wall_us));
 }
 
 /// The store's present replica, or a new id, which contains this leader's term.

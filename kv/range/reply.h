@@ -17,8 +17,8 @@ enum class Outcome : std::uint8_t {
   kNewerEpoch,  ///< refused: this replica does not know the epoch yet; ask again
   kGap,         ///< not applied: `next_seq` must come first
   kTooOld,      ///< applied so long ago that its reply is gone
-  kEnded,       ///< the life has ended
-  kTooMany,     ///< lanes of the life
+  kEnded,       ///< the liveness epoch has ended
+  kTooMany,     ///< command channels of the liveness epoch
   kBusy,        ///< refused, retry later: overloaded, transferring, or a change in progress
   kLevel,       ///< the range has not committed this level yet
   kInvalid,     ///< the request makes no sense for this range

@@ -14,18 +14,19 @@ namespace skald::range {
 struct DataRequest {
   std::uint64_t id = 0;
   std::uint64_t boundary_ver = 0;
-  LaneId lane;
+  CommandChannelId channel;
   std::uint64_t seq = 0;
   std::string bytes;
   std::uint32_t level = 1;
 };
 
 /// Answered with kDone once the state here is at least as new as every reply given before the
-/// request. Then the machine may be queried. With a lane, next_seq tells how the lane continues.
+/// request. Then the machine may be queried. With a command channel, next_seq tells how the channel
+/// continues.
 struct ReadRequest {
   std::uint64_t id = 0;
   std::uint64_t boundary_ver = 0;  ///< 0: not routed by a key
-  LaneId lane;
+  CommandChannelId channel;
 };
 
 /// Puts voters and learners on these stores. Stores without a replica get a learner first; it votes
@@ -57,16 +58,17 @@ struct SetLevel {
   std::uint32_t level = 0;
 };
 
-/// Ends a life. Needs no epoch. `bytes`: the machine's own command for that, if it has one.
-struct EndLife {
-  Life life;
+/// Ends a liveness epoch. Needs no range epoch. `bytes`: the machine's own command for that, if it
+/// has one.
+struct EndEpoch {
+  LivenessEpoch epoch;
   std::string bytes;
 };
 
 struct ManageRequest {
   std::uint64_t id = 0;
   Epoch epoch;
-  std::variant<ChangeReplicas, SplitAt, TransferTo, SetLevel, EndLife> body;
+  std::variant<ChangeReplicas, SplitAt, TransferTo, SetLevel, EndEpoch> body;
 };
 
 }  // namespace skald::range

@@ -6,7 +6,7 @@
 // scan of its records.
 //
 // The range decodes and orders commands, answers repeated ones
-// (lanes.h) and checks epochs. For each committed command it calls
+// (command_channels.h) and checks range epochs. For each committed command it calls
 // apply() once, puts `writes` into the store in the batch that moves
 // the applied index, then carries out `effects` by their scope, then
 // sends `reply`. The machine does everything below; one thread uses it
@@ -29,12 +29,13 @@
 
 namespace skald::range {
 
-/// The commands of one loop of one life to one destination: they arrive in order, each once.
-struct LaneId {
-  Life life;
+/// The commands of one loop of one liveness epoch to one destination: they arrive in order, each
+/// once.
+struct CommandChannelId {
+  LivenessEpoch epoch;
   std::uint32_t number = 0;
 
-  constexpr auto operator<=>(const LaneId&) const = default;
+  constexpr auto operator<=>(const CommandChannelId&) const = default;
 };
 
 /// The place and time at which a command is applied: the same on every replica.
@@ -43,8 +44,8 @@ struct ApplyContext {
   std::uint64_t term = 0;      // of the entry
   std::uint64_t stamp_us = 0;  // hybrid logical clock; greater than that of any command before
   std::uint32_t level = 0;     // the highest level that the range has committed
-  LaneId lane;                 // the proposer's lane; all zero: the range itself
-  std::uint64_t seq = 0;       // within the lane, from 1
+  CommandChannelId channel;    // the proposer's command channel; all zero: the range itself
+  std::uint64_t seq = 0;       // within the channel, from 1
 };
 
 /// One change to the store.

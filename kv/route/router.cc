@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "kv/range/lanes.h"
+#include "kv/range/command_channels.h"
 
 namespace skald::route {
 
@@ -97,7 +97,7 @@ void Router::ask(RangeId range, Line& line) {
   line.query = next_request_++;
   line.query_us = now_us_;
   requests_[line.query] = range;
-  out_.requests.push_back({to, range, range::ReadRequest{line.query, 0, lane_}});
+  out_.requests.push_back({to, range, range::ReadRequest{line.query, 0, channel_}});
 }
 
 void Router::give_number(Line& line, Op& op) {
@@ -119,14 +119,15 @@ void Router::pump(RangeId range, Line& line) {
     if (++under_way > options_.window) return;
     if (op.request != 0) continue;
     // The range keeps this many replies: a lost one must be there when it is asked for again.
-    if (op.seq == 0 && oldest != 0 && line.next >= oldest + range::kLaneWindow) return;
+    if (op.seq == 0 && oldest != 0 && line.next >= oldest + range::kChannelWindow) return;
     give_number(line, op);
     if (oldest == 0) oldest = op.seq;
     op.request = next_request_++;
     op.sent_us = now_us_;
     requests_[op.request] = range;
     out_.requests.push_back(
-        {to, range, range::DataRequest{op.request, op.boundary_ver, lane_, op.seq, op.bytes, 1}});
+        {to, range,
+         range::DataRequest{op.request, op.boundary_ver, channel_, op.seq, op.bytes, 1}});
   }
 }
 
@@ -177,7 +178,8 @@ void Router::on_data_reply(RangeId, Line& line, std::uint64_t request, const ran
                                [request](const Op& o) { return o.request == request; });
   if (op == line.ops.end()) return;
   op->request = 0;
-  // After other refusals the number stays: skipping it would leave a gap that blocks the lane.
+  // After other refusals the number stays: skipping it would leave a gap that blocks the command
+  // channel.
   switch (reply.outcome) {
     case Outcome::kDone:
     case Outcome::kTooOld:

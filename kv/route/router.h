@@ -1,20 +1,21 @@
-// Routes the commands of one lane: to which range each goes, with which number, and what to repeat
-// until it is answered. Commands on one key are applied in the order of submit(), each once.
+// Routes the commands of one channel: to which range each goes, with which number, and what to
+// repeat until it is answered. Commands on one key are applied in the order of submit(), each once.
 //
 // Owned by one loop (or a client of the simulator). A pure core: takes replies, descriptors and
 // ticks, returns requests and results.
 //
-// The numbers of a lane belong to (range, boundary_ver). Within one such pair, a command keeps its
-// number through every retry. When a boundary changes, commands in flight may or may not have been
-// applied. So the router asks the range for the lane's next number. Commands with a lower number
-// were applied, and their replies are requested again. The others never will be, because the range
-// refuses the old boundary; they get new numbers, in the ranges that now have their keys.
+// The numbers of a command channel belong to (range, boundary_ver). Within one such pair, a command
+// keeps its number through every retry. When a boundary changes, commands in flight may or may not
+// have been applied. So the router asks the range for the channel's next number. Commands with a
+// lower number were applied, and their replies are requested again. The others never will be,
+// because the range refuses the old boundary; they get new numbers, in the ranges that now have
+// their keys.
 //
 // A command that is too large for its range (Outcome::kTooLarge) would block everything behind it.
 // An empty command takes its place, and the caller learns that the command was not carried out.
 // Callers must keep commands below the limit; this only contains the damage of a mistake.
 //
-// Bounds: window() commands in flight to a range, with numbers less than kLaneWindow apart. The
+// Bounds: window() commands in flight to a range, with numbers less than kChannelWindow apart. The
 // caller must limit the queue behind them, by waiting().
 #pragma once
 
@@ -33,7 +34,7 @@
 namespace skald::route {
 
 struct RouterOptions {
-  std::size_t window = 32;  ///< at most range::kLaneWindow
+  std::size_t window = 32;  ///< at most range::kChannelWindow
   std::uint64_t retry_us = timing::kRequestRetryUs;
   std::uint64_t timeout_us = timing::kRequestTimeoutUs;
 };
@@ -55,7 +56,8 @@ class Router {
     std::vector<Result> results;
   };
 
-  Router(range::LaneId lane, const RouterOptions& options) : lane_(lane), options_(options) {}
+  Router(range::CommandChannelId channel, const RouterOptions& options)
+      : channel_(channel), options_(options) {}
 
   void learn(const range::Descriptor& descriptor);
   /// `op` is the caller's id for the command.
@@ -81,7 +83,7 @@ class Router {
   };
   struct Line {
     std::deque<Op> ops;
-    bool known = false;  ///< the lane's next number at boundary_ver is known
+    bool known = false;  ///< the channel's next number at boundary_ver is known
     std::uint64_t boundary_ver = 0;
     std::uint64_t next = 1;
     std::uint64_t query = 0;  ///< under way
@@ -105,7 +107,7 @@ class Router {
   void leave_home(const std::string& key);
   range::StoreId target(RangeId range, Line& line) const;
 
-  const range::LaneId lane_;
+  const range::CommandChannelId channel_;
   const RouterOptions options_;
   RouteTable table_;
   std::map<RangeId, Line> lines_;

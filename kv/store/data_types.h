@@ -21,7 +21,7 @@ struct Applied {
 };
 
 /// The place of a replica's data. `local_space` holds keys that belong to the replica as a whole
-/// and not to a key of the range (lanes, stamps): a split does not divide them.
+/// and not to a key of the range (command channels, stamps): a split does not divide them.
 struct ReplicaRecord {
   RangeId range;
   ReplicaId replica;

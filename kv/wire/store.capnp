@@ -21,7 +21,7 @@ struct Packet {
   from @0 :UInt64;  # stores
   to @1 :UInt64;
   bodies @2 :List(Body);
-  calm @3 :Bool;  # nobody waits for the answers
+  idle @3 :Bool;  # nobody waits for the answers
 }
 
 struct Body {
@@ -161,15 +161,15 @@ struct Request {
   }
 }
 
-struct Lane {
+struct CommandChannel @0xab72ea6a4e93aca8 {
   node @0 :UInt64;
-  life @1 :UInt64;
+  livenessEpoch @1 :UInt64;
   number @2 :UInt32;
 }
 
 struct DataRequest {
   boundaryVer @0 :UInt64;
-  lane @1 :Lane;
+  channel @1 :CommandChannel;
   seq @2 :UInt64;
   bytes @3 :Data;
   level @4 :UInt32;
@@ -177,7 +177,7 @@ struct DataRequest {
 
 struct ReadRequest {
   boundaryVer @0 :UInt64;
-  lane @1 :Lane;
+  channel @1 :CommandChannel;
 }
 
 struct ManageRequest {
@@ -188,7 +188,7 @@ struct ManageRequest {
     splitAt @3 :SplitAt;
     transferTo @4 :UInt64;  # a store
     setLevel @5 :UInt32;
-    endLife @6 :EndLife;
+    endEpoch @6 :EndEpoch;
     unused @7 :UInt64;  # no release has sent it
   }
 }
@@ -203,9 +203,9 @@ struct SplitAt {
   child @1 :UInt64;
 }
 
-struct EndLife {
+struct EndEpoch @0xefaf2239af293dda {
   node @0 :UInt64;
-  life @1 :UInt64;
+  livenessEpoch @1 :UInt64;
   bytes @2 :Data;
 }
 

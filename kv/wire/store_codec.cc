@@ -21,10 +21,10 @@ Overloaded(Visitors...) -> Overloaded<Visitors...>;  // for clang 14
 
 unsigned count(std::size_t size) { return static_cast<unsigned>(size); }
 
-void put(schema::Lane::Builder to, const range::LaneId& lane) {
-  to.setNode(lane.life.node.value);
-  to.setLife(lane.life.number.value);
-  to.setNumber(lane.number);
+void put(schema::CommandChannel::Builder to, const range::CommandChannelId& channel) {
+  to.setNode(channel.epoch.node.value);
+  to.setLivenessEpoch(channel.epoch.number.value);
+  to.setNumber(channel.number);
 }
 
 void put(schema::Append::Builder to, const raft::Append& append) {
@@ -162,7 +162,7 @@ void put(schema::Request::Builder to, const range::DataRequest& one) {
   to.setId(one.id);
   auto request = to.initData();
   request.setBoundaryVer(one.boundary_ver);
-  put(request.initLane(), one.lane);
+  put(request.initChannel(), one.channel);
   request.setSeq(one.seq);
   request.setBytes(blob(one.bytes));
   request.setLevel(one.level);
@@ -172,7 +172,7 @@ void put(schema::Request::Builder to, const range::ReadRequest& one) {
   to.setId(one.id);
   auto request = to.initRead();
   request.setBoundaryVer(one.boundary_ver);
-  put(request.initLane(), one.lane);
+  put(request.initChannel(), one.channel);
 }
 
 template <class Stores>
@@ -199,10 +199,10 @@ void put(schema::Request::Builder to, const range::ManageRequest& one) {
                  },
                  [&](const range::TransferTo& body) { request.setTransferTo(body.store.value); },
                  [&](const range::SetLevel& body) { request.setSetLevel(body.level); },
-                 [&](const range::EndLife& body) {
-                   auto end = request.initEndLife();
-                   end.setNode(body.life.node.value);
-                   end.setLife(body.life.number.value);
+                 [&](const range::EndEpoch& body) {
+                   auto end = request.initEndEpoch();
+                   end.setNode(body.epoch.node.value);
+                   end.setLivenessEpoch(body.epoch.number.value);
                    end.setBytes(blob(body.bytes));
                  },
              },
@@ -213,7 +213,7 @@ void put(schema::Frame::Builder to, const range::Packet& packet) {
   auto out = to.initPacket();
   out.setFrom(packet.from.value);
   out.setTo(packet.to.value);
-  out.setCalm(packet.calm);
+  out.setIdle(packet.idle);
   auto bodies = out.initBodies(count(packet.bodies.size()));
   for (unsigned i = 0; i < bodies.size(); ++i) {
     std::visit([&](const auto& one) { put(bodies[i], one); }, packet.bodies[i]);

@@ -156,8 +156,8 @@ class Reader {
     return range::MembershipQuery{};
   }
 
-  static range::LaneId lane(schema::Lane::Reader from) {
-    return {{NodeId{from.getNode()}, LifeNumber{from.getLife()}}, from.getNumber()};
+  static range::CommandChannelId channel(schema::CommandChannel::Reader from) {
+    return {{NodeId{from.getNode()}, EpochNumber{from.getLivenessEpoch()}}, from.getNumber()};
   }
 
   static std::set<range::StoreId> stores(capnp::List<std::uint64_t>::Reader from) {
@@ -185,10 +185,10 @@ class Reader {
       case schema::ManageRequest::SET_LEVEL:
         request.body = range::SetLevel{from.getSetLevel()};
         return request;
-      case schema::ManageRequest::END_LIFE: {
-        const auto end = from.getEndLife();
-        request.body = range::EndLife{{NodeId{end.getNode()}, LifeNumber{end.getLife()}},
-                                      std::string(text(end.getBytes()))};
+      case schema::ManageRequest::END_EPOCH: {
+        const auto end = from.getEndEpoch();
+        request.body = range::EndEpoch{{NodeId{end.getNode()}, EpochNumber{end.getLivenessEpoch()}},
+                                       std::string(text(end.getBytes()))};
         return request;
       }
       case schema::ManageRequest::UNUSED:
@@ -205,7 +205,7 @@ class Reader {
         const auto one = from.getData();
         return {range, range::DataRequest{.id = from.getId(),
                                           .boundary_ver = one.getBoundaryVer(),
-                                          .lane = lane(one.getLane()),
+                                          .channel = channel(one.getChannel()),
                                           .seq = one.getSeq(),
                                           .bytes = std::string(text(one.getBytes())),
                                           .level = one.getLevel()}};
@@ -213,7 +213,7 @@ class Reader {
       case schema::Request::READ:
         return {range, range::ReadRequest{.id = from.getId(),
                                           .boundary_ver = from.getRead().getBoundaryVer(),
-                                          .lane = lane(from.getRead().getLane())}};
+                                          .channel = channel(from.getRead().getChannel())}};
       case schema::Request::MANAGE:
         return {range, manage(from.getId(), from.getManage())};
     }
@@ -244,7 +244,7 @@ class Reader {
         packet.from = range::StoreId{from.getPacket().getFrom()};
         packet.to = range::StoreId{from.getPacket().getTo()};
         packet.control = false;
-        packet.calm = from.getPacket().getCalm();
+        packet.idle = from.getPacket().getIdle();
         for (const auto one : from.getPacket().getBodies()) packet.bodies.push_back(body(one));
         return packet;
       }

@@ -10,28 +10,28 @@ namespace skald::auth {
 std::optional<Login> LoginQueue::push(Login login, std::size_t max) {
   std::optional<Login> gives_way;
   if (size() >= max) {
-    const auto own = lanes_.find(login.tenant);
+    const auto own = tenant_queues_.find(login.tenant);
     const auto most = std::max_element(
-        lanes_.begin(), lanes_.end(),
+        tenant_queues_.begin(), tenant_queues_.end(),
         [](const auto& a, const auto& b) { return a.second.size() < b.second.size(); });
-    const std::size_t mine = own == lanes_.end() ? 0 : own->second.size();
+    const std::size_t mine = own == tenant_queues_.end() ? 0 : own->second.size();
     if (!late_.empty()) {
       gives_way = take({.late = true, .login = late_.begin()});
-    } else if (most != lanes_.end() && most->second.size() > mine + 1) {
+    } else if (most != tenant_queues_.end() && most->second.size() > mine + 1) {
       gives_way = take({.late = false, .login = std::prev(most->second.end())});
     } else {
       return login;
     }
   }
-  Lane& lane = lanes_[login.tenant];
+  TenantQueue& tenant_queue = tenant_queues_[login.tenant];
   const std::uint64_t id = login.id;
-  lane.push_back(std::move(login));
-  const bool fresh = places_.emplace(id, Place{false, std::prev(lane.end())}).second;
+  tenant_queue.push_back(std::move(login));
+  const bool fresh = places_.emplace(id, Place{false, std::prev(tenant_queue.end())}).second;
   SKALD_ASSERT(fresh);
   return gives_way;
 }
 
-/// Removes the login from its lane, and the lane when it becomes empty.
+/// Removes the login from its queue, and the queue when it becomes empty.
 Login LoginQueue::take(const Place& place) {
   Login login = std::move(*place.login);
   places_.erase(login.id);
@@ -39,19 +39,19 @@ Login LoginQueue::take(const Place& place) {
     late_.erase(place.login);
     return login;
   }
-  const auto lane = lanes_.find(login.tenant);
-  lane->second.erase(place.login);
-  if (lane->second.empty()) lanes_.erase(lane);
+  const auto tenant_queue = tenant_queues_.find(login.tenant);
+  tenant_queue->second.erase(place.login);
+  if (tenant_queue->second.empty()) tenant_queues_.erase(tenant_queue);
   return login;
 }
 
 std::optional<Login> LoginQueue::pop() {
-  if (lanes_.empty()) {
+  if (tenant_queues_.empty()) {
     if (late_.empty()) return std::nullopt;
     return take({.late = true, .login = late_.begin()});
   }
-  auto turn = lanes_.upper_bound(last_);
-  if (turn == lanes_.end()) turn = lanes_.begin();
+  auto turn = tenant_queues_.upper_bound(last_);
+  if (turn == tenant_queues_.end()) turn = tenant_queues_.begin();
   last_ = turn->first;
   return take({.late = false, .login = turn->second.begin()});
 }

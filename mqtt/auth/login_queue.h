@@ -33,7 +33,7 @@ struct Login {
   std::optional<bool> proved{};  // by an exchange: there is nothing to compare
   std::string question{};        // not empty: for the HTTP service, in place of a comparison
   std::string user_name{};       // with `question`: as the client calls itself
-  // Set by the gate.
+  // Set by the scheduler.
   FailureLimiter::Fingerprint fingerprint{};
   bool is_variant = false;
 };
@@ -49,16 +49,16 @@ class LoginQueue {
   std::size_t size() const { return places_.size(); }
 
  private:
-  using Lane = std::list<Login>;
+  using TenantQueue = std::list<Login>;
   struct Place {
     bool late = false;
-    Lane::iterator login;
+    TenantQueue::iterator login;
   };
 
   Login take(const Place& place);
 
-  std::map<std::string, Lane> lanes_;  // by tenant; none is empty
-  Lane late_;                          // of clients that have closed their side
+  std::map<std::string, TenantQueue> tenant_queues_;  // by tenant; none is empty
+  TenantQueue late_;                                  // of clients that have closed their side
   absl::flat_hash_map<std::uint64_t, Place> places_;
   std::string last_;  // the tenant that had its turn
 };

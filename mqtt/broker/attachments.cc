@@ -24,8 +24,8 @@ namespace {
 constexpr std::uint64_t kAttachMs = 5000;
 
 /// Otherwise its client has left, and it is gone at the end of this round.
-bool is_connecting(const Connection& actor) {
-  return actor.session().state() == Session::State::connecting;
+bool is_connecting(const Connection& connection) {
+  return connection.session().state() == Session::State::connecting;
 }
 
 /// In base 16, to be short: small devices have small buffers for CONNACK.
@@ -36,48 +36,48 @@ std::string short_text(std::uint64_t number) {
 
 }  // namespace
 
-void Attachments::attach(Connection& actor) {
-  Session& session = actor.session();
+void Attachments::attach(Connection& connection) {
+  Session& session = connection.session();
   // In the order in which the connections of all loops came: see evict().
-  const std::uint64_t id = (actor.peer().number << 8) | loop_.index;
-  actor.session_id = id;
+  const std::uint64_t id = (connection.peer().number << 8) | loop_.index;
+  connection.session_id = id;
   std::string client_id = session.connect_packet().client_id;
   if (client_id.empty()) {
     // No other node gives it, even if both began in the same millisecond.
-    client_id = "auto-" + short_text(loop_.node.life.node.value) + "-" + short_text(id);
-    if (actor.peer().own) client_id = std::string(auth::kOwnClientIds) + "$" + client_id;
+    client_id = "auto-" + short_text(loop_.node.epoch.node.value) + "-" + short_text(id);
+    if (connection.peer().own) client_id = std::string(auth::kOwnClientIds) + "$" + client_id;
   }
   session.set_client_id(client_id);
-  actor.access().rights = nullptr;  // of the id that the client has not chosen
-  attaching_.emplace(
-      id, Attaching{
-              .actor = &actor, .arrival = inbox::Arrival(loop_.now_ms), .since_ms = loop_.now_ms});
+  connection.access().rights = nullptr;  // of the id that the client has not chosen
+  attaching_.emplace(id, Attaching{.connection = &connection,
+                                   .arrival = inbox::Arrival(loop_.now_ms),
+                                   .since_ms = loop_.now_ms});
   deadlines_.emplace_back(loop_.now_ms + inbox::Arrival::kPatienceMs, id);
-  submit(actor);
+  submit(connection);
 }
 
-void Attachments::submit(Connection& actor) {
-  Session& session = actor.session();
-  const std::string& tenant = actor.identity()->tenant;
+void Attachments::submit(Connection& connection) {
+  Session& session = connection.session();
+  const std::string& tenant = connection.identity()->tenant;
   inbox::Attach attach;
   attach.name = {tenant, session.client_id()};
-  attach.owner = {loop_.node.life, actor.session_id};
-  attach.user = actor.identity()->user;
-  const bool ends = actor.identity()->kind == auth::ClientKind::operator_;
+  attach.owner = {loop_.node.epoch, connection.session_id};
+  attach.user = connection.identity()->user;
+  const bool ends = connection.identity()->kind == auth::ClientKind::operator_;
   attach.take_from_others = ends || foreign_session_ == config::ForeignSession::replace;
-  const Attaching& attaching = attaching_.at(actor.session_id);
+  const Attaching& attaching = attaching_.at(connection.session_id);
   attach.take_from = attaching.take_from;
   attach.yields = attaching.arrival.yields() && SKALD_GUARD(Guard::kTakeoverWaits);
   attach.clean_start = session.clean_start();
-  attach.expiry_s = session.wished_expiry_s(session.limits());
+  attach.expiry_s = session.requested_expiry_s(session.limits());
   attach.will = session.will(tenant);
   const session::Limits& limits = session.limits();
   attach.quota.max_messages = limits.max_queued_messages;
   attach.quota.max_bytes = limits.max_queued_bytes;
   attach.quota.max_subscriptions = limits.max_subscriptions;
-  attach.may_connect = TenantLimits::has_place(actor) || attaching.arrival.displaces();
-  if (visit(actor, attach)) return;
-  AttachWait wait{.session = actor.session_id, .name = attach.name};
+  attach.may_connect = TenantLimits::has_place(connection) || attaching.arrival.displaces();
+  if (attach_in_memory(connection, attach)) return;
+  AttachWait wait{.session = connection.session_id, .name = attach.name};
   if (attach.expiry_s > 0) {  // it may turn out to be there already, and need no room
     wait.reserved = loop_.node.usage.reserve(tenant, TenantKey::total_persistent_sessions);
     attach.may_begin = wait.reserved;
@@ -86,12 +86,12 @@ void Attachments::submit(Connection& actor) {
 }
 
 /// True when no range has to be asked: of a clean session, and of one that it displaces.
-bool Attachments::visit(Connection& actor, const inbox::Attach& attach) {
+bool Attachments::attach_in_memory(Connection& connection, const inbox::Attach& attach) {
   if (!loop_.node.is_alone()) return false;
-  const auto answer = loop_.node.visitors->attach(attach, loop_.now_ms * 1000);
+  const auto answer = loop_.node.in_memory_sessions->attach(attach, loop_.now_ms * 1000);
   if (answer.displaced) loop_.ready.evictions.push_back({*answer.displaced, attach.owner});
   if (!answer.result) return false;
-  actor.visits = answer.result->result == inbox::Result::done;
+  connection.visits = answer.result->result == inbox::Result::done;
   answered({.session = attach.owner.session, .name = attach.name}, *answer.result);
   return true;
 }
@@ -104,12 +104,12 @@ void Attachments::completed(const AttachWait& wait, const inbox::Completion& com
   if (loop_.node.is_alone()) {
     const bool is_refused =
         result.result == inbox::Result::over_total || result.result == inbox::Result::no_place;
-    loop_.node.visitors->answered(wait.name, !is_refused);
+    loop_.node.in_memory_sessions->answered(wait.name, !is_refused);
   }
   answered(wait, result);
 }
 
-/// By a range, or by Visitors.
+/// By a range, or by InMemorySessions.
 void Attachments::answered(const AttachWait& wait, const inbox::OperationResult& result) {
   const auto found = attaching_.find(wait.session);
   if (found == attaching_.end()) {  // gone since
@@ -120,35 +120,35 @@ void Attachments::answered(const AttachWait& wait, const inbox::OperationResult&
                                                   .expiry_s = std::nullopt});
     return;
   }
-  Connection& actor = *found->second.actor;
+  Connection& connection = *found->second.connection;
   if (result.result == inbox::Result::done) {
-    actor.attached = true;
-    if (!TenantLimits::has_place(actor)) {  // in the place of the one that has gone
-      actor.counted = true;
+    connection.attached = true;
+    if (!TenantLimits::has_place(connection)) {  // in the place of the one that has gone
+      connection.counted = true;
       loop_.node.usage.add(wait.name.tenant, TenantKey::total_connections);
     }
-    actor.incarnation = result.incarnation;
+    connection.incarnation = result.incarnation;
     found->second.result = result;
   } else if (result.result != inbox::Result::occupied) {
-    if (is_connecting(actor)) refuse(wait, actor, result);
+    if (is_connecting(connection)) refuse(wait, connection, result);
     return;
   }
   inbox::OperationResult answer = result;
   answer.unsettled = answer.unsettled && SKALD_GUARD(Guard::kTakeoverWaits);
   if (result.result == inbox::Result::occupied && result.previous) {
-    found->second.occupied_by = result.previous->life;
-    if (has_lapsed(result.previous->life)) found->second.arrival.previous_lapsed();
+    found->second.occupied_by = result.previous->epoch;
+    if (has_lapsed(result.previous->epoch)) found->second.arrival.previous_lapsed();
   }
   go_on(wait.session, found->second.arrival.attached(answer));
 }
 
-bool Attachments::has_lapsed(Life life) const {
-  return std::find(lapsed_.begin(), lapsed_.end(), life) != lapsed_.end() ||
-         loop_.node.shared.ended(life.node) >= life.number;
+bool Attachments::has_lapsed(LivenessEpoch epoch) const {
+  return std::find(lapsed_.begin(), lapsed_.end(), epoch) != lapsed_.end() ||
+         loop_.node.shared.ended(epoch.node) >= epoch.number;
 }
 
-void Attachments::lapsed(std::vector<Life> lives) {
-  lapsed_ = std::move(lives);
+void Attachments::lapsed(std::vector<LivenessEpoch> epochs) {
+  lapsed_ = std::move(epochs);
   take_from_lapsed();
 }
 
@@ -160,55 +160,57 @@ void Attachments::take_from_lapsed() {
 }
 
 /// Or asks again, where the reason may have gone.
-void Attachments::refuse(const AttachWait& wait, Connection& actor,
+void Attachments::refuse(const AttachWait& wait, Connection& connection,
                          const inbox::OperationResult& result) {
   const std::string& tenant = wait.name.tenant;
   if (result.result == inbox::Result::over_total) {
     if (!loop_.node.usage.exhausted(tenant, TenantKey::total_persistent_sessions)) {
-      submit(actor);  // the room was only reserved, by others that may not need it
+      submit(connection);  // the room was only reserved, by others that may not need it
     } else {
-      loop_.figures.refused(EventKind::out_of_tenant_resource, tenant, actor,
-                            "persistent sessions");
-      actor.refuse(ReasonCode::quota_exceeded, End::quota, "too many sessions of the tenant");
+      loop_.stats.refused(EventKind::out_of_tenant_resource, tenant, connection,
+                          "persistent sessions");
+      connection.refuse(ReasonCode::quota_exceeded, End::quota, "too many sessions of the tenant");
     }
     return;
   }
   if (result.result == inbox::Result::no_place) {
-    if (!actor.tried_again) {
-      loop_.figures.refused(EventKind::out_of_tenant_resource, tenant, actor, "connections");
+    if (!connection.tried_again) {
+      loop_.stats.refused(EventKind::out_of_tenant_resource, tenant, connection, "connections");
     }
     attaching_.erase(wait.session);
-    actor.refuse(ReasonCode::server_busy, End::quota, "too many connections of the tenant");
+    connection.refuse(ReasonCode::server_busy, End::quota, "too many connections of the tenant");
     return;
   }
   const bool foreign = result.result == inbox::Result::foreign;
   if (foreign && !loop_.authority.directory().knows(tenant, result.user)) {
     attaching_.at(wait.session).take_from = result.incarnation;
-    submit(actor);
+    submit(connection);
     return;
   }
   attaching_.erase(wait.session);
-  actor.refuse(foreign ? ReasonCode::not_authorized : ReasonCode::server_unavailable,
-               foreign ? End::not_authorized : End::server_busy,
-               foreign ? "the client identifier is in use by another user" : "");
+  connection.refuse(foreign ? ReasonCode::not_authorized : ReasonCode::server_unavailable,
+                    foreign ? End::not_authorized : End::server_busy,
+                    foreign ? "the client identifier is in use by another user" : "");
 }
 
 void Attachments::go_on(std::uint64_t session, inbox::Arrival::Next next) {
-  if (!is_connecting(*attaching_.at(session).actor)) return;
-  if (next == inbox::Arrival::Next::attach) submit(*attaching_.at(session).actor);
+  if (!is_connecting(*attaching_.at(session).connection)) return;
+  if (next == inbox::Arrival::Next::attach) submit(*attaching_.at(session).connection);
   if (next == inbox::Arrival::Next::enter) enter(session);
 }
 
 /// The id is this connection's alone: CONNACK, once it is known what is resumed.
 void Attachments::enter(std::uint64_t session) {
   const Attaching& attaching = attaching_.at(session);
-  Connection& actor = *attaching.actor;
+  Connection& connection = *attaching.connection;
   if (attaching.result.session_present) {
-    loop_.ready.inbox.emplace_back(SessionStateWanted{
-        {actor.identity()->tenant, actor.session().client_id()}, session, actor.incarnation});
+    loop_.ready.inbox.emplace_back(
+        SessionStateWanted{{connection.identity()->tenant, connection.session().client_id()},
+                           session,
+                           connection.incarnation});
     return;
   }
-  if (actor.session().wished_expiry_s(actor.session().limits()) == 0) {
+  if (connection.session().requested_expiry_s(connection.session().limits()) == 0) {
     grant(session, nullptr);
     return;
   }
@@ -221,16 +223,16 @@ void Attachments::enter(std::uint64_t session) {
 
 void Attachments::grant(std::uint64_t session, const inbox::SessionState* state) {
   const auto found = attaching_.find(session);
-  Connection& actor = *found->second.actor;
+  Connection& connection = *found->second.connection;
   const bool evicted = found->second.evicted;
   if (found->second.result.previous) late_routes_.taken(session);
-  if (actor.takeovers == inbox::kDuelTakeovers) {
-    loop_.node.journal.duel(loop_.now_ms, actor, found->second.rival);
+  if (connection.takeovers == inbox::kDuelTakeovers) {
+    loop_.node.journal.duel(loop_.now_ms, connection, found->second.rival);
   }
   attaching_.erase(found);
-  actor.granted(state);
-  if (evicted && actor.session().state() == Session::State::connected) {
-    actor.close(ReasonCode::session_taken_over, End::taken_over);
+  connection.granted(state);
+  if (evicted && connection.session().state() == Session::State::connected) {
+    connection.close(ReasonCode::session_taken_over, End::taken_over);
   }
 }
 
@@ -241,7 +243,7 @@ void Attachments::on_state(const SessionStateFound& found) {
   // Unless a newer connection has the session, its range has changed its leader. The timeout of
   // CONNECT ends the tries.
   if (attaching->second.evicted || !SKALD_GUARD(Guard::kStateAgain)) {
-    return attaching->second.actor->overtaken();
+    return attaching->second.connection->overtaken();
   }
   ask_again_.push_back(found.session);
 }
@@ -251,50 +253,51 @@ void Attachments::evict(const inbox::Evict& evict) {
   if (evict.intent != 0) {  // whatever is open of it closes now
     loop_.ready.inbox.emplace_back(IntentsDone{RangeId{evict.range}, {evict.intent}});
   }
-  Connection* actor = nullptr;
+  Connection* connection = nullptr;
   const auto attaching = attaching_.find(id);
   if (attaching != attaching_.end()) {
-    actor = attaching->second.actor;
+    connection = attaching->second.connection;
   } else if (Session* session = loop_.dispatch.find(id)) {
-    actor = &Connection::of(*session);
+    connection = &Connection::of(*session);
   }
-  if (actor == nullptr) return departures_.evict(evict, std::nullopt);
-  if (evict.to.life == evict.owner.life && evict.to.session >> 8 < id >> 8) {
+  if (connection == nullptr) return departures_.evict(evict, std::nullopt);
+  if (evict.to.epoch == evict.owner.epoch && evict.to.session >> 8 < id >> 8) {
     // The newest connection has the session; an earlier one that still waits for it is too late.
     loop_.ready.gone_for.push_back({evict.to, "", inbox::kOvertaken});
     return;
   }
   if (attaching != attaching_.end()) attaching->second.evicted = true;
-  const std::uint64_t began_us = actor->incarnation >> inbox::kIncarnationBits;
+  const std::uint64_t began_us = connection->incarnation >> inbox::kIncarnationBits;
   const std::uint64_t now_us = std::max(began_us, loop_.now_ms * 1000);
-  departures_.evict(
-      evict, Departures::Displaced{actor->peer().address + ":" + std::to_string(actor->peer().port),
-                                   inbox::takeovers_in_a_row(actor->takeovers, now_us - began_us)});
+  departures_.evict(evict,
+                    Departures::Displaced{
+                        connection->peer().address + ":" + std::to_string(connection->peer().port),
+                        inbox::takeovers_in_a_row(connection->takeovers, now_us - began_us)});
   if (attaching == attaching_.end() && SKALD_GUARD(Guard::kEvictedClosed)) {
-    actor->close(ReasonCode::session_taken_over, End::taken_over);  // [MQTT-3.1.4-3]
+    connection->close(ReasonCode::session_taken_over, End::taken_over);  // [MQTT-3.1.4-3]
   }
 }
 
 void Attachments::previous_gone(const Evicted& evicted) {
   const auto found = attaching_.find(evicted.owner.session);
   if (found == attaching_.end()) return late_routes_.previous_gone(evicted.owner.session);
-  Connection& actor = *found->second.actor;
-  if (evicted.takeovers == inbox::kOvertaken) return overtaken(actor);
+  Connection& connection = *found->second.connection;
+  if (evicted.takeovers == inbox::kOvertaken) return overtaken(connection);
   found->second.result.previous.reset();
-  actor.takeovers = std::max(actor.takeovers, evicted.takeovers);
-  departures_.in_a_row(actor.session_id, actor.takeovers);
+  connection.takeovers = std::max(connection.takeovers, evicted.takeovers);
+  departures_.in_a_row(connection.session_id, connection.takeovers);
   found->second.rival = evicted.address;
   go_on(evicted.owner.session, found->second.arrival.previous_gone());
 }
 
 /// As if it had been let in before the newer one. It cannot be told the state of a persistent
 /// session; then its connection only closes.
-void Attachments::overtaken(Connection& actor) {
-  if (actor.session().clean_start()) {
-    attaching_.at(actor.session_id).evicted = true;
-    grant(actor.session_id, nullptr);
+void Attachments::overtaken(Connection& connection) {
+  if (connection.session().clean_start()) {
+    attaching_.at(connection.session_id).evicted = true;
+    grant(connection.session_id, nullptr);
   } else {
-    actor.overtaken();
+    connection.overtaken();
   }
 }
 
@@ -313,7 +316,8 @@ void Attachments::tick() {
   for (const std::uint64_t session : std::exchange(ask_again_, {})) {
     if (attaching_.contains(session)) go_on(session, inbox::Arrival::Next::enter);
   }
-  take_from_lapsed();  // a life ends without having lapsed when its node starts again at once
+  // a liveness epoch ends without having lapsed when its node starts again at once
+  take_from_lapsed();
   if (loop_.disk_failing) refuse_waiting();
 }
 
@@ -322,25 +326,25 @@ void Attachments::tick() {
 void Attachments::refuse_waiting() {
   std::vector<Connection*> refused;
   for (const auto& [id, attaching] : attaching_) {
-    if (attaching.since_ms + kAttachMs <= loop_.now_ms) refused.push_back(attaching.actor);
+    if (attaching.since_ms + kAttachMs <= loop_.now_ms) refused.push_back(attaching.connection);
   }
-  for (Connection* actor : refused) {
-    actor->refuse(ReasonCode::server_unavailable, End::server_busy, "the disk refuses writes");
+  for (Connection* connection : refused) {
+    connection->refuse(ReasonCode::server_unavailable, End::server_busy, "the disk refuses writes");
   }
 }
 
-void Attachments::detach(Connection& actor, bool stopping) {
-  const auto attaching = attaching_.find(actor.session_id);
+void Attachments::detach(Connection& connection, bool stopping) {
+  const auto attaching = attaching_.find(connection.session_id);
   const bool accepted = attaching == attaching_.end();
   if (!accepted) attaching_.erase(attaching);
-  if (!std::exchange(actor.attached, false)) {
-    departures_.leave(actor.session_id, std::nullopt);
+  if (!std::exchange(connection.attached, false)) {
+    departures_.leave(connection.session_id, std::nullopt);
     return;
   }
-  const Session& session = actor.session();
+  const Session& session = connection.session();
   inbox::Detach detach;
-  detach.name = {actor.identity()->tenant, session.client_id()};
-  detach.incarnation = actor.incarnation;
+  detach.name = {connection.identity()->tenant, session.client_id()};
+  detach.incarnation = connection.incarnation;
   if ((session.ended_clean() && SKALD_GUARD(Guard::kCleanHasNoWill)) || !accepted) {
     detach.why = inbox::Detach::Why::clean;
   } else if (stopping) {
@@ -350,10 +354,10 @@ void Attachments::detach(Connection& actor, bool stopping) {
     detach.expiry_s = session.changed_expiry_s();
     detach.sent_up_to = session.sent_up_to();
   }
-  if (detach.why != inbox::Detach::Why::clean && !may_leave_will(actor)) {
+  if (detach.why != inbox::Detach::Why::clean && !may_leave_will(connection)) {
     detach.why = inbox::Detach::Why::clean;
   }
-  departures_.leave(actor.session_id, std::move(detach));
+  departures_.leave(connection.session_id, std::move(detach));
 }
 
 /// Rights of tokens and services are known only while there is a connection, so its end is the last
@@ -361,7 +365,7 @@ void Attachments::detach(Connection& actor, bool stopping) {
 bool Attachments::may_leave_will(Connection& client) {
   if (!client.will_topic || !loop_.rights.decides_wills_early()) return true;
   const auto refuse = [this, tenant = client.identity()->tenant, topic = *client.will_topic] {
-    loop_.figures.done(EventKind::will_dist_error, tenant, topic);
+    loop_.stats.done(EventKind::will_dist_error, tenant, topic);
   };
   const std::uint64_t session = client.session_id;
   const auth::Decision right =

@@ -34,18 +34,18 @@ class Attachments {
 
   /// A client is known and let in: asks for its session. Connection::granted() or refuse()
   /// follow.
-  void attach(Connection& actor);
+  void attach(Connection& connection);
   void completed(const AttachWait& wait, const inbox::Completion& completion);
   void on_state(const SessionStateFound& found);
   /// The connection is over: its inbox decides what follows from that.
-  void detach(Connection& actor, bool stopping);
+  void detach(Connection& connection, bool stopping);
 
   /// A connection closes for a newer one, which is told when its inbox has all that it did. One
   /// whose CONNECT is under way gets its CONNACK first.
   void evict(const inbox::Evict& evict);
   void previous_gone(const Evicted& evicted);
-  /// The lives whose nodes do nothing for their clients now, all of them.
-  void lapsed(std::vector<Life> lives);
+  /// The liveness epochs whose nodes do nothing for their clients now, all of them.
+  void lapsed(std::vector<LivenessEpoch> epochs);
   /// See inbox::Settled.
   void settled(std::uint64_t session);
   void tick();
@@ -54,26 +54,26 @@ class Attachments {
 
  private:
   struct Attaching {
-    Connection* actor = nullptr;
+    Connection* connection = nullptr;
     inbox::OperationResult result{};
     inbox::Arrival arrival;
     mqtt::TimeMs since_ms = 0;
     inbox::Incarnation take_from = 0;  // a session whose user is there no longer
     bool evicted = false;              // by a newer connection: closes after its CONNACK
     std::string rival{};               // the address of the connection that it has displaced
-    Life occupied_by{};                // the node of the connection that has the session
+    LivenessEpoch occupied_by{};       // the node of the connection that has the session
   };
 
-  void submit(Connection& actor);
-  bool visit(Connection& actor, const inbox::Attach& attach);
+  void submit(Connection& connection);
+  bool attach_in_memory(Connection& connection, const inbox::Attach& attach);
   void answered(const AttachWait& wait, const inbox::OperationResult& result);
-  void refuse(const AttachWait& wait, Connection& actor, const inbox::OperationResult& result);
+  void refuse(const AttachWait& wait, Connection& connection, const inbox::OperationResult& result);
   void go_on(std::uint64_t session, inbox::Arrival::Next next);
-  bool has_lapsed(Life life) const;
+  bool has_lapsed(LivenessEpoch epoch) const;
   void take_from_lapsed();
   void enter(std::uint64_t session);
   void grant(std::uint64_t session, const inbox::SessionState* state);
-  void overtaken(Connection& actor);
+  void overtaken(Connection& connection);
   void refuse_waiting();
   bool may_leave_will(Connection& client);
 
@@ -83,7 +83,7 @@ class Attachments {
   LateRoutes& late_routes_;
   config::ForeignSession foreign_session_ = config::ForeignSession::refuse;
   std::map<std::uint64_t, Attaching> attaching_;  // by session
-  std::vector<Life> lapsed_;
+  std::vector<LivenessEpoch> lapsed_;
   std::vector<std::uint64_t> ask_again_;  // sessions whose state was not told; at the next tick
   /// When the patience of each ends; oldest first.
   std::deque<std::pair<mqtt::TimeMs, std::uint64_t>> deadlines_;

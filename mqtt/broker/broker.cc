@@ -30,7 +30,7 @@ void trace_end(const Session& session) {
 Broker::Broker(const Node& node, std::uint16_t loop, mqtt::TimeMs now_ms)
     : loop_(node, loop, now_ms),
       connections_(loop_),
-      deaf_(loop_, connections_),
+      stalled_(loop_, connections_),
       tenant_limits_(loop_),
       stored_limits_(loop_),
       sys_(loop_),
@@ -98,7 +98,7 @@ void Broker::tick(std::uint64_t now_us) {
   publishes_.tick();
   attachments_.tick();
   late_routes_.tick();
-  deaf_.tick();
+  stalled_.tick();
   overdue_.tick();
   nodes_.tick(now_us);
   publishes_.pass_on(nodes_.take_orphans());
@@ -133,7 +133,7 @@ void Broker::send_away(std::size_t count, const char* why) {
 void Broker::add(Connection& connection) {
   connections_.add(connection);
   wheel().add(connection.timer, loop_.now_ms + options().mqtt.connect_timeout_ms);
-  ++loop_.figures.totals().connections;
+  ++loop_.stats.totals().connections;
   if (stopping_) connection.close(ReasonCode::server_shutting_down, End::shutting_down);
 }
 
@@ -141,37 +141,37 @@ void Broker::on_rules(const auth::DirectoryRef& users, const config::Options& op
   loop_.authority.set_directory(users);
   loop_.rights.set_rules(users);
   take_options(options);
-  for (Connection* actor : connections_.all()) {
-    if (actor->close_if_revoked() || !actor->identity() || actor->buried) continue;
-    const bool welcome =
-        actor->identity()->user.empty() && actor->peer().anonymous != config::Anonymous::standard;
-    if (!welcome && users->is_stale(*actor->identity(), actor->peer().loopback)) {
-      actor->close(ReasonCode::not_authorized, End::not_authorized, "the user has changed");
+  for (Connection* connection : connections_.all()) {
+    if (connection->close_if_revoked() || !connection->identity() || connection->buried) continue;
+    const bool welcome = connection->identity()->user.empty() &&
+                         connection->peer().anonymous != config::Anonymous::standard;
+    if (!welcome && users->is_stale(*connection->identity(), connection->peer().loopback)) {
+      connection->close(ReasonCode::not_authorized, End::not_authorized, "the user has changed");
       continue;
     }
-    Session& session = actor->session();
-    loop_.rights.take(*actor);
+    Session& session = connection->session();
+    loop_.rights.take(*connection);
     if (session.state() == Session::State::connected) tenant_limits_.renew(session);
-    session.set_restricted(loop_.rights.restricts(*actor));
-    actor->rights_known();
+    session.set_restricted(loop_.rights.restricts(*connection));
+    connection->rights_known();
   }
 }
 
-void Broker::accept_session(Connection& actor, const inbox::SessionState* state) {
-  Session& session = actor.session();
+void Broker::accept_session(Connection& connection, const inbox::SessionState* state) {
+  Session& session = connection.session();
   const bool clean = session.clean_start();
-  const std::string_view tenant = loop_.figures.intern(actor.identity()->tenant);
+  const std::string_view tenant = loop_.stats.intern(connection.identity()->tenant);
   const std::string& prefix = loop_.node.options.mqtt.response_information;
   const std::string response = prefix.empty() ? "" : prefix + session.client_id();
-  const std::uint64_t birth = state == nullptr ? actor.incarnation : state->birth;
+  const std::uint64_t birth = state == nullptr ? connection.incarnation : state->birth;
   Session::Identity identity{
       .tenant = tenant,
       .publisher = mqtt::persistent_publisher(tenant, session.client_id(), birth),
-      .first_sequence = actor.incarnation,
+      .first_sequence = connection.incarnation,
       .response_information = response,
-      .authentication_data = actor.proof()};
-  loop_.figures.count_in(session, tenant);
-  if (actor.visits) ++loop_.figures.of(tenant).visitors;
+      .authentication_data = connection.proof()};
+  loop_.stats.count_in(session, tenant);
+  if (connection.visits) ++loop_.stats.of(tenant).in_memory_sessions;
   if (state == nullptr) {
     session.accept(identity, loop_.now_ms);
   } else {
@@ -183,50 +183,51 @@ void Broker::accept_session(Connection& actor, const inbox::SessionState* state)
     // Its inbox may be led by another node. What came since it was asked was told to nobody.
     resume.unsure = present && !loop_.node.is_alone();
     session.accept(identity, loop_.now_ms, &resume);
-    actor.durable = std::make_shared<DurableSession>();
-    actor.durable->user = actor.identity()->user;
-    actor.durable->birth = state->birth;
-    actor.durable->stuck = stuck;
-    actor.durable->subscriptions.insert(state->subscriptions.begin(), state->subscriptions.end());
+    connection.durable = std::make_shared<DurableSession>();
+    connection.durable->user = connection.identity()->user;
+    connection.durable->birth = state->birth;
+    connection.durable->stuck = stuck;
+    connection.durable->subscriptions.insert(state->subscriptions.begin(),
+                                             state->subscriptions.end());
   }
-  session.set_restricted(loop_.rights.restricts(actor));
-  loop_.dispatch.add(session, actor.session_id);
-  loop_.node.journal.accepted(loop_.now_ms, actor, actor.identity()->user, clean);
+  session.set_restricted(loop_.rights.restricts(connection));
+  loop_.dispatch.add(session, connection.session_id);
+  loop_.node.journal.accepted(loop_.now_ms, connection, connection.identity()->user, clean);
   if (state == nullptr) return;
-  subscriptions_.announce(actor, true);
-  sys_.resume(actor);
-  feeds_.resume(actor);
-  sessions_.collect(actor);
+  subscriptions_.announce(connection, true);
+  sys_.resume(connection);
+  feeds_.resume(connection);
+  sessions_.collect(connection);
 }
 
-void Broker::session_over(Connection& actor) {
-  Session& session = actor.session();
-  loop_.node.journal.ended(loop_.now_ms, actor);
+void Broker::session_over(Connection& connection) {
+  Session& session = connection.session();
+  loop_.node.journal.ended(loop_.now_ms, connection);
   if (session.is_traced()) trace_end(session);
-  tenant_limits_.leave(actor);
-  if (loop_.dispatch.find(actor.session_id) == &session) {
-    TenantFigures& figures = loop_.figures.of(session.tenant());
-    --figures.clients;
-    if (actor.visits) --figures.visitors;
-    sys_.leave(actor);
+  tenant_limits_.leave(connection);
+  if (loop_.dispatch.find(connection.session_id) == &session) {
+    TenantStats& stats = loop_.stats.of(session.tenant());
+    --stats.clients;
+    if (connection.visits) --stats.in_memory_sessions;
+    sys_.leave(connection);
     subscriptions_.drop_all(session);
     loop_.dispatch.remove(session);
-    feeds_.drop(actor.session_id);
-    held_.drop(actor.session_id);
+    feeds_.drop(connection.session_id);
+    held_.drop(connection.session_id);
     for (const session::SharedMessage& message : session.take_unfinished_shared()) {
       if (!SKALD_GUARD(Guard::kUnfinishedGoOn)) break;
       loop_.dispatch.redispatch(message, loop_.now_ms);
     }
     publishes_.insert_unawaited();
   }
-  if (actor.attached && session.persistent()) {  // its inbox hears all before it is detached
-    sessions_.leave(actor);
-    subscriptions_.announce(actor, false);
+  if (connection.attached && session.persistent()) {  // its inbox hears all before it is detached
+    sessions_.leave(connection);
+    subscriptions_.announce(connection, false);
   }
   const bool sent_away = (stopping_ || drain_.is_on()) && session.end() == End::shutting_down;
-  attachments_.detach(actor, sent_away);
-  sessions_.drop(actor);
-  deaf_.drop(actor);
+  attachments_.detach(connection, sent_away);
+  sessions_.drop(connection);
+  stalled_.drop(connection);
 }
 
 // -- publications
@@ -238,14 +239,12 @@ void Broker::publish(Connection& from) {
                                                    session.client_id(), publication.topic);
   if (right != auth::Decision::allowed) {
     if (right == auth::Decision::unknown) return from.close_without_rights();
-    loop_.figures.refused(EventKind::pub_action_disallow, session.tenant(), from,
-                          publication.topic);
+    loop_.stats.refused(EventKind::pub_action_disallow, session.tenant(), from, publication.topic);
     publishes_.refuse(from, ReasonCode::not_authorized, "the client has no right to publish it");
     return;
   }
   if (session.limits().metered && !tenant_limits_.within_rates(publication)) [[unlikely]] {
-    loop_.figures.refused(EventKind::out_of_tenant_resource, session.tenant(), from,
-                          "publish rate");
+    loop_.stats.refused(EventKind::out_of_tenant_resource, session.tenant(), from, "publish rate");
     publishes_.refuse(from, ReasonCode::quota_exceeded, "a rate of the tenant is used up");
     return;
   }
@@ -303,13 +302,13 @@ void Broker::on_inbox_replies(const Replies& replies) {
   settle_nodes();  // another member of a group has got a message instead of a node
 }
 
-void Broker::on_parcel(const LoopParcel& parcel) {
-  for (const range::Descriptor& range : parcel.ranges) inbox_.learn(range);
-  for (const inbox::Deliver& delivery : parcel.deliveries) sessions_.deliver(delivery);
-  for (const inbox::Waiting& one : parcel.waiting) sessions_.heard_of(one);
-  for (const inbox::Evict& one : parcel.evictions) attachments_.evict(one);
-  for (const inbox::Settled& one : parcel.settled) attachments_.settled(one.owner.session);
-  for (const auto& [range, will] : parcel.wills) {
+void Broker::on_inbox_batch(const InboxBatch& inbox_batch) {
+  for (const range::Descriptor& range : inbox_batch.ranges) inbox_.learn(range);
+  for (const inbox::Deliver& delivery : inbox_batch.deliveries) sessions_.deliver(delivery);
+  for (const inbox::Waiting& one : inbox_batch.waiting) sessions_.heard_of(one);
+  for (const inbox::Evict& one : inbox_batch.evictions) attachments_.evict(one);
+  for (const inbox::Settled& one : inbox_batch.settled) attachments_.settled(one.owner.session);
+  for (const auto& [range, will] : inbox_batch.wills) {
     if (!lease_.hold(range, will)) held_.publish_will(range, will);
   }
 }
@@ -324,10 +323,10 @@ void Broker::on_frame(const wire::LoopFrame& frame) {
 }
 
 void Broker::hear(const wire::LoopFrame& frame) {
-  if (const auto* batch = std::get_if<wire::LaneBatch>(&frame)) {
+  if (const auto* batch = std::get_if<wire::DeliveryBatch>(&frame)) {
     nodes_.on_batch(*batch);
     publishes_.insert_unawaited();
-  } else if (const auto* ack = std::get_if<wire::LaneAck>(&frame)) {
+  } else if (const auto* ack = std::get_if<wire::DeliveryAck>(&frame)) {
     nodes_.on_ack(*ack);
     settle_nodes();
   } else {
@@ -342,8 +341,9 @@ void Broker::settle_nodes() {
   }
 }
 
-/// When a life ends, inboxes note which messages it may have sent; later ones go to the client's
-/// next connection without DUP [MQTT-3.3.1-1]. So a life that may have ended reads no queue.
+/// When a liveness epoch ends, inboxes note which messages it may have sent; later ones go to the
+/// client's next connection without DUP [MQTT-3.3.1-1]. So an epoch that may have ended reads no
+/// queue.
 void Broker::on_fetched(const MessagesFetched& fetched) {
   if (!fetched.failed && !loop_.node.shared.leases().is_alive() &&
       SKALD_GUARD(Guard::kEndedReadsNothing)) {
@@ -352,7 +352,7 @@ void Broker::on_fetched(const MessagesFetched& fetched) {
   Session* session = loop_.dispatch.find(fetched.session);
   if (session == nullptr || !session->persistent()) return;
   Connection& connection = Connection::of(*session);
-  if (connection.durable->asks_why_deaf) return deaf_.on_fetched(connection, fetched);
+  if (connection.durable->asks_why_stalled) return stalled_.on_fetched(connection, fetched);
   sessions_.on_fetched(connection, fetched);
 }
 
@@ -430,7 +430,7 @@ LoopReport Broker::report() {
   report.load = load();
   report.connections = connections_.size();
   report.most_affected = std::exchange(loop_.workspace.most_affected, {});
-  loop_.figures.report(report);
+  loop_.stats.report(report);
   return report;
 }
 
@@ -445,14 +445,14 @@ LoopLoad Broker::load() {
           .fed_lately = loop_.dispatch.live_memory().size() + feeds_.memory().size(),
           .handed_out = loop_.dispatch.handed_out(),
           .receivers_behind =
-              loop_.dispatch.back_pressure().receivers_behind() + inbox_.gates().watched(),
+              loop_.dispatch.back_pressure().receivers_behind() + inbox_.throttle().watched(),
           .publishers_held = loop_.dispatch.back_pressure().publishers_held(),
-          .slow_receivers_total =
-              loop_.dispatch.back_pressure().slow_receivers_total() + inbox_.gates().slow_total(),
+          .slow_receivers_total = loop_.dispatch.back_pressure().slow_receivers_total() +
+                                  inbox_.throttle().slow_total(),
           .sys_values = sys_.size(),
-          .deaf = deaf_.size(),
-          .lane_bytes = nodes_.waiting_bytes(),
-          .lane_dropped_total = nodes_.dropped(),
+          .stalled = stalled_.size(),
+          .delivery_channel_bytes = nodes_.waiting_bytes(),
+          .delivery_channel_dropped_total = nodes_.dropped(),
           .frames_held = lease_.frames(),
           .clients_held = connections_.unleased(),
           .wills_held = lease_.wills(),

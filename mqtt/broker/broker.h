@@ -2,7 +2,7 @@
 //
 // It takes what its connections read, answers of ranges, batches of other loops and ticks. Packets
 // for its clients go to their connections; messages for others gather in a Ready (ready.h). It has
-// no thread, clock, lock or socket: its shell (actors/loop/post_office.h) tells it the time before
+// no thread, clock, lock or socket: its shell (actors/loop/loop_actor.h) tells it the time before
 // each input, and carries out what take_ready() says after it. The simulator is another shell
 // (tests/sim/mqtt_node.h).
 //
@@ -17,19 +17,19 @@
 
 #include "mqtt/broker/attachments.h"
 #include "mqtt/broker/connections.h"
-#include "mqtt/broker/deaf_clients.h"
 #include "mqtt/broker/departures.h"
 #include "mqtt/broker/drain.h"
 #include "mqtt/broker/held_publishes.h"
 #include "mqtt/broker/inbox_calls.h"
 #include "mqtt/broker/inbox_publishes.h"
 #include "mqtt/broker/late_routes.h"
-#include "mqtt/broker/lease_gate.h"
+#include "mqtt/broker/lease_barrier.h"
 #include "mqtt/broker/loop_state.h"
 #include "mqtt/broker/node_deliveries.h"
 #include "mqtt/broker/overdue_answers.h"
 #include "mqtt/broker/persistent_sessions.h"
 #include "mqtt/broker/retained_feeds.h"
+#include "mqtt/broker/stalled_clients.h"
 #include "mqtt/broker/stored_limits.h"
 #include "mqtt/broker/subscriptions.h"
 #include "mqtt/broker/sys_feed.h"
@@ -72,7 +72,7 @@ class Broker {
   TimingWheel& wheel() { return connections_.wheel(); }
   LoopAuthority& authority() { return loop_.authority; }
   LoopRights& rights() { return loop_.rights; }
-  const LeaseGate& lease() const { return lease_; }
+  const LeaseBarrier& lease() const { return lease_; }
   const config::Options& options() const { return loop_.node.options; }
   /// Where the connections read to.
   char* read_buffer() { return read_buffer_.get(); }
@@ -87,7 +87,9 @@ class Broker {
   /// SUBSCRIBE or UNSUBSCRIBE: the packet of the workspace.
   void subscribe(Connection& from);
   void attach_session(Connection& connection) { attachments_.attach(connection); }
-  codec::ReasonCode enter_tenant(Connection& actor) { return tenant_limits_.enter(actor); }
+  codec::ReasonCode enter_tenant(Connection& connection) {
+    return tenant_limits_.enter(connection);
+  }
   /// CONNACK for a session whose client id was granted.
   void accept_session(Connection& connection, const inbox::SessionState* state);
   /// The session took bytes or acks: its publishers may go on.
@@ -103,11 +105,12 @@ class Broker {
 
   void on_inbox_replies(const Replies& replies);
   void on_retain_replies(const Replies& replies) { held_.on_replies(replies); }
-  void on_parcel(const LoopParcel& parcel);
+  void on_inbox_batch(const InboxBatch& inbox_batch);
   /// The previous connection of the session is closed.
   void on_gone(const Evicted& evicted) { attachments_.previous_gone(evicted); }
-  /// Of these lives the nodes do nothing for their clients now, so nothing waits for them.
-  void on_lapsed(std::vector<Life> lives) { attachments_.lapsed(std::move(lives)); }
+  /// Of these liveness epochs the nodes do nothing for their clients now, so nothing waits for
+  /// them.
+  void on_lapsed(std::vector<LivenessEpoch> epochs) { attachments_.lapsed(std::move(epochs)); }
   void on_state(const SessionStateFound& found) { attachments_.on_state(found); }
   void on_fetched(const MessagesFetched& fetched);
   void on_routes(const RouteAnswers& answers) { subscriptions_.on_answers(answers); }
@@ -128,7 +131,7 @@ class Broker {
   /// Every TimingWheel::kTickMs. `now_us`: of a clock that never steps.
   void tick(std::uint64_t now_us);
   /// See Ready.
-  void tick_gates(std::uint64_t now_us) { inbox_.tick_gates(now_us); }
+  void tick_throttle(std::uint64_t now_us) { inbox_.tick_throttle(now_us); }
   void feed(mqtt::TimeMs held_since_ms) { feeds_.round(held_since_ms); }
 
   /// The end of a round, in which there may have been several inputs: flushes the sessions that
@@ -179,9 +182,9 @@ class Broker {
 
   // Its parts. Each knows only some of those before it.
   LoopState loop_;
-  LeaseGate lease_{loop_.node.shared};
+  LeaseBarrier lease_{loop_.node.shared};
   Connections connections_;
-  DeafClients deaf_;
+  StalledClients stalled_;
   OverdueAnswers overdue_{loop_, connections_};
   TenantLimits tenant_limits_;
   StoredLimits stored_limits_;

@@ -40,8 +40,8 @@ std::size_t cut_off(session::Output::Piece* pieces, std::size_t count, std::uint
 
 }  // namespace
 
-Connection::Connection(Broker& broker, Wire& wire, Peer peer)
-    : broker_(broker), wire_(wire), session_(broker.workspace()), peer_(std::move(peer)) {
+Connection::Connection(Broker& broker, ClientTransport& transport, Peer peer)
+    : broker_(broker), transport_(transport), session_(broker.workspace()), peer_(std::move(peer)) {
   session_.shell = this;
   timer.connection = this;
 }
@@ -135,7 +135,7 @@ void Connection::ended() {
 }
 
 void Connection::lost() {
-  const char* why = wire_.failure();
+  const char* why = transport_.failure();
   if (phase_ == Phase::open) {
     was_probe_ |=
         session_.state() == Session::State::awaits_connect && input_.empty() && *why == '\0';
@@ -223,7 +223,7 @@ void Connection::overtaken() {
 void Connection::granted(const inbox::SessionState* state) {
   if (session_.state() != Session::State::connecting) return;
   broker_.accept_session(*this, state);
-  if (session_.keep_alive_s() == 0) wire_.probe();
+  if (session_.keep_alive_s() == 0) transport_.probe();
   watch_over(broker_.now_ms());
   broker_.dispatch().mark_dirty(session_);
   if (!processing_) serve_waiting();  // otherwise what follows CONNECT is in the burst
@@ -268,7 +268,7 @@ void Connection::set_reading(bool reading) {
 
 void Connection::watch() {
   const bool watched = reading_ && !read_enough_ && !unleased_;
-  if (std::exchange(watched_, watched) != watched) wire_.watch(watched);
+  if (std::exchange(watched_, watched) != watched) transport_.watch(watched);
 }
 
 /// The broker's tick asks rested().
@@ -304,7 +304,7 @@ bool Connection::rested() {
 
 void Connection::writable() {
   writing_ = false;
-  owed_ = true;  // the wire may have something of its own
+  owed_ = true;  // the transport may have something of its own
   flush();
 }
 
@@ -312,7 +312,7 @@ void Connection::flush() {
   if (phase_ == Phase::ended || writing_) return;
   const std::uint64_t rate = phase_ == Phase::open ? session_.limits().bytes_out_per_second : 0;
   while (owed_ || !session_.output().empty()) {
-    const Wire::Written written = write_some(rate);
+    const ClientTransport::Written written = write_some(rate);
     if (written.broken) {
       // Packets that the client sent before it went still count, a DISCONNECT above all. The read
       // that finds no more of it ends the connection.
@@ -329,7 +329,7 @@ void Connection::flush() {
     }
     if (written.full) {
       writing_ = true;
-      wire_.await_room();
+      transport_.await_room();
       break;
     }
   }
@@ -338,13 +338,13 @@ void Connection::flush() {
   if (session_.state() == Session::State::closed && !processing_) linger();
 }
 
-Wire::Written Connection::write_some(std::uint64_t rate) {
+ClientTransport::Written Connection::write_some(std::uint64_t rate) {
   session::Output& output = session_.output();
   session::Output::Piece pieces[kPiecesMax];
   std::size_t count = output.pieces(pieces, kPiecesMax);
   if (rate != 0) [[unlikely]]
     count = cut_off(pieces, count, rate);
-  const Wire::Written written = wire_.write(pieces, count);
+  const ClientTransport::Written written = transport_.write(pieces, count);
   owed_ = written.full;
   if (written.size > 0) {
     session_.counters().bytes_sent += written.size;
@@ -361,7 +361,7 @@ void Connection::close(codec::ReasonCode reason, End end, const char* why) {
 }
 
 bool Connection::close_if_revoked() {
-  if (!is_open() || buried || !wire_.is_revoked()) return false;
+  if (!is_open() || buried || !transport_.is_revoked()) return false;
   close(codec::ReasonCode::not_authorized, End::not_authorized, "its certificate is revoked");
   return true;
 }
@@ -385,7 +385,7 @@ void Connection::linger() {
   if (session_.end() == End::by_client) {
     broker_.bury(*this);
   } else {
-    wire_.end_output();
+    transport_.end_output();
   }
 }
 
@@ -445,7 +445,7 @@ void Connection::end() {
   phase_ = Phase::ended;
   TimingWheel::remove(timer);
   session_.output().clear();
-  wire_.end();  // *this may be gone
+  transport_.end();  // *this may be gone
 }
 
 }  // namespace skald::broker

@@ -1,9 +1,9 @@
 // One client connection: from bytes to packets, and from the events of the session core to the
 // parts of the loop's broker.
 //
-// Owned by its shell, which moves the bytes (wire.h). All of it is used on the connection's loop
-// only. Input that has to wait (its CONNECT is being judged, its publishes are held back) is kept
-// here up to a limit; then the client is not read.
+// Owned by its shell, which moves the bytes (client_transport.h). All of it is used on the
+// connection's loop only. Input that has to wait (its CONNECT is being judged, its publishes are
+// held back) is kept here up to a limit; then the client is not read.
 #pragma once
 
 #include <cstddef>
@@ -14,11 +14,11 @@
 
 #include "mqtt/auth/authority.h"
 #include "mqtt/auth/judge.h"
+#include "mqtt/broker/client_transport.h"
 #include "mqtt/broker/durable_session.h"
 #include "mqtt/broker/pace.h"
 #include "mqtt/broker/peer.h"
 #include "mqtt/broker/timing_wheel.h"
-#include "mqtt/broker/wire.h"
 #include "mqtt/inbox/types.h"
 #include "mqtt/session/answer_watch.h"
 #include "mqtt/session/session.h"
@@ -41,7 +41,7 @@ class Connection {
   static constexpr std::size_t kCarryMax = 16 * 1024;
 
   /// Both outlive it.
-  Connection(Broker& broker, Wire& wire, Peer peer);
+  Connection(Broker& broker, ClientTransport& transport, Peer peer);
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
 
@@ -50,10 +50,11 @@ class Connection {
     return *static_cast<Connection*>(session.shell);
   }
 
-  // -- from its wire. The broker has been told the time and the newest snapshots (Broker::set_time)
+  // -- from its transport. The broker has been told the time and the newest snapshots
+  // (Broker::set_time)
 
   /// To be asked before each read, also before the broker is told the time. False: the node has no
-  /// lease (LeaseGate), and the wire is not watched until it has.
+  /// lease (LeaseBarrier), and the transport is not watched until it has.
   bool may_read();
   struct Space {
     char* at = nullptr;
@@ -65,7 +66,7 @@ class Connection {
   void received(std::size_t n);
   /// The client has closed its side. Its earlier packets still count.
   void ended();
-  /// The wire is broken.
+  /// The transport is broken.
   void lost();
   void writable();
 
@@ -99,7 +100,7 @@ class Connection {
   bool is_open() const { return phase_ == Phase::open; }
   bool awaits_lease() const { return unleased_; }
   /// The client has gone, though the broker has not read that yet.
-  bool has_left() const { return is_open() && wire_.has_ended(); }
+  bool has_left() const { return is_open() && transport_.has_ended(); }
   /// The peer closed before it sent a byte of MQTT, as the health check of a load balancer does.
   bool was_probe() const { return was_probe_; }
   /// Closes the connection if the client's certificate is revoked by now; then true.
@@ -136,8 +137,8 @@ class Connection {
   std::uint64_t session_id = 0;   // from attach on
   std::uint32_t position = 0;     // in the list of connections
   bool buried = false;            // it ends with this round
-  bool attached = false;          // its inbox knows it, or inbox::Visitors
-  bool visits = false;            // inbox::Visitors
+  bool attached = false;          // its inbox knows it, or inbox::InMemorySessions
+  bool visits = false;            // inbox::InMemorySessions
   bool counted = false;           // among the connections of its tenant
   bool lazy = false;              // in the list of those with something to tell their inbox
   bool behind = false;            // in the list of those with a queue to read
@@ -183,18 +184,18 @@ class Connection {
   void watch();
   void rest();
   void serve_waiting();
-  Wire::Written write_some(std::uint64_t rate);
+  ClientTransport::Written write_some(std::uint64_t rate);
   void linger();
 
   Broker& broker_;
-  Wire& wire_;
+  ClientTransport& transport_;
   session::Session session_;
   Peer peer_;
   Phase phase_ = Phase::open;
   bool reading_ = true;
-  bool watched_ = true;            // the wire is read: reading_, unless the client rests
-  bool writing_ = false;           // it awaits room on the wire, or rests
-  bool owed_ = false;              // the wire has not taken all that it was given
+  bool watched_ = true;            // the transport is read: reading_, unless the client rests
+  bool writing_ = false;           // it awaits room on the transport, or rests
+  bool owed_ = false;              // the transport has not taken all that it was given
   bool aside_ = false;             // what comes belongs behind input_
   bool read_enough_ = false;       // InBoundBandWidth: not read until rested()
   bool unleased_ = false;          // see may_read(): not read until rested()

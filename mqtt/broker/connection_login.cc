@@ -53,7 +53,7 @@ void Connection::log_in() {
   }
   if (close_if_revoked()) return;  // its handshake may have begun before the last reload
   std::optional<std::string> certified_user;
-  wire_.introduce(peer_, certified_user);
+  transport_.introduce(peer_, certified_user);
   const auth::Origin origin{.address = peer_.address,
                             .loopback = peer_.loopback,
                             .anonymous = peer_.anonymous,

@@ -8,7 +8,7 @@
 namespace skald::broker {
 
 void Departures::published(const InsertWait& publish) {
-  const inbox::Detach* detach = gate_.waiting(publish.session);
+  const inbox::Detach* detach = sequencer_.waiting(publish.session);
   if (detach != nullptr && publish.handed_out != 0) {
     inbox_.submit(
         inbox::HandedOut{detach->name, detach->incarnation, publish.handed_out, publish.sequence});
@@ -26,7 +26,7 @@ void Departures::evict(const inbox::Evict& evict, std::optional<Displaced> displ
       displaced_line_.pop_front();
     }
   }
-  carry_out(session, gate_.evict(session, evict.to, connected));
+  carry_out(session, sequencer_.evict(session, evict.to, connected));
 }
 
 void Departures::in_a_row(std::uint64_t session, std::uint16_t takeovers) {
@@ -36,11 +36,11 @@ void Departures::in_a_row(std::uint64_t session, std::uint16_t takeovers) {
       std::max(found->second.takeovers, inbox::takeovers_in_a_row(takeovers, 0));
 }
 
-void Departures::carry_out(std::uint64_t session, inbox::DetachGate::Next next) {
+void Departures::carry_out(std::uint64_t session, inbox::DetachSequencer::Next next) {
   if (next.detach) {
-    inbox::Visitors* visitors = loop_.node.visitors;
-    if (visitors != nullptr && visitors->detach(next.detach->name, session)) {
-      return carry_out(session, gate_.detached(session));
+    inbox::InMemorySessions* in_memory_sessions = loop_.node.in_memory_sessions;
+    if (in_memory_sessions != nullptr && in_memory_sessions->detach(next.detach->name, session)) {
+      return carry_out(session, sequencer_.detached(session));
     }
     inbox_.submit(std::move(*next.detach), DetachWait{session});
   }

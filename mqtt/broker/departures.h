@@ -1,6 +1,6 @@
 // Connections that are over: tells their inboxes, and the connections that wait for their end.
 //
-// A part of the loop's broker. When it is time for either, inbox::DetachGate knows.
+// A part of the loop's broker. When it is time for either, inbox::DetachSequencer knows.
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
@@ -13,7 +13,7 @@
 #include "mqtt/broker/guards.h"
 #include "mqtt/broker/inbox_calls.h"
 #include "mqtt/broker/loop_state.h"
-#include "mqtt/inbox/detach_gate.h"
+#include "mqtt/inbox/detach_sequencer.h"
 
 namespace skald::broker {
 
@@ -23,17 +23,17 @@ class Departures {
 
   /// Something of the session is on its way, which keeps it from leaving; or no longer.
   void hold(std::uint64_t session) {
-    if (SKALD_GUARD(Guard::kDetachLast)) gate_.hold(session);
+    if (SKALD_GUARD(Guard::kDetachLast)) sequencer_.hold(session);
   }
-  void release(std::uint64_t session) { carry_out(session, gate_.release(session)); }
+  void release(std::uint64_t session) { carry_out(session, sequencer_.release(session)); }
   /// The same of a publish that has reached all its receivers.
   void published(const InsertWait& publish);
 
-  /// See inbox::DetachGate.
+  /// See inbox::DetachSequencer.
   void leave(std::uint64_t session, std::optional<inbox::Detach> detach) {
-    carry_out(session, gate_.leave(session, std::move(detach)));
+    carry_out(session, sequencer_.leave(session, std::move(detach)));
   }
-  void drop_will(std::uint64_t session) { gate_.drop_will(session); }
+  void drop_will(std::uint64_t session) { sequencer_.drop_will(session); }
   /// The facts about a displaced connection that the next one is told.
   struct Displaced {
     std::string address;
@@ -44,19 +44,19 @@ class Departures {
   /// A connection that may have to go itself has learnt how many takeovers led to it.
   void in_a_row(std::uint64_t session, std::uint16_t takeovers);
   void completed(const DetachWait& wait, const inbox::Completion&) {
-    carry_out(wait.session, gate_.detached(wait.session));
+    carry_out(wait.session, sequencer_.detached(wait.session));
   }
 
-  bool empty() const { return gate_.empty(); }
+  bool empty() const { return sequencer_.empty(); }
 
  private:
   static constexpr std::size_t kMaxDisplaced = 1000;
 
-  void carry_out(std::uint64_t session, inbox::DetachGate::Next next);
+  void carry_out(std::uint64_t session, inbox::DetachSequencer::Next next);
 
   LoopState& loop_;
   InboxCalls& inbox_;
-  inbox::DetachGate gate_;
+  inbox::DetachSequencer sequencer_;
   /// The last kMaxDisplaced connections that had to go, by session: several may follow one.
   absl::flat_hash_map<std::uint64_t, Displaced> displaced_;
   std::deque<std::uint64_t> displaced_line_;

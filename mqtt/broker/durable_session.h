@@ -37,8 +37,8 @@ struct SubscriptionChange {
 struct DurableSession {
   std::string user;  // whose it is; empty: anonymous
   inbox::Incarnation birth = 0;
-  session::Stuck stuck;        // what earlier connections ended behind
-  bool asks_why_deaf = false;  // the next answer of the store is for DeafClients
+  session::Stuck stuck;           // what earlier connections ended behind
+  bool asks_why_stalled = false;  // the next answer of the store is for StalledClients
   /// Changes of one filter that wait for the first, which is under way: an inbox and its route do
   /// not change in one step, so two of them at once could leave one without the other.
   using Changes = absl::flat_hash_map<std::string, std::deque<SubscriptionChange>>;

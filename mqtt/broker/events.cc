@@ -44,7 +44,7 @@ std::string_view event_name(EventKind kind) {
       "NO_SUB_PERMISSION",
       "EXPIRED",
       "MESSAGE_STUCK",
-      "CLIENT_DEAF",
+      "CLIENT_STALLED",
       "SESSION_EXPIRED",
       "DISK_FAILING",
       "DISK_RECOVERED",

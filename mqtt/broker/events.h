@@ -53,7 +53,7 @@ enum class EventKind : std::uint8_t {
   expired,
   // a client that needs somebody's help, a session that ended by itself
   message_stuck,
-  client_deaf,
+  client_stalled,
   session_expired,
   // the node
   disk_failing,

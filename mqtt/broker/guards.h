@@ -36,21 +36,25 @@ namespace skald::broker {
   X(231, NodesAwaited, "a publish is acked when other nodes have it", "I1")                       \
   X(232, EvictedElsewhere, "a connection of another node that lost its session closes", "I6")     \
   X(233, LostAsked, "what was asked over a connection that broke is asked again", "liveness")     \
-  X(234, SilentEnds, "the life of a node that is not heard any more ends", "I8")                  \
-  X(235, EndsRepeated, "a new leader repeats the ends of lives", "ended lives")                   \
-  X(236, EndsDone, "a life has ended when every range has said so", "ended lives")                \
-  X(237, SweptWhole, "the end of a life is repeated until no route of it is left", "ended lives") \
-  X(238, EndedStops, "a node whose life was ended acts for nobody", "I6")                         \
+  X(234, SilentEnds, "the liveness epoch of a node that is not heard any more ends", "I8")        \
+  X(235, EndsRepeated, "a new leader repeats the ends of liveness epochs",                        \
+    "ended liveness epochs")                                                                      \
+  X(236, EndsDone, "a liveness epoch has ended when every range has said so",                     \
+    "ended liveness epochs")                                                                      \
+  X(237, SweptWhole, "the end of a liveness epoch is repeated until no route of it is left",      \
+    "ended liveness epochs")                                                                      \
+  X(238, EndedStops, "a node whose liveness epoch was ended acts for nobody", "I6")               \
   X(239, LostOrphans, "another member gets what a node that ended had for a group", "I9")         \
   X(240, QueuesTold, "a session hears of messages whose delivery was lost", "I1")                 \
   X(241, EvictedAgain, "an eviction that was lost is repeated", "I6")                             \
-  X(242, EndedUnheard, "what comes late from an ended life is not handed out", "I2")              \
+  X(242, EndedUnheard, "what comes late from an ended liveness epoch is not handed out", "I2")    \
   X(243, KnownAgain, "a QoS 2 publish or a will that comes again by another node is known", "I2") \
   X(244, OldStays, "a leader that stood still passes no old QoS 0 messages on", "I3")             \
   X(245, WillLeased, "a node without a serve lease publishes no will", "I8")                      \
-  X(246, EndedNotRefused, "what an ended life could not retain is published again", "I4")         \
+  X(246, EndedNotRefused, "what an ended liveness epoch could not retain is published again",     \
+    "I4")                                                                                         \
   X(247, FramesLeased, "after a standstill, takeovers come before messages of other nodes", "I6") \
-  X(248, EndedReadsNothing, "a life that may have ended reads no queue", "I2")                    \
+  X(248, EndedReadsNothing, "a liveness epoch that may have ended reads no queue", "I2")          \
   X(249, SharedLeased, "a group is not taken for empty by stale routes", "I9")                    \
   X(250, StateAgain, "the state of a session is asked of the next leader, too", "liveness")       \
   X(421, ClientsLeased, "a node without a lease reads no client", "I1")                           \

@@ -35,7 +35,7 @@ ReasonCode refusal_of(retain::StoreResult result) {
 }  // namespace
 
 HeldPublishes::HeldPublishes(LoopState& loop, const Parts& parts)
-    : loop_(loop), parts_(parts), router_({loop.node.life, loop.index}, {}) {
+    : loop_(loop), parts_(parts), router_({loop.node.epoch, loop.index}, {}) {
   for (const auto& range : loop.node.retain_ranges) {
     router_.learn(range);
   }
@@ -111,11 +111,11 @@ void HeldPublishes::publish_will(RangeId range, const inbox::PublishWill& will) 
       .session = kWillSession | ++last_will_, .intent_range = range, .intent = will.intent};
   const auth::Identity identity = auth::stored_identity(will.publication->tenant(), will.user);
   if (!loop_.rights.may_publish_will(identity, will.name.client_id, will.publication->topic())) {
-    loop_.figures.done(EventKind::will_dist_error, identity.tenant, will.publication->topic());
+    loop_.stats.done(EventKind::will_dist_error, identity.tenant, will.publication->topic());
     parts_.publishes.settle(wait, ReasonCode::not_authorized);
     return;
   }
-  loop_.figures.done(EventKind::will_disted, identity.tenant, will.publication->topic());
+  loop_.stats.done(EventKind::will_disted, identity.tenant, will.publication->topic());
   if (!SKALD_GUARD(Guard::kIntentAfterWill)) {
     loop_.ready.inbox.emplace_back(IntentsDone{range, {will.intent}});
   }
@@ -149,7 +149,8 @@ void HeldPublishes::store() {
     loop_.ready.retain.push_back(std::move(request));
   }
   for (const route::Router::Result& result : out.results) {
-    life_ended_ |= result.outcome == range::Outcome::kEnded && SKALD_GUARD(Guard::kEndedNotRefused);
+    epoch_ended_ |=
+        result.outcome == range::Outcome::kEnded && SKALD_GUARD(Guard::kEndedNotRefused);
     retain::Reply none;  // refused as a whole
     const auto reply =
         result.outcome == range::Outcome::kDone ? retain::decode_reply(result.bytes) : none;
@@ -186,10 +187,10 @@ void HeldPublishes::release(const std::vector<dispatch::RetainHold::Held>& ready
 }
 
 void HeldPublishes::count_refused(const mqtt::Publication& publication) {
-  ++loop_.figures.of(publication.tenant()).retained_refused;
+  ++loop_.stats.of(publication.tenant()).retained_refused;
   loop_.tell_tracer(trace::What::refused, publication.tenant(), publication, {},
                     "a limit of retained messages is reached");
-  loop_.figures.done(EventKind::msg_retained_error, publication.tenant(), publication.topic());
+  loop_.stats.done(EventKind::msg_retained_error, publication.tenant(), publication.topic());
 }
 
 void HeldPublishes::release_one(const dispatch::RetainHold::Held& held) {
@@ -213,20 +214,20 @@ void HeldPublishes::release_one(const dispatch::RetainHold::Held& held) {
     parts_.publishes.settle(wait, ReasonCode::success);
     return;
   }
-  if (life_ended_) return parts_.publishes.settle(wait, kLifeEnded);
+  if (epoch_ended_) return parts_.publishes.settle(wait, kEpochEnded);
   if (retain::is_refused(held.result)) {
     count_refused(publication);
     // Nobody would repeat a will: subscribers get it, though it is not kept [MQTT-3.1.2-8].
     if (!wait.intent_range) return parts_.publishes.settle(wait, refusal_of(held.result));
   } else if (publication.info().retain) {
     const bool cleared = publication.payload().empty();
-    loop_.figures.done(cleared ? EventKind::retain_msg_cleared : EventKind::msg_retained,
-                       publication.tenant(), publication.topic());
+    loop_.stats.done(cleared ? EventKind::retain_msg_cleared : EventKind::msg_retained,
+                     publication.tenant(), publication.topic());
   }
   Session* session = loop_.dispatch.find(held.session);
-  Connection* actor = session == nullptr ? nullptr : &Connection::of(*session);
+  Connection* connection = session == nullptr ? nullptr : &Connection::of(*session);
   mqtt::PublicationView view = mqtt::PublicationView::of(held.publication);
-  parts_.publishes.hand_out(view, actor, std::move(wait), served);
+  parts_.publishes.hand_out(view, connection, std::move(wait), served);
 }
 
 }  // namespace skald::broker

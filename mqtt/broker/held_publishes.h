@@ -90,7 +90,7 @@ class HeldPublishes {
   dispatch::RetainHold hold_;
   route::Router router_;  // to the retain range
   std::uint64_t last_store_ = 0;
-  bool life_ended_ = false;                               // says the retain range
+  bool epoch_ended_ = false;                              // says the retain range
   absl::flat_hash_map<std::uint64_t, InsertWait> wills_;  // retained ones, by the session they have
   std::uint64_t last_will_ = 0;
   /// Groups of which a member has a publish that came again; by its number in hold_.

@@ -6,7 +6,7 @@ namespace skald::broker {
 
 namespace {
 
-inbox::Gates::Options gates_options(const Node& node) {
+inbox::InsertThrottle::Options throttle_options(const Node& node) {
   return {.loops = node.loops,
           .wait_us = std::uint64_t{1000} * node.options.mqtt.slow_receiver_timeout_ms};
 }
@@ -14,7 +14,7 @@ inbox::Gates::Options gates_options(const Node& node) {
 }  // namespace
 
 InboxCalls::InboxCalls(LoopState& loop)
-    : loop_(loop), client_({loop.node.life, loop.index}, gates_options(loop.node)) {
+    : loop_(loop), client_({loop.node.epoch, loop.index}, throttle_options(loop.node)) {
   for (const auto& range : loop.node.inbox_ranges) {
     client_.learn(range);
   }
@@ -50,9 +50,9 @@ std::vector<inbox::Completion> InboxCalls::send() {
   return std::move(out.completions);
 }
 
-void InboxCalls::tick_gates(std::uint64_t now_us) {
+void InboxCalls::tick_throttle(std::uint64_t now_us) {
   client_.tick(now_us);
-  if (client_.gates().waiting() > 0) watch_gates();
+  if (client_.throttle().waiting() > 0) watch_throttle();
 }
 
 }  // namespace skald::broker

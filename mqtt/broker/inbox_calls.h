@@ -102,14 +102,15 @@ class InboxCalls {
   bool pass(const mqtt::PublicationRef& publication, inbox::Insert::Target target) {
     return client_.pass(publication, std::move(target));
   }
-  /// Something of this insert waits for the inboxes of connected sessions (mqtt/inbox/gates.h).
+  /// Something of this insert waits for the inboxes of connected sessions
+  /// (mqtt/inbox/insert_throttle.h).
   bool is_held(std::uint64_t token) const { return client_.is_held(token); }
   bool is_slow(const inbox::Name& name) const {
-    return client_.gates().is_slow(inbox::Gates::key_of(name));
+    return client_.throttle().is_slow(inbox::InsertThrottle::key_of(name));
   }
-  /// Asks the shell for tick_gates(), so that inserts that are held back leave in time.
-  void watch_gates() { loop_.ready.watch_gates = true; }
-  void tick_gates(std::uint64_t now_us);
+  /// Asks the shell for tick_throttle(), so that inserts that are held back leave in time.
+  void watch_throttle() { loop_.ready.watch_throttle = true; }
+  void tick_throttle(std::uint64_t now_us);
   /// Null: it was answered. Requires: it is a T that waits.
   template <class T>
   T* waiting(std::uint64_t token) {
@@ -126,7 +127,7 @@ class InboxCalls {
 
   std::size_t size() const { return waits_.size(); }
   std::size_t waiting_bytes() const { return client_.waiting_bytes(); }
-  const inbox::Gates& gates() const { return client_.gates(); }
+  const inbox::InsertThrottle& throttle() const { return client_.throttle(); }
 
  private:
   void submit_under(std::uint64_t token, inbox::Operation operation);

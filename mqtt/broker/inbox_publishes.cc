@@ -44,7 +44,7 @@ share::Standing standing_after(const inbox::Completion::Failure& failure, bool i
 
 void count_if_full(LoopState& loop, const inbox::Completion::Failure& failure) {
   if (failure.result != inbox::Result::full) return;
-  ++loop.figures.of(failure.target.name.tenant).dropped_inbox_full;
+  ++loop.stats.of(failure.target.name.tenant).dropped_inbox_full;
   loop.workspace.most_affected.add(failure.target.name.tenant, failure.target.name.client_id);
 }
 
@@ -161,7 +161,7 @@ void InboxPublishes::deliver_unlogged() {
       trace_targets(delivery, false);
     for (inbox::Insert::Target& target : targets_of(delivery)) {
       if (parts_.inbox.pass(delivery.publication, std::move(target))) continue;
-      ++loop_.figures.of(delivery.publication->tenant()).traffic.dropped_qos0_slow;
+      ++loop_.stats.of(delivery.publication->tenant()).traffic.dropped_qos0_slow;
       loop_.tell_tracer(What::dropped, delivery.publication->tenant(), *delivery.publication, {},
                         "QoS 0, and too much waits for the inboxes");
     }
@@ -222,15 +222,15 @@ void InboxPublishes::insert_one(const dispatch::InboxDelivery& insert,
   }
 }
 
-/// Some of it waits for the inboxes of connected sessions (mqtt/inbox/gates.h): so does its
-/// publisher.
+/// Some of it waits for the inboxes of connected sessions (mqtt/inbox/insert_throttle.h): so does
+/// its publisher.
 void InboxPublishes::hold_publisher(std::uint64_t token) {
   auto& wait = *parts_.inbox.waiting<InsertWait>(token);
   Session* publisher = loop_.dispatch.find(wait.session);
   if (publisher != nullptr && !std::exchange(wait.held, true)) {
     loop_.dispatch.back_pressure().hold(*publisher);
   }
-  parts_.inbox.watch_gates();
+  parts_.inbox.watch_throttle();
 }
 
 // -- their answers
@@ -244,7 +244,7 @@ void InboxPublishes::completed(InsertWait wait, const inbox::Completion& complet
   };
   if (std::ranges::any_of(completion.failures, is_fenced)) {
     shared_.erase(completion.token);
-    return settle(wait, kLifeEnded);
+    return settle(wait, kEpochEnded);
   }
   bool goes_on = false;
   const auto shared = shared_.find(completion.token);
@@ -263,14 +263,14 @@ void InboxPublishes::completed(InsertWait wait, const inbox::Completion& complet
 /// The session has ended, and its route came back by a late add. That of a group's member would
 /// take its turn for ever.
 void InboxPublishes::remove_stale_route(const inbox::Insert::Target& target) {
-  ++loop_.figures.totals().stale_routes;
+  ++loop_.stats.totals().stale_routes;
   if (target.shared_group.empty()) return;
   dist::InboxReceiver inbox;
   inbox.inbox = target.name.client_id;
   inbox.incarnation = target.route;
-  loop_.ready.wishes.push_back(
-      {.kind = RouteWish::Kind::remove,
-       .tenant = loop_.figures.intern(target.name.tenant),
+  loop_.ready.route_requests.push_back(
+      {.kind = RouteRequest::Kind::remove,
+       .tenant = loop_.stats.intern(target.name.tenant),
        .filter = target.shared_filter,
        .receiver = dist::GroupReceiver{target.shared_group, dist::InboxMember{inbox, {}, 0}}});
 }
@@ -303,7 +303,7 @@ bool InboxPublishes::redispatch(const std::vector<dispatch::InboxDelivery>& inse
   // The next member may be connected to another node.
   if (loop_.dispatch.has_to_nodes()) {
     wait.nodes = parts_.nodes.send(true, wait.nodes);
-    pending |= !loop_.dispatch.inserts().empty();  // a lane may refuse
+    pending |= !loop_.dispatch.inserts().empty();  // a delivery channel may refuse
   }
   if (!pending) return false;
   wait_and_insert({.once = wait.once, .done_below = wait.done_below, .holds_groups = true},
@@ -316,7 +316,7 @@ void InboxPublishes::settle(const InsertWait& wait, ReasonCode reason) {
   if (wait.placing != 0) return parts_.nodes.placed(wait.placing, reason);
   if (wait.retained_ms != 0) retained_.erase(retained_.find(wait.retained_ms));
   if (wait.intent_range) {
-    if (reason == kLifeEnded) return;
+    if (reason == kEpochEnded) return;
     loop_.ready.inbox.emplace_back(IntentsDone{wait.intent_range, {wait.intent}});
     return;
   }
@@ -363,7 +363,7 @@ void InboxPublishes::tick() {
 /// 3.x has no reason codes: without the right to publish the client gets its ack, and the message
 /// is gone [MQTT-3.3.5-2]; for any other reason its connection ends, so that it publishes again.
 void InboxPublishes::refuse(Session& session, const InsertWait& publish, ReasonCode reason) {
-  if (reason == kLifeEnded) {
+  if (reason == kEpochEnded) {
     Connection::of(session).close(reason, session::End::shutting_down);
   } else if (!session.is_v5() && reason != ReasonCode::not_authorized) {
     Connection::of(session).close(reason, session::End::quota);
@@ -394,7 +394,7 @@ bool InboxPublishes::must_be_stored(const Session& from) const {
 }
 
 void InboxPublishes::refuse_by_disk(Connection& from) {
-  ++loop_.figures.totals().refused_disk_full;
+  ++loop_.stats.totals().refused_disk_full;
   loop_.tell_tracer(What::refused, from.session().tenant(), loop_.workspace.publication,
                     from.session().client_id(), "the disk is full");
   InsertWait wait{.session = from.session_id};

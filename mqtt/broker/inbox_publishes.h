@@ -27,10 +27,10 @@ namespace skald::broker {
 
 class Connection;
 
-/// For settle(): the life of this node has ended, so ranges take nothing from it. The client's
-/// connection closes without an ack, so that it publishes again elsewhere. The intent of a will
-/// stays open.
-inline constexpr codec::ReasonCode kLifeEnded = codec::ReasonCode::server_shutting_down;
+/// For settle(): the liveness epoch of this node has ended, so ranges take nothing from it. The
+/// client's connection closes without an ack, so that it publishes again elsewhere. The intent of a
+/// will stays open.
+inline constexpr codec::ReasonCode kEpochEnded = codec::ReasonCode::server_shutting_down;
 
 class InboxPublishes {
  public:

@@ -26,8 +26,8 @@ class Journal {
   virtual void done(mqtt::TimeMs now_ms, EventKind kind, std::string_view tenant,
                     std::string_view what, std::string_view client_id) = 0;
   /// The client has acknowledged nothing for a minute, and gets no more messages: `next` waits.
-  virtual void deaf(mqtt::TimeMs now_ms, const Connection& connection,
-                    const mqtt::Publication& next) = 0;
+  virtual void stalled(mqtt::TimeMs now_ms, const Connection& connection,
+                       const mqtt::Publication& next) = 0;
   /// So many connections of the client have ended in a row without an acknowledgement for this
   /// message. `dropped`: now it is passed over.
   virtual void stuck(mqtt::TimeMs now_ms, const Connection& connection,

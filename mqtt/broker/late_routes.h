@@ -3,8 +3,8 @@
 // A connection that takes a session by force does not wait until the earlier one has closed
 // (mqtt/inbox/arrival.h). A SUBSCRIBE of the earlier one may still be under way, and add its route
 // after the client has unsubscribed by the new one. So the new connection's node removes such
-// routes once more when the earlier connection is gone, or after kWaitMs: by then the life of a
-// node that does not answer has ended, and dist takes nothing of it any more.
+// routes once more when the earlier connection is gone, or after kWaitMs: by then the liveness
+// epoch of a node that does not answer has ended, and dist takes nothing of it any more.
 //
 // A part of the loop's broker. Bounds: for each session that was taken by force within kWaitMs, the
 // subscriptions that it had then.
@@ -32,7 +32,7 @@ class LateRoutes {
     if (removed_.try_emplace(session).second) due_.emplace_back(loop_.now_ms + kWaitMs, session);
   }
   /// The session removes the route of a subscription that an earlier connection has made.
-  void removed(std::uint64_t session, const RouteWish& removal) {
+  void removed(std::uint64_t session, const RouteRequest& removal) {
     const auto found = removed_.find(session);
     if (found == removed_.end()) return;
     found->second.push_back(removal);
@@ -42,7 +42,7 @@ class LateRoutes {
   void previous_gone(std::uint64_t session) {
     const auto found = removed_.find(session);
     if (found == removed_.end()) return;
-    for (RouteWish& one : found->second) loop_.ready.wishes.push_back(std::move(one));
+    for (RouteRequest& one : found->second) loop_.ready.route_requests.push_back(std::move(one));
     removed_.erase(found);
   }
   void tick() {
@@ -53,8 +53,8 @@ class LateRoutes {
 
  private:
   LoopState& loop_;
-  absl::flat_hash_map<std::uint64_t, std::vector<RouteWish>> removed_;  // by session
-  std::deque<std::pair<mqtt::TimeMs, std::uint64_t>> due_;              // oldest first
+  absl::flat_hash_map<std::uint64_t, std::vector<RouteRequest>> removed_;  // by session
+  std::deque<std::pair<mqtt::TimeMs, std::uint64_t>> due_;                 // oldest first
 };
 
 }  // namespace skald::broker

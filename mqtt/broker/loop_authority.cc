@@ -88,13 +88,13 @@ bool LoopAuthority::ask(std::uint64_t token, const codec::Connect& connect,
     // has a NUL.
     const std::string name =
         user_name.empty() ? std::string(1, '\0') + connect.client_id : user_name;
-    hand_to_gate({.id = id_of(token),
-                  .name = auth::spelled_out(name),
-                  .password = connect.password.value_or(""),
-                  .address = origin.address,
-                  .question = auth::login_question(connect, origin),
-                  .user_name = user_name},
-                 nullptr);
+    hand_to_authenticator({.id = id_of(token),
+                           .name = auth::spelled_out(name),
+                           .password = connect.password.value_or(""),
+                           .address = origin.address,
+                           .question = auth::login_question(connect, origin),
+                           .user_name = user_name},
+                          nullptr);
   } else {
     check_password(token, connect, origin, admission);
   }
@@ -121,28 +121,28 @@ void LoopAuthority::go_on(std::uint64_t question, const std::string& data) {
   // Its failures count like those of passwords.
   const auth::Account* account = exchange.account();
   if (account != nullptr) found->second.identity = account->identity;
-  hand_to_gate({.id = id_of(question),
-                .name = auth::spelled_out(exchange.name()),
-                .known = account != nullptr,
-                .address = found->second.login->origin.address,
-                .proved = result == auth::ScramLogin::Result::proved},
-               account == nullptr ? nullptr : account->identity.get());
+  hand_to_authenticator({.id = id_of(question),
+                         .name = auth::spelled_out(exchange.name()),
+                         .known = account != nullptr,
+                         .address = found->second.login->origin.address,
+                         .proved = result == auth::ScramLogin::Result::proved},
+                        account == nullptr ? nullptr : account->identity.get());
 }
 
 void LoopAuthority::check_password(std::uint64_t token, const codec::Connect& connect,
                                    const auth::Origin& origin, const auth::Admission& admission) {
-  hand_to_gate({.id = id_of(token),
-                .name = auth::spelled_out(*connect.user_name),
-                .known = admission.known,
-                .password = *connect.password,
-                .address = origin.address,
-                .hash = *admission.password,
-                .rules = directory().version()},
-               admission.identity.get());
+  hand_to_authenticator({.id = id_of(token),
+                         .name = auth::spelled_out(*connect.user_name),
+                         .known = admission.known,
+                         .password = *connect.password,
+                         .address = origin.address,
+                         .hash = *admission.password,
+                         .rules = directory().version()},
+                        admission.identity.get());
 }
 
 /// `identity`: null for an unknown name.
-void LoopAuthority::hand_to_gate(auth::Login login, const auth::Identity* identity) {
+void LoopAuthority::hand_to_authenticator(auth::Login login, const auth::Identity* identity) {
   const std::string tenant = login.name.substr(0, login.name.find('/'));
   // All made-up tenants share one turn, or they would have nearly all.
   if (directory().has_tenant(tenant)) login.tenant = tenant;

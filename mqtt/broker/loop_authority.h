@@ -1,7 +1,7 @@
 // The authority of one loop: users from its own snapshot; passwords, tokens and the HTTP service
-// through the gatekeeper.
+// through the authenticator.
 //
-// A part of the loop's broker. What waits for the gatekeeper is bounded by
+// A part of the loop's broker. What waits for the authenticator is bounded by
 // the connections of the loop, each of which asks once.
 #pragma once
 
@@ -57,7 +57,7 @@ class LoopAuthority final : public auth::Authority {
            const auth::Admission& admission, OnConnect done);
   void check_password(std::uint64_t token, const codec::Connect& connect,
                       const auth::Origin& origin, const auth::Admission& admission);
-  void hand_to_gate(auth::Login login, const auth::Identity* identity);
+  void hand_to_authenticator(auth::Login login, const auth::Identity* identity);
 
   LoopState& loop_;
   const std::uint16_t index_;

@@ -17,7 +17,7 @@ dispatch::Dispatch::Options dispatch_options(const Node& node, std::uint16_t loo
   const config::MqttOptions& mqtt = node.options.mqtt;
   return {.loop = loop,
           .loops = node.loops,
-          .life = node.life,
+          .epoch = node.epoch,
           .seed = node.seed + loop,
           .alone = node.is_alone() || !SKALD_GUARD(Guard::kKnownAgain),
           .back_pressure = {.slow_receiver_timeout_ms = mqtt.slow_receiver_timeout_ms,
@@ -31,7 +31,7 @@ LoopState::LoopState(const Node& of, std::uint16_t loop, mqtt::TimeMs now)
       index(loop),
       now_ms(now),
       dispatch(dispatch_options(node, index), workspace, node.receivers),
-      figures(node.shared, node.journal, now_ms),
+      stats(node.shared, node.journal, now_ms),
       authority(*this),
       rights(*this),
       tracer(now_ms) {

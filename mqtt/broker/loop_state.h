@@ -1,4 +1,4 @@
-// State that the parts of one loop's broker share: the time, the dispatch core, rights, figures,
+// State that the parts of one loop's broker share: the time, the dispatch core, rights, stats,
 // and messages for others.
 //
 // Owned by the broker. Each part owns the state of one concern and has a reference to this one.
@@ -7,8 +7,8 @@
 #include <cstdint>
 
 #include "mqtt/broker/loop_authority.h"
-#include "mqtt/broker/loop_figures.h"
 #include "mqtt/broker/loop_rights.h"
+#include "mqtt/broker/loop_stats.h"
 #include "mqtt/broker/node.h"
 #include "mqtt/broker/ready.h"
 #include "mqtt/dispatch/dispatch.h"
@@ -56,7 +56,7 @@ class LoopState {
   session::Workspace workspace;
   dispatch::Dispatch dispatch;
   Ready ready;  // what has gathered since the last take_ready()
-  LoopFigures figures;
+  LoopStats stats;
   LoopAuthority authority;
   LoopRights rights;
   trace::Tracer tracer;  // the workspace has it while there is a trace

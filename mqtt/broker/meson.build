@@ -1,9 +1,9 @@
-broker_dependencies = [config, store, range, route, landscape, lives, auth, bridge, dist,
+broker_dependencies = [config, store, range, route, landscape, liveness, auth, bridge, dist,
   inbox, retain, dispatch, session, tenant, trace]
 broker_sources = files('attachments.cc', 'broker.cc', 'connection.cc', 'connection_login.cc',
-  'connections.cc', 'deaf_clients.cc', 'departures.cc', 'events.cc', 'fed_memory.cc',
-  'held_publishes.cc', 'inbox_calls.cc', 'inbox_publishes.cc', 'lease_gate.cc',
-  'loop_authority.cc', 'loop_figures.cc', 'loop_rights.cc', 'loop_state.cc', 'node_deliveries.cc',
+  'connections.cc', 'stalled_clients.cc', 'departures.cc', 'events.cc', 'fed_memory.cc',
+  'held_publishes.cc', 'inbox_calls.cc', 'inbox_publishes.cc', 'lease_barrier.cc',
+  'loop_authority.cc', 'loop_stats.cc', 'loop_rights.cc', 'loop_state.cc', 'node_deliveries.cc',
   'persistent_sessions.cc', 'restored_sessions.cc', 'retained_feeds.cc', 'route_keeper.cc',
   'stored_limits.cc', 'overdue_answers.cc', 'subscription_changes.cc',
   'subscriptions.cc', 'sys_feed.cc', 'tenant_limits.cc')

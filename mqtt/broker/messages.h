@@ -1,7 +1,7 @@
 // Messages between a loop's broker and the rest of its node: other loops, the route keeper, the
-// inbox ranges, the gatekeeper, the monitor.
+// inbox ranges, the authenticator, the monitor.
 //
-// Plain values. The shells in actors/ carry them between threads, the simulator between its lanes.
+// Plain values. The shells in actors/ carry them between threads, the simulator between its queues.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +16,7 @@
 #include "config/base/ids.h"
 #include "kv/route/router.h"
 #include "mqtt/auth/authority.h"
-#include "mqtt/auth/gate.h"
+#include "mqtt/auth/login_scheduler.h"
 #include "mqtt/auth/service_rights.h"
 #include "mqtt/auth/token.h"
 #include "mqtt/dispatch/node_routes.h"
@@ -30,7 +30,7 @@ namespace skald::broker {
 // -- with the route keeper ------------------------------------------------------------------------
 
 /// Broker -> route keeper, in order.
-struct RouteWish {
+struct RouteRequest {
   enum class Kind : std::uint8_t {
     subscribe,    // this loop wants the filter
     unsubscribe,  // it no longer does
@@ -45,9 +45,9 @@ struct RouteWish {
   dist::Receiver receiver;  // of add and remove
   std::uint32_t max_members = 0;  // of add: see dist::RouteChange
 };
-struct RouteWishes {
+struct RouteRequests {
   std::uint16_t loop = 0;
-  std::vector<RouteWish> wishes;
+  std::vector<RouteRequest> route_requests;
 };
 /// Route keeper -> broker: visible (or refused) from now on, whichever loop publishes.
 struct RouteAnswer {
@@ -66,7 +66,7 @@ struct PassOn {
 };
 
 /// Inbox store -> broker, at the end of a round: for its sessions, in order.
-struct LoopParcel {
+struct InboxBatch {
   std::vector<range::Descriptor> ranges;  ///< those of the inbox that are new or have changed
   std::vector<inbox::Deliver> deliveries;
   std::vector<inbox::Evict> evictions;
@@ -113,13 +113,13 @@ struct MessagesFetched {
   bool failed = false;   // not here now: ask again
 };
 
-/// Commands for ranges, each on the loop's lane to its range.
+/// Commands for ranges, each on the loop's command channel to its range.
 using Requests = std::vector<route::Router::Request>;
 /// The answers, by the ids of the requests.
 using Replies = std::vector<std::pair<std::uint64_t, range::Reply>>;
 /// All that a broker asks of the inbox store. An earlier question is answered from no newer state
 /// than a later one.
-using InboxAsk = std::variant<Requests, SessionStateWanted, FetchMessages, PassOn, IntentsDone>;
+using InboxRequest = std::variant<Requests, SessionStateWanted, FetchMessages, PassOn, IntentsDone>;
 
 // -- with other loops -----------------------------------------------------------------------------
 
@@ -130,9 +130,10 @@ struct Evicted {
   std::uint16_t takeovers = 0;  // in a row, with this one: see mqtt/inbox/duel.h
 };
 
-// -- with the gatekeeper --------------------------------------------------------------------------
+// -- with the authenticator
+// --------------------------------------------------------------------------
 
-/// The id of a loop's question to the gatekeeper. Answers go to that loop, and name the token.
+/// The id of a loop's question to the authenticator. Answers go to that loop, and name the token.
 constexpr std::uint64_t question_id(std::uint16_t loop, std::uint64_t token) {
   return (std::uint64_t{loop} << 48) | token;
 }
@@ -140,12 +141,12 @@ constexpr std::size_t asking_loop(std::uint64_t question) { return question >> 4
 constexpr std::uint64_t token_of(std::uint64_t question) {
   return question & ((std::uint64_t{1} << 48) - 1);
 }
-/// Broker -> gatekeeper: the client has closed its side; `ended`: nobody waits for the answer.
+/// Broker -> authenticator: the client has closed its side; `ended`: nobody waits for the answer.
 struct ClientLeft {
   std::uint64_t id = 0;
   bool ended = false;
 };
-/// Gatekeeper -> broker.
+/// Authenticator -> broker.
 struct CredentialVerdict {
   std::uint64_t token = 0;
   auth::LoginResult result = auth::LoginResult::no;
@@ -157,13 +158,13 @@ struct TokenCheck {
   auth::TokenRulesRef rules;
   mqtt::TimeMs until_ms = 0;  // the client waits no longer
 };
-/// Broker -> gatekeeper: to be asked of the HTTP service about rights.
+/// Broker -> authenticator: to be asked of the HTTP service about rights.
 struct ServiceQuestion {
   std::uint64_t id = 0;  // like auth::Login::id
   std::string body;
   auth::TopicUse use;
 };
-/// Token checker or gatekeeper -> broker: what a token or the HTTP service says about a login.
+/// Token checker or authenticator -> broker: what a token or the HTTP service says about a login.
 struct Vouched {
   std::uint64_t token = 0;
   auth::LoginAnswer answer;

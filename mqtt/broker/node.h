@@ -19,12 +19,12 @@
 #include "mqtt/auth/directory.h"
 #include "mqtt/broker/journal.h"
 #include "mqtt/dispatch/receivers.h"
+#include "mqtt/inbox/in_memory_sessions.h"
 #include "mqtt/inbox/types.h"
-#include "mqtt/inbox/visitors.h"
 #include "mqtt/retain/state_machine.h"
 #include "mqtt/session/stuck_messages.h"
 #include "mqtt/tenant/totals.h"
-#include "mqtt/wire/lane.h"
+#include "mqtt/wire/delivery_channel.h"
 
 namespace skald::broker {
 
@@ -32,15 +32,15 @@ namespace skald::broker {
 /// are those of a node without a cluster.
 struct Leases {
   std::uint64_t now_us = 0;
-  /// The earliest end of its serve leases and of its life.
+  /// The earliest end of its serve leases and of its liveness epoch.
   std::uint64_t act_until_us = ~std::uint64_t{0};
-  std::uint64_t life_until_us = ~std::uint64_t{0};
+  std::uint64_t epoch_until_us = ~std::uint64_t{0};
 
-  /// Whether the node holds its serve leases and its life. Then its routes and retained messages
+  /// Whether the node holds its serve leases and its epoch. Then its routes and retained messages
   /// include every change that any node has acknowledged.
   bool may_act() const { return now_us < act_until_us; }
-  /// False: other nodes may have ended the life of this one.
-  bool is_alive() const { return now_us < life_until_us; }
+  /// False: other nodes may have ended the epoch of this one.
+  bool is_alive() const { return now_us < epoch_until_us; }
   /// wire::certain_silence_us of another node. The serve lease began when a majority had answered.
   std::uint64_t certain_silence_us(std::uint64_t silent_us) const {
     // Cut off, it acknowledges nothing, though its connections to the others end after a while.
@@ -66,8 +66,8 @@ class Shared {
   virtual void ended_behind(const inbox::Name& name, inbox::Incarnation birth, inbox::Seq seq) = 0;
   /// How long another node has not been heard; ~0: it is not connected.
   virtual std::uint64_t silent_us(NodeId) const { return ~std::uint64_t{0}; }
-  /// The newest life of another node that this node knows to have ended; 0: none.
-  virtual LifeNumber ended(NodeId) const { return {}; }
+  /// The newest epoch of another node that this node knows to have ended; 0: none.
+  virtual EpochNumber ended(NodeId) const { return {}; }
 
  protected:
   ~Shared() = default;
@@ -75,12 +75,12 @@ class Shared {
 
 struct Node {
   const config::Options& options;
-  Life life;
+  LivenessEpoch epoch;
   std::uint64_t seed = 0;
   std::uint16_t loops = 1;
   std::uint64_t queue_memory_bytes = ~std::uint64_t{0};  // for queues of connections, of all loops
   auth::DirectoryRef users;  // at the start; on_rules() brings the next ones
-  /// When the node began to serve; lanes learn later ones from replies.
+  /// When the node began to serve; command channels learn later ones from replies.
   std::vector<range::Descriptor> inbox_ranges;
   std::vector<range::Descriptor> retain_ranges;
   dispatch::NodeReceivers& receivers;  // of all loops
@@ -88,10 +88,10 @@ struct Node {
   Shared& shared;
   Journal& journal;  // of this loop
   /// Of all loops. Null: the node is in a cluster, and every session has a record there.
-  inbox::Visitors* visitors = nullptr;
+  inbox::InMemorySessions* in_memory_sessions = nullptr;
 
   /// Nobody else publishes to clients of this node, or takes their sessions.
-  bool is_alone() const { return visitors != nullptr; }
+  bool is_alone() const { return in_memory_sessions != nullptr; }
 };
 
 }  // namespace skald::broker

@@ -22,17 +22,17 @@ std::uint64_t crowded_bytes(const LoopState& loop) {
 
 NodeDeliveries::NodeDeliveries(LoopState& loop)
     : loop_(loop),
-      sender_(loop.node.life, loop.index, {.crowded_bytes = crowded_bytes(loop)}),
-      receiver_(loop.node.life),
-      open_(loop.node.life) {}
+      sender_(loop.node.epoch, loop.index, {.crowded_bytes = crowded_bytes(loop)}),
+      receiver_(loop.node.epoch),
+      open_(loop.node.epoch) {}
 
 std::uint64_t NodeDeliveries::send(bool awaited, std::uint64_t open) {
   if (Wait* const wait = find(open)) {
-    wait->nodes += put_on_lanes(open);
+    wait->nodes += put_on_channels(open);
     return open;
   }
   const std::uint64_t name = awaited ? first_wait_ + waits_.size() : 0;
-  const std::uint32_t taken = put_on_lanes(name);
+  const std::uint32_t taken = put_on_channels(name);
   if (name == 0 || taken == 0) return 0;
   waits_.push_back({.nodes = taken, .parked = std::nullopt});
   ++open_waits_;
@@ -52,12 +52,13 @@ std::uint32_t NodeDeliveries::run_from(std::size_t first) const {
 }
 
 /// How many have taken something.
-std::uint32_t NodeDeliveries::put_on_lanes(std::uint64_t name) {
+std::uint32_t NodeDeliveries::put_on_channels(std::uint64_t name) {
   std::uint32_t taken = 0;
-  // Members of shared groups whose lanes refuse leave their messages to others, perhaps elsewhere.
+  // Members of shared groups whose delivery channels refuse leave their messages to others, perhaps
+  // elsewhere.
   while (loop_.dispatch.has_to_nodes()) {
     loop_.dispatch.take_to_nodes(to_send_);
-    std::vector<std::unique_ptr<wire::LaneItem>> refused;
+    std::vector<std::unique_ptr<wire::DeliveryItem>> refused;
     std::uint32_t count = 1;
     for (std::size_t i = 0; i < to_send_.deliveries.size(); i += count) {
       dispatch::NodeDelivery& delivery = to_send_.deliveries[i];
@@ -81,10 +82,10 @@ std::uint32_t NodeDeliveries::put_on_lanes(std::uint64_t name) {
   return taken;
 }
 
-/// For traces. The lane of the other node was full, or its life has ended.
+/// For traces. The channel of the other node was full, or its liveness epoch has ended.
 void NodeDeliveries::trace_dropped(std::string_view items) {
   Reader reader(items);
-  wire::LaneItemView item;
+  wire::DeliveryItemView item;
   while (wire::next_item(reader, item)) {
     loop_.tell_tracer(trace::What::dropped, item.publication.tenant, item.publication, {},
                       "for another node, which does not answer");
@@ -106,7 +107,7 @@ bool NodeDeliveries::join(const InsertWait& wait, std::size_t lent) {
   if (!is_next) return false;
   ++first.joined;
   first.lent += lent;
-  open->nodes += put_on_lanes(joinable_);
+  open->nodes += put_on_channels(joinable_);
   return true;
 }
 
@@ -141,8 +142,8 @@ std::vector<NodeDeliveries::Settled> NodeDeliveries::take_settled() {
   return settled;
 }
 
-void NodeDeliveries::on_batch(const wire::LaneBatch& batch) {
-  // That node stood still until its life was over. Nobody was told that these are published, and
+void NodeDeliveries::on_batch(const wire::DeliveryBatch& batch) {
+  // That node stood still until its epoch was over. Nobody was told that these are published, and
   // clients have repeated them elsewhere.
   const bool is_late = loop_.node.shared.ended(batch.from.node) >= batch.from.number;
   if (is_late && SKALD_GUARD(Guard::kEndedUnheard)) return;
@@ -154,11 +155,11 @@ void NodeDeliveries::on_batch(const wire::LaneBatch& batch) {
 }
 
 /// Whether anybody may wait for the answer.
-bool NodeDeliveries::hand_out(const wire::LaneBatch& batch) {
+bool NodeDeliveries::hand_out(const wire::DeliveryBatch& batch) {
   const std::size_t known = receiver_.accept(batch);
   bool is_awaited = known > 0;
   Reader reader(batch.items);
-  wire::LaneItemView item;
+  wire::DeliveryItemView item;
   for (std::size_t i = 0; known < batch.count && wire::next_item(reader, item); ++i) {
     if (i < known || item.withdrawn) continue;
     is_awaited = is_awaited || item.publication.info.qos != codec::QoS::at_most_once;
@@ -167,7 +168,7 @@ bool NodeDeliveries::hand_out(const wire::LaneBatch& batch) {
       // One for each publication: when the last reference has gone, nobody has it open.
       group = std::make_shared<const session::GroupKey>(
           session::GroupKey{std::string(item.group), std::string(item.filter)});
-      open_.add(batch.from, batch.lane, batch.first + i, group);
+      open_.add(batch.from, batch.channel, batch.first + i, group);
     }
     loop_.dispatch.receive(item, std::move(group), loop_.now_ms);
   }
@@ -175,11 +176,11 @@ bool NodeDeliveries::hand_out(const wire::LaneBatch& batch) {
   return is_awaited;
 }
 
-void NodeDeliveries::answer(const wire::LaneBatch& batch, bool is_awaited) {
-  wire::LaneAck ack;
+void NodeDeliveries::answer(const wire::DeliveryBatch& batch, bool is_awaited) {
+  wire::DeliveryAck ack;
   if (!receiver_.answer(batch, ack)) return;
   auto owed = std::ranges::find_if(owed_, [&ack](const Owed& one) {
-    return one.ack.from.node == ack.from.node && one.ack.lane == ack.lane;
+    return one.ack.from.node == ack.from.node && one.ack.channel == ack.channel;
   });
   if (owed == owed_.end()) owed = owed_.insert(owed, Owed{});
   owed->ack = ack;
@@ -190,10 +191,10 @@ void NodeDeliveries::answer(const wire::LaneBatch& batch, bool is_awaited) {
   pay(ack);
 }
 
-void NodeDeliveries::pay(const wire::LaneAck& ack) {
-  std::vector<wire::LaneAck>& acks = loop_.ready.lane_acks;
+void NodeDeliveries::pay(const wire::DeliveryAck& ack) {
+  std::vector<wire::DeliveryAck>& acks = loop_.ready.delivery_acks;
   const bool replaces = !acks.empty() && acks.back().from == ack.from &&
-                        acks.back().lane == ack.lane && acks.back().through <= ack.through &&
+                        acks.back().channel == ack.channel && acks.back().through <= ack.through &&
                         !acks.back().gap;
   if (replaces) acks.pop_back();  // the newer one says all
   acks.push_back(ack);
@@ -208,8 +209,8 @@ void NodeDeliveries::tick(std::uint64_t now_us) {
     return silent_us;
   });
   loop_.dispatch.set_silent(std::move(silent));
-  for (const Life life : sender_.lives()) {
-    if (loop_.node.shared.ended(life.node) >= life.number) sender_.end(life);
+  for (const LivenessEpoch epoch : sender_.epochs()) {
+    if (loop_.node.shared.ended(epoch.node) >= epoch.number) sender_.end(epoch);
   }
   for (const Owed& owed : std::exchange(owed_, {})) pay(owed.ack);
   loop_.ready.open_lists = open_.tick();
@@ -239,8 +240,8 @@ void NodeDeliveries::release() {
 }
 
 void NodeDeliveries::flush(bool only_full) {
-  for (wire::LaneBatch& batch : sender_.take_batches(only_full)) {
-    loop_.ready.lane_batches.push_back(std::move(batch));
+  for (wire::DeliveryBatch& batch : sender_.take_batches(only_full)) {
+    loop_.ready.delivery_batches.push_back(std::move(batch));
   }
 }
 

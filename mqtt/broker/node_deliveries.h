@@ -2,17 +2,18 @@
 // loop.
 //
 // A part of the loop's broker. The dispatch core says which nodes get a publication; it travels on
-// this loop's lane to each of them (mqtt/wire/lane.h). A publish of QoS 1 or 2 is acknowledged when
-// every one of them has handed it to its sessions; what it waits for in inboxes besides is joined
-// here (park).
+// this loop's delivery channel to each of them (mqtt/wire/delivery_channel.h). A publish of QoS 1
+// or 2 is acknowledged when every one of them has handed it to its sessions; what it waits for in
+// inboxes besides is joined here (park).
 //
-// A publisher that adds to a crowded lane waits until the other node has caught up: burst_done().
+// A publisher that adds to a crowded channel waits until the other node has caught up:
+// burst_done().
 //
 // Nobody waits for the answer to messages of QoS 0. It leaves with the next one that somebody waits
 // for, when much has come, or with the next tick: each answer wakes two threads of both nodes.
 //
-// Messages that a full lane refuses are dropped and counted; those for a member of a shared group
-// go to another one. So do those whose node has gone or says nothing: see take_orphans().
+// Messages that a full channel refuses are dropped and counted; those for a member of a shared
+// group go to another one. So do those whose node has gone or says nothing: see take_orphans().
 #pragma once
 
 #include <cstdint>
@@ -24,7 +25,7 @@
 #include "mqtt/broker/inbox_calls.h"
 #include "mqtt/broker/loop_state.h"
 #include "mqtt/codec/types.h"
-#include "mqtt/wire/lane.h"
+#include "mqtt/wire/delivery_channel.h"
 
 namespace skald::broker {
 
@@ -39,9 +40,9 @@ class NodeDeliveries {
 
   explicit NodeDeliveries(LoopState& loop);
 
-  /// Puts what the dispatch core has for other nodes on its lanes. The name of the wait for them,
-  /// or 0: nobody waits, or nothing went. If the wait `open` still is, that one goes on until these
-  /// nodes have answered, too.
+  /// Puts what the dispatch core has for other nodes on its channels. The name of the wait for
+  /// them, or 0: nobody waits, or nothing went. If the wait `open` still is, that one goes on until
+  /// these nodes have answered, too.
   std::uint64_t send(bool awaited, std::uint64_t open = 0);
   /// A publish like the last one that was parked: of the same read burst, for transient subscribers
   /// only. If it waits for nothing but other nodes, both become one wait, so that a publisher that
@@ -60,8 +61,8 @@ class NodeDeliveries {
   /// Another member has it, or, with an error, nobody.
   void placed(std::uint64_t name, codec::ReasonCode reason);
 
-  void on_batch(const wire::LaneBatch& batch);
-  void on_ack(const wire::LaneAck& ack) {
+  void on_batch(const wire::DeliveryBatch& batch);
+  void on_ack(const wire::DeliveryAck& ack) {
     sender_.on_ack(ack);
     release();
   }
@@ -90,31 +91,31 @@ class NodeDeliveries {
 
   /// An answer that may wait.
   struct Owed {
-    wire::LaneAck ack;
+    wire::DeliveryAck ack;
     std::size_t bytes = 0;  ///< of the messages that it is for
   };
 
   Wait* find(std::uint64_t name);
-  std::uint32_t put_on_lanes(std::uint64_t name);
+  std::uint32_t put_on_channels(std::uint64_t name);
   void trace_dropped(std::string_view items);
   std::uint32_t run_from(std::size_t first) const;
   void release();
-  bool hand_out(const wire::LaneBatch& batch);
-  void answer(const wire::LaneBatch& batch, bool is_awaited);
-  void pay(const wire::LaneAck& ack);
+  bool hand_out(const wire::DeliveryBatch& batch);
+  void answer(const wire::DeliveryBatch& batch, bool is_awaited);
+  void pay(const wire::DeliveryAck& ack);
 
   LoopState& loop_;
-  wire::LaneSender sender_;
-  wire::LaneReceiver receiver_;
+  wire::DeliverySender sender_;
+  wire::DeliveryReceiver receiver_;
   wire::OpenItems open_;
-  std::vector<Owed> owed_;  // one a lane
+  std::vector<Owed> owed_;  // one a channel
   dispatch::ToNodes to_send_;
   std::deque<Wait> waits_;  // by name, which rises; those that are over go from the front
   std::uint64_t first_wait_ = 1;
   std::size_t open_waits_ = 0;
   std::uint64_t joinable_ = 0;
   std::vector<std::uint64_t> placed_;  // names, since the last take_settled()
-  std::deque<std::uint64_t> held_;     // sessions that wait for a crowded lane
+  std::deque<std::uint64_t> held_;     // sessions that wait for a crowded channel
   std::uint64_t dropped_ = 0;
 };
 

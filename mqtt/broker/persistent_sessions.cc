@@ -33,10 +33,10 @@ inbox::Name name_of(const Session& session) {
 void PersistentSessions::deliver(const inbox::Deliver& delivery) {
   Session* session = loop_.dispatch.find(delivery.owner.session);
   if (session == nullptr || !session->persistent()) return;
-  auto* actor = &Connection::of(*session);
+  auto* connection = &Connection::of(*session);
   if (!delivery.is_fed) {
     const mqtt::Publication& live = *delivery.publication;
-    const auto& subscriptions = actor->durable->subscriptions;
+    const auto& subscriptions = connection->durable->subscriptions;
     const bool had = feeds_.memory().take(session->number, live, subscriptions);
     const bool is_unlogged = delivery.seq == 0;
     if (is_unlogged && (had || loop_.dispatch.comes_again(live.info(), *session, loop_.now_ms))) {
@@ -45,7 +45,7 @@ void PersistentSessions::deliver(const inbox::Deliver& delivery) {
     loop_.dispatch.remember_live(*session, live, subscriptions, loop_.now_ms);
   }
   if (delivery.seq == 0) return deliver_unlogged(*session, delivery);
-  if (actor->incarnation != delivery.incarnation) return;
+  if (connection->incarnation != delivery.incarnation) return;
   mqtt::PublicationView publication = mqtt::PublicationView::of(delivery.publication);
   forms_.reset(publication, loop_.now_ms);
   session->deliver_stored(forms_,
@@ -53,17 +53,17 @@ void PersistentSessions::deliver(const inbox::Deliver& delivery) {
                            .retain = delivery.retain,
                            .subscription_ids = delivery.subscription_ids},
                           delivery.seq);
-  collect(*actor);
+  collect(*connection);
   loop_.dispatch.mark_dirty(*session);
 }
 
 void PersistentSessions::heard_of(const inbox::Waiting& waiting) {
   Session* session = loop_.dispatch.find(waiting.owner.session);
   if (session == nullptr || !session->persistent()) return;
-  Connection& actor = Connection::of(*session);
-  if (actor.incarnation != waiting.incarnation) return;
+  Connection& connection = Connection::of(*session);
+  if (connection.incarnation != waiting.incarnation) return;
   session->heard_of(waiting.last);
-  collect(actor);
+  collect(connection);
 }
 
 void PersistentSessions::deliver_unlogged(Session& session, const inbox::Deliver& delivery) {
@@ -75,11 +75,11 @@ void PersistentSessions::deliver_unlogged(Session& session, const inbox::Deliver
   loop_.dispatch.mark_dirty(session);
 }
 
-void PersistentSessions::on_fetched(Connection& actor, const MessagesFetched& fetched) {
-  Session* session = &actor.session();
-  const session::Stuck& stuck = actor.durable->stuck;
+void PersistentSessions::on_fetched(Connection& connection, const MessagesFetched& fetched) {
+  Session* session = &connection.session();
+  const session::Stuck& stuck = connection.durable->stuck;
   for (const inbox::Message& message : fetched.messages) {
-    if (message.seq == stuck.seq && stuck.is_proven() && set_aside(actor, message)) continue;
+    if (message.seq == stuck.seq && stuck.is_proven() && set_aside(connection, message)) continue;
     mqtt::PublicationView publication = mqtt::PublicationView::of(message.publication);
     forms_.reset(publication, loop_.now_ms);
     const session::Stored stored =
@@ -92,27 +92,27 @@ void PersistentSessions::on_fetched(Connection& actor, const MessagesFetched& fe
   }
   session->fetch_done(fetched.failed ? 0 : fetched.next, fetched.at_tail);
   loop_.dispatch.mark_dirty(*session);
-  actor.read_failed = fetched.failed;
+  connection.read_failed = fetched.failed;
   if (fetched.failed) {
-    try_later(actor);
+    try_later(connection);
   } else {
-    collect(actor);
+    collect(connection);
   }
 }
 
 /// The client's connections keep ending behind this message: the operator hears of it, and may have
 /// said that it is to be dropped. True when it is.
-bool PersistentSessions::set_aside(Connection& actor, const inbox::Message& message) {
-  session::Stuck& stuck = actor.durable->stuck;
-  Session& session = actor.session();
+bool PersistentSessions::set_aside(Connection& connection, const inbox::Message& message) {
+  session::Stuck& stuck = connection.durable->stuck;
+  Session& session = connection.session();
   const std::uint32_t limit = session.limits().set_aside_after;
   const bool drops = limit != 0 && stuck.ends >= limit;
   if (drops || stuck.is_to_be_told()) {
-    loop_.node.journal.stuck(loop_.now_ms, actor, *message.publication, stuck.ends, drops);
+    loop_.node.journal.stuck(loop_.now_ms, connection, *message.publication, stuck.ends, drops);
   }
   stuck = {};  // told once a connection
   if (!drops) return false;
-  ++loop_.figures.of(session.tenant()).dropped_set_aside;
+  ++loop_.stats.of(session.tenant()).dropped_set_aside;
   loop_.tell_tracer(trace::What::dropped, session.tenant(), *message.publication,
                     session.client_id(), "the client's connections keep ending behind it");
   session.pass_over(message.seq);
@@ -120,23 +120,24 @@ bool PersistentSessions::set_aside(Connection& actor, const inbox::Message& mess
 }
 
 /// The next tick reads on.
-void PersistentSessions::try_later(Connection& actor) {
-  if (std::exchange(actor.behind, true) || !SKALD_GUARD(Guard::kReadAgain)) return;
-  behind_.push_back(&actor);
+void PersistentSessions::try_later(Connection& connection) {
+  if (std::exchange(connection.behind, true) || !SKALD_GUARD(Guard::kReadAgain)) return;
+  behind_.push_back(&connection);
 }
 
 // -- to the inbox
 
-void PersistentSessions::collect(Connection& actor) {
-  Session& session = actor.session();
+void PersistentSessions::collect(Connection& connection) {
+  Session& session = connection.session();
   if (session.has_finished()) {
-    for (const inbox::Seq seq : session.take_finished()) actor.durable->finished.push_back(seq);
+    for (const inbox::Seq seq : session.take_finished())
+      connection.durable->finished.push_back(seq);
     // A short queue must not look full because of messages that the client has finished.
     const std::size_t part = session.limits().max_queued_messages / 8;
-    if (actor.durable->finished.size() >= std::min(kFinishAt, part)) {
-      tell(actor);
+    if (connection.durable->finished.size() >= std::min(kFinishAt, part)) {
+      tell(connection);
     } else {
-      tell_sometime(actor);
+      tell_sometime(connection);
     }
   }
   if (session.has_uncommitted()) {
@@ -146,28 +147,29 @@ void PersistentSessions::collect(Connection& actor) {
         session.received_committed(seq);
         continue;
       }
-      ++actor.owed.asked;
-      inbox_.submit(inbox::Received{name, actor.incarnation, seq},
-                    ReceivedWait{actor.session_id, seq});
+      ++connection.owed.asked;
+      inbox_.submit(inbox::Received{name, connection.incarnation, seq},
+                    ReceivedWait{connection.session_id, seq});
     }
     for (const std::uint16_t packet_id : session.take_releases()) {
-      std::erase_if(actor.durable->handed_out,
+      std::erase_if(connection.durable->handed_out,
                     [packet_id](const auto& one) { return one.first == packet_id; });
       if (!SKALD_GUARD(Guard::kReleaseCommitted)) {
         session.released(packet_id);
         continue;
       }
-      ++actor.owed.asked;
-      inbox_.submit(inbox::Release{name, actor.incarnation, packet_id},
-                    ReleaseWait{actor.session_id, packet_id});
+      ++connection.owed.asked;
+      inbox_.submit(inbox::Release{name, connection.incarnation, packet_id},
+                    ReleaseWait{connection.session_id, packet_id});
     }
   }
-  if (session.state() != Session::State::connected || actor.read_failed) return;
+  if (session.state() != Session::State::connected || connection.read_failed) return;
   if (const auto fetch = session.take_fetch(loop_.now_ms)) {
-    loop_.ready.inbox.emplace_back(FetchMessages{name_of(session), actor.session_id, fetch->from,
-                                                 fetch->max_messages, fetch->max_bytes});
+    loop_.ready.inbox.emplace_back(FetchMessages{name_of(session), connection.session_id,
+                                                 fetch->from, fetch->max_messages,
+                                                 fetch->max_bytes});
   } else if (session.is_behind_in_queue()) {
-    try_later(actor);  // a slow client gets its next read from the tick
+    try_later(connection);  // a slow client gets its next read from the tick
   }
 }
 
@@ -181,9 +183,9 @@ void PersistentSessions::completed(const ReceivedWait& wait, const inbox::Comple
 
 void PersistentSessions::forget(const Session& session, std::uint16_t packet_id,
                                 std::optional<std::uint32_t> ticket, ReasonCode reason) {
-  const auto* actor = &Connection::of(session);
-  inbox_.submit(inbox::Release{name_of(session), actor->incarnation, packet_id},
-                ReleaseWait{actor->session_id, packet_id, ticket, reason});
+  const auto* connection = &Connection::of(session);
+  inbox_.submit(inbox::Release{name_of(session), connection->incarnation, packet_id},
+                ReleaseWait{connection->session_id, packet_id, ticket, reason});
 }
 
 void PersistentSessions::completed(const ReleaseWait& wait, const inbox::Completion& completion) {
@@ -198,27 +200,27 @@ void PersistentSessions::completed(const ReleaseWait& wait, const inbox::Complet
   loop_.dispatch.mark_dirty(*session);
 }
 
-void PersistentSessions::handed_out(Connection& actor, const InsertWait& publish) {
+void PersistentSessions::handed_out(Connection& connection, const InsertWait& publish) {
   if (!SKALD_GUARD(Guard::kHandedOutTold)) return;
-  actor.durable->handed_out.push_back({publish.handed_out, publish.sequence});
-  tell_sometime(actor);
+  connection.durable->handed_out.push_back({publish.handed_out, publish.sequence});
+  tell_sometime(connection);
 }
 
-void PersistentSessions::tell_sometime(Connection& actor) {
-  if (actor.lazy) return;
-  actor.lazy = true;
-  lazy_.push_back(&actor);
+void PersistentSessions::tell_sometime(Connection& connection) {
+  if (connection.lazy) return;
+  connection.lazy = true;
+  lazy_.push_back(&connection);
 }
 
 /// Nobody waits for these.
-void PersistentSessions::tell(Connection& actor) {
-  DurableSession& durable = *actor.durable;
-  const inbox::Name name = name_of(actor.session());
+void PersistentSessions::tell(Connection& connection) {
+  DurableSession& durable = *connection.durable;
+  const inbox::Name name = name_of(connection.session());
   if (!durable.finished.empty() && SKALD_GUARD(Guard::kFinishedTold)) {
-    inbox_.submit(inbox::Finish{name, actor.incarnation, std::exchange(durable.finished, {})});
+    inbox_.submit(inbox::Finish{name, connection.incarnation, std::exchange(durable.finished, {})});
   }
   for (const auto& [packet_id, sequence] : std::exchange(durable.handed_out, {})) {
-    inbox_.submit(inbox::HandedOut{name, actor.incarnation, packet_id, sequence});
+    inbox_.submit(inbox::HandedOut{name, connection.incarnation, packet_id, sequence});
   }
 }
 
@@ -236,18 +238,18 @@ void PersistentSessions::tick() {
   }
 }
 
-void PersistentSessions::leave(Connection& actor) {
-  collect(actor);
-  tell(actor);
-  const Session& session = actor.session();
+void PersistentSessions::leave(Connection& connection) {
+  collect(connection);
+  tell(connection);
+  const Session& session = connection.session();
   if (by_server(session.end())) return;  // says nothing about the client
   const inbox::Seq behind = session.ended_clean() ? 0 : session.first_unacknowledged();
-  loop_.node.shared.ended_behind(name_of(session), actor.durable->birth, behind);
+  loop_.node.shared.ended_behind(name_of(session), connection.durable->birth, behind);
 }
 
-void PersistentSessions::drop(Connection& actor) {
-  if (std::exchange(actor.lazy, false)) std::erase(lazy_, &actor);
-  if (std::exchange(actor.behind, false)) std::erase(behind_, &actor);
+void PersistentSessions::drop(Connection& connection) {
+  if (std::exchange(connection.lazy, false)) std::erase(lazy_, &connection);
+  if (std::exchange(connection.behind, false)) std::erase(behind_, &connection);
 }
 
 }  // namespace skald::broker

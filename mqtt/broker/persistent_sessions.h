@@ -27,21 +27,21 @@ class PersistentSessions {
 
   void deliver(const inbox::Deliver& delivery);
   void heard_of(const inbox::Waiting& waiting);
-  void on_fetched(Connection& actor, const MessagesFetched& fetched);
+  void on_fetched(Connection& connection, const MessagesFetched& fetched);
 
   /// Tells the inbox of messages that the client has acknowledged, and reads on in the queue when
   /// the session has room.
-  void collect(Connection& actor);
+  void collect(Connection& connection);
   /// A QoS 2 publish of the client is with all its receivers.
-  void handed_out(Connection& actor, const InsertWait& publish);
+  void handed_out(Connection& connection, const InsertWait& publish);
   /// One was refused after it was accepted: the inbox forgets it before `ticket` is answered, or
   /// the next message with this id would be taken for it.
   void forget(const session::Session& session, std::uint16_t packet_id,
               std::optional<std::uint32_t> ticket, codec::ReasonCode reason);
   /// The connection is over: all that is to be told leaves now.
-  void leave(Connection& actor);
-  /// Nothing here points to the actor any more.
-  void drop(Connection& actor);
+  void leave(Connection& connection);
+  /// Nothing here points to the connection any more.
+  void drop(Connection& connection);
   void tick();
 
   void completed(const ReceivedWait& wait, const inbox::Completion& completion);
@@ -49,10 +49,10 @@ class PersistentSessions {
 
  private:
   void deliver_unlogged(session::Session& session, const inbox::Deliver& delivery);
-  void try_later(Connection& actor);
-  bool set_aside(Connection& actor, const inbox::Message& message);
-  void tell_sometime(Connection& actor);
-  void tell(Connection& actor);
+  void try_later(Connection& connection);
+  bool set_aside(Connection& connection, const inbox::Message& message);
+  void tell_sometime(Connection& connection);
+  void tell(Connection& connection);
 
   LoopState& loop_;
   InboxCalls& inbox_;

@@ -2,7 +2,7 @@
 //
 // After every input, and at the end of every round, the shell calls Broker::take_ready() and
 // carries the Ready out in field order. Packets for the broker's own clients have gone to their
-// Wires already.
+// Transports already.
 #pragma once
 
 #include <cstdint>
@@ -15,12 +15,13 @@
 #include "mqtt/dispatch/dispatch.h"
 #include "mqtt/inbox/types.h"
 #include "mqtt/publication.h"
-#include "mqtt/wire/lane.h"
+#include "mqtt/wire/delivery_channel.h"
 
 namespace skald::broker {
 
 struct Ready {
-  // To the gatekeeper, in order: passwords to be compared, then clients that do not wait any more.
+  // To the authenticator, in order: passwords to be compared, then clients that do not wait any
+  // more.
   std::vector<auth::Login> logins;
   std::vector<ClientLeft> left;
   std::vector<TokenCheck> tokens;
@@ -38,19 +39,20 @@ struct Ready {
   std::vector<std::pair<std::uint16_t, dispatch::LoopBatch>> batches;
   std::vector<dispatch::Credit> credits;
 
-  /// To the loops of other nodes that the lanes lead to. What cannot be sent is repeated later.
-  std::vector<wire::LaneBatch> lane_batches;
-  std::vector<wire::LaneAck> lane_acks;
+  /// To the loops of other nodes that the delivery channels lead to. What cannot be sent is
+  /// repeated later.
+  std::vector<wire::DeliveryBatch> delivery_batches;
+  std::vector<wire::DeliveryAck> delivery_acks;
   std::vector<wire::OpenList> open_lists;
 
   /// To the route keeper.
-  std::vector<RouteWish> wishes;
+  std::vector<RouteRequest> route_requests;
   /// To the retain range.
   Requests retain;
   /// To the inbox store, in order.
-  std::vector<InboxAsk> inbox;
+  std::vector<InboxRequest> inbox;
 
-  /// To the loops of this node that have these connections: Broker::on_parcel().
+  /// To the loops of this node that have these connections: Broker::on_inbox_batch().
   std::vector<inbox::Evict> evictions;
   /// To the loops of these owners, on whatever node: the previous connection of their session is
   /// gone, and what it has published has left.
@@ -59,14 +61,15 @@ struct Ready {
   /// Broker::feed() is to be called after the messages that wait now, with the lowest
   /// `held_since_ms` of all loops as it is now.
   bool feed = false;
-  /// Broker::tick_gates() is to be called in inbox::Gates::kTickUs, once.
-  bool watch_gates = false;
+  /// Broker::tick_throttle() is to be called in inbox::InsertThrottle::kTickUs, once.
+  bool watch_throttle = false;
 
   bool empty() const {
-    return batches.empty() && inbox.empty() && wishes.empty() && retain.empty() &&
-           credits.empty() && evictions.empty() && gone_for.empty() && !feed && !watch_gates &&
+    return batches.empty() && inbox.empty() && route_requests.empty() && retain.empty() &&
+           credits.empty() && evictions.empty() && gone_for.empty() && !feed && !watch_throttle &&
            logins.empty() && tokens.empty() && questions.empty() && left.empty() &&
-           failed_logins == 0 && lane_batches.empty() && lane_acks.empty() && open_lists.empty();
+           failed_logins == 0 && delivery_batches.empty() && delivery_acks.empty() &&
+           open_lists.empty();
   }
 };
 

@@ -26,7 +26,7 @@ Error unreadable_session() {
 Status RestoredSessions::take(const range::Record& record, Out& out) {
   const auto key = inbox::parse_key(record.key);
   if (!key) return key.error();
-  if (!key->is_ended_life) {
+  if (!key->is_ended_epoch) {
     switch (key->tag) {
       case inbox::Tag::session:
         return take_session(record, key->hash, out);
@@ -62,8 +62,8 @@ Status RestoredSessions::take_session(const range::Record& record, std::uint64_t
   if (session->quota) ++persistent_;
   if (session->owner) {
     out.inbox.push_back({PutWrite::put,
-                         inbox::ended_life_key(inbox::hash_byte(hash), session->owner->life),
-                         inbox::ended_life_value(stamp_us_)});
+                         inbox::ended_epoch_key(inbox::hash_byte(hash), session->owner->epoch),
+                         inbox::ended_epoch_value(stamp_us_)});
   }
   out.inbox.push_back({PutWrite::put, std::string(record.key), std::string(record.value)});
   return {};

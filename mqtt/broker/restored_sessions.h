@@ -1,8 +1,8 @@
 // Turns the sessions of a backup into those of a new cluster.
 //
-// Nothing of the old cluster goes on: its lives have ended, so sessions that were connected are
-// detached, and their wills are published. The routes are not in a backup. They are made from the
-// subscriptions here, so that the two never disagree, whenever each range was copied.
+// Nothing of the old cluster goes on: its liveness epochs have ended, so sessions that were
+// connected are detached, and their wills are published. The routes are not in a backup. They are
+// made from the subscriptions here, so that the two never disagree, whenever each range was copied.
 //
 // The packet ids of unfinished QoS 2 publishes are forgotten. Their clients have gone on since, and
 // would lose the next message that they publish under the same id. A publish that was unfinished

@@ -30,7 +30,7 @@ constexpr std::size_t kChangedMax = 10'000;
 bool is_left_out(const Session& session, const mqtt::PublicationInfo& info,
                  const retain::Feed::Wanted& wanted) {
   // Of this client, whichever session it was published in [MQTT-3.8.3-3].
-  if (wanted.no_local && info.publisher.life == session.publisher().life) return true;
+  if (wanted.no_local && info.publisher.epoch == session.publisher().epoch) return true;
   return wanted.only_qos_0 && std::min(wanted.qos, info.qos) != codec::QoS::at_most_once;
 }
 
@@ -48,8 +48,8 @@ bool may_match(const std::shared_ptr<const retain::RetainSnapshot>& retained,
 /// It may have been unsubscribed, or wanted otherwise, while its route was awaited.
 bool RetainedFeeds::is_wanted(const Session& session, const std::string& filter) const {
   if (session.persistent()) {
-    const auto* actor = &Connection::of(session);
-    return actor->durable->subscriptions.contains(filter);
+    const auto* connection = &Connection::of(session);
+    return connection->durable->subscriptions.contains(filter);
   }
   const Session::Subscriptions* subscriptions = session.subscriptions();
   if (subscriptions == nullptr) return false;
@@ -75,8 +75,8 @@ void RetainedFeeds::start(Session& session, const retain::Feed::Wanted& wanted) 
   const std::uint64_t id = session.number;
   if (!loop_.node.usage.spend(session.tenant(), TenantKey::total_retain_match_per_seconds, 1,
                               loop_.now_ms)) {
-    loop_.figures.refused(EventKind::out_of_tenant_resource, session.tenant(),
-                          Connection::of(session), "retained match rate");
+    loop_.stats.refused(EventKind::out_of_tenant_resource, session.tenant(),
+                        Connection::of(session), "retained match rate");
     if (session.persistent()) tell_fed(session, wanted.filter);  // refused, not owed
     return;
   }
@@ -91,25 +91,25 @@ void RetainedFeeds::start(Session& session, const retain::Feed::Wanted& wanted) 
   ready(id);
 }
 
-void RetainedFeeds::resume(Connection& actor) {
-  for (const auto& [filter, subscription] : actor.durable->subscriptions) {
+void RetainedFeeds::resume(Connection& connection) {
+  for (const auto& [filter, subscription] : connection.durable->subscriptions) {
     if (!subscription.feed_owed || !SKALD_GUARD(Guard::kFeedGoesOn)) continue;
     const std::uint64_t since_us = subscription.incarnation >> inbox::kIncarnationBits;
-    start(actor.session(), {.filter = filter,
-                            .qos = subscription.options.qos,
-                            .subscription_id = subscription.id,
-                            .no_local = subscription.options.no_local,
-                            .until_ms = since_us / 1000 + kFeedGraceMs});
+    start(connection.session(), {.filter = filter,
+                                 .qos = subscription.options.qos,
+                                 .subscription_id = subscription.id,
+                                 .no_local = subscription.options.no_local,
+                                 .until_ms = since_us / 1000 + kFeedGraceMs});
   }
 }
 
 /// All that the filter is owed is on its way to the queue.
 void RetainedFeeds::tell_fed(Session& session, const std::string& filter) {
-  auto& actor = Connection::of(session);
-  const auto subscription = actor.durable->subscriptions.find(filter);
-  if (subscription == actor.durable->subscriptions.end()) return;
-  inbox_.submit(inbox::Fed{{actor.identity()->tenant, session.client_id()},
-                           actor.incarnation,
+  auto& connection = Connection::of(session);
+  const auto subscription = connection.durable->subscriptions.find(filter);
+  if (subscription == connection.durable->subscriptions.end()) return;
+  inbox_.submit(inbox::Fed{{connection.identity()->tenant, session.client_id()},
+                           connection.incarnation,
                            filter,
                            subscription->second.incarnation});
 }
@@ -182,8 +182,8 @@ void RetainedFeeds::round(mqtt::TimeMs before_ms) {
 bool RetainedFeeds::feed(Session& session, Owed& owed) {
   retain::Feed& feed = owed.feed;
   std::size_t steps = kFeedStepsPerRound;
-  auto& actor = Connection::of(session);
-  if (session.persistent() && actor.durable->feeding) return false;
+  auto& connection = Connection::of(session);
+  if (session.persistent() && connection.durable->feeding) return false;
   // One piece for each backlog, however much has come since.
   const bool has_turn = owed.behind && session.is_beyond(*owed.behind);
   if (has_turn) owed.behind.reset();
@@ -223,9 +223,9 @@ bool RetainedFeeds::feed(Session& session, Owed& owed) {
       return false;
     }
     if (session.persistent() && qos != codec::QoS::at_most_once) {
-      if (token == 0) token = inbox_.wait_for(FeedWait{actor.session_id});
-      actor.durable->feeding = true;
-      queue(actor, *message, wanted, token);
+      if (token == 0) token = inbox_.wait_for(FeedWait{connection.session_id});
+      connection.durable->feeding = true;
+      queue(connection, *message, wanted, token);
     } else {
       if (session.persistent()) {
         memory_.add(session.number, wanted.filter, **message, loop_.now_ms);
@@ -293,14 +293,14 @@ void RetainedFeeds::give(Session& session, const mqtt::PublicationRef& message,
 
 /// Messages that a persistent session must acknowledge go by its queue, a chunk at a time, when the
 /// client has taken the one before; it does not count against the quota.
-void RetainedFeeds::queue(Connection& actor, const mqtt::PublicationRef& message,
+void RetainedFeeds::queue(Connection& connection, const mqtt::PublicationRef& message,
                           const retain::Feed::Wanted& wanted, std::uint64_t token) {
   inbox::Insert::Target target;
-  target.name = {actor.identity()->tenant, actor.session().client_id()};
+  target.name = {connection.identity()->tenant, connection.session().client_id()};
   target.qos = std::min(wanted.qos, message->info().qos);
   target.retain = true;
-  const auto subscription = actor.durable->subscriptions.find(wanted.filter);
-  if (subscription != actor.durable->subscriptions.end()) {
+  const auto subscription = connection.durable->subscriptions.find(wanted.filter);
+  if (subscription != connection.durable->subscriptions.end()) {
     target.route = subscription->second.incarnation;
   }
   if (wanted.subscription_id != 0) target.subscription_ids.push_back(wanted.subscription_id);

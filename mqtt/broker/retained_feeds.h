@@ -33,7 +33,7 @@ class RetainedFeeds {
   void start(session::Session& session, const retain::Feed::Wanted& wanted);
   /// A session that comes back before its feeds were over. Messages published since it subscribed
   /// have reached it, or are in its queue.
-  void resume(Connection& actor);
+  void resume(Connection& connection);
   /// The client has unsubscribed.
   void cancel(std::uint64_t session, std::string_view filter);
   /// The last feed to go lets the snapshot go too: it would keep messages alive that have been
@@ -85,7 +85,7 @@ class RetainedFeeds {
   void send_more();
   bool feed(session::Session& session, Owed& owed);
   void let_go(Owed& owed, session::Session& session);
-  void queue(Connection& actor, const mqtt::PublicationRef& message,
+  void queue(Connection& connection, const mqtt::PublicationRef& message,
              const retain::Feed::Wanted& wanted, std::uint64_t token);
 
   LoopState& loop_;

@@ -17,24 +17,25 @@ namespace {
 using dispatch::NodeRoutes;
 using dispatch::SubscribeOutcome;
 
-/// This lane's number; those of loops are their indexes.
-constexpr std::uint32_t kLane = 1000;
+/// This command channel's number; those of loops are their indexes.
+constexpr std::uint32_t kKeeperChannel = 1000;
 
 SubscribeOutcome outcome_of(dist::RouteResult result) {
   if (result == dist::RouteResult::full) return SubscribeOutcome::full;
   return dist::is_refused(result) ? SubscribeOutcome::failed : SubscribeOutcome::done;
 }
 
-dist::RouteChange::Kind kind_of(RouteWish::Kind kind) {
-  if (kind == RouteWish::Kind::remove) return dist::RouteChange::Kind::remove;
-  if (kind == RouteWish::Kind::attend) return dist::RouteChange::Kind::attend;
+dist::RouteChange::Kind kind_of(RouteRequest::Kind kind) {
+  if (kind == RouteRequest::Kind::remove) return dist::RouteChange::Kind::remove;
+  if (kind == RouteRequest::Kind::attend) return dist::RouteChange::Kind::attend;
   return dist::RouteChange::Kind::add;
 }
 
 }  // namespace
 
-RouteKeeper::RouteKeeper(Life life, const std::vector<range::Descriptor>& dist_ranges)
-    : core_(life), router_(range::LaneId{life, kLane}, route::RouterOptions{}) {
+RouteKeeper::RouteKeeper(LivenessEpoch epoch, const std::vector<range::Descriptor>& dist_ranges)
+    : core_(epoch),
+      router_(range::CommandChannelId{epoch, kKeeperChannel}, route::RouterOptions{}) {
   for (const range::Descriptor& range : dist_ranges) router_.learn(range);
 }
 
@@ -104,7 +105,7 @@ void RouteKeeper::on_result(const route::Router::Result& result) {
     batches_.erase(batch);
     if (result.outcome == range::Outcome::kDone) on_core_result(number, result);
     if (result.outcome == range::Outcome::kTooLarge) core_.on_refused(number);
-    return;  // otherwise this life has ended: nobody is answered any more
+    return;  // otherwise this liveness epoch has ended: nobody is answered any more
   }
   const auto found = sent_.find(result.op);
   const Passed passed = std::move(found->second);
@@ -129,28 +130,28 @@ RouteKeeper::Ready RouteKeeper::take_ready() {
   }
 }
 
-void RouteKeeper::pass_through(std::uint16_t loop, const RouteWish& wish) {
-  changes_.changes.push_back({.kind = kind_of(wish.kind),
-                              .route = {.tenant = std::string(wish.tenant),
-                                        .filter = wish.filter,
-                                        .receiver = wish.receiver},
-                              .max_members = wish.max_members});
-  passed_.waiters.push_back({loop, wish.token});
+void RouteKeeper::pass_through(std::uint16_t loop, const RouteRequest& request) {
+  changes_.changes.push_back({.kind = kind_of(request.kind),
+                              .route = {.tenant = std::string(request.tenant),
+                                        .filter = request.filter,
+                                        .receiver = request.receiver},
+                              .max_members = request.max_members});
+  passed_.waiters.push_back({loop, request.token});
 }
 
-void RouteKeeper::on_wishes(const RouteWishes& wishes) {
-  for (const RouteWish& wish : wishes.wishes) {
-    switch (wish.kind) {
-      case RouteWish::Kind::subscribe:
-        core_.subscribe(wish.tenant, wish.filter, wishes.loop, wish.token);
+void RouteKeeper::on_route_requests(const RouteRequests& route_requests) {
+  for (const RouteRequest& request : route_requests.route_requests) {
+    switch (request.kind) {
+      case RouteRequest::Kind::subscribe:
+        core_.subscribe(request.tenant, request.filter, route_requests.loop, request.token);
         break;
-      case RouteWish::Kind::unsubscribe:
-        core_.unsubscribe(wish.tenant, wish.filter, wishes.loop);
+      case RouteRequest::Kind::unsubscribe:
+        core_.unsubscribe(request.tenant, request.filter, route_requests.loop);
         break;
-      case RouteWish::Kind::add:
-      case RouteWish::Kind::remove:
-      case RouteWish::Kind::attend:
-        pass_through(wishes.loop, wish);
+      case RouteRequest::Kind::add:
+      case RouteRequest::Kind::remove:
+      case RouteRequest::Kind::attend:
+        pass_through(route_requests.loop, request);
         break;
     }
   }

@@ -1,7 +1,8 @@
 // The one way of a node to the dist range: the routes that its loops, sessions and groups want.
 //
-// Transient subscribers are gathered to one route a (filter, life) by dispatch::NodeRoutes; routes
-// of group members and of inboxes pass through. Everything goes on one lane, in order.
+// Transient subscribers are gathered to one route a (filter, liveness epoch) by
+// dispatch::NodeRoutes; routes of group members and of inboxes pass through. Everything goes on one
+// command channel, in order.
 //
 // A pure value; after each input its shell (actors/route_keeper_actor.h) calls take_ready() until
 // that is empty, and carries it out in field order.
@@ -32,10 +33,10 @@ class RouteKeeper {
     bool empty() const { return answers.empty() && dist.empty() && done.empty(); }
   };
 
-  RouteKeeper(Life life, const std::vector<range::Descriptor>& dist_ranges);
+  RouteKeeper(LivenessEpoch epoch, const std::vector<range::Descriptor>& dist_ranges);
 
-  void on_wishes(const RouteWishes& wishes);
-  /// The routes of a session that has ended; earlier wishes go first.
+  void on_route_requests(const RouteRequests& route_requests);
+  /// The routes of a session that has ended; earlier requests go first.
   void on_ended(RangeId range, const inbox::RemoveRoutes& remove);
   void on_replies(const Replies& replies);
   /// `now_us`: of a clock that never steps.
@@ -60,7 +61,7 @@ class RouteKeeper {
 
   std::uint64_t propose(const dist::ChangeRoutes& changes);
   void propose_passed();
-  void pass_through(std::uint16_t loop, const RouteWish& wish);
+  void pass_through(std::uint16_t loop, const RouteRequest& request);
   void on_core_result(std::uint64_t batch, const route::Router::Result& result);
   void on_passed_result(const Passed& passed, const route::Router::Result& result);
   void on_result(const route::Router::Result& result);

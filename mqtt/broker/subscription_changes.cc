@@ -71,18 +71,18 @@ void Subscriptions::next_change(DurableSession& durable, const std::string& filt
 
 // -- a connection that comes or goes
 
-void Subscriptions::announce(Connection& actor, bool online) {
-  for (const auto& [filter, subscription] : actor.durable->subscriptions) {
+void Subscriptions::announce(Connection& connection, bool online) {
+  for (const auto& [filter, subscription] : connection.durable->subscriptions) {
     const topic::Filter parsed = parsed_again(filter);
     if (!parsed.shared()) continue;
     // An add at the end would follow the removal of a session that ends with its connection.
-    wish({.kind = online ? RouteWish::Kind::add : RouteWish::Kind::attend,
-          .tenant = actor.session().tenant(),
-          .filter = std::string(parsed.filter),
-          .token = 0,
-          .receiver =
-              member_route(actor.session().client_id(), actor.durable->user, actor.incarnation,
-                           std::string(parsed.group), subscription, online)});
+    request_route({.kind = online ? RouteRequest::Kind::add : RouteRequest::Kind::attend,
+                   .tenant = connection.session().tenant(),
+                   .filter = std::string(parsed.filter),
+                   .token = 0,
+                   .receiver = member_route(connection.session().client_id(),
+                                            connection.durable->user, connection.incarnation,
+                                            std::string(parsed.group), subscription, online)});
   }
 }
 
@@ -98,7 +98,7 @@ dist::GroupReceiver Subscriptions::member_route(std::string_view client_id, cons
                   .no_local = false,
                   .subscription_id = subscription.id,
                   .user = user};
-  if (online) member.owner = loop_.node.life;
+  if (online) member.owner = loop_.node.epoch;
   member.attached = attached;
   return {std::move(group), std::move(member)};
 }
@@ -110,7 +110,7 @@ ReasonCode Subscriptions::subscribe_kept(Connection& from, const std::string& fi
   const std::string_view tenant = from.session().tenant();
   if (!loop_.node.usage.spend(tenant, TenantKey::total_persistent_subscribe_per_second, 1,
                               loop_.now_ms)) {
-    loop_.figures.refused(EventKind::out_of_tenant_resource, tenant, from, "subscribe rate");
+    loop_.stats.refused(EventKind::out_of_tenant_resource, tenant, from, "subscribe rate");
     return ReasonCode::quota_exceeded;
   }
   if (!enqueue_change(pending, filter, change)) {
@@ -151,8 +151,8 @@ bool Subscriptions::try_again(const SubscribeWait& wait) {
   const PendingAck& pending = pending_.at(wait.ack.pending);
   if (loop_.node.usage.exhausted(pending.name.tenant, total_of(wait.filter))) {
     if (const Session* session = loop_.dispatch.find(pending.session)) {
-      loop_.figures.refused(EventKind::out_of_tenant_resource, pending.name.tenant,
-                            Connection::of(*session), "subscriptions");
+      loop_.stats.refused(EventKind::out_of_tenant_resource, pending.name.tenant,
+                          Connection::of(*session), "subscriptions");
     }
     return false;
   }
@@ -188,12 +188,12 @@ void Subscriptions::completed(const SubscribeWait& wait, const inbox::Completion
     answer(token, dispatch::SubscribeOutcome::done);
     return;
   }
-  wish({.kind = RouteWish::Kind::add,
-        .tenant = loop_.figures.intern(pending.name.tenant),
-        .filter = std::string(parsed.filter),
-        .token = wait_for(token),
-        .receiver = route_of(pending, parsed, subscription),
-        .max_members = parsed.shared() ? pending.max_group_members : 0});
+  request_route({.kind = RouteRequest::Kind::add,
+                 .tenant = loop_.stats.intern(pending.name.tenant),
+                 .filter = std::string(parsed.filter),
+                 .token = wait_for(token),
+                 .receiver = route_of(pending, parsed, subscription),
+                 .max_members = parsed.shared() ? pending.max_group_members : 0});
 }
 
 // -- a subscription that goes
@@ -229,13 +229,13 @@ bool Subscriptions::begin_removal(const PendingAck& pending, const std::string& 
     return true;
   }
   const topic::Filter parsed = parsed_again(filter);
-  wish({.kind = RouteWish::Kind::remove,
-        .tenant = loop_.figures.intern(pending.name.tenant),
-        .filter = std::string(parsed.filter),
-        .token = wait_for({.ack = ack, .filter = filter, .inbox = true}),
-        .receiver = route_of(pending, parsed, subscription)});
+  request_route({.kind = RouteRequest::Kind::remove,
+                 .tenant = loop_.stats.intern(pending.name.tenant),
+                 .filter = std::string(parsed.filter),
+                 .token = wait_for({.ack = ack, .filter = filter, .inbox = true}),
+                 .receiver = route_of(pending, parsed, subscription)});
   if (subscription.incarnation < pending.incarnation) {
-    parts_.late_routes.removed(pending.session, loop_.ready.wishes.back());
+    parts_.late_routes.removed(pending.session, loop_.ready.route_requests.back());
   }
   if (!parsed.shared()) parts_.feeds.cancel(pending.session, parsed.filter);
   return true;

@@ -61,9 +61,9 @@ void Subscriptions::subscribe(Connection& from) {
   Session& session = from.session();
   const std::size_t most = session.limits().max_filters_per_subscribe;
   if (packet.entries.size() > most) {
-    loop_.figures.refused(EventKind::out_of_tenant_resource, session.tenant(), from,
-                          "filters in a SUBSCRIBE: " + std::to_string(packet.entries.size()) +
-                              ", at most " + std::to_string(most));
+    loop_.stats.refused(EventKind::out_of_tenant_resource, session.tenant(), from,
+                        "filters in a SUBSCRIBE: " + std::to_string(packet.entries.size()) +
+                            ", at most " + std::to_string(most));
   }
   const std::uint64_t key = ++last_pending_;
   PendingAck pending = pending_ack(from, packet.packet_id, false);
@@ -129,8 +129,8 @@ void Subscriptions::finish_packet(Session& session, std::uint64_t key, PendingAc
 /// [MQTT-3.8.4-4].
 void Subscriptions::acknowledge(Session& session, PendingAck pending) {
   if (pending.unsubscribe) {
-    loop_.figures.done(EventKind::unsub_acked, session.tenant(), pending.filters,
-                       session.client_id());
+    loop_.stats.done(EventKind::unsub_acked, session.tenant(), pending.filters,
+                     session.client_id());
     session.unsubscribed(pending.packet_id, std::move(pending.reasons));
     return;
   }
@@ -140,7 +140,7 @@ void Subscriptions::acknowledge(Session& session, PendingAck pending) {
   for (const WantsRetained& wants : pending.wants) {
     if (!is_sys(wants.wanted.filter)) parts_.feeds.start(session, wants.wanted);
   }
-  loop_.figures.done(EventKind::sub_acked, session.tenant(), pending.filters, session.client_id());
+  loop_.stats.done(EventKind::sub_acked, session.tenant(), pending.filters, session.client_id());
   session.subscribed(pending.packet_id, std::move(pending.reasons));
   for (const WantsRetained& wants : pending.wants) {
     if (!is_sys(wants.wanted.filter)) continue;
@@ -172,7 +172,7 @@ ReasonCode Subscriptions::judge(Connection& from, const topic::Filter& parsed,
     return ReasonCode::unspecified_error;
   }
   if (right == auth::Decision::denied) {
-    loop_.figures.refused(EventKind::sub_action_disallow, session.tenant(), from, parsed.filter);
+    loop_.stats.refused(EventKind::sub_action_disallow, session.tenant(), from, parsed.filter);
     return ReasonCode::not_authorized;
   }
   // Each value goes to all subscribers.
@@ -214,13 +214,14 @@ ReasonCode Subscriptions::subscribe_here(Session& session, const topic::Filter& 
   }
   if (parsed.shared()) {
     ++pending.waiting;
-    wish({.kind = RouteWish::Kind::add,
-          .tenant = session.tenant(),
-          .filter = std::string(parsed.filter),
-          .token = wait_for({.ack = change.ack, .filter = filter}),
-          .receiver = dist::GroupReceiver{std::string(parsed.group),
-                                          member_of(session, change.subscription.options.qos)},
-          .max_members = session.limits().max_group_members});
+    request_route(
+        {.kind = RouteRequest::Kind::add,
+         .tenant = session.tenant(),
+         .filter = std::string(parsed.filter),
+         .token = wait_for({.ack = change.ack, .filter = filter}),
+         .receiver = dist::GroupReceiver{std::string(parsed.group),
+                                         member_of(session, change.subscription.options.qos)},
+         .max_members = session.limits().max_group_members});
     return ReasonCode::success;
   }
   want_retained(parsed, change.subscription, replaced, change.ack.entry, pending);
@@ -233,11 +234,11 @@ ReasonCode Subscriptions::subscribe_here(Session& session, const topic::Filter& 
   if (!first && added) return ReasonCode::success;
   ++pending.waiting;
   ++adding_[key];
-  wish({.kind = RouteWish::Kind::subscribe,
-        .tenant = session.tenant(),
-        .filter = std::string(parsed.filter),
-        .token = wait_for({.ack = change.ack, .filter = filter, .adding = key}),
-        .receiver = {}});
+  request_route({.kind = RouteRequest::Kind::subscribe,
+                 .tenant = session.tenant(),
+                 .filter = std::string(parsed.filter),
+                 .token = wait_for({.ack = change.ack, .filter = filter, .adding = key}),
+                 .receiver = {}});
   return ReasonCode::success;
 }
 
@@ -258,7 +259,7 @@ void Subscriptions::want_retained(const topic::Filter& parsed,
 }
 
 dist::SessionMember Subscriptions::member_of(const Session& session, codec::QoS qos) {
-  return {.life = loop_.node.life,
+  return {.epoch = loop_.node.epoch,
           .session = session.number,
           .incarnation = ++last_incarnation_,
           .loop = loop_.index,
@@ -288,12 +289,12 @@ ReasonCode Subscriptions::unsubscribe_one(Connection& from, const std::string& f
 
 void Subscriptions::leave_group(const Session& session, const topic::Filter& parsed,
                                 std::uint64_t token) {
-  wish({.kind = RouteWish::Kind::remove,
-        .tenant = session.tenant(),
-        .filter = std::string(parsed.filter),
-        .token = token,
-        .receiver = dist::GroupReceiver{std::string(parsed.group),
-                                        member_of(session, codec::QoS::at_most_once)}});
+  request_route({.kind = RouteRequest::Kind::remove,
+                 .tenant = session.tenant(),
+                 .filter = std::string(parsed.filter),
+                 .token = token,
+                 .receiver = dist::GroupReceiver{std::string(parsed.group),
+                                                 member_of(session, codec::QoS::at_most_once)}});
 }
 
 /// The session does without `filter` from now on; nobody waits for what follows from that.
@@ -304,11 +305,11 @@ void Subscriptions::drop(Session& session, const std::string& filter) {
   } else {
     const bool last = loop_.dispatch.unsubscribe(session, parsed.filter);
     if (last && !is_sys(parsed.filter) && !loop_.node.is_alone()) {
-      wish({.kind = RouteWish::Kind::unsubscribe,
-            .tenant = session.tenant(),
-            .filter = std::string(parsed.filter),
-            .token = 0,
-            .receiver = {}});
+      request_route({.kind = RouteRequest::Kind::unsubscribe,
+                     .tenant = session.tenant(),
+                     .filter = std::string(parsed.filter),
+                     .token = 0,
+                     .receiver = {}});
     }
     parts_.feeds.cancel(session.number, parsed.filter);
   }

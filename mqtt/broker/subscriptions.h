@@ -1,4 +1,4 @@
-// SUBSCRIBE and UNSUBSCRIBE: subscriptions of the session, wishes for routes, and the moment of the
+// SUBSCRIBE and UNSUBSCRIBE: subscriptions of the session, route requests, and the moment of the
 // ack.
 //
 // A part of the loop's broker. SUBACK waits until the route of every filter is visible to every
@@ -47,7 +47,7 @@ class Subscriptions {
   void change(Connection& from);
   /// A persistent session has its connection here from now on, or no longer: members of shared
   /// groups with one come first.
-  void announce(Connection& actor, bool online);
+  void announce(Connection& connection, bool online);
   /// The connection is over: its own subscriptions go. Those of an inbox stay.
   void drop_all(session::Session& session);
 
@@ -80,8 +80,8 @@ class Subscriptions {
     inbox::Incarnation incarnation = 0;
     std::uint32_t max_group_members = 0;
     bool of_bridge = false;
-    /// The life has ended, or the session was taken: nobody knows what was carried out. The client
-    /// gets no answer, and is closed for that reason.
+    /// The liveness epoch has ended, or the session was taken: nobody knows what was carried out.
+    /// The client gets no answer, and is closed for that reason.
     bool is_fenced = false;
   };
   /// The context of an answer of the route keeper: which entry of which SUBSCRIBE, and how to take
@@ -116,7 +116,9 @@ class Subscriptions {
   std::uint64_t wait_for(Token token);
   void answer(const Token& done, dispatch::SubscribeOutcome outcome);
   void settle(std::uint64_t key);
-  void wish(RouteWish wish) { loop_.ready.wishes.push_back(std::move(wish)); }
+  void request_route(RouteRequest request) {
+    loop_.ready.route_requests.push_back(std::move(request));
+  }
   dist::SessionMember member_of(const session::Session& session, codec::QoS qos);
 
   // Of persistent sessions:

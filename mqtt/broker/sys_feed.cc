@@ -15,16 +15,16 @@ void SysFeed::join(Session& session, std::string_view filter,
   loop_.dispatch.subscribe(session, filter, local, replace);
 }
 
-void SysFeed::resume(Connection& actor) {
-  for (const auto& [filter, subscription] : actor.durable->subscriptions) {
-    if (is_sys(filter)) join(actor.session(), filter, subscription, false);
+void SysFeed::resume(Connection& connection) {
+  for (const auto& [filter, subscription] : connection.durable->subscriptions) {
+    if (is_sys(filter)) join(connection.session(), filter, subscription, false);
   }
 }
 
-void SysFeed::leave(Connection& actor) {
-  if (actor.durable == nullptr) return;
-  for (const auto& [filter, subscription] : actor.durable->subscriptions) {
-    if (is_sys(filter)) loop_.dispatch.unsubscribe(actor.session(), filter);
+void SysFeed::leave(Connection& connection) {
+  if (connection.durable == nullptr) return;
+  for (const auto& [filter, subscription] : connection.durable->subscriptions) {
+    if (is_sys(filter)) loop_.dispatch.unsubscribe(connection.session(), filter);
   }
 }
 

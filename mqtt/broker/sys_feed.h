@@ -28,8 +28,8 @@ class SysFeed {
   void join(session::Session& session, std::string_view filter,
             const inbox::Subscription& subscription, bool replace);
   /// All of one that comes back, and of one that goes.
-  void resume(Connection& actor);
-  void leave(Connection& actor);
+  void resume(Connection& connection);
+  void leave(Connection& connection);
   void update(const SysUpdate& update);
   /// The current values that a new subscription gets.
   std::vector<mqtt::PublicationRef> matching(std::string_view tenant,

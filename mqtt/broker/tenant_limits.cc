@@ -47,23 +47,24 @@ const session::Limits& TenantLimits::of(std::string_view tenant) const {
   return found == tenants_.end() ? *node_limits_ : *found->second;
 }
 
-ReasonCode TenantLimits::enter(Connection& actor) {
-  const std::string& tenant = actor.identity()->tenant;
-  const ReasonCode reason = actor.session().use_limits(of(tenant));
-  if (reason != ReasonCode::success || actor.identity()->is_own()) return reason;
+ReasonCode TenantLimits::enter(Connection& connection) {
+  const std::string& tenant = connection.identity()->tenant;
+  const ReasonCode reason = connection.session().use_limits(of(tenant));
+  if (reason != ReasonCode::success || connection.identity()->is_own()) return reason;
   if (!loop_.node.usage.spend(tenant, TenantKey::total_connect_per_second, 1, loop_.now_ms)) {
-    if (!actor.tried_again) {
-      loop_.figures.refused(EventKind::out_of_tenant_resource, tenant, actor, "connect rate");
+    if (!connection.tried_again) {
+      loop_.stats.refused(EventKind::out_of_tenant_resource, tenant, connection, "connect rate");
     }
     return ReasonCode::connection_rate_exceeded;
   }
   // Without room, only a client that replaces a connection of its own comes in: its inbox knows.
-  if (!actor.counted) actor.counted = loop_.node.usage.take(tenant, TenantKey::total_connections);
+  if (!connection.counted)
+    connection.counted = loop_.node.usage.take(tenant, TenantKey::total_connections);
   return ReasonCode::success;
 }
 
-bool TenantLimits::has_place(const Connection& actor) {
-  return actor.counted || actor.identity()->is_own();
+bool TenantLimits::has_place(const Connection& connection) {
+  return connection.counted || connection.identity()->is_own();
 }
 
 void TenantLimits::renew(Session& session) {
@@ -74,10 +75,10 @@ void TenantLimits::renew(Session& session) {
   session.renew_limits(*renewed);
 }
 
-void TenantLimits::leave(Connection& actor) {
-  if (!actor.counted) return;
-  actor.counted = false;
-  loop_.node.usage.give_back(actor.identity()->tenant, TenantKey::total_connections);
+void TenantLimits::leave(Connection& connection) {
+  if (!connection.counted) return;
+  connection.counted = false;
+  loop_.node.usage.give_back(connection.identity()->tenant, TenantKey::total_connections);
 }
 
 bool TenantLimits::take_subscription(const Session& session, bool shared) {
@@ -89,20 +90,20 @@ bool TenantLimits::take_subscription(const Session& session, bool shared) {
        usage.take(session.tenant(), shared ? TenantKey::total_shared_subscriptions
                                            : TenantKey::total_transient_subscriptions));
   if (taken) {
-    TenantFigures& figures = loop_.figures.of(session.tenant());
-    ++figures.subscriptions;
-    if (shared) ++figures.shared;
+    TenantStats& stats = loop_.stats.of(session.tenant());
+    ++stats.subscriptions;
+    if (shared) ++stats.shared;
   } else {
-    loop_.figures.refused(EventKind::out_of_tenant_resource, session.tenant(),
-                          Connection::of(session), "subscriptions");
+    loop_.stats.refused(EventKind::out_of_tenant_resource, session.tenant(),
+                        Connection::of(session), "subscriptions");
   }
   return taken;
 }
 
 void TenantLimits::give_back_subscription(const Session& session, bool shared) {
-  TenantFigures& figures = loop_.figures.of(session.tenant());
-  --figures.subscriptions;
-  if (shared) --figures.shared;
+  TenantStats& stats = loop_.stats.of(session.tenant());
+  --stats.subscriptions;
+  if (shared) --stats.shared;
   if (Connection::of(session).identity()->is_own()) return;
   loop_.node.usage.give_back(session.tenant(), shared ? TenantKey::total_shared_subscriptions
                                                       : TenantKey::total_transient_subscriptions);
@@ -133,14 +134,14 @@ bool TenantLimits::may_hand_out(const mqtt::PublicationView& publication, std::s
                              receivers * bytes, loop_.now_ms)) {
     return true;
   }
-  loop_.figures.of(publication.tenant).dropped_fan_out += receivers;
+  loop_.stats.of(publication.tenant).dropped_fan_out += receivers;
   loop_.tell_tracer(trace::What::dropped, publication.tenant, publication, {},
                     "the tenant's fan-out of this second is used up");
   return false;
 }
 
 void TenantLimits::left_out(std::string_view tenant, std::size_t groups) {
-  loop_.figures.of(tenant).dropped_fan_out += groups;
+  loop_.stats.of(tenant).dropped_fan_out += groups;
 }
 
 }  // namespace skald::broker

@@ -31,10 +31,10 @@ class TenantLimits final : private dispatch::FanOutLimits {
   const session::Limits& of(std::string_view tenant) const;
 
   /// A client is known now: the limits of its tenant, and a place among its connections.
-  codec::ReasonCode enter(Connection& actor);
-  void leave(Connection& actor);
+  codec::ReasonCode enter(Connection& connection);
+  void leave(Connection& connection);
   /// Whether the client has a place among the connections of its tenant, or needs none.
-  static bool has_place(const Connection& actor);
+  static bool has_place(const Connection& connection);
   /// After a reload, for a session that is connected.
   void renew(session::Session& session);
   /// True when the tenant has room for one more subscription.

@@ -423,11 +423,11 @@ void Dispatch::receive_one(const LoopItem& item, mqtt::TimeMs now_ms) {
   if (!delivered) pass_on(item, now_ms);
 }
 
-void Dispatch::hand_to_nodes(const std::vector<Life>& nodes,
+void Dispatch::hand_to_nodes(const std::vector<LivenessEpoch>& nodes,
                              const mqtt::PublicationView& publication) {
   const std::size_t begin = to_nodes_.bytes.size();
   wire::put_item(to_nodes_.bytes, publication);
-  for (const Life& node : nodes) {
+  for (const LivenessEpoch& node : nodes) {
     to_nodes_.deliveries.push_back({.to = node, .begin = begin, .end = to_nodes_.bytes.size()});
   }
 }
@@ -440,7 +440,8 @@ void Dispatch::take_to_nodes(ToNodes& taken) {
   std::swap(taken, to_nodes_);
 }
 
-void Dispatch::receive(wire::LaneItemView& item, session::GroupKeyRef group, mqtt::TimeMs now_ms) {
+void Dispatch::receive(wire::DeliveryItemView& item, session::GroupKeyRef group,
+                       mqtt::TimeMs now_ms) {
   mqtt::PublicationView& publication = item.publication;
   if (item.member != 0) {
     const LoopItem own{.publication = publication.share(),

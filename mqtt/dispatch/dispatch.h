@@ -5,7 +5,7 @@
 // the node gather in one batch a loop for the whole read burst, and those for persistent sessions
 // in lists for their inbox ranges (inbox_delivery.h).
 //
-// Owned by the loop's post office; single threaded; pure: its shell flushes sockets and sends
+// Owned by the loop actor; single threaded; pure: its shell flushes sockets and sends
 // batches.
 #pragma once
 
@@ -36,7 +36,7 @@
 #include "mqtt/session/session.h"
 #include "mqtt/share/chooser.h"
 #include "mqtt/trace/event.h"
-#include "mqtt/wire/lane.h"
+#include "mqtt/wire/delivery_channel.h"
 
 namespace skald::dispatch {
 
@@ -60,10 +60,11 @@ struct LoopBatch {
 
 /// One publication for the clients of another node.
 struct NodeDelivery {
-  Life to;
-  std::size_t begin = 0;  // its bytes (wire/lane_item.h), in ToNodes::bytes
+  LivenessEpoch to;
+  std::size_t begin = 0;  // its bytes (wire/delivery_item.h), in ToNodes::bytes
   std::size_t end = 0;
-  std::unique_ptr<wire::LaneItem> member{};  // the same, if it is for a member of a shared group
+  // the same, if it is for a member of a shared group
+  std::unique_ptr<wire::DeliveryItem> member{};
 };
 struct ToNodes {
   std::string bytes;
@@ -88,7 +89,7 @@ class Dispatch {
   struct Options {
     std::uint16_t loop = 0;
     std::uint16_t loops = 1;
-    Life life;
+    LivenessEpoch epoch;
     std::uint64_t seed = 0;
     std::size_t match_cache_entries = 65'536;
     std::size_t match_cache_bytes = 64 * 1024 * 1024;
@@ -175,15 +176,16 @@ class Dispatch {
   void take_to_nodes(ToNodes& taken);
   /// A message of another node for clients of this one. `group`: of an item for one member, which
   /// holds it until it has finished the publication.
-  void receive(wire::LaneItemView& item, session::GroupKeyRef group, mqtt::TimeMs now_ms);
+  void receive(wire::DeliveryItemView& item, session::GroupKeyRef group, mqtt::TimeMs now_ms);
   /// Nodes that say nothing: members of shared groups there come after all that are connected.
   void set_silent(std::vector<NodeId> nodes) {
     silent_nodes_ = std::move(nodes);
     refusing_.clear();
   }
-  /// The lane to this life takes nothing. Until the next set_silent(), members of shared groups
-  /// there are passed over: their routes may stay for a while after the life.
-  void refused_by(Life life) { refusing_.push_back(life); }
+  /// The delivery channel to this liveness epoch takes nothing. Until the next set_silent(),
+  /// members of shared groups there are passed over: their routes may stay for a while after the
+  /// epoch.
+  void refused_by(LivenessEpoch epoch) { refusing_.push_back(epoch); }
 
   // -- what persistent sessions get: to be taken after publish, receive, redispatch ---------------
 
@@ -289,7 +291,7 @@ class Dispatch {
   /// A client that has come from another node publishes again what was not acknowledged there,
   /// and the next leader of a range repeats wills.
   bool may_come_again(const mqtt::PublicationInfo& info) const {
-    return !options_.alone && info.publisher.life.number.value == 0 &&
+    return !options_.alone && info.publisher.epoch.number.value == 0 &&
            (info.qos == codec::QoS::exactly_once || inbox::may_be_will(info));
   }
   /// Apart, because the death of a node brings many wills just when publishes come again. By QoS,
@@ -325,7 +327,8 @@ class Dispatch {
                                const SharedTarget& target, mqtt::PublicationView& publication,
                                std::uint32_t redispatches, const Tried& tried);
   void batch(std::uint16_t loop, LoopItem item);
-  void hand_to_nodes(const std::vector<Life>& nodes, const mqtt::PublicationView& publication);
+  void hand_to_nodes(const std::vector<LivenessEpoch>& nodes,
+                     const mqtt::PublicationView& publication);
   void receive_one(const LoopItem& item, mqtt::TimeMs now_ms);
   void no_member_for(const mqtt::PublicationView& publication, const session::GroupKey& group);
 
@@ -363,7 +366,7 @@ class Dispatch {
   LoopMask batched_ = 0;            // loops with something in batches_
   ToNodes to_nodes_;
   std::vector<NodeId> silent_nodes_;
-  std::vector<Life> refusing_;
+  std::vector<LivenessEpoch> refusing_;
   bool stopping_ = false;
   std::vector<InboxDelivery> inserts_;
   std::vector<InboxDelivery> unlogged_;

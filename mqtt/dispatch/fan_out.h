@@ -1,7 +1,7 @@
 // How far one publication goes, for tenants that limit it.
 //
 // The dispatch core asks once for each tenant that it turns to, and then only for those that have
-// such a limit. Implemented by the loop's post office, which also counts what is lost; it outlives
+// such a limit. Implemented by the loop actor, which also counts what is lost; it outlives
 // the dispatch core's use of it.
 #pragma once
 

@@ -44,7 +44,7 @@ class HandedOut {
 
   static Key key_of(const mqtt::PublicationInfo& info, std::uint64_t group) {
     const mqtt::Publisher& publisher = info.publisher;
-    return {publisher.life.node.value, publisher.session ^ group, info.sequence};
+    return {publisher.epoch.node.value, publisher.session ^ group, info.sequence};
   }
   void age(mqtt::TimeMs now_ms) {
     older_ = std::exchange(recent_, {});

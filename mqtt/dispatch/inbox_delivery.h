@@ -1,13 +1,13 @@
 // The persistent receivers of one publication: the inboxes that are to get it, wherever they are.
 //
-// Made by the dispatch core, drained by the post office after each burst and each batch of another
+// Made by the dispatch core, drained by the loop actor after each burst and each batch of another
 // loop (Dispatch::take_inserts, take_unlogged), which sorts the targets by inbox range. The list of
 // a topic is shared by all publications on it; only what differs between them is copied.
 //
 // Effective QoS 1 and 2 are inserts: their publisher's ack waits until the inbox ranges have
 // committed them. QoS 0 is unlogged: it goes to sessions that are online, and nobody waits.
 //
-// No Local: the publisher is told by its identity (mqtt::persistent_life), which a will, a held
+// No Local: the publisher is told by its identity (mqtt::persistent_epoch), which a will, a held
 // publish and one of another loop still carry when there is no session any more [MQTT-3.8.3-3].
 #pragma once
 

@@ -63,10 +63,10 @@ void Dispatch::begin_inboxes() {
 void Dispatch::deliver_to_inboxes(const std::shared_ptr<const dist::InboxMatches>& matches,
                                   mqtt::PublicationView& publication) {
   const dist::InboxMatches::NoLocal* own = nullptr;
-  if (publication.info.publisher.life.number.value == 0) {  // of a persistent session
+  if (publication.info.publisher.epoch.number.value == 0) {  // of a persistent session
     const auto found = std::find_if(matches->no_local.begin(), matches->no_local.end(),
                                     [&](const dist::InboxMatches::NoLocal& one) {
-                                      return one.publisher == publication.info.publisher.life;
+                                      return one.publisher == publication.info.publisher.epoch;
                                     });
     if (found != matches->no_local.end()) own = &*found;
     if (own != nullptr && !own->instead) {

@@ -4,7 +4,7 @@
 // A retained publish is in the snapshot before its publisher's loop dispatches it. A subscription
 // that becomes visible in between gets it live, and its feed begins with a snapshot that holds it
 // too. The other way round cannot be: a feed waits for what its publisher's loop has stored and not
-// dispatched yet (PostOffice::feed_session).
+// dispatched yet (LoopActor::feed_session).
 //
 // Only messages that are younger than kWindowMs are remembered, for as long again.
 //

@@ -110,7 +110,7 @@ class MatchCache {
     entry.weight = entry.receivers.capacity() * sizeof(LocalReceiver) +
                    entry.ids.capacity() * sizeof(std::uint32_t) +
                    entry.groups.capacity() * (sizeof(SharedTarget) + sizeof(session::GroupKey)) +
-                   entry.routes.nodes.capacity() * sizeof(Life) +
+                   entry.routes.nodes.capacity() * sizeof(LivenessEpoch) +
                    (entry.routes.inboxes ? entry.routes.inboxes->size_bytes() : 0);
     bytes_ += entry.weight;
     if (++made_ == entries_max_) judge();

@@ -1,10 +1,10 @@
 // Which loops of this node want a filter, and whether the cluster knows that the node does.
 //
 // One per node, in the node's shell. Loops tell the first and the last of their transient, unshared
-// sessions of a (tenant, filter); the dist range gets one route per (filter, life) (design.md
-// section 5), so that other nodes send what matches. On this node the loops know by themselves
-// (receivers.h). What comes out are changes of dist routes to propose, and answers: SUBACK waits
-// for them.
+// sessions of a (tenant, filter); the dist range gets one route per (filter, liveness epoch)
+// (design.md section 5), so that other nodes send what matches. On this node the loops know by
+// themselves (receivers.h). What comes out are changes of dist routes to propose, and answers:
+// SUBACK waits for them.
 //
 // States of a (tenant, filter):
 //   absent    no loop wants it, no route           subscribe -> adding
@@ -43,7 +43,7 @@ struct NodeRoutesLimits {
   std::size_t max_filters = kMaxFilters;      // with interest or in transition; more: full
   std::size_t max_changes_per_batch = 1000;   // of one dist command
   std::size_t max_bytes_per_batch = 1 << 20;  // of tenants and filters, unless one has more
-  // More wait here, at most one change for each filter. Not above range::kLaneWindow.
+  // More wait here, at most one change for each filter. Not above range::kChannelWindow.
   std::size_t max_batches_in_flight = 16;
 };
 
@@ -70,14 +70,16 @@ class NodeRoutes {
   };
   /// Work for the shell, in this order.
   struct Ready {
-    std::vector<Batch> proposals;  // propose in this order, on one lane; answer each with on_reply
-    std::vector<Answer> answers;   // tell the loops
+    // propose in this order, on one command channel; answer each with on_reply
+    std::vector<Batch> proposals;
+    std::vector<Answer> answers;  // tell the loops
   };
   /// The outcome of one change of a batch.
   enum class Outcome : std::uint8_t {
     visible,  // applied, and every replica that may answer a match has it
     refused,  // not applied, and never will be
-    unknown,  // given up on; it may have been or still be applied before anything later on the lane
+    // given up on; it may have been or still be applied before anything later on the channel
+    unknown,
   };
 
   /// Of a change that was answered, once the answer's index is visible everywhere.
@@ -85,7 +87,8 @@ class NodeRoutes {
     return dist::is_refused(result) ? Outcome::refused : Outcome::visible;
   }
 
-  explicit NodeRoutes(Life self, NodeRoutesLimits limits = {}) : self_(self), limits_(limits) {}
+  explicit NodeRoutes(LivenessEpoch self, NodeRoutesLimits limits = {})
+      : self_(self), limits_(limits) {}
 
   /// A loop's first session wants the filter: valid, without `$share/`. Answered once, with
   /// `token`. A loop may ask again while it wants the filter: each token gets its own answer.
@@ -170,7 +173,7 @@ class NodeRoutes {
   void on_removed(Transition& transition, Outcome outcome);
   Batch next_batch();
 
-  Life self_;
+  LivenessEpoch self_;
   NodeRoutesLimits limits_;
   absl::flat_hash_set<Filter, Hash, Equal> filters_;
   std::size_t transitions_ = 0;

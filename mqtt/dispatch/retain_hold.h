@@ -10,7 +10,7 @@
 // session has noted it then. So it is not stored again, perhaps over a newer one, when the client
 // repeats it at another node.
 //
-// Owned by the loop's post office. Its bytes are lent to the publisher (BackPressure::lend), which
+// Owned by the loop actor. Its bytes are lent to the publisher (BackPressure::lend), which
 // bounds them.
 #pragma once
 

@@ -46,7 +46,7 @@ std::optional<std::size_t> first_placed(const dist::Group& group, std::uint64_t 
     const share::Standing standing =
         member == nullptr ? share::Standing::excluded : standing_of(group[i]);
     if (standing == share::Standing::excluded) continue;
-    const Rank rank{place_of(turn, member->life.node, member->loop), standing,
+    const Rank rank{place_of(turn, member->epoch.node, member->loop), standing,
                     Random(turn ^ member->session).next()};
     if (!first || rank < first->first) first = {rank, i};
   }
@@ -54,7 +54,7 @@ std::optional<std::size_t> first_placed(const dist::Group& group, std::uint64_t 
 }
 
 std::uint64_t hash_of(const session::GroupKey& group) {
-  return mqtt::persistent_life(group.group, group.filter).node.value;
+  return mqtt::persistent_epoch(group.group, group.filter).node.value;
 }
 
 }  // namespace
@@ -77,19 +77,19 @@ share::Standing Dispatch::standing(const dist::GroupMember& member, codec::QoS q
     return keeps ? share::Standing::offline : share::Standing::careless;
   }
   const auto& session = std::get<dist::SessionMember>(member);
-  if (session.life.node == options_.life.node && (session.life != options_.life || stopping_)) {
+  if (session.epoch.node == options_.epoch.node && (session.epoch != options_.epoch || stopping_)) {
     return share::Standing::excluded;
   }
   // Those that refused are of this node. Other nodes number their sessions alike.
-  if (session.life == options_.life &&
+  if (session.epoch == options_.epoch &&
       std::ranges::find(refused, session.session) != refused.end()) {
     return share::Standing::excluded;
   }
-  if (std::ranges::find(refusing_, session.life) != refusing_.end()) {
+  if (std::ranges::find(refusing_, session.epoch) != refusing_.end()) {
     return share::Standing::excluded;
   }
-  if (session.life != options_.life || session.loop != options_.loop) {
-    const bool silent = std::ranges::find(silent_nodes_, session.life.node) != silent_nodes_.end();
+  if (session.epoch != options_.epoch || session.loop != options_.loop) {
+    const bool silent = std::ranges::find(silent_nodes_, session.epoch.node) != silent_nodes_.end();
     return silent ? share::Standing::silent : share::Standing::ready;
   }
   const Session* here = find(session.session);
@@ -102,8 +102,8 @@ share::Standing Dispatch::standing(const dist::GroupMember& member, codec::QoS q
 /// Whether the member's loop comes before this one in the search with that turn.
 bool Dispatch::was_searched(const dist::GroupMember& member, std::uint64_t turn) const {
   const auto* session = std::get_if<dist::SessionMember>(&member);
-  return session != nullptr && place_of(turn, session->life.node, session->loop) <
-                                   place_of(turn, options_.life.node, options_.loop);
+  return session != nullptr && place_of(turn, session->epoch.node, session->loop) <
+                                   place_of(turn, options_.epoch.node, options_.loop);
 }
 
 bool Dispatch::deliver_shared(const SharedTarget& target, mqtt::PublicationView& publication,
@@ -176,8 +176,9 @@ bool Dispatch::hand_to_member(Session& member, const session::GroupKeyRef& group
 
 bool Dispatch::deliver_to_member(const dist::SessionMember& member, const SharedTarget& target,
                                  mqtt::PublicationView& publication, std::uint32_t redispatches) {
-  if (member.life != options_.life) {
-    auto item = std::make_unique<wire::LaneItem>(wire::LaneItem{.publication = publication.share(),
+  if (member.epoch != options_.epoch) {
+    auto item =
+        std::make_unique<wire::DeliveryItem>(wire::DeliveryItem{.publication = publication.share(),
                                                                 .member = member.session,
                                                                 .member_loop = member.loop,
                                                                 .member_qos = member.qos,
@@ -185,7 +186,7 @@ bool Dispatch::deliver_to_member(const dist::SessionMember& member, const Shared
                                                                 .group = target.key});
     const std::size_t begin = to_nodes_.bytes.size();
     wire::put_item(to_nodes_.bytes, *item);
-    to_nodes_.deliveries.push_back({member.life, begin, to_nodes_.bytes.size(), std::move(item)});
+    to_nodes_.deliveries.push_back({member.epoch, begin, to_nodes_.bytes.size(), std::move(item)});
     return true;
   }
   if (member.loop == options_.loop) {

@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::uint8_t kCommandVersion = 1;
 constexpr std::uint8_t kChange = 1;
-constexpr std::uint8_t kEndLife = 2;
+constexpr std::uint8_t kEndEpoch = 2;
 constexpr std::uint8_t kAdd = 1;
 constexpr std::uint8_t kRemove = 2;
 constexpr std::uint8_t kAddWithin = 3;  // with RouteChange::max_members in front
@@ -65,10 +65,10 @@ ChangeRoutes read_changes(Reader& reader) {
   return command;
 }
 
-EndLife read_end_life(Reader& reader) {
-  EndLife command;
-  command.life.node.value = reader.be64();
-  command.life.number.value = reader.be64();
+EndEpoch read_end_epoch(Reader& reader) {
+  EndEpoch command;
+  command.epoch.node.value = reader.be64();
+  command.epoch.number.value = reader.be64();
   const std::uint64_t limit = reader.varint();
   if (limit > UINT32_MAX) reader.fail();
   command.limit = static_cast<std::uint32_t>(limit);
@@ -91,10 +91,10 @@ std::size_t fit_in_command(std::span<const RouteChange> changes) {
 std::string encode_command(const Command& command) {
   std::string out;
   put_u8(out, kCommandVersion);
-  if (const auto* end = std::get_if<EndLife>(&command)) {
-    put_u8(out, kEndLife);
-    put_be64(out, end->life.node.value);
-    put_be64(out, end->life.number.value);
+  if (const auto* end = std::get_if<EndEpoch>(&command)) {
+    put_u8(out, kEndEpoch);
+    put_be64(out, end->epoch.node.value);
+    put_be64(out, end->epoch.number.value);
     put_varint(out, end->limit);
     return out;
   }
@@ -126,8 +126,8 @@ Result<Command> decode_command(std::string_view bytes) {
   Command command;
   if (kind == kChange) {
     command = read_changes(reader);
-  } else if (kind == kEndLife) {
-    command = read_end_life(reader);
+  } else if (kind == kEndEpoch) {
+    command = read_end_epoch(reader);
   } else {
     reader.fail();
   }

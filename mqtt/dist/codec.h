@@ -2,7 +2,7 @@
 //
 // Command: u8 version (1) | u8 kind, then
 //   kind 1  change    varint count | (u8 1 add, 2 remove | bytes key | bytes value (keys.h)) each
-//   kind 2  end life  be64 node | be64 life | varint limit
+//   kind 2  end epoch be64 node | be64 epoch | varint limit
 // Reply: u8 version (1) | u8 more | varint count | (varint place | u8 result) of each change that
 // is not plainly done, places ascending: a batch of which all is done is answered in 3 to 5 bytes.
 #pragma once

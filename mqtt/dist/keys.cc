@@ -19,14 +19,14 @@ constexpr unsigned kRetainAsPublished = 1U << 2;  // beside the QoS
 constexpr unsigned kNoLocal = 1U << 3;
 constexpr unsigned kHasUser = 1U << 4;
 
-void put_life(std::string& out, Life life) {
-  put_be64(out, life.node.value);
-  put_be64(out, life.number.value);
+void put_liveness_epoch(std::string& out, LivenessEpoch epoch) {
+  put_be64(out, epoch.node.value);
+  put_be64(out, epoch.number.value);
 }
 
-Life read_life(Reader& reader) {
+LivenessEpoch read_liveness_epoch(Reader& reader) {
   const NodeId node{reader.be64()};
-  return {node, LifeNumber{reader.be64()}};
+  return {node, EpochNumber{reader.be64()}};
 }
 
 struct PutIdentity {
@@ -34,7 +34,7 @@ struct PutIdentity {
 
   void operator()(const NodeReceiver& node) const {
     put_u8(out, kNode);
-    put_life(out, node.life);
+    put_liveness_epoch(out, node.epoch);
   }
   void operator()(const InboxReceiver& inbox) const {
     put_u8(out, kInbox);
@@ -43,7 +43,7 @@ struct PutIdentity {
   void operator()(const InboxMember& member) const { (*this)(member.inbox); }
   void operator()(const SessionMember& session) const {
     put_u8(out, kSession);
-    put_life(out, session.life);
+    put_liveness_epoch(out, session.epoch);
     put_be64(out, session.session);
   }
   void operator()(const GroupReceiver& group) const {
@@ -70,7 +70,7 @@ struct PutRest {
     (*this)(member.inbox);
     put_varint(out, member.attached);
     put_u8(out, member.online() ? 1 : 0);
-    if (member.online()) put_life(out, member.owner);
+    if (member.online()) put_liveness_epoch(out, member.owner);
   }
   void operator()(const SessionMember& session) const {
     put_varint(out, session.incarnation);
@@ -106,7 +106,7 @@ struct ReadRest {
     const std::uint8_t online = reader.u8();
     if (online > 1) reader.fail();
     if (online == 0) return;
-    member.owner = read_life(reader);
+    member.owner = read_liveness_epoch(reader);
     if (!member.online()) reader.fail();
   }
   void operator()(SessionMember& session) const {
@@ -128,7 +128,7 @@ GroupMember read_member(Reader& reader) {
   if (kind == kInbox) return InboxMember{.inbox = read_inbox(reader), .owner = {}};
   if (kind != kSession) reader.fail();
   SessionMember session;
-  session.life = read_life(reader);
+  session.epoch = read_liveness_epoch(reader);
   session.session = reader.be64();
   return session;
 }
@@ -141,7 +141,7 @@ Receiver read_receiver(Reader& reader) {
     return GroupReceiver{.group = std::move(group), .member = read_member(reader)};
   }
   if (kind != kNode) reader.fail();
-  return NodeReceiver{.life = read_life(reader)};
+  return NodeReceiver{.epoch = read_liveness_epoch(reader)};
 }
 
 }  // namespace

@@ -2,15 +2,15 @@
 //
 // Key, order-preserving and self-delimiting (pieces of config/base/coding.h):
 //   ordered tenant | ordered filter | u8 kind | receiver
-//   kind 1  node     be64 node | be64 life
+//   kind 1  node     be64 node | be64 epoch
 //   kind 2  inbox    ordered client id
-//   kind 3  member   ordered group | u8 1 | be64 node | be64 life | be64 session
+//   kind 3  member   ordered group | u8 1 | be64 node | be64 epoch | be64 session
 //                    ordered group | u8 2 | ordered client id
 // Value: u8 version (1), then
 //   node             nothing
 //   inbox            varint incarnation | u8 options | varint subscription id
 //   session member   varint incarnation | u8 qos | be16 loop
-//   inbox member     as inbox | varint attached | u8 online | be64 node | be64 life (when online)
+//   inbox member     as inbox | varint attached | u8 online | be64 node | be64 epoch (when online)
 // Options: qos | retain as published << 2 | no local << 3.
 // All receivers of a filter, and all members of a group, are neighbours.
 #pragma once

@@ -70,7 +70,7 @@ void InboxMatches::merge(std::string_view tenant, std::vector<Found> found, bool
     const bool no_local_here = std::any_of(
         one.begin(), one.end(), [](const Found& each) { return each.subscription->no_local; });
     if (no_local_here) {
-      no_local.push_back({.publisher = mqtt::persistent_life(tenant, one.front().inbox),
+      no_local.push_back({.publisher = mqtt::persistent_epoch(tenant, one.front().inbox),
                           .inbox = position,
                           .instead = merge_one(one, true)});
     }

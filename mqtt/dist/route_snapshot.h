@@ -51,7 +51,7 @@ struct InboxSubscription {
 
 /// All receivers of one (tenant, filter).
 struct RouteSet : topic::Counted {
-  std::vector<Life> nodes;                          // sorted
+  std::vector<LivenessEpoch> nodes;                 // sorted
   topic::PersistentMap<InboxSubscription> inboxes;  // by client id
   topic::PersistentMap<Group> groups;               // by group name
 
@@ -73,7 +73,8 @@ class InboxMatches {
   };
   /// An inbox that has a subscription with No Local, and its share of its own publications.
   struct NoLocal {
-    Life publisher;           // mqtt::persistent_life of the inbox: it is never the life of a node
+    // mqtt::persistent_epoch of the inbox: it is never the liveness epoch of a node
+    LivenessEpoch publisher;
     std::uint32_t inbox = 0;  // position
     std::optional<Inbox> instead;
   };
@@ -120,7 +121,7 @@ class Matches {
     const Group* group = nullptr;
   };
 
-  std::vector<Life> nodes;                      // sorted, each once
+  std::vector<LivenessEpoch> nodes;             // sorted, each once
   std::shared_ptr<const InboxMatches> inboxes;  // null: none
   std::vector<SharedGroup> groups;              // one for each (filter, group), in no useful order
 

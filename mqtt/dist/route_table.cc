@@ -12,12 +12,12 @@ namespace {
 
 using Members = std::vector<topic::Ref<const GroupMemberEntry>>;
 
-/// Order of members by identity: sessions by (life, session), then inboxes by name.
+/// Order of members by identity: sessions by (liveness epoch, session), then inboxes by name.
 bool comes_before(const GroupMember& a, const GroupMember& b) {
   if (a.index() != b.index()) return a.index() < b.index();
   if (const auto* session = std::get_if<SessionMember>(&a)) {
     const auto& other = std::get<SessionMember>(b);
-    return std::pair(session->life, session->session) < std::pair(other.life, other.session);
+    return std::pair(session->epoch, session->session) < std::pair(other.epoch, other.session);
   }
   return std::get<InboxMember>(a).inbox.inbox < std::get<InboxMember>(b).inbox.inbox;
 }
@@ -35,8 +35,8 @@ Members::const_iterator find_member(const Members& members, const GroupMember& m
   return at != members.end() && !comes_before(member, (*at)->member) ? at : members.end();
 }
 
-std::optional<Life> life_of(const GroupMember& member) {
-  if (const auto* session = std::get_if<SessionMember>(&member)) return session->life;
+std::optional<LivenessEpoch> liveness_epoch_of(const GroupMember& member) {
+  if (const auto* session = std::get_if<SessionMember>(&member)) return session->epoch;
   const auto& inbox = std::get<InboxMember>(member);
   return inbox.online() ? std::optional(inbox.owner) : std::nullopt;
 }
@@ -62,16 +62,16 @@ InboxReceiver receiver_of(std::string_view name, const InboxSubscription& subscr
 
 }  // namespace
 
-std::optional<Life> life_of(const Receiver& receiver) {
-  if (const auto* node = std::get_if<NodeReceiver>(&receiver)) return node->life;
+std::optional<LivenessEpoch> liveness_epoch_of(const Receiver& receiver) {
+  if (const auto* node = std::get_if<NodeReceiver>(&receiver)) return node->epoch;
   const auto* group = std::get_if<GroupReceiver>(&receiver);
-  return group == nullptr ? std::nullopt : life_of(group->member);
+  return group == nullptr ? std::nullopt : liveness_epoch_of(group->member);
 }
 
 std::optional<Route> RouteTable::find(const Route& route) const {
   if (is_home(route)) {
-    const auto keys = keys_by_life_.find(std::get<NodeReceiver>(route.receiver).life);
-    if (keys == keys_by_life_.end()) return std::nullopt;
+    const auto keys = keys_by_epoch_.find(std::get<NodeReceiver>(route.receiver).epoch);
+    if (keys == keys_by_epoch_.end()) return std::nullopt;
     const bool there = keys->second.contains(std::string_view(route_key(route)));
     return there ? std::optional(route) : std::nullopt;
   }
@@ -79,7 +79,7 @@ std::optional<Route> RouteTable::find(const Route& route) const {
   if (set == nullptr) return std::nullopt;
   if (const auto* node = std::get_if<NodeReceiver>(&route.receiver)) {
     const auto& nodes = (*set)->nodes;
-    if (!std::binary_search(nodes.begin(), nodes.end(), node->life)) return std::nullopt;
+    if (!std::binary_search(nodes.begin(), nodes.end(), node->epoch)) return std::nullopt;
     return route;
   }
   Route found{route.tenant, route.filter, {}};
@@ -118,34 +118,35 @@ RouteSet& RouteTable::own(const Route& route) {
 
 bool RouteTable::is_home(const Route& route) const {
   const auto* node = std::get_if<NodeReceiver>(&route.receiver);
-  return node != nullptr && node->life.node == home_;
+  return node != nullptr && node->epoch.node == home_;
 }
 
-/// Moves the route's key from one life to another in the index by lives.
-void RouteTable::index(const Route& route, std::optional<Life> before, std::optional<Life> now) {
+/// Moves the route's key from one epoch to another in the index by epochs.
+void RouteTable::index(const Route& route, std::optional<LivenessEpoch> before,
+                       std::optional<LivenessEpoch> now) {
   if (before == now) return;
-  if (now) keys_by_life_[*now].emplace(route_key(route));
+  if (now) keys_by_epoch_[*now].emplace(route_key(route));
   if (!before) return;
-  const auto at = keys_by_life_.find(*before);
-  SKALD_ASSERT(at != keys_by_life_.end());
+  const auto at = keys_by_epoch_.find(*before);
+  SKALD_ASSERT(at != keys_by_epoch_.end());
   SKALD_ASSERT(at->second.erase(std::string_view(route_key(route))) == 1);
-  if (at->second.empty()) keys_by_life_.erase(at);
+  if (at->second.empty()) keys_by_epoch_.erase(at);
 }
 
 void RouteTable::put(const Route& route) {
   if (is_home(route)) {
-    const Life life = std::get<NodeReceiver>(route.receiver).life;
-    if (keys_by_life_[life].emplace(route_key(route)).second) ++size_;
+    const LivenessEpoch epoch = std::get<NodeReceiver>(route.receiver).epoch;
+    if (keys_by_epoch_[epoch].emplace(route_key(route)).second) ++size_;
     return;
   }
   RouteSet& set = own(route);
   bool added = false;
-  std::optional<Life> before;
+  std::optional<LivenessEpoch> before;
   if (const auto* node = std::get_if<NodeReceiver>(&route.receiver)) {
-    const auto at = std::lower_bound(set.nodes.begin(), set.nodes.end(), node->life);
-    added = at == set.nodes.end() || *at != node->life;
-    if (added) set.nodes.insert(at, node->life);
-    if (!added) before = node->life;
+    const auto at = std::lower_bound(set.nodes.begin(), set.nodes.end(), node->epoch);
+    added = at == set.nodes.end() || *at != node->epoch;
+    if (added) set.nodes.insert(at, node->epoch);
+    if (!added) before = node->epoch;
   } else if (const auto* inbox = std::get_if<InboxReceiver>(&route.receiver)) {
     added = set.inboxes.find(hashed(inbox->inbox)) == nullptr;
     set.inboxes.at_or_insert(hashed(inbox->inbox), hash_) = subscription_of(*inbox);
@@ -159,26 +160,26 @@ void RouteTable::put(const Route& route) {
     if (added) {
       group.members.insert(lower_bound(group.members, receiver.member), std::move(entry));
     } else {
-      before = life_of((*at)->member);
+      before = liveness_epoch_of((*at)->member);
       group.members[static_cast<std::size_t>(at - group.members.begin())] = std::move(entry);
     }
   }
   if (added) ++size_;
-  index(route, before, life_of(route.receiver));
+  index(route, before, liveness_epoch_of(route.receiver));
   note(route);
 }
 
 void RouteTable::remove(const Route& route) {
   if (is_home(route)) {
     --size_;
-    index(route, std::get<NodeReceiver>(route.receiver).life, std::nullopt);
+    index(route, std::get<NodeReceiver>(route.receiver).epoch, std::nullopt);
     return;
   }
   RouteSet& set = own(route);
-  std::optional<Life> before;
+  std::optional<LivenessEpoch> before;
   if (const auto* node = std::get_if<NodeReceiver>(&route.receiver)) {
-    SKALD_ASSERT(std::erase(set.nodes, node->life) == 1);
-    before = node->life;
+    SKALD_ASSERT(std::erase(set.nodes, node->epoch) == 1);
+    before = node->epoch;
   } else if (const auto* inbox = std::get_if<InboxReceiver>(&route.receiver)) {
     SKALD_ASSERT(set.inboxes.erase(hashed(inbox->inbox)));
   } else {
@@ -187,7 +188,7 @@ void RouteTable::remove(const Route& route) {
     SKALD_ASSERT(group != nullptr);
     const auto at = find_member(group->members, receiver.member);
     SKALD_ASSERT(at != group->members.end());
-    before = life_of((*at)->member);
+    before = liveness_epoch_of((*at)->member);
     group->members.erase(at);
     if (group->members.empty()) set.groups.erase(hashed(receiver.group));
   }
@@ -197,10 +198,10 @@ void RouteTable::remove(const Route& route) {
   note(route);
 }
 
-std::vector<std::string> RouteTable::keys_of(Life life, std::size_t limit) const {
+std::vector<std::string> RouteTable::keys_of(LivenessEpoch epoch, std::size_t limit) const {
   std::vector<std::string> keys;
-  for (auto index = first_of(life.node); index != keys_by_life_.end(); ++index) {
-    if (life < index->first) break;
+  for (auto index = first_of(epoch.node); index != keys_by_epoch_.end(); ++index) {
+    if (epoch < index->first) break;
     for (const PackedString& key : index->second) {
       if (keys.size() == limit) return keys;
       keys.emplace_back(key.view());
@@ -209,9 +210,9 @@ std::vector<std::string> RouteTable::keys_of(Life life, std::size_t limit) const
   return keys;
 }
 
-bool RouteTable::has_routes(Life life) const {
-  const auto first = first_of(life.node);
-  return first != keys_by_life_.end() && !(life < first->first);
+bool RouteTable::has_routes(LivenessEpoch epoch) const {
+  const auto first = first_of(epoch.node);
+  return first != keys_by_epoch_.end() && !(epoch < first->first);
 }
 
 std::vector<Route> RouteTable::routes() const {
@@ -221,7 +222,7 @@ std::vector<Route> RouteTable::routes() const {
       const auto add = [&](Receiver receiver) {
         routes.push_back({std::string(tenant), filter, std::move(receiver)});
       };
-      for (const Life& life : set->nodes) add(NodeReceiver{life});
+      for (const LivenessEpoch& epoch : set->nodes) add(NodeReceiver{epoch});
       for (const auto* entry : set->inboxes.sorted_entries()) {
         add(receiver_of(entry->key(), entry->value));
       }
@@ -232,9 +233,9 @@ std::vector<Route> RouteTable::routes() const {
       }
     });
   });
-  for (auto of_life = first_of(home_); of_life != keys_by_life_.end(); ++of_life) {
-    if (of_life->first.node != home_) break;
-    for (const PackedString& key : of_life->second) {
+  for (auto of_epoch = first_of(home_); of_epoch != keys_by_epoch_.end(); ++of_epoch) {
+    if (of_epoch->first.node != home_) break;
+    for (const PackedString& key : of_epoch->second) {
       Result<Route> route = decode_route_key(key.view());
       SKALD_ASSERT(route.ok());
       if (is_home(*route)) routes.push_back(std::move(*route));
@@ -248,7 +249,7 @@ void RouteTable::clear() {
     if (!is_home(route)) note(route);
   }
   tries_.clear();
-  keys_by_life_.clear();
+  keys_by_epoch_.clear();
   size_ = 0;
 }
 

@@ -1,8 +1,9 @@
-// The routes of one range in memory: tries for matching, and an index of the routes of each life.
+// The routes of one range in memory: tries for matching, and an index of the routes of each
+// liveness epoch.
 //
 // Decides nothing: the state machine checks a change, then makes it here and in the store. Loops
 // match against tables of their own (mqtt/dispatch/receivers.h), which take_changed() keeps up to
-// date; the index by life is what lets the end of a life find its routes without a scan.
+// date; the index by epoch is what lets the end of an epoch find its routes without a scan.
 #pragma once
 
 #include <absl/container/btree_set.h>
@@ -22,13 +23,13 @@
 
 namespace skald::dist {
 
-/// The life that ends the route, or has the persistent member online; absent for others.
-std::optional<Life> life_of(const Receiver& receiver);
+/// The epoch that ends the route, or has the persistent member online; absent for others.
+std::optional<LivenessEpoch> liveness_epoch_of(const Receiver& receiver);
 
 class RouteTable {
  public:
   /// `home`: this node. It knows by itself where its own transient subscribers are, so their routes
-  /// are not among take_changed(), nor in snapshots: the index by life has all there is to them.
+  /// are not among take_changed(), nor in snapshots: the index by epoch has all there is to them.
   RouteTable(std::uint64_t hash_seed, std::uint64_t last_version, NodeId home)
       : hash_{hash_seed}, tries_(hash_seed, last_version), home_(home) {}
 
@@ -62,10 +63,10 @@ class RouteTable {
   /// Requires: a route with this identity exists.
   void remove(const Route& route);
 
-  /// Up to `limit` keys (keys.h) of routes of this life and all earlier ones of its node, oldest
-  /// life first.
-  std::vector<std::string> keys_of(Life life, std::size_t limit) const;
-  bool has_routes(Life life) const;
+  /// Up to `limit` keys (keys.h) of routes of this epoch and all earlier ones of its node, oldest
+  /// epoch first.
+  std::vector<std::string> keys_of(LivenessEpoch epoch, std::size_t limit) const;
+  bool has_routes(LivenessEpoch epoch) const;
 
   /// All routes, sorted by tenant and filter level by level, those of home last. Slow: for
   /// boundaries and tests.
@@ -80,8 +81,9 @@ class RouteTable {
  private:
   topic::HashedKey hashed(std::string_view text) const { return {text, hash_(text)}; }
   RouteSet& own(const Route& route);
-  auto first_of(NodeId node) const { return keys_by_life_.lower_bound(Life{node, {}}); }
-  void index(const Route& route, std::optional<Life> before, std::optional<Life> now);
+  auto first_of(NodeId node) const { return keys_by_epoch_.lower_bound(LivenessEpoch{node, {}}); }
+  void index(const Route& route, std::optional<LivenessEpoch> before,
+             std::optional<LivenessEpoch> now);
 
   bool is_home(const Route& route) const;
   void note(const Route& route) { changed_.push_back({route.tenant, route.filter}); }
@@ -91,7 +93,7 @@ class RouteTable {
   NodeId home_;
   std::vector<Changed> changed_;
   bool is_new_ = true;
-  std::map<Life, absl::btree_set<PackedString, PackedString::Less>> keys_by_life_;
+  std::map<LivenessEpoch, absl::btree_set<PackedString, PackedString::Less>> keys_by_epoch_;
   std::size_t size_ = 0;
 };
 

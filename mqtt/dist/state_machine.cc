@@ -16,20 +16,20 @@ bool is_valid_name(std::string_view name) { return !name.empty() && name.size() 
 
 bool is_valid(const InboxReceiver& inbox) { return is_valid_name(inbox.inbox); }
 
-bool is_valid(const Life& life) { return life.node && life.number; }
+bool is_valid(const LivenessEpoch& epoch) { return epoch.node && epoch.number; }
 
 bool is_valid(const GroupReceiver& group) {
   if (!is_valid_name(group.group)) return false;
   if (group.group.find_first_of("/+#") != std::string::npos) return false;
   if (const auto* session = std::get_if<SessionMember>(&group.member)) {
-    return is_valid(session->life);
+    return is_valid(session->epoch);
   }
   const auto& member = std::get<InboxMember>(group.member);
   return is_valid(member.inbox) && !member.inbox.no_local &&
-         (member.owner == Life{} || is_valid(member.owner));
+         (member.owner == LivenessEpoch{} || is_valid(member.owner));
 }
 
-bool is_valid(const NodeReceiver& node) { return is_valid(node.life); }
+bool is_valid(const NodeReceiver& node) { return is_valid(node.epoch); }
 
 bool is_valid(const Route& route) {
   return route.tenant.size() <= kMaxTenantBytes &&
@@ -45,7 +45,7 @@ struct Age {
   auto operator<=>(const Age&) const = default;
 };
 
-/// Zero for routes of nodes, which have no age: they end with their node's life.
+/// Zero for routes of nodes, which have no age: they end with their node's liveness epoch.
 Age age_of(const Receiver& receiver) {
   if (const auto* inbox = std::get_if<InboxReceiver>(&receiver)) return {inbox->incarnation, 0};
   const auto* group = std::get_if<GroupReceiver>(&receiver);
@@ -89,8 +89,8 @@ const char* to_string(RouteResult result) {
       return "outside the range";
     case RouteResult::invalid:
       return "invalid route";
-    case RouteResult::foreign_life:
-      return "route of another life";
+    case RouteResult::foreign_epoch:
+      return "route of another liveness epoch";
     case RouteResult::full:
       return "group is full";
   }
@@ -103,7 +103,7 @@ StateMachine::Applied StateMachine::apply(const range::ApplyContext& context,
   if (const auto* change = std::get_if<ChangeRoutes>(&command)) {
     return change_routes(context, *change);
   }
-  return end_life(std::get<EndLife>(command));
+  return end_epoch(std::get<EndEpoch>(command));
 }
 
 StateMachine::Applied StateMachine::change_routes(const range::ApplyContext& context,
@@ -121,8 +121,8 @@ RouteResult StateMachine::change_route(const range::ApplyContext& context,
                                        std::vector<range::Write>& writes) {
   const Route& route = change.route;
   if (!is_valid(route)) return RouteResult::invalid;
-  const std::optional<Life> life = life_of(route.receiver);
-  if (life && *life != context.lane.life) return RouteResult::foreign_life;
+  const std::optional<LivenessEpoch> epoch = liveness_epoch_of(route.receiver);
+  if (epoch && *epoch != context.channel.epoch) return RouteResult::foreign_epoch;
   std::string key = route_key(route);
   if (!boundary_.contains(key)) return RouteResult::wrong_range;
 
@@ -147,10 +147,10 @@ RouteResult StateMachine::change_route(const range::ApplyContext& context,
   return RouteResult::done;
 }
 
-StateMachine::Applied StateMachine::end_life(const EndLife& command) {
+StateMachine::Applied StateMachine::end_epoch(const EndEpoch& command) {
   Applied applied;
   const std::uint32_t limit = std::clamp(command.limit, 1U, kMaxSweep);
-  for (std::string& key : table_.keys_of(command.life, limit)) {
+  for (std::string& key : table_.keys_of(command.epoch, limit)) {
     const Result<Route> named = decode_route_key(key);
     SKALD_ASSERT(named.ok());
     std::optional<Route> route = table_.find(*named);
@@ -164,7 +164,7 @@ StateMachine::Applied StateMachine::end_life(const EndLife& command) {
       applied.writes.push_back({range::Write::Kind::erase, std::move(key), {}});
     }
   }
-  applied.reply.more = table_.has_routes(command.life);
+  applied.reply.more = table_.has_routes(command.epoch);
   return applied;
 }
 
@@ -176,7 +176,7 @@ void StateMachine::boundary_changed(const range::Boundary& boundary) {
   }
 }
 
-// Nothing to repeat for routes: the leader of the meta range repeats EndLife.
+// Nothing to repeat for routes: the leader of the meta range repeats EndEpoch.
 StateMachine::Effects StateMachine::leader_started(std::uint64_t, std::uint64_t) { return {}; }
 
 void StateMachine::leader_stopped() {}

@@ -4,9 +4,9 @@
 // time. Every route is one stored record (keys.h); the same routes are in memory as persistent
 // tries, of which snapshot() gives immutable copies in O(1).
 //
-// lanes.h stops repeated commands and commands of ended lives before apply, so that no late add can
-// bring back a route of an ended life. Here, a life may only add and remove its own node routes and
-// sessions. Limits are constants, because replicas must agree on them.
+// command_channels.h stops repeated commands and commands of ended liveness epochs before apply, so
+// that no late add can bring back a route of an ended epoch. Here, an epoch may only add and remove
+// its own node routes and sessions. Limits are constants, because replicas must agree on them.
 #pragma once
 
 #include <cstdint>
@@ -27,7 +27,7 @@ namespace skald::dist {
 inline constexpr std::size_t kMaxTenantBytes = 255;
 inline constexpr std::size_t kMaxNameBytes = 65535;      // a group or a client id
 inline constexpr std::size_t kMaxGroupMembers = 10'000;  // more: RouteResult::full
-inline constexpr std::uint32_t kMaxSweep = 100'000;      // routes one EndLife takes away at most
+inline constexpr std::uint32_t kMaxSweep = 100'000;      // routes one EndEpoch takes away at most
 
 class StateMachine {
  public:
@@ -68,7 +68,7 @@ class StateMachine {
   Applied change_routes(const range::ApplyContext& context, const ChangeRoutes& command);
   RouteResult change_route(const range::ApplyContext& context, const RouteChange& change,
                            std::vector<range::Write>& writes);
-  Applied end_life(const EndLife& command);
+  Applied end_epoch(const EndEpoch& command);
 
   RouteTable table_;
   range::Boundary boundary_;

@@ -26,7 +26,7 @@
 namespace skald::dist {
 
 struct NodeReceiver {
-  Life life;
+  LivenessEpoch epoch;
 
   auto operator<=>(const NodeReceiver&) const = default;
 };
@@ -45,10 +45,10 @@ struct InboxReceiver {
   auto operator<=>(const InboxReceiver&) const = default;
 };
 
-/// A connected, transient session. Identity: (life, session).
+/// A connected, transient session. Identity: (liveness epoch, session).
 struct SessionMember {
-  Life life;
-  std::uint64_t session = 0;  // unique within the life
+  LivenessEpoch epoch;
+  std::uint64_t session = 0;  // unique within the epoch
   std::uint64_t incarnation = 0;
   std::uint16_t loop = 0;
   codec::QoS qos = codec::QoS::at_most_once;
@@ -57,11 +57,11 @@ struct SessionMember {
 };
 
 /// A persistent session as a member of a group, and the owner of its connection, because online
-/// members come first. The owner's node reports attach and detach; the end of the owner's life
+/// members come first. The owner's node reports attach and detach; the end of the owner's epoch
 /// makes the member offline. Identity: the inbox.
 struct InboxMember {
   InboxReceiver inbox;
-  Life owner;                  // all zero: offline. A life may only name itself
+  LivenessEpoch owner;         // all zero: offline. An epoch may only name itself
   std::uint64_t attached = 0;  // of the attach that says so: with an equal incarnation, newer wins
 
   bool online() const { return static_cast<bool>(owner.node); }
@@ -93,7 +93,7 @@ struct RouteChange {
   enum class Kind : std::uint8_t {
     add,
     remove,
-    attend,  // of an InboxMember that is there: which life has it online. It adds none
+    attend,  // of an InboxMember that is there: which epoch has it online. It adds none
   };
 
   Kind kind = Kind::add;
@@ -113,18 +113,18 @@ struct ChangeRoutes {
   bool operator==(const ChangeRoutes&) const = default;
 };
 
-/// This life and all earlier ones of its node have ended. Removes their routes and group members,
+/// This epoch and all earlier ones of its node have ended. Removes their routes and group members,
 /// and marks persistent members that they had online as offline; at most `limit` in one command.
 /// The proposer repeats the command until the reply says that none is left. If the range was split
 /// meanwhile, its children must be asked, too.
-struct EndLife {
-  Life life;
+struct EndEpoch {
+  LivenessEpoch epoch;
   std::uint32_t limit = 10'000;
 
-  bool operator==(const EndLife&) const = default;
+  bool operator==(const EndEpoch&) const = default;
 };
 
-using Command = std::variant<ChangeRoutes, EndLife>;
+using Command = std::variant<ChangeRoutes, EndEpoch>;
 
 /// The result of one RouteChange. Done: the state is now as requested, or newer.
 enum class RouteResult : std::uint8_t {
@@ -133,7 +133,7 @@ enum class RouteResult : std::uint8_t {
   newer_present,  // a route of a newer incarnation stays as it is
   wrong_range,    // refused: outside this range's boundary; ask the range that has it
   invalid,        // refused: no valid tenant, filter, group or receiver
-  foreign_life,   // refused: a life may only add itself
+  foreign_epoch,  // refused: an epoch may only add itself
   full,           // refused: a limit (see dist::Limits)
 };
 
@@ -145,7 +145,7 @@ const char* to_string(RouteResult result);
 
 struct Reply {
   std::vector<RouteResult> results;  // one for each RouteChange
-  bool more = false;                 // for EndLife: repeat the command
+  bool more = false;                 // for EndEpoch: repeat the command
 
   bool operator==(const Reply&) const = default;
 };

@@ -6,12 +6,13 @@
 
 namespace skald::inbox {
 
-// A lane's life speaks for itself only: commands of ended lives are stopped by its number.
+// A command channel's liveness epoch speaks for itself only: commands of ended epochs are stopped
+// by its number.
 bool StateMachine::is_valid(const Work& work, const Attach& attach) {
-  const Life life = attach.owner.life;
-  const Life lane = work.context.lane.life;
-  if (!life.node || !life.number) return false;
-  if (lane != Life{} && lane != life) return false;
+  const LivenessEpoch epoch = attach.owner.epoch;
+  const LivenessEpoch channel = work.context.channel.epoch;
+  if (!epoch.node || !epoch.number) return false;
+  if (channel != LivenessEpoch{} && channel != epoch) return false;
   if (attach.will && !attach.will->publication) return false;
   return attach.user.size() <= kMaxNameBytes;
 }

@@ -43,7 +43,8 @@ Reply refusal(const Command& command, range::Outcome outcome) {
     one.operation = i;
     const auto* insert = std::get_if<Insert>(&command.operations[i]);
     if (outcome != range::Outcome::kTooLarge) {
-      one.result = Result::fenced;  // the life has ended: nothing of it will ever be applied again
+      // the liveness epoch has ended: nothing of it will ever be applied again
+      one.result = Result::fenced;
     } else if (insert == nullptr) {
       one.result = Result::invalid;
     } else {  // no queue has room for it
@@ -55,7 +56,7 @@ Reply refusal(const Command& command, range::Outcome outcome) {
   return reply;
 }
 
-bool is_gated(const Insert& insert, const Insert::Target& target, bool holds_groups) {
+bool is_throttled(const Insert& insert, const Insert::Target& target, bool holds_groups) {
   return insert.has_room && !insert.retained_feed && !insert.asks &&
          (holds_groups || target.shared_group.empty());
 }
@@ -175,7 +176,7 @@ void Client::submit(const Name& name, Operation operation, std::uint64_t token) 
 }
 
 /// QoS 0 messages that wait behind earlier inserts go in front of this one.
-void Client::keep_order(const mqtt::PublicationRef& publication, const Gates::Quota& queue,
+void Client::keep_order(const mqtt::PublicationRef& publication, const InsertThrottle::Quota& queue,
                         const std::vector<Insert::Target>& targets) {
   for (const Insert::Target& target : targets) {
     const auto link = QosOrder::link_of(target.name, publication->info().publisher);
@@ -199,12 +200,12 @@ void Client::insert(const mqtt::PublicationRef& publication, Manner manner,
   head.asks = manner.asks;
   std::vector<Insert::Target> without_room;
   std::erase_if(targets, [&](Insert::Target& target) {
-    if (!is_gated(head, target, manner.holds_groups)) return false;
-    const Gates::Key gate = Gates::key_of(target.name);
-    if (gates_.enter(gate, manner.queue, publication->size_bytes())) return false;
-    Gates::Item item{publication, head, token};
+    if (!is_throttled(head, target, manner.holds_groups)) return false;
+    const InsertThrottle::Key throttle_key = InsertThrottle::key_of(target.name);
+    if (throttle_.enter(throttle_key, manner.queue, publication->size_bytes())) return false;
+    InsertThrottle::Item item{publication, head, token};
     item.insert.targets.push_back(target);
-    if (!gates_.keep(gate, std::move(item))) {
+    if (!throttle_.keep(throttle_key, std::move(item))) {
       without_room.push_back(std::move(target));
     } else if (token != 0) {
       ++spread_[token].parts;
@@ -233,7 +234,7 @@ void Client::route(const mqtt::PublicationRef& publication, const Insert& manner
 
 /// Each has one target, and was counted as a part when it was held back.
 void Client::send_held() {
-  for (auto& [gate, item] : gates_.take_ready()) {
+  for (auto& [throttle_key, item] : throttle_.take_ready()) {
     const std::string key = inbox_prefix(item.insert.targets.front().name);
     std::vector<Insert::Target> targets = std::exchange(item.insert.targets, {});
     insert_part(range_of(key), item.publication, item.insert, std::move(targets),
@@ -365,8 +366,8 @@ void Client::keep_returned(const Sent& sent, std::uint32_t operation, Returned o
 }
 
 /// `results` are in the order of targets; targets that are not listed are plainly done.
-void Client::tell_gates(const Insert& insert, const mqtt::Publication& publication,
-                        std::span<const OperationResult> results, bool holds_groups) {
+void Client::tell_throttle(const Insert& insert, const mqtt::Publication& publication,
+                           std::span<const OperationResult> results, bool holds_groups) {
   for (std::uint32_t i = 0; i < insert.targets.size(); ++i) {
     OperationResult result;
     if (!results.empty() && results.front().target == i) {
@@ -376,12 +377,12 @@ void Client::tell_gates(const Insert& insert, const mqtt::Publication& publicati
     const Insert::Target& target = insert.targets[i];
     if (result.result == Result::wrong_range) continue;
     order_.end(QosOrder::link_of(target.name, publication.info().publisher));
-    if (!is_gated(insert, target, holds_groups)) continue;
+    if (!is_throttled(insert, target, holds_groups)) continue;
     const bool full = result.result == Result::full && result.session_present;
     const bool pressed = result.result == Result::pressed || full;
-    gates_.answered(Gates::key_of(target.name),
-                    pressed ? Gates::Answer::pressed : Gates::Answer::room,
-                    publication.size_bytes());
+    throttle_.answered(InsertThrottle::key_of(target.name),
+                       pressed ? InsertThrottle::Answer::pressed : InsertThrottle::Answer::room,
+                       publication.size_bytes());
   }
 }
 
@@ -393,8 +394,8 @@ void Client::finish_insert(Sent& sent, std::uint32_t operation,
   std::vector<Insert::Target> elsewhere;
   std::vector<Completion::Failure> failures;
   const bool ended = !results.empty() && results.front().result == Result::fenced;
-  tell_gates(insert, *batch.command.publications[insert.publication],
-             ended ? std::span<const OperationResult>{} : results, waiter.holds_groups);
+  tell_throttle(insert, *batch.command.publications[insert.publication],
+                ended ? std::span<const OperationResult>{} : results, waiter.holds_groups);
   if (ended) {
     for (Insert::Target& target : insert.targets) {
       failures.push_back({std::move(target), Result::fenced, false});

@@ -1,7 +1,7 @@
 // One loop's way to the inbox ranges: operations are gathered into one command a range, sent on the
-// loop's lane, and their results given back by token.
+// loop's command channel, and their results given back by token.
 //
-// Owned by a post office; a pure core like the Router below it. Operations on one inbox are applied
+// Owned by a loop actor; a pure core like the Router below it. Operations on one inbox are applied
 // in the order of submit(). While kCommandsInFlight commands to a range are unanswered, more
 // operations gather in the next ones: the slower the disk, the fuller they are. No command is
 // larger than a range takes (raft::Options::entry_bytes_max): each is closed at the limits below,
@@ -11,9 +11,9 @@
 // now. So what a range had at that time is *moved*: nothing more leaves until all that is in flight
 // is answered, and then everything that is left goes to the ranges that have its inboxes, in order.
 //
-// Messages for a connected session that cannot take them as fast are held back (gates.h), but for
-// retained feeds, which have a flow of their own. Members of shared groups are only asked to wait
-// when another one had no room. QoS 0 keeps its place among them (qos_order.h).
+// Messages for a connected session that cannot take them as fast are held back (insert_throttle.h),
+// but for retained feeds, which have a flow of their own. Members of shared groups are only asked
+// to wait when another one had no room. QoS 0 keeps its place among them (qos_order.h).
 //
 // Bounds: waiting_bytes() counts unanswered operations; its caller stops reading publishers past a
 // limit, and those of whom something is held back.
@@ -31,7 +31,7 @@
 #include <vector>
 
 #include "kv/route/router.h"
-#include "mqtt/inbox/gates.h"
+#include "mqtt/inbox/insert_throttle.h"
 #include "mqtt/inbox/qos_order.h"
 #include "mqtt/inbox/types.h"
 
@@ -75,12 +75,12 @@ class Client {
     bool has_room = true;
     bool only_passing = false;
     bool asks = false;
-    Gates::Quota queue{};       // what a queue takes
-    bool holds_groups = false;  // members of shared groups are held back too
+    InsertThrottle::Quota queue{};  // what a queue takes
+    bool holds_groups = false;      // members of shared groups are held back too
   };
 
-  explicit Client(range::LaneId lane, const Gates::Options& gates = {})
-      : router_(lane, {}), gates_(gates) {}
+  explicit Client(range::CommandChannelId channel, const InsertThrottle::Options& throttle = {})
+      : router_(channel, {}), throttle_(throttle) {}
 
   void learn(const range::Descriptor& descriptor) { router_.learn(descriptor); }
   /// `token` comes back in a Completion; 0: nobody waits.
@@ -95,21 +95,21 @@ class Client {
   void on_reply(std::uint64_t request, const range::Reply& reply) {
     router_.on_reply(request, reply);
   }
-  /// Every Gates::kTickUs while something is held back.
+  /// Every InsertThrottle::kTickUs while something is held back.
   void tick(std::uint64_t now_us) {
     router_.tick(now_us);
-    gates_.tick(now_us);
+    throttle_.tick(now_us);
     send_held();  // before what is inserted from now on
   }
   /// To be called after any of them, at the end of a round.
   Out take();
 
   std::size_t waiting_bytes() const {
-    return waiting_bytes_ + gates_.waiting_bytes() + order_.waiting_bytes();
+    return waiting_bytes_ + throttle_.waiting_bytes() + order_.waiting_bytes();
   }
   /// Something of this insert is held back.
-  bool is_held(std::uint64_t token) const { return gates_.holds(token); }
-  const Gates& gates() const { return gates_; }
+  bool is_held(std::uint64_t token) const { return throttle_.holds(token); }
+  const InsertThrottle& throttle() const { return throttle_; }
 
  private:
   struct Waiter {
@@ -164,10 +164,10 @@ class Client {
   void send_held();
   void route(const mqtt::PublicationRef& publication, const Insert& manner,
              std::vector<Insert::Target> targets, Waiter waiter);
-  void keep_order(const mqtt::PublicationRef& publication, const Gates::Quota& queue,
+  void keep_order(const mqtt::PublicationRef& publication, const InsertThrottle::Quota& queue,
                   const std::vector<Insert::Target>& targets);
-  void tell_gates(const Insert& insert, const mqtt::Publication& publication,
-                  std::span<const OperationResult> results, bool holds_groups);
+  void tell_throttle(const Insert& insert, const mqtt::Publication& publication,
+                     std::span<const OperationResult> results, bool holds_groups);
   Batch& batch_for(RangeId range, const Weight& weight);
   static std::size_t fit_in_operation(std::size_t message, std::span<const Insert::Target> targets,
                                       Weight& weight);
@@ -180,7 +180,7 @@ class Client {
   void keep_returned(const Sent& sent, std::uint32_t operation, Returned one);
 
   route::Router router_;
-  Gates gates_;
+  InsertThrottle throttle_;
   QosOrder order_;
   std::map<RangeId, Line> lines_;
   std::uint64_t boundaries_ = 0;                   // RouteTable::version() at the last look

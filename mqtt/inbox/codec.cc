@@ -101,7 +101,7 @@ struct Put {
     put_varint(out, received.seq);
   }
   void operator()(const Tick& tick) const { put_varint(out, tick.limit); }
-  void operator()(const EndLife& end) const { put_life(out, end.life); }
+  void operator()(const EndEpoch& end) const { put_liveness_epoch(out, end.epoch); }
   void operator()(const OutboxDone& done) const {
     put_varint(out, done.intents.size());
     for (const std::uint64_t intent : done.intents) put_varint(out, intent);
@@ -200,7 +200,7 @@ struct Read {
     received.seq = reader.varint();
   }
   void operator()(Tick& tick) const { tick.limit = read_u32(reader); }
-  void operator()(EndLife& end) const { end.life = read_life(reader); }
+  void operator()(EndEpoch& end) const { end.epoch = read_liveness_epoch(reader); }
   void operator()(OutboxDone& done) const {
     done.intents.resize(read_count(reader));
     for (std::uint64_t& intent : done.intents) intent = reader.varint();

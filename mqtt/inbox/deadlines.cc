@@ -1,5 +1,5 @@
-// Events that time brings: connections that are over, wills that fall due, sessions that end, lives
-// that have ended. All stamps are those of commands.
+// Events that time brings: connections that are over, wills that fall due, sessions that end,
+// liveness epochs that have ended. All stamps are those of commands.
 #include <algorithm>
 #include <utility>
 
@@ -88,7 +88,7 @@ std::size_t StateMachine::end_inbox(Work& work, Session& session) {
   }
   for (const Seq seq : inbox.received) work.erase(received_key(prefix, seq));
   for (const auto& [id, seen] : inbox.publishers) {
-    work.erase(publisher_key(prefix, {.life = id.life, .session = id.session}));
+    work.erase(publisher_key(prefix, {.epoch = id.epoch, .session = id.session}));
   }
   work.erase(queue_key(prefix));
   const std::size_t cost = inbox.subscriptions.size() + inbox.messages.size() +
@@ -119,7 +119,7 @@ std::size_t StateMachine::end_session(Work& work, Session& session) {
 
 void StateMachine::run(Work& work, const Tick& tick) {
   std::size_t left = std::clamp<std::size_t>(tick.limit, 1, kMaxTick);
-  left -= std::min(left, sweep_ended_lives(work, left));
+  left -= std::min(left, sweep_ended_epochs(work, left));
   while (left > 0 && has_numbers(work) && outbox_.size() < kMaxOutbox) {
     Session* session = table_.first_due(work.context.stamp_us);
     if (session == nullptr) return;
@@ -127,17 +127,17 @@ void StateMachine::run(Work& work, const Tick& tick) {
   }
 }
 
-void StateMachine::run(Work& work, const EndLife& end) {
-  const Life first{end.life.node, LifeNumber{0}};
-  for (auto at = table_.lives().lower_bound(first);
-       at != table_.lives().end() && at->first <= end.life; ++at) {
+void StateMachine::run(Work& work, const EndEpoch& end) {
+  const LivenessEpoch first{end.epoch.node, EpochNumber{0}};
+  for (auto at = table_.epochs().lower_bound(first);
+       at != table_.epochs().end() && at->first <= end.epoch; ++at) {
     unsigned byte = 0;
     while (byte <= 255) {
       const Session* session = table_.first_of(at->first, static_cast<std::uint8_t>(byte));
       if (session == nullptr) break;
       const std::uint8_t found = hash_byte(session->hash);
       if (ended_.try_emplace({at->first, found}, work.context.stamp_us).second) {
-        work.put(ended_life_key(found, at->first), ended_life_value(work.context.stamp_us));
+        work.put(ended_epoch_key(found, at->first), ended_epoch_value(work.context.stamp_us));
       }
       byte = found + 1U;
     }
@@ -151,13 +151,13 @@ void StateMachine::detach_ended(Work& work, Session& session, std::uint64_t ende
 
 /// Overdue events of a session that no Tick has reached yet come before anything else happens to
 /// it. Otherwise a connection could resume a session that has expired, and cancel a will that is
-/// due; and what comes after the end of a life would seem to have happened on the connection that
+/// due; and what comes after the end of an epoch would seem to have happened on the connection that
 /// is gone.
 void StateMachine::catch_up(Work& work, Found& found) {
   if (found.session == nullptr) return;
   if (found.session->online()) {
     if (ended_.empty()) return;
-    const auto ended = ended_.find({found.session->life->life, hash_byte(found.hash)});
+    const auto ended = ended_.find({found.session->epoch->epoch, hash_byte(found.hash)});
     if (ended == ended_.end()) return;
     detach_ended(work, *found.session, ended->second);
   } else {
@@ -168,14 +168,14 @@ void StateMachine::catch_up(Work& work, Found& found) {
 }
 
 /// Returns what it cost.
-std::size_t StateMachine::sweep_ended_lives(Work& work, std::size_t limit) {
+std::size_t StateMachine::sweep_ended_epochs(Work& work, std::size_t limit) {
   std::size_t cost = 0;
   while (!ended_.empty() && cost < limit && has_numbers(work) && outbox_.size() < kMaxOutbox) {
     const auto& [which, ended_us] = *ended_.begin();
-    const auto& [life, byte] = which;
-    Session* session = table_.first_of(life, byte);
+    const auto& [epoch, byte] = which;
+    Session* session = table_.first_of(epoch, byte);
     if (session == nullptr || hash_byte(session->hash) != byte) {
-      work.erase(ended_life_key(byte, life));
+      work.erase(ended_epoch_key(byte, epoch));
       ended_.erase(ended_.begin());
     } else {
       detach_ended(work, *session, ended_us);

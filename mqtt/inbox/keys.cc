@@ -21,9 +21,9 @@ std::string with_tag(std::string_view prefix, Tag tag, std::size_t more) {
   return key;
 }
 
-void put_key_life(std::string& key, Life life) {
-  put_be64(key, life.node.value);
-  put_be64(key, life.number.value);
+void put_key_epoch(std::string& key, LivenessEpoch epoch) {
+  put_be64(key, epoch.node.value);
+  put_be64(key, epoch.number.value);
 }
 
 }  // namespace
@@ -84,7 +84,7 @@ std::string received_key(std::string_view prefix, Seq seq) {
 
 std::string publisher_key(std::string_view prefix, const mqtt::Publisher& publisher) {
   std::string key = with_tag(prefix, Tag::publisher, 24);
-  put_key_life(key, publisher.life);
+  put_key_epoch(key, publisher.epoch);
   put_be64(key, publisher.session);
   return key;
 }
@@ -95,12 +95,12 @@ std::string intent_key(std::string_view prefix, std::uint64_t intent) {
   return key;
 }
 
-std::string ended_life_key(std::uint8_t hash, Life life) {
+std::string ended_epoch_key(std::uint8_t hash, LivenessEpoch epoch) {
   std::string key;
   key.reserve(19);
   put_u8(key, hash);
   put_be16(key, 0);
-  put_key_life(key, life);
+  put_key_epoch(key, epoch);
   return key;
 }
 
@@ -117,7 +117,7 @@ skald::Result<ParsedKey> parse_key(std::string_view key) {
   ParsedKey parsed;
   if (reader.rest().substr(0, 2) == std::string_view("\0\0", 2)) {
     reader.be16();
-    parsed.is_ended_life = true;
+    parsed.is_ended_epoch = true;
     parsed.rest = reader.rest();
     if (parsed.rest.size() != 16) return damaged;
     return parsed;

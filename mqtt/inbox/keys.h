@@ -8,14 +8,14 @@
 //   tag 4  message      be64 seq
 //   tag 5  accepted     be16 packet id
 //   tag 6  received     be64 seq
-//   tag 7  publisher    be64 node | be64 life | be64 session
+//   tag 7  publisher    be64 node | be64 epoch | be64 session
 //   tag 8  intent       be64 id: of the outbox; may outlive its session
 // and, before all sessions of a hash byte (no ordered string begins with 00 00):
-//   u8 hash | 00 00 | be64 node | be64 life      an ended life that has sessions in this byte
+//   u8 hash | 00 00 | be64 node | be64 epoch   an ended epoch with sessions in this byte
 //
 // The hash byte spreads one tenant over the ranges, which are pre-split by it. Ranges are split
-// only between hash bytes: so a record of an ended life is always with its sessions, and a range
-// can become 1/256 of all sessions at the smallest.
+// only between hash bytes: so a record of an ended liveness epoch is always with its sessions, and
+// a range can become 1/256 of all sessions at the smallest.
 #pragma once
 
 #include <cstdint>
@@ -61,14 +61,14 @@ std::string accepted_key(std::string_view prefix, std::uint16_t packet_id);
 std::string received_key(std::string_view prefix, Seq seq);
 std::string publisher_key(std::string_view prefix, const mqtt::Publisher& publisher);
 std::string intent_key(std::string_view prefix, std::uint64_t intent);
-std::string ended_life_key(std::uint8_t hash, Life life);
+std::string ended_epoch_key(std::uint8_t hash, LivenessEpoch epoch);
 
 /// Queued messages from `seq` on: scan from message_key to here.
 std::string message_key(const Name& name, Seq seq);
 std::string messages_end(const Name& name);
 
 struct ParsedKey {
-  bool is_ended_life = false;  // then `rest` is the life, and nothing else is set
+  bool is_ended_epoch = false;  // then `rest` is the epoch, and nothing else is set
   std::uint64_t hash = 0;
   std::string_view prefix;
   Tag tag = Tag::session;

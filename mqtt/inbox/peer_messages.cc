@@ -117,7 +117,7 @@ struct PutMessage {
     put_varint(out, one.range);
     put_all(out, one.intents, [this](std::uint64_t intent) { put_varint(out, intent); });
   }
-  void operator()(const Parcel& one) const {
+  void operator()(const PeerBatch& one) const {
     put_all(out, one.deliveries, [this](const Deliver& deliver) {
       put_owner(out, deliver.owner);
       put_varint(out, deliver.incarnation);
@@ -192,7 +192,7 @@ struct ReadMessage {
     one.range = reader.varint();
     read_all(reader, one.intents, [this](std::uint64_t& intent) { intent = reader.varint(); });
   }
-  void operator()(Parcel& one) const {
+  void operator()(PeerBatch& one) const {
     read_all(reader, one.deliveries, [this](Deliver& deliver) {
       deliver.owner = read_owner(reader);
       deliver.incarnation = reader.varint();

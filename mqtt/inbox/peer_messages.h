@@ -57,7 +57,7 @@ struct CarriedOut {
 };
 
 /// For sessions that are connected to the receiving node.
-struct Parcel {
+struct PeerBatch {
   std::vector<Deliver> deliveries;
   std::vector<Evict> evictions;
   std::vector<Settled> settled;
@@ -72,7 +72,7 @@ struct PreviousGone {
 };
 
 using PeerMessage = std::variant<StateQuestion, StateAnswer, FetchQuestion, FetchAnswer, PassOnQos0,
-                                 CarriedOut, Parcel, PreviousGone>;
+                                 CarriedOut, PeerBatch, PreviousGone>;
 
 /// Requires: no publication is null.
 std::string encode_peer_message(const PeerMessage& message);

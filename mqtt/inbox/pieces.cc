@@ -43,24 +43,24 @@ Insert::Target read_target(Reader& reader) {
   return target;
 }
 
-void put_life(std::string& out, Life life) {
-  put_be64(out, life.node.value);
-  put_varint(out, life.number.value);
+void put_liveness_epoch(std::string& out, LivenessEpoch epoch) {
+  put_be64(out, epoch.node.value);
+  put_varint(out, epoch.number.value);
 }
 
-Life read_life(Reader& reader) {
+LivenessEpoch read_liveness_epoch(Reader& reader) {
   const NodeId node{reader.be64()};
-  return {node, LifeNumber{reader.varint()}};
+  return {node, EpochNumber{reader.varint()}};
 }
 
 void put_owner(std::string& out, const Owner& owner) {
-  put_life(out, owner.life);
+  put_liveness_epoch(out, owner.epoch);
   put_varint(out, owner.session);
 }
 
 Owner read_owner(Reader& reader) {
-  const Life life = read_life(reader);
-  return {.life = life, .session = reader.varint()};
+  const LivenessEpoch epoch = read_liveness_epoch(reader);
+  return {.epoch = epoch, .session = reader.varint()};
 }
 
 void put_bool(std::string& out, bool value) { put_u8(out, value ? 1 : 0); }

@@ -22,8 +22,8 @@ Name read_name(Reader& reader);
 void put_target(std::string& out, const Insert::Target& target);
 Insert::Target read_target(Reader& reader);
 
-void put_life(std::string& out, Life life);
-Life read_life(Reader& reader);
+void put_liveness_epoch(std::string& out, LivenessEpoch epoch);
+LivenessEpoch read_liveness_epoch(Reader& reader);
 
 void put_owner(std::string& out, const Owner& owner);
 Owner read_owner(Reader& reader);

@@ -9,7 +9,7 @@
 namespace skald::inbox {
 
 QosOrder::Link QosOrder::link_of(const Name& inbox, const mqtt::Publisher& publisher) {
-  return absl::HashOf(inbox.tenant, inbox.client_id, publisher.life.node.value, publisher.session);
+  return absl::HashOf(inbox.tenant, inbox.client_id, publisher.epoch.node.value, publisher.session);
 }
 
 std::size_t QosOrder::bytes_of(const Unlogged& message) {

@@ -28,7 +28,7 @@ mqtt::Publisher repeater(const mqtt::PublicationInfo& info, const Insert::Target
   mqtt::Publisher publisher = info.publisher;
   if (!target.shared_group.empty()) {
     publisher.session ^=
-        mqtt::persistent_life(target.shared_group, target.shared_filter).node.value;
+        mqtt::persistent_epoch(target.shared_group, target.shared_filter).node.value;
   }
   return publisher;
 }
@@ -185,7 +185,8 @@ void StateMachine::drop_message(Work& work, Session& session, Seq seq) {
 
 bool StateMachine::was_seen(const Inbox& inbox, const mqtt::Publisher& publisher,
                             std::uint64_t sequence) {
-  const auto found = inbox.publishers.find({.life = publisher.life, .session = publisher.session});
+  const auto found =
+      inbox.publishers.find({.epoch = publisher.epoch, .session = publisher.session});
   if (found == inbox.publishers.end()) return false;
   const Seen& seen = found->second;
   if (sequence < seen.done_below) return true;
@@ -195,13 +196,13 @@ bool StateMachine::was_seen(const Inbox& inbox, const mqtt::Publisher& publisher
 void StateMachine::remember(Work& work, Session& session, const mqtt::Publisher& publisher,
                             std::uint64_t sequence, std::uint64_t done_below) {
   Inbox& inbox = *session.inbox;
-  const PublisherId id{.life = publisher.life, .session = publisher.session};
+  const PublisherId id{.epoch = publisher.epoch, .session = publisher.session};
   if (inbox.publishers.size() >= kMaxPublishers && !inbox.publishers.contains(id)) {
     const auto oldest = std::min_element(
         inbox.publishers.begin(), inbox.publishers.end(),
         [](const auto& a, const auto& b) { return a.second.last_seq < b.second.last_seq; });
     work.erase(publisher_key(session.key(),
-                             {.life = oldest->first.life, .session = oldest->first.session}));
+                             {.epoch = oldest->first.epoch, .session = oldest->first.session}));
     if (!oldest->second.sequences.empty()) ++inbox.usage.forgotten_repeats;
     inbox.publishers.erase(oldest);
   }

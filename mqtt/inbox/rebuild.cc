@@ -39,13 +39,13 @@ Status StateMachine::rebuild_record(const range::Record& record) {
   if (!key.ok()) return key.error();
   if (!boundary_.contains(record.key)) return Error{"inbox: a record is not of this range"};
   const Error damaged{"inbox: a stored record cannot be read, or is of a newer release"};
-  if (key->is_ended_life) {
+  if (key->is_ended_epoch) {
     Reader reader(key->rest);
     const NodeId node{reader.be64()};
-    const Life life{node, LifeNumber{reader.be64()}};
-    const std::optional<std::uint64_t> stamp_us = read_ended_life(record.value);
+    const LivenessEpoch epoch{node, EpochNumber{reader.be64()}};
+    const std::optional<std::uint64_t> stamp_us = read_ended_epoch(record.value);
     if (!stamp_us) return damaged;
-    ended_[{life, static_cast<std::uint8_t>(record.key.front())}] = *stamp_us;
+    ended_[{epoch, static_cast<std::uint8_t>(record.key.front())}] = *stamp_us;
     return {};
   }
   bool is_good = false;
@@ -136,8 +136,8 @@ bool StateMachine::rebuild_part(const ParsedKey& key, Session& session, std::str
     }
     case Tag::publisher: {
       const NodeId node{reader.be64()};
-      const LifeNumber number{reader.be64()};
-      const PublisherId id{.life = {node, number}, .session = reader.be64()};
+      const EpochNumber number{reader.be64()};
+      const PublisherId id{.epoch = {node, number}, .session = reader.be64()};
       auto seen = read_publisher(value);
       if (!seen || !reader.done()) return false;
       return inbox.publishers.emplace(id, std::move(*seen)).second;
@@ -178,7 +178,7 @@ void StateMachine::boundary_changed(const range::Boundary& boundary) {
     table_.remove(*session);
   }
   std::erase_if(ended_, [&boundary](const auto& ended) {
-    return !boundary.contains(ended_life_key(ended.first.second, ended.first.first));
+    return !boundary.contains(ended_epoch_key(ended.first.second, ended.first.first));
   });
   absl::erase_if(outbox_, [&boundary](const auto& intent) {
     return !boundary.contains(intent.second.prefix);

@@ -184,7 +184,7 @@ skald::Result<Message> decode_message(const range::Record& record) {
   Reader reader(record.value);
   MessageHead head = read_message_head(reader);
   mqtt::PublicationRef publication = mqtt::read_publication(reader);
-  if (key->is_ended_life || key->tag != Tag::message || !seq.done() || !reader.done()) {
+  if (key->is_ended_epoch || key->tag != Tag::message || !seq.done() || !reader.done()) {
     return Error{"inbox: a queued message cannot be read"};
   }
   message.publication = std::move(publication);
@@ -250,13 +250,13 @@ std::optional<Seen> read_publisher(std::string_view value) {
   return when_done(reader, std::move(seen));
 }
 
-std::string ended_life_value(std::uint64_t stamp_us) {
+std::string ended_epoch_value(std::uint64_t stamp_us) {
   std::string value = versioned();
   put_varint(value, stamp_us);
   return value;
 }
 
-std::optional<std::uint64_t> read_ended_life(std::string_view value) {
+std::optional<std::uint64_t> read_ended_epoch(std::string_view value) {
   Reader reader(value);
   reader.version(kRecordVersion);
   const std::uint64_t stamp_us = reader.varint();
@@ -274,8 +274,8 @@ std::string intent_value(const Effect& intent) {
   if (const auto* evict = std::get_if<Evict>(&intent)) {
     put_u8(value, kEvict);
     for (const Owner& owner : {evict->owner, evict->to}) {
-      put_varint(value, owner.life.node.value);
-      put_varint(value, owner.life.number.value);
+      put_varint(value, owner.epoch.node.value);
+      put_varint(value, owner.epoch.number.value);
       put_varint(value, owner.session);
     }
     return value;
@@ -305,7 +305,7 @@ std::optional<Effect> read_intent(std::uint64_t id, std::string_view prefix,
   if (kind == kEvict) {
     Evict evict{.owner = {}, .to = {}, .intent = id};
     for (Owner* owner : {&evict.owner, &evict.to}) {
-      owner->life = {NodeId{reader.varint()}, LifeNumber{reader.varint()}};
+      owner->epoch = {NodeId{reader.varint()}, EpochNumber{reader.varint()}};
       owner->session = reader.varint();
     }
     return when_done(reader, Effect(evict));

@@ -11,7 +11,7 @@
 //   accepted      varint sequence | u8 handed out
 //   received      nothing
 //   publisher     varint done_below | last_seq | count | sequences, each as the step from the last
-//   ended life    varint stamp_us
+//   ended epoch   varint stamp_us
 //   intent        u8 kind | PublishWill: bytes user | publication
 //                         | RemoveRoutes: count | (bytes filter | varint incarnation)...
 #pragma once
@@ -67,8 +67,8 @@ bool is_received(std::string_view value);
 std::string publisher_value(const Seen& seen);
 std::optional<Seen> read_publisher(std::string_view value);
 
-std::string ended_life_value(std::uint64_t stamp_us);
-std::optional<std::uint64_t> read_ended_life(std::string_view value);
+std::string ended_epoch_value(std::uint64_t stamp_us);
+std::optional<std::uint64_t> read_ended_epoch(std::string_view value);
 
 std::string intent_value(const Effect& intent);
 /// `id` and `prefix` are of its key.

@@ -59,7 +59,7 @@ struct Queued {
 };
 
 struct PublisherId {
-  Life life;
+  LivenessEpoch epoch;
   std::uint64_t session = 0;
 
   auto operator<=>(const PublisherId&) const = default;
@@ -101,8 +101,8 @@ struct SessionEntry {
   Session* session = nullptr;
 };
 
-/// The sessions of one life that are online.
-struct LifeSessions;
+/// The sessions of one liveness epoch that are online.
+struct EpochSessions;
 
 /// Made and destroyed by SessionTable, which also owns the members that it alone sets.
 struct Session {
@@ -110,7 +110,7 @@ struct Session {
   std::string_view user() const {
     return {reinterpret_cast<const char*>(this + 1) + key_size, user_size};
   }
-  bool online() const { return life != nullptr; }
+  bool online() const { return epoch != nullptr; }
 
   Incarnation incarnation = 0;
   Incarnation birth = 0;
@@ -123,7 +123,7 @@ struct Session {
 
   // SessionTable's.
   std::uint64_t hash = 0;
-  LifeSessions* life = nullptr;     // null: offline
+  EpochSessions* epoch = nullptr;   // null: offline
   std::uint64_t owner_session = 0;  // Owner::session
   std::uint32_t key_size = 0;
   std::uint32_t user_size = 0;

@@ -42,29 +42,29 @@ void SessionTable::remove(Session& session) {
 
 void SessionTable::clear() {
   deadlines_.clear();
-  lives_.clear();
+  epochs_.clear();
   for (const SessionEntry& entry : sessions_) destroy(entry.session);
   sessions_.clear();
 }
 
 void SessionTable::set_owner(Session& session, const std::optional<Owner>& owner) {
   const SessionEntry entry{session.hash, &session};
-  if (session.life != nullptr) {
-    session.life->sessions.erase(entry);
-    if (session.life->sessions.empty()) lives_.erase(session.life->life);
-    session.life = nullptr;
+  if (session.epoch != nullptr) {
+    session.epoch->sessions.erase(entry);
+    if (session.epoch->sessions.empty()) epochs_.erase(session.epoch->epoch);
+    session.epoch = nullptr;
   }
   if (!owner) return;
-  LifeSessions& life = lives_[owner->life];
-  life.life = owner->life;
-  life.sessions.insert(entry);
-  session.life = &life;
+  EpochSessions& epoch = epochs_[owner->epoch];
+  epoch.epoch = owner->epoch;
+  epoch.sessions.insert(entry);
+  session.epoch = &epoch;
   session.owner_session = owner->session;
 }
 
 std::optional<Owner> SessionTable::owner_of(const Session& session) const {
   if (!session.online()) return std::nullopt;
-  return Owner{.life = session.life->life, .session = session.owner_session};
+  return Owner{.epoch = session.epoch->epoch, .session = session.owner_session};
 }
 
 std::uint64_t SessionTable::due_us(const Session& session) {
@@ -95,9 +95,9 @@ Session* SessionTable::first_due(std::uint64_t now_us) const {
   return deadlines_.begin()->entry.session;
 }
 
-Session* SessionTable::first_of(Life life, std::uint8_t byte) const {
-  const auto found = lives_.find(life);
-  if (found == lives_.end()) return nullptr;
+Session* SessionTable::first_of(LivenessEpoch epoch, std::uint8_t byte) const {
+  const auto found = epochs_.find(epoch);
+  if (found == epochs_.end()) return nullptr;
   const SessionSet& sessions = found->second.sessions;
   const auto first = sessions.lower_bound(SessionOrder::Probe{std::uint64_t{byte} << 56, {}});
   return first == sessions.end() ? nullptr : first->session;

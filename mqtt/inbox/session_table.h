@@ -1,7 +1,7 @@
-// All sessions of an inbox range: by name, by the life that has them, and by deadline.
+// All sessions of an inbox range: by name, by the liveness epoch that has them, and by deadline.
 //
 // Owned by the state machine, which owns nothing of a session's memory itself. Orders are those of
-// values (hash, key, life, stamp), never of addresses: replicas walk them alike.
+// values (hash, key, epoch, stamp), never of addresses: replicas walk them alike.
 #pragma once
 
 #include <absl/container/btree_set.h>
@@ -35,8 +35,8 @@ struct SessionOrder {
 
 using SessionSet = absl::btree_set<SessionEntry, SessionOrder>;
 
-struct LifeSessions {
-  Life life;
+struct EpochSessions {
+  LivenessEpoch epoch;
   SessionSet sessions;
 };
 
@@ -71,10 +71,10 @@ class SessionTable {
   Session* first_due(std::uint64_t now_us) const;
 
   const SessionSet& sessions() const { return sessions_; }
-  /// Lives that have sessions online.
-  const std::map<Life, LifeSessions>& lives() const { return lives_; }
-  /// The first session of the life whose hash byte is `byte` or greater; null: none.
-  Session* first_of(Life life, std::uint8_t byte) const;
+  /// Epochs that have sessions online.
+  const std::map<LivenessEpoch, EpochSessions>& epochs() const { return epochs_; }
+  /// The first session of the epoch whose hash byte is `byte` or greater; null: none.
+  Session* first_of(LivenessEpoch epoch, std::uint8_t byte) const;
 
  private:
   struct Deadline {
@@ -90,7 +90,7 @@ class SessionTable {
   static void destroy(Session* session);
 
   SessionSet sessions_;
-  std::map<Life, LifeSessions> lives_;  // sessions point into it
+  std::map<LivenessEpoch, EpochSessions> epochs_;  // sessions point into it
   absl::btree_set<Deadline, DeadlineOrder> deadlines_;
 };
 

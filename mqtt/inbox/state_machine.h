@@ -111,7 +111,7 @@ class StateMachine {
   /// Calls visit(const Waiting&) for each session that is online and has messages in its queue.
   template <class Visit>
   void for_each_queue(Visit visit) const {
-    for (const auto& [life, online] : table_.lives()) {
+    for (const auto& [epoch, online] : table_.epochs()) {
       for (const SessionEntry& entry : online.sessions) {
         const Session& session = *entry.session;
         if (session.inbox == nullptr || session.inbox->messages.empty()) continue;
@@ -155,7 +155,7 @@ class StateMachine {
   void run(Work& work, const Finish& finish);
   void run(Work& work, const Received& received);
   void run(Work& work, const Tick& tick);
-  void run(Work& work, const EndLife& end);
+  void run(Work& work, const EndEpoch& end);
   void run(Work& work, const OutboxDone& done);
   void run(Work& work, const Fed& fed);
 
@@ -201,7 +201,7 @@ class StateMachine {
   void detach_ended(Work& work, Session& session, std::uint64_t ended_us);
   /// Requires: has_numbers(work).
   void catch_up(Work& work, Found& found);
-  std::size_t sweep_ended_lives(Work& work, std::size_t limit);
+  std::size_t sweep_ended_epochs(Work& work, std::size_t limit);
 
   // outbox.cc
   void publish_will(Work& work, Session& session);
@@ -232,11 +232,12 @@ class StateMachine {
   void forget_inbox(Session& session);
 
   SessionTable table_;
-  std::map<std::string, Usage, std::less<>> usages_;              // inboxes point into it
-  std::vector<std::string> touched_;                              // those with Usage::touched
-  std::vector<Expired> expired_;                                  // see take_expired
-  std::vector<std::string> forgotten_;                            // see take_forgotten
-  std::map<std::pair<Life, std::uint8_t>, std::uint64_t> ended_;  // with a hash byte: stamp_us
+  std::map<std::string, Usage, std::less<>> usages_;  // inboxes point into it
+  std::vector<std::string> touched_;                  // those with Usage::touched
+  std::vector<Expired> expired_;                      // see take_expired
+  std::vector<std::string> forgotten_;                // see take_forgotten
+  // with a hash byte: stamp_us
+  std::map<std::pair<LivenessEpoch, std::uint8_t>, std::uint64_t> ended_;
   absl::btree_map<std::uint64_t, Intent> outbox_;
   struct Eviction {
     std::string prefix;

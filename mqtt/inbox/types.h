@@ -52,8 +52,8 @@ struct Name {
 
 /// The connection that has the session.
 struct Owner {
-  Life life;
-  std::uint64_t session = 0;  // unique in its life; its loop is in the low 8 bits
+  LivenessEpoch epoch;
+  std::uint64_t session = 0;  // unique in its liveness epoch; its loop is in the low 8 bits
 
   auto operator<=>(const Owner&) const = default;
 };
@@ -208,16 +208,16 @@ struct Received {
 };
 
 /// The range's own: sessions and wills that are due by the command's stamp, and the sessions of
-/// ended lives, until about `limit` records are written, at least one session. To be repeated while
-/// next_due_us() is not later.
+/// ended epochs, until about `limit` records are written, at least one session. To be repeated
+/// while next_due_us() is not later.
 struct Tick {
   std::uint32_t limit = 1000;
 };
 
-/// The life has ended, and so have all earlier ones of its node: their sessions are detached
+/// The epoch has ended, and so have all earlier ones of its node: their sessions are detached
 /// (Why::broken, all that was queued may have been sent) as of the command's stamp, by Ticks.
-struct EndLife {
-  Life life;
+struct EndEpoch {
+  LivenessEpoch epoch;
 };
 
 /// Intents that have been carried out.
@@ -235,7 +235,7 @@ struct Fed {
 };
 
 using Operation = std::variant<Attach, Detach, Subscribe, Unsubscribe, Accept, HandedOut, Release,
-                               Insert, Finish, Received, Tick, EndLife, OutboxDone, Fed>;
+                               Insert, Finish, Received, Tick, EndEpoch, OutboxDone, Fed>;
 
 /// Operations in order, each on its own: one that is refused does not stop the others.
 struct Command {

@@ -67,37 +67,39 @@ void Lifecycle::decided() {
   steps_ = {state_.founds ? Step::begin_founding : Step::settle, Step::open_stores};
 }
 
-void Lifecycle::store_started(LifeNumber ended, std::uint64_t stamp_us) {
+void Lifecycle::store_started(EpochNumber ended, std::uint64_t stamp_us) {
   ended_ = std::max(ended_, ended);
   stamp_us_ = std::max(stamp_us_, stamp_us);
   if (--awaited_ > 0) return;
   if (std::exchange(state_.founds, false) && start_.is_clustered) steps_.push_back(Step::settle);
-  steps_.push_back(Step::begin_life);
+  steps_.push_back(Step::begin_epoch);
 }
 
-/// The life before it has a number, too, that has not ended yet.
-LifeNumber Lifecycle::begin_life(std::uint64_t node_time_ms) {
-  enter(Phase::ending_last_life, kStores, 0);
-  return LifeNumber{std::max(node_time_ms, ended_.value + 2)};
+/// The liveness epoch before it has a number, too, that has not ended yet.
+EpochNumber Lifecycle::begin_epoch(std::uint64_t node_time_ms) {
+  enter(Phase::ending_last_epoch, kStores, 0);
+  return EpochNumber{std::max(node_time_ms, ended_.value + 2)};
 }
 
-void Lifecycle::last_life_ended() {
-  if (state_.phase != Phase::ending_last_life || --awaited_ > 0) return;
+void Lifecycle::last_epoch_ended() {
+  if (state_.phase != Phase::ending_last_epoch || --awaited_ > 0) return;
   enter(Phase::waiting_for_voters, 0, timing::kWaitForVotersUs);
   go_on();
 }
 
-void Lifecycle::life_ended() {
-  if (std::exchange(has_life_ended_, true)) return;
+void Lifecycle::epoch_ended() {
+  if (std::exchange(has_epoch_ended_, true)) return;
   notices_.push_back(
-      {Notice::Level::error, "the other nodes have ended this node's life: it closes its clients"});
+      {Notice::Level::error,
+       "the other nodes have ended this node's liveness epoch: it closes its clients"});
 }
 
 const char* Lifecycle::why_begin_anew() const {
-  if (has_life_ended_ || status_.must_leave) return "the cluster has ended this life of the node";
-  const std::uint64_t until_us = health_.life_until_us;
+  if (has_epoch_ended_ || status_.must_leave)
+    return "the cluster has ended this liveness epoch of the node";
+  const std::uint64_t until_us = health_.epoch_until_us;
   if (until_us == 0 || now_us_ <= until_us + timing::kKeepClientsUs) return nullptr;
-  if (!SKALD_GUARD(Guard::kGivesUpWithoutLife)) return nullptr;
+  if (!SKALD_GUARD(Guard::kGivesUpWithoutEpoch)) return nullptr;
   return "this node has stood still, or reaches no majority of its cluster; if most nodes are "
          "lost for good, see `skald ctl recover`";
 }
@@ -136,7 +138,7 @@ void Lifecycle::go_on() {
                               "now (`skald ctl ranges` shows the voters)"});
     }
   } else if (state_.phase == Phase::handing_over && (awaited_ == 0 || is_late)) {
-    // Nothing of an ended life is committed. Without its detaches, the state is as after a crash.
+    // Nothing of an ended epoch is committed. Without its detaches, the state is as after a crash.
     enter(Phase::closing_clients, 0, why_begin_anew() == nullptr ? timing::kKeepClientsUs : 0);
     steps_.push_back(Step::close_clients);
   }

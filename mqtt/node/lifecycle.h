@@ -1,5 +1,5 @@
-// The way of a node from its start to its end: when it opens its stores, begins a life, serves,
-// begins anew and stops (state.h names the phases).
+// The way of a node from its start to its end: when it opens its stores, begins a liveness epoch,
+// serves, begins anew and stops (state.h names the phases).
 //
 // A pure core, one for each start; the main thread and the simulator are its shells. After each
 // input the shell does what next_step() says until that is nothing; it publishes state() before and
@@ -25,8 +25,8 @@ enum class Step : std::uint8_t {
   begin_founding,   ///< DataDirectory::begin_founding()
   settle,           ///< DataDirectory::join(); then other nodes may hear of it
   open_stores,      ///< then stores_opened()
-  /// Node time goes on from newest_stamp_us() at least; then begin_life().
-  begin_life,
+  /// Node time goes on from newest_stamp_us() at least; then begin_epoch().
+  begin_epoch,
   open_listeners,  ///< and make the loops; then listens()
   hand_over,       ///< each store and the cluster; each answers by handed_over()
   close_clients,   ///< the last one: when they are gone, the stores stop
@@ -41,7 +41,7 @@ struct Start {
 
 /// The surroundings that a shell looks at, five times a second.
 struct Health {
-  std::uint64_t life_until_us = 0;  ///< its liveness lease; 0: it has had none
+  std::uint64_t epoch_until_us = 0;  ///< its liveness lease; 0: it has had none
   bool disk_fails = false;
   bool disk_is_low = false;
 };
@@ -54,14 +54,14 @@ class Lifecycle {
   void on_status(const landscape::NodeStatus& status);
   void stores_opened() { state_.phase = Phase::waiting_for_ranges; }
   /// Once for each store: see host::Started.
-  void store_started(LifeNumber ended, std::uint64_t stamp_us);
-  /// Returns the number of the new life. The shell ends the one before it in every store, and each
-  /// answers by last_life_ended().
-  LifeNumber begin_life(std::uint64_t node_time_ms);
-  void last_life_ended();
+  void store_started(EpochNumber ended, std::uint64_t stamp_us);
+  /// Returns the number of the new epoch. The shell ends the one before it in every store, and each
+  /// answers by last_epoch_ended().
+  EpochNumber begin_epoch(std::uint64_t node_time_ms);
+  void last_epoch_ended();
   void listens() { state_.phase = Phase::serving; }
-  /// The other nodes have ended this life.
-  void life_ended();
+  /// The other nodes have ended this epoch.
+  void epoch_ended();
   /// Requires: state().has_loops(), and that no new clients come.
   void stop();
   void handed_over();
@@ -88,9 +88,9 @@ class Lifecycle {
   std::size_t awaited_ = 0;       // answers, in this phase
   std::uint64_t give_up_us_ = 0;  // on this phase
   std::uint64_t now_us_ = 0;
-  LifeNumber ended_;
+  EpochNumber ended_;
   std::uint64_t stamp_us_ = 0;
-  bool has_life_ended_ = false;
+  bool has_epoch_ended_ = false;
 };
 
 }  // namespace skald::node

@@ -17,7 +17,7 @@ enum class Phase : std::uint8_t {
   joining,             ///< it does not know its cluster yet
   opening,             ///< its data directory
   waiting_for_ranges,  ///< for their leaders and leases
-  ending_last_life,    ///< in every range
+  ending_last_epoch,   ///< in every range
   waiting_for_voters,  ///< so that an ack survives the loss of a node
   removed,             ///< by an operator: it waits for ever
   opening_listeners,

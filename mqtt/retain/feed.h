@@ -1,6 +1,6 @@
 // Gives a new subscription its retained messages, as fast as the client can take them.
 //
-// Owned by the session's post office. Subscriptions wait in line, each with its
+// Owned by the session's loop actor. Subscriptions wait in line, each with its
 // filter and the snapshot from when it became visible. The feed walks through
 // the snapshot of the first one, a few steps at a time (RetainWalk), so that no
 // filter delays a loop. It skips a message if its topic was changed or cleared

@@ -29,8 +29,8 @@ std::string record_value(const mqtt::Publication& publication) {
   put_varint(value, info.stamp_ms);
   put_varint(value, info.expiry_ms);
   put_u8(value, static_cast<std::uint8_t>(info.qos));
-  put_be64(value, info.publisher.life.node.value);
-  put_be64(value, info.publisher.life.number.value);
+  put_be64(value, info.publisher.epoch.node.value);
+  put_be64(value, info.publisher.epoch.number.value);
   put_be64(value, info.publisher.session);
   put_varint(value, info.sequence);
   put_bytes(value, publication.properties());
@@ -51,8 +51,8 @@ Result<mqtt::PublicationRef> decode_record(std::string_view key, std::string_vie
   info.stamp_ms = reader.varint();
   info.expiry_ms = reader.varint();
   const std::uint8_t qos = reader.u8();
-  info.publisher.life.node.value = reader.be64();
-  info.publisher.life.number.value = reader.be64();
+  info.publisher.epoch.node.value = reader.be64();
+  info.publisher.epoch.number.value = reader.be64();
   info.publisher.session = reader.be64();
   info.sequence = reader.varint();
   const std::string_view properties = reader.bytes();

@@ -28,8 +28,9 @@ Limits limits_of(std::string_view tenant, const Store& command) {
 /// publish that was repeated, comes after it (mqtt::persistent_publisher).
 bool is_later(const mqtt::Publication& stored, const mqtt::Publication& than) {
   const mqtt::PublicationInfo& info = stored.info();
-  return info.publisher.life.number.value == 0 &&
-         info.publisher.life == than.info().publisher.life && info.sequence > than.info().sequence;
+  return info.publisher.epoch.number.value == 0 &&
+         info.publisher.epoch == than.info().publisher.epoch &&
+         info.sequence > than.info().sequence;
 }
 
 }  // namespace

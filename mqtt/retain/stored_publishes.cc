@@ -14,7 +14,7 @@ std::string key_of(const mqtt::Publication& publication) {
   put_ordered(key, publication.tenant());
   put_ordered(key, "");
   put_ordered(key, publication.topic());
-  put_be64(key, publisher.life.node.value);
+  put_be64(key, publisher.epoch.node.value);
   put_be64(key, publisher.session);
   return key;
 }
@@ -22,7 +22,7 @@ std::string key_of(const mqtt::Publication& publication) {
 /// With another connection: QoS 2, of a persistent session.
 bool may_come_again(const mqtt::Publication& publication) {
   const mqtt::PublicationInfo& info = publication.info();
-  return info.qos == codec::QoS::exactly_once && info.publisher.life.number.value == 0;
+  return info.qos == codec::QoS::exactly_once && info.publisher.epoch.number.value == 0;
 }
 
 }  // namespace

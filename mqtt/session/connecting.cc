@@ -1,4 +1,4 @@
-// From CONNECT to CONNACK: the wishes of the client, and the limits that hold for it.
+// From CONNECT to CONNACK: the requests of the client, and the limits that hold for it.
 #include <algorithm>
 #include <utility>
 
@@ -115,7 +115,7 @@ void Session::accept(const Identity& identity, mqtt::TimeMs now_ms, const Resume
   if (resuming == nullptr) {
     persistent_.reset();
   } else {
-    expiry_s_ = wished_expiry_s(limits);
+    expiry_s_ = requested_expiry_s(limits);
     if (!persistent_) persistent_ = std::make_unique<Persistent>();
     SKALD_ASSERT(!clean_start_ || !resuming->session_present);  // [MQTT-3.2.2-2]
     connack.session_present = resuming->session_present && version_ != Version::v31;

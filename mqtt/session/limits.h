@@ -30,19 +30,19 @@ struct Limits {
   bool check_payload_format = true;
   bool subscription_ids_available = true;
   bool metered = false;                // the tenant has totals that are asked for at each publish
-  std::uint16_t min_keep_alive_s = 0;  // shorter wishes get this (v5); 0: any
+  std::uint16_t min_keep_alive_s = 0;  // shorter requests get this (v5); 0: any
   bool retain_available = true;
   bool shared_available = true;
   bool wildcard_available = true;
   bool persistent_available = true;                 // sessions may outlive their connection
-  std::uint32_t max_session_expiry_s = 0xFFFFFFFF;  // longer wishes get this; all ones: never
-  std::uint32_t min_session_expiry_s = 0;           // shorter wishes but 0 get this
+  std::uint32_t max_session_expiry_s = 0xFFFFFFFF;  // longer requests get this; all ones: never
+  std::uint32_t min_session_expiry_s = 0;           // shorter requests but 0 get this
   std::uint32_t v3_session_expiry_s = 0xFFFFFFFF;   // of kept sessions whose client cannot say it
   std::uint32_t set_aside_after = 0;     // connections that ended behind one message; 0: never
   std::uint32_t retain_match_limit = 0;  // retained messages for a new subscription; 0: all
-  std::uint16_t max_keep_alive_s = 0;    // longer wishes get this as server keep alive (v5); 0: any
+  std::uint16_t max_keep_alive_s = 0;  // longer requests get this as server keep alive (v5); 0: any
   std::uint16_t server_keep_alive_s =
-      0;  // for every v5 client, whatever it wished; 0: its own wish
+      0;  // for every v5 client, whatever it requested; 0: its own request
   std::uint32_t max_subscriptions = 10'000;  // of one session
   std::uint16_t max_filters_per_subscribe = 10'000;
   std::uint32_t max_group_members = 0;  // of a shared group it joins; 0: what holds for all

@@ -143,7 +143,7 @@ class Session {
     const Limits* limits = nullptr;          // as use_limits(), unjudged; null: as they are
   };
   /// CONNACK with success. Requires: state connecting. Without `resume` the session lives with its
-  /// connection, whatever expiry the client wished.
+  /// connection, whatever expiry the client requested.
   void accept(const Identity& identity, mqtt::TimeMs now_ms, const Resume* resume = nullptr);
   /// CONNACK with an error, then closed. A reason that passes by itself closes without a CONNACK.
   /// `why`: a literal, told to the client and the log.
@@ -324,9 +324,9 @@ class Session {
     last_received_ms_ = now_ms;
     rate_held_ = true;
   }
-  /// How long the client wishes its session to outlive the connection, as far as `limits`, those of
+  /// How long the client wants its session to outlive the connection, as far as `limits`, those of
   /// its tenant, allow: what to attach with. Requires: state connecting.
-  std::uint32_t wished_expiry_s(const Limits& limits) const;
+  std::uint32_t requested_expiry_s(const Limits& limits) const;
   /// The expiry granted by accept, or changed by DISCONNECT.
   std::uint32_t session_expiry_s() const { return expiry_s_; }
   /// The expiry that DISCONNECT has set.
@@ -430,7 +430,7 @@ class Session {
   void write_ack(codec::PacketType type, std::uint16_t packet_id, codec::ReasonCode reason);
   void finish_publish(std::uint16_t packet_id, codec::QoS qos, codec::ReasonCode reason);
 
-  void change_expiry(std::uint32_t wish_s);
+  void change_expiry(std::uint32_t requested_s);
   void resume(const Resume& resume);
   void note_accepted(std::uint16_t packet_id, std::uint64_t sequence);
   bool has_stored_room() const;

@@ -1,4 +1,4 @@
-// Tells a client that has gone deaf: its send window is full, messages wait behind it, and nothing
+// Tells a client that has stalled: its send window is full, messages wait behind it, and nothing
 // moves. Some small clients drop a packet that is too large for them and never acknowledge it; they
 // look connected and get nothing any more.
 //
@@ -15,7 +15,7 @@ class StallWatch {
   static constexpr std::uint64_t kPeriodMs = 10'000;
   static constexpr std::uint8_t kTurns = 6;  // a minute
 
-  /// `at`: Session::stalled_at(). True when the client has just turned out to be deaf.
+  /// `at`: Session::stalled_at(). True when the client has just turned out to be stalled.
   bool look(std::optional<std::uint32_t> at) {
     if (!at || *at != at_ || turns_ == 0) {
       at_ = at.value_or(0);
@@ -25,7 +25,7 @@ class StallWatch {
     if (turns_ > kTurns) return false;
     return ++turns_ > kTurns;
   }
-  bool is_deaf() const { return turns_ > kTurns; }
+  bool is_stalled() const { return turns_ > kTurns; }
 
  private:
   std::uint32_t at_ = 0;

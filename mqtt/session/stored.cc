@@ -20,22 +20,22 @@ using Stage = StoredFlow::Stage;
 namespace {
 
 /// The granted session expiry for the one that a client has asked for.
-std::uint32_t allowed_expiry_s(std::uint32_t wish_s, const Limits& limits) {
-  if (!limits.persistent_available || wish_s == 0) return 0;
-  return std::min(std::max(wish_s, limits.min_session_expiry_s), limits.max_session_expiry_s);
+std::uint32_t allowed_expiry_s(std::uint32_t requested_s, const Limits& limits) {
+  if (!limits.persistent_available || requested_s == 0) return 0;
+  return std::min(std::max(requested_s, limits.min_session_expiry_s), limits.max_session_expiry_s);
 }
 
 }  // namespace
 
-std::uint32_t Session::wished_expiry_s(const Limits& limits) const {
+std::uint32_t Session::requested_expiry_s(const Limits& limits) const {
   SKALD_ASSERT(state_ == State::connecting);
   const bool cannot_say = !is_v5() && !clean_start_;  // 3.x has no expiry
   return allowed_expiry_s(cannot_say ? limits.v3_session_expiry_s : connect_->session_expiry_s,
                           limits);
 }
 
-void Session::change_expiry(std::uint32_t wish_s) {
-  if (persistent_) expiry_s_ = allowed_expiry_s(wish_s, *limits_);
+void Session::change_expiry(std::uint32_t requested_s) {
+  if (persistent_) expiry_s_ = allowed_expiry_s(requested_s, *limits_);
 }
 
 std::optional<std::uint32_t> Session::changed_expiry_s() const {

@@ -18,8 +18,8 @@ class DistReplica final : public host::Replica {
  private:
   void applied() override {
     dispatch::take_routes(routes_of(range()), node_.receivers());
-    if (range().applier().lanes().ended() == ended_) return;
-    ended_ = range().applier().lanes().ended();
+    if (range().applier().channels().ended() == ended_) return;
+    ended_ = range().applier().channels().ended();
     node_.publish_ended(ended_);
   }
   /// The loops' routes are replaced in slices, too.
@@ -29,7 +29,7 @@ class DistReplica final : public host::Replica {
   }
 
   Node& node_;
-  std::map<NodeId, LifeNumber> ended_;  // as published
+  std::map<NodeId, EpochNumber> ended_;  // as published
 };
 
 }  // namespace
@@ -48,63 +48,64 @@ void DistService::on_tick() {
   Service::on_tick();
   const range::Range* dist = dist_range();
   if (store().options().alone || dist == nullptr || !dist->initialised()) return;
-  carry_out(lives_.tick(*dist, life(), node().now_us()), *dist);
+  carry_out(liveness_.tick(*dist, epoch(), node().now_us()), *dist);
 }
 
-void DistService::carry_out(NodeLives::Ready todo, const range::Range& dist) {
+void DistService::carry_out(NodeLiveness::Ready todo, const range::Range& dist) {
   const RangeId id = dist.key().range;
-  for (const Life life : todo.silent) {
-    ready().silent.push_back(life);
-    end_life(life);
+  for (const LivenessEpoch epoch : todo.silent) {
+    ready().silent.push_back(epoch);
+    end_epoch(epoch);
   }
-  if (todo.earlier) end_life(*todo.earlier);
-  for (const Life life : todo.over) {
-    ready().over.push_back(life);
-    end_life(life);
+  if (todo.earlier) end_epoch(*todo.earlier);
+  for (const LivenessEpoch epoch : todo.over) {
+    ready().over.push_back(epoch);
+    end_epoch(epoch);
   }
   if (todo.begin) {
     store().request({id, std::move(*todo.begin)}, [this](const range::Reply& reply) {
-      if (reply.outcome == range::Outcome::kDone) lives_.known();
+      if (reply.outcome == range::Outcome::kDone) liveness_.known();
     });
   }
   for (const NodeId node : todo.hear_of_lapsed) {
-    store().tell(node, host::Frame::Channel::control, lives::encode_life_message(todo.lapsed));
+    store().tell(node, host::Frame::Channel::control,
+                 liveness::encode_liveness_message(todo.lapsed));
   }
   tell_lapsed();
   if (!todo.renewal) return;
   if (const NodeId at = store().placement().leader_elsewhere(id)) {
-    store().tell(at, host::Frame::Channel::lazy, lives::encode_life_message(*todo.renewal));
+    store().tell(at, host::Frame::Channel::lazy, liveness::encode_liveness_message(*todo.renewal));
   } else {
-    take(lives_.answer(*todo.renewal, dist, node().now_us()));
+    take(liveness_.answer(*todo.renewal, dist, node().now_us()));
   }
 }
 
 /// Clients of those nodes that come to this one need not wait for their earlier connections.
 void DistService::tell_lapsed() {
-  if (!life().number) return;  // told when the node serves
-  if (auto changed = lives_.changed_lapsed(node().now_us())) ready().lapsed = std::move(changed);
+  if (!epoch().number) return;  // told when the node serves
+  if (auto changed = liveness_.changed_lapsed(node().now_us())) ready().lapsed = std::move(changed);
 }
 
-void DistService::take(const lives::RenewalAnswer& answer) {
-  lives_.take(answer);
-  ready().life_lease = Ready::LifeLease{lives_.until_us(), lives_.ended()};
+void DistService::take(const liveness::RenewalAnswer& answer) {
+  liveness_.take(answer);
+  ready().liveness_lease = Ready::LivenessLease{liveness_.until_us(), liveness_.ended()};
 }
 
 void DistService::hear(NodeId from, std::string_view bytes) {
   if (store().host() == nullptr) return;
-  const Result<lives::LifeMessage> message = lives::decode_life_message(bytes);
+  const Result<liveness::LivenessMessage> message = liveness::decode_liveness_message(bytes);
   if (!message) {
     store().notice(host::Notice::Level::warning,
                    "from node " + hex_id(from.value) + ": " + message.error().message);
-  } else if (const auto* answer = std::get_if<lives::RenewalAnswer>(&*message)) {
+  } else if (const auto* answer = std::get_if<liveness::RenewalAnswer>(&*message)) {
     take(*answer);
-  } else if (const auto* lapsed = std::get_if<lives::Lapsed>(&*message)) {
-    lives_.take(*lapsed, node().now_us());
+  } else if (const auto* lapsed = std::get_if<liveness::Lapsed>(&*message)) {
+    liveness_.take(*lapsed, node().now_us());
     tell_lapsed();
   } else if (const range::Range* dist = dist_range()) {
-    const lives::RenewalAnswer reply =
-        lives_.answer(std::get<lives::Renewal>(*message), *dist, node().now_us());
-    store().tell(from, host::Frame::Channel::lazy, lives::encode_life_message(reply));
+    const liveness::RenewalAnswer reply =
+        liveness_.answer(std::get<liveness::Renewal>(*message), *dist, node().now_us());
+    store().tell(from, host::Frame::Channel::lazy, liveness::encode_liveness_message(reply));
   }
 }
 

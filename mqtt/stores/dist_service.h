@@ -1,12 +1,12 @@
-// The dist store's own work: it gives routes to the node's loops, and keeps the lives of nodes by
-// carrying out what NodeLives decides.
+// The dist store's own work: it gives routes to the node's loops, and keeps the liveness epochs of
+// nodes by carrying out what NodeLiveness decides.
 #pragma once
 
 #include <memory>
 #include <string_view>
 
 #include "mqtt/dist/codec.h"
-#include "mqtt/stores/node_lives.h"
+#include "mqtt/stores/node_liveness.h"
 #include "mqtt/stores/service.h"
 
 namespace skald::stores {
@@ -24,15 +24,15 @@ class DistService final : public Service {
  private:
   std::shared_ptr<host::Replica> make_replica(std::shared_ptr<range::Range> range) override;
   void on_tick() override;
-  void on_failed() override { lives_.stop_leading(); }
+  void on_failed() override { liveness_.stop_leading(); }
   void hear(NodeId from, std::string_view bytes) override;
 
   const range::Range* dist_range();
-  void carry_out(NodeLives::Ready todo, const range::Range& dist);
-  void take(const lives::RenewalAnswer& answer);
+  void carry_out(NodeLiveness::Ready todo, const range::Range& dist);
+  void take(const liveness::RenewalAnswer& answer);
   void tell_lapsed();
 
-  NodeLives lives_;
+  NodeLiveness liveness_;
 };
 
 }  // namespace skald::stores

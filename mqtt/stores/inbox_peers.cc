@@ -87,7 +87,7 @@ void InboxPeers::pass_on(const broker::PassOn& pass) {
 void InboxPeers::pass_on_here(const inbox::Unlogged& item) {
   range::Range* range = placement_.led_here(inbox::inbox_prefix(item.target.name));
   if (range == nullptr || !may_pass_on(*range, service_.node().now_us())) return;
-  stores::pass_on(item, range, service_.life(), out_);
+  stores::pass_on(item, range, service_.epoch(), out_);
 }
 
 /// Lost on its way to another node, the intents are carried out again, which changes nothing.
@@ -106,10 +106,11 @@ void InboxPeers::done_here(RangeId range, const std::vector<std::uint64_t>& inte
 
 void InboxPeers::previous_gone(broker::Evicted evicted) {
   const inbox::Owner owner = evicted.owner;
-  if (owner.life == service_.life()) {
+  if (owner.epoch == service_.epoch()) {
     ready_.gone.push_back(std::move(evicted));
-  } else if (owner.life.node != service_.life().node) {  // otherwise an earlier life of this node
-    send(owner.life.node,
+    // otherwise an earlier liveness epoch of this node
+  } else if (owner.epoch.node != service_.epoch().node) {
+    send(owner.epoch.node,
          inbox::PreviousGone{owner, std::move(evicted.address), evicted.takeovers});
   }
 }
@@ -163,24 +164,25 @@ void InboxPeers::hear_one(NodeId, inbox::CarriedOut& done) {
   done_here(RangeId{done.range}, done.intents);
 }
 
-/// From the leader of their range: only for connections of this life.
-void InboxPeers::hear_one(NodeId, inbox::Parcel& parcel) {
+/// From the leader of their range: only for connections of this epoch.
+void InboxPeers::hear_one(NodeId, inbox::PeerBatch& batch) {
   const auto pass = [this](auto& from, auto to) {
     for (auto& one : from) {
       const inbox::Owner owner = one.owner;
-      if (owner.life != service_.life() || loop_of(owner.session) >= out_.parcels.size()) continue;
-      (out_.parcels[loop_of(owner.session)].*to).push_back(std::move(one));
+      if (owner.epoch != service_.epoch() || loop_of(owner.session) >= out_.batches.size())
+        continue;
+      (out_.batches[loop_of(owner.session)].*to).push_back(std::move(one));
     }
   };
-  pass(parcel.deliveries, &broker::LoopParcel::deliveries);
+  pass(batch.deliveries, &broker::InboxBatch::deliveries);
   if (SKALD_GUARD(broker::Guard::kEvictedElsewhere))
-    pass(parcel.evictions, &broker::LoopParcel::evictions);
-  pass(parcel.settled, &broker::LoopParcel::settled);
-  pass(parcel.waiting, &broker::LoopParcel::waiting);
+    pass(batch.evictions, &broker::InboxBatch::evictions);
+  pass(batch.settled, &broker::InboxBatch::settled);
+  pass(batch.waiting, &broker::InboxBatch::waiting);
 }
 
 void InboxPeers::hear_one(NodeId, inbox::PreviousGone& gone) {
-  if (gone.owner.life != service_.life()) return;
+  if (gone.owner.epoch != service_.epoch()) return;
   ready_.gone.push_back({gone.owner, std::move(gone.address), gone.takeovers});
 }
 

@@ -69,7 +69,7 @@ class InboxPeers {
   void hear_one(NodeId from, inbox::FetchAnswer& answer);
   void hear_one(NodeId from, const inbox::PassOnQos0& pass);
   void hear_one(NodeId from, inbox::CarriedOut& done);
-  void hear_one(NodeId from, inbox::Parcel& parcel);
+  void hear_one(NodeId from, inbox::PeerBatch& batch);
   void hear_one(NodeId from, inbox::PreviousGone& gone);
 
   Service& service_;

@@ -23,7 +23,7 @@ bool may_pass_on(const range::Range& range, std::uint64_t now_us) {
 void InboxReplica::applied() {
   inbox::StateMachine& machine = inbox_of(range());
   for (const std::string& prefix : machine.take_forgotten()) {
-    service_.node().visitors().forgotten(prefix);
+    service_.node().in_memory_sessions().forgotten(prefix);
   }
   usage_.tell_tenants(machine, range().leads_up_to_date());
 }
@@ -90,14 +90,14 @@ void InboxReplica::intents_done(const std::vector<std::uint64_t>& intents) {
 /// Tells again what was lost on its way to connections. A leader that died may have committed
 /// messages and evictions without telling anybody.
 void InboxReplica::repeat() {
-  const Life life = service_.life();
+  const LivenessEpoch epoch = service_.epoch();
   const std::uint64_t now_us = service_.node().now_us();
   const bool begins = !std::exchange(leads_, true);
   const inbox::StateMachine& machine = inbox_of(range());
   if ((begins || !lost_.empty()) && SKALD_GUARD(broker::Guard::kQueuesTold)) {
     machine.for_each_queue([&](const inbox::Waiting& waiting) {
-      if (!begins && !lost_.contains(waiting.owner.life.node)) return;
-      out_.address(waiting.owner, life, [&](auto& to) { to.waiting.push_back(waiting); });
+      if (!begins && !lost_.contains(waiting.owner.epoch.node)) return;
+      out_.address(waiting.owner, epoch, [&](auto& to) { to.waiting.push_back(waiting); });
     });
   }
   lost_.clear();
@@ -106,29 +106,29 @@ void InboxReplica::repeat() {
   std::vector<std::uint64_t> over;
   for (inbox::Evict evict : machine.evictions()) {
     evict.range = id().value;
-    if (range().applier().lanes().has_ended(evict.owner.life)) {
+    if (range().applier().channels().has_ended(evict.owner.epoch)) {
       over.push_back(evict.intent);
     } else if (SKALD_GUARD(broker::Guard::kEvictedAgain)) {
-      out_.address(evict.owner, life, [&](auto& to) { to.evictions.push_back(evict); });
+      out_.address(evict.owner, epoch, [&](auto& to) { to.evictions.push_back(evict); });
     }
   }
   done_.insert(done_.end(), over.begin(), over.end());  // proposed with the next tick
 }
 
 void InboxReplica::effect(std::string_view ticket) {
-  const Life life = service_.life();
+  const LivenessEpoch epoch = service_.epoch();
   for (inbox::Effect& effect : static_cast<inbox::Machine&>(range().machine()).take(ticket)) {
     if (auto* deliver = std::get_if<inbox::Deliver>(&effect)) {
       if (deliver->seq == 0 && !may_pass_on(range(), service_.node().now_us())) continue;
       const inbox::Owner owner = deliver->owner;
-      out_.address(owner, life, [&](auto& to) { to.deliveries.push_back(std::move(*deliver)); });
+      out_.address(owner, epoch, [&](auto& to) { to.deliveries.push_back(std::move(*deliver)); });
     } else if (auto* evict = std::get_if<inbox::Evict>(&effect)) {
       evict->range = id().value;
-      out_.address(evict->owner, life, [&](auto& to) { to.evictions.push_back(*evict); });
+      out_.address(evict->owner, epoch, [&](auto& to) { to.evictions.push_back(*evict); });
     } else if (const auto* settled = std::get_if<inbox::Settled>(&effect)) {
-      out_.address(settled->owner, life, [&](auto& to) { to.settled.push_back(*settled); });
+      out_.address(settled->owner, epoch, [&](auto& to) { to.settled.push_back(*settled); });
     } else if (auto* will = std::get_if<inbox::PublishWill>(&effect)) {
-      out_.parcels[0].wills.emplace_back(id(), std::move(*will));
+      out_.batches[0].wills.emplace_back(id(), std::move(*will));
     } else {
       out_.removals.emplace_back(id(), std::move(std::get<inbox::RemoveRoutes>(effect)));
     }
@@ -169,11 +169,12 @@ broker::MessagesFetched fetch_messages(const broker::FetchMessages& wanted, rang
   return fetched;
 }
 
-void pass_on(const inbox::Unlogged& item, range::Range* range, Life life, InboxReplica::Out& out) {
+void pass_on(const inbox::Unlogged& item, range::Range* range, LivenessEpoch epoch,
+             InboxReplica::Out& out) {
   if (range == nullptr) return;
   const auto owner = inbox_of(*range).owner(item.target.name, item.target.route);
   if (!owner) return;
-  out.address(*owner, life, [&](auto& to) {
+  out.address(*owner, epoch, [&](auto& to) {
     to.deliveries.push_back({.owner = *owner,
                              .publication = item.publication,
                              .qos = codec::QoS::at_most_once,

@@ -1,7 +1,7 @@
 // The leader's work for an inbox range besides applying commands: it proposes due expiries and
 // wills, carries out effects, and answers questions about sessions.
 //
-// One for each replica of the inbox service, whose parcels it fills.
+// One for each replica of the inbox service, whose batches it fills.
 #pragma once
 
 #include <cstdint>
@@ -32,22 +32,22 @@ class InboxReplica final : public host::Replica {
  public:
   /// Messages that follow from effects. One for all replicas of a store.
   struct Out {
-    std::vector<broker::LoopParcel> parcels;    // by loop
-    std::map<NodeId, inbox::Parcel> elsewhere;  // for connections of other nodes
+    std::vector<broker::InboxBatch> batches;       // by loop
+    std::map<NodeId, inbox::PeerBatch> elsewhere;  // for connections of other nodes
     std::vector<std::pair<RangeId, inbox::RemoveRoutes>> removals;  // for the route keeper
 
     /// A range has been split, or has other members.
     void tell(const range::Descriptor& range) {
-      for (broker::LoopParcel& parcel : parcels) parcel.ranges.push_back(range);
+      for (broker::InboxBatch& batch : batches) batch.ranges.push_back(range);
     }
-    /// Calls `put` with the parcel that reaches `owner`. `life`: this node's; messages for an
+    /// Calls `put` with the batch that reaches `owner`. `epoch`: this node's; messages for an
     /// earlier one are dropped.
     template <class Put>
-    void address(const inbox::Owner& owner, Life life, Put put) {
-      if (owner.life == life) {
-        put(parcels[owner.session & 0xFF]);  // see Attachments::attach
-      } else if (owner.life.node != life.node) {
-        put(elsewhere[owner.life.node]);
+    void address(const inbox::Owner& owner, LivenessEpoch epoch, Put put) {
+      if (owner.epoch == epoch) {
+        put(batches[owner.session & 0xFF]);  // see Attachments::attach
+      } else if (owner.epoch.node != epoch.node) {
+        put(elsewhere[owner.epoch.node]);
       }
     }
   };
@@ -97,6 +97,7 @@ broker::MessagesFetched fetch_messages(const broker::FetchMessages& wanted, rang
 /// stood still, and another leader has passed later ones on, behind which these would come.
 bool may_pass_on(const range::Range& range, std::uint64_t now_us);
 /// A QoS 0 message goes to the loop that has the session, and not into the log.
-void pass_on(const inbox::Unlogged& item, range::Range* range, Life life, InboxReplica::Out& out);
+void pass_on(const inbox::Unlogged& item, range::Range* range, LivenessEpoch epoch,
+             InboxReplica::Out& out);
 
 }  // namespace skald::stores

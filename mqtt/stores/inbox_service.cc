@@ -10,8 +10,8 @@ namespace skald::stores {
 
 namespace {
 
-/// The tag of frames with a parcel; those of InboxPeers have none.
-constexpr std::uint8_t kParcel = 1;
+/// The tag of frames with a batch; those of InboxPeers have none.
+constexpr std::uint8_t kPeerBatch = 1;
 
 /// Inbox keys begin with a hash, so the middle of the keys is near the middle of the data. A search
 /// for the exact one would read keys, and delay ticks.
@@ -25,7 +25,7 @@ range::StoredHalves stored_halves(const range::Range& range, store::DataStore& d
 
 InboxService::InboxService(const Options& options, store::DataStore& data, Node& node)
     : Service(options, data, node), sessions_(*this, out_, node.wall_us() << 8) {
-  out_.parcels.resize(options.loops);
+  out_.batches.resize(options.loops);
 }
 
 std::shared_ptr<host::Replica> InboxService::make_replica(std::shared_ptr<range::Range> range) {
@@ -33,14 +33,14 @@ std::shared_ptr<host::Replica> InboxService::make_replica(std::shared_ptr<range:
 }
 
 void InboxService::on_round_end() {
-  for (auto& [node, parcel] : std::exchange(out_.elsewhere, {})) {
-    store().tell(node, host::Frame::Channel::bulk, inbox::encode_peer_message(std::move(parcel)),
-                 kParcel);
+  for (auto& [node, batch] : std::exchange(out_.elsewhere, {})) {
+    store().tell(node, host::Frame::Channel::bulk, inbox::encode_peer_message(std::move(batch)),
+                 kPeerBatch);
   }
-  if (!life().number) return;
-  for (std::size_t loop = 0; loop < out_.parcels.size(); ++loop) {
-    if (out_.parcels[loop].empty()) continue;
-    ready().parcels.emplace_back(loop, std::exchange(out_.parcels[loop], {}));
+  if (!epoch().number) return;
+  for (std::size_t loop = 0; loop < out_.batches.size(); ++loop) {
+    if (out_.batches[loop].empty()) continue;
+    ready().batches.emplace_back(loop, std::exchange(out_.batches[loop], {}));
   }
   ready().removals.swap(out_.removals);
 }
@@ -55,12 +55,12 @@ void InboxService::add_to(host::Announcement& announcement) {
   node().set_has_all(store().placement().holds_all());
 }
 
-/// Clients of the names that have a record need a command (mqtt/inbox/visitors.h).
+/// Clients of the names that have a record need a command (mqtt/inbox/in_memory_sessions.h).
 void InboxService::on_started() {
   if (!store().options().alone) return;
   for (const auto& [id, range] : store().host()->ranges()) {
     inbox_of(*range).for_each_name(
-        [this](std::string_view prefix) { node().visitors().recorded(prefix); });
+        [this](std::string_view prefix) { node().in_memory_sessions().recorded(prefix); });
   }
 }
 
@@ -74,12 +74,12 @@ void InboxService::hear(NodeId from, std::string_view bytes) {
 }
 
 void InboxService::not_sent(NodeId node, std::uint8_t tag) {
-  if (tag == kParcel) return lost_parcels(node);
+  if (tag == kPeerBatch) return lost_batches(node);
   sessions_.lose(node, store().now_ms());
 }
 
 /// Messages to sessions of `node` may have been lost.
-void InboxService::lost_parcels(NodeId node) {
+void InboxService::lost_batches(NodeId node) {
   for (const auto& [id, replica] : store().replicas()) {
     static_cast<InboxReplica&>(*replica).lost(node);
   }

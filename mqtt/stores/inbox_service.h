@@ -28,9 +28,9 @@ class InboxService final : public Service {
   void hear(NodeId from, std::string_view bytes) override;
   void not_sent(NodeId node, std::uint8_t tag) override;
   void give_up(NodeId node, std::uint64_t before_ms) override { sessions_.lose(node, before_ms); }
-  void on_connected(NodeId node) override { lost_parcels(node); }
+  void on_connected(NodeId node) override { lost_batches(node); }
 
-  void lost_parcels(NodeId node);
+  void lost_batches(NodeId node);
 
   InboxReplica::Out out_;
   InboxPeers sessions_;

@@ -1,5 +1,5 @@
 services_sources = files('dist_service.cc', 'inbox_peers.cc', 'inbox_replica.cc',
-  'inbox_service.cc', 'life_ends.cc', 'node_lives.cc', 'retain_service.cc', 'service.cc',
+  'inbox_service.cc', 'epoch_ends.cc', 'node_liveness.cc', 'retain_service.cc', 'service.cc',
   'stored_usage.cc')
 services_dependencies = [config, auth, dist, inbox, retain, dispatch]
 # In one unit: most of what each file compiles is the same headers.

@@ -12,7 +12,7 @@
 #include "config/tenant_settings.h"
 #include "kv/host/environment.h"
 #include "mqtt/dispatch/receivers.h"
-#include "mqtt/inbox/visitors.h"
+#include "mqtt/inbox/in_memory_sessions.h"
 #include "mqtt/retain/snapshot.h"
 
 namespace skald::stores {
@@ -22,8 +22,8 @@ class Node : public host::Environment {
   // -- of dist
 
   virtual dispatch::NodeReceivers& receivers() = 0;
-  /// Of each node the newest life that has ended.
-  virtual void publish_ended(const std::map<NodeId, LifeNumber>& ended) = 0;
+  /// Of each node the newest liveness epoch that has ended.
+  virtual void publish_ended(const std::map<NodeId, EpochNumber>& ended) = 0;
 
   // -- of retain
 
@@ -34,7 +34,7 @@ class Node : public host::Environment {
 
   // -- of inbox
 
-  virtual inbox::Visitors& visitors() = 0;
+  virtual inbox::InMemorySessions& in_memory_sessions() = 0;
   /// Queues take so many more bytes of memory, modulo 2^64.
   virtual void add_queue_memory(std::uint64_t bytes) = 0;
   /// True while some tenant has a limit on what it stores. The rest is as in tenant::Usage.

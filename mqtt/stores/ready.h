@@ -16,39 +16,39 @@
 namespace skald::stores {
 
 struct Ready : host::Ready {
-  struct LifeLease {
+  struct LivenessLease {
     std::uint64_t until_us = 0;  ///< the node may act for its clients until then
-    bool ended = false;          ///< the other nodes have ended its life
+    bool ended = false;          ///< the other nodes have ended its liveness epoch
   };
 
-  /// The answers to Service::end_life(), and to the dist store's own.
-  std::vector<Life> ended_here;
+  /// The answers to Service::end_epoch(), and to the dist store's own.
+  std::vector<LivenessEpoch> ended_here;
 
   // -- of dist
 
-  std::optional<LifeLease> life_lease;
+  std::optional<LivenessLease> liveness_lease;
   /// Not renewed in time: this store ends them. For the log.
-  std::vector<Life> silent;
-  /// For end_life() of the other two stores.
-  std::vector<Life> over;
-  /// For all loops: the nodes of these lives have no serve lease now.
-  std::optional<std::vector<Life>> lapsed;
+  std::vector<LivenessEpoch> silent;
+  /// For end_epoch() of the other two stores.
+  std::vector<LivenessEpoch> over;
+  /// For all loops: the nodes of these epochs have no serve lease now.
+  std::optional<std::vector<LivenessEpoch>> lapsed;
 
   // -- of inbox. The first three are for the loops of the sessions that they name (see loop_of).
 
   std::vector<broker::SessionStateFound> states;
   std::vector<broker::MessagesFetched> fetched;
   std::vector<broker::Evicted> gone;
-  std::vector<std::pair<std::size_t, broker::LoopParcel>> parcels;  ///< with the number of a loop
+  std::vector<std::pair<std::size_t, broker::InboxBatch>> batches;  ///< with the number of a loop
   std::vector<std::pair<RangeId, inbox::RemoveRoutes>> removals;    ///< for the route keeper
 
   /// Keeps the memory of the lists.
   void clear() {
     host::Ready::clear();
-    life_lease.reset();
+    liveness_lease.reset();
     lapsed.reset();
     [](auto&... lists) { (lists.clear(), ...); }(ended_here, silent, over, states, fetched, gone,
-                                                 parcels, removals);
+                                                 batches, removals);
   }
 };
 

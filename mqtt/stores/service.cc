@@ -15,28 +15,29 @@ namespace skald::stores {
 Service::Service(const Options& options, store::DataStore& data, Node& node)
     : kind_(options.kind),
       node_(node),
-      life_{options.node, {}},
+      epoch_{options.node, {}},
       ends_(options.kind, options.sweep),
       store_(options.store, data, node, *this, ready_) {}
 
-void Service::end_life(Life life) {
-  ends_.end(life);
+void Service::end_epoch(LivenessEpoch epoch) {
+  ends_.end(epoch);
   if (store_.host() == nullptr) return;
   store_.wake();
   Service::on_tick();
 }
 
-/// Asks the ranges that have not ended a life yet.
+/// Asks the ranges that have not ended a liveness epoch yet.
 void Service::on_tick() {
   if (ends_.empty()) return;
-  for (const LifeEnds::Ask& end : ends_.tick(node_.now_us(), store_.placement().known())) ask(end);
+  for (const EpochEnds::EndRequest& end : ends_.tick(node_.now_us(), store_.placement().known()))
+    ask(end);
 }
 
-void Service::ask(const LifeEnds::Ask& end) {
-  const auto done = [this, life = end.life, range = end.range](const range::Reply& reply) {
+void Service::ask(const EpochEnds::EndRequest& end) {
+  const auto done = [this, epoch = end.epoch, range = end.range](const range::Reply& reply) {
     const route::RouteTable& known = store_.placement().known();
-    if (const auto more = ends_.answered(life, range, reply, known)) ask(*more);
-    for (const Life ended : ends_.take_ended(known)) ready_.ended_here.push_back(ended);
+    if (const auto more = ends_.answered(epoch, range, reply, known)) ask(*more);
+    for (const LivenessEpoch ended : ends_.take_ended(known)) ready_.ended_here.push_back(ended);
   };
   std::visit([&](const auto& body) { store_.request({end.range, body}, done); }, end.body);
 }

@@ -1,7 +1,8 @@
 // A store (kv/host/store.h) with all that its kind adds to it: dist, inbox or retain.
 //
 // A pure core, and all that a shell needs: it gives inputs to store() and to the functions here,
-// and carries out ready(). This class does what the kinds share: it ends lives in every range.
+// and carries out ready(). This class does what the kinds share: it ends liveness epochs in every
+// range.
 #pragma once
 
 #include <cstddef>
@@ -12,7 +13,7 @@
 #include "config/base/random.h"
 #include "config/base/store_kind.h"
 #include "kv/host/store.h"
-#include "mqtt/stores/life_ends.h"
+#include "mqtt/stores/epoch_ends.h"
 #include "mqtt/stores/node.h"
 #include "mqtt/stores/ready.h"
 
@@ -25,7 +26,7 @@ struct Options {
   NodeId node;
   std::size_t loops = 1;
   std::uint64_t hash_seed = 0;  ///< of the node's table of receivers
-  std::uint32_t sweep = 1000;   ///< routes of an ended life that go in one command
+  std::uint32_t sweep = 1000;   ///< routes of an ended epoch that go in one command
   /// make_service() adds what follows from the kind and the node.
   host::Options store{};
 };
@@ -34,10 +35,11 @@ class Service : protected host::Application {
  public:
   virtual ~Service() = default;
 
-  /// The node's life has begun. Until then the store keeps its messages for loops and route keeper.
-  void serve(Life life) { life_ = life; }
-  /// Ends the life, and those of its node before it, in all ranges: Ready::ended_here.
-  void end_life(Life life);
+  /// The node's epoch has begun. Until then the store keeps its messages for loops and route
+  /// keeper.
+  void serve(LivenessEpoch epoch) { epoch_ = epoch; }
+  /// Ends the epoch, and those of its node before it, in all ranges: Ready::ended_here.
+  void end_epoch(LivenessEpoch epoch);
   /// Takes the loops' inputs about sessions. Null but for the inbox store.
   virtual InboxPeers* sessions() { return nullptr; }
 
@@ -46,7 +48,7 @@ class Service : protected host::Application {
   Ready& ready() { return ready_; }
   Node& node() { return node_; }
   /// This node's; its number is 0 until the node serves.
-  Life life() const { return life_; }
+  LivenessEpoch epoch() const { return epoch_; }
 
  protected:
   Service(const Options& options, store::DataStore& data, Node& node);
@@ -55,12 +57,12 @@ class Service : protected host::Application {
   bool is_busy() const override { return !ends_.empty(); }
 
  private:
-  void ask(const LifeEnds::Ask& end);
+  void ask(const EpochEnds::EndRequest& end);
 
   const StoreKind kind_;
   Node& node_;
-  Life life_;
-  LifeEnds ends_;
+  LivenessEpoch epoch_;
+  EpochEnds ends_;
   Ready ready_;
   host::Store store_;
 };

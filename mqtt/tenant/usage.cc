@@ -234,7 +234,7 @@ void Usage::count_others(std::string_view tenant) {
   }
 }
 
-// -- figures
+// -- stats
 
 std::vector<Usage::Limited> Usage::limited(std::size_t tenants_max) const {
   std::vector<Limited> all;

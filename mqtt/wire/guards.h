@@ -1,21 +1,23 @@
-// The checks of the lanes between nodes that a sabotage build can switch off; see kv/raft/guards.h.
-// Lanes own 301 to 399; they run in the simulator's world `mqtt` with three nodes.
+// The checks of the delivery channels between nodes that a sabotage build can switch off; see
+// kv/raft/guards.h. Channels own 301 to 399; they run in the simulator's world `mqtt` with three
+// nodes.
 #pragma once
 
 #include "kv/raft/guards.h"
 
 namespace skald::wire {
 
-#define SKALD_LANE_GUARDS(X)                                                            \
+#define SKALD_DELIVERY_GUARDS(X)                                                        \
   X(301, HandedOutOnce, "a publication that comes again is not handed out again", "I2") \
   X(302, GapRefused, "a publication behind a gap is refused", "I1")                     \
   X(303, SentAgain, "what was lost with a connection is sent again", "I1")              \
-  X(304, NewLifeNewLane, "a lane begins anew with the life of its sender", "I1")        \
+  X(304, NewEpochNewChannel,                                                            \
+    "a delivery channel begins anew with the liveness epoch of its sender", "I1")       \
   X(305, AckedBySessions, "only what was handed out is acknowledged", "I1")             \
   X(306, SilentLetGo, "nobody waits long for a node that says nothing", "liveness")     \
   X(307, OpenKept, "what a member has not finished is kept for another one", "I9")      \
   X(308, Withdrawn, "another member gets what a silent node has not acknowledged", "I9")
 
-SKALD_MAKE_GUARDS(SKALD_LANE_GUARDS)
+SKALD_MAKE_GUARDS(SKALD_DELIVERY_GUARDS)
 
 }  // namespace skald::wire

@@ -9,23 +9,24 @@ namespace skald::wire {
 
 namespace {
 
-void put_id(schema::LaneId::Builder to, Life from, Life life, std::uint16_t lane) {
+void put_id(schema::DeliveryChannelId::Builder to, LivenessEpoch from, LivenessEpoch epoch,
+            std::uint16_t channel) {
   to.setFromNode(from.node.value);
-  to.setFromLife(from.number.value);
-  to.setToNode(life.node.value);
-  to.setToLife(life.number.value);
-  to.setLane(lane);
+  to.setFromEpoch(from.number.value);
+  to.setToNode(epoch.node.value);
+  to.setToEpoch(epoch.number.value);
+  to.setChannel(channel);
 }
 
 template <class Message>
-void read_id(schema::LaneId::Reader id, Message& to) {
-  to.from = {NodeId{id.getFromNode()}, LifeNumber{id.getFromLife()}};
-  to.to = {NodeId{id.getToNode()}, LifeNumber{id.getToLife()}};
-  to.lane = id.getLane();
+void read_id(schema::DeliveryChannelId::Reader id, Message& to) {
+  to.from = {NodeId{id.getFromNode()}, EpochNumber{id.getFromEpoch()}};
+  to.to = {NodeId{id.getToNode()}, EpochNumber{id.getToEpoch()}};
+  to.channel = id.getChannel();
 }
 
-Result<LoopFrame> read_ack(schema::LaneAck::Reader from) {
-  LaneAck ack;
+Result<LoopFrame> read_ack(schema::DeliveryAck::Reader from) {
+  DeliveryAck ack;
   read_id(from.getId(), ack);
   ack.through = from.getThrough();
   ack.gap = from.getGap();
@@ -45,8 +46,8 @@ Result<LoopFrame> read_open(schema::OpenList::Reader from) {
   return LoopFrame(std::move(list));
 }
 
-Result<LoopFrame> read_batch(schema::LaneBatch::Reader from) {
-  LaneBatch batch;
+Result<LoopFrame> read_batch(schema::DeliveryBatch::Reader from) {
+  DeliveryBatch batch;
   read_id(from.getId(), batch);
   batch.first = from.getFirst();
   batch.count = from.getCount();
@@ -57,13 +58,13 @@ Result<LoopFrame> read_batch(schema::LaneBatch::Reader from) {
 
 }  // namespace
 
-std::string encode(const LaneBatch& batch) {
+std::string encode(const DeliveryBatch& batch) {
   constexpr std::size_t kWords = 1 + capnp::sizeInWords<schema::LoopFrame>() +
-                                 capnp::sizeInWords<schema::LaneBatch>() +
-                                 capnp::sizeInWords<schema::LaneId>();
+                                 capnp::sizeInWords<schema::DeliveryBatch>() +
+                                 capnp::sizeInWords<schema::DeliveryChannelId>();
   const auto build = [&batch](schema::LoopFrame::Builder frame) {
     auto to = frame.initBatch();
-    put_id(to.initId(), batch.from, batch.to, batch.lane);
+    put_id(to.initId(), batch.from, batch.to, batch.channel);
     to.setFirst(batch.first);
     to.setCount(batch.count);
     to.initItems(static_cast<unsigned>(batch.items.size()));
@@ -71,10 +72,10 @@ std::string encode(const LaneBatch& batch) {
   return build_bytes<schema::LoopFrame>(kWords, build, batch.items);
 }
 
-std::string encode(const LaneAck& ack) {
+std::string encode(const DeliveryAck& ack) {
   return build_bytes<schema::LoopFrame>(32, [&ack](schema::LoopFrame::Builder frame) {
     auto to = frame.initAck();
-    put_id(to.initId(), ack.from, ack.to, ack.lane);
+    put_id(to.initId(), ack.from, ack.to, ack.channel);
     to.setThrough(ack.through);
     to.setGap(ack.gap);
   });
@@ -83,7 +84,7 @@ std::string encode(const LaneAck& ack) {
 std::string encode(const OpenList& list) {
   capnp::MallocMessageBuilder message(static_cast<unsigned>(list.open.size() + 32));
   auto to = message.initRoot<schema::LoopFrame>().initOpen();
-  put_id(to.initId(), list.from, list.to, list.lane);
+  put_id(to.initId(), list.from, list.to, list.channel);
   to.setThrough(list.through);
   auto open = to.initOpen(static_cast<unsigned>(list.open.size()));
   for (unsigned i = 0; i < open.size(); ++i) open.set(i, list.open[i]);

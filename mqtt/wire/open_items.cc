@@ -2,9 +2,9 @@
 
 namespace skald::wire {
 
-void OpenItems::add(Life from, std::uint16_t lane, std::uint64_t number,
+void OpenItems::add(LivenessEpoch from, std::uint16_t channel, std::uint64_t number,
                     std::weak_ptr<const void> held) {
-  Lane& to = lanes_[{from.node, lane}];
+  DeliveryChannel& to = channels_[{from.node, channel}];
   if (to.from != from) to = {.from = from, .open = {}};
   to.through = number;
   to.changed = true;
@@ -12,19 +12,22 @@ void OpenItems::add(Life from, std::uint16_t lane, std::uint64_t number,
 }
 
 void OpenItems::connected(NodeId node) {
-  for (auto& [key, lane] : lanes_) lane.changed = lane.changed || key.first == node;
+  for (auto& [key, channel] : channels_) channel.changed = channel.changed || key.first == node;
 }
 
 std::vector<OpenList> OpenItems::tick() {
   std::vector<OpenList> lists;
-  for (auto& [key, lane] : lanes_) {
+  for (auto& [key, channel] : channels_) {
     const std::size_t over =
-        std::erase_if(lane.open, [](const auto& one) { return one.second.expired(); });
-    if (over == 0 && !lane.changed) continue;
-    lane.changed = false;
-    OpenList& list = lists.emplace_back(OpenList{
-        .from = lane.from, .to = self_, .lane = key.second, .through = lane.through, .open = {}});
-    for (const auto& [number, held] : lane.open) list.open.push_back(number);
+        std::erase_if(channel.open, [](const auto& one) { return one.second.expired(); });
+    if (over == 0 && !channel.changed) continue;
+    channel.changed = false;
+    OpenList& list = lists.emplace_back(OpenList{.from = channel.from,
+                                                 .to = self_,
+                                                 .channel = key.second,
+                                                 .through = channel.through,
+                                                 .open = {}});
+    for (const auto& [number, held] : channel.open) list.open.push_back(number);
   }
   return lists;
 }

@@ -17,12 +17,12 @@ BOOST_AUTO_TEST_CASE(an_unexpected_end_is_noticed_among_other_mail) {
   config.add_message_types<caf::id_block::skald>();
   caf::actor_system system{config};
   int handled = 0;
-  CoreActors core(system, {[&handled](LifeEnded) { ++handled; }});
+  CoreActors core(system, {[&handled](EpochEnded) { ++handled; }});
   const caf::actor doomed = system.spawn([] { return caf::behavior{[](Tick) {}}; });
   core.watch(doomed);
-  caf::anon_send(core.address(), LifeEnded{});
+  caf::anon_send(core.address(), EpochEnded{});
   caf::anon_send(core.address(), Tick{});  // nobody handles it
-  caf::anon_send(core.address(), LifeEnded{});
+  caf::anon_send(core.address(), EpochEnded{});
   while (core.take_mail({})) {
   }
   BOOST_TEST(core.ended().empty());

@@ -53,43 +53,43 @@ class LocalSwitch {
 
 class LocalNetwork final : public Network {
  public:
-  LocalNetwork(LocalSwitch& wires, NodeId self) : wires_(wires), self_(self) {
-    const std::lock_guard lock(wires_.mutex_);
-    wires_.nodes_[self_];
-    for (const auto& [node, ports] : wires_.nodes_) {
-      if (node != self_) wires_.tell(node, self_, true);
+  LocalNetwork(LocalSwitch& local_switch, NodeId self) : local_switch_(local_switch), self_(self) {
+    const std::lock_guard lock(local_switch_.mutex_);
+    local_switch_.nodes_[self_];
+    for (const auto& [node, ports] : local_switch_.nodes_) {
+      if (node != self_) local_switch_.tell(node, self_, true);
     }
   }
-  ~LocalNetwork() override { wires_.unplug(self_); }
+  ~LocalNetwork() override { local_switch_.unplug(self_); }
 
   bool send(NodeId to, Channel, Port port, std::string frame) override {
-    const std::lock_guard lock(wires_.mutex_);
-    if (wires_.holds_) wires_.hasty_.push_back(frame);
-    return wires_.deliver({self_, to, port, std::move(frame)});
+    const std::lock_guard lock(local_switch_.mutex_);
+    if (local_switch_.holds_) local_switch_.hasty_.push_back(frame);
+    return local_switch_.deliver({self_, to, port, std::move(frame)});
   }
 
   bool send_soon(NodeId to, Port port, std::string frame) override {
-    const std::lock_guard lock(wires_.mutex_);
-    if (!wires_.holds_) return wires_.deliver({self_, to, port, std::move(frame)});
-    wires_.held_.push_back({self_, to, port, std::move(frame)});
+    const std::lock_guard lock(local_switch_.mutex_);
+    if (!local_switch_.holds_) return local_switch_.deliver({self_, to, port, std::move(frame)});
+    local_switch_.held_.push_back({self_, to, port, std::move(frame)});
     return true;
   }
 
   void listen(Port port, caf::actor actor) override {
-    const std::lock_guard lock(wires_.mutex_);
-    wires_.nodes_[self_][port] = actor;
-    for (const auto& [node, ports] : wires_.nodes_) {
+    const std::lock_guard lock(local_switch_.mutex_);
+    local_switch_.nodes_[self_][port] = actor;
+    for (const auto& [node, ports] : local_switch_.nodes_) {
       if (node != self_) caf::anon_send(actor, PeerChanged{node, true});
     }
   }
 
   std::uint64_t silent_us(NodeId node) const override {
-    const std::lock_guard lock(wires_.mutex_);
-    return wires_.nodes_.contains(node) ? 0 : ~std::uint64_t{0};
+    const std::lock_guard lock(local_switch_.mutex_);
+    return local_switch_.nodes_.contains(node) ? 0 : ~std::uint64_t{0};
   }
 
  private:
-  LocalSwitch& wires_;
+  LocalSwitch& local_switch_;
   const NodeId self_;
 };
 

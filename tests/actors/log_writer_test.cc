@@ -44,8 +44,8 @@ BOOST_AUTO_TEST_CASE(a_log_that_failed_in_a_quiet_moment_is_reopened_to_be_read)
   store::MemoryLogStore& disk = *log;
 
   Background background;
-  LogFigures figures;
-  LogWriter writer(std::move(log), background, figures);
+  LogStats stats;
+  LogWriter writer(std::move(log), background, stats);
   writer.start();
   const auto read = [&writer, &self] {
     writer.read(1, caf::actor_cast<caf::actor>(self->ctrl()));

@@ -61,7 +61,7 @@ void bring_routes(SharedReceivers& receivers, const std::atomic<bool>& stop) {
   dist::RouteTable routes(1, 0, NodeId{1});
   for (std::uint64_t step = 0; !stop.load(); ++step) {
     const dist::Route route{"t", filter_of(step % kFilters),
-                            dist::NodeReceiver{{NodeId{2}, LifeNumber{1}}}};
+                            dist::NodeReceiver{{NodeId{2}, EpochNumber{1}}}};
     if (routes.find(route)) {
       routes.remove(route);
     } else {

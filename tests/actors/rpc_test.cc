@@ -34,9 +34,9 @@ BOOST_FIXTURE_TEST_CASE(frames_arrive_in_order, RpcWorld) {
     for (std::size_t i = 0; i < kFrames; ++i) BOOST_REQUIRE(frames[i] == std::to_string(i));
   }
   BOOST_TEST(a.network->silent_us(NodeId{2}) < 1'000'000U);
-  const PeerFigures figures = a.network->figures().at(0);
-  BOOST_TEST(figures.channels[1].frames_sent == kFrames);
-  BOOST_TEST(figures.channels[0].frames_received == kFrames);
+  const PeerStats stats = a.network->stats().at(0);
+  BOOST_TEST(stats.channels[1].frames_sent == kFrames);
+  BOOST_TEST(stats.channels[0].frames_received == kFrames);
 }
 
 BOOST_FIXTURE_TEST_CASE(a_lazy_listener_is_woken_only_for_what_may_not_wait, RpcWorld) {
@@ -60,34 +60,36 @@ BOOST_FIXTURE_TEST_CASE(a_lazy_listener_is_woken_only_for_what_may_not_wait, Rpc
   BOOST_TEST(b.network->collect(Port::dist_store).empty());
 }
 
-BOOST_FIXTURE_TEST_CASE(nodes_doze_until_there_is_work_or_silence, RpcWorld) {
+BOOST_FIXTURE_TEST_CASE(nodes_stay_in_idle_mode_until_there_is_work_or_silence, RpcWorld) {
   RpcNode a(system, 1);
   RpcNode b(system, 2);
   Relay relay(b.network->port());
   a.dial(relay.port());
   BOOST_REQUIRE(a.heard->wait_changes({true}) && b.heard->wait_changes({true}));
-  const auto until_both_doze = [&](bool dozes, Channel with_frames_on) {
+  const auto until_both_are_idle = [&](bool in_idle_mode, Channel with_frames_on) {
     const auto deadline = std::chrono::steady_clock::now() + kLong;
-    // For several ticks in a row: one late answer ends a doze, too.
+    // For several ticks in a row: one late answer ends idle mode, too.
     for (int times = 0; times < 3;) {
       BOOST_REQUIRE(std::chrono::steady_clock::now() < deadline);
       a.network->send(NodeId{2}, with_frames_on, Port::cluster, "frame");
       b.network->send_soon(NodeId{1}, Port::cluster, "sign of life");
       BOOST_REQUIRE(a.heard->wait_frames(1));  // it leaves with a tick
       a.heard->take_frames();
-      times = a.network->dozes() == dozes && b.network->dozes() == dozes ? times + 1 : 0;
+      times = a.network->in_idle_mode() == in_idle_mode && b.network->in_idle_mode() == in_idle_mode
+                  ? times + 1
+                  : 0;
     }
   };
-  until_both_doze(true, Channel::control);
-  until_both_doze(false, Channel::bulk);
-  until_both_doze(true, Channel::control);
+  until_both_are_idle(true, Channel::control);
+  until_both_are_idle(false, Channel::bulk);
+  until_both_are_idle(true, Channel::control);
   relay.hold(true);
   const auto deadline = std::chrono::steady_clock::now() + kLong;
   while (a.network->silent_us(NodeId{2}) < 400'000) {
     BOOST_REQUIRE(std::chrono::steady_clock::now() < deadline);
     std::this_thread::yield();
   }
-  BOOST_TEST(!a.network->dozes());
+  BOOST_TEST(!a.network->in_idle_mode());
 }
 
 BOOST_FIXTURE_TEST_CASE(both_may_dial_at_once_and_one_seed_is_enough, RpcWorld) {
@@ -99,7 +101,7 @@ BOOST_FIXTURE_TEST_CASE(both_may_dial_at_once_and_one_seed_is_enough, RpcWorld) 
   for (auto& node : nodes) {
     BOOST_REQUIRE(node->heard->wait([&](const Heard&) {
       std::size_t connected = 0;
-      for (const PeerFigures& one : node->network->figures()) connected += one.connected ? 1 : 0;
+      for (const PeerStats& one : node->network->stats()) connected += one.connected ? 1 : 0;
       return connected == 4;
     }));
   }
@@ -140,7 +142,7 @@ BOOST_FIXTURE_TEST_CASE(a_cut_connection_comes_back, RpcWorld) {
     BOOST_REQUIRE(b.heard->wait_frames(1));
     BOOST_TEST((b.heard->take_frames() == std::vector{std::to_string(i)}));
   }
-  BOOST_TEST(a.network->figures().at(0).connects == 6U);
+  BOOST_TEST(a.network->stats().at(0).connects == 6U);
 }
 
 BOOST_FIXTURE_TEST_CASE(a_stopped_node_is_silent_then_lost, RpcWorld) {
@@ -158,7 +160,7 @@ BOOST_FIXTURE_TEST_CASE(a_stopped_node_is_silent_then_lost, RpcWorld) {
   while (a.network->send(NodeId{2}, Channel::bulk, Port::cluster, frame)) ++taken;
   BOOST_TEST(taken >= 16U);
   BOOST_TEST(taken <= 17U);  // one may have been on its way before
-  BOOST_TEST(a.network->figures().at(0).channels[1].refused == 1U);
+  BOOST_TEST(a.network->stats().at(0).channels[1].refused == 1U);
   const auto deadline = std::chrono::steady_clock::now() + kLong;
   while (a.network->silent_us(NodeId{2}) < 500'000) {
     BOOST_REQUIRE(std::chrono::steady_clock::now() < deadline);
@@ -217,8 +219,8 @@ BOOST_FIXTURE_TEST_CASE(a_third_node_stands_in_for_a_link_that_never_was, RpcWor
 }
 
 /// Nodes 1 and 2 talk by way of node 3, whose window for bulk is small.
-struct OnDetour : RpcWorld {
-  OnDetour() {
+struct OnRelayPath : RpcWorld {
+  OnRelayPath() {
     a.dial(c);
     b.dial(relay.port());
     static_cast<void>(b.network->send(NodeId{1}, Channel::bulk, Port::cluster, "look for a way"));
@@ -243,12 +245,12 @@ struct OnDetour : RpcWorld {
   std::size_t ways_of_b = 0;
 };
 
-BOOST_FIXTURE_TEST_CASE(both_ends_hear_that_a_connection_of_their_detour_broke, OnDetour) {
+BOOST_FIXTURE_TEST_CASE(both_ends_hear_that_a_connection_of_their_relay_broke, OnRelayPath) {
   relay.cut();
   BOOST_TEST(both_are_told());
 }
 
-BOOST_FIXTURE_TEST_CASE(both_ends_hear_that_the_third_node_dropped_frames, OnDetour) {
+BOOST_FIXTURE_TEST_CASE(both_ends_hear_that_the_third_node_dropped_frames, OnRelayPath) {
   for (int i = 0; i < 1000; ++i) a.send(2, "more than the window");
   BOOST_TEST(both_are_told());
 }
@@ -268,7 +270,7 @@ BOOST_FIXTURE_TEST_CASE(nodes_that_do_not_belong_together_stay_apart, RpcWorld) 
   BOOST_REQUIRE(test.heard->wait_changes({true, false}));
   BOOST_REQUIRE(other.heard->wait_changes({true, false}));
   BOOST_TEST(prod.heard->changes().empty());
-  BOOST_TEST(prod.network->figures().empty());
+  BOOST_TEST(prod.network->stats().empty());
 }
 
 BOOST_FIXTURE_TEST_CASE(a_copied_data_directory_is_told, RpcWorld) {

@@ -45,15 +45,15 @@ void until(const std::function<bool()>& so) {
 /// A node without loops and clients.
 class Member {
  public:
-  Member(caf::actor_system& system, LocalSwitch& wires, std::uint64_t number)
-      : system_(system), network_(wires, NodeId{number}), self_(system) {
-    state_.life = {NodeId{number}, LifeNumber{1}};
+  Member(caf::actor_system& system, LocalSwitch& local_switch, std::uint64_t number)
+      : system_(system), network_(local_switch, NodeId{number}), self_(system) {
+    state_.epoch = {NodeId{number}, EpochNumber{1}};
     state_.seed = number * 1000;
     state_.connections = std::vector<std::atomic<std::uint64_t>>(1);
     state_.network = &network_;
     control_.start();
     landscape::Introduction says;
-    says.node = state_.life.node;
+    says.node = state_.epoch.node;
     says.name = "node" + std::to_string(number);
     says.endpoint = "n" + std::to_string(number) + ":1";
     says.seeds = {"n1:1", "n2:1", "n3:1"};
@@ -71,8 +71,8 @@ class Member {
     }
     state_.lifecycle = {.founds = decided.founds};
     if (!decided.founds) self_->send(state_.cluster, ClusterSettled{});
-    log_ = std::make_unique<LogWriter>(std::make_unique<store::MemoryLogStore>(), background_,
-                                       figures_);
+    log_ =
+        std::make_unique<LogWriter>(std::make_unique<store::MemoryLogStore>(), background_, stats_);
     log_->start();
     background_.start();
     for (const StoreKind kind : kStoreKinds) {
@@ -105,10 +105,10 @@ class Member {
   range::Descriptor descriptor(StoreKind kind, std::size_t number) {
     const range::Descriptor& known = state_.ranges[static_cast<std::size_t>(kind)].at(number);
     for (;;) {
-      RangeRequests ask;
-      ask.requests.push_back(
+      RangeRequests request;
+      request.requests.push_back(
           {known.replicas.front().store, known.id, range::ReadRequest{7, 0, {}}});
-      self_->send(state_.stores[static_cast<std::size_t>(kind)], std::move(ask));
+      self_->send(state_.stores[static_cast<std::size_t>(kind)], std::move(request));
       range::Reply reply;
       self_->receive([&](const RangeReplies& replies) { reply = replies.replies.front().second; });
       if (reply.outcome == range::Outcome::kDone) return reply.descriptors.front();
@@ -119,15 +119,15 @@ class Member {
   /// Adds a route through this node, as its route keeper would.
   void add_route(const std::string& filter) {
     if (!router_) {
-      self_->send(state_.stores[1], NodeServes{state_.life, {}, {}});
-      router_ =
-          std::make_unique<route::Router>(range::LaneId{state_.life, 1}, route::RouterOptions{});
+      self_->send(state_.stores[1], NodeServes{state_.epoch, {}, {}});
+      router_ = std::make_unique<route::Router>(range::CommandChannelId{state_.epoch, 1},
+                                                route::RouterOptions{});
       for (const auto& range : state_.ranges[1]) router_->learn(range);
     }
     dist::ChangeRoutes change;
     change.changes.push_back(
         {.kind = dist::RouteChange::Kind::add,
-         .route = {.tenant = "t", .filter = filter, .receiver = dist::NodeReceiver{state_.life}}});
+         .route = {.tenant = "t", .filter = filter, .receiver = dist::NodeReceiver{state_.epoch}}});
     router_->submit(1, dist::route_key(change.changes.front().route), dist::encode_command(change));
     bool done = false;
     until([&] {
@@ -211,7 +211,7 @@ class Member {
   Loop control_{system_, 0};
   std::vector<std::unique_ptr<Loop>> loops_;
   Background background_;
-  LogFigures figures_;
+  LogStats stats_;
   std::unique_ptr<LogWriter> log_;
   std::unique_ptr<route::Router> router_;
   dispatch::ReceiverTries receivers_;
@@ -228,10 +228,10 @@ std::size_t voters(const range::Descriptor& range) {
 
 using Members = std::vector<std::unique_ptr<Member>>;
 
-Members found(caf::actor_system& system, LocalSwitch& wires) {
+Members found(caf::actor_system& system, LocalSwitch& local_switch) {
   Members members;
   for (std::uint64_t number = 1; number <= 3; ++number) {
-    members.push_back(std::make_unique<Member>(system, wires, number));
+    members.push_back(std::make_unique<Member>(system, local_switch, number));
   }
   const ClusterId cluster = members[0]->begin();
   BOOST_CHECK(members[1]->begin() == cluster);
@@ -255,8 +255,8 @@ BOOST_AUTO_TEST_SUITE(store_cluster)
 BOOST_AUTO_TEST_CASE(three_nodes_found_replicate_and_lose_one) {
   Config config;
   caf::actor_system system{config};
-  LocalSwitch wires;
-  const Members members = found(system, wires);
+  LocalSwitch local_switch;
+  const Members members = found(system, local_switch);
 
   for (auto& member : members) {
     until([&] { return voters(member->descriptor(StoreKind::dist, 0)) == 3; });
@@ -270,7 +270,7 @@ BOOST_AUTO_TEST_CASE(three_nodes_found_replicate_and_lose_one) {
   BOOST_CHECK(members[0]->matches("a/1"));
   BOOST_CHECK(members[2]->matches("a/1"));
 
-  wires.unplug(NodeId{1});
+  local_switch.unplug(NodeId{1});
   members[0]->stop();
   members[2]->add_route("a/2");
   BOOST_CHECK(members[1]->matches("a/2"));
@@ -282,17 +282,17 @@ BOOST_AUTO_TEST_CASE(three_nodes_found_replicate_and_lose_one) {
 BOOST_AUTO_TEST_CASE(a_request_to_idle_nodes_does_not_wait) {
   Config config;
   caf::actor_system system{config};
-  LocalSwitch wires;
-  const Members members = found(system, wires);
+  LocalSwitch local_switch;
+  const Members members = found(system, local_switch);
   for (const auto& member : members) {
     until([&] { return voters(member->descriptor(StoreKind::retain, 0)) == 3; });
   }
   bool waits = true;
   for (int i = 0; i < 10 && waits; ++i) {
-    wires.hold();
-    until([&] { return wires.holds_one_for(Port::retain_store); });
+    local_switch.hold();
+    until([&] { return local_switch.holds_one_for(Port::retain_store); });
     for (const auto& member : members) member->descriptor(StoreKind::retain, 0);
-    const std::vector<std::string> sent = wires.release();
+    const std::vector<std::string> sent = local_switch.release();
     waits = std::any_of(sent.begin(), sent.end(), wants_votes);
   }
   BOOST_CHECK(!waits);
@@ -301,8 +301,8 @@ BOOST_AUTO_TEST_CASE(a_request_to_idle_nodes_does_not_wait) {
 BOOST_AUTO_TEST_CASE(an_operator_skips_an_entry_that_no_replica_can_apply) {
   Config config;
   caf::actor_system system{config};
-  LocalSwitch wires;
-  const Members members = found(system, wires);
+  LocalSwitch local_switch;
+  const Members members = found(system, local_switch);
   until([&] { return voters(members[0]->descriptor(StoreKind::dist, 0)) == 3; });
   const admin::RangeSeen range = members[0]->dist_range();
   BOOST_TEST(!members[0]->skip(range));
@@ -310,7 +310,7 @@ BOOST_AUTO_TEST_CASE(an_operator_skips_an_entry_that_no_replica_can_apply) {
   nonsense.requests.push_back(
       {store_of(range.leader), range.id,
        range::DataRequest{
-           .id = 1000, .boundary_ver = range.boundary_ver, .lane = {}, .bytes = "nonsense"}});
+           .id = 1000, .boundary_ver = range.boundary_ver, .channel = {}, .bytes = "nonsense"}});
   members[0]->tell(StoreKind::dist, std::move(nonsense));
   std::size_t skipped = 0;
   until([&] {
@@ -328,20 +328,20 @@ BOOST_AUTO_TEST_CASE(an_operator_skips_an_entry_that_no_replica_can_apply) {
 BOOST_AUTO_TEST_CASE(a_store_whose_disk_has_failed_passes_evictions_on) {
   Config config;
   caf::actor_system system{config};
-  LocalSwitch wires;
+  LocalSwitch local_switch;
   caf::scoped_actor loop{system};
-  const Members members = found(system, wires);
-  const Life life{NodeId{2}, LifeNumber{1}};
-  members[1]->tell(StoreKind::inbox, NodeServes{life, {caf::actor(loop)}, {}});
+  const Members members = found(system, local_switch);
+  const LivenessEpoch epoch{NodeId{2}, EpochNumber{1}};
+  members[1]->tell(StoreKind::inbox, NodeServes{epoch, {caf::actor(loop)}, {}});
   members[1]->tell(StoreKind::inbox, DataFlushed{Error{"no space left"}});
-  inbox::Parcel parcel;
-  parcel.evictions.emplace_back().owner.life = life;
+  inbox::PeerBatch batch;
+  batch.evictions.emplace_back().owner.epoch = epoch;
   members[0]->network().send(
-      life.node, Channel::bulk, Port::inbox_store,
-      wire::encode(wire::Other{inbox::encode_peer_message(std::move(parcel))}));
+      epoch.node, Channel::bulk, Port::inbox_store,
+      wire::encode(wire::Other{inbox::encode_peer_message(std::move(batch))}));
   bool is_evicted = false;
   for (bool late = false; !is_evicted && !late;) {
-    loop->receive([&](const LoopParcel& got) { is_evicted = !got.evictions.empty(); },
+    loop->receive([&](const InboxBatch& got) { is_evicted = !got.evictions.empty(); },
                   caf::after(kPatience) >> [&late] { late = true; });
   }
   BOOST_TEST(is_evicted);

@@ -18,7 +18,7 @@ Picture example() {
   picture.uptime_s = 75;
   picture.cluster = ClusterId{0xc1};
   picture.waits = {"waiting for 10.0.0.2:7880"};
-  picture.nodes = {{NodeId{0xa1}, "node1", "10.0.0.1:7880", true, 0, LifeNumber{86'400'000}},
+  picture.nodes = {{NodeId{0xa1}, "node1", "10.0.0.1:7880", true, 0, EpochNumber{86'400'000}},
                    {NodeId{0xa2}, "node2", "10.0.0.2:7880", false, 12'000, {}}};
   RangeSeen range;
   range.store = "inbox";
@@ -132,7 +132,7 @@ BOOST_AUTO_TEST_CASE(an_unknown_question_is_named) {
 BOOST_AUTO_TEST_CASE(json_has_ids_as_in_the_log) {
   const std::string text = json_of(example().nodes);
   BOOST_TEST(text.find(R"("id": "00000000000000a1")") != std::string::npos);
-  BOOST_TEST(text.find(R"("life": 86400000)") != std::string::npos);
+  BOOST_TEST(text.find(R"("epoch": 86400000)") != std::string::npos);
   Picture picture;
   picture.waits = {"\xff"};  // a peer may send anything
   BOOST_TEST(json_of(Answer(picture)).find("not UTF-8") != std::string::npos);

@@ -74,11 +74,11 @@ BOOST_AUTO_TEST_CASE(a_connection_and_its_inbox_are_one_client) {
 BOOST_AUTO_TEST_CASE(all_actors_and_nodes_are_awaited) {
   Gatherings gatherings(kSelf);
   gatherings.begin(5, first(0), 2, {kOther}, 0);
-  BOOST_TEST(gatherings.take_ready().asks.size() == 2U);
+  BOOST_TEST(gatherings.take_ready().part_requests.size() == 2U);
   gatherings.heard(5, 0, {clients({"a"}), "1000"});  // it has more to look through
   auto ready = gatherings.take_ready();
-  BOOST_REQUIRE(ready.asks.size() == 1U);
-  BOOST_TEST(ready.asks[0].resume == "1000");
+  BOOST_REQUIRE(ready.part_requests.size() == 1U);
+  BOOST_TEST(ready.part_requests[0].resume == "1000");
   gatherings.heard(5, 0, {clients({"b"}), ""});
   gatherings.heard(5, 1, {clients({"c"}), ""});
   BOOST_TEST(gatherings.take_ready().empty());

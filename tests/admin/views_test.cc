@@ -13,8 +13,8 @@ Picture three_nodes() {
   picture.self = kOne;
   picture.version = "0.1.0";
   picture.uptime_s = 7500;
-  picture.nodes = {{kOne, "node1", "h1:1", true, 0, LifeNumber{86'400'000}},
-                   {kTwo, "node2", "h2:1", false, 72'000, LifeNumber{86'400'000}},
+  picture.nodes = {{kOne, "node1", "h1:1", true, 0, EpochNumber{86'400'000}},
+                   {kTwo, "node2", "h2:1", false, 72'000, EpochNumber{86'400'000}},
                    {kGone, "", "", false, 0, {}}};
   RangeSeen here;
   here.store = "dist";

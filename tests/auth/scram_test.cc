@@ -4,7 +4,7 @@
 
 #include <boost/test/unit_test.hpp>
 
-#include "mqtt/auth/gate.h"
+#include "mqtt/auth/login_scheduler.h"
 
 namespace skald::auth {
 namespace {
@@ -158,18 +158,18 @@ BOOST_AUTO_TEST_CASE(keys_of_the_rfc) {
 }
 
 BOOST_AUTO_TEST_CASE(guesses_by_exchange_are_limited) {
-  Gate gate({.max_failures_user = 3, .max_failures_address = 3}, 7, std::string(32, 'k'),
-            [](std::string_view) { return true; });
+  LoginScheduler scheduler({.max_failures_user = 3, .max_failures_address = 3}, 7,
+                           std::string(32, 'k'), [](std::string_view) { return true; });
   std::uint64_t last = 0;
   const auto take = [&](bool proved) {
-    gate.take({.id = ++last,
-               .name = "default/bob",
-               .tenant = "default",
-               .known = true,
-               .address = "192.0.2.1",
-               .proved = proved},
-              1000);
-    const auto answers = gate.answers();
+    scheduler.take({.id = ++last,
+                    .name = "default/bob",
+                    .tenant = "default",
+                    .known = true,
+                    .address = "192.0.2.1",
+                    .proved = proved},
+                   1000);
+    const auto answers = scheduler.answers();
     BOOST_REQUIRE_EQUAL(answers.size(), 1U);
     return answers.front().result;
   };

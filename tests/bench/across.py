@@ -81,9 +81,9 @@ def run(arguments, options):
 
 def row(name, where, runs, cpu_of_one):
     def median(key):
-        return statistics.median(figures[key] for figures in runs)
+        return statistics.median(stats[key] for stats in runs)
     cpu = statistics.median(run["cpu_s"] * 1e6 / max(1, run["delivered"]) for run in runs)
-    lost = max(figures["lost"] for figures in runs)
+    lost = max(stats["lost"] for stats in runs)
     print(ROW.format(name, where, f"{median('rate'):,.0f}", f"{median('p50_us'):,.0f}",
                      f"{median('p99_us'):,.0f}", f"{cpu:.2f}",
                      f"{cpu / cpu_of_one:.2f}" if cpu_of_one else "",

@@ -19,7 +19,7 @@ ROW = "{:<30} {:<18} {:>12} {:>12}  {}"
 class Measure:
     name: str
     unit: str
-    value: object  # of the figures of one run
+    value: object  # of the stats of one run
 
 
 LATENCY = (Measure("p50", "us", lambda run: run["delivery"]["p50_us"]),
@@ -27,9 +27,9 @@ LATENCY = (Measure("p50", "us", lambda run: run["delivery"]["p50_us"]),
 SIZE = Measure("memory", "bytes each", lambda run: run["bytes_per_connection"])
 
 
-def ratio(figures, measure):
+def ratio(stats, measure):
     """Of medians: a single disturbed run says nothing."""
-    old, new = (statistics.median(measure.value(run) for run in figures[name])
+    old, new = (statistics.median(measure.value(run) for run in stats[name])
                 for name in (OLD, NEW))
     return new / old if old else 1.0
 
@@ -43,17 +43,17 @@ class Against:
         self.bench = bench
 
     def round(self, arguments, disk):
-        """The figures of both, run in turn, each as often first as the other."""
-        figures = {OLD: [], NEW: []}
+        """The stats of both, run in turn, each as often first as the other."""
+        stats = {OLD: [], NEW: []}
         for number in range(self.bench.options.runs):
             for name in (OLD, NEW) if number % 2 == 0 else (NEW, OLD):
-                figures[name].append(self.bench.run(name, arguments, disk))
-        return figures
+                stats[name].append(self.bench.run(name, arguments, disk))
+        return stats
 
     def row(self, name, measures, arguments, disk=False):
         rounds = [self.round(arguments, disk) for _ in range(ROUNDS)]
         for measure in measures:
-            ratios = [ratio(figures, measure) for figures in rounds]
+            ratios = [ratio(stats, measure) for stats in rounds]
             word = verdict(ratios)
             print(ROW.format(name, f"{measure.name}, {measure.unit}",
                              *(f"{value:.3f}" for value in ratios), word), flush=True)

@@ -1,7 +1,7 @@
 """`./dev bench`: Skald beside Mosquitto on this machine, with the ratios that must hold.
 
 Each run gets a fresh broker on one core and the load generator on another; runs of the brokers
-take turns. Figures are medians with the least and the most. Exits with 1 when a gate does not hold.
+take turns. Stats are medians with the least and the most. Exits with 1 when a gate does not hold.
 """
 import argparse
 import json
@@ -36,7 +36,7 @@ class Bench:
     # One run.
 
     def generate(self, pid, port, arguments):
-        """Runs the load generator once; gives its figures."""
+        """Runs the load generator once; gives its stats."""
         command = [self.paths["skald"], "bench", *arguments, "--port", str(port), "--broker-pid",
                    str(pid), "--quiet"]
         if self.pinned:
@@ -55,10 +55,10 @@ class Bench:
             cpus = self.broker_cpus + self.generator_cpus
         with brokers.serving(broker, self.paths, brokers.pinned(cpus), disk) as server:
             before = self.machine(server)
-            figures = self.generate(server.pid, server.port, arguments)
-            figures["others"] = self.others(before, self.machine(server))
-        self.record["runs"].append({"broker": broker, "arguments": arguments, **figures})
-        return figures
+            stats = self.generate(server.pid, server.port, arguments)
+            stats["others"] = self.others(before, self.machine(server))
+        self.record["runs"].append({"broker": broker, "arguments": arguments, **stats})
+        return stats
 
     @staticmethod
     def machine(server):
@@ -78,14 +78,14 @@ class Bench:
         return share
 
     def runs(self, names, arguments, disk=False):
-        """The figures of each broker, run in turns."""
-        figures = {name: [] for name in names}
+        """The stats of each broker, run in turns."""
+        stats = {name: [] for name in names}
         for _ in range(self.options.runs):
             for name in names:
-                figures[name].append(self.run(name, arguments, disk))
+                stats[name].append(self.run(name, arguments, disk))
                 print(".", end="", file=sys.stderr, flush=True)
         print(end="\r", file=sys.stderr, flush=True)
-        return figures
+        return stats
 
     # Tables.
 
@@ -114,36 +114,36 @@ class Bench:
             if self.options.two_loops and scenario.name in scenarios.TWO_LOOPS:
                 names.append(TWO_LOOPS)
             times = ["--duration", "0.1", "--warmup", "0"] if scenario.setup else timing
-            figures = self.runs(names, [*scenario.arguments, *times], scenario.disk)
+            stats = self.runs(names, [*scenario.arguments, *times], scenario.disk)
             for name in names:
-                self.traffic_row(scenario, name, figures)
-            self.latency_rows(scenario, figures)
+                self.traffic_row(scenario, name, stats)
+            self.latency_rows(scenario, stats)
 
-    def traffic_row(self, scenario, name, figures):
-        cpu = [scenario.cpu(run) for run in figures[name]]
+    def traffic_row(self, scenario, name, stats):
+        cpu = [scenario.cpu(run) for run in stats[name]]
         ratio, gate, verdict = "", "", ""
-        if name in (SKALD, TWO_LOOPS) and MOSQUITTO in figures:
-            value = median(cpu) / median([scenario.cpu(run) for run in figures[MOSQUITTO]])
+        if name in (SKALD, TWO_LOOPS) and MOSQUITTO in stats:
+            value = median(cpu) / median([scenario.cpu(run) for run in stats[MOSQUITTO]])
             ratio = f"{value:.3f}"
             if name == SKALD:
                 gate = f"{scenario.gate:g}"
                 verdict = self.gate(f"{scenario.name}: CPU", value, scenario.gate)
-        broken = checks(figures[name])
+        broken = checks(stats[name])
         if broken and name != MOSQUITTO:
             self.failures.append(f"{scenario.name}: {name}: {broken}")
-        saturated = sorted({run["saturated"] for run in figures[name]})
-        others = max(run["others"] for run in figures[name])
+        saturated = sorted({run["saturated"] for run in stats[name]})
+        others = max(run["others"] for run in stats[name])
         disturbed = f" (others used {100 * others:.0f} % of a core)" if others > DISTURBED else ""
-        rate = median([scenario.rate(run) for run in figures[name]])
+        rate = median([scenario.rate(run) for run in stats[name]])
         words = f"{verdict} {broken or 'ok'}{disturbed}".strip()
         print(ROW.format(scenario.name, name, spread(cpu, "{:.4f}"), ratio, gate, f"{rate:,.0f}",
                          "/".join(saturated), words), flush=True)
 
-    def latency_rows(self, scenario, figures):
+    def latency_rows(self, scenario, stats):
         if scenario.latency_gate is None:
             return
         for key in ("p50_us", "p99_us"):
-            values = {name: [run["delivery"][key] for run in figures[name]] for name in figures}
+            values = {name: [run["delivery"][key] for run in stats[name]] for name in stats}
             for name, samples in values.items():
                 ratio, gate, verdict = "", "", ""
                 if name == SKALD and MOSQUITTO in values:
@@ -159,13 +159,13 @@ class Bench:
         hold = 2 if self.options.quick else scenarios.IDLE_SECONDS
         arguments = ["conn", "-m", str(count), "--topic", "conn/%i/filter", "--duration", str(hold),
                      "--warmup", "1", "--source", scenarios.SOURCES]
-        figures = self.runs(self.options.brokers, arguments)
+        stats = self.runs(self.options.brokers, arguments)
         print(f"\n{count:,} connections, each with a filter of its own")
         for name in self.options.brokers:
-            size = [run["bytes_per_connection"] for run in figures[name]]
-            rate = median([run["connects_per_s"] for run in figures[name]])
-            share = median([run["broker_share"] for run in figures[name]])
-            ready = min(run["ready"] for run in figures[name])
+            size = [run["bytes_per_connection"] for run in stats[name]]
+            rate = median([run["connects_per_s"] for run in stats[name]])
+            share = median([run["broker_share"] for run in stats[name]])
+            ready = min(run["ready"] for run in stats[name])
             verdict = ""
             if name == SKALD:
                 verdict = self.gate("bytes a connection", median(size),
@@ -242,7 +242,7 @@ def arguments_of(argv):
     parser.add_argument("--against", metavar="OLD_BINARY",
                         help="an earlier build instead of the other brokers, run in turn with this "
                              "one: exits with 1 when a row is more than 5 %% worse in two rounds")
-    parser.add_argument("--json", help="writes the figures of all runs")
+    parser.add_argument("--json", help="writes the stats of all runs")
     options = parser.parse_args(argv)
     options.runs = options.runs or (1 if options.quick else 5)
     options.seconds = options.seconds or (3 if options.quick else 4)

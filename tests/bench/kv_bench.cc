@@ -135,7 +135,7 @@ class Store {
   std::uint64_t data_bytes_ = 0;
 };
 
-/// Each range has `window` commands of 100 bytes under way, each lane 10 bytes of reply.
+/// Each range has `window` commands of 100 bytes under way, each channel 10 bytes of reply.
 void commits(const std::string& path, std::uint64_t ranges, std::uint64_t window) {
   Store store(path);
   for (std::uint64_t id = 1; id <= ranges; ++id) store.bootstrap(RangeId{id});
@@ -151,7 +151,7 @@ void commits(const std::string& path, std::uint64_t ranges, std::uint64_t window
       DataRequest request;
       request.id = ++asked;
       request.boundary_ver = 1;
-      request.lane = {{NodeId{9}, LifeNumber{1}}, 1};
+      request.channel = {{NodeId{9}, EpochNumber{1}}, 1};
       request.seq = seq / ranges + 1;
       request.bytes = PutMachine::command(seq / ranges % 100'000, 1, 100);
       store.host().request(RangeId{seq % ranges + 1}, request);

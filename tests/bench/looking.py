@@ -17,7 +17,7 @@ from tools.testbed import Cluster, Node, until
 
 SECONDS = 4
 QUESTIONS = ("status", "nodes", "ranges", "clients", "client looker-0", "queue looker-0",
-             "route pair/0", "retained", "balancers", "actors", "figures", "waits",
+             "route pair/0", "retained", "balancers", "actors", "stats", "waits",
              "trace client looker-0 --seconds 1")
 
 
@@ -53,9 +53,9 @@ def main():
                        "-d", lasts) for number, node in enumerate(cluster.nodes)]
         crowd.append(bench("pair", cluster.nodes[1].port, "-n", "10", "-r", "1000", "-q", "1",
                            "--prefix", "looker", "--topic", "load/%i", "-d", lasts))
-        figures = [Node.program, "ctl", "--data", cluster.data(0), "--json", "figures"]
+        stats = [Node.program, "ctl", "--data", cluster.data(0), "--json", "stats"]
         until(lambda: sum(one["clients"] for one in json.loads(
-            subprocess.check_output(figures))["nodes"]) >= sessions // 3 * 3, "all clients", 120)
+            subprocess.check_output(stats))["nodes"]) >= sessions // 3 * 3, "all clients", 120)
         print(f"{'question':36}{'answered in':>12}{'p99 before':>12}{'p99 then':>10}")
         for question in QUESTIONS:
             before, _ = probe(cluster.nodes[0].port, folder)

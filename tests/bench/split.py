@@ -53,10 +53,10 @@ def main():
                 split_some(cluster.data(0))
             failed |= clients.wait(120) != 0
             with open(out, encoding="utf-8") as file:
-                figures = json.load(file)
-            lost = figures["lost"]
+                stats = json.load(file)
+            lost = stats["lost"]
             failed |= lost > 0
-            delivery = figures["delivery"]
+            delivery = stats["delivery"]
             print(f"{name:7} p50 {delivery['p50_us'] / 1000:.1f} ms, "
                   f"p99 {delivery['p99_us'] / 1000:.1f} ms, "
                   f"longest {delivery['max_us'] / 1000:.1f} ms, {lost} lost", flush=True)

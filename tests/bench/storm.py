@@ -72,14 +72,14 @@ class Storm(Bench):
             for port, out in zip(ports, outs)]
         for run in runs:
             run.wait(300)
-        figures = []
+        stats = []
         for out in outs:
             with open(out, encoding="utf-8") as file:
-                figures.append(json.load(file))
-        missing = sum(one["not_connected"] for one in figures)
+                stats.append(json.load(file))
+        missing = sum(one["not_connected"] for one in stats)
         if missing:
             print(f"{missing} clients were not served", file=sys.stderr)
-        return max(one["connect_s"] for one in figures)
+        return max(one["connect_s"] for one in stats)
 
     def storm(self, name, clients):
         with contextlib.ExitStack() as running:
@@ -106,8 +106,8 @@ def main():
     with tempfile.TemporaryDirectory(prefix="skald-bench-") as folder:
         bench = Storm(options, folder)
         for _ in range(options.rounds):
-            for name, figures in rounds.items():
-                figures.append(bench.storm(name, options.clients))
+            for name, stats in rounds.items():
+                stats.append(bench.storm(name, options.clients))
     print(f"{'':32} {SKALD:>10} {MOSQUITTO:>10}")
     for row in rounds[SKALD][0]:
         ours, theirs = (statistics.median(one[row] for one in rounds[name]) for name in rounds)

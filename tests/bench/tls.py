@@ -1,7 +1,7 @@
 """`./dev bench tls`: what TLS costs Skald (one loop) and Mosquitto, with the same certificate.
 
 The load generator speaks plain TCP to HAProxy, which speaks TLS to the broker: only the broker's
-own CPU time is counted. Runs of the brokers take turns; figures are medians. Exits with 1 when a
+own CPU time is counted. Runs of the brokers take turns; stats are medians. Exits with 1 when a
 gate does not hold.
 """
 import argparse
@@ -87,13 +87,13 @@ class Bench:
 
     def run(self, name):
         with self.start(name) as broker:
-            figures = {"handshake, us CPU": self.handshakes(broker),
+            stats = {"handshake, us CPU": self.handshakes(broker),
                        "idle connection, bytes": self.idle(broker)}
             with self.start_proxy(broker) as proxy:
                 for speed, rate in (("full speed", "0"), ("5,000/s", "5000")):
-                    figures[f"message at {speed}, us CPU"] = self.messages(broker.pid, proxy.port,
+                    stats[f"message at {speed}, us CPU"] = self.messages(broker.pid, proxy.port,
                                                                            rate)
-            return figures
+            return stats
 
     def proxy(self, plain, port):
         config = os.path.join(self.folder, "haproxy.cfg")
@@ -146,8 +146,8 @@ class Bench:
             text = out.read()
         if not text:
             raise brokers.BrokerFailed(done.stderr)
-        figures = json.loads(text)
-        return figures["broker_cpu_s_per_100k"] * 10
+        stats = json.loads(text)
+        return stats["broker_cpu_s_per_100k"] * 10
 
 
 def main():
@@ -160,8 +160,8 @@ def main():
     with tempfile.TemporaryDirectory(prefix="skald-bench-") as folder:
         bench = Bench(options, folder)
         for _ in range(options.rounds):
-            for name, figures in rounds.items():
-                figures.append(bench.run(name))
+            for name, stats in rounds.items():
+                stats.append(bench.run(name))
     failed = False
     print(f"{'':32} {SKALD:>10} {MOSQUITTO:>10} {'ratio':>7} {'gate':>6}")
     for row, gate in GATES.items():

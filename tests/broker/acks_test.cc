@@ -25,7 +25,7 @@ BOOST_AUTO_TEST_CASE(they_keep_the_order_of_their_publishes) {
 }
 
 /// Otherwise its node, cut off and given up by the others, would acknowledge what no inbox takes.
-BOOST_AUTO_TEST_CASE(none_leaves_after_the_end_of_the_life) {
+BOOST_AUTO_TEST_CASE(none_leaves_after_the_end_of_the_epoch) {
   World world({.nodes = 3, .voters = 3});
   MqttConnection& away = world.connect(world.stage.session("away", kHour));
   world.subscribe(away, "t", QoS::at_least_once);

@@ -68,8 +68,9 @@ BOOST_AUTO_TEST_CASE(other_nodes_answer_to_many_qos_0_messages_at_once) {
   BOOST_TEST(world.delivered(reader) == 200);
 }
 
-/// The node of the publisher stands still until its life is over, at any moment of the publish.
-BOOST_AUTO_TEST_CASE(what_an_ended_life_sends_late_comes_once) {
+/// The node of the publisher stands still until its liveness epoch is over, at any moment of the
+/// publish.
+BOOST_AUTO_TEST_CASE(what_an_ended_epoch_sends_late_comes_once) {
   for (sim::Micros moment = 0; moment < 24 * kMillisecond; moment += 2 * kMillisecond) {
     World world({.nodes = 3, .voters = 3});
     MqttConnection* reader = nullptr;
@@ -123,8 +124,8 @@ BOOST_AUTO_TEST_CASE(a_late_subscribe_of_a_node_that_stood_still_brings_no_route
   }
 }
 
-/// The change may have been made, and an ended life cannot take it back.
-BOOST_AUTO_TEST_CASE(an_ended_life_refuses_no_subscribe_and_no_unsubscribe) {
+/// The change may have been made, and an ended epoch cannot take it back.
+BOOST_AUTO_TEST_CASE(an_ended_epoch_refuses_no_subscribe_and_no_unsubscribe) {
   for (sim::Micros moment = 0; moment < 40 * kMillisecond; moment += 2 * kMillisecond) {
     World world({.nodes = 3, .voters = 3});
     MqttConnection& client = world.connect_to(2, world.stage.session("c", kHour));

@@ -48,7 +48,7 @@ class Lines:
         return lines
 
 
-class Wire:
+class FakeTransport:
     """A transport that keeps what is written."""
 
     def __init__(self):
@@ -76,12 +76,12 @@ def connack(present=0, reason=0, version=5):
 
 def open_connection(history, store, present=0, will=None):
     connection = Connection(history, store, store.expiry == 0, will)
-    wire = Wire()
-    connection.connection_made(wire)
-    wire.take()
+    transport = FakeTransport()
+    connection.connection_made(transport)
+    transport.take()
     history.take()
     connection.data_received(connack(present, 0, store.version))
-    return connection, wire
+    return connection, transport
 
 
 def asynchronous(test):
@@ -92,13 +92,13 @@ class ClientTest(unittest.TestCase):
     @asynchronous
     async def test_connect_as_the_standard_writes_it(self):
         history = Lines()
-        wire = Wire()
+        transport = FakeTransport()
         will = Will(9, "w", 1, True, 2)
-        Connection(history, Store("id", 60), False, will).connection_made(wire)
+        Connection(history, Store("id", 60), False, will).connection_made(transport)
         self.assertEqual(history.take(), [
             "connect c=1 id=id v=5 clean=0 exp=60 rm=100 will=9 wt=w wq=1 wr=1 wd=2"])
         payload = make_payload(9)
-        self.assertEqual(wire.take(), mqtt.frame(0x10, (
+        self.assertEqual(transport.take(), mqtt.frame(0x10, (
             b"\0\4MQTT\5\x2c\0\x3c" + b"\x08\x11\0\0\0\x3c\x21\0\x64" + b"\0\2id"
             + b"\5\x18\0\0\0\2" + b"\0\1w" + bytes((0, len(payload))) + payload)))
 
@@ -106,21 +106,21 @@ class ClientTest(unittest.TestCase):
     async def test_unacked_is_resent_in_order_after_a_resumed_session(self):
         history = Lines()
         store = Store("p", 60)
-        first, wire = open_connection(history, store)
+        first, transport = open_connection(history, store)
         one = first.publish("a", 1)
         two = first.publish("a", 2)
         three = first.publish("a", 2)
         first.flush()
         first.data_received(mqtt.pubrec(2))
-        sent = wire.take()
+        sent = transport.take()
         self.assertTrue(sent.endswith(mqtt.pubrel(2)))
         first.connection_lost(None)
         history.take()
-        second, wire = open_connection(history, store, 1)
+        second, transport = open_connection(history, store, 1)
         self.assertEqual(history.take(), [
             "connack c=5 rc=0 sp=1", "repub c=5 m=%d p=1" % one, "pubrel c=5 m=%d" % two,
             "repub c=5 m=%d p=3" % three])
-        sent = wire.take()
+        sent = transport.take()
         self.assertEqual(sent[0], 0x3A)  # QoS 1 with DUP
         second.data_received(mqtt.puback(1) + mqtt.pubcomp(2))
         self.assertEqual(list(store.outgoing), [3])
@@ -134,8 +134,8 @@ class ClientTest(unittest.TestCase):
         first.publish("a", 1)
         store.unreleased.add(7)
         first.connection_lost(None)
-        _, wire = open_connection(history, store, 0)
-        self.assertEqual((wire.take(), store.outgoing, store.unreleased), (b"", {}, set()))
+        _, transport = open_connection(history, store, 0)
+        self.assertEqual((transport.take(), store.outgoing, store.unreleased), (b"", {}, set()))
 
     @asynchronous
     async def test_deliveries_cut_at_every_byte(self):
@@ -151,12 +151,12 @@ class ClientTest(unittest.TestCase):
             "deliver c=1 m=0 t=e q=0 e=1"]
         for cut in range(len(data)):
             history = Lines()
-            connection, wire = open_connection(history, Store("s", 0))
+            connection, transport = open_connection(history, Store("s", 0))
             history.take()
             connection.data_received(data[:cut])
             connection.data_received(data[cut:])
             self.assertEqual(history.take(), wanted)
-            self.assertEqual(wire.take(), mqtt.puback(3) + mqtt.pubrec(4)
+            self.assertEqual(transport.take(), mqtt.puback(3) + mqtt.pubrec(4)
                              + mqtt.pubcomp(4))
 
     @asynchronous

@@ -243,7 +243,8 @@ def takeovers(count):
             deadline = time.monotonic() + PATIENCE
             while len(alive) > 1 and time.monotonic() < deadline:
                 alive = [client for client in alive if lives(client)]
-            if not alive and any(node.logged("ended this node's life") for node in cluster.nodes):
+            if not alive and any(node.logged("ended this node's liveness epoch")
+                                 for node in cluster.nodes):
                 continue  # that closes all clients of a node, as it must
             equal(len(alive), 1, f"connections that stay, after {done} takeovers")
             done += len(rivals) - 1

@@ -7,14 +7,14 @@ namespace skald::dispatch::testing {
 Core::Loop::Loop(std::uint16_t index, std::uint16_t loops, bool alone, NodeReceivers& receivers)
     : dispatch({.loop = index,
                 .loops = loops,
-                .life = kLife,
+                .epoch = kLivenessEpoch,
                 .seed = index + std::uint64_t{1},
                 .match_cache_entries = 8,
                 .alone = alone,
                 .back_pressure = {}},
                workspace, receivers) {}
 
-Core::Core(std::uint16_t loops, bool alone) : dist_(1, 0, kLife.node) {
+Core::Core(std::uint16_t loops, bool alone) : dist_(1, 0, kLivenessEpoch.node) {
   receivers_.seed(1);
   dist_.boundary_changed({});
   for (std::uint16_t i = 0; i < loops; ++i) {
@@ -25,7 +25,7 @@ Core::Core(std::uint16_t loops, bool alone) : dist_(1, 0, kLife.node) {
 Receiver& Core::client(std::uint16_t loop, codec::Version version) {
   clients_.push_back(std::make_unique<Receiver>(loops_[loop]->workspace, version, loop));
   Receiver& client = *clients_.back();
-  client.identity.publisher = {.life = kLife, .session = clients_.size()};
+  client.identity.publisher = {.epoch = kLivenessEpoch, .session = clients_.size()};
   client.connect();
   dispatch(loop).add(client.session);
   return client;
@@ -43,8 +43,8 @@ void Core::leave(Receiver& client) {
 
 dist::Route Core::member_route(const Receiver& client, const topic::Filter& parsed,
                                codec::QoS qos) {
-  const dist::SessionMember member{kLife, client.session.number, ++last_incarnation_, client.loop,
-                                   qos};
+  const dist::SessionMember member{kLivenessEpoch, client.session.number, ++last_incarnation_,
+                                   client.loop, qos};
   return {"t", std::string(parsed.filter), dist::GroupReceiver{std::string(parsed.group), member}};
 }
 
@@ -74,9 +74,9 @@ void Core::unsubscribe(Receiver& client, const std::string& filter) {
 
 void Core::change_route(dist::RouteChange::Kind kind, const dist::Route& route) {
   ++last_index_;
-  const Life from = dist::life_of(route.receiver).value_or(kLife);
+  const LivenessEpoch from = dist::liveness_epoch_of(route.receiver).value_or(kLivenessEpoch);
   const auto applied =
-      dist_.apply({.index = last_index_, .term = 1, .lane = {from, 0}, .seq = last_index_},
+      dist_.apply({.index = last_index_, .term = 1, .channel = {from, 0}, .seq = last_index_},
                   dist::ChangeRoutes{{{kind, route}}});
   BOOST_REQUIRE(applied.reply.results.at(0) == dist::RouteResult::done);
   take_routes(dist_.table(), receivers_);

@@ -18,7 +18,7 @@
 
 namespace skald::dispatch::testing {
 
-inline constexpr Life kLife{NodeId{1}, LifeNumber{1}};
+inline constexpr LivenessEpoch kLivenessEpoch{NodeId{1}, EpochNumber{1}};
 inline constexpr mqtt::TimeMs kNowMs = 1'000'000;
 
 struct Receiver : session::testing::Peer {

@@ -180,7 +180,7 @@ BOOST_AUTO_TEST_CASE(limits_of_fan_out) {
 
 BOOST_AUTO_TEST_CASE(a_new_table_is_taken_over_in_pieces) {
   constexpr NodeId kHere{1};
-  const dist::NodeReceiver there{Life{NodeId{2}, LifeNumber{5}}};
+  const dist::NodeReceiver there{LivenessEpoch{NodeId{2}, EpochNumber{5}}};
   NodeReceivers receivers;
   dist::RouteTable before(0, 0, kHere);
   for (const char* filter : {"a", "a/stays", "a/b/c", "/", "/x", "a//", "$own/+", "#"}) {
@@ -206,7 +206,7 @@ BOOST_AUTO_TEST_CASE(a_new_table_is_taken_over_in_pieces) {
 /// A replica that was away gets a snapshot, and with it a table that never had the old routes.
 BOOST_AUTO_TEST_CASE(a_new_table_takes_away_the_routes_that_it_lacks) {
   constexpr NodeId kHere{1};
-  const dist::NodeReceiver there{Life{NodeId{2}, LifeNumber{5}}};
+  const dist::NodeReceiver there{LivenessEpoch{NodeId{2}, EpochNumber{5}}};
   NodeReceivers receivers;
   dist::RouteTable before(0, 0, kHere);
   before.put({"t", "gone", there});

@@ -34,12 +34,12 @@ Lines texts(const std::vector<InboxDelivery>& deliveries) {
 
 struct World {
   void add_member(const std::string& name, bool online, QoS qos = kQoS1) {
-    dist::InboxMember member{{name, 1, qos}, online ? testing::kLife : Life{}, 1};
+    dist::InboxMember member{{name, 1, qos}, online ? testing::kLivenessEpoch : LivenessEpoch{}, 1};
     member.inbox.subscription_id = 4;
     core.add_route("a", dist::GroupReceiver{"g", member});
   }
   PublishResult publish(const std::string& topic, QoS qos, bool retain = false,
-                        mqtt::Publisher publisher = {testing::kLife, 1}) {
+                        mqtt::Publisher publisher = {testing::kLivenessEpoch, 1}) {
     mqtt::PublicationView publication;
     publication.tenant = "t";
     publication.topic = topic;
@@ -113,8 +113,8 @@ BOOST_AUTO_TEST_CASE(rights_of_sessions_that_may_be_away) {
     dist::InboxReceiver inbox{std::string("of ") + user, 1, kQoS1};
     inbox.user = user;
     world.core.add_route("#", inbox);
-    world.core.add_route("#",
-                         dist::GroupReceiver{"g", dist::InboxMember{inbox, testing::kLife, 1}});
+    world.core.add_route(
+        "#", dist::GroupReceiver{"g", dist::InboxMember{inbox, testing::kLivenessEpoch, 1}});
   }
   const auto of_guest = [&world](const std::string& topic) {
     int count = 0;
@@ -260,7 +260,7 @@ BOOST_AUTO_TEST_CASE(what_came_live) {
   const auto now = testing::kNowMs;
   const auto message = [&](std::uint64_t sequence, std::uint64_t publisher) {
     mqtt::PublicationInfo info;
-    info.publisher = {testing::kLife, publisher};
+    info.publisher = {testing::kLivenessEpoch, publisher};
     info.sequence = sequence;
     info.stamp_ms = now;
     info.retain = true;

@@ -17,7 +17,7 @@ using Outcome = NodeRoutes::Outcome;
 using Answers = std::vector<NodeRoutes::Answer>;
 using Kind = dist::RouteChange::Kind;
 
-constexpr Life kSelf{NodeId{1}, LifeNumber{2}};
+constexpr LivenessEpoch kSelf{NodeId{1}, EpochNumber{2}};
 
 std::vector<std::string> text_of(const NodeRoutes::Ready& ready) {
   std::vector<std::string> lines;
@@ -277,7 +277,7 @@ class World {
 
   void drain() {
     NodeRoutes::Ready ready = routes_.take_ready();
-    for (NodeRoutes::Batch& batch : ready.proposals) lane_.push_back(std::move(batch));
+    for (NodeRoutes::Batch& batch : ready.proposals) channel_.push_back(std::move(batch));
     for (const NodeRoutes::Answer& answer : ready.answers) {
       const auto token = open_tokens_.find(answer.token);
       BOOST_REQUIRE(token != open_tokens_.end());
@@ -294,9 +294,9 @@ class World {
   }
 
   void dist_acts(bool faults) {
-    if (lane_.empty()) return;
-    const NodeRoutes::Batch batch = std::move(lane_.front());
-    lane_.pop_front();
+    if (channel_.empty()) return;
+    const NodeRoutes::Batch batch = std::move(channel_.front());
+    channel_.pop_front();
     std::vector<Outcome> outcomes;
     for (const dist::RouteChange& change : batch.command.changes) {
       const Outcome outcome =
@@ -361,7 +361,7 @@ class World {
   std::map<At, Mind> minds_;
   std::map<std::uint64_t, At> open_tokens_;
   std::uint64_t last_token_ = 0;
-  std::deque<NodeRoutes::Batch> lane_;  // proposed, in order
+  std::deque<NodeRoutes::Batch> channel_;  // proposed, in order
   std::set<Key> dist_;
   std::vector<std::pair<std::uint64_t, std::vector<Outcome>>> answers_;
 };

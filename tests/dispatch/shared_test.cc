@@ -84,7 +84,7 @@ BOOST_AUTO_TEST_CASE(after_some_tries_a_member_that_is_here_comes_first) {
   core.subscribe(here, "$share/g/a", {.qos = kQoS1});
   for (std::uint64_t session = 1; session <= 3; ++session) {
     const dist::SessionMember elsewhere{
-        .life = {NodeId{2}, LifeNumber{1}}, .session = session, .qos = kQoS1};
+        .epoch = {NodeId{2}, EpochNumber{1}}, .session = session, .qos = kQoS1};
     core.add_route("a", dist::GroupReceiver{"g", elsewhere});
   }
   mqtt::PublicationView publication;
@@ -110,7 +110,7 @@ struct Deserted {
 
   Deserted() {
     for (std::uint64_t i = 0; i < 100; ++i) {
-      const dist::SessionMember left{.life = testing::kLife,
+      const dist::SessionMember left{.epoch = testing::kLivenessEpoch,
                                      .session = 1000 + i,
                                      .loop = static_cast<std::uint16_t>(i % (kLoops - 1)),
                                      .qos = kQoS1};

@@ -14,14 +14,14 @@
 namespace skald::dist {
 namespace {
 
-constexpr Life kLife{NodeId{3}, LifeNumber{77}};
+constexpr LivenessEpoch kLivenessEpoch{NodeId{3}, EpochNumber{77}};
 
 Command changes() {
   const InboxReceiver inbox{"client", 1ULL << 60, codec::QoS::exactly_once, true, true, 9, "eve"};
-  const SessionMember session{kLife, ~0ULL, 5, 63, codec::QoS::at_least_once};
-  const InboxMember member{{"client", 8, codec::QoS::at_least_once}, kLife, 4};
+  const SessionMember session{kLivenessEpoch, ~0ULL, 5, 63, codec::QoS::at_least_once};
+  const InboxMember member{{"client", 8, codec::QoS::at_least_once}, kLivenessEpoch, 4};
   using enum RouteChange::Kind;
-  return ChangeRoutes{{{add, {"t", "a/+/#", NodeReceiver{kLife}}},
+  return ChangeRoutes{{{add, {"t", "a/+/#", NodeReceiver{kLivenessEpoch}}},
                        {remove, {"", "#", inbox}},
                        {add, {"t", "$SYS/x", GroupReceiver{"group", session}}},
                        {add, {"t", "b", GroupReceiver{"group", session}}, 200},
@@ -34,8 +34,8 @@ BOOST_AUTO_TEST_SUITE(dist_codec)
 
 BOOST_AUTO_TEST_CASE(commands) {
   for (const Command& command :
-       {changes(), Command{ChangeRoutes{}}, Command{EndLife{kLife, 7}},
-        Command{EndLife{{NodeId{~0ULL}, LifeNumber{~0ULL}}, UINT32_MAX}}}) {
+       {changes(), Command{ChangeRoutes{}}, Command{EndEpoch{kLivenessEpoch, 7}},
+        Command{EndEpoch{{NodeId{~0ULL}, EpochNumber{~0ULL}}, UINT32_MAX}}}) {
     const std::string bytes = encode_command(command);
     const Result<Command> read = decode_command(bytes);
     BOOST_REQUIRE(read.ok());
@@ -74,7 +74,7 @@ BOOST_AUTO_TEST_CASE(replies) {
   big.results[300] = full;
   for (const Reply& reply :
        {Reply{}, Reply{{done, done, done}, true},
-        Reply{{done, unchanged, newer_present, wrong_range, done, invalid, foreign_life, full},
+        Reply{{done, unchanged, newer_present, wrong_range, done, invalid, foreign_epoch, full},
               false},
         big}) {
     range::testing::check_round_trip(reply, decode_reply);
@@ -88,7 +88,7 @@ BOOST_AUTO_TEST_CASE(bytes_that_lie) {
   BOOST_CHECK(!decode_command(many).ok());
   BOOST_CHECK(!decode_command("\1\3").ok());
   const Command within =
-      ChangeRoutes{{{RouteChange::Kind::add, {"t", "a", NodeReceiver{kLife}}, 1}}};
+      ChangeRoutes{{{RouteChange::Kind::add, {"t", "a", NodeReceiver{kLivenessEpoch}}, 1}}};
   std::string unlimited = encode_command(within);
   BOOST_CHECK(decode_command(unlimited).ok());
   unlimited[4] = 0;  // an add with a limit that says none is written otherwise
@@ -109,16 +109,17 @@ BOOST_AUTO_TEST_CASE(bytes_that_lie) {
   }
 }
 
-/// As the range does: the end of a life as EndLife's bytes, the rest by commands on lane zero.
+/// As the range does: the end of a liveness epoch as EndEpoch's bytes, the rest by commands on
+/// channel zero.
 BOOST_AUTO_TEST_CASE(a_machine_behind_bytes) {
   Machine machine(std::uint64_t{5});
   machine.boundary_changed({});
   range::ApplyContext context;
-  context.lane.life = kLife;
+  context.channel.epoch = kLivenessEpoch;
   ChangeRoutes adds;
   for (int i = 0; i < 25; ++i) {
     adds.changes.push_back(
-        {RouteChange::Kind::add, {"t", "f" + std::to_string(i), NodeReceiver{kLife}}});
+        {RouteChange::Kind::add, {"t", "f" + std::to_string(i), NodeReceiver{kLivenessEpoch}}});
   }
   auto applied = machine.apply(context, encode_command(adds));
   BOOST_REQUIRE(applied.ok());
@@ -126,20 +127,20 @@ BOOST_AUTO_TEST_CASE(a_machine_behind_bytes) {
   BOOST_CHECK_LE(applied->reply.size(), 3U);
   BOOST_CHECK_EQUAL(machine.machine().table().size(), 25U);
   std::vector<bool> more;
-  context.lane = {};
+  context.channel = {};
   do {
-    applied = machine.apply(context, encode_command(EndLife{kLife, 10}));
+    applied = machine.apply(context, encode_command(EndEpoch{kLivenessEpoch, 10}));
     BOOST_REQUIRE(applied.ok());
     more.push_back(decode_reply(applied->reply)->more);
   } while (more.back());
   BOOST_CHECK(more == (std::vector<bool>{true, true, false}));
   BOOST_CHECK_EQUAL(machine.machine().table().size(), 0U);
-  // Nobody's lane can bring one back.
+  // Nobody's command channel can bring one back.
   applied = machine.apply(context, encode_command(adds));
   const Result<Reply> refused = decode_reply(applied->reply);
   BOOST_REQUIRE(refused.ok());
   for (const RouteResult result : refused->results) {
-    BOOST_CHECK(result == RouteResult::foreign_life);
+    BOOST_CHECK(result == RouteResult::foreign_epoch);
   }
   BOOST_CHECK(!machine.apply(context, "\1").ok());
 }

@@ -10,20 +10,20 @@ namespace {
 
 using namespace std::string_literals;
 
-constexpr Life kLife{NodeId{3}, LifeNumber{77}};
+constexpr LivenessEpoch kLivenessEpoch{NodeId{3}, EpochNumber{77}};
 
 std::vector<Route> examples() {
   const InboxReceiver inbox{"client \0 id"s, 1ULL << 60, codec::QoS::exactly_once};
   const InboxReceiver marked{"c", 7, codec::QoS::at_least_once, true, true, 268'435'455};
-  const SessionMember session{kLife, ~0ULL, 5, 63, codec::QoS::at_least_once};
+  const SessionMember session{kLivenessEpoch, ~0ULL, 5, 63, codec::QoS::at_least_once};
   return {
-      {"", "a", NodeReceiver{kLife}},
-      {"t", "a/+/#", NodeReceiver{kLife}},
+      {"", "a", NodeReceiver{kLivenessEpoch}},
+      {"t", "a/+/#", NodeReceiver{kLivenessEpoch}},
       {"t", "#", inbox},
       {"t", "$SYS/x", GroupReceiver{"group", session}},
       {"t", "a", marked},
       {"t", "\x01\xff", GroupReceiver{"g", InboxMember{inbox, {}, 0}}},
-      {"t", "a", GroupReceiver{"g", InboxMember{marked, kLife, 1ULL << 61}}},
+      {"t", "a", GroupReceiver{"g", InboxMember{marked, kLivenessEpoch, 1ULL << 61}}},
   };
 }
 
@@ -60,7 +60,7 @@ BOOST_AUTO_TEST_CASE(unknown_kinds_and_values_are_refused) {
     BOOST_CHECK(!decode_route(route_key(inbox), value).ok());
   }
   BOOST_CHECK(!decode_route(route_key(inbox), "\1\1\1\x80\x80\x80\x80\x10"s).ok());  // 2^32
-  const Route member{"t", "a", GroupReceiver{"g", InboxMember{{"c", 1, {}}, kLife, 1}}};
+  const Route member{"t", "a", GroupReceiver{"g", InboxMember{{"c", 1, {}}, kLivenessEpoch, 1}}};
   std::string value = route_value(member);
   value[5] = 2;  // online
   BOOST_CHECK(!decode_route(route_key(member), value).ok());
@@ -72,16 +72,16 @@ BOOST_AUTO_TEST_CASE(unknown_kinds_and_values_are_refused) {
 BOOST_AUTO_TEST_CASE(neighbours) {
   // In the order of tenant, filter, kind, receiver.
   const std::vector<Route> sorted{
-      {"t", "a", NodeReceiver{{NodeId{1}, LifeNumber{9}}}},
-      {"t", "a", NodeReceiver{{NodeId{2}, LifeNumber{1}}}},
+      {"t", "a", NodeReceiver{{NodeId{1}, EpochNumber{9}}}},
+      {"t", "a", NodeReceiver{{NodeId{2}, EpochNumber{1}}}},
       {"t", "a", InboxReceiver{"c", 1, {}}},
-      {"t", "a", GroupReceiver{"g", SessionMember{kLife, 1, 1, 0, {}}}},
-      {"t", "a", GroupReceiver{"g", SessionMember{kLife, 2, 1, 0, {}}}},
+      {"t", "a", GroupReceiver{"g", SessionMember{kLivenessEpoch, 1, 1, 0, {}}}},
+      {"t", "a", GroupReceiver{"g", SessionMember{kLivenessEpoch, 2, 1, 0, {}}}},
       {"t", "a", GroupReceiver{"g", InboxMember{{"c", 1, {}}, {}, 0}}},
-      {"t", "a", GroupReceiver{"g2", SessionMember{kLife, 1, 1, 0, {}}}},
-      {"t", "a/b", NodeReceiver{kLife}},
-      {"t", "ab", NodeReceiver{kLife}},
-      {"t2", "a", NodeReceiver{kLife}},
+      {"t", "a", GroupReceiver{"g2", SessionMember{kLivenessEpoch, 1, 1, 0, {}}}},
+      {"t", "a/b", NodeReceiver{kLivenessEpoch}},
+      {"t", "ab", NodeReceiver{kLivenessEpoch}},
+      {"t2", "a", NodeReceiver{kLivenessEpoch}},
   };
   for (std::size_t i = 1; i < sorted.size(); ++i) {
     BOOST_CHECK_LT(route_key(sorted[i - 1]), route_key(sorted[i]));
@@ -98,7 +98,7 @@ BOOST_AUTO_TEST_CASE(inside_a_group) {
     BOOST_CHECK_EQUAL(found.has_value(), size > prefix.size());
     if (found) BOOST_CHECK(*found == prefix);
   }
-  BOOST_CHECK(!group_prefix(route_key({"t", "a", NodeReceiver{kLife}})));
+  BOOST_CHECK(!group_prefix(route_key({"t", "a", NodeReceiver{kLivenessEpoch}})));
   BOOST_CHECK(!group_prefix(route_key({"t", "a", InboxReceiver{"c", 1, {}}})));
 }
 

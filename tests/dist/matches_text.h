@@ -1,4 +1,4 @@
-// What the tests of the dist state machine share: lives, contexts, and matches as text.
+// What the tests of the dist state machine share: liveness epochs, contexts, and matches as text.
 #pragma once
 
 #include <string>
@@ -10,14 +10,14 @@ namespace skald::dist::testing {
 
 inline constexpr codec::QoS kQos1 = codec::QoS::at_least_once;
 
-inline Life life(std::uint64_t node, std::uint64_t number = 1) {
-  return {NodeId{node}, LifeNumber{number}};
+inline LivenessEpoch epoch(std::uint64_t node, std::uint64_t number = 1) {
+  return {NodeId{node}, EpochNumber{number}};
 }
 
-inline range::ApplyContext context_of(Life proposer) {
+inline range::ApplyContext context_of(LivenessEpoch proposer) {
   range::ApplyContext context;
   context.index = 1;
-  context.lane.life = proposer;
+  context.channel.epoch = proposer;
   return context;
 }
 

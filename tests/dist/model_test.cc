@@ -15,8 +15,8 @@ namespace skald::dist {
 namespace {
 
 using testing::context_of;
+using testing::epoch;
 using testing::kQos1;
-using testing::life;
 using testing::texts;
 
 /// The stored records, as writes make them, and what follows from them by scanning.
@@ -76,21 +76,22 @@ class Model {
     return text;
   }
 
-  static std::string life_text(Life life) {
-    return std::to_string(life.node.value) + "." + std::to_string(life.number.value);
+  static std::string liveness_epoch_text(LivenessEpoch epoch) {
+    return std::to_string(epoch.node.value) + "." + std::to_string(epoch.number.value);
   }
   static std::string receiver_text(const std::string& filter, const Receiver& receiver) {
-    if (const auto* node = std::get_if<NodeReceiver>(&receiver)) return life_text(node->life);
+    if (const auto* node = std::get_if<NodeReceiver>(&receiver))
+      return liveness_epoch_text(node->epoch);
     const auto& group = std::get<GroupReceiver>(receiver);
     const std::string text = group.group + " of " + filter + ": ";
     if (const auto* member = std::get_if<InboxMember>(&group.member)) {
       const InboxReceiver& inbox = member->inbox;
       return text + inbox.inbox + " " + std::to_string(inbox.incarnation) + " " +
-             std::to_string(member->attached) + " " + life_text(member->owner);
+             std::to_string(member->attached) + " " + liveness_epoch_text(member->owner);
     }
     const auto& session = std::get<SessionMember>(group.member);
-    return text + life_text(session.life) + " session " + std::to_string(session.session) + " " +
-           std::to_string(session.incarnation);
+    return text + liveness_epoch_text(session.epoch) + " session " +
+           std::to_string(session.session) + " " + std::to_string(session.incarnation);
   }
 
   std::map<std::string, std::string> records;
@@ -101,8 +102,8 @@ std::set<std::string> match(const RouteSnapshot& snapshot, const std::string& te
   Matches matches;
   snapshot.match(tenant, topic, matches);
   std::set<std::string> found;
-  for (const Life& node : matches.nodes) {
-    BOOST_REQUIRE(found.insert(Model::life_text(node)).second);
+  for (const LivenessEpoch& node : matches.nodes) {
+    BOOST_REQUIRE(found.insert(Model::liveness_epoch_text(node)).second);
   }
   for (const std::string& inbox : texts(matches.inboxes.get())) {
     BOOST_REQUIRE(found.insert("inbox " + inbox).second);
@@ -126,7 +127,7 @@ const T& pick(Random& random, const std::vector<T>& from) {
   return from[random.below(from.size())];
 }
 
-Route random_route(Random& random, Life proposer) {
+Route random_route(Random& random, LivenessEpoch proposer) {
   const std::string name(1, static_cast<char>('a' + random.below(3)));
   InboxReceiver inbox{name, random.between(1, 5), static_cast<codec::QoS>(random.below(3))};
   inbox.retain_as_published = random.one_in(3);
@@ -140,7 +141,8 @@ Route random_route(Random& random, Life proposer) {
   if (random.one_in(3)) {
     const SessionMember session{proposer, random.below(3), random.between(1, 5), 0, kQos1};
     const bool online = random.one_in(2);
-    GroupMember member = InboxMember{inbox, online ? proposer : Life{}, random.between(1, 3)};
+    GroupMember member =
+        InboxMember{inbox, online ? proposer : LivenessEpoch{}, random.between(1, 3)};
     if (random.one_in(2)) member = session;
     receiver = GroupReceiver{random.one_in(2) ? "g" : "h", member};
   }
@@ -173,8 +175,8 @@ void step(StateMachine& machine, Model& model, Random& random) {
   std::map<std::string, std::uint64_t> versions;
   const RouteSnapshot before = machine.snapshot();
   const Model then = model;
-  const Life proposer = life(random.between(1, 3), random.between(1, 2));
-  Command command = EndLife{proposer, static_cast<std::uint32_t>(random.between(1, 4))};
+  const LivenessEpoch proposer = epoch(random.between(1, 3), random.between(1, 2));
+  Command command = EndEpoch{proposer, static_cast<std::uint32_t>(random.between(1, 4))};
   if (!random.one_in(8)) {
     ChangeRoutes changes;
     for (std::uint64_t i = random.between(1, 4); i > 0; --i) {
@@ -187,7 +189,7 @@ void step(StateMachine& machine, Model& model, Random& random) {
   }
   const auto applied = machine.apply(context_of(proposer), command);
   model.write(applied.writes);
-  if (std::holds_alternative<EndLife>(command)) {
+  if (std::holds_alternative<EndEpoch>(command)) {
     BOOST_REQUIRE_EQUAL(applied.reply.more, machine.table().has_routes(proposer));
   }
   std::set<std::string> written;
@@ -243,17 +245,17 @@ BOOST_AUTO_TEST_CASE(random_scripts_against_stored_records) {
         for (const Route& route : machine.table().routes()) BOOST_REQUIRE(route_key(route) < *key);
       }
 
-      // Ended lives leave nothing.
+      // Ended liveness epochs leave nothing.
       for (StateMachine* half : {&machine, &other}) {
         for (std::uint64_t node = 1; node <= 3; ++node) {
           for (std::uint64_t number = 1; number <= 2; ++number) {
-            while (half->apply(context_of(life(9)), Command{EndLife{life(node, number), 3}})
+            while (half->apply(context_of(epoch(9)), Command{EndEpoch{epoch(node, number), 3}})
                        .reply.more) {
             }
           }
         }
         for (const Route& route : half->table().routes()) {
-          BOOST_REQUIRE(!life_of(route.receiver));
+          BOOST_REQUIRE(!liveness_epoch_of(route.receiver));
         }
       }
     }

@@ -14,7 +14,7 @@ namespace skald::dist {
 namespace {
 
 constexpr std::size_t kRoutes = 1'000'000;
-constexpr Life kLife{NodeId{1}, LifeNumber{1}};
+constexpr LivenessEpoch kLivenessEpoch{NodeId{1}, EpochNumber{1}};
 
 double seconds() {
   using namespace std::chrono;
@@ -27,13 +27,13 @@ Route route_of(int kind, std::size_t i) {
   const InboxReceiver inbox{"client-" + number, 1ULL << 60, codec::QoS::at_least_once};
   switch (kind) {
     case 0:
-      return {"tenant", filter, NodeReceiver{kLife}};
+      return {"tenant", filter, NodeReceiver{kLivenessEpoch}};
     case 1:
       return {"tenant", filter, inbox};
     case 2:
       return {"tenant", "devices/all", inbox};
     default:
-      return {"tenant", filter, GroupReceiver{"group", InboxMember{inbox, kLife, 1}}};
+      return {"tenant", filter, GroupReceiver{"group", InboxMember{inbox, kLivenessEpoch, 1}}};
   }
 }
 
@@ -68,9 +68,9 @@ void measure(const char* name, int kind) {
   const double all = seconds();
   std::uint32_t commands = 0;
   double longest = 0;
-  for (bool more = machine.table().has_routes(kLife); more; ++commands) {
+  for (bool more = machine.table().has_routes(kLivenessEpoch); more; ++commands) {
     const double one = seconds();
-    more = machine.apply({}, Command{EndLife{kLife}}).reply.more;
+    more = machine.apply({}, Command{EndEpoch{kLivenessEpoch}}).reply.more;
     longest = std::max(longest, seconds() - one);
   }
   std::printf("%-24s %5.0f bytes a route, rebuilt in %.2f s, match %.2f us (%zu), all %.1f ms",

@@ -14,13 +14,13 @@ namespace skald::dist {
 namespace {
 
 using testing::context_of;
+using testing::epoch;
 using testing::kQos1;
-using testing::life;
 using testing::texts;
 
 RouteResult change(StateMachine& machine, RouteChange::Kind kind, const Route& route) {
   const auto applied =
-      machine.apply(context_of(life(1)), Command{ChangeRoutes{{RouteChange{kind, route}}}});
+      machine.apply(context_of(epoch(1)), Command{ChangeRoutes{{RouteChange{kind, route}}}});
   BOOST_REQUIRE_EQUAL(applied.reply.results.size(), 1U);
   BOOST_CHECK_EQUAL(applied.writes.size(), applied.reply.results[0] == RouteResult::done ? 1U : 0U);
   return applied.reply.results[0];
@@ -37,7 +37,7 @@ Route inbox(std::uint64_t incarnation, codec::QoS qos = kQos1) {
   return {"t", "a", InboxReceiver{"c", incarnation, qos}};
 }
 Route session_member(std::uint64_t session, std::uint64_t incarnation) {
-  return {"t", "a", GroupReceiver{"g", SessionMember{life(1), session, incarnation, 2, kQos1}}};
+  return {"t", "a", GroupReceiver{"g", SessionMember{epoch(1), session, incarnation, 2, kQos1}}};
 }
 Route inbox_member(const std::string& name, std::uint64_t incarnation) {
   return {"t", "a", GroupReceiver{"g", InboxMember{{name, incarnation, kQos1}, {}, 0}}};
@@ -47,12 +47,12 @@ BOOST_AUTO_TEST_SUITE(state_machine)
 
 BOOST_AUTO_TEST_CASE(node_routes) {
   StateMachine machine;
-  const Route route{"t", "a/+", NodeReceiver{life(1)}};
+  const Route route{"t", "a/+", NodeReceiver{epoch(1)}};
   BOOST_CHECK(add(machine, route) == RouteResult::done);
   BOOST_CHECK(add(machine, route) == RouteResult::unchanged);
   Matches matches;
   machine.snapshot().match("t", "a/b", matches);
-  BOOST_CHECK(matches.nodes == std::vector<Life>{life(1)});
+  BOOST_CHECK(matches.nodes == std::vector<LivenessEpoch>{epoch(1)});
   machine.snapshot().match("u", "a/b", matches);
   BOOST_CHECK(matches.empty());
   BOOST_CHECK(remove(machine, route) == RouteResult::done);
@@ -86,22 +86,23 @@ BOOST_AUTO_TEST_CASE(incarnations) {
   BOOST_CHECK(add(machine, inbox(5, codec::QoS::exactly_once)) == RouteResult::done);
 }
 
-/// Lives have times as numbers: the end of one is that of all before it, and of none after.
-BOOST_AUTO_TEST_CASE(earlier_lives_end_too) {
+/// Liveness epochs have times as numbers: the end of one is that of all before it, and of none
+/// after.
+BOOST_AUTO_TEST_CASE(earlier_epochs_end_too) {
   StateMachine machine;
   for (const std::uint64_t number : {100U, 250U, 900U}) {
-    const Life one = life(1, number);
+    const LivenessEpoch one = epoch(1, number);
     const Command command =
         ChangeRoutes{{RouteChange{RouteChange::Kind::add, {"t", "a", NodeReceiver{one}}}}};
     BOOST_TEST(machine.apply(context_of(one), command).writes.size() == 1U);
   }
-  add(machine, {"t", "a", NodeReceiver{life(1)}});
-  const auto applied = machine.apply(context_of(life(9)), Command{EndLife{life(1, 899), 2}});
+  add(machine, {"t", "a", NodeReceiver{epoch(1)}});
+  const auto applied = machine.apply(context_of(epoch(9)), Command{EndEpoch{epoch(1, 899), 2}});
   BOOST_TEST(applied.writes.size() == 2U);
   BOOST_TEST(applied.reply.more);
-  BOOST_TEST(!machine.apply(context_of(life(9)), Command{EndLife{life(1, 899), 2}}).reply.more);
+  BOOST_TEST(!machine.apply(context_of(epoch(9)), Command{EndEpoch{epoch(1, 899), 2}}).reply.more);
   BOOST_TEST(machine.table().size() == 1U);
-  BOOST_TEST(machine.table().has_routes(life(1, 900)));
+  BOOST_TEST(machine.table().has_routes(epoch(1, 900)));
 }
 
 /// A session that may not have a topic is none of its receivers; what old routes do not say is
@@ -124,21 +125,21 @@ BOOST_AUTO_TEST_CASE(inboxes_are_judged) {
 
 BOOST_AUTO_TEST_CASE(members_online) {
   StateMachine machine;
-  const auto member = [](std::uint64_t incarnation, Life owner, std::uint64_t attached) {
+  const auto member = [](std::uint64_t incarnation, LivenessEpoch owner, std::uint64_t attached) {
     return Route{"t", "a", GroupReceiver{"g", InboxMember{{"c", incarnation}, owner, attached}}};
   };
-  BOOST_CHECK(add(machine, member(5, life(1), 5)) == RouteResult::done);
-  BOOST_CHECK(add(machine, member(5, life(1), 5)) == RouteResult::unchanged);
-  BOOST_CHECK(add(machine, member(5, life(2), 6)) == RouteResult::foreign_life);
+  BOOST_CHECK(add(machine, member(5, epoch(1), 5)) == RouteResult::done);
+  BOOST_CHECK(add(machine, member(5, epoch(1), 5)) == RouteResult::unchanged);
+  BOOST_CHECK(add(machine, member(5, epoch(2), 6)) == RouteResult::foreign_epoch);
   BOOST_CHECK(add(machine, member(5, {}, 5)) == RouteResult::done);           // detached
-  BOOST_CHECK(add(machine, member(5, life(1), 8)) == RouteResult::done);      // attached again
+  BOOST_CHECK(add(machine, member(5, epoch(1), 8)) == RouteResult::done);     // attached again
   BOOST_CHECK(add(machine, member(5, {}, 5)) == RouteResult::newer_present);  // late
   BOOST_CHECK(add(machine, member(4, {}, 9)) == RouteResult::newer_present);
-  BOOST_CHECK(add(machine, member(6, life(1), 8)) == RouteResult::done);  // subscribed again
+  BOOST_CHECK(add(machine, member(6, epoch(1), 8)) == RouteResult::done);  // subscribed again
   BOOST_CHECK(remove(machine, member(5, {}, 9)) == RouteResult::newer_present);
-  // The end of the owner's life makes it offline; it stays a member.
-  BOOST_CHECK(machine.table().has_routes(life(1)));
-  const auto applied = machine.apply(context_of(life(9)), Command{EndLife{life(1)}});
+  // The end of the owner's epoch makes it offline; it stays a member.
+  BOOST_CHECK(machine.table().has_routes(epoch(1)));
+  const auto applied = machine.apply(context_of(epoch(9)), Command{EndEpoch{epoch(1)}});
   BOOST_CHECK(!applied.reply.more);
   BOOST_REQUIRE_EQUAL(applied.writes.size(), 1U);
   BOOST_CHECK(*decode_route(applied.writes[0].key, applied.writes[0].value) == member(6, {}, 8));
@@ -148,7 +149,7 @@ BOOST_AUTO_TEST_CASE(members_online) {
   Route wrong = member(7, {}, 0);
   std::get<InboxMember>(std::get<GroupReceiver>(wrong.receiver).member).inbox.no_local = true;
   BOOST_CHECK(add(machine, wrong) == RouteResult::invalid);
-  BOOST_CHECK(add(machine, member(7, {NodeId{1}, LifeNumber{0}}, 0)) == RouteResult::invalid);
+  BOOST_CHECK(add(machine, member(7, {NodeId{1}, EpochNumber{0}}, 0)) == RouteResult::invalid);
 }
 
 BOOST_AUTO_TEST_CASE(overlapping_subscriptions_of_an_inbox) {
@@ -168,7 +169,7 @@ BOOST_AUTO_TEST_CASE(overlapping_subscriptions_of_an_inbox) {
   };
   using Texts = std::vector<std::string>;
   BOOST_TEST(at("a/b") == (Texts{"c 5 q2 rap #5 #5 #7 own: 3 q2 rap #5", "d 9 q1 #1 own: none"}));
-  BOOST_CHECK(matches.inboxes->no_local.at(0).publisher == mqtt::persistent_life("t", "c"));
+  BOOST_CHECK(matches.inboxes->no_local.at(0).publisher == mqtt::persistent_epoch("t", "c"));
   const Texts got = at("x");
   BOOST_TEST((std::set<std::string>(got.begin(), got.end()) ==
               std::set<std::string>{"c 4 q1 #5 own: none", "d 9 q1 #1 own: none"}));
@@ -179,13 +180,13 @@ BOOST_AUTO_TEST_CASE(overlapping_subscriptions_of_an_inbox) {
 BOOST_AUTO_TEST_CASE(refusals) {
   StateMachine machine;
   const auto result_of = [&machine](const Route& route) { return add(machine, route); };
-  BOOST_CHECK(result_of({"t", "a", NodeReceiver{life(2)}}) == RouteResult::foreign_life);
-  BOOST_CHECK(result_of({"t", "a", NodeReceiver{life(1, 2)}}) == RouteResult::foreign_life);
-  BOOST_CHECK(result_of({"t", "a", GroupReceiver{"g", SessionMember{life(2), 1, 1, 0, {}}}}) ==
-              RouteResult::foreign_life);
-  BOOST_CHECK(result_of({"t", "a#", NodeReceiver{life(1)}}) == RouteResult::invalid);
-  BOOST_CHECK(result_of({"t", "", NodeReceiver{life(1)}}) == RouteResult::invalid);
-  BOOST_CHECK(result_of({std::string(256, 't'), "a", NodeReceiver{life(1)}}) ==
+  BOOST_CHECK(result_of({"t", "a", NodeReceiver{epoch(2)}}) == RouteResult::foreign_epoch);
+  BOOST_CHECK(result_of({"t", "a", NodeReceiver{epoch(1, 2)}}) == RouteResult::foreign_epoch);
+  BOOST_CHECK(result_of({"t", "a", GroupReceiver{"g", SessionMember{epoch(2), 1, 1, 0, {}}}}) ==
+              RouteResult::foreign_epoch);
+  BOOST_CHECK(result_of({"t", "a#", NodeReceiver{epoch(1)}}) == RouteResult::invalid);
+  BOOST_CHECK(result_of({"t", "", NodeReceiver{epoch(1)}}) == RouteResult::invalid);
+  BOOST_CHECK(result_of({std::string(256, 't'), "a", NodeReceiver{epoch(1)}}) ==
               RouteResult::invalid);
   BOOST_CHECK(result_of({"t", "a", NodeReceiver{}}) == RouteResult::invalid);
   BOOST_CHECK(result_of({"t", "a", InboxReceiver{"", 1, {}}}) == RouteResult::invalid);
@@ -193,22 +194,22 @@ BOOST_AUTO_TEST_CASE(refusals) {
     BOOST_CHECK(result_of({"t", "a", GroupReceiver{group, InboxMember{{"c", 1, {}}, {}, 0}}}) ==
                 RouteResult::invalid);
   }
-  machine.boundary_changed({"", route_key({"t", "b", NodeReceiver{life(1)}})});
-  BOOST_CHECK(result_of({"t", "b", NodeReceiver{life(1)}}) == RouteResult::wrong_range);
-  BOOST_CHECK(result_of({"t", "a", NodeReceiver{life(1)}}) == RouteResult::done);
+  machine.boundary_changed({"", route_key({"t", "b", NodeReceiver{epoch(1)}})});
+  BOOST_CHECK(result_of({"t", "b", NodeReceiver{epoch(1)}}) == RouteResult::wrong_range);
+  BOOST_CHECK(result_of({"t", "a", NodeReceiver{epoch(1)}}) == RouteResult::done);
   BOOST_CHECK_EQUAL(machine.table().size(), 1U);
 }
 
 /// The end of a connection is told after its session may have ended: no member comes back by it.
 BOOST_AUTO_TEST_CASE(attending_a_member_that_has_gone) {
   StateMachine machine;
-  const auto attended = [](const Life& by, std::uint64_t attach) {
+  const auto attended = [](const LivenessEpoch& by, std::uint64_t attach) {
     return Route{"t", "a", GroupReceiver{"g", InboxMember{{"c", 5, kQos1}, by, attach}}};
   };
   constexpr auto attend = RouteChange::Kind::attend;
   BOOST_CHECK(change(machine, attend, attended({}, 1)) == RouteResult::unchanged);
   BOOST_CHECK_EQUAL(machine.table().size(), 0U);
-  BOOST_CHECK(add(machine, attended(life(1), 2)) == RouteResult::done);
+  BOOST_CHECK(add(machine, attended(epoch(1), 2)) == RouteResult::done);
   BOOST_CHECK(change(machine, attend, attended({}, 1)) == RouteResult::newer_present);
   BOOST_CHECK(change(machine, attend, attended({}, 2)) == RouteResult::done);
   BOOST_CHECK(machine.table().find(attended({}, 0)) == attended({}, 2));
@@ -231,14 +232,14 @@ BOOST_AUTO_TEST_CASE(an_add_may_ask_for_a_smaller_group) {
   StateMachine machine;
   const auto add_within = [&machine](std::uint32_t most, const Route& route) {
     const RouteChange change{RouteChange::Kind::add, route, most};
-    const auto applied = machine.apply(context_of(life(1)), Command{ChangeRoutes{{change}}});
+    const auto applied = machine.apply(context_of(epoch(1)), Command{ChangeRoutes{{change}}});
     return applied.reply.results[0];
   };
   BOOST_CHECK(add_within(2, session_member(0, 1)) == RouteResult::done);
   BOOST_CHECK(add_within(2, session_member(1, 1)) == RouteResult::done);
   BOOST_CHECK(add_within(2, session_member(2, 1)) == RouteResult::full);
   BOOST_CHECK(add_within(2, session_member(1, 2)) == RouteResult::done);  // it is in already
-  BOOST_CHECK(add_within(2, {"t", "b", NodeReceiver{life(1)}}) == RouteResult::done);
+  BOOST_CHECK(add_within(2, {"t", "b", NodeReceiver{epoch(1)}}) == RouteResult::done);
   BOOST_CHECK(add_within(3, session_member(2, 1)) == RouteResult::done);
   BOOST_CHECK(add_within(2, session_member(3, 1)) == RouteResult::full);
   BOOST_CHECK(add_within(UINT32_MAX, session_member(3, 1)) == RouteResult::done);
@@ -247,7 +248,7 @@ BOOST_AUTO_TEST_CASE(an_add_may_ask_for_a_smaller_group) {
 BOOST_AUTO_TEST_CASE(overlapping_filters_give_each_receiver_once) {
   StateMachine machine;
   for (const char* filter : {"a/b", "a/+", "#"}) {
-    BOOST_CHECK(add(machine, {"t", filter, NodeReceiver{life(1)}}) == RouteResult::done);
+    BOOST_CHECK(add(machine, {"t", filter, NodeReceiver{epoch(1)}}) == RouteResult::done);
   }
   add(machine, {"t", "a/b", InboxReceiver{"c", 5, codec::QoS::at_most_once}});
   add(machine, {"t", "#", InboxReceiver{"c", 3, codec::QoS::exactly_once}});
@@ -259,7 +260,7 @@ BOOST_AUTO_TEST_CASE(overlapping_filters_give_each_receiver_once) {
   add(machine, {"t", "a/+", GroupReceiver{"g", InboxMember{{"y", 1, kQos1}, {}, 0}}});
   Matches matches;
   machine.snapshot().match("t", "a/b", matches);
-  BOOST_CHECK(matches.nodes == std::vector<Life>{life(1)});
+  BOOST_CHECK(matches.nodes == std::vector<LivenessEpoch>{epoch(1)});
   const std::vector<std::string> want{"b 1 q1", "c 5 q2", "d 5 q2"};
   BOOST_TEST(texts(matches.inboxes.get()) == want);
   // The same name with two filters is two groups [MQTT-4.8.2].
@@ -284,7 +285,7 @@ BOOST_AUTO_TEST_CASE(matches_outlive_the_snapshot) {
 
 BOOST_AUTO_TEST_CASE(splits_fall_beside_groups) {
   StateMachine machine;
-  const std::string node = route_key({"t", "a", NodeReceiver{life(1)}});
+  const std::string node = route_key({"t", "a", NodeReceiver{epoch(1)}});
   const std::string member = route_key(inbox_member("c", 1));
   const std::string group = *group_prefix(member);
   BOOST_CHECK(machine.split_key(node) == node);
@@ -322,13 +323,13 @@ BOOST_AUTO_TEST_CASE(versions_go_on_after_a_rebuild) {
 BOOST_AUTO_TEST_CASE(many_tenants) {
   StateMachine machine(1);
   for (int i = 0; i < 100'000; ++i) {
-    const Route route{"tenant " + std::to_string(i), "a", NodeReceiver{life(1)}};
-    machine.apply(context_of(life(1)), Command{ChangeRoutes{{{RouteChange::Kind::add, route}}}});
+    const Route route{"tenant " + std::to_string(i), "a", NodeReceiver{epoch(1)}};
+    machine.apply(context_of(epoch(1)), Command{ChangeRoutes{{{RouteChange::Kind::add, route}}}});
   }
   const RouteSnapshot snapshot = machine.snapshot();
   BOOST_CHECK_NE(snapshot.version("tenant 99999"), 0U);
   std::uint32_t commands = 1;
-  while (machine.apply(context_of(life(2)), Command{EndLife{life(1)}}).reply.more) ++commands;
+  while (machine.apply(context_of(epoch(2)), Command{EndEpoch{epoch(1)}}).reply.more) ++commands;
   BOOST_CHECK_EQUAL(commands, 10U);
   BOOST_CHECK_EQUAL(machine.table().size(), 0U);
   BOOST_CHECK_EQUAL(machine.snapshot().version("tenant 5"), 0U);

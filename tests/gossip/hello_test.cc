@@ -82,8 +82,8 @@ BOOST_AUTO_TEST_CASE(the_time_of_nodes_that_serve_is_taken_over) {
   Hello ours = hello(1);
   Hello theirs = hello(2);
   theirs.clock_ms += 501;
-  BOOST_TEST(!takes_time_of(ours, theirs));  // neither has a life
-  theirs.has_life = true;
+  BOOST_TEST(!takes_time_of(ours, theirs));  // neither has a liveness epoch
+  theirs.has_epoch = true;
   BOOST_TEST(takes_time_of(ours, theirs));
   BOOST_TEST(!takes_time_of(theirs, ours));
   theirs.clock_ms -= 1002;
@@ -93,7 +93,7 @@ BOOST_AUTO_TEST_CASE(the_time_of_nodes_that_serve_is_taken_over) {
   theirs.clock_ms = 0;
   BOOST_TEST(!takes_time_of(ours, theirs));
   theirs.clock_ms = 1;
-  ours.has_life = true;
+  ours.has_epoch = true;
   BOOST_TEST(!takes_time_of(ours, theirs));
 }
 

@@ -1,3 +1,4 @@
-test('gossip', executable('gossip_test', 'address_book_test.cc', 'detour_test.cc', 'gossip_test.cc',
-  'hello_test.cc', 'pairing_test.cc', 'registry_test.cc', dependencies: [gossip, boost_test]),
+test('gossip', executable('gossip_test', 'address_book_test.cc', 'relay_path_test.cc',
+  'gossip_test.cc', 'hello_test.cc', 'pairing_test.cc', 'registry_test.cc',
+  dependencies: [gossip, boost_test]),
   timeout: 120)

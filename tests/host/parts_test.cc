@@ -20,7 +20,7 @@ struct Asking {
   /// Returns the store's id of the request; the asker's is `own`.
   std::uint64_t pass_on(std::uint64_t own, NodeId to, std::uint64_t now_ms, std::size_t bytes = 0) {
     wire::Request request{RangeId{1},
-                          range::DataRequest{.lane = {}, .bytes = std::string(bytes, 'x')}};
+                          range::DataRequest{.channel = {}, .bytes = std::string(bytes, 'x')}};
     requests.open(request, {.id = own}, to, now_ms);
     const std::uint64_t id = id_of(request);
     requests.pass_on(to, std::move(request));

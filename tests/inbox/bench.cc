@@ -30,14 +30,14 @@ void attach_all(StateMachine& machine, std::uint64_t n, std::uint32_t expiry_s,
     for (int k = 0; k < 50 && i < n; ++k, ++i) {
       Attach one;
       one.name = name_of(i);
-      one.owner = {.life = {NodeId{1}, LifeNumber{1}}, .session = i + 1};
+      one.owner = {.epoch = {NodeId{1}, EpochNumber{1}}, .session = i + 1};
       one.user = "user-" + std::to_string(i);
       one.expiry_s = expiry_s;
       one.quota.max_messages = 1'000'000'000;
       one.quota.max_bytes = 1ULL << 60;
       command.operations.emplace_back(std::move(one));
     }
-    machine.apply({.stamp_us = ++stamp_us, .lane = {}}, command);
+    machine.apply({.stamp_us = ++stamp_us, .channel = {}}, command);
   }
 }
 
@@ -58,7 +58,7 @@ Command inserts(std::uint64_t inboxes, std::size_t batch, std::size_t targets, b
   Command command;
   for (std::size_t i = 0; i < batch; ++i) {
     mqtt::PublicationInfo info;
-    info.publisher = {{NodeId{77}, LifeNumber{1}}, 1 + made % inboxes};
+    info.publisher = {{NodeId{77}, EpochNumber{1}}, 1 + made % inboxes};
     info.sequence = made;
     info.stamp_ms = 1'700'000'000'000;
     command.publications.push_back(mqtt::Publication::make(
@@ -99,7 +99,7 @@ void insert_all(const char* what, std::size_t batch, std::size_t targets, bool o
   const auto start = std::clock();
   for (const std::string& bytes : commands) {
     const auto command = decode_command(bytes);
-    effects += machine.apply({.stamp_us = ++stamp_us, .lane = {}}, *command).effects.size();
+    effects += machine.apply({.stamp_us = ++stamp_us, .channel = {}}, *command).effects.size();
   }
   const double took = seconds_since(start);
   SKALD_ASSERT(operations > 0);

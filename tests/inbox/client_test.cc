@@ -82,7 +82,7 @@ struct World {
 
   range::Descriptor whole;
   range::Descriptor upper;
-  Client client{range::LaneId{life(1), 0}};
+  Client client{range::CommandChannelId{epoch(1), 0}};
   std::vector<range::DataRequest> asked;
   RangeId asked_last;
   std::vector<Command> commands;  // answered
@@ -308,7 +308,7 @@ BOOST_AUTO_TEST_CASE(what_was_held_back_goes_first) {
   world.answer({{pressed}});
   world.client.insert(publication("2"), manner, {to("c")}, 2);
   BOOST_REQUIRE(world.client.is_held(2));
-  for (std::uint64_t now_us = 1; world.client.is_held(2); now_us += Gates::kTickUs) {
+  for (std::uint64_t now_us = 1; world.client.is_held(2); now_us += InsertThrottle::kTickUs) {
     world.client.tick(now_us);
   }
   world.client.insert(publication("3"), {.has_room = true, .queue = {.messages = 1'000'000}},

@@ -18,7 +18,7 @@ std::string random_bytes(Random& random) {
 
 Command every_operation() {
   const Name name{"t", "c"};
-  mqtt::PublicationInfo info{.publisher = {life(9, 8), 7},
+  mqtt::PublicationInfo info{.publisher = {epoch(9, 8), 7},
                              .sequence = 300,
                              .trace_id = 5,
                              .stamp_ms = 1'700'000'000'000,
@@ -53,7 +53,7 @@ Command every_operation() {
       Finish{name, 7, {1, 2, 1ULL << 40}},
       Received{name, 7, 9},
       Tick{5},
-      EndLife{life(1, 2)},
+      EndEpoch{epoch(1, 2)},
       OutboxDone{{1, 2, 3}},
       Fed{name, 7, "a/+", 1ULL << 60},
   };
@@ -73,13 +73,13 @@ BOOST_AUTO_TEST_CASE(keys_of_a_session_lie_together_and_are_read_back) {
     for (const std::string& key :
          {session_key(prefix), queue_key(prefix), subscription_key(prefix, random_bytes(random)),
           message_key(prefix, seq), accepted_key(prefix, 7), received_key(prefix, seq),
-          publisher_key(prefix, {life(1), 2}), intent_key(prefix, seq)}) {
+          publisher_key(prefix, {epoch(1), 2}), intent_key(prefix, seq)}) {
       const auto parsed = parse_key(key);
       BOOST_REQUIRE(parsed.ok());
-      BOOST_REQUIRE(!parsed->is_ended_life);
+      BOOST_REQUIRE(!parsed->is_ended_epoch);
       BOOST_REQUIRE_EQUAL(parsed->prefix, prefix);
       BOOST_REQUIRE_EQUAL(parsed->hash, name_hash(name));
-      BOOST_REQUIRE(key > ended_life_key(hash_byte(parsed->hash), life(~0ULL, ~0ULL)));
+      BOOST_REQUIRE(key > ended_epoch_key(hash_byte(parsed->hash), epoch(~0ULL, ~0ULL)));
       keys.emplace_back(key, name);
     }
     BOOST_REQUIRE(message_key(name, ~0ULL) < messages_end(name));
@@ -269,11 +269,11 @@ Records every_record() {
   range(Subscribe{name, me, "a/b", {}, 5});
   range(Accept{name, me, 3, 44});
   range.insert(name, "one");
-  mqtt::PublicationInfo info{.publisher = {life(3), 5}, .sequence = 9};
+  mqtt::PublicationInfo info{.publisher = {epoch(3), 5}, .sequence = 9};
   range.insert(name, publication("two", "t", info), false, true, 7);
   range(Received{name, me, 2});
   range(Attach{{"t", "d"}, owner(1, 2), "", false, false, 9, will("x"), {}});
-  range(EndLife{life(1)});
+  range(EndEpoch{epoch(1)});
   const Attach other{{"t", "e"}, owner(2, 2), "", false, false, 9, will("y"), {}};
   me = range(other).incarnation;
   range(Subscribe{{"t", "e"}, me, "f", {}, 0});
@@ -298,7 +298,7 @@ BOOST_AUTO_TEST_CASE(every_truncated_record_is_refused) {
     }
     const auto parsed = parse_key(key);
     BOOST_REQUIRE(parsed.ok());
-    const bool has_open_end = !parsed->is_ended_life && parsed->tag == Tag::subscription;
+    const bool has_open_end = !parsed->is_ended_epoch && parsed->tag == Tag::subscription;
     for (std::size_t size = 0; size < key.size() && !has_open_end; ++size) {
       Records damaged = records;
       damaged.erase(key);
@@ -313,7 +313,7 @@ BOOST_AUTO_TEST_CASE(queued_messages_come_back) {
   Range range;
   const Name name{"t", "c"};
   range(Attach{name, owner(1, 1), "", false, false, 60, {}, {}});
-  mqtt::PublicationInfo info{.publisher = {life(3), 5}, .sequence = 9, .stamp_ms = 6};
+  mqtt::PublicationInfo info{.publisher = {epoch(3), 5}, .sequence = 9, .stamp_ms = 6};
   Insert insert;
   insert.targets = {{name, 0, codec::QoS::exactly_once, true, {7}, "g", "x/+"}};
   range.apply(Command{{publication("p", "t", info)}, {insert}});

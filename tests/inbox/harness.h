@@ -22,12 +22,12 @@ using Records = std::map<std::string, std::string>;
 constexpr std::uint64_t kSecond = 1'000'000;
 constexpr std::uint64_t kStart = 1'700'000'000 * kSecond;
 
-inline Life life(std::uint64_t node, std::uint64_t number = 1) {
-  return {NodeId{node}, LifeNumber{number}};
+inline LivenessEpoch epoch(std::uint64_t node, std::uint64_t number = 1) {
+  return {NodeId{node}, EpochNumber{number}};
 }
 
 inline Owner owner(std::uint64_t node, std::uint64_t session) {
-  return {.life = life(node), .session = session};
+  return {.epoch = epoch(node), .session = session};
 }
 
 inline mqtt::PublicationRef publication(std::string_view payload, std::string_view tenant = "t",
@@ -83,7 +83,7 @@ struct Range {
   const StateMachine::Applied& apply(const Command& command) {
     const auto decoded = decode_command(encode_command(command));
     BOOST_REQUIRE(decoded.ok());
-    last = machine.apply({.stamp_us = ++stamp_us, .lane = {}}, *decoded);
+    last = machine.apply({.stamp_us = ++stamp_us, .channel = {}}, *decoded);
     store(records, last.writes);
     return last;
   }

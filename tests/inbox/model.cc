@@ -6,7 +6,7 @@ namespace skald::inbox {
 namespace {
 
 std::string text(const Owner& owner) {
-  return std::to_string(owner.life.node.value) + "/" + std::to_string(owner.life.number.value) +
+  return std::to_string(owner.epoch.node.value) + "/" + std::to_string(owner.epoch.number.value) +
          "/" + std::to_string(owner.session);
 }
 
@@ -155,7 +155,7 @@ void Model::catch_up(const Name& name) {
   const auto at = sessions_.find(name);
   if (at == sessions_.end()) return;
   if (!at->second.owner) return fall_due(name);
-  const auto ended = ended_.find(at->second.owner->life);
+  const auto ended = ended_.find(at->second.owner->epoch);
   if (ended != ended_.end()) leave(name, Detach::Why::broken, ended->second, {});
 }
 
@@ -273,8 +273,8 @@ void Model::run(const Tick&) {
   for (const auto& [name, one] : sessions_) names.push_back(name);
   for (const Name& name : names) {
     const auto& owner = sessions_.at(name).owner;
-    if (owner && ended_.contains(owner->life)) {
-      leave(name, Detach::Why::broken, ended_.at(owner->life), {});
+    if (owner && ended_.contains(owner->epoch)) {
+      leave(name, Detach::Why::broken, ended_.at(owner->epoch), {});
     }
   }
   for (const Name& name : names) {
@@ -282,10 +282,10 @@ void Model::run(const Tick&) {
   }
 }
 
-void Model::run(const EndLife& end) {
+void Model::run(const EndEpoch& end) {
   for (const auto& [name, one] : sessions_) {
-    if (!one.owner || one.owner->life.node != end.life.node) continue;
-    if (one.owner->life <= end.life) ended_.try_emplace(one.owner->life, now_us_);
+    if (!one.owner || one.owner->epoch.node != end.epoch.node) continue;
+    if (one.owner->epoch <= end.epoch) ended_.try_emplace(one.owner->epoch, now_us_);
   }
 }
 
@@ -394,7 +394,7 @@ Result Model::insert_into(const Insert& insert, const Insert::Target& target) {
   One& one = found->second;
   if (target.route != 0 && target.route < one.birth) return Result::no_inbox;
   const mqtt::PublicationInfo& info = publication.info();
-  const std::pair publisher(info.publisher.life.node.value, info.publisher.session);
+  const std::pair publisher(info.publisher.epoch.node.value, info.publisher.session);
   if (insert.once) {
     const auto seen = one.seen.find(publisher);
     if (seen != one.seen.end() &&

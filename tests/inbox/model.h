@@ -71,7 +71,7 @@ class Model {
   void run(const Finish& finish);
   void run(const Received& received);
   void run(const Tick& tick);
-  void run(const EndLife& end);
+  void run(const EndEpoch& end);
   void run(const OutboxDone& done);
 
   void list(Result result, std::uint32_t target = 0);
@@ -89,7 +89,7 @@ class Model {
   OperationResult said() const;
 
   std::map<Name, One> sessions_;
-  std::map<Life, std::uint64_t> ended_;
+  std::map<LivenessEpoch, std::uint64_t> ended_;
   std::map<Name, std::size_t> open_;     // intents of each session
   std::map<Name, std::size_t> told_of_;  // those of earlier commands
   std::uint64_t now_us_ = 0;

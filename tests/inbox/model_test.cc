@@ -53,7 +53,7 @@ class Source {
     if (kind < 82) return Finish{name_ = name(), incarnation(), {seq(), seq(), seq()}};
     if (kind < 87) return Received{name_ = name(), incarnation(), seq()};
     if (kind < 96) return Tick{10'000};
-    if (kind < 98) return end_life();
+    if (kind < 98) return end_epoch();
     OutboxDone done{std::move(intents)};
     intents.clear();
     return done;
@@ -63,7 +63,7 @@ class Source {
     Attach one;
     one.name = name();
     const std::uint64_t node = random_.between(1, 3);
-    one.owner = {.life = life(node, first_life_[node] + random_.below(3)),
+    one.owner = {.epoch = epoch(node, first_epoch_[node] + random_.below(3)),
                  .session = random_.between(1, 50)};
     one.user = random_.one_in(10) ? "other" : "me";
     one.take_from_others = random_.one_in(2);
@@ -108,12 +108,12 @@ class Source {
     return one;
   }
 
-  // Commands of lives that have ended do not come to the machine.
-  EndLife end_life() {
+  // Commands of liveness epochs that have ended do not come to the machine.
+  EndEpoch end_epoch() {
     const std::uint64_t node = random_.between(1, 3);
-    const std::uint64_t number = first_life_[node] + random_.below(2);
-    first_life_[node] = number + 1;
-    return {life(node, number)};
+    const std::uint64_t number = first_epoch_[node] + random_.below(2);
+    first_epoch_[node] = number + 1;
+    return {epoch(node, number)};
   }
 
   Insert insert(Command& command) {
@@ -123,7 +123,7 @@ class Source {
     one.retained_feed = random_.one_in(8);
     one.asks = random_.one_in(10);
     mqtt::PublicationInfo info;
-    info.publisher = {life(random_.between(1, 3), 0), random_.between(1, 2)};
+    info.publisher = {epoch(random_.between(1, 3), 0), random_.between(1, 2)};
     info.sequence = random_.below(20) + made_ / 10;
     one.done_below = info.sequence - std::min<std::uint64_t>(info.sequence, random_.below(9));
     if (random_.one_in(4)) info.expiry_ms = stamp_us_ / 1000 + random_.below(20'000);
@@ -161,7 +161,7 @@ class Source {
   Random random_;
   const Model& model_;
   Name name_;
-  std::uint64_t first_life_[4] = {1, 1, 1, 1};  // of a node, that has not ended
+  std::uint64_t first_epoch_[4] = {1, 1, 1, 1};  // of a node, that has not ended
   std::uint64_t stamp_us_ = 0;
   std::uint64_t made_ = 0;
 };
@@ -270,7 +270,7 @@ void run_against_the_model(std::uint64_t seed, int steps) {
     stamp_us = pass_time(source.random(), stamp_us);
     const auto command = decode_command(encode_command(source.command(4, stamp_us)));
     BOOST_REQUIRE(command.ok());
-    const range::ApplyContext context{.stamp_us = stamp_us, .lane = {}};
+    const range::ApplyContext context{.stamp_us = stamp_us, .channel = {}};
     const auto applied = machine.apply(context, *command);
     store(records, applied.writes);
     for (const auto& [scope, effect] : applied.effects) {
@@ -307,7 +307,7 @@ Records without_intents(const Records& records) {
   Records rest;
   for (const auto& [key, value] : records) {
     const auto parsed = parse_key(key);
-    if (parsed->is_ended_life || parsed->tag != Tag::intent) rest.emplace(key, value);
+    if (parsed->is_ended_epoch || parsed->tag != Tag::intent) rest.emplace(key, value);
   }
   return rest;
 }
@@ -336,7 +336,7 @@ void run_in_halves(std::uint64_t seed, int steps) {
     }
     stamp_us = pass_time(source.random(), stamp_us);
     const Command command = source.command(1, stamp_us);
-    const range::ApplyContext context{.stamp_us = stamp_us, .lane = {}};
+    const range::ApplyContext context{.stamp_us = stamp_us, .channel = {}};
     const auto applied = whole.apply(context, command);
     store(records, applied.writes);
     model.apply(stamp_us, command, applied.reply);

@@ -28,11 +28,11 @@ std::vector<PeerMessage> every_message() {
                   .shared_group = "g",
                   .shared_filter = "a/+"};
   const Insert::Target target{kName, 5, codec::QoS::at_least_once, true, {4}, "g", "f/#"};
-  Parcel parcel;
-  parcel.deliveries = {
+  PeerBatch batch;
+  batch.deliveries = {
       {owner(1, 2), 3, 4, publication("d"), codec::QoS::exactly_once, true, {5}, true}};
-  parcel.settled = {{owner(3, 4)}};
-  parcel.evictions = {{owner(5, 6), owner(7, 8)}};
+  batch.settled = {{owner(3, 4)}};
+  batch.evictions = {{owner(5, 6), owner(7, 8)}};
   return {StateQuestion{1, kName, 2},
           StateAnswer{3, state},
           StateAnswer{4, {}},
@@ -40,7 +40,7 @@ std::vector<PeerMessage> every_message() {
           FetchAnswer{8, {message}, 9, true, false},
           PassOnQos0{{{publication("q"), target}}},
           CarriedOut{10, {11, 1ULL << 60}},
-          parcel,
+          batch,
           PreviousGone{owner(12, 13), "::1:5", 2}};
 }
 

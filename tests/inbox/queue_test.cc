@@ -254,7 +254,7 @@ BOOST_AUTO_TEST_CASE(what_is_expired_is_not_queued) {
 
 mqtt::PublicationRef from(std::uint64_t publisher, std::uint64_t sequence) {
   return publication(std::to_string(sequence), "t",
-                     {.publisher = {life(publisher, 0), 1}, .sequence = sequence});
+                     {.publisher = {epoch(publisher, 0), 1}, .sequence = sequence});
 }
 
 BOOST_AUTO_TEST_CASE(repetitions_are_dropped) {
@@ -274,7 +274,7 @@ BOOST_AUTO_TEST_CASE(repetitions_are_dropped) {
   }
   BOOST_TEST(range.usage().repeated == 3U);
   range.insert(kName, from(1, 13), false, true, 13);
-  range.insert(kName, from(1, 9), false, true, 9);  // of a lane that has been overtaken
+  range.insert(kName, from(1, 9), false, true, 9);  // of a command channel that has been overtaken
   BOOST_TEST(range.queue(kName) == "11 10 13");
   range.insert(kName, from(1, 13), false, false, 0);  // not said to be one that may repeat
   BOOST_TEST(range.queue(kName) == "11 10 13 13");
@@ -328,7 +328,7 @@ BOOST_AUTO_TEST_CASE(effects_are_taken_by_ticket_while_it_leads) {
   Machine machine;
   std::uint64_t stamp_us = kStart;
   const auto apply = [&machine, &stamp_us](const Command& command) {
-    auto applied = machine.apply({.stamp_us = ++stamp_us, .lane = {}}, encode_command(command));
+    auto applied = machine.apply({.stamp_us = ++stamp_us, .channel = {}}, encode_command(command));
     BOOST_REQUIRE(applied.ok());
     return std::move(applied->effects);
   };
@@ -351,7 +351,7 @@ BOOST_AUTO_TEST_CASE(effects_are_taken_by_ticket_while_it_leads) {
   const auto five = apply({{publication("5")}, {insert}});
   machine.leader_stopped();
   BOOST_TEST(machine.take(five[0].second).empty());
-  BOOST_TEST(!machine.apply({.stamp_us = ++stamp_us, .lane = {}}, "x").ok());
+  BOOST_TEST(!machine.apply({.stamp_us = ++stamp_us, .channel = {}}, "x").ok());
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -253,11 +253,11 @@ BOOST_AUTO_TEST_CASE(what_makes_no_sense_is_refused) {
   nobody.name.client_id.clear();
   BOOST_TEST((range.result(nobody) == Result::invalid));
   Attach dead = attach(60);
-  dead.owner.life = {};
+  dead.owner.epoch = {};
   BOOST_TEST((range.result(dead) == Result::invalid));
   const Command foreign{{}, {attach(60)}};
   const auto refused =
-      range.machine.apply({.stamp_us = kStart + 50, .lane = {.life = life(2)}}, foreign);
+      range.machine.apply({.stamp_us = kStart + 50, .channel = {.epoch = epoch(2)}}, foreign);
   BOOST_TEST((refused.reply.results[0].result == Result::invalid));
   BOOST_TEST(range.machine.invalid_operations() == 3U);
   range.machine.boundary_changed({.start = "\xff\xff", .end = {}});

@@ -25,9 +25,9 @@ landscape::NodeStatus of_cluster(std::uint64_t cluster, bool founds) {
 
 void begin(Lifecycle& lifecycle) {
   lifecycle.stores_opened();
-  for (int i = 0; i < 3; ++i) lifecycle.store_started(LifeNumber{500}, 0);
-  BOOST_TEST(lifecycle.begin_life(100).value == 502U);  // though the clock is behind
-  for (int i = 0; i < 3; ++i) lifecycle.last_life_ended();
+  for (int i = 0; i < 3; ++i) lifecycle.store_started(EpochNumber{500}, 0);
+  BOOST_TEST(lifecycle.begin_epoch(100).value == 502U);  // though the clock is behind
+  for (int i = 0; i < 3; ++i) lifecycle.last_epoch_ended();
 }
 
 BOOST_AUTO_TEST_CASE(a_node_that_was_alone_empties_its_directory_to_join_another_cluster) {

@@ -84,8 +84,8 @@ void Node::work(RangeId id) {
   if (publishes) host_->published(id, range.applier().applied().index);
 }
 
-void Node::drain(std::vector<Packet>& wire, std::uint64_t now_us) {
-  for (Packet& packet : std::exchange(inbox, {})) wire.push_back(std::move(packet));
+void Node::drain(std::vector<Packet>& in_transit, std::uint64_t now_us) {
+  for (Packet& packet : std::exchange(inbox, {})) in_transit.push_back(std::move(packet));
   while (true) {
     host_->step_ranges();
     HostReady ready = host_->take_ready();
@@ -94,7 +94,7 @@ void Node::drain(std::vector<Packet>& wire, std::uint64_t now_us) {
       for (const RangeId range : host_->to_apply()) due.push_back(range);
     }
     if (ready.empty() && due.empty()) break;
-    carry_out(std::move(ready), wire, now_us);
+    carry_out(std::move(ready), in_transit, now_us);
     for (const RangeId range : due) {
       Range* there = host_->find(range);
       if (there != nullptr && (there->needs_rebuild() || there->has_entries())) work(range);
@@ -104,16 +104,16 @@ void Node::drain(std::vector<Packet>& wire, std::uint64_t now_us) {
   for (auto& [to, chunk] : out.chunks) {
     Packet packet{id_, to, false, {}};
     packet.bodies.emplace_back(std::move(chunk));
-    wire.push_back(std::move(packet));
+    in_transit.push_back(std::move(packet));
   }
   for (const auto& finished : out.finished) {
     host_->snapshot_finished(finished.range, finished.to, finished.index, finished.ok);
   }
 }
 
-void Node::carry_out(HostReady ready, std::vector<Packet>& wire, std::uint64_t now_us) {
+void Node::carry_out(HostReady ready, std::vector<Packet>& in_transit, std::uint64_t now_us) {
   for (const HostReady::Serve& serve : ready.serve) serve_until_[serve.range] = serve.until_us;
-  for (Packet& packet : ready.packets) wire.push_back(std::move(packet));
+  for (Packet& packet : ready.packets) in_transit.push_back(std::move(packet));
   for (const store::DataBatch& batch : ready.data) SKALD_ASSERT(data_->write(batch).ok());
   if (ready.flush) SKALD_ASSERT(data_->flush().ok());
   for (const store::Space space : ready.abandon) SKALD_ASSERT(data_->abandon_space(space).ok());
@@ -139,9 +139,9 @@ Cluster::Cluster(std::uint64_t stores, RangeOptions options) {
 void Cluster::settle() {
   for (int round = 0; round < 10'000; ++round) {
     for (auto& [store, node] : nodes_) {
-      if (node->up()) node->drain(wire_, now_us_);
+      if (node->up()) node->drain(in_transit_, now_us_);
     }
-    const std::vector<Packet> under_way = std::exchange(wire_, {});
+    const std::vector<Packet> under_way = std::exchange(in_transit_, {});
     if (under_way.empty()) return;
     for (const Packet& packet : under_way) {
       const auto to = nodes_.find(packet.to.value);
@@ -199,14 +199,14 @@ std::uint64_t Cluster::leader(RangeId range) {
   return 0;
 }
 
-Reply Cluster::write(RangeId range, const std::string& key, std::uint64_t op, LaneId lane,
-                     std::uint64_t seq, std::uint32_t level) {
+Reply Cluster::write(RangeId range, const std::string& key, std::uint64_t op,
+                     CommandChannelId channel, std::uint64_t seq, std::uint32_t level) {
   until([this, range] { return leader(range) != 0; });
   Node& leads = node(leader(range));
   DataRequest request;
   request.id = next_id_++;
   request.boundary_ver = leads.host().find(range)->epoch().boundary_ver;
-  request.lane = lane;
+  request.channel = channel;
   request.seq = seq;
   request.level = level;
   request.bytes = "1 " + std::to_string(op) + " " + key;

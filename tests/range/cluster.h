@@ -33,8 +33,8 @@ class Node {
   void bootstrap(const Descriptor& descriptor);
   void tick(std::uint64_t now_us);
   void receive(const Packet& packet, std::uint64_t now_us);
-  /// Carries out all that is ready; what is to be sent goes to `wire`.
-  void drain(std::vector<Packet>& wire, std::uint64_t now_us);
+  /// Carries out all that is ready; what is to be sent goes to `in_transit`.
+  void drain(std::vector<Packet>& in_transit, std::uint64_t now_us);
   void flush();
 
   StoreHost& host() { return *host_; }
@@ -52,7 +52,7 @@ class Node {
   Status started;
 
  private:
-  void carry_out(HostReady ready, std::vector<Packet>& wire, std::uint64_t now_us);
+  void carry_out(HostReady ready, std::vector<Packet>& in_transit, std::uint64_t now_us);
   void work(RangeId range);
 
   const StoreId id_;
@@ -87,14 +87,14 @@ class Cluster {
   std::function<void(const Packet&)> on_packet;  ///< sees what is delivered
 
   /// A register's command, sent to the leader; the reply.
-  Reply write(RangeId range, const std::string& key, std::uint64_t op, LaneId lane = {},
-              std::uint64_t seq = 0, std::uint32_t level = 1);
+  Reply write(RangeId range, const std::string& key, std::uint64_t op,
+              CommandChannelId channel = {}, std::uint64_t seq = 0, std::uint32_t level = 1);
   Reply manage(RangeId range, decltype(ManageRequest::body) body);
   std::uint64_t now_us() const { return now_us_; }
 
  private:
   std::map<std::uint64_t, std::unique_ptr<Node>> nodes_;
-  std::vector<Packet> wire_;
+  std::vector<Packet> in_transit_;
   std::uint64_t now_us_ = 1'000'000;
   std::uint64_t next_id_ = 1;
 };

@@ -9,8 +9,8 @@ namespace {
 
 constexpr RangeId kFirst{1};
 
-LaneId lane(std::uint64_t node, std::uint64_t life = 1) {
-  return {{NodeId{node}, LifeNumber{life}}, 0};
+CommandChannelId channel(std::uint64_t node, std::uint64_t epoch = 1) {
+  return {{NodeId{node}, EpochNumber{epoch}}, 0};
 }
 
 std::set<StoreId> stores(std::initializer_list<std::uint64_t> list) {
@@ -24,10 +24,11 @@ BOOST_AUTO_TEST_SUITE(host)
 BOOST_AUTO_TEST_CASE(one_voter_applies_answers_and_survives) {
   Cluster c(1);
   c.genesis(1);
-  BOOST_CHECK_EQUAL(c.write(kFirst, "a", 1, lane(9), 1).bytes, "");
-  BOOST_CHECK_EQUAL(c.write(kFirst, "a", 2, lane(9), 2).bytes, "1 1");
-  BOOST_CHECK_EQUAL(c.write(kFirst, "a", 2, lane(9), 2).bytes, "1 1");  // again: not applied again
-  BOOST_CHECK(c.write(kFirst, "a", 4, lane(9), 4).outcome == Outcome::kGap);
+  BOOST_CHECK_EQUAL(c.write(kFirst, "a", 1, channel(9), 1).bytes, "");
+  BOOST_CHECK_EQUAL(c.write(kFirst, "a", 2, channel(9), 2).bytes, "1 1");
+  // again: not applied again
+  BOOST_CHECK_EQUAL(c.write(kFirst, "a", 2, channel(9), 2).bytes, "1 1");
+  BOOST_CHECK(c.write(kFirst, "a", 4, channel(9), 4).outcome == Outcome::kGap);
   const std::uint64_t stamp = c.node(1).host().find(kFirst)->applier().stamp_us();
   c.node(1).crash();  // nothing was flushed since the beginning
   c.node(1).start();
@@ -35,8 +36,8 @@ BOOST_AUTO_TEST_CASE(one_voter_applies_answers_and_survives) {
   c.until([&c] { return c.leader(kFirst) != 0; });
   BOOST_CHECK_EQUAL(c.node(1).kv(kFirst).values().at("a"), "1 2");
   BOOST_CHECK_EQUAL(c.node(1).host().find(kFirst)->applier().stamp_us(), stamp);
-  BOOST_CHECK_EQUAL(c.write(kFirst, "a", 2, lane(9), 2).bytes, "1 1");
-  BOOST_CHECK_EQUAL(c.write(kFirst, "b", 3, lane(9), 3).bytes, "");
+  BOOST_CHECK_EQUAL(c.write(kFirst, "a", 2, channel(9), 2).bytes, "1 1");
+  BOOST_CHECK_EQUAL(c.write(kFirst, "b", 3, channel(9), 3).bytes, "");
 }
 
 BOOST_AUTO_TEST_CASE(stamps_grow_though_the_clock_stands) {
@@ -94,7 +95,7 @@ BOOST_AUTO_TEST_CASE(a_leader_that_cannot_keep_up_takes_no_more_commands) {
 }
 
 /// An empty command takes the place of one that is refused as too large; no machine sees it.
-BOOST_AUTO_TEST_CASE(a_place_in_a_lane_can_be_left_empty) {
+BOOST_AUTO_TEST_CASE(a_place_in_a_channel_can_be_left_empty) {
   RangeOptions options;
   options.raft.entry_bytes_max = 200;
   Cluster c(1, options);
@@ -103,7 +104,7 @@ BOOST_AUTO_TEST_CASE(a_place_in_a_lane_can_be_left_empty) {
     Node& node = c.node(1);
     node.host().request(kFirst, {.id = 1000 + seq,
                                  .boundary_ver = 1,
-                                 .lane = lane(9),
+                                 .channel = channel(9),
                                  .seq = seq,
                                  .bytes = std::move(bytes),
                                  .level = 1});
@@ -120,19 +121,19 @@ BOOST_AUTO_TEST_CASE(a_split_moves_no_data_and_survives_a_crash) {
   Cluster c(1);
   c.genesis(1);
   for (std::uint64_t op = 1; op <= 50; ++op) {
-    c.write(kFirst, (op % 2 ? "a" : "x") + std::to_string(op), op, lane(9), op);
+    c.write(kFirst, (op % 2 ? "a" : "x") + std::to_string(op), op, channel(9), op);
   }
   c.node(1).flush();
   c.settle();
   const std::uint64_t writes = c.node(1).data().counters().writes;
   BOOST_REQUIRE(c.manage(kFirst, SplitAt{"m", RangeId{2}}).outcome == Outcome::kDone);
-  // Lanes and stamp of the child, no data.
-  BOOST_CHECK_LE(c.node(1).data().counters().writes - writes, kLaneWindow + 5);
+  // Command channels and stamp of the child, no data.
+  BOOST_CHECK_LE(c.node(1).data().counters().writes - writes, kChannelWindow + 5);
   for (int crashes = 0; crashes < 2; ++crashes) {
     c.until([&c] { return c.leader(kFirst) != 0 && c.leader(RangeId{2}) != 0; });
     BOOST_CHECK_EQUAL(c.node(1).kv(kFirst).values().size(), 25U);
     BOOST_CHECK_EQUAL(c.node(1).kv(RangeId{2}).values().size(), crashes == 0 ? 25U : 26U);
-    BOOST_CHECK_EQUAL(c.write(RangeId{2}, "x50", 50, lane(9), 50).bytes, "");  // known there too
+    BOOST_CHECK_EQUAL(c.write(RangeId{2}, "x50", 50, channel(9), 50).bytes, "");  // known there too
     c.write(RangeId{2}, "y", 100 + static_cast<std::uint64_t>(crashes));
     c.node(1).crash();  // the split itself was not flushed
     c.node(1).start();
@@ -149,17 +150,17 @@ BOOST_AUTO_TEST_CASE(a_split_moves_no_data_and_survives_a_crash) {
   BOOST_CHECK(c.node(1).replies().at(999).outcome == Outcome::kStaleEpoch);
 }
 
-BOOST_AUTO_TEST_CASE(an_ended_life_is_shut_out_for_good) {
+BOOST_AUTO_TEST_CASE(an_ended_epoch_is_shut_out_for_good) {
   Cluster c(1);
   c.genesis(1);
-  c.write(kFirst, "a", 1, lane(9), 1);
-  const Reply done = c.manage(kFirst, EndLife{lane(9).life, {}});
+  c.write(kFirst, "a", 1, channel(9), 1);
+  const Reply done = c.manage(kFirst, EndEpoch{channel(9).epoch, {}});
   BOOST_REQUIRE(done.outcome == Outcome::kDone);
   BOOST_REQUIRE_EQUAL(done.descriptors.size(), 1U);  // whose keys know it
-  BOOST_CHECK(c.write(kFirst, "a", 2, lane(9), 2).outcome == Outcome::kEnded);
-  BOOST_CHECK(c.write(kFirst, "a", 3, lane(9, 2), 1).outcome == Outcome::kDone);
+  BOOST_CHECK(c.write(kFirst, "a", 2, channel(9), 2).outcome == Outcome::kEnded);
+  BOOST_CHECK(c.write(kFirst, "a", 3, channel(9, 2), 1).outcome == Outcome::kDone);
   BOOST_REQUIRE(c.manage(kFirst, SplitAt{"m", RangeId{2}}).outcome == Outcome::kDone);
-  BOOST_CHECK(c.write(RangeId{2}, "x", 4, lane(9), 1).outcome == Outcome::kEnded);
+  BOOST_CHECK(c.write(RangeId{2}, "x", 4, channel(9), 1).outcome == Outcome::kEnded);
 }
 
 BOOST_AUTO_TEST_CASE(the_log_is_truncated_behind_what_is_flushed) {
@@ -317,7 +318,7 @@ BOOST_AUTO_TEST_CASE(an_entry_that_cannot_be_applied_is_left_out_by_hand) {
   DataRequest nonsense;
   nonsense.id = 99;
   nonsense.boundary_ver = range.epoch().boundary_ver;
-  nonsense.lane = lane(9);
+  nonsense.channel = channel(9);
   nonsense.seq = 1;
   nonsense.bytes = "nonsense";
   BOOST_CHECK(!c.node(1).host().pass_over(kFirst, bad).ok());  // it does not stand still
@@ -332,11 +333,11 @@ BOOST_AUTO_TEST_CASE(an_entry_that_cannot_be_applied_is_left_out_by_hand) {
   }
   c.until([&c] { return c.leader(kFirst) != 0; });
   BOOST_CHECK_EQUAL(c.write(kFirst, "a", 2).bytes, "1 1");
-  // Who repeats the command is answered, and its lane goes on.
+  // Who repeats the command is answered, and its channel goes on.
   c.node(c.leader(kFirst)).host().request(kFirst, nonsense);
   c.settle();
   BOOST_CHECK(c.node(c.leader(kFirst)).replies()[99].outcome == Outcome::kDone);
-  BOOST_CHECK_EQUAL(c.write(kFirst, "a", 3, lane(9), 2).bytes, "1 2");
+  BOOST_CHECK_EQUAL(c.write(kFirst, "a", 3, channel(9), 2).bytes, "1 2");
   c.node(1).crash();  // it does not come back with the log
   c.node(1).start();
   BOOST_REQUIRE(c.node(1).started.ok());

@@ -45,8 +45,8 @@ BOOST_AUTO_TEST_CASE(roles_and_raft_configurations_are_one_to_one) {
 
 BOOST_AUTO_TEST_CASE(commands_survive_their_codec) {
   const Command commands[] = {
-      {1, 9, UserCommand{{{NodeId{1}, LifeNumber{2}}, 3}, 4, 5, "x"}},
-      {1, 9, EndLifeCommand{{NodeId{1}, LifeNumber{2}}, "y"}},
+      {1, 9, UserCommand{{{NodeId{1}, EpochNumber{2}}, 3}, 4, 5, "x"}},
+      {1, 9, EndEpochCommand{{NodeId{1}, EpochNumber{2}}, "y"}},
       {1, 9, SplitCommand{{1, 2}, "k", RangeId{8}}},
       {1, 9, SetLevelCommand{1}},
   };

@@ -55,13 +55,13 @@ BOOST_AUTO_TEST_CASE(publications) {
 }
 
 BOOST_AUTO_TEST_CASE(persistent_publishers) {
-  const Life life = mqtt::persistent_life("t", "client");
+  const LivenessEpoch epoch = mqtt::persistent_epoch("t", "client");
   // Stored and sent: it must never become another.
-  BOOST_CHECK_EQUAL(life.node.value, 0xcb3f89f022759519ULL);
-  BOOST_CHECK_EQUAL(life.number.value, 0U);
-  BOOST_CHECK(life != mqtt::persistent_life("tc", "lient"));
-  BOOST_CHECK(life != mqtt::persistent_life("", "tclient"));
-  BOOST_CHECK(life != mqtt::persistent_life("u", "client"));
+  BOOST_CHECK_EQUAL(epoch.node.value, 0xcb3f89f022759519ULL);
+  BOOST_CHECK_EQUAL(epoch.number.value, 0U);
+  BOOST_CHECK(epoch != mqtt::persistent_epoch("tc", "lient"));
+  BOOST_CHECK(epoch != mqtt::persistent_epoch("", "tclient"));
+  BOOST_CHECK(epoch != mqtt::persistent_epoch("u", "client"));
 }
 
 BOOST_AUTO_TEST_CASE(commands) {

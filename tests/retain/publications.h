@@ -20,7 +20,7 @@ struct Sample {
 
 inline mqtt::PublicationRef make(const Sample& sample) {
   mqtt::PublicationInfo info;
-  info.publisher = {{NodeId{3}, LifeNumber{5}}, 7};
+  info.publisher = {{NodeId{3}, EpochNumber{5}}, 7};
   info.sequence = sample.sequence;
   info.stamp_ms = 1000 + sample.sequence;
   info.expiry_ms = sample.expiry_ms;

@@ -23,7 +23,7 @@ BOOST_AUTO_TEST_CASE(round_trip) {
   Random random(1);
   for (int i = 0; i < 500; ++i) {
     mqtt::PublicationInfo info;
-    info.publisher = {{NodeId{random.next()}, LifeNumber{random.next()}}, random.next()};
+    info.publisher = {{NodeId{random.next()}, EpochNumber{random.next()}}, random.next()};
     info.sequence = random.next() >> random.below(64);
     info.stamp_ms = random.next() >> random.below(64);
     info.expiry_ms = random.one_in(3) ? 0 : random.next() >> random.below(64);

@@ -292,7 +292,7 @@ BOOST_AUTO_TEST_CASE(what_a_client_has_published_last_stays) {
 BOOST_AUTO_TEST_CASE(a_repeated_qos_2_publish_changes_nothing) {
   const auto publish = [](std::uint64_t client, std::uint64_t sequence, const char* payload) {
     mqtt::PublicationInfo info;
-    info.publisher = {{NodeId{client}, LifeNumber{0}}, 7};
+    info.publisher = {{NodeId{client}, EpochNumber{0}}, 7};
     info.sequence = sequence;
     info.qos = codec::QoS::exactly_once;
     info.retain = true;
@@ -329,7 +329,7 @@ BOOST_AUTO_TEST_CASE(a_repeated_qos_2_publish_changes_nothing) {
 /// An MQTT 3 client whose publish was refused reconnects and sends it again.
 BOOST_AUTO_TEST_CASE(a_qos_2_publish_that_was_refused_may_come_again) {
   mqtt::PublicationInfo info;
-  info.publisher = {{NodeId{1}, LifeNumber{0}}, 7};
+  info.publisher = {{NodeId{1}, EpochNumber{0}}, 7};
   info.sequence = 5;
   info.qos = codec::QoS::exactly_once;
   info.retain = true;

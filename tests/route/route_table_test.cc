@@ -12,7 +12,7 @@
 #include <variant>
 #include <vector>
 
-#include "kv/range/lanes.h"
+#include "kv/range/command_channels.h"
 #include "kv/route/router.h"
 
 namespace skald::route {
@@ -55,9 +55,9 @@ BOOST_AUTO_TEST_CASE(the_newest_boundary_wins_and_gaps_are_told) {
 
 /// The reply to the first command is lost; however many others are answered meanwhile, the range
 /// must still know it when it is asked again.
-BOOST_AUTO_TEST_CASE(no_number_is_given_beyond_the_replies_that_a_lane_keeps) {
+BOOST_AUTO_TEST_CASE(no_number_is_given_beyond_the_replies_that_a_channel_keeps) {
   const Descriptor d = whole_range();
-  Router router({{NodeId{1}, LifeNumber{1}}, 1}, {});
+  Router router({{NodeId{1}, EpochNumber{1}}, 1}, {});
   router.learn(d);
   for (std::uint64_t op = 1; op <= 200; ++op) router.submit(op, "k", "");
   std::uint64_t highest = 0;
@@ -77,15 +77,15 @@ BOOST_AUTO_TEST_CASE(no_number_is_given_beyond_the_replies_that_a_lane_keeps) {
       }
     }
   }
-  BOOST_TEST(highest == range::kLaneWindow);
-  BOOST_TEST(answered == range::kLaneWindow - 1);
+  BOOST_TEST(highest == range::kChannelWindow);
+  BOOST_TEST(answered == range::kChannelWindow - 1);
 }
 
 /// A node has clients before the first tick tells its routers the time.
 BOOST_AUTO_TEST_CASE(the_first_tick_takes_no_request_for_lost) {
   constexpr std::uint64_t kUptimeUs = 3'600'000'000;
   for (const bool before_the_read_is_answered : {true, false}) {
-    Router router({{NodeId{1}, LifeNumber{1}}, 1}, {});
+    Router router({{NodeId{1}, EpochNumber{1}}, 1}, {});
     router.learn(whole_range());
     router.submit(1, "k", "command");
     const auto read = std::get<range::ReadRequest>(router.take().requests.at(0).body);
@@ -120,7 +120,7 @@ struct Range {
 /// A command that can never be taken does not hold up later ones, and its caller hears of it.
 BOOST_AUTO_TEST_CASE(a_command_that_is_too_large_is_answered) {
   const Descriptor d = whole_range();
-  Router router({{NodeId{1}, LifeNumber{1}}, 1}, {});
+  Router router({{NodeId{1}, EpochNumber{1}}, 1}, {});
   router.learn(d);
   Range range{.largest = 8, .applied = {}};
   const std::vector<std::string> commands{"one", "far too large", "three", "also too large"};

@@ -343,7 +343,7 @@ BOOST_AUTO_TEST_CASE(publishes_per_second) {
 }
 
 /// A client that sends and never reads: what waits for it has a limit.
-BOOST_AUTO_TEST_CASE(answers_to_a_deaf_client_are_bounded) {
+BOOST_AUTO_TEST_CASE(answers_to_a_stalled_client_are_bounded) {
   for (const Version version : kVersions) {
     Workspace workspace;
     Peer peer(workspace, version);

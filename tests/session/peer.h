@@ -121,7 +121,7 @@ class Peer {
   codec::ReasonCode ack_reason = codec::ReasonCode::success;
   bool auto_accept = true;
   Session::Identity identity{.tenant = "t",
-                             .publisher = {.life = {}, .session = 1},
+                             .publisher = {.epoch = {}, .session = 1},
                              .response_information = "response/information"};
   Lines noted;       // publications ("PUBLISH ..."), "SUBSCRIBE", "AUTH", ...
   std::string rest;  // fed, not consumed

@@ -59,7 +59,7 @@ std::vector<std::string> one_of_each(Version version) {
   return packets;
 }
 
-BOOST_AUTO_TEST_SUITE(life)
+BOOST_AUTO_TEST_SUITE(lifecycle)
 
 BOOST_AUTO_TEST_CASE(first_packet_must_be_connect) {  // [MQTT-3.1.0-1]
   for (const Version version : kVersions) {
@@ -259,7 +259,7 @@ BOOST_AUTO_TEST_CASE(connack_tells_the_limits) {
 BOOST_AUTO_TEST_CASE(server_keep_alive) {
   struct Case {
     Version version;
-    std::uint16_t wish, most, always, told, held;  // told 0: nothing
+    std::uint16_t requested, most, always, told, held;  // told 0: nothing
   };
   const Case cases[] = {
       {Version::v5, 60, 0, 0, 0, 60},     {Version::v5, 60, 60, 0, 0, 60},
@@ -273,7 +273,7 @@ BOOST_AUTO_TEST_CASE(server_keep_alive) {
     workspace.limits.server_keep_alive_s = one.always;
     Peer peer(workspace, one.version);
     codec::Connect connect = connect_of(one.version);
-    connect.keep_alive_s = one.wish;
+    connect.keep_alive_s = one.requested;
     const codec::Connack connack = connack_of(peer, connect);
     BOOST_TEST(connack.server_keep_alive_s.value_or(0) == one.told);
     BOOST_TEST(peer.session.keep_alive_s() == one.held);

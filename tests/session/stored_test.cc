@@ -20,14 +20,15 @@ using testing::Seqs;
 
 BOOST_AUTO_TEST_SUITE(stored)
 
-// -- life -----------------------------------------------------------------------------------------
+// -- liveness epoch
+// -----------------------------------------------------------------------------------------
 
 BOOST_AUTO_TEST_CASE(expiry_granted) {
   constexpr std::uint32_t kNever = inbox::kNeverExpires;
   struct Case {
     Version version;
     bool clean_start;
-    std::uint32_t wish, most;
+    std::uint32_t requested, most;
     bool available;
     std::uint32_t granted;
     bool told;
@@ -63,17 +64,17 @@ BOOST_AUTO_TEST_CASE(expiry_granted) {
       Peer peer(workspace, one.version);
       peer.identity.limits = &limits;
       peer.on_event = [&](Session::Event) {
-        BOOST_TEST(peer.session.wished_expiry_s(limits) == one.granted);
+        BOOST_TEST(peer.session.requested_expiry_s(limits) == one.granted);
         const Resume resume{.first_sequence = 5};
         peer.session.accept(peer.identity, 0, in_inbox ? &resume : nullptr);
       };
       codec::Connect connect = connect_of(one.version);
       connect.clean_start = one.clean_start;
-      connect.session_expiry_s = one.wish;
+      connect.session_expiry_s = one.requested;
       peer.send(codec::ControlPacket(connect));
       const auto packets = peer.received_packets();
       const auto& connack = std::get<codec::Connack>(std::get<codec::ControlPacket>(packets.at(0)));
-      const bool told = in_inbox ? one.told : one.wish != 0;
+      const bool told = in_inbox ? one.told : one.requested != 0;
       BOOST_TEST(connack.session_expiry_s.has_value() == told);
       if (told) BOOST_TEST(*connack.session_expiry_s == (in_inbox ? one.granted : 0));
       BOOST_TEST(peer.session.session_expiry_s() == (in_inbox ? one.granted : 0));
@@ -104,7 +105,7 @@ BOOST_AUTO_TEST_CASE(session_present) {
 BOOST_AUTO_TEST_CASE(disconnect_changes_the_expiry) {
   using Expiry = std::optional<std::uint32_t>;
   struct Case {
-    std::uint32_t wish;
+    std::uint32_t requested;
     Expiry disconnect;
     ReasonCode reason;
     Expiry changed;
@@ -126,7 +127,7 @@ BOOST_AUTO_TEST_CASE(disconnect_changes_the_expiry) {
     Workspace workspace;
     workspace.limits.max_session_expiry_s = 1000;
     Lasting client(workspace);
-    client.connect.session_expiry_s = one.wish;
+    client.connect.session_expiry_s = one.requested;
     client.connect.will =
         codec::Will{.topic = "w", .payload = "", .properties = "", .message_expiry_s = {}};
     client.resumes({});

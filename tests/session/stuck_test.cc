@@ -107,12 +107,12 @@ BOOST_AUTO_TEST_CASE(a_full_window_for_a_minute) {
   };
   BOOST_TEST(look(5, 6) == 0);
   BOOST_TEST(look(6, 6) == 0);  // something was sent
-  BOOST_TEST(!watch.is_deaf());
+  BOOST_TEST(!watch.is_stalled());
   BOOST_TEST(look(6, 1) == 1);
   BOOST_TEST(look(6, 300) == 0);  // told once
-  BOOST_TEST(watch.is_deaf());
+  BOOST_TEST(watch.is_stalled());
   BOOST_TEST(look(std::nullopt, 1) == 0);
-  BOOST_TEST(!watch.is_deaf());
+  BOOST_TEST(!watch.is_stalled());
   BOOST_TEST(look(0, 7) == 1);  // 0 is a place like any other
 }
 

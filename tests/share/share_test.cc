@@ -19,7 +19,7 @@ dist::Group group_of(std::uint64_t count, std::string filter = "a") {
   dist::Group group;
   group.filter = std::move(filter);
   for (std::uint64_t i = 0; i < count; ++i) {
-    const dist::SessionMember member{{NodeId{1}, LifeNumber{1}}, i, 1, 0, QoS::at_least_once};
+    const dist::SessionMember member{{NodeId{1}, EpochNumber{1}}, i, 1, 0, QoS::at_least_once};
     group.members.push_back(topic::Ref<const dist::GroupMemberEntry>::adopt(
         new dist::GroupMemberEntry(dist::GroupMember{member})));
   }

@@ -21,7 +21,7 @@ void connect_with_will(Cluster& world, std::size_t number, MqttSession& session)
   world.pass(500 * kMillisecond);
 }
 
-/// As the process does when the other nodes have ended its life.
+/// As the process does when the other nodes have ended its liveness epoch.
 void begin_anew_by_itself(MqttNode& node) {
   node.on_begin_anew = [&node] {
     node.crash();
@@ -29,8 +29,8 @@ void begin_anew_by_itself(MqttNode& node) {
   };
 }
 
-LifeNumber newest_ended(const MqttNode& at, NodeId of) {
-  std::map<NodeId, LifeNumber> newest;
+EpochNumber newest_ended(const MqttNode& at, NodeId of) {
+  std::map<NodeId, EpochNumber> newest;
   at.gather_ended(newest);
   return newest[of];
 }
@@ -101,15 +101,15 @@ Violation a_node_that_never_returns_leaves_its_wills() {
   return count == 1 ? Violation{} : Violation{"I8", "a will was " + got(count)};
 }
 
-/// 235: the leader of the dist range dies when it has ended a life there, and told nobody else.
-Violation the_end_of_a_life_outlives_the_leader_that_decided_it() {
+/// 235: the leader of the dist range dies when it has ended an epoch there, and told nobody else.
+Violation the_end_of_an_epoch_outlives_the_leader_that_decided_it() {
   for (const std::size_t leader : {0U, 1U}) {  // one of them leads once the third node is gone
     Cluster world(kThree);
     MqttConnection& watcher = world.connect_to(2 - leader, world.stage.session("watcher", kHour));
     world.subscribe(watcher, "will", QoS::at_least_once);
     connect_with_will(world, 3, world.stage.session("c", 0));
     MqttNode& node = *world.cluster.nodes[leader];
-    const LifeNumber before = newest_ended(node, NodeId{3});
+    const EpochNumber before = newest_ended(node, NodeId{3});
     world.cluster.nodes[2]->crash();
     for (int i = 0; i < 10'000 && newest_ended(node, NodeId{3}) == before; ++i) {
       world.pass(kMillisecond);
@@ -124,8 +124,8 @@ Violation the_end_of_a_life_outlives_the_leader_that_decided_it() {
   return {};
 }
 
-/// 236: a connection breaks when the inbox ranges are to end the life.
-Violation a_life_ends_in_every_range_though_a_connection_breaks() {
+/// 236: a connection breaks when the inbox ranges are to end the epoch.
+Violation an_epoch_ends_in_every_range_though_a_connection_breaks() {
   for (const std::size_t dead : {1U, 2U, 3U}) {
     Cluster world(kThree);
     const std::size_t one = dead % 3 + 1;
@@ -139,7 +139,7 @@ Violation a_life_ends_in_every_range_though_a_connection_breaks() {
       return std::max(newest_ended(*world.cluster.nodes[one - 1], NodeId{dead}),
                       newest_ended(*world.cluster.nodes[other - 1], NodeId{dead}));
     };
-    const LifeNumber before = ended();
+    const EpochNumber before = ended();
     world.cluster.nodes[dead - 1]->crash();
     for (int i = 0; i < 10'000 && ended() == before; ++i) world.pass(kMillisecond);
     world.cluster.links.network().reset(static_cast<Machine>(one), static_cast<Machine>(other));
@@ -151,7 +151,7 @@ Violation a_life_ends_in_every_range_though_a_connection_breaks() {
 }
 
 /// 237
-Violation no_route_of_an_ended_life_is_left() {
+Violation no_route_of_an_ended_epoch_is_left() {
   Cluster world(kThree);
   MqttConnection& reader = world.connect_to(3, world.stage.session("r", 0));
   for (int i = 0; i < 10; ++i) {
@@ -159,14 +159,14 @@ Violation no_route_of_an_ended_life_is_left() {
   }
   world.cluster.nodes[2]->crash();
   world.pass(8 * kSecond);
-  std::map<NodeId, LifeNumber> ended;
+  std::map<NodeId, EpochNumber> ended;
   world.cluster.nodes[0]->gather_ended(ended);
   const std::string left = world.cluster.nodes[0]->left_of(ended);
-  return left.empty() ? Violation{} : Violation{"ended lives", left};
+  return left.empty() ? Violation{} : Violation{"ended liveness epochs", left};
 }
 
-/// 238: the other nodes have ended its life while it stood still.
-Violation a_node_whose_life_was_ended_closes_its_clients() {
+/// 238: the other nodes have ended its epoch while it stood still.
+Violation a_node_whose_epoch_was_ended_closes_its_clients() {
   Cluster world(kThree);
   const MqttConnection& client = world.connect_to(3, world.stage.session("c", kHour));
   begin_anew_by_itself(*world.cluster.nodes[2]);
@@ -224,7 +224,7 @@ Violation an_eviction_that_was_lost_is_repeated() {
   world.cut_off(2, true);
   world.pass(100 * kMillisecond);
   MqttConnection& second = world.begin_to_connect(1, session);
-  world.pass(1800 * kMillisecond);  // its life has not ended yet
+  world.pass(1800 * kMillisecond);  // its epoch has not ended yet
   world.cut_off(2, false);
   world.pass(6 * kSecond);
   if (!second.is_open()) return {"liveness", "the client is not let in"};
@@ -267,11 +267,11 @@ Violation an_eviction_outlives_the_leader_that_ordered_it() {
   return {};
 }
 
-/// 242: the publisher's node stands still until its life is over, before it has sent a message on,
+/// 242: the publisher's node stands still until its epoch is over, before it has sent a message on,
 /// or knows that it was lost. The client has sent it again by another node.
-Violation nothing_comes_late_from_an_ended_life() {
-  // If the node leads dist, its life counts anew from the election of another leader.
-  constexpr Micros kPause = 4 * timing::kElectionUs + timing::kLifeUs;
+Violation nothing_comes_late_from_an_ended_epoch() {
+  // If the node leads dist, its epoch counts anew from the election of another leader.
+  constexpr Micros kPause = 4 * timing::kElectionUs + timing::kLivenessUs;
   for (Micros moment = 0; moment < 6 * kMillisecond; moment += kMillisecond / 4) {
     Cluster world(kThree);
     begin_anew_by_itself(*world.cluster.nodes[0]);
@@ -282,7 +282,7 @@ Violation nothing_comes_late_from_an_ended_life() {
     writer.publish("a", QoS::at_least_once);
     world.pass(moment);
     world.cluster.links.network().reset(1, 2);
-    const LifeNumber ended_before = newest_ended(*world.cluster.nodes[1], NodeId{1});
+    const EpochNumber ended_before = newest_ended(*world.cluster.nodes[1], NodeId{1});
     world.cluster.nodes[0]->pause(kPause);
     world.pass(100 * kMillisecond);
     writer.abort();
@@ -290,12 +290,13 @@ Violation nothing_comes_late_from_an_ended_life() {
     world.begin_to_connect(3, session);
     world.pass(kPause - 1200 * kMillisecond);
     if (newest_ended(*world.cluster.nodes[1], NodeId{1}) == ended_before) {
-      return {"liveness", "the life of a node that stands still does not end"};
+      return {"liveness", "the liveness epoch of a node that stands still does not end"};
     }
     const std::size_t before = world.delivered(reader);
     world.pass(5 * kSecond);
     if (before == 0) return {"I1", "not delivered"};
-    if (world.delivered(reader) != before) return {"I2", "a copy came after the end of the life"};
+    if (world.delivered(reader) != before)
+      return {"I2", "a copy came after the end of the liveness epoch"};
   }
   return {};
 }

@@ -74,7 +74,7 @@ class Writer {
 
 }  // namespace
 
-/// 401, 402: the first command of a lane to a range follows a read, which needs heartbeats.
+/// 401, 402: the first command of a channel to a range follows a read, which needs heartbeats.
 Violation a_request_to_idle_stores_does_not_wait_for_their_ticks() {
   for (const std::size_t number : {1U, 2U, 3U}) {  // one of them leads
     for (const Micros moment : {10 * kMillisecond, 120 * kMillisecond}) {

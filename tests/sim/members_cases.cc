@@ -64,7 +64,8 @@ Violation readded_on_the_same_store() {
   return stores.finish();
 }
 
-/// Removed while it was cut off, with messages of its old life still on their way to others.
+/// Removed while it was cut off, with messages of its old liveness epoch still on their way to
+/// others.
 Violation removed_while_away_stays_dead() {
   ScriptedStores stores(5, 3);
   const Machine leader = stores.leads(kFirstRange);

@@ -9,8 +9,9 @@ sim_mqtt_sources = files('mqtt_client.cc', 'mqtt_links.cc', 'mqtt_loops.cc', 'mq
   'mqtt_scripts.cc', 'mqtt_socket.cc', 'mqtt_world.cc', 'store_shell.cc', 'changes.cc',
   'node_control.cc', 'operator.cc')
 case_sources = files('broker_cases.cc', 'cases.cc', 'cluster_cases.cc', 'install_cases.cc',
-  'host_cases.cc', 'lane_cases.cc', 'lease_cases.cc', 'members_cases.cc', 'scripted_stores.cc',
-  'failing_cases.cc', 'operator_cases.cc', 'split_cases.cc', 'unleased_cases.cc')
+  'host_cases.cc', 'delivery_channel_cases.cc', 'lease_cases.cc', 'members_cases.cc',
+  'scripted_stores.cc', 'failing_cases.cc', 'operator_cases.cc', 'split_cases.cc',
+  'unleased_cases.cc')
 sim_dependencies = [range, route, landscape, kv_wire, broker, services, balancers, lifecycle,
   session_testing, history_checker, linearizable]
 sim_mqtt_lib = static_library('sim_mqtt', sim_mqtt_sources, include_directories: root,
@@ -23,7 +24,8 @@ test('sim cases', executable('sim_cases', files('cases_test.cc'), case_sources,
   include_directories: root, link_with: sim_lib,
   dependencies: [sim_dependencies, boost_test]), timeout: 120)
 # The same with guards that can be switched off: ./dev sabotage
-sabotage = executable('sabotage', files('sabotage.cc', '../../mqtt/wire/lane.cc'), sim_sources,
+sabotage = executable('sabotage', files('sabotage.cc', '../../mqtt/wire/delivery_channel.cc'),
+  sim_sources,
   sim_mqtt_sources, case_sources, route_sources, raft_script_sources, balancers_sources,
   gossip_sources, lifecycle_sources,
   include_directories: root,

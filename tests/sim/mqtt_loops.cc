@@ -1,10 +1,10 @@
-// The loops of a simulated node and their sockets: what actors/loop/post_office.cc does.
+// The loops of a simulated node and their sockets: what actors/loop/loop_actor.cc does.
 #include <algorithm>
 #include <utility>
 
 #include "config/base/assert.h"
 #include "mqtt/stores/inbox_peers.h"
-#include "mqtt/wire/earlier_life.h"
+#include "mqtt/wire/earlier_epoch.h"
 #include "tests/sim/mqtt_node.h"
 #include "tests/sim/mqtt_node_parts.h"
 #include "tests/sim/mqtt_socket.h"
@@ -107,23 +107,25 @@ void MqttNode::carry_out(Loop& loop) {
     tell(credit.loop, [credit](broker::Broker& broker) { broker.on_credit(credit); });
   }
   send_to_nodes(ready);
-  if (!ready.wishes.empty()) {
-    post(kKeeper, [this, wishes = broker::RouteWishes{loop.index, std::move(ready.wishes)}] {
-      keeper_->on_wishes(wishes);
+  if (!ready.route_requests.empty()) {
+    post(kKeeper, [this, route_requests =
+                             broker::RouteRequests{loop.index, std::move(ready.route_requests)}] {
+      keeper_->on_route_requests(route_requests);
       carry_out_keeper();
     });
   }
   if (!ready.retain.empty()) request(StoreKind::retain, loop.index, std::move(ready.retain));
-  for (broker::InboxAsk& ask : ready.inbox) ask_inboxes(loop.index, std::move(ask));
+  for (broker::InboxRequest& inbox_request : ready.inbox)
+    ask_inboxes(loop.index, std::move(inbox_request));
   for (const inbox::Evict& evict : ready.evictions) {
     tell_loop_of(evict.owner.session, [evict](broker::Broker& broker) {
-      broker::LoopParcel parcel;
-      parcel.evictions.push_back(evict);
-      broker.on_parcel(parcel);
+      broker::InboxBatch inbox_batch;
+      inbox_batch.evictions.push_back(evict);
+      broker.on_inbox_batch(inbox_batch);
     });
   }
   for (const broker::Evicted& evicted : ready.gone_for) {
-    if (evicted.owner.life == life_) {
+    if (evicted.owner.epoch == epoch_) {
       tell_loop_of(evicted.owner.session,
                    [evicted](broker::Broker& broker) { broker.on_gone(evicted); });
       continue;
@@ -137,53 +139,55 @@ void MqttNode::carry_out(Loop& loop) {
   if (ready.feed) {
     tell(loop.index, [held = held_since_ms()](broker::Broker& broker) { broker.feed(held); });
   }
-  if (ready.watch_gates && !std::exchange(loop.gates_watched, true)) {
-    after(inbox::Gates::kTickUs, [this, &loop] {
-      loop.gates_watched = false;
-      input(loop, [this](broker::Broker& broker) { broker.tick_gates(scheduler_.now()); });
+  if (ready.watch_throttle && !std::exchange(loop.throttle_watched, true)) {
+    after(inbox::InsertThrottle::kTickUs, [this, &loop] {
+      loop.throttle_watched = false;
+      input(loop, [this](broker::Broker& broker) { broker.tick_throttle(scheduler_.now()); });
     });
   }
 }
 
-void MqttNode::ask_inboxes(Actor asker, broker::InboxAsk ask) {
-  store(StoreKind::inbox).tell([asker, ask = std::move(ask)](stores::Service& service) {
-    if (const auto* requests = std::get_if<broker::Requests>(&ask)) {
-      service.store().request(asker, *requests);
-    } else if (const auto* state = std::get_if<broker::SessionStateWanted>(&ask)) {
-      service.sessions()->ask(*state);
-    } else if (const auto* fetch = std::get_if<broker::FetchMessages>(&ask)) {
-      service.sessions()->ask(*fetch);
-    } else if (const auto* pass = std::get_if<broker::PassOn>(&ask)) {
-      service.sessions()->pass_on(*pass);
-    } else {
-      service.sessions()->intents_done(std::get<broker::IntentsDone>(ask));
-    }
-  });
+void MqttNode::ask_inboxes(Actor asker, broker::InboxRequest inbox_request) {
+  store(StoreKind::inbox)
+      .tell([asker, inbox_request = std::move(inbox_request)](stores::Service& service) {
+        if (const auto* requests = std::get_if<broker::Requests>(&inbox_request)) {
+          service.store().request(asker, *requests);
+        } else if (const auto* state = std::get_if<broker::SessionStateWanted>(&inbox_request)) {
+          service.sessions()->ask(*state);
+        } else if (const auto* fetch = std::get_if<broker::FetchMessages>(&inbox_request)) {
+          service.sessions()->ask(*fetch);
+        } else if (const auto* pass = std::get_if<broker::PassOn>(&inbox_request)) {
+          service.sessions()->pass_on(*pass);
+        } else {
+          service.sessions()->intents_done(std::get<broker::IntentsDone>(inbox_request));
+        }
+      });
 }
 
-/// Each loop has its lanes, and talks to the loop of the same number.
+/// Each loop has its delivery channels, and talks to the loop of the same number.
 void MqttNode::send_to_nodes(broker::Ready& ready) {
-  const auto send = [this](NodeId to, std::uint16_t lane, const auto& what) {
+  const auto send = [this](NodeId to, std::uint16_t channel, const auto& what) {
     cluster_.links.send(
         machine(), static_cast<Machine>(to.value), false, 500,
-        [&node = cluster_.node(to), lane, what] {
-          if constexpr (std::is_same_v<std::decay_t<decltype(what)>, wire::LaneBatch>) {
-            if (!node.life_.number) return node.answer_for_earlier_life(what);
+        [&node = cluster_.node(to), channel, what] {
+          if constexpr (std::is_same_v<std::decay_t<decltype(what)>, wire::DeliveryBatch>) {
+            if (!node.epoch_.number) return node.answer_for_earlier_epoch(what);
           }
           if (node.loops_.empty()) return;  // nobody listens yet
-          const auto loop = static_cast<std::uint16_t>(lane % node.loops_.size());
+          const auto loop = static_cast<std::uint16_t>(channel % node.loops_.size());
           node.tell(loop, [what](broker::Broker& broker) { broker.on_frame(what); });
         });
   };
-  for (const wire::LaneBatch& batch : ready.lane_batches) send(batch.to.node, batch.lane, batch);
-  for (const wire::LaneAck& ack : ready.lane_acks) send(ack.from.node, ack.lane, ack);
-  for (const wire::OpenList& list : ready.open_lists) send(list.from.node, list.lane, list);
+  for (const wire::DeliveryBatch& batch : ready.delivery_batches)
+    send(batch.to.node, batch.channel, batch);
+  for (const wire::DeliveryAck& ack : ready.delivery_acks) send(ack.from.node, ack.channel, ack);
+  for (const wire::OpenList& list : ready.open_lists) send(list.from.node, list.channel, list);
 }
 
-void MqttNode::answer_for_earlier_life(const wire::LaneBatch& batch) {
-  awake([this, ack = wire::life_is_over(batch)] {
+void MqttNode::answer_for_earlier_epoch(const wire::DeliveryBatch& batch) {
+  awake([this, ack = wire::epoch_is_over(batch)] {
     broker::Ready ready;
-    ready.lane_acks.push_back(ack);
+    ready.delivery_acks.push_back(ack);
     send_to_nodes(ready);
   });
 }
@@ -192,8 +196,8 @@ void MqttNode::answer_for_earlier_life(const wire::LaneBatch& batch) {
 broker::Leases MqttNode::leases() const {
   if (alone()) return {};
   const Micros act_until = std::min(
-      {store(StoreKind::dist).serve_until(), store(StoreKind::retain).serve_until(), life_until_});
-  return {scheduler_.now(), act_until, life_until_};
+      {store(StoreKind::dist).serve_until(), store(StoreKind::retain).serve_until(), epoch_until_});
+  return {scheduler_.now(), act_until, epoch_until_};
 }
 
 // -- sockets
@@ -250,7 +254,7 @@ std::string MqttNode::unrest() {
           busy(load.retained_held, " retained publishes are held"),
           busy(load.frames_held + load.wills_held + load.shared_held,
                " inputs wait for a serve lease"),
-          busy(load.lane_bytes, " bytes for other nodes are not acknowledged"),
+          busy(load.delivery_channel_bytes, " bytes for other nodes are not acknowledged"),
           busy(load.feeds, " sessions are owed retained messages"),
           busy(load.receivers_behind, " receivers are behind"),
           busy(load.publishers_held, " publishers are held")}) {

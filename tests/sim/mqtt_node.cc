@@ -80,12 +80,12 @@ void MqttNode::start() {
   up_ = true;
   trace_.fold(1, id_.value, process_);
   if (trace_.loud()) trace_.say(id_.value, "starts");
-  life_ = {id_, LifeNumber{0}};
+  epoch_ = {id_, EpochNumber{0}};
   totals_ = std::make_unique<Totals>();
   receivers_ = std::make_unique<dispatch::NodeReceivers>();
   hash_seed_ = random_.next();
   receivers_->seed(hash_seed_);
-  visitors_ = std::make_unique<inbox::Visitors>();
+  in_memory_sessions_ = std::make_unique<inbox::InMemorySessions>();
   control_ = std::make_unique<Control>(*this);
   if (!alone()) cluster_.links.start(machine(), *control_);
   beat(0);
@@ -97,7 +97,7 @@ void MqttNode::crash() {
   if (trace_.loud()) trace_.say(id_.value, "crashes");
   ++process_;
   up_ = serves_ = false;
-  paused_until_ = life_until_ = 0;
+  paused_until_ = epoch_until_ = 0;
   ended_.clear();
   deferred_.clear();
   if (!alone()) cluster_.links.stop(machine());
@@ -110,7 +110,7 @@ void MqttNode::crash() {
   keeper_.reset();
   control_.reset();
   receivers_.reset();
-  visitors_.reset();
+  in_memory_sessions_.reset();
   stuck_ = {};
   retained_.reset();
 }
@@ -241,39 +241,40 @@ void MqttNode::beat(std::uint64_t beat_ms) {
   });
 }
 
-void MqttNode::begin_life(LifeNumber number) {
-  life_.number = number;
+void MqttNode::begin_epoch(EpochNumber number) {
+  epoch_.number = number;
   for (const auto& store : stores_) {
-    store->tell([this](stores::Service& service) { service.end_life(life_before()); });
+    store->tell([this](stores::Service& service) { service.end_epoch(epoch_before()); });
   }
 }
 
 void MqttNode::serve() {
   const std::uint64_t seed = random_.next();
-  keeper_ = std::make_unique<broker::RouteKeeper>(life_, store(StoreKind::dist).started()->ranges);
+  keeper_ = std::make_unique<broker::RouteKeeper>(epoch_, store(StoreKind::dist).started()->ranges);
   for (std::uint16_t index = 0; index < options_.loops; ++index) {
     loops_.push_back(std::make_unique<Loop>(*this));
     Loop& loop = *loops_.back();
     loop.index = index;
-    const broker::Node node{
-        .options = options_.config,
-        .life = life_,
-        .seed = seed,
-        .loops = options_.loops,
-        .users = nobody(),
-        .inbox_ranges = store(StoreKind::inbox).started()->ranges,
-        .retain_ranges = store(StoreKind::retain).started()->ranges,
-        .receivers = *receivers_,
-        .usage = *totals_,
-        .shared = *this,
-        .journal = loop.journal,
-        .visitors = alone() && options_.has_visitors ? visitors_.get() : nullptr};
+    const broker::Node node{.options = options_.config,
+                            .epoch = epoch_,
+                            .seed = seed,
+                            .loops = options_.loops,
+                            .users = nobody(),
+                            .inbox_ranges = store(StoreKind::inbox).started()->ranges,
+                            .retain_ranges = store(StoreKind::retain).started()->ranges,
+                            .receivers = *receivers_,
+                            .usage = *totals_,
+                            .shared = *this,
+                            .journal = loop.journal,
+                            .in_memory_sessions = alone() && options_.has_in_memory_sessions
+                                                      ? in_memory_sessions_.get()
+                                                      : nullptr};
     loop.broker = std::make_unique<broker::Broker>(node, index, wall_us() / 1000);
   }
   serves_ = true;
   if (trace_.loud()) trace_.say(id_.value, "serves");
   for (const auto& store : stores_) {
-    store->tell([this](stores::Service& service) { service.serve(life_); });
+    store->tell([this](stores::Service& service) { service.serve(epoch_); });
   }
   tick_loops();
 }
@@ -293,9 +294,9 @@ std::shared_ptr<const retain::RetainSnapshot> MqttNode::newer_retained(std::uint
                    : nullptr;
 }
 
-LifeNumber MqttNode::ended(NodeId node) const {
+EpochNumber MqttNode::ended(NodeId node) const {
   const auto found = ended_.find(node);
-  return found == ended_.end() ? LifeNumber{} : found->second;
+  return found == ended_.end() ? EpochNumber{} : found->second;
 }
 
 // -- from the stores
@@ -308,15 +309,16 @@ void MqttNode::carry_out(StoreKind kind, stores::Ready& ready) {
     });
   }
   if (ready.handed_over) control_->tell_lifecycle(&Lifecycle::handed_over);
-  if (std::ranges::count(ready.ended_here, life_before()) > 0 && store(kind).is_first_end()) {
-    control_->tell_lifecycle(&Lifecycle::last_life_ended);
+  if (std::ranges::count(ready.ended_here, epoch_before()) > 0 && store(kind).is_first_end()) {
+    control_->tell_lifecycle(&Lifecycle::last_epoch_ended);
   }
-  if (ready.life_lease) life_until_ = ready.life_lease->until_us;
-  if (ready.life_lease && ready.life_lease->ended) control_->tell_lifecycle(&Lifecycle::life_ended);
-  for (const Life life : ready.silent) life_is_silent(life);
-  for (const Life life : ready.over) {
+  if (ready.liveness_lease) epoch_until_ = ready.liveness_lease->until_us;
+  if (ready.liveness_lease && ready.liveness_lease->ended)
+    control_->tell_lifecycle(&Lifecycle::epoch_ended);
+  for (const LivenessEpoch epoch : ready.silent) epoch_is_silent(epoch);
+  for (const LivenessEpoch epoch : ready.over) {
     for (const StoreKind other : {StoreKind::inbox, StoreKind::retain}) {
-      store(other).tell([life](stores::Service& service) { service.end_life(life); });
+      store(other).tell([epoch](stores::Service& service) { service.end_epoch(epoch); });
     }
   }
   tell_loops(ready);
@@ -325,7 +327,7 @@ void MqttNode::carry_out(StoreKind kind, stores::Ready& ready) {
 
 void MqttNode::tell_loops(stores::Ready& ready) {
   for (std::uint16_t loop = 0; ready.lapsed && loop < loops_.size(); ++loop) {
-    tell(loop, [lives = *ready.lapsed](broker::Broker& broker) { broker.on_lapsed(lives); });
+    tell(loop, [epochs = *ready.lapsed](broker::Broker& broker) { broker.on_lapsed(epochs); });
   }
   for (const broker::SessionStateFound& found : ready.states) {
     tell_loop_of(found.session, [found](broker::Broker& broker) { broker.on_state(found); });
@@ -338,9 +340,10 @@ void MqttNode::tell_loops(stores::Ready& ready) {
   for (const broker::Evicted& gone : ready.gone) {
     tell_loop_of(gone.owner.session, [gone](broker::Broker& broker) { broker.on_gone(gone); });
   }
-  for (auto& [loop, one] : ready.parcels) {
-    auto parcel = std::make_shared<const broker::LoopParcel>(std::move(one));
-    tell_loop_of(loop, [parcel](broker::Broker& broker) { broker.on_parcel(*parcel); });
+  for (auto& [loop, one] : ready.batches) {
+    auto inbox_batch = std::make_shared<const broker::InboxBatch>(std::move(one));
+    tell_loop_of(loop,
+                 [inbox_batch](broker::Broker& broker) { broker.on_inbox_batch(*inbox_batch); });
   }
   for (const auto& removal : ready.removals) {
     post(kKeeper, [this, removal] {
@@ -389,34 +392,34 @@ std::uint64_t MqttNode::silent_us(NodeId node) const {
   return cluster_.links.silent_us(machine(), static_cast<Machine>(node.value));
 }
 
-void MqttNode::life_is_silent(Life life) {
+void MqttNode::epoch_is_silent(LivenessEpoch epoch) {
   if (trace_.loud()) {
-    trace_.say(id_.value, "ends life " + std::to_string(life.number.value) + " of node " +
-                              std::to_string(life.node.value));
+    trace_.say(id_.value, "ends liveness epoch " + std::to_string(epoch.number.value) +
+                              " of node " + std::to_string(epoch.node.value));
   }
-  MqttNode& of = cluster_.node(life.node);
-  if (of.serves_ && of.life_ == life && of.on_life_over) of.on_life_over();
+  MqttNode& of = cluster_.node(epoch.node);
+  if (of.serves_ && of.epoch_ == epoch && of.on_epoch_over) of.on_epoch_over();
 }
 
-void MqttNode::gather_ended(std::map<NodeId, LifeNumber>& newest) const {
+void MqttNode::gather_ended(std::map<NodeId, EpochNumber>& newest) const {
   for (const auto& store : stores_) {
     for (const range::Range* range : store->ranges()) {
-      for (const auto& [node, number] : range->applier().lanes().ended()) {
+      for (const auto& [node, number] : range->applier().channels().ended()) {
         newest[node] = std::max(newest[node], number);
       }
     }
   }
 }
 
-std::string MqttNode::left_of(const std::map<NodeId, LifeNumber>& ended) const {
+std::string MqttNode::left_of(const std::map<NodeId, EpochNumber>& ended) const {
   for (const StoreKind kind : kStoreKinds) {
     for (range::Range* range : store(kind).ranges()) {
       for (const auto& [node, number] : ended) {
-        const std::string what = "node " + std::to_string(id_.value) + ": life " +
+        const std::string what = "node " + std::to_string(id_.value) + ": liveness epoch " +
                                  std::to_string(number.value) + " of node " +
                                  std::to_string(node.value) + " in range " +
                                  std::to_string(range->key().range.value);
-        if (!range->applier().lanes().has_ended({node, number})) return what + " goes on";
+        if (!range->applier().channels().has_ended({node, number})) return what + " goes on";
         if (kind == StoreKind::dist && stores::routes_of(*range).has_routes({node, number})) {
           return what + " has left routes";
         }

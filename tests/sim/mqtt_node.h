@@ -1,5 +1,5 @@
-// A simulated MQTT node: real loop brokers, the route keeper and the three stores, wired by lanes
-// that keep their order and take their time.
+// A simulated MQTT node: real loop brokers, the route keeper and the three stores, connected by
+// queues that keep their order and take their time.
 //
 // It is what actors/ is to the real ones: each actor has a mailbox, whose messages it takes one
 // after the other, and a loop ends its rounds some time after its inputs. A crash takes the process
@@ -50,8 +50,8 @@ struct MqttNodeOptions {
   std::uint32_t voters = 1;
   bool balances =
       false;  ///< false: all balancers are off, so ranges stay where a script expects them
-  /// Without a `[cluster]` section; see broker::Node::visitors. Only with one node.
-  bool has_visitors = true;
+  /// Without a `[cluster]` section; see broker::Node::in_memory_sessions. Only with one node.
+  bool has_in_memory_sessions = true;
   config::Options config{};
   DiskOptions disk{};
   Micros message_delay = 200;       // between two actors, at most
@@ -159,10 +159,11 @@ class MqttNode final : private broker::Shared {
   std::vector<std::pair<StoreKind, range::Descriptor>> replicas() const;
   /// Nothing is under way in brokers and stores.
   std::string unrest();
-  /// The newest ended lives of all nodes, as far as the ranges here know.
-  void gather_ended(std::map<NodeId, LifeNumber>& newest) const;
-  /// At rest: a range here that has not ended one of these lives, or has routes of it. Empty: none.
-  std::string left_of(const std::map<NodeId, LifeNumber>& ended) const;
+  /// The newest ended liveness epochs of all nodes, as far as the ranges here know.
+  void gather_ended(std::map<NodeId, EpochNumber>& newest) const;
+  /// At rest: a range here that has not ended one of these epochs, or has routes of it. Empty:
+  /// none.
+  std::string left_of(const std::map<NodeId, EpochNumber>& ended) const;
 
   // -- for clients. `socket` names a connection, of whichever process.
 
@@ -177,8 +178,8 @@ class MqttNode final : private broker::Shared {
   Disk& disk() { return disk_; }
   /// The broker has told that it passes a message of the client over.
   std::function<void(const std::string& client, std::string_view payload)> on_drop;
-  /// The other nodes end its life, whether it knows or not.
-  std::function<void()> on_life_over;
+  /// The other nodes end its epoch, whether it knows or not.
+  std::function<void()> on_epoch_over;
   /// It takes no more clients.
   std::function<void()> on_stopping;
   /// It has stopped, and has to be started anew. Without this function it goes on, as if its main
@@ -204,7 +205,7 @@ class MqttNode final : private broker::Shared {
     stuck_.ended(name, birth, seq);
   }
   std::uint64_t silent_us(NodeId node) const override;
-  LifeNumber ended(NodeId node) const override;
+  EpochNumber ended(NodeId node) const override;
   broker::Leases leases() const override;
 
   /// An actor by its number: loops from 0 on, then these.
@@ -228,9 +229,9 @@ class MqttNode final : private broker::Shared {
   Machine machine() const { return static_cast<Machine>(id_.value); }
   void beat(std::uint64_t beat_ms);
   void on_peer(NodeId node, bool connected);
-  void life_is_silent(Life life);
-  Life life_before() const { return {id_, LifeNumber{life_.number.value - 1}}; }
-  void begin_life(LifeNumber number);
+  void epoch_is_silent(LivenessEpoch epoch);
+  LivenessEpoch epoch_before() const { return {id_, EpochNumber{epoch_.number.value - 1}}; }
+  void begin_epoch(EpochNumber number);
   void serve();
   void request(StoreKind of, Actor asker, broker::Requests requests);
   void carry_out_keeper();
@@ -250,8 +251,8 @@ class MqttNode final : private broker::Shared {
   void end_round(Loop& loop);
   void carry_out(Loop& loop);
   void send_to_nodes(broker::Ready& ready);
-  void answer_for_earlier_life(const wire::LaneBatch& batch);
-  void ask_inboxes(Actor asker, broker::InboxAsk ask);
+  void answer_for_earlier_epoch(const wire::DeliveryBatch& batch);
+  void ask_inboxes(Actor asker, broker::InboxRequest ask);
   mqtt::TimeMs held_since_ms() const;
 
   const NodeId id_;
@@ -267,7 +268,7 @@ class MqttNode final : private broker::Shared {
   std::uint64_t process_ = 0;
   bool up_ = false;
   bool serves_ = false;
-  Life life_;
+  LivenessEpoch epoch_;
 
   // Of the process:
   std::unique_ptr<Control> control_;
@@ -280,11 +281,11 @@ class MqttNode final : private broker::Shared {
   std::uint64_t last_socket_ = 0;
   std::map<std::string, std::unique_ptr<std::string>, std::less<>> names_;
   std::unique_ptr<dispatch::NodeReceivers> receivers_;
-  std::unique_ptr<inbox::Visitors> visitors_;
+  std::unique_ptr<inbox::InMemorySessions> in_memory_sessions_;
   session::StuckMessages stuck_;
   std::uint64_t hash_seed_ = 0;
-  std::map<NodeId, LifeNumber> ended_;
-  Micros life_until_ = 0;
+  std::map<NodeId, EpochNumber> ended_;
+  Micros epoch_until_ = 0;
   std::shared_ptr<const retain::Messages> retained_;
   std::uint64_t retained_version_ = 0;
   class Journal;

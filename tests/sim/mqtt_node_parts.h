@@ -14,7 +14,7 @@ class MqttNode::Journal final : public broker::Journal {
                std::string_view) override {}
   void done(mqtt::TimeMs, broker::EventKind, std::string_view, std::string_view,
             std::string_view) override {}
-  void deaf(mqtt::TimeMs, const broker::Connection&, const mqtt::Publication&) override {}
+  void stalled(mqtt::TimeMs, const broker::Connection&, const mqtt::Publication&) override {}
   void stuck(mqtt::TimeMs, const broker::Connection& connection, const mqtt::Publication& message,
              std::uint32_t, bool dropped) override {
     if (dropped && node.on_drop) node.on_drop(connection.session().client_id(), message.payload());
@@ -58,7 +58,7 @@ struct MqttNode::Loop {
   std::uint64_t traced = 0;  // the number of the last line
   bool has_stopped = false;
   bool round_comes = false;
-  bool gates_watched = false;
+  bool throttle_watched = false;
 };
 
 }  // namespace skald::sim

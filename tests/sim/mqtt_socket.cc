@@ -89,7 +89,8 @@ void MqttSocket::read() {
 
 // -- from the broker to the client
 
-broker::Wire::Written MqttSocket::write(const session::Output::Piece* pieces, std::size_t count) {
+broker::ClientTransport::Written MqttSocket::write(const session::Output::Piece* pieces,
+                                                   std::size_t count) {
   Written written;
   if (client_ == nullptr) {  // the first bytes go nowhere; the answer to them breaks the connection
     if (reset_) return {.broken = true};

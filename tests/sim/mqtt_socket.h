@@ -9,14 +9,14 @@
 
 #include "config/base/random.h"
 #include "mqtt/broker/broker.h"
+#include "mqtt/broker/client_transport.h"
 #include "mqtt/broker/connection.h"
-#include "mqtt/broker/wire.h"
 #include "tests/sim/mqtt_node.h"
 #include "tests/sim/scheduler.h"
 
 namespace skald::sim {
 
-class MqttSocket final : public broker::Wire {
+class MqttSocket final : public broker::ClientTransport {
  public:
   struct Around {
     Scheduler& scheduler;
@@ -38,7 +38,7 @@ class MqttSocket final : public broker::Wire {
   void process_died(Random& random);
 
  private:
-  // broker::Wire
+  // broker::ClientTransport
   Written write(const session::Output::Piece* pieces, std::size_t count) override;
   void await_room() override { awaits_room_ = true; }
   void watch(bool reading) override;

@@ -25,8 +25,8 @@ constexpr Micros kQuiet = 1500 * kMillisecond;
 constexpr Micros kApart = 10 * kSecond;
 /// When a node has died, its ranges may have no leader for so long, and hear of clients late.
 constexpr Micros kLeaderless = 3 * kSecond;
-/// After a silence: until connections stand again (3 s to notice, as in mqtt_links.cc) and lanes
-/// have repeated what was lost.
+/// After a silence: until connections stand again (3 s to notice, as in mqtt_links.cc) and delivery
+/// channels have repeated what was lost.
 constexpr Micros kCaughtUp = 6 * kSecond;
 
 class MqttWorld {
@@ -170,7 +170,7 @@ class MqttWorld {
   Violation come_to_rest() {
     stage_.paused = true;
     cluster_.links.calm();
-    // A loop remembers for a minute that a queue was long (mqtt/inbox/gates.h).
+    // A loop remembers for a minute that a queue was long (mqtt/inbox/insert_throttle.h).
     const Micros end = scheduler_.now() + (options_.node.traced.empty() ? 1 : 2) * kPatience;
     std::string why;
     do {
@@ -207,9 +207,9 @@ class MqttWorld {
     });
   }
 
-  /// A life that has ended in one range has ended in all, and left nothing.
-  std::string left_of_lives() const {
-    std::map<NodeId, LifeNumber> ended;
+  /// A liveness epoch that has ended in one range has ended in all, and left nothing.
+  std::string left_of_epochs() const {
+    std::map<NodeId, EpochNumber> ended;
     for (const auto& node : cluster_.nodes) node->gather_ended(ended);
     for (const auto& node : cluster_.nodes) {
       if (std::string left = node->left_of(ended); !left.empty()) return left;
@@ -219,7 +219,7 @@ class MqttWorld {
 
   Violation judge() {
     if (std::string fault = stage_.fault(); !fault.empty()) return {"a client's stream", fault};
-    if (std::string left = left_of_lives(); !left.empty()) return {"ended lives", left};
+    if (std::string left = left_of_epochs(); !left.empty()) return {"ended liveness epochs", left};
     if (std::string fault = stage_.offline("w7-watch"); !fault.empty()) return {"presence", fault};
     auto history = checker::parse_history(stage_.history.text());
     if (!history.ok()) return {"history", history.error().message};
@@ -234,7 +234,7 @@ class MqttWorld {
     if (options_.node.disk.slow_per_mille > 0) options.request_us = 4 * options_.node.disk.slow;
     options.request_us += 4 * options_.slow_sync;
     options.weak_transients = !alone();
-    // In a cluster the life of a node ends 3 s after it was heard last, when there is a quorum.
+    // In a cluster the epoch of a node ends 3 s after it was heard last, when there is a quorum.
     options.kill_grace_us = (alone() ? 3 : 15) * kSecond;
     options.close_grace_us = (alone() ? 3 : 15) * kSecond;
     const checker::Report report = checker::check(*history, options);
@@ -306,7 +306,7 @@ MqttOptions draw_mqtt_options(std::uint64_t seed, std::uint32_t nodes) {
   options.node.disk.sync_spread = random.between(100, 20'000);
   options.node.disk.slow_per_mille = random.one_in(3) ? 20 : 0;
   options.node.nodes = nodes;
-  options.node.has_visitors = nodes == 1 && random.one_in(2);
+  options.node.has_in_memory_sessions = nodes == 1 && random.one_in(2);
   if (nodes > 1) draw_cluster(random, options);
   // Nodes do not correct less than 500 ms (gossip::takes_time_of).
   if (nodes > 1 && seed >= kFirstSkewedSeed && random.one_in(2)) {
@@ -324,7 +324,7 @@ void change_members(MqttOptions& options) {
   Random random(mix_seed(options.seed) ^ 0xc4a9);
   static constexpr std::uint32_t kFounders[] = {1, 2, 3, 3, 3, 4, 5};
   options.node.nodes = kFounders[random.below(std::size(kFounders))];
-  options.node.has_visitors = false;
+  options.node.has_in_memory_sessions = false;
   draw_cluster(random, options);
   options.node.voters = 0;
   config::Options& config = options.node.config;

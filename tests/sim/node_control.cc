@@ -63,7 +63,7 @@ void MqttNode::Control::stop(Letter then) {
 void MqttNode::Control::go_on() {
   if (cluster_) keep_counters();
   for (;;) {
-    lifecycle_.tick(now_us(), {.life_until_us = node_.life_until_});
+    lifecycle_.tick(now_us(), {.epoch_until_us = node_.epoch_until_});
     for (const Notice& notice : lifecycle_.take_notices()) say(notice.text);
     state_ = lifecycle_.state();
     const std::optional<node::Step> step = lifecycle_.next_step();
@@ -97,11 +97,11 @@ void MqttNode::Control::take(node::Step step) {
       directory_.in_use = true;
       for (const auto& store : node_.stores_) store->start();
       return lifecycle_.stores_opened();
-    case node::Step::begin_life:
+    case node::Step::begin_epoch:
       if (const std::uint64_t stamp_us = lifecycle_.newest_stamp_us(); stamp_us > wall_us()) {
         node_.wall_base_ += stamp_us - wall_us();
       }
-      return node_.begin_life(lifecycle_.begin_life(wall_us() / 1000));
+      return node_.begin_epoch(lifecycle_.begin_epoch(wall_us() / 1000));
     case node::Step::open_listeners:
       node_.serve();
       tell_cluster([](cluster::Cluster& cluster) { cluster.serve(); });

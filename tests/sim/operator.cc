@@ -23,7 +23,7 @@ void Operator::start(MqttNode& node) {
   node.on_drop = [this](const std::string& client, std::string_view payload) {
     stage_.history.log("drop id=" + client + " m=" + std::string(payload));
   };
-  node.on_life_over = [this, &node] { log("kill", node); };  // for its clients it is the same
+  node.on_epoch_over = [this, &node] { log("kill", node); };  // for its clients it is the same
   node.on_stopping = [this, &node] { log("stop", node); };
   node.on_begin_anew = [this, &node] {
     node.crash();

@@ -236,7 +236,7 @@ Violation a_node_that_is_cut_off_turns_unready_and_lets_its_clients_go() {
   site.cut_off(3, true);
   site.pass(timing::kServeLeaseUs + 500 * kMillisecond);
   if (site[3].is_ready()) return {"readiness", "a node without a lease is ready"};
-  site.pass(timing::kLifeUs + timing::kKeepClientsUs);
+  site.pass(timing::kLivenessUs + timing::kKeepClientsUs);
   if (site[3].serves()) return {"liveness", "a node without a majority goes on"};
   site.cut_off(3, false);
   return site.in_balance();

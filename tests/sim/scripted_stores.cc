@@ -45,7 +45,7 @@ ScriptedStores::ScriptedStores(std::uint32_t stores, std::uint32_t voters, bool 
       network_(scheduler_, random_.fork(), options_.network,
                [this](Machine machine, Machine peer) { nodes_.at(machine)->disconnected(peer); }),
       checks_(nodes_),
-      router_({{NodeId{101}, LifeNumber{1}}, 1}, options_.router) {
+      router_({{NodeId{101}, EpochNumber{1}}, 1}, options_.router) {
   range::Descriptor first;
   first.id = kFirstRange;
   first.epoch = {1, 1};

@@ -5,9 +5,9 @@ namespace {
 
 std::string name(RangeId range) { return "range " + std::to_string(range.value % 1000); }
 
-std::uint64_t hash_lanes(const range::Lanes& lanes) {
+std::uint64_t hash_channels(const range::CommandChannels& channels) {
   std::uint64_t hash = 0;
-  for (const auto& [key, value] : lanes.pieces()) {
+  for (const auto& [key, value] : channels.pieces()) {
     hash = mix(mix(hash, hash_of(key)), hash_of(value));
   }
   return hash;
@@ -137,9 +137,9 @@ void StoreChecks::on_applied(StoreNode& node, RangeId id) {
   check_commands(node, *range);
   if (range->needs_rebuild()) return;
   const range::Applier& applier = range->applier();
-  // Lanes are long: at some indexes only, the same ones everywhere.
-  const bool lanes = applier.applied().index % 8 == 0;
-  State state{range::encode(applier.descriptor()), lanes ? hash_lanes(applier.lanes()) : 0,
+  // Command channels are long: at some indexes only, the same ones everywhere.
+  const bool channels = applier.applied().index % 8 == 0;
+  State state{range::encode(applier.descriptor()), channels ? hash_channels(applier.channels()) : 0,
               node.kv(*range).hash(), applier.stamp_us()};
   const auto [place, first] = states_.try_emplace({id, applier.applied().index}, state);
   if (!first && !(place->second == state)) {
@@ -147,7 +147,7 @@ void StoreChecks::on_applied(StoreNode& node, RangeId id) {
     std::string what = name(id) + " at " + std::to_string(applier.applied().index) + " on store " +
                        std::to_string(node.id().value) + ":";
     if (other.descriptor != state.descriptor) what += " descriptor";
-    if (other.lanes != state.lanes) what += " lanes";
+    if (other.channels != state.channels) what += " command channels";
     if (other.values != state.values) what += " values";
     if (other.stamp_us != state.stamp_us) what += " stamp";
     report("equal state at equal index", what);
@@ -187,16 +187,16 @@ void StoreChecks::check_command(range::Range& replica, const KvApply& apply) {
   const auto [known, first] = ops_.try_emplace(op, place);
   if (!first) {
     if (known->second != place) {
-      report("lanes once and in order", "client " + std::to_string(apply.client) + " op " +
-                                            std::to_string(apply.op) + " was applied twice");
+      report("commands once and in order", "client " + std::to_string(apply.client) + " op " +
+                                               std::to_string(apply.op) + " was applied twice");
     }
     return;
   }
   std::uint64_t& last = last_op_[{apply.client, apply.key}];
   if (apply.op <= last) {
-    report("lanes once and in order", "client " + std::to_string(apply.client) + " op " +
-                                          std::to_string(apply.op) + " after " +
-                                          std::to_string(last));
+    report("commands once and in order", "client " + std::to_string(apply.client) + " op " +
+                                             std::to_string(apply.op) + " after " +
+                                             std::to_string(last));
   }
   last = apply.op;
   serve_.on_command(apply.client, apply.op, apply.key);

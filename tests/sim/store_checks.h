@@ -39,7 +39,7 @@ class StoreChecks {
  private:
   struct State {
     std::string descriptor;
-    std::uint64_t lanes;
+    std::uint64_t channels;
     std::uint64_t values;
     std::uint64_t stamp_us;
 

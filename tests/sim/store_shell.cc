@@ -125,8 +125,8 @@ void MqttNode::StoreShell::on_peer(NodeId node, bool connected) {
 void MqttNode::StoreShell::manage(const balancers::Command& command, Letter done) {
   tell([this, command, done](stores::Service&) {
     if (store().host() == nullptr) return;
-    if (const auto* ask = std::get_if<balancers::AskMembership>(&command.body)) {
-      store().host()->ask_membership(command.range, ask->stores);
+    if (const auto* request = std::get_if<balancers::MembershipRequest>(&command.body)) {
+      store().host()->ask_membership(command.range, request->stores);
       return done();
     }
     store().request({command.range, request_of(command)}, [done](const range::Reply& reply) {

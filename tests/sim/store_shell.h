@@ -43,8 +43,8 @@ class MqttNode::StoreShell final : private stores::Node {
   void on_peer(NodeId node, bool connected);
   /// A balancer's. `done` is called if the range carries it out.
   void manage(const balancers::Command& command, Letter done);
-  /// True once in each process: the actor answers each EndLifeEverywhere once.
-  bool is_first_end() { return !std::exchange(process_->has_ended_last_life, true); }
+  /// True once in each process: the actor answers each EndEpochEverywhere once.
+  bool is_first_end() { return !std::exchange(process_->has_ended_last_epoch, true); }
 
   /// Requires: the node is up.
   host::Store& store() const { return process_->service->store(); }
@@ -58,8 +58,8 @@ class MqttNode::StoreShell final : private stores::Node {
     std::unique_ptr<stores::Service> service;
     std::uint64_t period_ms = timing::kTickMs;
     std::vector<std::pair<NodeId, wire::StoreFrame>> arrived;  // until the next collect()
-    Status flushed;                                            // see actors/store/log_gate.h
-    bool has_ended_last_life = false;
+    Status flushed;                                            // see actors/store/flush_barrier.h
+    bool has_ended_last_epoch = false;
     std::optional<host::Started> started;
     Micros serve_until = 0;
   };
@@ -73,7 +73,7 @@ class MqttNode::StoreShell final : private stores::Node {
   bool disk_is_full() const override { return false; }
   std::vector<range::Descriptor> first_ranges() override;
   dispatch::NodeReceivers& receivers() override { return *node_.receivers_; }
-  void publish_ended(const std::map<NodeId, LifeNumber>& ended) override { node_.ended_ = ended; }
+  void publish_ended(const std::map<NodeId, EpochNumber>& ended) override { node_.ended_ = ended; }
   std::shared_ptr<retain::Messages> make_retained() override {
     return std::make_shared<retain::Messages>(node_.hash_seed_);
   }
@@ -81,7 +81,7 @@ class MqttNode::StoreShell final : private stores::Node {
     node_.retained_ = messages;
     ++node_.retained_version_;
   }
-  inbox::Visitors& visitors() override { return *node_.visitors_; }
+  inbox::InMemorySessions& in_memory_sessions() override { return *node_.in_memory_sessions_; }
   // This world limits neither memory nor what tenants store.
   void add_queue_memory(std::uint64_t) override {}
   bool wants_stored() const override { return false; }

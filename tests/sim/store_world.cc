@@ -43,8 +43,8 @@ void StoreWorld::genesis() {
     if (machine <= options_.voters) node->bootstrap(first);
   }
   for (std::uint64_t client = 1; client <= options_.clients; ++client) {
-    const range::LaneId lane{{NodeId{100 + client}, LifeNumber{1}}, 1};
-    clients_[client].router = std::make_unique<route::Router>(lane, options_.router);
+    const range::CommandChannelId channel{{NodeId{100 + client}, EpochNumber{1}}, 1};
+    clients_[client].router = std::make_unique<route::Router>(channel, options_.router);
     clients_[client].router->learn(first);
     schedule_client(client);
   }

@@ -1,5 +1,5 @@
-// Scripted cases of a node that has lost its serve lease or its life, and goes on running. Each is
-// for a guard of mqtt/broker/guards.h.
+// Scripted cases of a node that has lost its serve lease or its liveness epoch, and goes on
+// running. Each is for a guard of mqtt/broker/guards.h.
 #include <string>
 #include <vector>
 
@@ -50,9 +50,9 @@ Violation a_will_waits_for_the_routes_of_its_node() {
   return {};
 }
 
-/// 246: the retain range refuses an ended life. That says nothing of the message: a client has to
+/// 246: the retain range refuses an ended epoch. That says nothing of the message: a client has to
 /// publish it again, and a will stays due.
-Violation an_ended_life_answers_no_retained_publish() {
+Violation an_ended_epoch_answers_no_retained_publish() {
   broker::World world(kThree);
   MqttConnection& writer = world.connect_to(3, world.stage.session("w", 0));
   world.cut_off(3, true);
@@ -84,8 +84,8 @@ Violation a_node_that_stood_still_hears_of_takeovers_first() {
 }
 
 /// 248: the node is cut off while it reads a queue. It asks again when it returns, and by then its
-/// life has ended and a message has come.
-Violation a_life_that_has_ended_reads_no_queue() {
+/// epoch has ended and a message has come.
+Violation an_epoch_that_has_ended_reads_no_queue() {
   for (const Machine away : {1U, 2U, 3U}) {
     for (Micros moment = 0; moment < 30 * kMillisecond; moment += kMillisecond) {
       broker::World world(kThree);
@@ -102,7 +102,8 @@ Violation a_life_that_has_ended_reads_no_queue() {
       world.pass(kSecond);
       world.cut_off(away, false);
       world.pass(3 * kSecond);
-      if (world.delivered(reader) != 0) return {"I2", "an ended life has sent a later message"};
+      if (world.delivered(reader) != 0)
+        return {"I2", "an ended liveness epoch has sent a later message"};
     }
   }
   return {};
@@ -166,7 +167,7 @@ Violation a_node_without_a_lease_closes_new_clients() {
   return old.is_open() ? Violation{} : Violation{"liveness", "a connected client is closed early"};
 }
 
-/// 423: the node renews its life, but its copy of the retained messages has failed for long.
+/// 423: the node renews its epoch, but its copy of the retained messages has failed for long.
 Violation a_node_that_stays_without_a_lease_sends_its_clients_away() {
   broker::World world(kThree);
   const MqttConnection& client = world.connect_to(3, world.stage.session("c", 0));

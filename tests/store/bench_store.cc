@@ -1,4 +1,4 @@
-// Figures of the storage engines on a real disk: bench_store [directory]
+// Stats of the storage engines on a real disk: bench_store [directory]
 //
 // Synced group commits by ranges and by batch size, forced flushes, bytes per entry, and a queue of
 // 1,000,000 messages filled and drained through its stored head.

@@ -89,14 +89,14 @@ void dist_routes() {
   const std::size_t before = heap_bytes();
   dist::StateMachine machine(42);
   range::ApplyContext context;
-  context.lane.life = {NodeId{1}, LifeNumber{1}};
+  context.channel.epoch = {NodeId{1}, EpochNumber{1}};
   const Stopwatch watch;
   for (int i = 0; i < kFilters; i += 100) {
     dist::ChangeRoutes changes;
     for (int k = i; k < i + 100; ++k) {
       changes.changes.push_back({dist::RouteChange::Kind::add,
                                  {"tenant", filter_of(static_cast<std::uint64_t>(k)),
-                                  dist::NodeReceiver{context.lane.life}}});
+                                  dist::NodeReceiver{context.channel.epoch}}});
     }
     machine.apply(context, dist::Command{std::move(changes)});
   }
@@ -104,9 +104,10 @@ void dist_routes() {
   std::printf("dist: memory                       %6.0f B/route\n",
               static_cast<double>(heap_bytes() - before) / kFilters);
   const Stopwatch sweep;
-  while (machine.apply(context, dist::Command{dist::EndLife{context.lane.life}}).reply.more) {
+  while (machine.apply(context, dist::Command{dist::EndEpoch{context.channel.epoch}}).reply.more) {
   }
-  std::printf("dist: sweep an ended life          %6.0f /s\n", kFilters / sweep.seconds());
+  std::printf("dist: sweep an ended liveness epoch          %6.0f /s\n",
+              kFilters / sweep.seconds());
 }
 
 }  // namespace

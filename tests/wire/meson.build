@@ -38,9 +38,10 @@ cluster_codec_test = executable('cluster_codec_test', 'cluster_codec_test.cc',
   include_directories: root, implicit_include_directories: false,
   dependencies: [cluster_wire, boost_test])
 test('cluster-codec', cluster_codec_test)
-lane_test = executable('lane_test', 'lane_test.cc', include_directories: root,
+delivery_channel_test = executable('delivery_channel_test', 'delivery_channel_test.cc',
+  include_directories: root,
   implicit_include_directories: false, dependencies: [mqtt_wire, boost_test])
-test('lane', lane_test)
+test('delivery_channel', delivery_channel_test)
 slow_disk = shared_module('slow_disk', 'storage/slow_disk.cc', name_prefix: '',
   dependencies: dependency('dl'))
 test('wire-slow_disk', python, env: python_env,

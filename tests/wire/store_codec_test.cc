@@ -63,7 +63,7 @@ range::Packet all_bodies() {
                                       range::SnapshotAck::Status::kLater},
                    range::VisibleReport{range, ReplicaId{1}, 2, 3, 4},
                    range::LeaseGrant{range, ReplicaId{1}, 2, 3, 4}};
-  packet.calm = true;
+  packet.idle = true;
   return packet;
 }
 
@@ -85,7 +85,7 @@ BOOST_AUTO_TEST_CASE(every_body_of_a_packet_comes_back) {
   const auto read = back<range::Packet>(packet);
   BOOST_TEST(read.from.value == 1U);
   BOOST_TEST(read.to.value == 2U);
-  BOOST_TEST(read.calm);
+  BOOST_TEST(read.idle);
   BOOST_REQUIRE(read.bodies.size() == packet.bodies.size());
   for (std::size_t i = 0; i < packet.bodies.size(); ++i) {
     BOOST_TEST(read.bodies[i].index() == packet.bodies[i].index());
@@ -100,11 +100,11 @@ BOOST_AUTO_TEST_CASE(every_body_of_a_packet_comes_back) {
 }
 
 BOOST_AUTO_TEST_CASE(requests_and_replies_come_back) {
-  const range::LaneId lane{{NodeId{1}, LifeNumber{2}}, 3};
+  const range::CommandChannelId channel{{NodeId{1}, EpochNumber{2}}, 3};
   const range::Epoch epoch{4, 5};
   const std::vector<wire::Request> requests = {
-      {RangeId{7}, range::DataRequest{1, 2, lane, 3, "bytes", 4}},
-      {RangeId{7}, range::ReadRequest{1, 2, lane}},
+      {RangeId{7}, range::DataRequest{1, 2, channel, 3, "bytes", 4}},
+      {RangeId{7}, range::ReadRequest{1, 2, channel}},
       {RangeId{7},
        range::ManageRequest{
            1, epoch,
@@ -112,7 +112,7 @@ BOOST_AUTO_TEST_CASE(requests_and_replies_come_back) {
       {RangeId{7}, range::ManageRequest{1, epoch, range::SplitAt{"hint", RangeId{8}}}},
       {RangeId{7}, range::ManageRequest{1, epoch, range::TransferTo{range::StoreId{2}}}},
       {RangeId{7}, range::ManageRequest{1, epoch, range::SetLevel{2}}},
-      {RangeId{7}, range::ManageRequest{1, epoch, range::EndLife{lane.life, "machine"}}}};
+      {RangeId{7}, range::ManageRequest{1, epoch, range::EndEpoch{channel.epoch, "machine"}}}};
   const auto read = back<std::vector<wire::Request>>(requests);
   BOOST_TEST((wire::encode(read) == wire::encode(requests)));
   const auto& change =

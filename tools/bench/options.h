@@ -63,7 +63,7 @@ struct Options {
   std::uint32_t connect_burst = 64;      // handshakes under way at a time
 
   std::uint32_t threads = 1;
-  int broker_pid = 0;        // 0: unknown, no broker figures
+  int broker_pid = 0;        // 0: unknown, no broker stats
   std::uint32_t run_id = 0;  // in every payload; 0 in sub: that of the first message
   std::string json_path;     // "-": standard output
   bool quiet = false;        // no progress line

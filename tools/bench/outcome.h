@@ -1,4 +1,4 @@
-// The result of a run: figures of the measured window, checks over the whole run, and a verdict.
+// The result of a run: stats of the measured window, checks over the whole run, and a verdict.
 #pragma once
 
 #include <cstdint>

@@ -7,7 +7,7 @@ const kEveryMs = 2000;
 const kKeptMs = 10 * 60 * 1000;
 const kSpans = [[60, 15], [120, 30], [300, 60], [600, 120]];  // seconds that a chart shows, and between its lines
 const history = [];  // {at, received, sent, clients}: for the charts, also when another view was open
-let before = new Map();  // the last figures of each node
+let before = new Map();  // the last stats of each node
 
 /** Messages a second and so on, from two readings of a node's counters. */
 function speeds(nodes) {
@@ -33,7 +33,7 @@ function speeds(nodes) {
 const sum = (nodes, value) => nodes.reduce((all, node) => all + (value(node) ?? 0), 0);
 
 /** [text, link] of everything that an operator should look at, the worst first. */
-function troubles(status, figures, waits) {
+function troubles(status, stats, waits) {
   const found = [];
   const name = (id) => nodeName(status, id);
   const alive = new Set(status.nodes.filter((node) => node.connected || node.id === status.self).map((n) => n.id));
@@ -52,7 +52,7 @@ function troubles(status, figures, waits) {
       found.push(["bad", `${title}: the copy on ${name(status.self)} stands still: ${range.halted}`, to("ranges")]);
     }
   }
-  for (const node of figures.nodes) {
+  for (const node of stats.nodes) {
     if (node.speed.dropped > 0) {
       found.push(["warn", `${name(node.node)} drops ${rate(node.speed.dropped)} messages, because their receivers ` +
         "are too slow or away for too long."]);
@@ -87,8 +87,8 @@ function tiles(nodes) {
     tile("Retained", count(Math.max(0, ...nodes.map((n) => n.retained))), "topics with a kept message"));
 }
 
-function nodeTable(status, figures) {
-  const by = new Map(figures.nodes.map((node) => [node.node, node]));
+function nodeTable(status, stats) {
+  const by = new Map(stats.nodes.map((node) => [node.node, node]));
   const of = (value) => (node) => (by.has(node.id) ? value(by.get(node.id)) : "–");
   const state = (node) => {
     if (node.leaves) return el("span.state.warn", "leaves");
@@ -155,8 +155,8 @@ const ifItServes = (answer, nothing) => answer.catch((error) => {
   throw error;
 });
 
-function remember(figures) {
-  const {nodes} = figures;
+function remember(stats) {
+  const {nodes} = stats;
   if (nodes.every((node) => node.speed.received === null)) return;  // also if there are none
   history.push({at: Date.now(), received: sum(nodes, (n) => n.speed.received), sent: sum(nodes, (n) => n.speed.sent),
     clients: sum(nodes, (n) => n.clients)});
@@ -175,13 +175,13 @@ export function show(page, _, signal) {
   let timer;
   const look = async () => {
     try {
-      const [status, figures, waits] = await Promise.all([ask("status", {}, signal),
-        ifItServes(ask("figures", {}, signal), {nodes: []}), ifItServes(ask("waits", {limit: 5}, signal), {waits: []})]);
-      speeds(figures.nodes);
-      remember(figures);
-      parts.top.replaceChildren(attention(troubles(status, figures, waits)));
-      parts.numbers.replaceChildren(tiles(figures.nodes));
-      parts.nodes.replaceChildren(nodeTable(status, figures));
+      const [status, stats, waits] = await Promise.all([ask("status", {}, signal),
+        ifItServes(ask("stats", {}, signal), {nodes: []}), ifItServes(ask("waits", {limit: 5}, signal), {waits: []})]);
+      speeds(stats.nodes);
+      remember(stats);
+      parts.top.replaceChildren(attention(troubles(status, stats, waits)));
+      parts.numbers.replaceChildren(tiles(stats.nodes));
+      parts.nodes.replaceChildren(nodeTable(status, stats));
       for (const one of charts) one.draw();
     } catch (error) {
       if (signal.aborted) return;

@@ -30,7 +30,8 @@ struct Options {
   /// How long the broker may go on with a SUBSCRIBE or UNSUBSCRIBE whose connection has ended. The
   /// expiry of the session begins after that.
   std::uint64_t request_us = 0;
-  /// How long after `up` the broker may take to end what a kill left behind (lives, wills).
+  /// How long after `up` the broker may take to end what a kill left behind (liveness epochs,
+  /// wills).
   std::uint64_t kill_grace_us = 10'000'000;
   /// How long after a takeover the old connection may still be open.
   std::uint64_t close_grace_us = 5'000'000;

@@ -8,7 +8,7 @@
 namespace skald::checker {
 namespace {
 
-/// Until the life of a node that died is over everywhere.
+/// Until the liveness epoch of a node that died is over everywhere.
 constexpr std::uint64_t kRemembered = 10'000'000;
 
 class Shared {

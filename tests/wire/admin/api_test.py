@@ -224,8 +224,8 @@ def test_questions_and_commands():
         equal((status, answer["error"]["message"]), (400, '"id" is missing'))
         equal(broker.call("GET", "nothing", broker.token)[0], 404)
         equal(broker.call("POST", "status", broker.token)[0], 405)
-        until(lambda: broker.ask("figures")["nodes"][0]["clients"] >= 4, "figures of this second")
-        check(broker.ask("figures")["nodes"][0]["memory_bytes"] > MB, "memory")
+        until(lambda: broker.ask("stats")["nodes"][0]["clients"] >= 4, "stats of this second")
+        check(broker.ask("stats")["nodes"][0]["memory_bytes"] > MB, "memory")
         check(broker.logged('api: publish by the token "ops"'), "commands are logged")
 
 

@@ -149,16 +149,16 @@ def test_actors_waits_and_the_log_level():
     with node() as (broker, data):
         actors = ask(data, "actors")["actors"]
         kinds = {one["kind"] for one in actors}
-        check({"post_office", "inbox", "dist", "retain", "monitor", "admin", "route_keeper"} <=
+        check({"loop_actor", "inbox", "dist", "retain", "monitor", "admin", "route_keeper"} <=
               kinds, f"kinds of actors: {kinds}")
         check(all(one["waiting"] < 100 for one in actors), f"mailboxes: {actors}")
-        office = next(one for one in actors if one["kind"] == "post_office")
-        check(office["thread"].startswith("loop"), f"{office}")
+        loop_actor = next(one for one in actors if one["kind"] == "loop_actor")
+        check(loop_actor["thread"].startswith("loop"), f"{loop_actor}")
 
         def handled():  # at the latest a question of the monitor, within a second
             return [one["handled"] for one in ask(data, "actors")["actors"]
-                    if one["kind"] == "post_office"]
-        until(lambda: min(handled()) > 0, "post offices handle messages")
+                    if one["kind"] == "loop_actor"]
+        until(lambda: min(handled()) > 0, "loop actors handle messages")
         equal(ask(data, "waits")["waits"], [], "nothing waits")
         check("no cluster" in ctl(data, "balancers"), "a node alone has no balancers")
         check("test builds" in ctl(data, "fail", "sync_ms", "200", fails=True), "no fail points")
@@ -227,10 +227,10 @@ def test_every_node_answers_for_the_cluster():
         equal({one["address"] for one in ask(cluster.data(0), "listeners")["listeners"]},
               {f"127.0.0.1:{one.port}" for one in cluster.nodes}, "listeners of all nodes")
 
-        def figures():
-            nodes = ask(cluster.data(1), "figures")["nodes"]
+        def stats():
+            nodes = ask(cluster.data(1), "stats")["nodes"]
             return len(nodes), sum(n["clients"] for n in nodes), sum(n["sessions"] for n in nodes)
-        until(lambda: figures() == (3, 3, 1), "each client and session is counted once", READY)
+        until(lambda: stats() == (3, 3, 1), "each client and session is counted once", READY)
         victim = cluster.nodes[2].client("victim")
         ctl(cluster.data(0), "disconnect", "victim")
         victim.expect_end(0x98)

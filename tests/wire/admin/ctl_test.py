@@ -132,7 +132,7 @@ def test_a_cluster():
             members = [[(one["id"], one["leader"], sorted(one["voters"]))
                         for one in picture["ranges"]] for picture in pictures]
             return members[0] == members[1] == members[2] and \
-                all(len(node["address"]) > 0 and node["life"] > 0 and node["connected"]
+                all(len(node["address"]) > 0 and node["epoch"] > 0 and node["connected"]
                     for picture in pictures for node in picture["nodes"])
         until(all_agree, f"the same picture on all nodes: {pictures}", READY)
         for picture in pictures:
@@ -142,7 +142,8 @@ def test_a_cluster():
         cluster.kill(2)
         until(lambda: not ask(cluster.data(0), "nodes")[2]["connected"], "node3 is missed", READY)
         check("silent for" in ctl(cluster.data(0), "nodes"), "node3 in words")
-        until(lambda: ask(cluster.data(0), "nodes")[2]["life"] == 0, "its life has ended", READY)
+        until(lambda: ask(cluster.data(0), "nodes")[2]["epoch"] == 0,
+              "its liveness epoch has ended", READY)
 
 
 def members(cluster, index):

@@ -305,7 +305,7 @@ def reference(metrics):
         labels = [re.findall(r'(\w+)="', line) for line in samples
                   if re.match(name + "(_bucket)?[{ ]", line)]
         if not labels and name.startswith("skald_peer_"):  # a node alone has no peers
-            whole = re.search("connect|detour|round_trip", name)
+            whole = re.search("connect|relay|round_trip", name)
             labels = [["peer"] if whole else ["peer", "channel"]]
         if not labels and name == "skald_range_voters":  # nor ranges with voters elsewhere
             labels = [["store", "range"]]
@@ -499,7 +499,7 @@ def user(broker, name, client="", password="sesame", reason=0):
 
 
 @OWN
-def test_figures_are_a_tenants_own():
+def test_stats_are_a_tenants_own():
     with two_tenants() as broker:
         for number in range(5):
             user(broker, "red/u", f"canary-{number}").send(publish("canary-topic", "canary"))

@@ -104,7 +104,7 @@ def ask(api, node):
     equal([one.topic for one in api.call("retained", filter_="home/+").messages], ["home/a"])
     nodes = {one.name: one.id for one in api.call("status").nodes}
     equal(set(nodes), {"node1", "node2", "node3"}, "nodes")
-    until(lambda: len(api.call("figures").nodes) == 3, "figures of all nodes", READY)
+    until(lambda: len(api.call("stats").nodes) == 3, "stats of all nodes", READY)
     check(api.call("actors", node=nodes["node2"]).actors, "actors of another node")
     check(len({one.node for one in api.call("balancers").balancers}) == 3, "balancers of all nodes")
     check(api.call("listeners").listeners, "listeners")

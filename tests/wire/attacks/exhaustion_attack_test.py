@@ -91,7 +91,7 @@ def test_30_answers_that_are_not_read():
         before = broker.memory()
         for what, packets in asks.items():
             client = broker.socket(4, receive_buffer=4096)
-            client.exchange(connect("deaf", 4), "20020000")
+            client.exchange(connect("stalled", 4), "20020000")
             client.socket.setblocking(False)
             started, sent = time.monotonic(), 0
             while time.monotonic() - started < 2 * time_factor():

@@ -224,8 +224,9 @@ def test_retained_messages_by_way_of_a_queue():
 
 @OWN
 def test_wills_of_who_lost_the_right():
-    """Judged again when they are published, however long after the connection and in whichever life
-    of the node: by SIGHUP before the delay is over, and after kill -9, plain and retained."""
+    """Judged again when they are published, however long after the connection and in whichever
+    liveness epoch of the node: by SIGHUP before the delay is over, and after kill -9, plain and
+    retained."""
     def left(broker):
         """Clients with wills, gone; one of them keeps the right."""
         watch = broker.user("all", "watch")

@@ -52,7 +52,7 @@ def round_trip(source, to, topic, payload):
 @OWN
 @memory(400)
 def test_a_broken_link_between_two_nodes():
-    """Longer than a life and its clients' grace: nobody may lose them."""
+    """Longer than a liveness epoch and its clients' grace: nobody may lose them."""
     with Nodes() as nodes:
         clients = [node.client(f"c{number}") for number, node in enumerate(nodes.cluster.nodes)]
         for number, client in enumerate(clients):

@@ -185,7 +185,7 @@ def test_a_node_that_starts_on_a_full_disk_waits_for_room():
 
 @OWN
 @memory(400)
-def test_a_life_that_has_ended_reads_no_queue():
+def test_an_epoch_that_has_ended_reads_no_queue():
     """The client's next connection would get these messages again, without DUP. The node's inbox
     store is back before its dist store, which hears of the end."""
     with SmallDisk(32 * MB, 0) as disk, Cluster(start=False) as cluster:
@@ -199,7 +199,8 @@ def test_a_life_that_has_ended_reads_no_queue():
         with contextlib.suppress(OSError):
             disk.fill("ballast", 32 * MB)
         order(other, b"x" * 20_000)
-        until(lambda: other.logged("its life ends") or third.logged("its life ends"), "its end")
+        until(lambda: other.logged("its liveness epoch ends")
+              or third.logged("its liveness epoch ends"), "its end")
         elapse(0.5)  # messages that are queued before an inbox knows of the end have DUP anyway
         order(other, b"late")
         disk.make_room()

@@ -16,7 +16,7 @@ FILTERS = 60  # of a round, each published to by the two other nodes
 
 
 def client_of(node):
-    """Once it serves again: a node that others took for dead begins a new life."""
+    """Once it serves again: a node that others took for dead begins a new liveness epoch."""
     clients = []
 
     def serves():

@@ -68,14 +68,14 @@ def test_no_range_has_a_quorum():
 @OWN
 @memory(400)
 def test_only_the_inboxes_have_none():
-    """Their one voter is the founder. The other nodes keep their lives and leases."""
+    """Their one voter is the founder. The other nodes keep their liveness epochs and leases."""
     every_wait_ends({"store.inbox.voter_count": 1}, victims=(0,))
 
 
 @OWN
 @memory(400)
 def test_only_the_retained_messages_have_none():
-    """The other nodes keep their lives, and serve for as long as their leases last."""
+    """The other nodes keep their liveness epochs, and serve for as long as their leases last."""
     every_wait_ends({"store.retain.voter_count": 1}, victims=(0,), may_succeed=(
         "SUBSCRIBE", "UNSUBSCRIBE", "QoS 1", "QoS 2", "PUBREL", "PUBREC", "takeover", "CONNECT"))
 

@@ -218,7 +218,7 @@ def test_reload_names_what_needs_a_restart():
         check(not broker.logged(re.escape(hashed())), "a secret")
 
 
-# -- figures
+# -- stats
 
 @OWN
 def test_metrics_of_the_process_and_the_name():

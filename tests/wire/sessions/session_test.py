@@ -45,7 +45,7 @@ def test_keep_alive_of_the_server():
     with Node(1, {"mqtt.max_keep_alive_s": 5}) as broker:
         equal(broker.client("a", 5, keep_alive=9).connack.properties[0x13], 5)
         equal(broker.client("b", 5, keep_alive=0).connack.properties[0x13], 5)
-        check(0x13 not in broker.client("c", 5, keep_alive=4).connack.properties, "its own wish")
+        check(0x13 not in broker.client("c", 5, keep_alive=4).connack.properties, "its own request")
 
 
 @OWN

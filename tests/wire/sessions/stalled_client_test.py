@@ -1,4 +1,4 @@
-"""Clients that need somebody's help: one that cannot take a message, and one that has gone deaf."""
+"""Clients that need somebody's help: one that cannot take a message, and one that has stalled."""
 import sys
 
 from tests.wire.admin.monitor_test import Seen
@@ -66,7 +66,7 @@ def test_a_message_that_a_client_cannot_take_is_set_aside():
 
 
 @OWN
-def test_a_client_that_has_gone_deaf_is_told():
+def test_a_client_that_has_stalled_is_told():
     """It answers pings and drops what is too large for it, without a PUBACK; a minute after its
     window has filled the log names it, once."""
     with Seen(env={"mqtt.max_inflight": 20}) as broker:
@@ -76,14 +76,14 @@ def test_a_client_that_has_gone_deaf_is_told():
         sender = broker.client()
         for number in range(1, 31):
             sender.exchange(publish(f"t/{number}", LARGE, 1, number), puback(number))
-        until(lambda: broker.metric("skald_clients_deaf") == 2, "both are counted", 100)
+        until(lambda: broker.metric("skald_clients_stalled") == 2, "both are counted", 100)
         broker.wait_for_log("Client kept .* its window is full .topic 't/1', 20000 bytes")
         broker.wait_for_log("Client passing .* its window is full .topic 't/21', 20000 bytes")
         equal(len(broker.logged("its window is full")), 2)
         for one in (kept, passing):
             for _ in range(30):
                 one.send(puback(one.next().packet_id))
-        until(lambda: broker.metric("skald_clients_deaf") == 0, "they hear again", 30)
+        until(lambda: broker.metric("skald_clients_stalled") == 0, "they hear again", 30)
 
 
 if __name__ == "__main__":

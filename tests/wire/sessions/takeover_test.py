@@ -1,5 +1,5 @@
-"""Takeover: a new life of a node, a new connection of a client, a new user with an old client id;
-and limits that a reload changes for connected clients."""
+"""Takeover: a new liveness epoch of a node, a new connection of a client, a new user with an old
+client id; and limits that a reload changes for connected clients."""
 import sys
 
 from tests.wire.auth.auth_test import OWN, user
@@ -13,7 +13,7 @@ GUEST = 'subscribe = ["jobs/#", "!jobs/secret"]\n'
 
 
 @OWN
-def test_nothing_is_left_of_lives_that_were_killed():
+def test_nothing_is_left_of_epochs_that_were_killed():
     """Members of groups that went with their node take no place and get no message."""
     with Lasting(user("red/u") + "[tenant.red]\nMaxSharedGroupMembers = 2\n") as broker:
         for _ in range(3):

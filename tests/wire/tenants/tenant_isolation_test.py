@@ -1,7 +1,7 @@
 """Two tenants with equal client ids, topics, groups, retained messages, wills and persistent
 sessions, under load, over kill -9 and restart: nothing of one is seen by the other. Each tenant's
 canary bytes are looked for in every packet to the other, $SYS values too, in the metrics and in
-every line of the log about it; figures are those of one's own doing."""
+every line of the log about it; stats are those of one's own doing."""
 import json
 import select
 import sys
@@ -94,7 +94,7 @@ class Side:
     def __init__(self, tenant):
         self.tenant, self.canary, self.sys = tenant, CANARIES[tenant], {}
         [self.other] = [canary for canary in CANARIES.values() if canary != self.canary]
-        self.load = BURST + 20 * list(CANARIES).index(tenant)  # so that figures differ
+        self.load = BURST + 20 * list(CANARIES).index(tenant)  # so that stats differ
         name = self.canary.decode()
         everything = [("#", 2), ("$share/g/jobs/#", 1), ("$SYS/#", 0)]
         self.all = Device(self, "all", filters=[("#", 1), ("acme/#", 0), ("$SYS/#", 1)])
@@ -106,7 +106,7 @@ class Side:
                         Device(self, "w-" + name)]  # its id is told in the log
         self.leaver = Device(self, "leaver", lasting=True, will=("wills/x", self.canary + b" will"))
         self.devices = [self.all, self.kept, self.kept4, *self.members, *self.writers, self.leaver]
-        self.count, self.sent = 0, 0  # the latter in this life of the node
+        self.count, self.sent = 0, 0  # the latter in this liveness epoch of the node
 
     def burst(self):
         for number in range(self.load):
@@ -195,7 +195,7 @@ def clear(device, topic):
     device.open[60001] = device.side.canary
 
 
-def figures_are_apart(broker, sides):
+def stats_are_apart(broker, sides):
     """At rest $SYS and the metrics tell each tenant what it has done itself, and nothing of what it
     said."""
     devices = [device for side in sides for device in side.devices]
@@ -247,12 +247,12 @@ def test_46_two_tenants_with_everything_equal():
     with Lasting(config) as broker:
         broker.admin = admin
         sides = [Side(tenant) for tenant in CANARIES]
-        for life in range(4):
+        for epoch in range(4):
             for side in sides:
                 side.sent, side.sys = 0, {}
                 for device in side.devices:
                     device.begin(broker)
-                    equal(device.present, life > 0 and device.lasting, device.client_id)
+                    equal(device.present, epoch > 0 and device.lasting, device.client_id)
             rest(sides)
             for _ in range(ROUNDS):
                 for side in sides:
@@ -260,9 +260,9 @@ def test_46_two_tenants_with_everything_equal():
                 rest(sides)
                 for side in sides:
                     leave_and_come_back(broker, side)
-            figures_are_apart(broker, sides)
-            if life < 3:
-                restart(broker, sides, life != 1)
+            stats_are_apart(broker, sides)
+            if epoch < 3:
+                restart(broker, sides, epoch != 1)
         for side in sides:
             topics = retained_of(broker, side)
             check(len(topics) >= 8 and "wills/x" in topics, f"retained: {sorted(topics)}")

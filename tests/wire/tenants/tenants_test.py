@@ -377,9 +377,9 @@ def test_retained_messages_for_a_new_subscription():
 def test_shortest_session_expiry():
     config = users() + "[tenant.red]\nMinSessionExpirySeconds = 60\n"
     with Lasting(config) as broker:
-        for wish, granted in ((1, 60), (59, 60), (61, None), (0, None)):
-            one = broker.stays("red/bob", "one", expiry=wish, clean=True)
-            equal((one.connack.reason, one.connack.properties.get(0x11)), (0, granted), wish)
+        for requested, granted in ((1, 60), (59, 60), (61, None), (0, None)):
+            one = broker.stays("red/bob", "one", expiry=requested, clean=True)
+            equal((one.connack.reason, one.connack.properties.get(0x11)), (0, granted), requested)
         equal(broker.stays("blue/bob", "one", expiry=1).connack.properties.get(0x11), None)
 
 

@@ -1,0 +1,92 @@
+// The actor of one loop: the address that other actors write to, and the shell of the loop's
+// broker (mqtt/broker/broker.h).
+//
+// It tells the broker the time and the newest snapshots, hands it messages and ticks, runs the
+// rounds of the loop, and sends what the broker has for others: one message a receiver and burst.
+#pragma once
+
+#include <event2/event.h>
+
+#include <caf/actor.hpp>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string_view>
+
+#include "actors/connection_log.h"
+#include "actors/loop/pinned.h"
+#include "actors/loop/ticker.h"
+#include "actors/messages.h"
+#include "actors/node_state.h"
+#include "mqtt/broker/broker.h"
+
+namespace skald::actors {
+
+class LoopActor final : public Pinned, private Loop::Client, private broker::Shared {
+ public:
+  /// `node` outlives the actor.
+  LoopActor(caf::actor_config& config, NodeState& node);
+
+  const char* name() const override { return "loop_actor"; }
+  caf::behavior make_behavior() override;
+  void on_exit() override;
+
+  // -- for the connections of this loop
+
+  broker::Broker& broker() { return broker_; }
+  /// Tells the broker the time and the newest snapshots: before each input.
+  void new_burst();
+  /// Sends the broker's messages for others: after the input of one socket, not only at the end of
+  /// the round, so that other loops can begin.
+  void carry_out() {
+    if (broker_.has_ready()) send_all(broker_.take_ready());
+  }
+  /// A socket is free again.
+  void closed() { node_.connections[loop().index()].fetch_sub(1, std::memory_order_relaxed); }
+
+ private:
+  void on_round() noexcept override;
+  static void on_throttle(evutil_socket_t fd, short what, void* self) noexcept;
+
+  std::string_view intern(std::string_view tenant) override;
+  std::shared_ptr<const retain::RetainSnapshot> newer_retained(std::uint64_t& version) override;
+  broker::Leases leases() const override;
+  session::Stuck stuck_of(const inbox::Name& name, inbox::Incarnation birth) override;
+  void ended_behind(const inbox::Name& name, inbox::Incarnation birth, inbox::Seq seq) override;
+  std::uint64_t silent_us(NodeId node) const override;
+  EpochNumber ended(NodeId node) const override;
+
+  /// Hands a message of another actor to the broker. The broker's answer leaves at once, not at the
+  /// end of the round: the retained messages of a new subscription come before what its client has
+  /// published behind it.
+  template <class What>
+  void input(What&& what) {
+    new_burst();
+    what();
+    carry_out();
+  }
+  void accept(const AcceptedSockets& accepted);
+  LoopReport report(const ReportWanted& wanted);
+  void maybe_stopped();
+
+  void send_all(broker::Ready ready);
+  void ask_authenticator(broker::Ready& ready);
+  void ask_stores(broker::Ready& ready);
+  void send_to_loops(broker::Ready& ready);
+  void send_to_nodes(const broker::Ready& ready);
+  void hear(const PeerFrames& frames);
+  mqtt::TimeMs held_since_ms() const;
+
+  NodeState& node_;
+  ConnectionLog log_;
+  broker::Broker broker_;
+
+  std::optional<Ticker> ticker_;
+  event* throttle_event_ = nullptr;  // pending while an inbox holds something back
+  caf::strong_actor_ptr stop_asked_by_;
+  mutable std::shared_ptr<const std::map<NodeId, EpochNumber>> ended_;
+  mutable std::uint64_t ended_version_ = 0;
+};
+
+}  // namespace skald::actors

@@ -1,0 +1,92 @@
+// Stats that loops and stores report to the monitor once a second, and the sums that it makes of
+// them: for each tenant and for the node.
+//
+// Counters only grow; gauges are present values. Tenants that users name are listed for good.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "actors/monitor/events.h"
+#include "mqtt/broker/stats.h"
+#include "mqtt/dispatch/dispatch.h"
+#include "mqtt/inbox/session.h"
+#include "mqtt/retain/state_machine.h"
+#include "mqtt/session/session.h"
+
+namespace skald::actors {
+
+using broker::LoopLoad;
+using broker::LoopReport;
+using broker::TenantStats;
+
+/// Monitor -> loop actor, store: answered by the report with the same round.
+struct ReportWanted {
+  std::uint64_t round = 0;
+};
+/// The load and the counters of a store.
+struct StoreLoad {
+  std::uint64_t ranges = 0;
+  std::uint64_t asks = 0;  // requests not answered yet
+  std::uint64_t routes = 0;
+  std::uint64_t intents = 0;       // of inboxes, not carried out yet
+  std::uint64_t memory_bytes = 0;  // memtables, or all of a store in memory
+  std::uint64_t unflushed_bytes = 0;
+  std::uint64_t disk_bytes = 0;
+  std::uint64_t batches_total = 0;
+  std::uint64_t writes_total = 0;
+  std::uint64_t flushes_total = 0;
+  std::uint64_t garbage = 0;        // intervals to be deleted
+  std::uint64_t copies = 0;         // of ranges, for backups
+  std::uint64_t tick_delay_us = 0;  // the longest
+};
+/// Store -> monitor.
+struct StoreReport {
+  std::uint64_t round = 0;
+  std::uint16_t store = 0;  // StoreKind
+  bool failing = false;     // its disk, or that of the log
+  StoreLoad load;
+  std::map<std::string, inbox::Usage, std::less<>> inboxes;
+  std::vector<inbox::Expired> expired;  // since the last report
+  std::map<std::string, retain::StateMachine::Usage, std::less<>> retained;
+  /// Of the ranges that this node leads: all nodes together have each session once.
+  inbox::Usage led;
+};
+
+/// Stats of one tenant on this node, from all reports.
+struct TenantSummary {
+  TenantStats stats;
+  inbox::Usage inboxes;
+  retain::StateMachine::Usage retained;
+
+  std::uint64_t dropped() const;
+  std::uint64_t subscriptions() const { return stats.subscriptions + inboxes.subscriptions; }
+  std::uint64_t shared_subscriptions() const { return stats.shared + inboxes.shared; }
+};
+
+struct NodeSummary {
+  std::map<std::string, TenantSummary, std::less<>> tenants;
+  session::Counters unnamed;
+  dispatch::Dispatch::Counters dispatch;
+  LoopLoad load;
+  EventCounts events{};
+  std::uint64_t connections = 0;
+  std::uint64_t connections_total = 0;
+  std::uint64_t refused_disk_full = 0;
+  std::uint64_t stale_routes = 0;
+  std::vector<std::uint64_t> connections_by_loop;
+};
+
+void add(session::Counters& to, const session::Counters& more);
+void add(inbox::Usage& to, const inbox::Usage& more);
+/// The stats of the whole node, as if it were one tenant; includes traffic that belongs to no
+/// tenant.
+TenantSummary whole_of(const NodeSummary& summary);
+/// Requires: one report of each loop and store.
+NodeSummary summary_of(const std::vector<LoopReport>& loops,
+                       const std::vector<StoreReport>& stores);
+
+}  // namespace skald::actors

@@ -1,0 +1,481 @@
+#include "actors/rpc/connection_manager.h"
+
+#include <spdlog/spdlog.h>
+
+#include <algorithm>
+#include <caf/send.hpp>
+#include <cstdlib>
+#include <functional>
+#include <utility>
+#include <vector>
+
+#include "actors/net/certificates.h"
+#include "actors/rpc/hello_codec.h"
+#include "actors/rpc/rpc_messages.h"
+#include "actors/rpc/tls_stream.h"
+#include "kv/timing.h"
+
+namespace skald::actors {
+namespace {
+
+using Outcome = gossip::AddressBook::Outcome;
+
+constexpr std::size_t kMaxSaid = 1000;
+
+}  // namespace
+
+/// The object that another node finds when it has connected.
+class ConnectionManager::HandshakeServer final : public schema::Handshake::Server {
+ public:
+  HandshakeServer(ConnectionManager& board, std::uint64_t guest) : board_(board), guest_(guest) {}
+
+  kj::Promise<void> hello(HelloContext context) override {
+    const gossip::Hello theirs = read_hello(context.getParams().getHello());
+    const auto found = board_.guests_.find(guest_);
+    if (found == board_.guests_.end()) return KJ_EXCEPTION(FAILED, "too late");
+    CallResult result;
+    found->second.peer = board_.meet(theirs, *found->second.connection, result);
+    const gossip::Hello ours = board_.ours();
+    write_hello(ours, context.getResults().initHello());
+    if (found->second.peer != nullptr) return kj::READY_NOW;
+    // In words for the operator of the other node.
+    const std::string reason = judge_hello(theirs, ours).reason;
+    context.getResults().setRefused(reason.empty() ? result.reason : reason);
+    context.getResults().setRemoved(board_.removed_.contains(theirs.node));
+    if (result.outcome == Outcome::refused &&
+        board_.is_news(std::to_string(theirs.node.value), result.reason)) {
+      spdlog::error("cluster: a call from {} is refused: {}", found->second.connection->remote(),
+                    result.reason);
+    }
+    return kj::READY_NOW;
+  }
+
+  kj::Promise<void> open(OpenContext context) override {
+    const auto found = board_.guests_.find(guest_);
+    if (found == board_.guests_.end() || found->second.peer == nullptr) {
+      return KJ_EXCEPTION(FAILED, "a link without a hello");
+    }
+    Peer& peer = *found->second.peer;
+    const auto params = context.getParams();
+    const std::uint64_t pair = params.getPair();
+    const Channel channel = params.getChannel() == 0 ? Channel::control : Channel::bulk;
+    const bool fits = channel == Channel::control ? pair != 0 && peer.accept(pair)
+                                                  : peer.pairing().pair() == pair;
+    if (!fits) {
+      context.getResults().setRefused("another pair of connections comes first");
+      return kj::READY_NOW;
+    }
+    context.getResults().setLink(peer.serve(channel, pair));
+    peer.adopt(channel, pair, kj::mv(found->second.connection), params.getLink());
+    board_.hello_changed_ = true;  // there is one member more to tell of
+    board_.guests_.erase(found);
+    return kj::READY_NOW;
+  }
+
+ private:
+  ConnectionManager& board_;
+  const std::uint64_t guest_;
+};
+
+ConnectionManager::ConnectionManager(caf::actor_config& config, Clock& clock,
+                                     SharedCounters& counters, gossip::Hello hello,
+                                     std::shared_ptr<Lines> lines,
+                                     kj::Own<kj::ConnectionReceiver> receiver,
+                                     std::shared_ptr<SSL_CTX> tls, std::uint64_t seed)
+    : KjPinned(config),
+      clock_(clock),
+      counters_(counters),
+      hello_(std::move(hello)),
+      tls_(std::move(tls)),
+      lines_(std::move(lines)),
+      receiver_(kj::mv(receiver)),
+      random_(seed),
+      book_(random_.fork()),
+      relays_(lines_) {
+  hello_.process = random_.next();
+  hello_.counters = counters_.get();
+  tasks_ = kj::heap<kj::TaskSet>(static_cast<kj::TaskSet::ErrorHandler&>(*this));
+}
+
+caf::behavior ConnectionManager::make_behavior() {
+  loop().on_tick([this] { tick(); });
+  lines_->listen(Port::relay, caf::actor_cast<caf::actor>(ctrl()));
+  accept();
+  return {[this](const DialWanted& wanted) {
+            if (wanted.all) {
+              domains_[wanted.endpoint.host] = wanted.endpoint;
+              resolve(wanted.endpoint);
+            } else {
+              book_.add(wanted.endpoint, false, loop().awake_us());
+            }
+          },
+          [this](const HelloChanged& changed) {
+            hello_.cluster = changed.cluster.value_or(hello_.cluster);
+            hello_.accounts_digest = changed.accounts_digest.value_or(hello_.accounts_digest);
+            hello_.counters = counters_.get();
+            hello_changed_ = true;
+            for (auto& [node, known] : peers_) {
+              gossip::Hello theirs = known.peer->hello();
+              theirs.clock_ms = 0;  // compared when it came
+              judge(*known.peer, theirs);
+            }
+          },
+          [this](const PeerFrames& frames) { relays_.hear(frames, loop().awake_us()); },
+          [this](const PeerChanged& change) { relays_.connection_changed(change.node); },
+          [this](const ForgetNode& gone) { forget(gone.node, gone.address); },
+          [this](const TlsRenewed& renewed) { renew_tls(renewed.context); },
+          [this](HangUp) { hang_up(); }};
+}
+
+void ConnectionManager::on_exit() {
+  loop().on_tick(nullptr);
+  tasks_ = nullptr;  // before what its promises use
+  calls_.clear();
+  guests_.clear();
+  receiver_ = nullptr;
+  peers_.clear();
+}
+
+void ConnectionManager::taskFailed(kj::Exception&& exception) {
+  spdlog::error("cluster: {}", brief(exception));
+}
+
+gossip::Hello ConnectionManager::ours() {
+  gossip::Hello hello = hello_;
+  hello.clock_ms = clock_.now_ms();
+  hello.has_epoch = clock_.is_settled();
+  for (const auto& [node, known] : peers_) {
+    if (known.peer->is_connected()) hello.members.push_back(known.peer->hello().address);
+  }
+  return hello;
+}
+
+kj::Promise<Stream> ConnectionManager::secure(Stream stream) {
+  if (tls_ == nullptr) return kj::mv(stream);
+  return with_tls(kj::mv(stream), tls_.get(), TlsSide::dialling);
+}
+
+Peer* ConnectionManager::meet(const gossip::Hello& theirs, const Connection& connection,
+                              CallResult& result) {
+  result.node = theirs.node;
+  gossip::Verdict verdict = judge_hello(hello_, theirs);
+  const std::string forged =
+      tls_ == nullptr
+          ? std::string()
+          : gossip::judge_common_name(
+                net::common_name_of(SSL_get0_peer_certificate(connection.tls())), theirs);
+  const bool is_genuine = forged.empty();
+  if (is_genuine && theirs.env == hello_.env && gossip::is_outdated(hello_, theirs)) {
+    counters_.set_outdated(describe(theirs) + " has seen this node with a newer one");
+  }
+  if (verdict.kind == gossip::Verdict::Kind::accept && !is_genuine) verdict.reason = forged;
+  if (removed_.contains(theirs.node)) {
+    verdict.reason =
+        "an operator has removed it from this cluster; to use it again, empty its data directory";
+  }
+  if (verdict.kind == gossip::Verdict::Kind::itself) {
+    result.outcome = Outcome::itself;
+    return nullptr;
+  }
+  // The connection of a process that has ended breaks before the next one can call.
+  const auto known = peers_.find(theirs.node);
+  if (known != peers_.end() && known->second.peer->hello().process != theirs.process &&
+      known->second.peer->is_alive()) {
+    verdict.reason =
+        "a node with the same identity is connected already, so one of the two runs on a copy of "
+        "the other's data directory; remove the copy and start that node with an empty one";
+  }
+  Peer* const peer = verdict.reason.empty() ? peer_of(theirs) : nullptr;
+  if (peer != nullptr) {
+    learn(theirs);
+    return peer;
+  }
+  result.outcome = Outcome::refused;
+  result.reason = describe(theirs) + ": " +
+                  (verdict.reason.empty() ? "this node knows too many others" : verdict.reason);
+  return nullptr;
+}
+
+Peer* ConnectionManager::peer_of(const gossip::Hello& theirs) {
+  const auto found = peers_.find(theirs.node);
+  if (found != peers_.end()) {
+    found->second.peer->set_hello(theirs);
+    return found->second.peer;
+  }
+  std::shared_ptr<Line> line = lines_->make(theirs.node);
+  if (line == nullptr) return nullptr;
+  const Peer::Reports reports{
+      .told = [this](Peer& peer) { judge(peer, peer.hello()); },
+      .relayed = [this](Peer& peer, NodeId from) { follow_relay(from, peer.hello().node); },
+      .pass_on = std::bind_front(&Relays::pass_on, &relays_)};
+  caf::actor handle = spawn_kj_pinned<Peer>(loop(), hello_.node, lines_, line, theirs, reports);
+  auto* const peer = static_cast<Peer*>(caf::actor_cast<caf::abstract_actor*>(handle));
+  line->set_peer(handle);
+  peers_[theirs.node] = {peer, std::move(handle)};
+  return peer;
+}
+
+/// One of the two nodes says something else of itself, and perhaps they may not talk any more.
+void ConnectionManager::judge(Peer& peer, const gossip::Hello& theirs) {
+  const gossip::Verdict verdict = judge_hello(hello_, theirs);
+  if (verdict.kind != gossip::Verdict::Kind::refuse) {
+    learn(theirs);
+    return;
+  }
+  if (peer.is_connected() && is_news(std::to_string(theirs.node.value), verdict.reason)) {
+    spdlog::error("cluster: {} is refused from now on: {}", describe(theirs), verdict.reason);
+  }
+  // It calls again, and is told why there is no answer.
+  peer.lose(peer.pairing().pair(), verdict.reason);
+}
+
+void ConnectionManager::forget(NodeId node, const config::Endpoint& address) {
+  removed_.insert(node);
+  book_.forget(node, address);
+  const auto known = peers_.find(node);
+  if (known == peers_.end()) return;
+  Peer& peer = *known->second.peer;
+  peer.lose(peer.pairing().pair(), "an operator has removed it");
+  if (const auto line = lines_->find(node)) line->set_peer(nullptr);
+  lines_->forget(node);
+}
+
+/// Connections that no peer has yet were judged by the old context, so they begin again.
+void ConnectionManager::renew_tls(std::shared_ptr<SSL_CTX> context) {
+  tls_ = std::move(context);
+  guests_.clear();
+  give_up_calls(~std::uint64_t{0}, "this node has read its certificates anew");
+  for (auto& [node, known] : peers_) known.peer->check_certificates(tls_.get());
+}
+
+void ConnectionManager::give_up_calls(std::uint64_t begun_before_us, const std::string& reason) {
+  std::erase_if(calls_, [&](const auto& one) {
+    const bool is_late = one.second->begun_us() < begun_before_us;
+    if (is_late) note(one.second->address(), {Outcome::failed, {}, reason});
+    return is_late;
+  });
+}
+
+void ConnectionManager::learn(const gossip::Hello& theirs) {
+  const std::uint64_t now_us = loop().awake_us();
+  book_.add(theirs.address, true, now_us);
+  for (const config::Endpoint& member : theirs.members) book_.add(member, true, now_us);
+  counters_.change([&](gossip::Counters& counters) {
+    counters.learn(theirs.node, theirs.process, theirs.counters);
+    hello_.counters = counters;
+  });
+  take_time_of(theirs);
+  gossip::Hello now = hello_;
+  now.clock_ms = clock_.now_ms();
+  for (const gossip::Difference& one : differences(now, theirs)) {
+    // Its stats change with each hello.
+    if (is_news(std::to_string(theirs.node.value).append(one.topic), "")) {
+      spdlog::warn("cluster: {} {}", describe(theirs), one.text);
+    }
+  }
+}
+
+void ConnectionManager::take_time_of(const gossip::Hello& theirs) {
+  const gossip::Hello now = ours();
+  if (!gossip::takes_time_of(now, theirs)) return;
+  if (!clock_.take_over(theirs.clock_ms * 1000)) return;
+  const auto ahead_ms = static_cast<std::int64_t>(now.clock_ms - theirs.clock_ms);
+  spdlog::warn("cluster: the clock of this node is {} ms {}; it goes on with the time of {}",
+               std::abs(ahead_ms), ahead_ms > 0 ? "ahead" : "behind", describe(theirs));
+}
+
+bool ConnectionManager::is_news(const std::string& whom, const std::string& text) {
+  if (said_.size() >= kMaxSaid) said_.clear();
+  const auto [at, is_new] = said_.try_emplace(whom, text);
+  if (!is_new && at->second == text) return false;
+  at->second = text;
+  return true;
+}
+
+void ConnectionManager::accept() {
+  tasks_->add(receiver_->accept().then(
+      [this](kj::Own<kj::AsyncIoStream> stream) {
+        std::string remote = remote_address(*stream);
+        admit({kj::mv(stream), std::move(remote), {}});
+        accept();
+      },
+      [this](kj::Exception&& exception) {
+        // As when there are no descriptors left. The library's own server would end here, unseen.
+        spdlog::warn("cluster: cannot accept a connection: {}", brief(exception));
+        kj::Timer& timer = loop().io().provider->getTimer();
+        tasks_->add(
+            timer.afterDelay(timing::kAcceptAgainMs * kj::MILLISECONDS).then([this] { accept(); }));
+      }));
+}
+
+void ConnectionManager::admit(Stream stream) {
+  if (guests_.size() >= kMaxGuests) return;
+  const std::uint64_t number = ++last_guest_;
+  Guest& guest = guests_[number];
+  guest.since_us = loop().awake_us();
+  if (tls_ == nullptr) {
+    admitted(number, kj::mv(stream));
+    return;
+  }
+  const std::string remote = stream.remote;
+  guest.handshake =
+      with_tls(kj::mv(stream), tls_.get(), TlsSide::accepting)
+          .then([this, number](Stream secured) { admitted(number, kj::mv(secured)); },
+                [this, remote](kj::Exception&& exception) {
+                  const std::string host = remote.substr(0, remote.rfind(':'));
+                  const std::string reason = brief(exception);
+                  if (!is_news(host, reason)) return;
+                  spdlog::error(
+                      "cluster: a call from {} is refused: no TLS with a certificate of "
+                      "this cluster's authority: {}",
+                      remote, reason);
+                })
+          .eagerlyEvaluate(nullptr);
+}
+
+void ConnectionManager::admitted(std::uint64_t guest, Stream stream) {
+  guests_.at(guest).connection =
+      kj::heap<Connection>(kj::mv(stream), kj::heap<HandshakeServer>(*this, guest));
+}
+
+/// Each address of a domain name is a node.
+void ConnectionManager::resolve(const config::Endpoint& domain) {
+  resolve_us_ = loop().awake_us() + timing::kResolveUs;
+  tasks_->add(network()
+                  .parseAddress(domain.host, domain.port)
+                  .then(
+                      [this](kj::Own<kj::NetworkAddress> resolved) {
+                        const std::string all = resolved->toString().cStr();
+                        for (std::size_t begin = 0; begin < all.size();) {
+                          const std::size_t end = std::min(all.find(',', begin), all.size());
+                          const auto one =
+                              config::parse_endpoint(all.substr(begin, end - begin), 0);
+                          if (one) book_.add(*one, true, loop().awake_us());
+                          begin = end + 1;
+                        }
+                      },
+                      [this, domain](kj::Exception&& exception) {
+                        if (!is_news(domain.host, brief(exception))) return;
+                        spdlog::warn("cluster: domain_name {}: {}", domain.host, brief(exception));
+                      }));
+}
+
+void ConnectionManager::tick() {
+  const std::uint64_t now_us = loop().awake_us();
+  for (auto one = guests_.begin(); one != guests_.end();) {
+    one = now_us - one->second.since_us > timing::kConnectUs ? guests_.erase(one) : std::next(one);
+  }
+  for (auto& [node, known] : peers_) known.peer->tick();
+  const auto is_idle = [](const auto& one) { return one.second.peer->is_idle(); };
+  loop().set_idle_mode(hang_up_us_ == 0 && !peers_.empty() && std::ranges::all_of(peers_, is_idle));
+  if (is_ending_) return;
+  if (hang_up_us_ != 0) {
+    const bool parted = std::all_of(peers_.begin(), peers_.end(),
+                                    [](const auto& one) { return one.second.peer->has_parted(); });
+    if (parted || now_us >= hang_up_us_) end_peers();
+    return;
+  }
+  give_up_calls(now_us - std::min(now_us, timing::kConnectUs), "no answer");
+  look_for_relays();
+  begin_calls();
+  if (!domains_.empty() && now_us >= resolve_us_) {
+    for (const auto& [host, domain] : domains_) resolve(domain);
+  }
+  // Nodes that wait for their own liveness epochs may have other clocks.
+  hello_changed_ |= clock_.is_settled() != had_epoch_;
+  if (std::exchange(hello_changed_, false)) {
+    const gossip::Hello now = ours();
+    had_epoch_ = now.has_epoch;
+    for (auto& [node, known] : peers_) known.peer->tell(now);
+  }
+}
+
+void ConnectionManager::look_for_relays() {
+  Relays::Silence nodes;
+  for (const auto& [node, line] : lines_->all()) nodes[node] = std::nullopt;
+  for (const auto& [node, known] : peers_) {
+    if (judge_hello(hello_, known.peer->hello()).kind == gossip::Verdict::Kind::refuse) {
+      nodes.erase(node);
+    } else if (const auto silent_us = known.peer->silent_us()) {
+      nodes[node] = silent_us;
+    }
+  }
+  for (const NodeId node : relays_.tick(nodes, loop().awake_us())) end_broken(node);
+}
+
+void ConnectionManager::follow_relay(NodeId node, NodeId via) {
+  if (hang_up_us_ != 0) return;  // peers may have ended
+  const auto known = peers_.find(node);
+  const auto silent_us = known == peers_.end() ? std::nullopt : known->second.peer->silent_us();
+  relays_.relayed(node, via, silent_us, loop().awake_us(), [this, node] { end_broken(node); });
+}
+
+void ConnectionManager::end_broken(NodeId node) {
+  Peer& peer = *peers_.at(node).peer;
+  peer.lose(peer.pairing().pair(), "the connection is broken; the node answers by way of others");
+}
+
+void ConnectionManager::begin_calls() {
+  const std::uint64_t now_us = loop().awake_us();
+  const auto is_connected = [this](NodeId node) {
+    const auto found = peers_.find(node);
+    return found != peers_.end() && !found->second.peer->pairing().is_idle();
+  };
+  for (const config::Endpoint& address : book_.due(now_us, is_connected)) {
+    calls_[config::to_string(address)] =
+        kj::heap<Call>(static_cast<Call::Caller&>(*this), address, now_us);
+  }
+}
+
+void ConnectionManager::ended(Call& call, const CallResult& result) {
+  note(call.address(), result);
+  const auto found = calls_.find(config::to_string(call.address()));
+  loop().discard(kj::mv(found->second));
+  calls_.erase(found);
+}
+
+void ConnectionManager::note(const config::Endpoint& called, const CallResult& result) {
+  const std::string address = config::to_string(called);
+  book_.called(called, result.outcome, result.node, loop().awake_us());
+  // Another node may have told its address before it knew.
+  if (removed_.contains(result.node)) return book_.forget(result.node, called);
+  if (result.is_removed) lines_->set_removed();
+  if (result.outcome == Outcome::refused) lines_->set_refusal(result.reason);
+  if (result.outcome == Outcome::met) {
+    lines_->set_refusal({});
+    hello_changed_ = true;  // there is one member more to tell of
+    is_news(address, "");
+  } else if (result.outcome != Outcome::itself && is_news(address, result.reason)) {
+    if (result.outcome == Outcome::refused) {
+      spdlog::error("cluster: no connection to {}: {}", address, result.reason);
+    } else {
+      spdlog::info("cluster: {} does not answer yet, and is called again: {}", address,
+                   result.reason);
+    }
+  }
+}
+
+void ConnectionManager::hang_up() {
+  hang_up_us_ = loop().awake_us() + timing::kFarewellUs;
+  calls_.clear();
+  guests_.clear();
+  tasks_ = nullptr;  // before the receiver, which they use
+  receiver_ = nullptr;
+  for (auto& [node, known] : peers_) known.peer->part();
+}
+
+void ConnectionManager::end_peers() {
+  is_ending_ = true;
+  if (peers_.empty()) caf::anon_send_exit(ctrl(), caf::exit_reason::user_shutdown);
+  ending_ = peers_.size();
+  set_down_handler([this](const caf::down_msg&) {
+    if (--ending_ == 0) quit();
+  });
+  for (auto& [node, known] : peers_) {
+    monitor(known.handle);
+    if (const auto line = lines_->find(node)) line->set_peer(nullptr);
+    caf::anon_send_exit(known.handle, caf::exit_reason::user_shutdown);
+  }
+}
+
+}  // namespace skald::actors

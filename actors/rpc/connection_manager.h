@@ -1,0 +1,123 @@
+// Accepts connections of other nodes, calls them, and decides with whom this node talks.
+//
+// The root actor of the RPC thread. It owns the peers; they and the objects of connections are
+// called plainly, since all of them live on this thread.
+#pragma once
+
+#include <kj/async-io.h>
+#include <openssl/ssl.h>
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+
+#include "actors/clock.h"
+#include "actors/rpc/call.h"
+#include "actors/rpc/connection.h"
+#include "actors/rpc/kj_loop.h"
+#include "actors/rpc/lines.h"
+#include "actors/rpc/peer.h"
+#include "actors/rpc/relays.h"
+#include "actors/shared_counters.h"
+#include "config/base/random.h"
+#include "gossip/address_book.h"
+#include "gossip/hello.h"
+
+namespace skald::actors {
+
+class ConnectionManager final : public KjPinned,
+                                private Call::Caller,
+                                private kj::TaskSet::ErrorHandler {
+ public:
+  /// Connections that have not opened a link yet; further ones are closed.
+  static constexpr std::size_t kMaxGuests = 256;
+
+  /// `clock` and `counters` outlive it; the clock is set here before this node serves. Without
+  /// `tls` anybody who reaches the port is taken for a node.
+  ConnectionManager(caf::actor_config& config, Clock& clock, SharedCounters& counters,
+                    gossip::Hello hello, std::shared_ptr<Lines> lines,
+                    kj::Own<kj::ConnectionReceiver> receiver, std::shared_ptr<SSL_CTX> tls,
+                    std::uint64_t seed);
+
+  ~ConnectionManager() noexcept override = default;
+
+  const char* name() const override { return "connection_manager"; }
+  caf::behavior make_behavior() override;
+  void on_exit() override;
+
+ private:
+  class HandshakeServer;
+  friend class HandshakeServer;
+
+  struct Guest {
+    std::uint64_t since_us = 0;
+    kj::Own<Connection> connection;  // after the handshake
+    Peer* peer = nullptr;            // after an accepted hello
+    kj::Promise<void> handshake = kj::READY_NOW;
+  };
+  struct Known {
+    Peer* peer = nullptr;
+    caf::actor handle;  // keeps it
+  };
+
+  // Call::Caller
+  kj::Network& network() override { return loop().io().provider->getNetwork(); }
+  gossip::Hello ours() override;
+  kj::Promise<Stream> secure(Stream stream) override;
+  Peer* meet(const gossip::Hello& theirs, const Connection& connection,
+             CallResult& result) override;
+  std::uint64_t new_pair() override { return random_.next() | 1; }
+  void ended(Call& call, const CallResult& result) override;
+
+  void taskFailed(kj::Exception&& exception) override;
+  void note(const config::Endpoint& called, const CallResult& result);
+  void accept();
+  void admit(Stream stream);
+  void admitted(std::uint64_t guest, Stream stream);
+  Peer* peer_of(const gossip::Hello& theirs);
+  void judge(Peer& peer, const gossip::Hello& theirs);
+  void learn(const gossip::Hello& theirs);
+  void take_time_of(const gossip::Hello& theirs);
+  void forget(NodeId node, const config::Endpoint& address);
+  void renew_tls(std::shared_ptr<SSL_CTX> context);
+  void give_up_calls(std::uint64_t begun_before_us, const std::string& reason);
+  void resolve(const config::Endpoint& domain);
+  void tick();
+  void look_for_relays();
+  void follow_relay(NodeId node, NodeId via);
+  void end_broken(NodeId node);
+  void begin_calls();
+  void hang_up();
+  void end_peers();
+  /// True when `text` is not what was last said of `whom`.
+  bool is_news(const std::string& whom, const std::string& text);
+
+  Clock& clock_;
+  SharedCounters& counters_;
+  bool had_epoch_ = false;  // in the last hello
+  gossip::Hello hello_;
+  std::shared_ptr<SSL_CTX> tls_;
+  std::shared_ptr<Lines> lines_;
+  kj::Own<kj::ConnectionReceiver> receiver_;
+  Random random_;
+  gossip::AddressBook book_;
+  std::map<std::string, kj::Own<Call>> calls_;  // by address
+  std::uint64_t last_guest_ = 0;
+  std::map<std::uint64_t, Guest> guests_;
+  std::map<NodeId, Known> peers_;
+  Relays relays_;
+  std::set<NodeId> removed_;  // from the cluster, by an operator
+  std::map<std::string, config::Endpoint> domains_;
+  std::uint64_t resolve_us_ = 0;
+  std::map<std::string, std::string> said_;
+  bool hello_changed_ = false;
+  std::uint64_t hang_up_us_ = 0;
+  bool is_ending_ = false;
+  std::size_t ending_ = 0;  // peers
+  kj::Own<kj::TaskSet> tasks_;
+};
+
+}  // namespace skald::actors

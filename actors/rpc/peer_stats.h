@@ -1,0 +1,34 @@
+// Stats about the connections to one other node, for metrics.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+
+#include "config/base/ids.h"
+
+namespace skald::actors {
+
+inline constexpr std::size_t kChannels = 2;
+
+struct ChannelStats {
+  std::uint64_t frames_sent = 0;
+  std::uint64_t bytes_sent = 0;
+  std::uint64_t frames_received = 0;
+  std::uint64_t bytes_received = 0;
+  std::uint64_t refused = 0;        ///< the window was full
+  std::uint64_t waiting_bytes = 0;  ///< and under way
+};
+
+struct PeerStats {
+  NodeId node;
+  std::string name;
+  bool connected = false;
+  bool by_relay = false;  ///< reached only by way of a third node
+  std::uint64_t connects = 0;
+  std::uint64_t round_trip_us = 0;  ///< of pings, smoothed
+  std::array<ChannelStats, kChannels> channels;
+};
+
+}  // namespace skald::actors

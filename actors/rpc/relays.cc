@@ -1,0 +1,122 @@
+#include "actors/rpc/relays.h"
+
+#include <spdlog/spdlog.h>
+
+#include <string>
+#include <utility>
+
+#include "config/base/coding.h"
+#include "kv/timing.h"
+
+namespace skald::actors {
+namespace {
+
+/// A frame of Port::relay: one of these, then a node.
+constexpr std::uint8_t kQuestion = 1;  // the node in the middle
+constexpr std::uint8_t kAnswer = 2;    // the same
+/// These have a number behind the node, which makes versions that do not know them pass over them.
+constexpr std::uint8_t kGap = 3;   // the node in the middle; gossip::RelayPath::Step::gap
+constexpr std::uint8_t kLoss = 4;  // from the node in the middle: the other end; 0
+
+std::string frame_of(std::uint8_t kind, NodeId node, std::uint64_t number = 0) {
+  std::string frame;
+  put_u8(frame, kind);
+  put_be64(frame, node.value);
+  if (kind >= kGap) put_be64(frame, number);
+  return frame;
+}
+
+}  // namespace
+
+std::vector<NodeId> Relays::tick(const Silence& nodes, std::uint64_t now_us) {
+  std::vector<NodeId> neighbours;
+  for (const auto& [node, silent_us] : nodes) {
+    if (silent_us && *silent_us < timing::kRelayDoubtUs) neighbours.push_back(node);
+  }
+  std::erase_if(relays_, [&](const auto& one) {
+    const bool is_gone = !nodes.contains(one.first);
+    if (is_gone) lines_->set_way(one.first, {});
+    return is_gone;
+  });
+  std::vector<NodeId> broken;
+  for (const auto& [node, silent_us] : nodes) {
+    gossip::RelayPath& relay = relays_[node];
+    const gossip::RelayPath::Step step = relay.tick(silent_us, neighbours, now_us);
+    for (const NodeId via : step.probes) send(node, via, frame_of(kQuestion, via));
+    if (step.gap != 0) send(node, relay.via(), frame_of(kGap, relay.via(), step.gap));
+    if (step.has_lost_frames) lines_->renew_way(node);
+    if (step.is_broken) broken.push_back(node);
+    if (!silent_us) set_way(node, relay.via());
+  }
+  return broken;
+}
+
+void Relays::relayed(NodeId node, NodeId via, std::optional<std::uint64_t> silent_us,
+                     std::uint64_t now_us, const std::function<void()>& end_connection) {
+  const auto relay = relays_.find(node);
+  if (relay == relays_.end() || !relay->second.relayed(via, silent_us, now_us)) return;
+  if (silent_us) end_connection();
+  set_way(node, relay->second.via());
+}
+
+void Relays::set_way(NodeId node, NodeId via) const {
+  if (!lines_->set_way(node, via)) return;
+  if (via) {
+    spdlog::warn("cluster: no connection to node {:x}: it is reached by way of node {:x}",
+                 node.value, via.value);
+  } else {
+    spdlog::warn("cluster: node {:x} is not reached by way of others any more", node.value);
+  }
+}
+
+void Relays::send(NodeId node, NodeId via, std::string frame) const {
+  const auto line = lines_->find(via);
+  if (line) line->pass_on(Channel::control, Port::relay, std::move(frame), node, {});
+}
+
+void Relays::hear(const PeerFrames& frames, std::uint64_t now_us) {
+  for (const std::string& frame : frames.frames) hear(frames.from, frame, now_us);
+}
+
+void Relays::hear(NodeId from, const std::string& frame, std::uint64_t now_us) {
+  Reader reader(frame);
+  const std::uint8_t kind = reader.u8();
+  const NodeId named{reader.be64()};
+  const std::uint64_t number = kind >= kGap ? reader.be64() : 0;
+  const auto line = lines_->find(from);  // null: this node does not look for it
+  if (!reader.done() || line == nullptr || lines_->find(named) == nullptr) return;
+  if (kind == kQuestion) return send(from, named, frame_of(kAnswer, named));
+  const auto relay = relays_.find(kind == kLoss ? named : from);
+  if (relay == relays_.end()) return;
+  if (kind == kAnswer) {
+    relay->second.answered(named, now_us);
+    line->set_heard(now_us);
+  } else if (kind == kGap) {
+    relay->second.heard_of_gap(number);
+  } else if (kind == kLoss) {
+    relay->second.lost_by(from, now_us);
+  }
+}
+
+// -- as the node in the middle
+
+void Relays::pass_on(Channel channel, Port port, std::string frame, NodeId to, NodeId from) {
+  const auto line = lines_->find(to);
+  if (line == nullptr || !line->pass_on(channel, port, std::move(frame), {}, from)) {
+    unbroken_.erase({from, to});
+    return;
+  }
+  if (unbroken_.contains({from, to})) return;
+  // Also for the very first frame: an earlier process of this node may have lost some.
+  const auto back = lines_->find(from);
+  if (back && back->pass_on(Channel::control, Port::relay, frame_of(kLoss, to), {}, {})) {
+    unbroken_.insert({from, to});
+  }
+}
+
+void Relays::connection_changed(NodeId node) {
+  std::erase_if(unbroken_,
+                [node](const auto& ends) { return ends.first == node || ends.second == node; });
+}
+
+}  // namespace skald::actors

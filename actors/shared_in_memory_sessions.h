@@ -1,0 +1,39 @@
+// The table of clean sessions (mqtt/inbox/in_memory_sessions.h) for loops on threads of their own:
+// it locks, for less than a microsecond at each CONNECT and at each end of a connection.
+#pragma once
+
+#include <mutex>
+#include <string_view>
+
+#include "mqtt/inbox/in_memory_sessions.h"
+
+namespace skald::actors {
+
+class SharedInMemorySessions final : public inbox::InMemorySessions {
+ public:
+  Answer attach(const inbox::Attach& attach, std::uint64_t now_us) override {
+    const std::lock_guard lock(mutex_);
+    return InMemorySessions::attach(attach, now_us);
+  }
+  void answered(const inbox::Name& name, bool recorded) override {
+    const std::lock_guard lock(mutex_);
+    InMemorySessions::answered(name, recorded);
+  }
+  bool detach(const inbox::Name& name, std::uint64_t session) override {
+    const std::lock_guard lock(mutex_);
+    return InMemorySessions::detach(name, session);
+  }
+  void recorded(std::string_view prefix) override {
+    const std::lock_guard lock(mutex_);
+    InMemorySessions::recorded(prefix);
+  }
+  void forgotten(std::string_view prefix) override {
+    const std::lock_guard lock(mutex_);
+    InMemorySessions::forgotten(prefix);
+  }
+
+ private:
+  std::mutex mutex_;
+};
+
+}  // namespace skald::actors

@@ -1,0 +1,66 @@
+// Carries the end of each liveness epoch to all ranges of the stores that it is given, and repeats
+// it until every key is in a range that has applied it.
+//
+// A pure core, in mqtt/broker/epoch_ends.h. A range that answers covers the keys that it had when
+// it applied the command. Ranges that split off later inherit the end of the epoch with the command
+// channels. Who takes over starts from the beginning; a second EndEpoch does nothing.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "config/base/ids.h"
+#include "kv/range/state_machine.h"
+#include "kv/route/route_table.h"
+#include "kv/store/log_types.h"
+#include "kv/timing.h"
+
+namespace skald::liveness {
+
+/// A set of keys, as disjoint intervals.
+class KeyCover {
+ public:
+  void add(const range::Boundary& boundary);
+  bool has(const range::Boundary& boundary) const;
+  bool whole() const { return has({}); }
+
+ private:
+  std::map<std::string, std::optional<std::string>> parts_;  ///< start -> end
+};
+
+class EndEpochDriver {
+ public:
+  struct Send {
+    LivenessEpoch epoch;
+    store::StoreNumber store = 0;
+    RangeId range;
+  };
+  using Tables = std::map<store::StoreNumber, const route::RouteTable*>;
+
+  explicit EndEpochDriver(std::uint64_t retry_us = timing::kLivenessRetryUs)
+      : retry_us_(retry_us) {}
+
+  void open(LivenessEpoch epoch) { open_.try_emplace(epoch); }
+  void close(LivenessEpoch epoch) { open_.erase(epoch); }
+  bool empty() const { return open_.empty(); }
+  /// Returns what to ask of the leaders of these ranges now. `tables`: the routes of every store.
+  std::vector<Send> tick(std::uint64_t now_us, const Tables& tables);
+  /// The range, with `boundary` at the time, has applied the end and has nothing left of the epoch.
+  void on_done(LivenessEpoch epoch, store::StoreNumber store, const range::Boundary& boundary);
+  /// Epochs that have ended everywhere; they stay until close().
+  std::vector<LivenessEpoch> complete(const Tables& tables) const;
+
+ private:
+  struct Open {
+    std::map<store::StoreNumber, KeyCover> covers;
+    std::map<std::pair<store::StoreNumber, RangeId>, std::uint64_t> sent_us;
+  };
+
+  const std::uint64_t retry_us_;
+  std::map<LivenessEpoch, Open> open_;
+};
+
+}  // namespace skald::liveness

@@ -1,0 +1,120 @@
+// Command channels as stored records: 'l' node liveness epoch number slot -> seq and reply, 'e'
+// node -> ended epoch.
+#include <algorithm>
+#include <utility>
+
+#include "config/base/coding.h"
+#include "config/base/finished.h"
+#include "kv/range/command_channels.h"
+
+namespace skald::range {
+namespace {
+
+constexpr std::uint8_t kChannelVersion = 1;
+
+static_assert(kChannelWindow <= 256);  // a slot is one byte of the key
+
+std::string slot_key(const CommandChannelId& channel, std::size_t slot) {
+  std::string key = "l";
+  put_be64(key, channel.epoch.node.value);
+  put_be64(key, channel.epoch.number.value);
+  put_be32(key, channel.number);
+  put_u8(key, static_cast<std::uint8_t>(slot));
+  return key;
+}
+
+std::string end_key(NodeId node) {
+  std::string key = "e";
+  put_be64(key, node.value);
+  return key;
+}
+
+std::string end_value(EpochNumber number) {
+  std::string value;
+  put_u8(value, kChannelVersion);
+  put_varint(value, number.value);
+  return value;
+}
+
+std::string slot_value(std::uint64_t seq, const std::string& reply) {
+  std::string value;
+  put_u8(value, kChannelVersion);
+  put_varint(value, seq);
+  value += reply;
+  return value;
+}
+
+}  // namespace
+
+std::vector<std::pair<std::string, std::optional<std::string>>> CommandChannels::take_changes() {
+  std::vector<std::pair<std::string, std::optional<std::string>>> changes;
+  for (const auto& [channel, changed] : std::exchange(changed_channels_, {})) {
+    const auto at = channels_.find(channel);
+    if (at == channels_.end()) {
+      for (std::size_t slot = 0; slot < changed.slots_gone; ++slot) {
+        changes.emplace_back(slot_key(channel, slot), std::nullopt);
+      }
+      continue;
+    }
+    const Last& last = at->second;
+    const std::uint64_t kept = last.seq - last.replies.size();
+    for (std::uint64_t seq = std::max(changed.since, kept) + 1; seq <= last.seq; ++seq) {
+      const std::size_t slot = (seq - 1) % kChannelWindow;
+      changes.emplace_back(slot_key(channel, slot), slot_value(seq, last.replies[slot]));
+    }
+  }
+  for (const NodeId node : std::exchange(changed_ends_, {})) {
+    changes.emplace_back(end_key(node), end_value(ended_.at(node)));
+  }
+  return changes;
+}
+
+std::vector<std::pair<std::string, std::string>> CommandChannels::pieces() const {
+  std::vector<std::pair<std::string, std::string>> all;
+  for (const auto& [node, number] : ended_) all.emplace_back(end_key(node), end_value(number));
+  for (const auto& [channel, last] : channels_) {
+    for (std::size_t slot = 0; slot < last.replies.size(); ++slot) {
+      const std::size_t newest = (last.seq - 1) % kChannelWindow;
+      const std::uint64_t back = (newest + kChannelWindow - slot) % kChannelWindow;
+      all.emplace_back(slot_key(channel, slot), slot_value(last.seq - back, last.replies[slot]));
+    }
+  }
+  return all;
+}
+
+Status CommandChannels::load(const CommandChannelId& channel, std::size_t slot, std::uint64_t seq,
+                             std::string_view reply) {
+  Last& last = channels_[channel];
+  const std::uint64_t apart = std::max(seq, last.seq) - std::min(seq, last.seq);
+  const bool fits = seq > 0 && (seq - 1) % kChannelWindow == slot && slot == last.replies.size();
+  if (!fits || (slot > 0 && apart >= kChannelWindow))
+    return Error{"command channels: pieces do not fit together"};
+  last.seq = std::max(last.seq, seq);
+  last.replies.emplace_back(reply);
+  return {};
+}
+
+Status CommandChannels::load(std::string_view key, std::string_view value) {
+  Reader k(key);
+  Reader v(value);
+  const std::uint8_t tag = k.u8();
+  v.version(kChannelVersion);
+  if (tag == 'e') {
+    const NodeId node{k.be64()};
+    ended_[node] = EpochNumber{v.varint()};
+  } else if (tag == 'l') {
+    CommandChannelId channel;
+    channel.epoch.node.value = k.be64();
+    channel.epoch.number.value = k.be64();
+    channel.number = k.be32();
+    const std::size_t slot = k.u8();
+    const std::uint64_t seq = v.varint();
+    if (k.done() && v.ok()) return load(channel, slot, seq, v.rest());
+  } else {
+    k.fail();
+  }
+  if (k.done() && v.done()) return {};
+  return unreadable(v, "command channels");
+}
+
+}  // namespace skald::range

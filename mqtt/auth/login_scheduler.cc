@@ -1,0 +1,165 @@
+#include "mqtt/auth/login_scheduler.h"
+
+#include <utility>
+
+namespace skald::auth {
+
+LoginScheduler::LoginScheduler(const Options& options, std::uint64_t seed,
+                               const std::string& secret, TenantOpen open)
+    : open_(std::move(open)),
+      limiter_({.seed = seed}),
+      right_(secret, kRemembered),
+      wrong_(secret, kRememberedWrong) {
+  set_options(options);
+}
+
+void LoginScheduler::set_options(const Options& options) {
+  options_ = options;
+  limiter_.set_limits(options.max_failures_user, options.max_failures_address);
+  right_.set_period(options.remember_ms);
+  wrong_.set_period(options.remember_ms);
+}
+
+LoginMemory::Digest LoginScheduler::right(const Login& login) const {
+  return right_.digest({"right", login.name, login.hash.text(), login.password});
+}
+
+/// Uses the version of the rules, not the hash: the hash for unknown names may change with any
+/// reload, and wrong passwords of known names must not be remembered for longer.
+LoginMemory::Digest LoginScheduler::wrong(const Login& login) const {
+  return wrong_.digest({"wrong", login.name, std::to_string(login.rules), login.password});
+}
+
+FailureLimiter::Fingerprint LoginScheduler::fingerprint(const Login& login) const {
+  if (login.proved) return {FailureLimiter::Fingerprint::kHidden, 0};
+  constexpr std::uint64_t kValues = 1 << 20;
+  const auto bits = [&](std::string_view part) {
+    return static_cast<std::uint32_t>(wrong_.digest({"bits", login.name, part})[0] % kValues);
+  };
+  return {bits(login.password), login.question.empty() ? 0 : bits(login.question)};
+}
+
+bool LoginScheduler::is_blocked(const Login& login, std::uint64_t now_ms) const {
+  return limiter_.blocked(login.name, login.address, now_ms) ||
+         (login.is_variant && limiter_.blocks_variants(login.address, now_ms));
+}
+
+/// Returns true if the login was answered without verifying the password.
+bool LoginScheduler::settle(const Login& login, std::uint64_t now_ms) {
+  if (is_blocked(login, now_ms)) {
+    answer(login, LoginResult::limited);
+    return true;
+  }
+  if (!login.question.empty()) return false;  // the service may change its mind at any time
+  if (right_.has(right(login), now_ms) && login.known) {
+    limiter_.succeeded(login.name, login.address, now_ms);
+    answer(login, LoginResult::yes);
+  } else if (wrong_.has(wrong(login), now_ms)) {
+    refuse(login, now_ms);  // the client already knows this answer, so it is not a new guess
+  } else {
+    return false;
+  }
+  ++remembered_;
+  return true;
+}
+
+/// While unknown names are blocked at this address, report a known name's wrong password as
+/// `limited`, too. A different answer would reveal which names have logged in from here.
+void LoginScheduler::refuse(const Login& login, std::uint64_t now_ms) {
+  const bool blocked = limiter_.blocks_strangers(login.name, login.address, now_ms);
+  answer(login, blocked ? LoginResult::limited : LoginResult::no);
+}
+
+/// Guesses count as those of passwords do.
+void LoginScheduler::judge_exchange(const Login& login, std::uint64_t now_ms) {
+  if (is_blocked(login, now_ms)) {
+    answer(login, LoginResult::limited);
+  } else if (login.known && *login.proved) {
+    limiter_.succeeded(login.name, login.address, now_ms, &login.fingerprint);
+    answer(login, LoginResult::yes);
+  } else {
+    refuse(login, now_ms);
+    limiter_.failed(login.name, login.address, now_ms, &login.fingerprint);
+  }
+}
+
+void LoginScheduler::take(Login login, std::uint64_t now_ms) {
+  login.fingerprint = fingerprint(login);
+  const auto seen = limiter_.comes(login.name, login.address, login.fingerprint, now_ms);
+  const bool has_failed = seen != FailureLimiter::Seen::never;
+  login.is_variant = seen == FailureLimiter::Seen::variant;
+  if (login.proved) return judge_exchange(login, now_ms);
+  if (settle(login, now_ms)) return;
+  login.deadline_ms = now_ms + options_.patience_ms;
+  const bool for_service = !login.question.empty();
+  LoginQueue& queue = for_service ? service_queue_ : queue_;
+  const std::size_t max = for_service ? kServiceQueueMax : options_.queue_max;
+  if (has_failed && queue.size() >= max) return answer(login, LoginResult::busy);
+  const std::uint64_t id = login.id;
+  const std::optional<Login> gives_way = queue.push(std::move(login), max);
+  if (gives_way) answer(*gives_way, LoginResult::busy);
+  if (has_failed) queue.postpone(id);  // it does not count, so it must not cost others their turn
+}
+
+void LoginScheduler::drop(std::uint64_t id) {
+  queue_.drop(id);
+  service_queue_.drop(id);
+}
+
+void LoginScheduler::postpone(std::uint64_t id) {
+  queue_.postpone(id);
+  service_queue_.postpone(id);
+}
+
+std::optional<Login> LoginScheduler::next(std::uint64_t now_ms) { return next_of(queue_, now_ms); }
+
+std::optional<Login> LoginScheduler::next_question(std::uint64_t now_ms) {
+  if (questions_ >= options_.questions_max) return std::nullopt;
+  std::optional<Login> login = next_of(service_queue_, now_ms);
+  if (login) ++questions_;
+  return login;
+}
+
+bool LoginScheduler::told(const Login& login, ServiceResult result, std::uint64_t now_ms) {
+  --questions_;
+  if (result == ServiceResult::allow) {
+    limiter_.succeeded(login.name, login.address, now_ms, &login.fingerprint,
+                       !login.password.empty());
+  }
+  if (result != ServiceResult::deny) return true;
+  const bool hidden = limiter_.blocks_strangers(login.name, login.address, now_ms);  // see refuse()
+  if (hidden) answer(login, LoginResult::limited);
+  limiter_.failed(login.name, login.address, now_ms, &login.fingerprint);
+  return !hidden;
+}
+
+std::optional<Login> LoginScheduler::next_of(LoginQueue& queue, std::uint64_t now_ms) {
+  while (std::optional<Login> login = queue.pop()) {
+    if (now_ms >= login->deadline_ms) {
+      answer(*login, LoginResult::busy);
+    } else if (settle(*login, now_ms)) {
+      // Another login may have settled this one while it waited.
+    } else if (login->paced && !open_(login->tenant)) {
+      answer(*login, LoginResult::tenant_rate);
+    } else {
+      return login;
+    }
+  }
+  return std::nullopt;
+}
+
+void LoginScheduler::compared(const Login& login, PasswordHash::Match match, std::uint64_t now_ms) {
+  if (match == PasswordHash::Match::failed) {
+    answer(login, LoginResult::unavailable);
+  } else if (login.known && match == PasswordHash::Match::yes) {
+    right_.add(right(login), now_ms);
+    limiter_.succeeded(login.name, login.address, now_ms, &login.fingerprint);
+    answer(login, LoginResult::yes);
+  } else {
+    refuse(login, now_ms);  // before it counts: the failure that reaches the limit is still heard
+    wrong_.add(wrong(login), now_ms);
+    limiter_.failed(login.name, login.address, now_ms, &login.fingerprint);
+  }
+}
+
+}  // namespace skald::auth

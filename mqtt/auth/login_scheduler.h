@@ -1,0 +1,106 @@
+// Decides which logins are answered at once, and whose password is verified next.
+//
+// Pure: callers pass the time. Verifying a password takes tens of milliseconds. After a restart,
+// logins are admitted as fast as the hash threads can verify passwords; so none is wasted on
+// clients that have disconnected, on tenants that accept no more connections this second, or on
+// logins whose result is remembered (login_memory.h). So clients that all return after a network
+// cut are back at once. A device that repeats an outdated password costs no time, and does not
+// count as a guess. Limits on failures come first: a client that they refuse learns nothing.
+//
+// Logins that an HTTP service decides have the same limits, and a queue of their own.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "mqtt/auth/failure_limiter.h"
+#include "mqtt/auth/login_answer.h"
+#include "mqtt/auth/login_memory.h"
+#include "mqtt/auth/login_queue.h"
+
+namespace skald::auth {
+
+enum class LoginResult : std::uint8_t {
+  yes,
+  no,
+  limited,      // too many failures
+  tenant_rate,  // the tenant's connects of this second are used up
+  busy,         // too many others wait, or this one waited too long
+  unavailable,  // the password could not be verified
+};
+
+class LoginScheduler {
+ public:
+  struct Options {
+    std::uint32_t max_failures_user = 0;
+    std::uint32_t max_failures_address = 0;
+    std::size_t queue_max = 1;
+    std::uint64_t remember_ms = 0;
+    std::uint64_t patience_ms = 0;  // longest time that a client waits
+    std::size_t questions_max = 1;  // logins that are with the HTTP service at a time
+  };
+  /// True if the tenant accepts connections now.
+  using TenantOpen = std::function<bool(std::string_view tenant)>;
+
+  static constexpr std::size_t kRemembered = 64 * 1024;  // right ones
+  static constexpr std::size_t kRememberedWrong = 16 * 1024;
+
+  static constexpr std::size_t kServiceQueueMax = 10'000;
+
+  /// `secret`: 32 random bytes.
+  LoginScheduler(const Options& options, std::uint64_t seed, const std::string& secret,
+                 TenantOpen open);
+
+  void set_options(const Options& options);
+
+  void take(Login login, std::uint64_t now_ms);
+  /// The connection has ended.
+  void drop(std::uint64_t id);
+  /// The client has closed its side, but sent more than CONNECT before.
+  void postpone(std::uint64_t id);
+  /// The login whose password to verify now. Call this when a hash thread is idle.
+  std::optional<Login> next(std::uint64_t now_ms);
+  void compared(const Login& login, PasswordHash::Match match, std::uint64_t now_ms);
+  /// The login to ask the HTTP service about now. told() must follow.
+  std::optional<Login> next_question(std::uint64_t now_ms);
+  /// True if the client is to get the service's answer; otherwise the scheduler answers it.
+  bool told(const Login& login, ServiceResult result, std::uint64_t now_ms);
+
+  struct Answer {
+    std::uint64_t id = 0;
+    LoginResult result = LoginResult::no;
+  };
+  /// The decisions since the last call.
+  std::vector<Answer> answers() { return std::exchange(answers_, {}); }
+  std::size_t waiting() const { return queue_.size() + service_queue_.size(); }
+  std::uint64_t remembered() const { return remembered_; }
+
+ private:
+  std::optional<Login> next_of(LoginQueue& queue, std::uint64_t now_ms);
+  FailureLimiter::Fingerprint fingerprint(const Login& login) const;
+  bool is_blocked(const Login& login, std::uint64_t now_ms) const;
+  bool settle(const Login& login, std::uint64_t now_ms);
+  void judge_exchange(const Login& login, std::uint64_t now_ms);
+  void refuse(const Login& login, std::uint64_t now_ms);
+  void answer(const Login& login, LoginResult result) { answers_.push_back({login.id, result}); }
+  LoginMemory::Digest right(const Login& login) const;
+  LoginMemory::Digest wrong(const Login& login) const;
+
+  Options options_;
+  TenantOpen open_;
+  FailureLimiter limiter_;
+  LoginMemory right_;
+  LoginMemory wrong_;
+  LoginQueue queue_;
+  LoginQueue service_queue_;
+  std::size_t questions_ = 0;
+  std::vector<Answer> answers_;
+  std::uint64_t remembered_ = 0;
+};
+
+}  // namespace skald::auth

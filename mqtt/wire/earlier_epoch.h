@@ -1,0 +1,20 @@
+// The answer of a node that starts to the delivery channels that still lead to its earlier liveness
+// epoch (delivery_channel.h).
+//
+// After a crash a service manager starts the node again at once. So it is not silent, but has no
+// loops until it has read its stores. Without this answer, publishers on other nodes would wait
+// until the earlier epoch times out.
+#pragma once
+
+#include "mqtt/wire/delivery_channel.h"
+
+namespace skald::wire {
+
+/// Ends the channel: it names a later epoch, as DeliveryReceiver::answer() does. Requires: this
+/// node has not begun an epoch since it started.
+inline DeliveryAck epoch_is_over(const DeliveryBatch& batch) {
+  return {
+      batch.from, {batch.to.node, EpochNumber{batch.to.number.value + 1}}, batch.channel, 0, false};
+}
+
+}  // namespace skald::wire

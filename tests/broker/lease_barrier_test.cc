@@ -1,0 +1,83 @@
+// Input that waits for a serve lease. Whole clusters try it in tests/sim/unleased_cases.cc.
+#include "mqtt/broker/lease_barrier.h"
+
+#include <boost/test/unit_test.hpp>
+#include <string>
+
+#include "kv/timing.h"
+#include "mqtt/broker/timing_wheel.h"
+
+namespace skald::broker {
+namespace {
+
+struct Leased final : Shared {
+  std::string_view intern(std::string_view tenant) override { return tenant; }
+  std::shared_ptr<const retain::RetainSnapshot> newer_retained(std::uint64_t&) override {
+    return nullptr;
+  }
+  session::Stuck stuck_of(const inbox::Name&, inbox::Incarnation) override { return {}; }
+  void ended_behind(const inbox::Name&, inbox::Incarnation, inbox::Seq) override {}
+  Leases leases() const override { return {.act_until_us = has_lease ? 1U : 0U}; }
+
+  bool has_lease = false;
+};
+
+inbox::PublishWill due_will(std::uint64_t intent) {
+  inbox::PublishWill will;
+  will.intent = intent;
+  return will;
+}
+
+BOOST_AUTO_TEST_CASE(a_held_frame_outlives_its_bytes_and_waits_briefly) {
+  Leased node;
+  LeaseBarrier barrier(node);
+  std::string received = "items";
+  wire::DeliveryBatch batch;
+  batch.items = received;
+  BOOST_TEST(barrier.hold(batch));
+  received = "other";
+  for (mqtt::TimeMs ms = 0; ms < timing::kHoldFramesMs; ms += TimingWheel::kTickMs) {
+    BOOST_TEST(barrier.take_frames().empty());
+    barrier.tick();
+  }
+  BOOST_TEST(barrier.hold(wire::DeliveryAck{}));  // behind the first one
+  BOOST_TEST(barrier.frames() == 2U);
+  BOOST_TEST(std::get<wire::DeliveryBatch>(barrier.take_frames().at(0)).items == "items");
+  BOOST_TEST(!barrier.hold(batch));
+}
+
+BOOST_AUTO_TEST_CASE(wills_wait_for_the_lease_each_once_and_in_order) {
+  Leased node;
+  LeaseBarrier barrier(node);
+  for (const std::uint64_t intent : {2U, 1U, 2U})
+    BOOST_TEST(barrier.hold(RangeId{7}, due_will(intent)));
+  for (int i = 0; i < 1000; ++i) barrier.tick();
+  BOOST_TEST(barrier.take_wills().empty());
+  BOOST_TEST(barrier.wills() == 2U);
+  node.has_lease = true;
+  BOOST_TEST(barrier.hold(RangeId{7}, due_will(3)));  // behind the others
+  std::string order;
+  for (const auto& [key, will] : barrier.take_wills()) order += std::to_string(will.intent);
+  BOOST_TEST(order == "123");
+  BOOST_TEST(!barrier.hold(RangeId{7}, due_will(4)));
+}
+
+BOOST_AUTO_TEST_CASE(messages_for_groups_wait_up_to_a_limit) {
+  Leased node;
+  LeaseBarrier barrier(node);
+  const std::string payload(LeaseBarrier::kSharedBytes / 2, 'x');
+  const session::SharedMessage half{mqtt::Publication::make({}, "t", "a", "", payload), {}, 0};
+  BOOST_TEST((barrier.hold(half) && barrier.hold(half)));
+  BOOST_TEST(!barrier.hold(half));
+  barrier.tick();
+  BOOST_TEST(barrier.take_shared().empty());
+  node.has_lease = true;
+  barrier.tick();
+  BOOST_TEST(barrier.take_shared().size() == 2U);
+  BOOST_TEST(!barrier.hold(half));  // the group is empty indeed
+  node.has_lease = false;
+  BOOST_TEST(barrier.hold(half));  // there is room again
+}
+
+}  // namespace
+}  // namespace skald::broker

@@ -1,0 +1,432 @@
+#define BOOST_TEST_MODULE delivery_channel
+#include "mqtt/wire/delivery_channel.h"
+
+#include <boost/test/unit_test.hpp>
+#include <deque>
+#include <map>
+#include <set>
+
+#include "config/base/random.h"
+#include "kv/timing.h"
+#include "mqtt/wire/earlier_epoch.h"
+#include "mqtt/wire/loop_codec.h"
+
+using namespace skald;  // NOLINT: a test
+using wire::DeliveryAck;
+using wire::DeliveryBatch;
+using wire::DeliveryReceiver;
+using wire::DeliverySender;
+
+namespace {
+
+const LivenessEpoch kSender{NodeId{1}, EpochNumber{10}};
+const LivenessEpoch kReceiver{NodeId{2}, EpochNumber{20}};
+constexpr auto kHeard = [](NodeId) { return std::uint64_t{0}; };
+constexpr auto kSilent = [](NodeId) { return timing::kSilentUs; };
+
+wire::DeliveryItem item(std::uint64_t number, std::size_t bytes = 0) {
+  mqtt::PublicationInfo info;
+  info.sequence = number;
+  return {.publication = mqtt::Publication::make(info, "t", "a", {}, std::string(bytes, 'x'))};
+}
+
+wire::DeliveryItem for_member(std::uint64_t number, codec::QoS qos) {
+  mqtt::PublicationInfo info;
+  info.sequence = number;
+  info.qos = qos;
+  return {.publication = mqtt::Publication::make(info, "t", "a", {}, "x"),
+          .member = 5,
+          .member_qos = codec::QoS::exactly_once,
+          .group = std::make_shared<const session::GroupKey>(session::GroupKey{"g", "a/#"})};
+}
+
+bool add(DeliverySender& sender, LivenessEpoch to, const wire::DeliveryItem& item,
+         std::uint64_t waiter) {
+  std::string bytes;
+  std::unique_ptr<wire::DeliveryItem> member;
+  if (item.member != 0) {
+    wire::put_item(bytes, item);
+    member = std::make_unique<wire::DeliveryItem>(item);
+  } else {
+    wire::put_item(bytes, mqtt::PublicationView::of(item.publication));
+  }
+  return sender.add(to, bytes, 1, waiter, member);
+}
+
+/// Hands a batch to the receiver; appends the numbers that are new.
+DeliveryAck hand(DeliveryReceiver& receiver, const DeliveryBatch& batch,
+                 std::vector<std::uint64_t>& got) {
+  const std::size_t skip = receiver.accept(batch);
+  Reader reader(batch.items);
+  wire::DeliveryItemView item;
+  for (std::size_t i = 0; wire::next_item(reader, item); ++i) {
+    if (i >= skip && !item.withdrawn) got.push_back(item.publication.info.sequence);
+  }
+  BOOST_TEST(reader.ok());
+  DeliveryAck ack;
+  BOOST_TEST(receiver.answer(batch, ack));
+  return ack;
+}
+
+}  // namespace
+
+BOOST_AUTO_TEST_CASE(a_waiter_is_done_when_the_other_node_has_answered) {
+  DeliverySender sender(kSender, 0);
+  DeliveryReceiver receiver(kReceiver);
+  BOOST_TEST(add(sender, kReceiver, item(1), 7));
+  BOOST_TEST(add(sender, kReceiver, item(2), 0));
+  const auto batches = sender.take_batches();
+  BOOST_REQUIRE(batches.size() == 1U);
+  BOOST_TEST(sender.take_batches().empty());
+  BOOST_TEST(!sender.has_done());
+  std::vector<std::uint64_t> got;
+  sender.on_ack(hand(receiver, batches[0], got));
+  BOOST_TEST(got == (std::vector<std::uint64_t>{1, 2}));
+  BOOST_TEST(sender.take_done() == std::vector<std::uint64_t>{7});
+  BOOST_TEST(sender.waiting_bytes() == 0U);
+}
+
+BOOST_AUTO_TEST_CASE(for_a_node_that_is_cut_off_nobody_is_silent) {
+  BOOST_TEST(wire::certain_silence_us(600'000, 100'000) == 600'000U);
+  BOOST_TEST(wire::certain_silence_us(900'000, 550'000) == 0U);  // it was idle, then both were
+  BOOST_TEST(wire::certain_silence_us(5'000'000, 4'950'000) == 0U);
+  BOOST_TEST(wire::certain_silence_us(~std::uint64_t{0}, 550'000) == ~std::uint64_t{0});
+}
+
+BOOST_AUTO_TEST_CASE(a_silent_node_holds_up_nobody_and_gets_everything_later) {
+  DeliverySender sender(kSender, 0);
+  DeliveryReceiver receiver(kReceiver);
+  sender.tick(0, kHeard);
+  add(sender, kReceiver, item(1), 7);
+  static_cast<void>(sender.take_batches());  // lost
+  sender.tick(100'000, kHeard);
+  BOOST_TEST(!sender.has_done());
+  sender.tick(600'000, kSilent);
+  BOOST_TEST(sender.take_done() == std::vector<std::uint64_t>{7});
+  add(sender, kReceiver, item(2), 8);
+  BOOST_TEST(sender.take_done() == std::vector<std::uint64_t>{8});
+  // only Raft ends liveness epochs: the node may be there for others
+  sender.tick(60'000'000, kSilent);
+  sender.connected(kReceiver.node);
+  sender.tick(60'100'000, kHeard);
+  std::vector<std::uint64_t> got;
+  for (const DeliveryBatch& batch : sender.take_batches())
+    sender.on_ack(hand(receiver, batch, got));
+  BOOST_TEST(got == (std::vector<std::uint64_t>{1, 2}));
+  BOOST_TEST(sender.waiting_bytes() == 0U);
+}
+
+BOOST_AUTO_TEST_CASE(a_full_channel_refuses) {
+  DeliverySender sender(kSender, 0, {.bytes_max = 1000});
+  BOOST_TEST(add(sender, kReceiver, item(1, 500), 0));
+  BOOST_TEST(!add(sender, kReceiver, item(2, 500), 0));
+}
+
+BOOST_AUTO_TEST_CASE(a_full_batch_leaves_before_the_end_of_the_round) {
+  DeliverySender sender(kSender, 0, {.batch_bytes = 1000});
+  add(sender, kReceiver, item(1, 600), 0);
+  BOOST_TEST(!sender.has_full_batch());
+  BOOST_TEST(sender.take_batches(true).empty());
+  add(sender, kReceiver, item(2, 600), 0);
+  add(sender, kReceiver, item(3, 600), 0);
+  BOOST_TEST(sender.has_full_batch());
+  const auto full = sender.take_batches(true);
+  BOOST_REQUIRE(full.size() == 1U);
+  BOOST_TEST(full[0].count == 2U);
+  BOOST_TEST(!sender.has_full_batch());
+  const auto rest = sender.take_batches();
+  BOOST_REQUIRE(rest.size() == 1U);
+  BOOST_TEST(rest[0].first == 3U);
+}
+
+BOOST_AUTO_TEST_CASE(publishers_wait_for_a_node_that_takes_its_messages_and_for_no_other) {
+  DeliverySender sender(kSender, 0, {.crowded_bytes = 1000});
+  DeliveryReceiver receiver(kReceiver);
+  sender.tick(0, kHeard);
+  add(sender, kReceiver, item(1, 600), 0);
+  BOOST_TEST(!sender.take_crowded());
+  BOOST_TEST(sender.room() < 400U);
+  add(sender, kReceiver, item(2, 600), 0);
+  BOOST_TEST(sender.take_crowded());
+  BOOST_TEST(!sender.take_crowded());
+  BOOST_TEST(sender.room() == 0U);
+  std::vector<std::uint64_t> got;
+  sender.on_ack(hand(receiver, sender.take_batches().at(0), got));
+  BOOST_TEST(sender.room() == 1000U);
+  // It answers pings, but its loop stands still.
+  add(sender, kReceiver, item(3, 2000), 0);
+  BOOST_TEST(sender.take_crowded());
+  sender.tick(timing::kStuckUs, kHeard);
+  BOOST_TEST(sender.room() == 1000U);
+  add(sender, kReceiver, item(4), 0);
+  BOOST_TEST(!sender.take_crowded());
+  // One that says nothing holds up nobody.
+  DeliverySender other(kSender, 0, {.crowded_bytes = 1000});
+  add(other, kReceiver, item(1, 2000), 0);
+  other.tick(timing::kSilentUs, kSilent);
+  BOOST_TEST(other.room() == 1000U);
+}
+
+BOOST_AUTO_TEST_CASE(the_first_tick_takes_no_batch_for_lost_and_no_node_for_stuck) {
+  DeliverySender sender(kSender, 0, {.crowded_bytes = 1000});
+  add(sender, kReceiver, item(1, 2000), 0);
+  BOOST_TEST(sender.take_batches().size() == 1U);
+  sender.tick(3'600'000'000, kHeard);
+  BOOST_TEST(sender.take_batches().empty());
+  BOOST_TEST(sender.room() == 0U);
+}
+
+BOOST_AUTO_TEST_CASE(the_end_of_an_epoch_ends_its_waits) {
+  DeliverySender sender(kSender, 0);
+  add(sender, kReceiver, item(1), 7);
+  add(sender, kReceiver, for_member(2, codec::QoS::at_least_once), 9);
+  sender.end({kReceiver.node, EpochNumber{19}});
+  BOOST_TEST(!sender.has_done());
+  sender.end(kReceiver);
+  BOOST_TEST(sender.take_done() == std::vector<std::uint64_t>{7});
+  const auto orphans = sender.take_orphans();
+  BOOST_REQUIRE(orphans.size() == 1U);
+  BOOST_TEST(orphans[0].item.member == 5U);
+  BOOST_TEST(orphans[0].waiter == 9U);              // until another member has it
+  BOOST_TEST(!add(sender, kReceiver, item(2), 8));  // its routes may be there for a while yet
+  const LivenessEpoch next{kReceiver.node, EpochNumber{21}};
+  BOOST_TEST(add(sender, next, item(3), 9));
+  const auto batches = sender.take_batches();
+  BOOST_REQUIRE(batches.size() == 1U);
+  BOOST_TEST(batches[0].first == 1U);
+  DeliveryReceiver old_epoch(kReceiver);
+  BOOST_TEST(old_epoch.accept(batches[0]) == 1U);  // not for it
+}
+
+BOOST_AUTO_TEST_CASE(what_a_member_has_not_finished_is_kept_until_its_node_says_so) {
+  DeliverySender sender(kSender, 0);
+  DeliveryReceiver receiver(kReceiver);
+  wire::OpenItems open(kReceiver);
+  std::map<std::uint64_t, std::shared_ptr<int>> held;
+  for (std::uint64_t number = 1; number <= 4; ++number) {
+    const auto qos = number == 4 ? codec::QoS::exactly_once : codec::QoS::at_least_once;
+    add(sender, kReceiver, for_member(number, qos), 0);
+    held[number] = std::make_shared<int>();
+    open.add(kSender, 0, number, held[number]);
+  }
+  std::vector<std::uint64_t> got;
+  sender.on_ack(hand(receiver, sender.take_batches().at(0), got));
+  BOOST_TEST(sender.waiting_bytes() == 0U);
+  held.erase(2);  // acknowledged
+  const std::vector<wire::OpenList> lists = open.tick();
+  BOOST_REQUIRE(lists.size() == 1U);
+  const auto list = wire::decode_loop_frame(wire::encode(lists[0]));
+  BOOST_REQUIRE(list.ok());
+  sender.on_open(std::get<wire::OpenList>(*list));
+  BOOST_TEST(open.tick().empty());
+  open.connected(kSender.node);
+  BOOST_TEST(open.tick().size() == 1U);
+  sender.end(kReceiver);
+  std::vector<std::uint64_t> orphans;
+  for (const wire::Orphan& one : sender.take_orphans()) {
+    orphans.push_back(one.item.publication->info().sequence);
+  }
+  // A message of QoS 2 that was sent belongs to its client [MQTT-4.8.2-5].
+  BOOST_TEST(orphans == (std::vector<std::uint64_t>{1, 3}));
+}
+
+BOOST_AUTO_TEST_CASE(what_a_silent_node_has_not_acknowledged_goes_to_another_member) {
+  DeliverySender sender(kSender, 0);
+  DeliveryReceiver receiver(kReceiver);
+  sender.tick(0, kHeard);
+  add(sender, kReceiver, item(1), 1);
+  add(sender, kReceiver, for_member(2, codec::QoS::at_least_once), 2);
+  add(sender, kReceiver, item(3), 3);
+  add(sender, kReceiver, for_member(4, codec::QoS::exactly_once), 4);  // perhaps it is there
+  static_cast<void>(sender.take_batches());                            // lost
+  const std::uint64_t before = sender.waiting_bytes();
+  sender.tick(600'000, kSilent);
+  BOOST_TEST(sender.take_done() == (std::vector<std::uint64_t>{1, 3, 4}));
+  const auto orphans = sender.take_orphans();
+  BOOST_REQUIRE(orphans.size() == 1U);
+  BOOST_TEST(orphans[0].item.publication->info().sequence == 2U);
+  BOOST_TEST(orphans[0].waiter == 2U);
+  BOOST_TEST(sender.waiting_bytes() < before);
+  sender.connected(kReceiver.node);
+  sender.tick(700'000, kHeard);
+  const DeliveryBatch batch = sender.take_batches().at(0);
+  BOOST_TEST(batch.count == 4U);
+  std::vector<std::uint64_t> got;
+  sender.on_ack(hand(receiver, batch, got));
+  BOOST_TEST(got == (std::vector<std::uint64_t>{1, 3, 4}));
+  BOOST_TEST(sender.waiting_bytes() == 0U);
+  BOOST_TEST(sender.take_done().empty());
+}
+
+BOOST_AUTO_TEST_CASE(a_sender_learns_of_a_new_epoch_from_its_answer) {
+  DeliverySender sender(kSender, 0);
+  add(sender, kReceiver, item(1), 7);
+  const DeliveryBatch batch = sender.take_batches().at(0);
+  DeliveryReceiver next({kReceiver.node, EpochNumber{21}});
+  BOOST_TEST(next.accept(batch) == 1U);
+  DeliveryAck ack;
+  BOOST_REQUIRE(next.answer(batch, ack));
+  sender.on_ack(ack);
+  BOOST_TEST(sender.take_done() == std::vector<std::uint64_t>{7});
+}
+
+BOOST_AUTO_TEST_CASE(a_node_that_starts_ends_only_the_channel_to_its_earlier_epoch) {
+  DeliverySender sender(kSender, 0);
+  add(sender, kReceiver, item(1), 7);
+  const DeliveryAck over = wire::epoch_is_over(sender.take_batches().at(0));
+  sender.on_ack(over);
+  BOOST_TEST(sender.take_done() == std::vector<std::uint64_t>{7});
+  add(sender, over.to, item(2), 8);  // the earliest epoch that can follow
+  sender.on_ack(over);               // once more, and late
+  BOOST_TEST(!sender.has_done());
+  BOOST_TEST(sender.take_batches().size() == 1U);
+}
+
+BOOST_AUTO_TEST_CASE(a_new_epoch_of_the_sender_begins_anew) {
+  DeliveryReceiver receiver(kReceiver);
+  DeliverySender first(kSender, 0);
+  add(first, kReceiver, item(1), 0);
+  const DeliveryBatch late = first.take_batches().at(0);
+  DeliverySender second({kSender.node, EpochNumber{11}}, 0);
+  add(second, kReceiver, item(2), 0);
+  std::vector<std::uint64_t> got;
+  hand(receiver, second.take_batches().at(0), got);
+  BOOST_TEST(receiver.accept(late) == 1U);
+  BOOST_TEST(got == std::vector<std::uint64_t>{2});
+}
+
+// The network loses, repeats, delays and reorders batches and answers alike.
+BOOST_AUTO_TEST_CASE(each_publication_arrives_once_and_in_order_over_any_network) {
+  for (std::uint64_t seed = 1; seed <= 300; ++seed) {
+    Random random(seed);
+    DeliverySender sender(kSender, 3, {.window_bytes = 2000, .batch_bytes = 500});
+    DeliveryReceiver receiver(kReceiver);
+    std::deque<DeliveryBatch> batches;
+    std::deque<DeliveryAck> acks;
+    std::vector<std::uint64_t> got;
+    std::set<std::uint64_t> done;
+    std::uint64_t sent = 0;
+    const bool bad = seed % 3 != 0;
+    const auto lose = [&] { return bad && random.one_in(4); };
+    for (std::uint64_t now = 0; got.size() < 200 || sender.waiting_bytes() > 0; now += 10'000) {
+      BOOST_REQUIRE(now < 10'000'000'000);
+      for (; sent < 200 && !random.one_in(3); ++sent) {
+        add(sender, kReceiver, item(sent + 1), sent + 1);
+      }
+      if (bad && random.one_in(50)) sender.connected(kReceiver.node);
+      sender.tick(now, kHeard);
+      for (DeliveryBatch& batch : sender.take_batches()) {
+        if (bad && random.one_in(5)) batches.push_back(batch);
+        if (!lose()) batches.push_back(std::move(batch));
+      }
+      if (bad && batches.size() > 1 && random.one_in(5)) std::swap(batches[0], batches[1]);
+      for (; !batches.empty() && !random.one_in(3); batches.pop_front()) {
+        const DeliveryAck ack = hand(receiver, batches.front(), got);
+        if (!lose()) acks.push_back(ack);
+      }
+      for (; !acks.empty() && !random.one_in(3); acks.pop_front()) sender.on_ack(acks.front());
+      for (const std::uint64_t waiter : sender.take_done()) {
+        BOOST_REQUIRE(waiter <= got.size());  // never before it was handed out
+        BOOST_REQUIRE(done.insert(waiter).second);
+      }
+    }
+    BOOST_REQUIRE(got.size() == 200U);
+    for (std::size_t i = 0; i < got.size(); ++i) BOOST_REQUIRE(got[i] == i + 1);
+    BOOST_REQUIRE(done.size() == 200U);
+    if (!bad) BOOST_REQUIRE(sender.repeats() == 0U);
+  }
+}
+
+BOOST_AUTO_TEST_CASE(batches_and_answers_come_back_from_bytes) {
+  wire::DeliveryItem member = for_member(2, codec::QoS::at_most_once);
+  member.member_loop = 1;
+  member.redispatches = 2;
+  DeliverySender sender(kSender, 3);
+  add(sender, kReceiver, item(1, 100), 0);
+  add(sender, kReceiver, member, 0);
+  const DeliveryBatch batch = sender.take_batches().at(0);
+  const std::string bytes = wire::encode(batch);
+  const auto decoded = wire::decode_loop_frame(bytes);
+  BOOST_REQUIRE(decoded.ok());
+  const auto& back = std::get<DeliveryBatch>(*decoded);
+  BOOST_TEST(wire::encode(back) == bytes);
+  BOOST_TEST(
+      (back.from == kSender && back.to == kReceiver && back.channel == 3 && back.first == 1));
+  BOOST_TEST(back.count == 2U);
+  Reader reader(back.items);
+  wire::DeliveryItemView read;
+  BOOST_REQUIRE(wire::next_item(reader, read));
+  BOOST_TEST(read.publication.payload == std::string(100, 'x'));
+  BOOST_REQUIRE(wire::next_item(reader, read));
+  BOOST_TEST((read.member == 5 && read.member_loop == 1 && read.redispatches == 2));
+  BOOST_TEST((read.group == "g" && read.filter == "a/#"));
+  BOOST_TEST((!wire::next_item(reader, read) && reader.ok()));
+  const auto ack =
+      wire::decode_loop_frame(wire::encode(DeliveryAck{kSender, kReceiver, 3, 7, true}));
+  BOOST_REQUIRE(ack.ok());
+  BOOST_TEST((std::get<DeliveryAck>(*ack).through == 7 && std::get<DeliveryAck>(*ack).gap));
+  const auto read_all = [](std::string_view frame) {
+    const auto any = wire::decode_loop_frame(frame);
+    if (!any || any->index() != 0) return;
+    Reader items(std::get<DeliveryBatch>(*any).items);
+    wire::DeliveryItemView one;
+    while (wire::next_item(items, one)) {
+    }
+  };
+  Random random(1);
+  for (int round = 0; round < 20'000; ++round) {
+    std::string damaged = bytes;
+    damaged[random.below(damaged.size())] = static_cast<char>(random.below(256));
+    read_all(damaged);
+  }
+  for (std::size_t size = 0; size < bytes.size(); ++size) {
+    read_all(std::string_view(bytes).substr(0, size));
+  }
+}
+
+BOOST_AUTO_TEST_CASE(a_packet_that_can_be_forwarded_travels_as_it_is) {
+  const std::string packet(
+      "\x32\x07\x00\x01"
+      "a"
+      "\x00\x07"
+      "xy",
+      9);
+  mqtt::PublicationView sent;
+  sent.info.publisher = {{NodeId{5}, EpochNumber{0}}, 6};
+  sent.info.sequence = 7;
+  sent.info.stamp_ms = 8;
+  sent.info.qos = codec::QoS::at_least_once;
+  sent.info.retain = true;
+  sent.tenant = "t";
+  sent.frame = packet;
+  sent.frame_packet_id_offset = 5;
+  sent.topic = sent.frame.substr(4, 1);
+  sent.payload = sent.frame.substr(7);
+  const auto check = [&](const mqtt::PublicationView& got) {
+    BOOST_TEST((got.info.publisher == sent.info.publisher && got.info.sequence == 7 &&
+                got.info.stamp_ms == 8 && got.info.expiry_ms == sent.info.expiry_ms));
+    BOOST_TEST((got.info.qos == sent.info.qos && got.info.retain));
+    BOOST_TEST((got.tenant == "t" && got.topic == "a" && got.payload == "xy"));
+    BOOST_TEST(got.properties.empty());
+  };
+  std::string bytes;
+  wire::put_item(bytes, sent);
+  sent.info.expiry_ms = 9;
+  wire::put_item(bytes, sent);
+  sent.frame = {};
+  wire::put_item(bytes, sent);
+  Reader reader(bytes);
+  wire::DeliveryItemView item;
+  for (const std::uint64_t expiry_ms : {0, 9, 9}) {
+    sent.info.expiry_ms = expiry_ms;
+    BOOST_REQUIRE(wire::next_item(reader, item));
+    check(item.publication);
+  }
+  BOOST_TEST(item.publication.frame.empty());
+  BOOST_TEST(reader.done());
+  Reader again(bytes);
+  BOOST_REQUIRE(wire::next_item(again, item));
+  BOOST_TEST(item.publication.frame == packet);
+  BOOST_TEST(item.publication.frame_packet_id_offset == 5U);
+  BOOST_TEST(!item.publication.frame_is_v5);
+}
