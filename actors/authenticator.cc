@@ -11,7 +11,7 @@
 #include "actors/token_checker.h"
 #include "config/base/assert.h"
 #include "mqtt/auth/service.h"
-#include "mqtt/broker/answer_time.h"
+#include "mqtt/broker/connections/answer_time.h"
 
 namespace skald::actors {
 

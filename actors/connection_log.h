@@ -12,8 +12,8 @@
 
 #include "actors/messages.h"
 #include "actors/monitor/events.h"
-#include "mqtt/broker/connection.h"
-#include "mqtt/broker/journal.h"
+#include "mqtt/broker/connections/connection.h"
+#include "mqtt/broker/monitoring/journal.h"
 
 namespace skald::actors {
 

@@ -1,5 +1,5 @@
-// The shell of broker::RouteKeeper (mqtt/broker/route_keeper.h): one for the node, on CAF's
-// workers.
+// The shell of broker::RouteKeeper (mqtt/broker/subscriptions/route_keeper.h): one for the node, on
+// CAF's workers.
 #pragma once
 
 #include <caf/event_based_actor.hpp>
@@ -9,7 +9,7 @@
 #include "actors/loop/actor_card.h"
 #include "actors/messages.h"
 #include "actors/node_state.h"
-#include "mqtt/broker/route_keeper.h"
+#include "mqtt/broker/subscriptions/route_keeper.h"
 
 namespace skald::actors {
 

@@ -313,7 +313,7 @@ class Tidy:
         parts = path.split("/")
         if parts[0] not in WITH_TESTS or not path.endswith(".cc"):
             return
-        tests = f"tests/{parts[-2]}/"
+        tests = f"tests/{parts[:-1][:2][-1]}/"  # that of mqtt/broker/sessions/ is tests/broker/
         if not any(other.startswith(tests) and other.endswith(".cc") for other in self.files):
             self.complain("untested", path, 1, f"{tests} has no test")
 

@@ -7,7 +7,7 @@
 
 #include "actors/admin/trace_marks.h"
 #include "config/keys.h"
-#include "mqtt/broker/connection.h"
+#include "mqtt/broker/connections/connection.h"
 #include "mqtt/codec/reasons.h"
 
 namespace skald::actors {

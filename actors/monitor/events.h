@@ -13,7 +13,7 @@
 #include <string_view>
 
 #include "actors/logging.h"
-#include "mqtt/broker/events.h"
+#include "mqtt/broker/monitoring/events.h"
 
 namespace skald::actors {
 

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "actors/monitor/events.h"
-#include "mqtt/broker/stats.h"
+#include "mqtt/broker/monitoring/stats.h"
 #include "mqtt/dispatch/dispatch.h"
 #include "mqtt/inbox/session.h"
 #include "mqtt/retain/state_machine.h"

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "actors/monitor/stats.h"
-#include "mqtt/broker/sys_topic.h"
+#include "mqtt/broker/subscriptions/sys_topic.h"
 
 namespace skald::actors {
 

@@ -1,5 +1,5 @@
 // One client connection: a CAF actor that lives on the loop of its socket, and carries the bytes
-// between that and the broker's connection (mqtt/broker/connection.h).
+// between that and the broker's connection (mqtt/broker/connections/connection.h).
 //
 // It owns the socket and both libevent events. While those point to it, it holds a strong handle to
 // itself, because an actor dies with its last handle; end() frees them on the loop. Its destructor
@@ -14,8 +14,8 @@
 #include "actors/loop/light_actor.h"
 #include "actors/messages.h"
 #include "actors/net/transport.h"
-#include "mqtt/broker/client_transport.h"
-#include "mqtt/broker/connection.h"
+#include "mqtt/broker/connections/client_transport.h"
+#include "mqtt/broker/connections/connection.h"
 
 namespace skald::actors {
 

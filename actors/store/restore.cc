@@ -16,7 +16,7 @@
 #include "kv/store/data_directory.h"
 #include "kv/store/files.h"
 #include "kv/timing.h"
-#include "mqtt/broker/restored_sessions.h"
+#include "mqtt/broker/sessions/restored_sessions.h"
 #include "mqtt/retain/record.h"
 
 namespace skald::actors {

@@ -5,7 +5,7 @@
 #include <utility>
 #include <variant>
 
-#include "mqtt/broker/connection.h"
+#include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/guards.h"
 
 namespace skald::broker {

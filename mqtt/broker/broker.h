@@ -4,7 +4,7 @@
 // for its clients go to their connections; messages for others gather in a Ready (ready.h). It has
 // no thread, clock, lock or socket: its shell (actors/loop/loop_actor.h) tells it the time before
 // each input, and carries out what take_ready() says after it. The simulator is another shell
-// (tests/sim/mqtt_node.h).
+// (tests/sim/nodes/mqtt_node.h).
 //
 // A burst that a connection has read is published, dispatched and flushed here. Everything else
 // belongs to the parts, each of which owns the state of one concern and knows only some of those
@@ -15,25 +15,25 @@
 #include <memory>
 #include <string_view>
 
-#include "mqtt/broker/attachments.h"
-#include "mqtt/broker/connections.h"
-#include "mqtt/broker/departures.h"
-#include "mqtt/broker/drain.h"
-#include "mqtt/broker/held_publishes.h"
-#include "mqtt/broker/inbox_calls.h"
-#include "mqtt/broker/inbox_publishes.h"
-#include "mqtt/broker/late_routes.h"
-#include "mqtt/broker/lease_barrier.h"
+#include "mqtt/broker/access/stored_limits.h"
+#include "mqtt/broker/access/tenant_limits.h"
+#include "mqtt/broker/connections/connections.h"
+#include "mqtt/broker/connections/drain.h"
+#include "mqtt/broker/connections/overdue_answers.h"
+#include "mqtt/broker/connections/stalled_clients.h"
 #include "mqtt/broker/loop_state.h"
-#include "mqtt/broker/node_deliveries.h"
-#include "mqtt/broker/overdue_answers.h"
-#include "mqtt/broker/persistent_sessions.h"
-#include "mqtt/broker/retained_feeds.h"
-#include "mqtt/broker/stalled_clients.h"
-#include "mqtt/broker/stored_limits.h"
-#include "mqtt/broker/subscriptions.h"
-#include "mqtt/broker/sys_feed.h"
-#include "mqtt/broker/tenant_limits.h"
+#include "mqtt/broker/publishing/held_publishes.h"
+#include "mqtt/broker/publishing/inbox_publishes.h"
+#include "mqtt/broker/publishing/lease_barrier.h"
+#include "mqtt/broker/publishing/node_deliveries.h"
+#include "mqtt/broker/sessions/attachments.h"
+#include "mqtt/broker/sessions/departures.h"
+#include "mqtt/broker/sessions/inbox_calls.h"
+#include "mqtt/broker/sessions/late_routes.h"
+#include "mqtt/broker/sessions/persistent_sessions.h"
+#include "mqtt/broker/subscriptions/retained_feeds.h"
+#include "mqtt/broker/subscriptions/subscriptions.h"
+#include "mqtt/broker/subscriptions/sys_feed.h"
 
 namespace skald::broker {
 

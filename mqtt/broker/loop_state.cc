@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "mqtt/broker/connection.h"
+#include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/guards.h"
 
 namespace skald::broker {

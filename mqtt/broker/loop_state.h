@@ -6,9 +6,9 @@
 
 #include <cstdint>
 
-#include "mqtt/broker/loop_authority.h"
-#include "mqtt/broker/loop_rights.h"
-#include "mqtt/broker/loop_stats.h"
+#include "mqtt/broker/access/loop_authority.h"
+#include "mqtt/broker/access/loop_rights.h"
+#include "mqtt/broker/monitoring/loop_stats.h"
 #include "mqtt/broker/node.h"
 #include "mqtt/broker/ready.h"
 #include "mqtt/dispatch/dispatch.h"

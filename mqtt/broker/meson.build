@@ -1,12 +1,15 @@
 broker_dependencies = [config, store, range, route, landscape, liveness, auth, bridge, dist,
   inbox, retain, dispatch, session, tenant, trace]
-broker_sources = files('attachments.cc', 'broker.cc', 'connection.cc', 'connection_login.cc',
-  'connections.cc', 'stalled_clients.cc', 'departures.cc', 'events.cc', 'fed_memory.cc',
-  'held_publishes.cc', 'inbox_calls.cc', 'inbox_publishes.cc', 'lease_barrier.cc',
-  'loop_authority.cc', 'loop_stats.cc', 'loop_rights.cc', 'loop_state.cc', 'node_deliveries.cc',
-  'persistent_sessions.cc', 'restored_sessions.cc', 'retained_feeds.cc', 'route_keeper.cc',
-  'stored_limits.cc', 'overdue_answers.cc', 'subscription_changes.cc',
-  'subscriptions.cc', 'sys_feed.cc', 'tenant_limits.cc')
+broker_sources = files('sessions/attachments.cc', 'broker.cc', 'connections/connection.cc',
+  'connections/connection_login.cc', 'connections/connections.cc', 'connections/stalled_clients.cc',
+  'sessions/departures.cc', 'monitoring/events.cc', 'subscriptions/fed_memory.cc',
+  'publishing/held_publishes.cc', 'sessions/inbox_calls.cc', 'publishing/inbox_publishes.cc',
+  'publishing/lease_barrier.cc', 'access/loop_authority.cc', 'monitoring/loop_stats.cc',
+  'access/loop_rights.cc', 'loop_state.cc', 'publishing/node_deliveries.cc',
+  'sessions/persistent_sessions.cc', 'sessions/restored_sessions.cc',
+  'subscriptions/retained_feeds.cc', 'subscriptions/route_keeper.cc', 'access/stored_limits.cc',
+  'connections/overdue_answers.cc', 'subscriptions/subscription_changes.cc',
+  'subscriptions/subscriptions.cc', 'subscriptions/sys_feed.cc', 'access/tenant_limits.cc')
 # In a few large units: most of what each file compiles is the same headers.
 broker_lib = static_library('skald_broker', broker_sources,
   include_directories: root, implicit_include_directories: false,

@@ -17,7 +17,7 @@
 #include "kv/range/serve_lease.h"
 #include "kv/timing.h"
 #include "mqtt/auth/directory.h"
-#include "mqtt/broker/journal.h"
+#include "mqtt/broker/monitoring/journal.h"
 #include "mqtt/dispatch/receivers.h"
 #include "mqtt/inbox/in_memory_sessions.h"
 #include "mqtt/inbox/types.h"

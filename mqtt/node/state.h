@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "mqtt/broker/drain.h"
+#include "mqtt/broker/connections/drain.h"
 
 namespace skald::node {
 

@@ -1,5 +1,5 @@
 // How many clients leave, and when, while an operator drains the node.
-#include "mqtt/broker/drain.h"
+#include "mqtt/broker/connections/drain.h"
 
 #include <boost/test/unit_test.hpp>
 

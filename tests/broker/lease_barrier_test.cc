@@ -1,11 +1,11 @@
-// Input that waits for a serve lease. Whole clusters try it in tests/sim/unleased_cases.cc.
-#include "mqtt/broker/lease_barrier.h"
+// Input that waits for a serve lease. Whole clusters try it in tests/sim/cases/lease_loss_cases.cc.
+#include "mqtt/broker/publishing/lease_barrier.h"
 
 #include <boost/test/unit_test.hpp>
 #include <string>
 
 #include "kv/timing.h"
-#include "mqtt/broker/timing_wheel.h"
+#include "mqtt/broker/connections/timing_wheel.h"
 
 namespace skald::broker {
 namespace {

@@ -1,5 +1,5 @@
 // Sessions of a backup in a new cluster: what stays, what ends, and the routes that they need.
-#include "mqtt/broker/restored_sessions.h"
+#include "mqtt/broker/sessions/restored_sessions.h"
 
 #include <boost/test/unit_test.hpp>
 

@@ -1,5 +1,5 @@
 // The timing wheel against a list of deadlines.
-#include "mqtt/broker/timing_wheel.h"
+#include "mqtt/broker/connections/timing_wheel.h"
 
 #include <algorithm>
 #include <boost/test/unit_test.hpp>

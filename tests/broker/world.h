@@ -1,5 +1,5 @@
 // The real brokers of one node or of several, without CAF and sockets. Their clients are scripted,
-// their ranges are real ones on the memory twins (tests/sim/mqtt_node.h).
+// their ranges are real ones on the memory twins (tests/sim/nodes/mqtt_node.h).
 #pragma once
 
 #include <cstdint>
@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "config/base/assert.h"
-#include "tests/sim/mqtt_scripts.h"
+#include "tests/sim/nodes/mqtt_scripts.h"
 
 namespace skald::broker {
 

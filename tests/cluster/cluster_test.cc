@@ -1,4 +1,4 @@
-// One Cluster core with scripted peers. Whole clusters run in tests/sim/operator_cases.cc.
+// One Cluster core with scripted peers. Whole clusters run in tests/sim/cases/operator_cases.cc.
 #define BOOST_TEST_MODULE cluster
 #include "balancers/cluster/cluster.h"
 

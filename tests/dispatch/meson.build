@@ -7,7 +7,7 @@ dispatch_test = executable('dispatch_test',
     'main.cc',
     'node_routes_test.cc',
     'shared_test.cc',
-    'traced_test.cc',
+    'tracing_test.cc',
   ),
   include_directories: root, implicit_include_directories: false,
   dependencies: [dispatch, session_testing, boost_test])

@@ -1,4 +1,4 @@
-// The ways of a lifecycle that no simulated node takes (tests/sim/operator_cases.cc has the
+// The ways of a lifecycle that no simulated node takes (tests/sim/cases/operator_cases.cc has the
 // others).
 #define BOOST_TEST_MODULE node
 #include "mqtt/node/lifecycle.h"

@@ -14,7 +14,7 @@
 #include "kv/range/snapshot_sender.h"
 #include "kv/store/memory_engine.h"
 #include "kv/store/memory_log_store.h"
-#include "tests/sim/kv_machine.h"
+#include "tests/sim/stores/kv_machine.h"
 
 namespace skald::range {
 

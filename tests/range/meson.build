@@ -1,6 +1,6 @@
 range_test = executable('range_test',
   files(
-    '../sim/kv_machine.cc',
+    '../sim/stores/kv_machine.cc',
     'backup_test.cc',
     'cluster.cc',
     'load_test.cc',
@@ -9,7 +9,7 @@ range_test = executable('range_test',
     'lease_test.cc',
     'level_test.cc',
     'main.cc',
-    'parts_test.cc',
+    'codec_test.cc',
   ),
   include_directories: root, dependencies: [range, boost_test])
 test('range', range_test)

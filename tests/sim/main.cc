@@ -19,9 +19,9 @@
 #include <string>
 #include <vector>
 
-#include "tests/sim/group_world.h"
-#include "tests/sim/runner.h"
-#include "tests/sim/shrink.h"
+#include "tests/sim/engine/runner.h"
+#include "tests/sim/engine/shrink.h"
+#include "tests/sim/raft_group/group_world.h"
 
 namespace skald::sim {
 namespace {

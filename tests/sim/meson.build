@@ -1,17 +1,20 @@
 # In an order in which no six of them share a private name.
 sim_units = get_option('large_units') ? ['unity=on', 'unity_size=6'] : []
-sim_sources = files('../range/cluster.cc', 'case.cc', 'disk.cc', 'lease_world.cc',
-  'group_checks.cc', 'group_nemesis.cc', 'group_node.cc', 'group_options.cc',
-  'group_workload.cc', 'group_world.cc', 'history.cc', 'kv_machine.cc', 'faults.cc',
-  'network.cc', 'outcome.cc', 'partitions.cc', 'runner.cc', 'serve_checks.cc', 'shrink.cc',
-  'store_checks.cc', 'store_nemesis.cc', 'store_node.cc', 'store_rest.cc', 'store_world.cc')
-sim_mqtt_sources = files('mqtt_client.cc', 'mqtt_links.cc', 'mqtt_loops.cc', 'mqtt_node.cc',
-  'mqtt_scripts.cc', 'mqtt_socket.cc', 'mqtt_world.cc', 'store_shell.cc', 'changes.cc',
-  'node_control.cc', 'operator.cc')
-case_sources = files('broker_cases.cc', 'cases.cc', 'cluster_cases.cc', 'install_cases.cc',
-  'host_cases.cc', 'delivery_channel_cases.cc', 'lease_cases.cc', 'members_cases.cc',
-  'scripted_stores.cc', 'failing_cases.cc', 'operator_cases.cc', 'split_cases.cc',
-  'unleased_cases.cc')
+sim_sources = files('../range/cluster.cc', 'cases/case.cc', 'engine/disk.cc',
+  'stores/lease_world.cc', 'raft_group/group_checks.cc', 'raft_group/group_nemesis.cc',
+  'raft_group/group_node.cc', 'raft_group/group_options.cc', 'raft_group/group_workload.cc',
+  'raft_group/group_world.cc', 'engine/history.cc', 'stores/kv_machine.cc', 'engine/faults.cc',
+  'engine/network.cc', 'engine/outcome.cc', 'engine/partitions.cc', 'engine/runner.cc',
+  'stores/serve_checks.cc', 'engine/shrink.cc', 'stores/store_checks.cc', 'stores/store_nemesis.cc',
+  'stores/store_node.cc', 'stores/store_quiescence.cc', 'stores/store_world.cc')
+sim_mqtt_sources = files('nodes/mqtt_client.cc', 'nodes/mqtt_links.cc', 'nodes/mqtt_loops.cc',
+  'nodes/mqtt_node.cc', 'nodes/mqtt_scripts.cc', 'nodes/mqtt_socket.cc', 'nodes/mqtt_world.cc',
+  'nodes/store_shell.cc', 'nodes/changes.cc', 'nodes/node_control.cc', 'nodes/operator.cc')
+case_sources = files('cases/broker_cases.cc', 'cases/cases.cc', 'cases/cluster_cases.cc',
+  'cases/install_cases.cc', 'cases/host_cases.cc', 'cases/delivery_channel_cases.cc',
+  'cases/lease_cases.cc', 'cases/members_cases.cc', 'cases/scripted_stores.cc',
+  'cases/failing_cases.cc', 'cases/operator_cases.cc', 'cases/split_cases.cc',
+  'cases/lease_loss_cases.cc')
 sim_dependencies = [range, route, landscape, kv_wire, broker, services, balancers, lifecycle,
   session_testing, history_checker, linearizable]
 sim_mqtt_lib = static_library('sim_mqtt', sim_mqtt_sources, include_directories: root,
@@ -20,7 +23,7 @@ sim_lib = static_library('sim', sim_sources, include_directories: root, link_wit
   dependencies: sim_dependencies, override_options: sim_units)
 sim = executable('sim', files('main.cc'), include_directories: root, link_with: sim_lib,
   dependencies: sim_dependencies)
-test('sim cases', executable('sim_cases', files('cases_test.cc'), case_sources,
+test('sim cases', executable('sim_cases', files('cases/cases_test.cc'), case_sources,
   include_directories: root, link_with: sim_lib,
   dependencies: [sim_dependencies, boost_test]), timeout: 120)
 # The same with guards that can be switched off: ./dev sabotage

@@ -21,8 +21,8 @@
 #include "mqtt/node/guards.h"
 #include "mqtt/wire/guards.h"
 #include "tests/raft/script.h"
-#include "tests/sim/cases.h"
-#include "tests/sim/runner.h"
+#include "tests/sim/cases/cases.h"
+#include "tests/sim/engine/runner.h"
 
 #ifndef SKALD_SABOTAGE
 #error "this program makes sense only with guards that can be switched off"

@@ -1,0 +1,208 @@
+#include "mqtt/broker/access/loop_rights.h"
+
+#include <memory>
+#include <vector>
+
+#include "mqtt/auth/service.h"
+#include "mqtt/broker/connections/connection.h"
+#include "mqtt/broker/loop_state.h"
+#include "mqtt/topic/topic.h"
+
+namespace skald::broker {
+
+using auth::Action;
+using auth::Decision;
+
+namespace {
+
+using FilterVisitor = absl::FunctionRef<void(std::string_view)>;
+
+/// Walks the sorted filters as a trie, so that the cost does not grow with their number.
+template <class Subscriptions>
+void visit_plain_matches(const Subscriptions& sorted, std::string_view name, FilterVisitor visit) {
+  const auto try_filter = [&](const std::string& filter) {
+    const auto found = sorted.find(filter);
+    if (found != sorted.end() && topic::matches(filter, name)) visit(found->first);
+  };
+  std::vector<std::pair<std::string, std::string_view>> open = {{"", name}};  // prefix, rest
+  while (!open.empty()) {
+    auto [prefix, rest] = std::move(open.back());
+    open.pop_back();
+    try_filter(prefix + "#");
+    bool more = true;
+    const std::string_view level = topic::next_level(rest, more);
+    for (const std::string_view word : {level, std::string_view("+")}) {
+      std::string path = std::string(prefix).append(word);
+      const auto next = sorted.lower_bound(path);
+      if (next == sorted.end() || !next->first.starts_with(path)) continue;
+      if (more) {
+        open.emplace_back(path + "/", rest);
+      } else {
+        try_filter(path);
+        try_filter(path + "/#");
+      }
+    }
+  }
+}
+
+/// See auth::ServiceRights::Subscriptions.
+void visit_subscriptions(const Connection& client, std::string_view name, FilterVisitor visit) {
+  const auto visit_all = [&](const auto& sorted) {
+    const std::string first = name.empty() ? "" : "$share/";
+    for (auto at = sorted.lower_bound(first); at != sorted.end() && at->first.starts_with(first);
+         ++at) {
+      const std::string_view filter = topic::parse_filter(at->first, {}).filter;
+      if (name.empty() || topic::matches(filter, name)) visit(filter);
+    }
+    if (!name.empty()) visit_plain_matches(sorted, name, visit);
+  };
+  if (client.durable) visit_all(client.durable->subscriptions);
+  if (const auto* transient = client.session().subscriptions()) visit_all(*transient);
+}
+
+}  // namespace
+
+LoopRights::LoopRights(LoopState& loop) : loop_(loop), now_ms_(loop.now_ms) {
+  judge_.set_directory(loop.node.users);
+}
+
+void LoopRights::set_rules(auth::DirectoryRef directory) {
+  judge_.set_directory(std::move(directory));
+}
+
+void LoopRights::take(Connection& client) {
+  auth::Access& access = client.access();
+  if (!judge_.directory()->has_rights_service() || access.identity->given) {
+    forget(client);
+    access.service = nullptr;
+  } else if (access.service) {
+    access.service->expire();
+  } else {
+    access.service = std::make_shared<auth::ServiceRights>(
+        [&client](std::string_view name, FilterVisitor visit) {
+          visit_subscriptions(client, name, visit);
+        });
+  }
+}
+
+void LoopRights::forget(Connection& client) {
+  if (client.rights_asker != 0) askers_.erase(std::exchange(client.rights_asker, 0));
+}
+
+bool LoopRights::restricts(Connection& client) {
+  return judge_.restricts(client.access(), client.client_id());
+}
+
+// -- connected clients
+
+LoopRights::Wait LoopRights::await(Connection& client, std::span<const auth::TopicUse> uses) {
+  const Wait wait = client.access().service->await(uses, now_ms_);
+  if (wait == Wait::goes_on) ask(client);
+  return wait;
+}
+
+Decision LoopRights::decide_delivery(const session::Session& session, std::string_view topic) {
+  Connection& client = Connection::of(session);
+  const Decision decision = decide(client.access(), Action::receive, session.client_id(), topic);
+  if (decision == Decision::unknown) ask(client);
+  return decision;
+}
+
+Decision LoopRights::decide_will(Connection& client, std::function<void(bool)> done) {
+  const auth::TopicUse will{.topic = *client.will_topic, .renewal = true};
+  auth::Access access = client.access();
+  const bool was_allowed =
+      decide(access, Action::publish, client.client_id(), will.topic) != Decision::denied;
+  if (!access.service || access.service->renew(will, now_ms_)) {
+    return was_allowed ? Decision::allowed : Decision::denied;
+  }
+  // The question outlives the connection.
+  access.service = std::make_shared<auth::ServiceRights>([](std::string_view, FilterVisitor) {});
+  access.service->renew(will, now_ms_);
+  const std::uint64_t id = ++last_id_;
+  auto wake = [this, id, access, client_id = client.client_id(), will, was_allowed,
+               done = std::move(done)]() mutable {
+    askers_.erase(id);
+    const Decision decision = decide(access, Action::publish, client_id, will.topic);
+    done(decision == Decision::unknown ? was_allowed : decision == Decision::allowed);
+  };
+  send(id,
+       askers_[id] = {access, client.client_id(), client.peer().address, std::move(wake), true});
+  paused_.emplace_back(now_ms_ + auth::ServiceRights::kRetryMs, id);
+  return Decision::unknown;
+}
+
+// -- sessions without a connection
+
+bool LoopRights::may_publish_will(const auth::Identity& identity, std::string_view client_id,
+                                  std::string_view topic) {
+  return judge_.decide(identity, Action::publish, client_id, topic) != Decision::denied;
+}
+
+/// A message of unknown right is queued. The connection decides before it sends.
+bool LoopRights::may_receive(std::string_view tenant, std::string_view user,
+                             std::string_view client_id, std::string_view topic) {
+  return judge_.decide(auth::stored_identity(tenant, user), Action::receive, client_id, topic) !=
+         Decision::denied;
+}
+
+bool LoopRights::may_take(std::string_view tenant, std::string_view user,
+                          std::string_view client_id, std::string_view topic) {
+  const auth::Directory& users = *judge_.directory();
+  if (users.has_rights_service() || (users.has_vouchers() && !users.by_user(tenant, user))) {
+    return true;
+  }
+  return judge_.files_allow(auth::stored_identity(tenant, user), Action::receive, client_id, topic);
+}
+
+// -- questions
+
+void LoopRights::ask(Connection& client) {
+  if (!askers_.contains(client.rights_asker)) {
+    client.rights_asker = ++last_id_;
+    askers_[client.rights_asker] = {client.access(), client.client_id(), client.peer().address,
+                                    [&client] { client.rights_known(); }};
+  }
+  send(client.rights_asker, askers_[client.rights_asker]);
+}
+
+void LoopRights::send(std::uint64_t id, Asker& asker) {
+  for (auth::TopicUse& use : asker.access.service->take_questions(now_ms_)) {
+    std::string body =
+        auth::rights_question(*asker.access.identity, asker.client_id, asker.address, use);
+    loop_.ready.questions.push_back(
+        {question_id(loop_.index, id), std::move(body), std::move(use)});
+  }
+}
+
+void LoopRights::on_told(const RightsTold& told) {
+  const auto found = askers_.find(told.token);
+  if (found == askers_.end()) return;
+  auth::ServiceRights& service = *found->second.access.service;
+  service.answered(told.use, told.result, told.lasts_ms, now_ms_);
+  const bool failed = told.result == auth::ServiceResult::failed;
+  if (failed) paused_.emplace_back(service.paused_until_ms(), told.token);
+  // A packet with many filters is looked at again only when all are answered.
+  go_on(told.token, failed || told.use.renewal);
+}
+
+void LoopRights::tick() {
+  while (!paused_.empty() && paused_.front().first <= now_ms_) {
+    const std::uint64_t id = paused_.front().second;
+    paused_.pop_front();
+    if (const auto found = askers_.find(id); found != askers_.end())
+      go_on(id, found->second.hurries);
+  }
+}
+
+void LoopRights::go_on(std::uint64_t id, bool wakes) {
+  Asker& asker = askers_.at(id);
+  send(id, asker);
+  const auth::ServiceRights& service = *asker.access.service;
+  if (!wakes && !service.is_idle()) return;
+  const std::function<void()> wake = asker.wake;  // it may add and remove askers
+  if (service.is_idle() && service.paused_until_ms() <= now_ms_) askers_.erase(id);
+  wake();
+}
+
+}  // namespace skald::broker

@@ -1,0 +1,92 @@
+#include "mqtt/broker/access/stored_limits.h"
+
+#include <algorithm>
+
+#include "mqtt/inbox/record.h"
+
+namespace skald::broker {
+
+using config::TenantKey;
+
+void StoredLimits::set(const config::Options& options) {
+  tenants_.clear();
+  const config::TenantSettings home;
+  const auto at_home = [&home](TenantKey key) { return static_cast<std::uint64_t>(home.get(key)); };
+  const Limits unlimited{.fan_out = at_home(TenantKey::max_persistent_fanout),
+                         .fan_out_bytes = at_home(TenantKey::max_persistent_fanout_bytes)};
+  for (const config::TenantOptions& one : options.tenants) {
+    const auto limit = [&one](TenantKey key) {
+      return static_cast<std::uint64_t>(one.settings.get(key));
+    };
+    const Limits limits{
+        .retained_topics = limit(TenantKey::total_retain_topics),
+        .retained_bytes = limit(TenantKey::total_retain_message_space_bytes),
+        .queued_bytes = limit(TenantKey::total_persistent_session_space_bytes),
+        .fan_out = limit(TenantKey::max_persistent_fanout),
+        .fan_out_bytes = limit(TenantKey::max_persistent_fanout_bytes),
+        .fan_out_rate = limit(TenantKey::total_persistent_fan_out_bytes_per_seconds)};
+    if (limits != unlimited) tenants_[one.name] = limits;
+  }
+}
+
+std::vector<retain::Store::Limit> StoredLimits::retain_limits(const retain::Store& store) const {
+  std::vector<retain::Store::Limit> limits;
+  if (tenants_.empty()) return limits;
+  for (const mqtt::PublicationRef& publication : store.publications) {
+    const std::string_view tenant = publication->tenant();
+    const auto found = tenants_.find(tenant);
+    if (found == tenants_.end()) continue;
+    const Limits& own = found->second;
+    if (own.retained_topics == 0 && own.retained_bytes == 0) continue;
+    const auto is_it = [tenant](const retain::Store::Limit& one) { return one.tenant == tenant; };
+    if (std::any_of(limits.begin(), limits.end(), is_it)) continue;
+    limits.push_back({std::string(tenant), own.retained_topics, own.retained_bytes});
+  }
+  return limits;
+}
+
+std::size_t StoredLimits::room_in_inboxes(const mqtt::Publication& publication, std::size_t targets,
+                                          std::uint64_t token) {
+  const std::string_view tenant = publication.tenant();
+  const auto found = tenants_.find(tenant);
+  if (found == tenants_.end()) return targets;
+  const Limits& limits = found->second;
+  const std::uint64_t bytes = inbox::message_bytes(publication);
+  const std::uint64_t room =
+      std::min({std::uint64_t{targets}, limits.fan_out, limits.fan_out_bytes / bytes});
+  if (room == 0) return 0;
+  constexpr TenantKey kRate = TenantKey::total_persistent_fan_out_bytes_per_seconds;
+  if (limits.fan_out_rate != 0 &&
+      !loop_.node.usage.spend(tenant, kRate, room * bytes, loop_.now_ms)) {
+    return 0;
+  }
+  if (limits.queued_bytes != 0 && !reserve(tenant, room * bytes, token)) return 0;
+  return static_cast<std::size_t>(room);
+}
+
+/// True when the tenant's queues have room for so many bytes more.
+bool StoredLimits::reserve(std::string_view tenant, std::uint64_t bytes, std::uint64_t token) {
+  constexpr TenantKey kSpace = TenantKey::total_persistent_session_space_bytes;
+  if (!loop_.node.usage.reserve(tenant, kSpace, bytes)) {
+    loop_.node.usage.exhausted(tenant, kSpace, bytes);  // counts it
+    return false;
+  }
+  if (token == 0) {
+    loop_.node.usage.release(tenant, kSpace, bytes);
+    return true;
+  }
+  Reserved& reserved = reserved_[token];
+  reserved.tenant = tenant;
+  reserved.bytes += bytes;
+  return true;
+}
+
+void StoredLimits::release(std::uint64_t token) {
+  const auto found = reserved_.find(token);
+  if (found == reserved_.end()) return;
+  loop_.node.usage.release(found->second.tenant, TenantKey::total_persistent_session_space_bytes,
+                           found->second.bytes);
+  reserved_.erase(found);
+}
+
+}  // namespace skald::broker

@@ -1,0 +1,147 @@
+#include "mqtt/broker/access/tenant_limits.h"
+
+#include <absl/strings/string_view.h>
+
+#include <algorithm>
+
+#include "mqtt/broker/connections/connection.h"
+#include "mqtt/tenant/limits.h"
+
+namespace skald::broker {
+
+using codec::ReasonCode;
+using config::TenantKey;
+using session::Session;
+
+namespace {
+
+absl::string_view key(std::string_view tenant) { return {tenant.data(), tenant.size()}; }
+
+}  // namespace
+
+/// Sessions point to the limits of their CONNECT, so these stay; equal ones are the same object.
+const session::Limits* TenantLimits::keep(const session::Limits& limits) {
+  const auto found = std::find(kept_.begin(), kept_.end(), limits);
+  return found != kept_.end() ? &*found : &kept_.emplace_back(limits);
+}
+
+void TenantLimits::set(const config::Options& options) {
+  node_limits_ = keep(tenant::node_limits(options.mqtt));
+  loop_.workspace.limits = *node_limits_;
+  loop_.workspace.queued_bytes_max = loop_.node.queue_memory_bytes / loop_.node.loops;
+  tenants_.clear();
+  renewed_.clear();
+  fan_out_.clear();
+  for (const config::TenantOptions& one : options.tenants) {
+    tenants_[one.name] = keep(tenant::limits_of(options.mqtt, one.settings));
+    const dispatch::FanOut fan_out{
+        .max_groups = static_cast<std::uint32_t>(one.settings.get(TenantKey::max_group_fanout)),
+        .rated = one.settings.is_set(TenantKey::total_transient_fan_out_bytes_per_seconds)};
+    if (fan_out != dispatch::FanOut{}) fan_out_[one.name] = fan_out;
+  }
+  loop_.dispatch.limit_fan_out(fan_out_.empty() ? nullptr : this);
+}
+
+const session::Limits& TenantLimits::of(std::string_view tenant) const {
+  const auto found = tenants_.find(key(tenant));
+  return found == tenants_.end() ? *node_limits_ : *found->second;
+}
+
+ReasonCode TenantLimits::enter(Connection& connection) {
+  const std::string& tenant = connection.identity()->tenant;
+  const ReasonCode reason = connection.session().use_limits(of(tenant));
+  if (reason != ReasonCode::success || connection.identity()->is_own()) return reason;
+  if (!loop_.node.usage.spend(tenant, TenantKey::total_connect_per_second, 1, loop_.now_ms)) {
+    if (!connection.tried_again) {
+      loop_.stats.refused(EventKind::out_of_tenant_resource, tenant, connection, "connect rate");
+    }
+    return ReasonCode::connection_rate_exceeded;
+  }
+  // Without room, only a client that replaces a connection of its own comes in: its inbox knows.
+  if (!connection.counted)
+    connection.counted = loop_.node.usage.take(tenant, TenantKey::total_connections);
+  return ReasonCode::success;
+}
+
+bool TenantLimits::has_place(const Connection& connection) {
+  return connection.counted || connection.identity()->is_own();
+}
+
+void TenantLimits::renew(Session& session) {
+  const session::Limits& before = session.limits();
+  const session::Limits& now = of(session.tenant());
+  const session::Limits*& renewed = renewed_[{&before, &now}];
+  if (renewed == nullptr) renewed = keep(session::limits_after(before, now));
+  session.renew_limits(*renewed);
+}
+
+void TenantLimits::leave(Connection& connection) {
+  if (!connection.counted) return;
+  connection.counted = false;
+  loop_.node.usage.give_back(connection.identity()->tenant, TenantKey::total_connections);
+}
+
+bool TenantLimits::take_subscription(const Session& session, bool shared) {
+  tenant::Totals& usage = loop_.node.usage;
+  const bool taken =
+      Connection::of(session).identity()->is_own() ||
+      (usage.spend(session.tenant(), TenantKey::total_transient_subscribe_per_second, 1,
+                   loop_.now_ms) &&
+       usage.take(session.tenant(), shared ? TenantKey::total_shared_subscriptions
+                                           : TenantKey::total_transient_subscriptions));
+  if (taken) {
+    TenantStats& stats = loop_.stats.of(session.tenant());
+    ++stats.subscriptions;
+    if (shared) ++stats.shared;
+  } else {
+    loop_.stats.refused(EventKind::out_of_tenant_resource, session.tenant(),
+                        Connection::of(session), "subscriptions");
+  }
+  return taken;
+}
+
+void TenantLimits::give_back_subscription(const Session& session, bool shared) {
+  TenantStats& stats = loop_.stats.of(session.tenant());
+  --stats.subscriptions;
+  if (shared) --stats.shared;
+  if (Connection::of(session).identity()->is_own()) return;
+  loop_.node.usage.give_back(session.tenant(), shared ? TenantKey::total_shared_subscriptions
+                                                      : TenantKey::total_transient_subscriptions);
+}
+
+bool TenantLimits::within_rates(const mqtt::PublicationView& publication) {
+  const std::size_t bytes = publication.topic.size() + publication.payload.size();
+  const auto spend = [this, &publication](TenantKey rate, std::uint64_t amount) {
+    return loop_.node.usage.spend(publication.tenant, rate, amount, loop_.now_ms);
+  };
+  if (!spend(TenantKey::total_inbound_bytes_per_second, bytes)) return false;
+  if (!publication.info.retain) return true;
+  return spend(TenantKey::total_retained_messages_per_seconds, 1) &&
+         spend(TenantKey::total_retained_bytes_per_second, bytes);
+}
+
+dispatch::FanOut TenantLimits::fan_out_of(std::string_view tenant) const {
+  const auto found = fan_out_.find(key(tenant));
+  return found == fan_out_.end() ? dispatch::FanOut{} : found->second;
+}
+
+/// Whether the tenant's fan-out of this second allows so many transient receivers. Otherwise the
+/// publication is lost to them, and counted.
+bool TenantLimits::may_hand_out(const mqtt::PublicationView& publication, std::size_t receivers) {
+  const std::size_t bytes = publication.topic.size() + publication.payload.size();
+  if (loop_.node.usage.spend(publication.tenant,
+                             TenantKey::total_transient_fan_out_bytes_per_seconds,
+                             receivers * bytes, loop_.now_ms)) {
+    return true;
+  }
+  loop_.stats.of(publication.tenant).dropped_fan_out += receivers;
+  loop_.tell_tracer(trace::What::dropped, publication.tenant, publication, {},
+                    "the tenant's fan-out of this second is used up");
+  return false;
+}
+
+void TenantLimits::left_out(std::string_view tenant, std::size_t groups) {
+  loop_.stats.of(tenant).dropped_fan_out += groups;
+}
+
+}  // namespace skald::broker

@@ -1,0 +1,451 @@
+#include "mqtt/broker/connections/connection.h"
+
+#include <algorithm>
+#include <cstring>
+#include <utility>
+
+#include "mqtt/broker/broker.h"
+#include "mqtt/broker/connections/answer_time.h"
+#include "mqtt/codec/reasons.h"
+
+namespace skald::broker {
+
+using session::End;
+using session::Session;
+
+namespace {
+
+/// How long a refused client may take to read why, and an ended one to take its last bytes.
+constexpr std::uint64_t kLingerMs = 2000;
+/// Limit of input that waits for one client. Above it, the client is not read.
+constexpr std::size_t kAsideMax = 64 * 1024;
+/// Limit of a loop for what clients that owe acks may have waiting beyond that. Their acks follow
+/// their publishes in the stream, and the receiver that a publisher waits for may be itself.
+constexpr std::size_t kAsideOfLoopMax = 64 * 1024 * 1024;
+constexpr std::size_t kPiecesMax = 64;
+
+/// As many of the pieces, the last one shortened, as may be sent at once; how many are left.
+std::size_t cut_off(session::Output::Piece* pieces, std::size_t count, std::uint64_t rate) {
+  std::size_t left = Pace::at_once(Connection::kReadSize, rate);
+  for (std::size_t i = 0; i < count; ++i) {
+    if (pieces[i].size < left) {
+      left -= pieces[i].size;
+      continue;
+    }
+    pieces[i].size = left;
+    return i + 1;
+  }
+  return count;
+}
+
+}  // namespace
+
+Connection::Connection(Broker& broker, ClientTransport& transport, Peer peer)
+    : broker_(broker), transport_(transport), session_(broker.workspace()), peer_(std::move(peer)) {
+  session_.shell = this;
+  timer.connection = this;
+}
+
+// -- bytes from the client
+
+bool Connection::must_wait() const {
+  const bool connecting = session_.state() == Session::State::connecting;
+  return session_.publish_blocked() || (connecting && !(exchange_ && exchange_->awaits_client));
+}
+
+/// A closed connection only waits for the end of its input, which needs no lease.
+bool Connection::may_read() {
+  if (phase_ != Phase::open || broker_.lease().reads_clients()) return true;
+  unleased_ = true;
+  rest();
+  if (session_.is_traced()) {
+    session_.tell_tracer(
+        {.what = trace::What::held,
+         .any_topic = true,
+         .reason = "this node has lost the others: what the client sends must wait"});
+  }
+  return false;
+}
+
+Connection::Space Connection::space() {
+  if (phase_ != Phase::open) return {broker_.read_buffer(), kReadSize};
+  const std::size_t size = Pace::at_once(kReadSize, session_.limits().bytes_in_per_second);
+  // Behind the input that waits already: a packet larger than the shared buffer, or a client that
+  // is not to be served yet.
+  aside_ =
+      must_wait() || input_.size() > kCarryMax || session_.needed() > kCarryMax + kReadSize / 2;
+  if (aside_) return {broker_.read_buffer(), size};
+  // The unfinished packet of last time goes in front of the new bytes.
+  char* start = broker_.read_buffer();
+  std::memcpy(start, input_.data(), input_.size());
+  return {start + input_.size(), size};
+}
+
+void Connection::received(std::size_t n) {
+  // Lingering: further input is thrown away, so that closing does not reset the connection before
+  // the client has read our last packet.
+  if (phase_ != Phase::open) return;
+  if (n == 0) return;
+  session_.counters().bytes_received += n;
+  const std::uint64_t rate = session_.limits().bytes_in_per_second;
+  if (rate != 0 && in_.passed(n, rate, broker_.now_ms())) [[unlikely]] {
+    read_enough_ = true;
+    rest();
+  }
+  if (aside_) {
+    input_.append(broker_.read_buffer(), n);
+    process_aside();
+  } else {
+    const std::size_t carried = input_.size();
+    input_.clear();
+    process({broker_.read_buffer(), carried + n});
+  }
+}
+
+void Connection::process_aside() {
+  if (session_.publish_blocked()) {
+    session_.was_not_read(broker_.now_ms());  // it is alive, though its packets have to wait
+    processing_ = true;
+    const Session::Event event = session_.receive_past_block(input_, scan_, broker_.now_ms());
+    processing_ = false;
+    broker_.burst_done(*this);
+    if (event == Session::Event::closed) linger();
+  } else if (session_.state() != Session::State::connecting) {
+    if (input_.size() < session_.needed()) return;
+    const std::string whole = std::exchange(input_, {});
+    process(whole);
+    return;
+  }
+  read_on();
+}
+
+/// A DISCONNECT above all still counts: when earlier packets have to wait, so does the end.
+void Connection::ended() {
+  bool waits = phase_ == Phase::open && must_wait();
+  // A password is not compared for a client that is gone and wants nothing but to be let in.
+  const bool will_waits = awaits_rights_ && session_.state() == Session::State::connecting;
+  if ((question_ != 0 || kept_out_ || will_waits) && input_.empty()) waits = false;
+  if (!waits) {
+    lost();
+    return;
+  }
+  if (question_ != 0) broker_.authority().postpone(question_);
+  ended_early_ = true;
+  set_reading(false);
+}
+
+void Connection::lost() {
+  const char* why = transport_.failure();
+  if (phase_ == Phase::open) {
+    was_probe_ |=
+        session_.state() == Session::State::awaits_connect && input_.empty() && *why == '\0';
+    session_.connection_lost(*why == '\0' ? End::connection_closed : End::protocol_error, why);
+  }
+  broker_.bury(*this);
+}
+
+// -- packets
+
+void Connection::process(std::string_view in) {
+  processing_ = true;
+  while (!in.empty()) {
+    if (access_.service && !has_rights_for(in)) [[unlikely]]
+      break;
+    const Session::Step step = session_.receive(in, broker_.now_ms());
+    in.remove_prefix(step.consumed);
+    if (!carry_out(step)) break;
+  }
+  processing_ = false;
+  if (session_.state() != Session::State::closed) set_aside(in);
+  broker_.burst_done(*this);
+  if (session_.state() == Session::State::closed) linger();
+}
+
+/// False when the burst ends here.
+bool Connection::carry_out(Session::Step step) {
+  switch (step.event) {
+    case Session::Event::handled:
+      return true;
+    case Session::Event::publish:
+      broker_.publish(*this);
+      return true;
+    case Session::Event::subscribe:
+    case Session::Event::unsubscribe:
+      broker_.subscribe(*this);
+      return true;
+    case Session::Event::connect:
+      on_connect();
+      return session_.state() == Session::State::connected;
+    case Session::Event::auth:
+      on_auth();
+      return session_.state() == Session::State::connected;
+    case Session::Event::need_more:
+    case Session::Event::blocked:
+    case Session::Event::closed:
+      return false;
+  }
+  return false;
+}
+
+void Connection::set_aside(std::string_view rest) {
+  input_.assign(rest);
+  scan_ = 0;
+  if (input_.empty() && input_.capacity() > 256) input_ = {};
+  if (!session_.publish_blocked()) return;
+  session_.receive_past_block(input_, scan_, broker_.now_ms());
+  read_on();
+}
+
+// -- the answer to CONNECT
+
+/// A refusal that passes by itself is no answer: the CONNECT is tried again while the client waits.
+void Connection::refuse(codec::ReasonCode reason, End end, const char* why) {
+  if (session_.state() != Session::State::connecting) return;
+  const std::uint64_t last_try = session_.last_received_ms() + kKeptOutMs;  // of its CONNECT
+  // An exchange cannot be repeated without the client.
+  if (codec::passes_by_itself(reason) && broker_.now_ms() < last_try && !exchange_) {
+    kept_out_ = true;
+    broker_.wheel().add(timer, std::min(broker_.now_ms() + kTryAgainMs, last_try));
+    return;
+  }
+  session_.refuse(reason, end, why);
+  if (!processing_) linger();  // it comes later than the read that brought the CONNECT
+}
+
+/// No CONNACK: the inbox's change cannot be taken back, so a refusal would not be true, and its
+/// will may be on its way.
+void Connection::overtaken() {
+  if (session_.state() != Session::State::connecting) return;
+  session_.connection_lost(End::taken_over);
+  if (!processing_) linger();
+}
+
+void Connection::granted(const inbox::SessionState* state) {
+  if (session_.state() != Session::State::connecting) return;
+  broker_.accept_session(*this, state);
+  if (session_.keep_alive_s() == 0) transport_.probe();
+  watch_over(broker_.now_ms());
+  broker_.dispatch().mark_dirty(session_);
+  if (!processing_) serve_waiting();  // otherwise what follows CONNECT is in the burst
+}
+
+// -- what had to wait
+
+void Connection::released() {
+  if (phase_ != Phase::open || session_.state() != Session::State::connected) return;
+  scan_ = 0;
+  serve_waiting();
+}
+
+/// Serves the input that had to wait; then the client is read again, or its end takes effect.
+void Connection::serve_waiting() {
+  broker_.workspace().aside_bytes -= std::exchange(aside_counted_, 0);
+  const std::string waiting = std::exchange(input_, {});
+  process(waiting);
+  if (phase_ != Phase::open) return;
+  if (!ended_early_) {
+    if (!session_.publish_blocked()) set_reading(true);
+  } else if (!session_.publish_blocked()) {
+    lost();
+  }
+}
+
+/// Reads on, or not, depending on how much input waits already.
+void Connection::read_on() {
+  std::size_t& of_loop = broker_.workspace().aside_bytes;
+  of_loop -= std::exchange(aside_counted_, 0);
+  const bool much = input_.size() > kAsideMax;
+  const bool may = !much || (session_.awaits_acks() && of_loop < kAsideOfLoopMax &&
+                             input_.size() < broker_.options().mqtt.publisher_credit);
+  if (much && may) of_loop += aside_counted_ = input_.size();
+  set_reading(may);
+}
+
+void Connection::set_reading(bool reading) {
+  reading_ = reading;
+  watch();
+}
+
+void Connection::watch() {
+  const bool watched = reading_ && !read_enough_ && !unleased_;
+  if (std::exchange(watched_, watched) != watched) transport_.watch(watched);
+}
+
+/// The broker's tick asks rested().
+void Connection::rest() {
+  watch();
+  broker_.rest(*this);
+}
+
+bool Connection::rested() {
+  const std::uint64_t now = broker_.now_ms();
+  if (unleased_ && broker_.lease().reads_clients()) {
+    unleased_ = false;
+    watch();
+  }
+  const bool is_new = session_.state() != Session::State::connected;
+  if (unleased_ && is_new && broker_.lease().refuses_clients()) {
+    close(codec::ReasonCode::server_busy, End::server_busy, "this node has lost the others");
+  }
+  if (read_enough_ && in_.is_due(now)) {
+    read_enough_ = false;
+    session_.was_not_read(now);
+    watch();
+  }
+  if (sent_enough_ && out_.is_due(now)) {
+    sent_enough_ = false;
+    writing_ = false;
+    broker_.dispatch().mark_dirty(session_);
+  }
+  return !read_enough_ && !sent_enough_ && !unleased_;
+}
+
+// -- bytes to the client
+
+void Connection::writable() {
+  writing_ = false;
+  owed_ = true;  // the transport may have something of its own
+  flush();
+}
+
+void Connection::flush() {
+  if (phase_ == Phase::ended || writing_) return;
+  const std::uint64_t rate = phase_ == Phase::open ? session_.limits().bytes_out_per_second : 0;
+  while (owed_ || !session_.output().empty()) {
+    const ClientTransport::Written written = write_some(rate);
+    if (written.broken) {
+      // Packets that the client sent before it went still count, a DISCONNECT above all. The read
+      // that finds no more of it ends the connection.
+      if (phase_ != Phase::open) return lost();
+      writing_ = true;
+      return;
+    }
+    if (written.size > 0 && rate != 0 && out_.passed(written.size, rate, broker_.now_ms()))
+        [[unlikely]] {
+      sent_enough_ = true;
+      writing_ = true;
+      rest();
+      break;
+    }
+    if (written.full) {
+      writing_ = true;
+      transport_.await_room();
+      break;
+    }
+  }
+  if (session_.drained(broker_.now_ms())) broker_.dispatch().mark_dirty(session_);
+  broker_.progressed(*this);
+  if (session_.state() == Session::State::closed && !processing_) linger();
+}
+
+ClientTransport::Written Connection::write_some(std::uint64_t rate) {
+  session::Output& output = session_.output();
+  session::Output::Piece pieces[kPiecesMax];
+  std::size_t count = output.pieces(pieces, kPiecesMax);
+  if (rate != 0) [[unlikely]]
+    count = cut_off(pieces, count, rate);
+  const ClientTransport::Written written = transport_.write(pieces, count);
+  owed_ = written.full;
+  if (written.size > 0) {
+    session_.counters().bytes_sent += written.size;
+    output.consume(written.size);
+  }
+  return written;
+}
+
+// -- the end
+
+void Connection::close(codec::ReasonCode reason, End end, const char* why) {
+  session_.close(reason, end, why);
+  if (!processing_) linger();
+}
+
+bool Connection::close_if_revoked() {
+  if (!is_open() || buried || !transport_.is_revoked()) return false;
+  close(codec::ReasonCode::not_authorized, End::not_authorized, "its certificate is revoked");
+  return true;
+}
+
+/// The session is over: the last bytes go out, and a client that was told why gets time to read it.
+void Connection::linger() {
+  if (phase_ == Phase::open) {
+    phase_ = Phase::lingering;
+    forget_question();
+    broker_.session_over(*this);
+    broker_.wheel().add(timer, broker_.now_ms() + kLingerMs);
+    read_enough_ = unleased_ = false;
+    if (std::exchange(sent_enough_, false)) writing_ = false;
+    set_reading(true);
+    if (owed_ || !session_.output().empty()) {
+      flush();  // comes back here
+      return;
+    }
+  }
+  if (phase_ != Phase::lingering || owed_ || !session_.output().empty()) return;
+  if (session_.end() == End::by_client) {
+    broker_.bury(*this);
+  } else {
+    transport_.end_output();
+  }
+}
+
+void Connection::on_timer() {
+  if (phase_ == Phase::lingering) {
+    broker_.bury(*this);
+    return;
+  }
+  if (session_.state() == Session::State::connecting) {
+    if (!std::exchange(kept_out_, false)) {
+      close(codec::ReasonCode::server_busy, End::server_busy, "not let in in time");
+      return;
+    }
+    broker_.wheel().add(
+        timer, session_.last_received_ms() + answer_time_ms(broker_.options().mqtt) + kTryAgainMs);
+    tried_again = true;
+    log_in();
+    return;
+  }
+  if (session_.state() != Session::State::connected) {
+    close(codec::ReasonCode::unspecified_error, End::connect_timeout, "no CONNECT in time");
+    return;
+  }
+  session_.shrink();
+  // A client that is not read cannot show that it is alive.
+  watch_over(watched_ ? session_.last_received_ms() : broker_.now_ms());
+}
+
+/// Ends a connection whose client is silent for too long or whose login has expired; otherwise sets
+/// the timer for the next look. `heard_ms`: when the client last showed that it is alive.
+void Connection::watch_over(std::uint64_t heard_ms) {
+  const std::uint64_t now = broker_.now_ms();
+  if (now >= expires_ms_) {
+    close(codec::ReasonCode::maximum_connect_time, End::not_authorized, "the login has expired");
+    return;
+  }
+  std::uint64_t next = expires_ms_;
+  if (session_.keep_alive_s() > 0) {
+    const std::uint64_t patience = session_.keep_alive_s() * 1500ULL;  // [MQTT-3.1.2-22]
+    if (now >= heard_ms + patience) {
+      close(codec::ReasonCode::keep_alive_timeout, End::keep_alive);
+      return;
+    }
+    next = std::min(next, heard_ms + patience);
+  }
+  if (next == kNever) {
+    TimingWheel::remove(timer);
+  } else {
+    broker_.wheel().add(timer, next);
+  }
+}
+
+void Connection::end() {
+  if (phase_ == Phase::open) broker_.session_over(*this);
+  broker_.workspace().aside_bytes -= std::exchange(aside_counted_, 0);
+  forget_question();
+  phase_ = Phase::ended;
+  TimingWheel::remove(timer);
+  session_.output().clear();
+  transport_.end();  // *this may be gone
+}
+
+}  // namespace skald::broker

@@ -1,0 +1,222 @@
+// The way of a client from its CONNECT to its session: who it is, and what it may do. Also what the
+// authority is asked later: AUTH packets, and topics that an HTTP service decides about.
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "mqtt/auth/scram.h"
+#include "mqtt/broker/broker.h"
+#include "mqtt/broker/connections/answer_time.h"
+#include "mqtt/broker/connections/connection.h"
+#include "mqtt/codec/reasons.h"
+
+namespace skald::broker {
+
+using session::End;
+using session::Session;
+
+namespace {
+
+constexpr const char* kNoAnswerAboutRights = "the HTTP service about rights does not answer";
+
+/// Why a CONNECT that the authority refused is over.
+End end_of(codec::ReasonCode reason) {
+  switch (reason) {
+    case codec::ReasonCode::bad_user_name_or_password:
+      return End::bad_credentials;
+    case codec::ReasonCode::server_busy:
+    case codec::ReasonCode::server_unavailable:
+      return End::server_busy;
+    case codec::ReasonCode::quota_exceeded:
+      return End::quota;
+    case codec::ReasonCode::unsupported_protocol_version:
+    case codec::ReasonCode::qos_not_supported:
+    case codec::ReasonCode::retain_not_supported:
+      return End::protocol_error;
+    default:
+      return End::not_authorized;
+  }
+}
+
+}  // namespace
+
+void Connection::on_connect() {
+  broker_.wheel().add(timer, broker_.now_ms() + answer_time_ms(broker_.options().mqtt));
+  log_in();
+}
+
+void Connection::log_in() {
+  if (peer_.own) return on_verdict({.reason = codec::ReasonCode::success, .identity = peer_.own});
+  if (broker_.is_drained()) {
+    return refuse(codec::ReasonCode::use_another_server, End::server_busy,
+                  "an operator drains the node");
+  }
+  if (close_if_revoked()) return;  // its handshake may have begun before the last reload
+  std::optional<std::string> certified_user;
+  transport_.introduce(peer_, certified_user);
+  const auth::Origin origin{.address = peer_.address,
+                            .loopback = peer_.loopback,
+                            .anonymous = peer_.anonymous,
+                            .certified_user = std::move(certified_user)};
+  // Not called any more after forget_question().
+  question_ = broker_.authority().on_connect(
+      session_.connect_packet(), origin,
+      [this](const auth::ConnectVerdict& verdict) { on_verdict(verdict); });
+}
+
+void Connection::forget_question() {
+  std::uint64_t none = 0;
+  for (std::uint64_t* open : {&question_, exchange_ ? &exchange_->question : &none}) {
+    if (*open != 0) broker_.authority().forget(std::exchange(*open, 0));
+  }
+  awaits_rights_ = false;
+  broker_.rights().forget(*this);
+}
+
+void Connection::on_verdict(const auth::ConnectVerdict& verdict) {
+  if (verdict.reason == codec::ReasonCode::continue_authentication) return challenge(verdict.data);
+  question_ = 0;
+  if (session_.state() != Session::State::connecting || phase_ != Phase::open) return;
+  if (codec::is_error(verdict.reason)) {
+    refuse(verdict.reason, end_of(verdict.reason), verdict.why);
+    return;
+  }
+  if (exchange_) exchange_->answer = verdict.data;
+  access_.identity = verdict.identity;
+  access_.rights = nullptr;  // of an earlier try
+  expires_ms_ = verdict.lasts_ms == 0 ? kNever : broker_.now_ms() + verdict.lasts_ms;
+  if (const codec::ReasonCode reason = broker_.enter_tenant(*this); codec::is_error(reason)) {
+    refuse(reason, end_of(reason), "a limit of the tenant");
+    return;
+  }
+  broker_.rights().take(*this);
+  enter();
+}
+
+void Connection::enter() {
+  const bool reserved = session_.connect_packet().client_id.starts_with(auth::kOwnClientIds);
+  if (reserved && !peer_.own) {
+    return refuse(codec::ReasonCode::client_identifier_not_valid, End::client_id_invalid,
+                  "only bridges of this node have such a client identifier");
+  }
+  const auto& will = session_.connect_packet().will;
+  if (will && access_.service) {
+    const auth::TopicUse use{.topic = will->topic};
+    const LoopRights::Wait wait = broker_.rights().await(*this, {&use, 1});
+    awaits_rights_ = wait == LoopRights::Wait::goes_on;
+    if (wait == LoopRights::Wait::in_vain) {
+      refuse(codec::ReasonCode::server_unavailable, End::server_busy, kNoAnswerAboutRights);
+    }
+    if (wait != LoopRights::Wait::over) return;
+  }
+  const bool allowed = !will || broker_.rights().decide(access_, auth::Action::publish, client_id(),
+                                                        will->topic) == auth::Decision::allowed;
+  if (!allowed && will->topic.starts_with(topic::kBridgeStates)) {
+    // Every bridge of Mosquitto has this will, and `topic readwrite #` does not allow it. Mosquitto
+    // lets such a bridge in, too.
+    session_.drop_will();
+  } else if (!allowed) {
+    refuse(codec::ReasonCode::not_authorized, End::not_authorized,
+           "not authorized for the will's topic");
+    return;
+  }
+  if (will) {
+    will_topic = std::make_unique<std::string>(will->topic);
+  }
+  broker_.attach_session(*this);
+}
+
+// -- exchanges [MQTT-4.12]
+
+void Connection::challenge(const std::string& data) {
+  if (!exchange_) exchange_ = std::make_unique<Exchange>();
+  exchange_->awaits_client = true;
+  session_.authenticate(codec::ReasonCode::continue_authentication, auth::kScram, data);
+}
+
+void Connection::on_auth() {
+  const auto packet = std::get<codec::Auth>(std::move(broker_.workspace().control));
+  if (!exchange_ || packet.authentication_method != auth::kScram) {
+    close(codec::ReasonCode::bad_authentication_method, End::protocol_error,
+          "AUTH without the method of CONNECT");  // [MQTT-4.12.0-7], [MQTT-4.12.1-1]
+    return;
+  }
+  const bool connected = session_.state() == Session::State::connected;
+  const std::string data = packet.authentication_data.value_or("");
+  const bool goes_on = packet.reason == codec::ReasonCode::continue_authentication;
+  if (goes_on && exchange_->awaits_client) {
+    exchange_->awaits_client = false;
+    broker_.authority().go_on(connected ? exchange_->question : question_, data);
+  } else if (packet.reason == codec::ReasonCode::reauthenticate && connected &&
+             exchange_->question == 0) {
+    authenticate_again(data);
+  } else {
+    close(codec::ReasonCode::protocol_error, End::protocol_error, "AUTH out of place");
+  }
+}
+
+void Connection::authenticate_again(const std::string& data) {
+  codec::Connect connect;
+  connect.authentication_method = auth::kScram;
+  connect.authentication_data = data;
+  const auth::Origin origin{.address = peer_.address, .loopback = peer_.loopback};
+  exchange_->question = broker_.authority().on_connect(
+      connect, origin, [this](const auth::ConnectVerdict& verdict) { on_authenticated(verdict); });
+}
+
+void Connection::on_authenticated(const auth::ConnectVerdict& verdict) {
+  if (verdict.reason == codec::ReasonCode::continue_authentication) return challenge(verdict.data);
+  exchange_->question = 0;
+  if (codec::is_error(verdict.reason)) {
+    // DISCONNECT has no code for a wrong password.
+    const bool wrong = verdict.reason == codec::ReasonCode::bad_user_name_or_password;
+    close(wrong ? codec::ReasonCode::not_authorized : verdict.reason, end_of(verdict.reason),
+          "could not authenticate again");
+    return;
+  }
+  if (verdict.identity->tenant != access_.identity->tenant ||
+      verdict.identity->user != access_.identity->user) {
+    close(codec::ReasonCode::not_authorized, End::not_authorized,
+          "authenticated again as another user");
+    return;
+  }
+  access_.identity = verdict.identity;
+  session_.authenticate(codec::ReasonCode::success, auth::kScram, verdict.data);
+  broker_.dispatch().mark_dirty(session_);
+}
+
+// -- topics that an HTTP service decides about
+
+/// The service is asked before the packet at the head of `in` takes effect. False: the packet has
+/// to wait with all that follow, or the connection has ended.
+bool Connection::has_rights_for(std::string_view in) {
+  if (session_.state() != Session::State::connected) return true;
+  const Session::Topics topics = session_.topics_of(in);
+  if (topics.names.empty()) return true;
+  if (session_.publish_blocked()) return false;  // asked when it may go on
+  std::vector<auth::TopicUse> uses;
+  const auth::Action action = topics.published ? auth::Action::publish : auth::Action::subscribe;
+  for (const std::string& name : topics.names) uses.push_back({action, name});
+  const LoopRights::Wait wait = broker_.rights().await(*this, uses);
+  if (wait == LoopRights::Wait::in_vain) close_without_rights();
+  if (wait == LoopRights::Wait::goes_on) {
+    awaits_rights_ = true;
+    broker_.dispatch().back_pressure().hold(session_);
+  }
+  return wait == LoopRights::Wait::over;
+}
+
+void Connection::rights_known() {
+  const bool has_waited = std::exchange(awaits_rights_, false);
+  if (session_.state() == Session::State::connecting && has_waited) return enter();
+  if (session_.state() != Session::State::connected) return;
+  if (has_waited) broker_.dispatch().back_pressure().let_go(session_);
+  session_.rights_known();
+  broker_.dispatch().mark_dirty(session_);
+}
+
+void Connection::close_without_rights() {
+  close(codec::ReasonCode::server_busy, End::server_busy, kNoAnswerAboutRights);
+}
+
+}  // namespace skald::broker

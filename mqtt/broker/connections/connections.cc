@@ -1,0 +1,57 @@
+#include "mqtt/broker/connections/connections.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <utility>
+
+#include "mqtt/broker/connections/connection.h"
+
+namespace skald::broker {
+
+void Connections::add(Connection& session) {
+  session.position = static_cast<std::uint32_t>(open_.size());
+  open_.push_back(&session);
+}
+
+void Connections::rest(Connection& session) {
+  if (session.resting || session.buried) return;
+  session.resting = true;
+  resting_.push_back(&session);
+}
+
+void Connections::wake_rested() {
+  for (Connection* connection : std::exchange(resting_, {})) {
+    connection->resting = false;
+    if (!connection->rested()) rest(*connection);
+  }
+}
+
+std::size_t Connections::unleased() const {
+  return static_cast<std::size_t>(std::ranges::count_if(resting_, &Connection::awaits_lease));
+}
+
+void Connections::advance_wheel() {
+  wheel_.advance(loop_.now_ms, [](TimingWheel::Timer& timer) {
+    static_cast<ConnectionTimer&>(timer).connection->on_timer();
+  });
+}
+
+void Connections::bury(Connection& session) {
+  if (session.buried) return;
+  session.buried = true;
+  buried_.push_back(&session);
+}
+
+void Connections::end_buried() {
+  if (std::ranges::any_of(buried_, &Connection::resting)) {
+    std::erase_if(resting_, [](const Connection* one) { return one->buried; });
+  }
+  for (Connection* gone : std::exchange(buried_, {})) {
+    open_[gone->position] = open_.back();
+    open_[gone->position]->position = gone->position;
+    open_.pop_back();
+    gone->end();
+  }
+}
+
+}  // namespace skald::broker

@@ -1,0 +1,74 @@
+// The open connections of a loop, their timers, and those that rest or are about to be freed.
+//
+// A part of the loop's broker. Invariant: a session is destroyed only at the end of a round
+// (end_buried), so nobody is in the middle of using it. Until then it is closed and takes nothing.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <vector>
+
+#include "mqtt/broker/connections/timing_wheel.h"
+#include "mqtt/broker/loop_state.h"
+
+namespace skald::broker {
+
+class Connection;
+
+class Connections {
+ public:
+  explicit Connections(LoopState& loop) : loop_(loop), wheel_(loop.now_ms) {}
+
+  void add(Connection& session);
+  /// It has used up its bandwidth for now, or waits for the node's lease.
+  void rest(Connection& session);
+  void bury(Connection& session);
+  bool has_buried() const { return !buried_.empty(); }
+  void end_buried();
+
+  /// Connection::on_timer() of those whose time has come.
+  void advance_wheel();
+  /// Connection::rested() of those that rest.
+  void wake_rested();
+
+  TimingWheel& wheel() { return wheel_; }
+  /// A copy: who goes through them may close some.
+  std::vector<Connection*> all() const { return open_; }
+  std::size_t size() const { return open_.size(); }
+  /// How many are not read because the node has no lease.
+  std::size_t unleased() const;
+  /// Requires: `position` < size(). The order changes when one ends.
+  Connection& at(std::size_t position) { return *open_[position]; }
+
+ private:
+  LoopState& loop_;
+  TimingWheel wheel_;
+  std::vector<Connection*> open_;  // by Connection::position
+  std::vector<Connection*> buried_;
+  std::vector<Connection*> resting_;  // see Connection::rested
+};
+
+/// Looks at every connection at least once in a period, at a part of them with each tick. It goes
+/// from the last to the first: the place of a connection that ends is taken by the last one.
+class Patrol {
+ public:
+  explicit Patrol(std::uint64_t period_ms) : period_ticks_(period_ms / TimingWheel::kTickMs) {}
+
+  /// Calls visit(Connection&).
+  template <class Visit>
+  void tick(Connections& connections, Visit visit) {
+    if (ticks_left_ == 0) {
+      ticks_left_ = period_ticks_;
+      left_ = connections.size();
+    }
+    left_ = std::min(left_, connections.size());
+    for (std::size_t due = left_ / ticks_left_--; due > 0; --due) visit(connections.at(--left_));
+  }
+
+ private:
+  const std::size_t period_ticks_;
+  std::size_t ticks_left_ = 0;
+  std::size_t left_ = 0;  // connections
+};
+
+}  // namespace skald::broker

@@ -1,0 +1,43 @@
+#include "mqtt/broker/connections/stalled_clients.h"
+
+#include <string>
+
+#include "mqtt/broker/connections/connection.h"
+
+namespace skald::broker {
+
+using session::Session;
+
+void StalledClients::tick() {
+  patrol_.tick(connections_, [this](Connection& client) { look_at(client); });
+}
+
+void StalledClients::look_at(Connection& connection) {
+  const bool was_stalled = connection.stall.is_stalled();
+  const Session& session = connection.session();
+  const bool is_new = connection.stall.look(session.stalled_at());
+  if (was_stalled && !connection.stall.is_stalled()) --stalled_;
+  if (!is_new) return;
+  ++stalled_;
+  if (!session.persistent()) {
+    return loop_.node.journal.stalled(loop_.now_ms, connection, *session.first_waiting());
+  }
+  connection.durable->asks_why_stalled = true;
+  loop_.ready.inbox.emplace_back(FetchMessages{{std::string(session.tenant()), session.client_id()},
+                                               connection.session_id,
+                                               session.first_unacknowledged(),
+                                               1,
+                                               1});
+}
+
+void StalledClients::on_fetched(Connection& connection, const MessagesFetched& fetched) {
+  connection.durable->asks_why_stalled = false;
+  if (fetched.messages.empty()) return;  // acknowledged meanwhile
+  loop_.node.journal.stalled(loop_.now_ms, connection, *fetched.messages.front().publication);
+}
+
+void StalledClients::drop(const Connection& connection) {
+  if (connection.stall.is_stalled()) --stalled_;
+}
+
+}  // namespace skald::broker

@@ -1,0 +1,45 @@
+#include "mqtt/broker/monitoring/loop_stats.h"
+
+#include "mqtt/broker/connections/connection.h"
+#include "mqtt/trace/event.h"
+
+namespace skald::broker {
+
+std::string_view LoopStats::intern(std::string_view tenant) {
+  if (last_tenant_ != tenant) last_tenant_ = shared_.intern(tenant);
+  return last_tenant_;
+}
+
+TenantStats& LoopStats::of(std::string_view tenant) {
+  const auto found = tenants_.find(tenant);
+  return found != tenants_.end() ? found->second : tenants_[intern(tenant)];
+}
+
+void LoopStats::count_in(session::Session& session, std::string_view tenant) {
+  TenantStats& stats = of(tenant);
+  ++stats.clients;
+  ++stats.clients_total;
+  session.use_counters(stats.traffic);
+}
+
+void LoopStats::refused(EventKind kind, std::string_view tenant, const Connection& connection,
+                        std::string_view what) {
+  TenantStats& stats = of(tenant);
+  ++(kind == EventKind::out_of_tenant_resource ? stats.refused_by_limits : stats.refused_by_rights);
+  journal_.refused(now_ms_, kind, tenant, connection, what);
+  if (kind != EventKind::sub_action_disallow || !connection.session().is_traced()) return;
+  connection.session().tell_tracer({.what = trace::What::refused,
+                                    .packet = codec::PacketType::subscribe,
+                                    .message = {what, codec::QoS::at_most_once},
+                                    .is_filter = true,
+                                    .reason = "the client has no right to subscribe to it"});
+}
+
+void LoopStats::report(LoopReport& to) const {
+  to.tenants = {tenants_.begin(), tenants_.end()};
+  to.connections_total = totals_.connections;
+  to.refused_disk_full = totals_.refused_disk_full;
+  to.stale_routes = totals_.stale_routes;
+}
+
+}  // namespace skald::broker

@@ -1,0 +1,58 @@
+// Counters of one loop for the monitor: stats of tenants, and totals of its own. Events go to the
+// journal.
+//
+// Part of LoopState. Sessions count in their tenant's stats themselves: those stay for good.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string_view>
+
+#include "mqtt/broker/monitoring/stats.h"
+#include "mqtt/broker/node.h"
+#include "mqtt/publication.h"
+#include "mqtt/session/session.h"
+
+namespace skald::broker {
+
+class Connection;
+
+class LoopStats {
+ public:
+  struct Totals {
+    std::uint64_t connections = 0;        // ever
+    std::uint64_t refused_disk_full = 0;  // publishes that would have had to be kept
+    std::uint64_t stale_routes = 0;       // an inbox that has ended was still routed to
+  };
+
+  /// All outlive it; `now_ms` is the time of whatever is told.
+  LoopStats(Shared& shared, Journal& journal, const mqtt::TimeMs& now_ms)
+      : shared_(shared), journal_(journal), now_ms_(now_ms) {}
+
+  /// A view that stands for the name everywhere, for good.
+  std::string_view intern(std::string_view tenant);
+  TenantStats& of(std::string_view tenant);
+  Totals& totals() { return totals_; }
+
+  /// The client is one of its tenant from now on.
+  void count_in(session::Session& session, std::string_view tenant);
+  /// See Journal.
+  void refused(EventKind kind, std::string_view tenant, const Connection& connection,
+               std::string_view what);
+  void done(EventKind kind, std::string_view tenant, std::string_view what,
+            std::string_view client_id = {}) {
+    journal_.done(now_ms_, kind, tenant, what, client_id);
+  }
+  /// Fills in its part of a report.
+  void report(LoopReport& to) const;
+
+ private:
+  Shared& shared_;
+  Journal& journal_;
+  const mqtt::TimeMs& now_ms_;
+  std::string_view last_tenant_;                     // interned
+  std::map<std::string_view, TenantStats> tenants_;  // interned; sessions point to them
+  Totals totals_;
+};
+
+}  // namespace skald::broker

@@ -1,0 +1,73 @@
+// The stats that one loop's broker reports to the monitor.
+//
+// Counters only grow; gauges are told as they are. Tenants are those that users name; they stay.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "mqtt/broker/monitoring/events.h"
+#include "mqtt/dispatch/dispatch.h"
+#include "mqtt/session/session.h"
+
+namespace skald::broker {
+
+/// Of one tenant, on one loop or of a node.
+struct TenantStats {
+  session::Counters traffic;
+  std::uint64_t clients = 0;             // connected
+  std::uint64_t clients_total = 0;       // ever
+  std::uint64_t in_memory_sessions = 0;  // clients whose sessions no inbox range has
+  std::uint64_t subscriptions = 0;       // of connections; not of persistent sessions
+  std::uint64_t shared = 0;              // of those
+  std::uint64_t dropped_inbox_full = 0;  // no room in a persistent session's queue
+  std::uint64_t dropped_set_aside = 0;   // connections kept ending behind it
+  std::uint64_t dropped_fan_out = 0;     // over what one message or one second may reach
+  std::uint64_t refused_by_rights = 0;   // publishes and subscriptions
+  std::uint64_t refused_by_limits = 0;   // by totals of the tenant
+  std::uint64_t retained_refused = 0;
+};
+
+/// Gauges of one loop: work that waits, memory that is used. Sums over loops are the node's.
+struct LoopLoad {
+  std::uint64_t match_cache_bytes = 0;
+  std::uint64_t attaching = 0;         // clients between CONNECT and CONNACK
+  std::uint64_t acks_waiting = 0;      // SUBACK, UNSUBACK behind routes
+  std::uint64_t inbox_operations = 0;  // asked of inboxes, unanswered
+  std::uint64_t inbox_bytes = 0;       // of those
+  std::uint64_t retained_held = 0;     // publishes to be stored before they are matched
+  std::uint64_t feeds = 0;             // sessions that are owed retained messages
+  std::uint64_t fed_lately = 0;        // what is remembered so as not to feed it again
+  std::uint64_t handed_out = 0;        // QoS 2 publishes and wills that are remembered
+  std::uint64_t receivers_behind = 0;
+  std::uint64_t publishers_held = 0;
+  std::uint64_t slow_receivers_total = 0;
+  std::uint64_t sys_values = 0;
+  std::uint64_t stalled = 0;                 // clients whose window has been full for a minute
+  std::uint64_t delivery_channel_bytes = 0;  // for other nodes, not acknowledged
+  std::uint64_t delivery_channel_dropped_total = 0;
+  std::uint64_t frames_held = 0;   // of other nodes, for want of a serve lease
+  std::uint64_t clients_held = 0;  // not read, for the same reason
+  std::uint64_t wills_held = 0;    // for the same reason
+  std::uint64_t shared_held = 0;   // likewise: messages for shared groups
+};
+
+/// Broker -> monitor. `round` and `events` are filled in by the shell.
+struct LoopReport {
+  std::uint64_t round = 0;
+  std::uint16_t loop = 0;
+  std::vector<std::pair<std::string_view, TenantStats>> tenants;  // names are interned
+  session::Counters unnamed;                                      // of connections before CONNACK
+  dispatch::Dispatch::Counters dispatch;
+  LoopLoad load;
+  EventCounts events{};
+  session::MostAffected most_affected;  // since the report before
+  std::uint64_t connections = 0;
+  std::uint64_t connections_total = 0;
+  std::uint64_t refused_disk_full = 0;
+  std::uint64_t stale_routes = 0;
+};
+
+}  // namespace skald::broker

@@ -1,0 +1,101 @@
+// Publishes that must be committed somewhere before they are handed to anyone: retained messages to
+// be stored, QoS 2 publishes of persistent sessions to be accepted by their inbox, and later
+// publishes of the same publishers.
+//
+// A part of the loop's broker. dispatch::RetainHold decides which publish waits for which; this is
+// the way to the retain range and back, and where wills come in.
+#pragma once
+
+#include <absl/container/flat_hash_map.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <utility>
+#include <vector>
+
+#include "kv/route/router.h"
+#include "mqtt/broker/access/stored_limits.h"
+#include "mqtt/broker/guards.h"
+#include "mqtt/broker/loop_state.h"
+#include "mqtt/broker/publishing/inbox_publishes.h"
+#include "mqtt/broker/sessions/departures.h"
+#include "mqtt/broker/sessions/inbox_calls.h"
+#include "mqtt/dispatch/retain_hold.h"
+
+namespace skald::broker {
+
+class Connection;
+
+class HeldPublishes {
+ public:
+  /// The parts that it uses; they outlive it.
+  struct Parts {
+    const StoredLimits& stored_limits;
+    InboxCalls& inbox;
+    Departures& departures;
+    InboxPublishes& publishes;
+  };
+  HeldPublishes(LoopState& loop, const Parts& parts);
+
+  /// The publish of the workspace must be committed somewhere first, or is behind one of the same
+  /// session.
+  bool must_hold(const session::Session& from) const {
+    const mqtt::PublicationInfo& info = loop_.workspace.publication.info;
+    return (info.retain && SKALD_GUARD(Guard::kRetainFirst)) ||
+           (hold_.holds(from.number) && SKALD_GUARD(Guard::kBehindHeld)) ||
+           (info.qos == codec::QoS::exactly_once && from.persistent() &&
+            (!from.accepted_before() || reaches_group_inboxes()) &&
+            SKALD_GUARD(Guard::kAcceptFirst));
+  }
+  void hold(Connection& from);
+  /// The SUBSCRIBE or UNSUBSCRIBE of the workspace comes behind publishes that wait: so does it,
+  /// and all that the client sends after it. False: none does.
+  bool put_behind(const Connection& from);
+  /// Those that need not wait any more, with their sessions.
+  std::vector<std::pair<std::uint64_t, codec::ControlPacket>> take_due();
+  void drop(std::uint64_t session) { behind_.erase(session); }
+  /// A will is due. It is published like any message, by its session's name; rights are judged
+  /// again.
+  void publish_will(RangeId range, const inbox::PublishWill& will);
+
+  void on_replies(const Replies& replies);
+  void completed(const AcceptWait& wait, const inbox::Completion& completion);
+  void tick(std::uint64_t now_us) { router_.tick(now_us); }
+  /// Sends the retained publishes of this round to the range.
+  void round() { store(); }
+  /// See Ready::held_since_ms.
+  mqtt::TimeMs oldest_ms() const {
+    return std::min(hold_.oldest_ms(), parts_.publishes.oldest_retained_ms());
+  }
+  /// Retained ones that wait.
+  std::size_t size() const { return hold_.retained(); }
+
+ private:
+  /// A group does not know which member has got a publish that comes again: its members are asked.
+  bool reaches_group_inboxes() const {
+    const mqtt::PublicationView& publication = loop_.workspace.publication;
+    bool any = false;
+    loop_.dispatch.for_each_group_inbox(publication.tenant, publication.topic,
+                                        [&any](const auto&, std::string_view) { any = true; });
+    return any;
+  }
+  std::vector<inbox::Insert::Target> members_to_ask(const mqtt::Publication& publication);
+  void store();
+  void release(const std::vector<dispatch::RetainHold::Held>& ready);
+  void count_refused(const mqtt::Publication& publication);
+  void release_one(const dispatch::RetainHold::Held& held);
+
+  LoopState& loop_;
+  const Parts parts_;
+  dispatch::RetainHold hold_;
+  route::Router router_;  // to the retain range
+  std::uint64_t last_store_ = 0;
+  bool epoch_ended_ = false;                              // says the retain range
+  absl::flat_hash_map<std::uint64_t, InsertWait> wills_;  // retained ones, by the session they have
+  std::uint64_t last_will_ = 0;
+  /// Groups of which a member has a publish that came again; by its number in hold_.
+  absl::flat_hash_map<std::uint64_t, std::vector<session::GroupKey>> served_;
+  absl::flat_hash_map<std::uint64_t, codec::ControlPacket> behind_;  // by session
+};
+
+}  // namespace skald::broker

@@ -1,0 +1,384 @@
+#include "mqtt/broker/sessions/attachments.h"
+
+#include <algorithm>
+#include <charconv>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "mqtt/broker/access/tenant_limits.h"
+#include "mqtt/broker/connections/connection.h"
+#include "mqtt/broker/guards.h"
+#include "mqtt/inbox/duel.h"
+
+namespace skald::broker {
+
+using codec::ReasonCode;
+using config::TenantKey;
+using session::End;
+using session::Session;
+
+namespace {
+
+/// How long a client may wait for a disk that refuses.
+constexpr std::uint64_t kAttachMs = 5000;
+
+/// Otherwise its client has left, and it is gone at the end of this round.
+bool is_connecting(const Connection& connection) {
+  return connection.session().state() == Session::State::connecting;
+}
+
+/// In base 16, to be short: small devices have small buffers for CONNACK.
+std::string short_text(std::uint64_t number) {
+  char text[16];
+  return {text, std::to_chars(text, text + sizeof text, number, 16).ptr};
+}
+
+}  // namespace
+
+void Attachments::attach(Connection& connection) {
+  Session& session = connection.session();
+  // In the order in which the connections of all loops came: see evict().
+  const std::uint64_t id = (connection.peer().number << 8) | loop_.index;
+  connection.session_id = id;
+  std::string client_id = session.connect_packet().client_id;
+  if (client_id.empty()) {
+    // No other node gives it, even if both began in the same millisecond.
+    client_id = "auto-" + short_text(loop_.node.epoch.node.value) + "-" + short_text(id);
+    if (connection.peer().own) client_id = std::string(auth::kOwnClientIds) + "$" + client_id;
+  }
+  session.set_client_id(client_id);
+  connection.access().rights = nullptr;  // of the id that the client has not chosen
+  attaching_.emplace(id, Attaching{.connection = &connection,
+                                   .arrival = inbox::Arrival(loop_.now_ms),
+                                   .since_ms = loop_.now_ms});
+  deadlines_.emplace_back(loop_.now_ms + inbox::Arrival::kPatienceMs, id);
+  submit(connection);
+}
+
+void Attachments::submit(Connection& connection) {
+  Session& session = connection.session();
+  const std::string& tenant = connection.identity()->tenant;
+  inbox::Attach attach;
+  attach.name = {tenant, session.client_id()};
+  attach.owner = {loop_.node.epoch, connection.session_id};
+  attach.user = connection.identity()->user;
+  const bool ends = connection.identity()->kind == auth::ClientKind::operator_;
+  attach.take_from_others = ends || foreign_session_ == config::ForeignSession::replace;
+  const Attaching& attaching = attaching_.at(connection.session_id);
+  attach.take_from = attaching.take_from;
+  attach.yields = attaching.arrival.yields() && SKALD_GUARD(Guard::kTakeoverWaits);
+  attach.clean_start = session.clean_start();
+  attach.expiry_s = session.requested_expiry_s(session.limits());
+  attach.will = session.will(tenant);
+  const session::Limits& limits = session.limits();
+  attach.quota.max_messages = limits.max_queued_messages;
+  attach.quota.max_bytes = limits.max_queued_bytes;
+  attach.quota.max_subscriptions = limits.max_subscriptions;
+  attach.may_connect = TenantLimits::has_place(connection) || attaching.arrival.displaces();
+  if (attach_in_memory(connection, attach)) return;
+  AttachWait wait{.session = connection.session_id, .name = attach.name};
+  if (attach.expiry_s > 0) {  // it may turn out to be there already, and need no room
+    wait.reserved = loop_.node.usage.reserve(tenant, TenantKey::total_persistent_sessions);
+    attach.may_begin = wait.reserved;
+  }
+  inbox_.submit(std::move(attach), std::move(wait));
+}
+
+/// True when no range has to be asked: of a clean session, and of one that it displaces.
+bool Attachments::attach_in_memory(Connection& connection, const inbox::Attach& attach) {
+  if (!loop_.node.is_alone()) return false;
+  const auto answer = loop_.node.in_memory_sessions->attach(attach, loop_.now_ms * 1000);
+  if (answer.displaced) loop_.ready.evictions.push_back({*answer.displaced, attach.owner});
+  if (!answer.result) return false;
+  connection.visits = answer.result->result == inbox::Result::done;
+  answered({.session = attach.owner.session, .name = attach.name}, *answer.result);
+  return true;
+}
+
+void Attachments::completed(const AttachWait& wait, const inbox::Completion& completion) {
+  const inbox::OperationResult& result = completion.result;
+  if (wait.reserved) {
+    loop_.node.usage.release(wait.name.tenant, TenantKey::total_persistent_sessions);
+  }
+  if (loop_.node.is_alone()) {
+    const bool is_refused =
+        result.result == inbox::Result::over_total || result.result == inbox::Result::no_place;
+    loop_.node.in_memory_sessions->answered(wait.name, !is_refused);
+  }
+  answered(wait, result);
+}
+
+/// By a range, or by InMemorySessions.
+void Attachments::answered(const AttachWait& wait, const inbox::OperationResult& result) {
+  const auto found = attaching_.find(wait.session);
+  if (found == attaching_.end()) {  // gone since
+    if (result.result != inbox::Result::done) return;
+    departures_.leave(wait.session, inbox::Detach{.name = wait.name,
+                                                  .incarnation = result.incarnation,
+                                                  .why = inbox::Detach::Why::clean,
+                                                  .expiry_s = std::nullopt});
+    return;
+  }
+  Connection& connection = *found->second.connection;
+  if (result.result == inbox::Result::done) {
+    connection.attached = true;
+    if (!TenantLimits::has_place(connection)) {  // in the place of the one that has gone
+      connection.counted = true;
+      loop_.node.usage.add(wait.name.tenant, TenantKey::total_connections);
+    }
+    connection.incarnation = result.incarnation;
+    found->second.result = result;
+  } else if (result.result != inbox::Result::occupied) {
+    if (is_connecting(connection)) refuse(wait, connection, result);
+    return;
+  }
+  inbox::OperationResult answer = result;
+  answer.unsettled = answer.unsettled && SKALD_GUARD(Guard::kTakeoverWaits);
+  if (result.result == inbox::Result::occupied && result.previous) {
+    found->second.occupied_by = result.previous->epoch;
+    if (has_lapsed(result.previous->epoch)) found->second.arrival.previous_lapsed();
+  }
+  go_on(wait.session, found->second.arrival.attached(answer));
+}
+
+bool Attachments::has_lapsed(LivenessEpoch epoch) const {
+  return std::find(lapsed_.begin(), lapsed_.end(), epoch) != lapsed_.end() ||
+         loop_.node.shared.ended(epoch.node) >= epoch.number;
+}
+
+void Attachments::lapsed(std::vector<LivenessEpoch> epochs) {
+  lapsed_ = std::move(epochs);
+  take_from_lapsed();
+}
+
+void Attachments::take_from_lapsed() {
+  for (auto& [session, attaching] : attaching_) {
+    if (!attaching.occupied_by.number || !has_lapsed(attaching.occupied_by)) continue;
+    go_on(session, attaching.arrival.previous_lapsed());
+  }
+}
+
+/// Or asks again, where the reason may have gone.
+void Attachments::refuse(const AttachWait& wait, Connection& connection,
+                         const inbox::OperationResult& result) {
+  const std::string& tenant = wait.name.tenant;
+  if (result.result == inbox::Result::over_total) {
+    if (!loop_.node.usage.exhausted(tenant, TenantKey::total_persistent_sessions)) {
+      submit(connection);  // the room was only reserved, by others that may not need it
+    } else {
+      loop_.stats.refused(EventKind::out_of_tenant_resource, tenant, connection,
+                          "persistent sessions");
+      connection.refuse(ReasonCode::quota_exceeded, End::quota, "too many sessions of the tenant");
+    }
+    return;
+  }
+  if (result.result == inbox::Result::no_place) {
+    if (!connection.tried_again) {
+      loop_.stats.refused(EventKind::out_of_tenant_resource, tenant, connection, "connections");
+    }
+    attaching_.erase(wait.session);
+    connection.refuse(ReasonCode::server_busy, End::quota, "too many connections of the tenant");
+    return;
+  }
+  const bool foreign = result.result == inbox::Result::foreign;
+  if (foreign && !loop_.authority.directory().knows(tenant, result.user)) {
+    attaching_.at(wait.session).take_from = result.incarnation;
+    submit(connection);
+    return;
+  }
+  attaching_.erase(wait.session);
+  connection.refuse(foreign ? ReasonCode::not_authorized : ReasonCode::server_unavailable,
+                    foreign ? End::not_authorized : End::server_busy,
+                    foreign ? "the client identifier is in use by another user" : "");
+}
+
+void Attachments::go_on(std::uint64_t session, inbox::Arrival::Next next) {
+  if (!is_connecting(*attaching_.at(session).connection)) return;
+  if (next == inbox::Arrival::Next::attach) submit(*attaching_.at(session).connection);
+  if (next == inbox::Arrival::Next::enter) enter(session);
+}
+
+/// The id is this connection's alone: CONNACK, once it is known what is resumed.
+void Attachments::enter(std::uint64_t session) {
+  const Attaching& attaching = attaching_.at(session);
+  Connection& connection = *attaching.connection;
+  if (attaching.result.session_present) {
+    loop_.ready.inbox.emplace_back(
+        SessionStateWanted{{connection.identity()->tenant, connection.session().client_id()},
+                           session,
+                           connection.incarnation});
+    return;
+  }
+  if (connection.session().requested_expiry_s(connection.session().limits()) == 0) {
+    grant(session, nullptr);
+    return;
+  }
+  inbox::SessionState fresh;
+  fresh.incarnation = attaching.result.incarnation;
+  fresh.birth = attaching.result.birth;
+  fresh.head = 1;
+  grant(session, &fresh);
+}
+
+void Attachments::grant(std::uint64_t session, const inbox::SessionState* state) {
+  const auto found = attaching_.find(session);
+  Connection& connection = *found->second.connection;
+  const bool evicted = found->second.evicted;
+  if (found->second.result.previous) late_routes_.taken(session);
+  if (connection.takeovers == inbox::kDuelTakeovers) {
+    loop_.node.journal.duel(loop_.now_ms, connection, found->second.rival);
+  }
+  attaching_.erase(found);
+  connection.granted(state);
+  if (evicted && connection.session().state() == Session::State::connected) {
+    connection.close(ReasonCode::session_taken_over, End::taken_over);
+  }
+}
+
+void Attachments::on_state(const SessionStateFound& found) {
+  const auto attaching = attaching_.find(found.session);
+  if (attaching == attaching_.end()) return;
+  if (found.state) return grant(found.session, &*found.state);
+  // Unless a newer connection has the session, its range has changed its leader. The timeout of
+  // CONNECT ends the tries.
+  if (attaching->second.evicted || !SKALD_GUARD(Guard::kStateAgain)) {
+    return attaching->second.connection->overtaken();
+  }
+  ask_again_.push_back(found.session);
+}
+
+void Attachments::evict(const inbox::Evict& evict) {
+  const std::uint64_t id = evict.owner.session;
+  if (evict.intent != 0) {  // whatever is open of it closes now
+    loop_.ready.inbox.emplace_back(IntentsDone{RangeId{evict.range}, {evict.intent}});
+  }
+  Connection* connection = nullptr;
+  const auto attaching = attaching_.find(id);
+  if (attaching != attaching_.end()) {
+    connection = attaching->second.connection;
+  } else if (Session* session = loop_.dispatch.find(id)) {
+    connection = &Connection::of(*session);
+  }
+  if (connection == nullptr) return departures_.evict(evict, std::nullopt);
+  if (evict.to.epoch == evict.owner.epoch && evict.to.session >> 8 < id >> 8) {
+    // The newest connection has the session; an earlier one that still waits for it is too late.
+    loop_.ready.gone_for.push_back({evict.to, "", inbox::kOvertaken});
+    return;
+  }
+  if (attaching != attaching_.end()) attaching->second.evicted = true;
+  const std::uint64_t began_us = connection->incarnation >> inbox::kIncarnationBits;
+  const std::uint64_t now_us = std::max(began_us, loop_.now_ms * 1000);
+  departures_.evict(evict,
+                    Departures::Displaced{
+                        connection->peer().address + ":" + std::to_string(connection->peer().port),
+                        inbox::takeovers_in_a_row(connection->takeovers, now_us - began_us)});
+  if (attaching == attaching_.end() && SKALD_GUARD(Guard::kEvictedClosed)) {
+    connection->close(ReasonCode::session_taken_over, End::taken_over);  // [MQTT-3.1.4-3]
+  }
+}
+
+void Attachments::previous_gone(const Evicted& evicted) {
+  const auto found = attaching_.find(evicted.owner.session);
+  if (found == attaching_.end()) return late_routes_.previous_gone(evicted.owner.session);
+  Connection& connection = *found->second.connection;
+  if (evicted.takeovers == inbox::kOvertaken) return overtaken(connection);
+  found->second.result.previous.reset();
+  connection.takeovers = std::max(connection.takeovers, evicted.takeovers);
+  departures_.in_a_row(connection.session_id, connection.takeovers);
+  found->second.rival = evicted.address;
+  go_on(evicted.owner.session, found->second.arrival.previous_gone());
+}
+
+/// As if it had been let in before the newer one. It cannot be told the state of a persistent
+/// session; then its connection only closes.
+void Attachments::overtaken(Connection& connection) {
+  if (connection.session().clean_start()) {
+    attaching_.at(connection.session_id).evicted = true;
+    grant(connection.session_id, nullptr);
+  } else {
+    connection.overtaken();
+  }
+}
+
+void Attachments::settled(std::uint64_t session) {
+  const auto found = attaching_.find(session);
+  if (found != attaching_.end()) go_on(session, found->second.arrival.settled());
+}
+
+void Attachments::tick() {
+  while (!deadlines_.empty() && deadlines_.front().first <= loop_.now_ms) {
+    const std::uint64_t session = deadlines_.front().second;
+    deadlines_.pop_front();
+    const auto found = attaching_.find(session);
+    if (found != attaching_.end()) go_on(session, found->second.arrival.tick(loop_.now_ms));
+  }
+  for (const std::uint64_t session : std::exchange(ask_again_, {})) {
+    if (attaching_.contains(session)) go_on(session, inbox::Arrival::Next::enter);
+  }
+  // a liveness epoch ends without having lapsed when its node starts again at once
+  take_from_lapsed();
+  if (loop_.disk_failing) refuse_waiting();
+}
+
+/// Nothing can be committed: refuses the clients that wait for their inboxes, so that they come
+/// back later. One that is attached after all is detached again.
+void Attachments::refuse_waiting() {
+  std::vector<Connection*> refused;
+  for (const auto& [id, attaching] : attaching_) {
+    if (attaching.since_ms + kAttachMs <= loop_.now_ms) refused.push_back(attaching.connection);
+  }
+  for (Connection* connection : refused) {
+    connection->refuse(ReasonCode::server_unavailable, End::server_busy, "the disk refuses writes");
+  }
+}
+
+void Attachments::detach(Connection& connection, bool stopping) {
+  const auto attaching = attaching_.find(connection.session_id);
+  const bool accepted = attaching == attaching_.end();
+  if (!accepted) attaching_.erase(attaching);
+  if (!std::exchange(connection.attached, false)) {
+    departures_.leave(connection.session_id, std::nullopt);
+    return;
+  }
+  const Session& session = connection.session();
+  inbox::Detach detach;
+  detach.name = {connection.identity()->tenant, session.client_id()};
+  detach.incarnation = connection.incarnation;
+  if ((session.ended_clean() && SKALD_GUARD(Guard::kCleanHasNoWill)) || !accepted) {
+    detach.why = inbox::Detach::Why::clean;
+  } else if (stopping) {
+    detach.why = inbox::Detach::Why::drain;
+  }
+  if (session.persistent()) {
+    detach.expiry_s = session.changed_expiry_s();
+    detach.sent_up_to = session.sent_up_to();
+  }
+  if (detach.why != inbox::Detach::Why::clean && !may_leave_will(connection)) {
+    detach.why = inbox::Detach::Why::clean;
+  }
+  departures_.leave(connection.session_id, std::move(detach));
+}
+
+/// Rights of tokens and services are known only while there is a connection, so its end is the last
+/// look at them. The Detach waits for an answer of the service.
+bool Attachments::may_leave_will(Connection& client) {
+  if (!client.will_topic || !loop_.rights.decides_wills_early()) return true;
+  const auto refuse = [this, tenant = client.identity()->tenant, topic = *client.will_topic] {
+    loop_.stats.done(EventKind::will_dist_error, tenant, topic);
+  };
+  const std::uint64_t session = client.session_id;
+  const auth::Decision right =
+      loop_.rights.decide_will(client, [this, session, refuse](bool allowed) {
+        if (!allowed) {
+          refuse();
+          departures_.drop_will(session);
+        }
+        departures_.release(session);
+      });
+  if (right == auth::Decision::unknown) departures_.hold(session);
+  if (right == auth::Decision::denied) refuse();
+  return right != auth::Decision::denied;
+}
+
+}  // namespace skald::broker

@@ -1,0 +1,65 @@
+// Connections that are over: tells their inboxes, and the connections that wait for their end.
+//
+// A part of the loop's broker. When it is time for either, inbox::DetachSequencer knows.
+#pragma once
+
+#include <absl/container/flat_hash_map.h>
+
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <string>
+
+#include "mqtt/broker/guards.h"
+#include "mqtt/broker/loop_state.h"
+#include "mqtt/broker/sessions/inbox_calls.h"
+#include "mqtt/inbox/detach_sequencer.h"
+
+namespace skald::broker {
+
+class Departures {
+ public:
+  Departures(LoopState& loop, InboxCalls& inbox) : loop_(loop), inbox_(inbox) {}
+
+  /// Something of the session is on its way, which keeps it from leaving; or no longer.
+  void hold(std::uint64_t session) {
+    if (SKALD_GUARD(Guard::kDetachLast)) sequencer_.hold(session);
+  }
+  void release(std::uint64_t session) { carry_out(session, sequencer_.release(session)); }
+  /// The same of a publish that has reached all its receivers.
+  void published(const InsertWait& publish);
+
+  /// See inbox::DetachSequencer.
+  void leave(std::uint64_t session, std::optional<inbox::Detach> detach) {
+    carry_out(session, sequencer_.leave(session, std::move(detach)));
+  }
+  void drop_will(std::uint64_t session) { sequencer_.drop_will(session); }
+  /// The facts about a displaced connection that the next one is told.
+  struct Displaced {
+    std::string address;
+    std::uint16_t takeovers = 0;
+  };
+  /// `displaced`: absent when the connection is over already.
+  void evict(const inbox::Evict& evict, std::optional<Displaced> displaced);
+  /// A connection that may have to go itself has learnt how many takeovers led to it.
+  void in_a_row(std::uint64_t session, std::uint16_t takeovers);
+  void completed(const DetachWait& wait, const inbox::Completion&) {
+    carry_out(wait.session, sequencer_.detached(wait.session));
+  }
+
+  bool empty() const { return sequencer_.empty(); }
+
+ private:
+  static constexpr std::size_t kMaxDisplaced = 1000;
+
+  void carry_out(std::uint64_t session, inbox::DetachSequencer::Next next);
+
+  LoopState& loop_;
+  InboxCalls& inbox_;
+  inbox::DetachSequencer sequencer_;
+  /// The last kMaxDisplaced connections that had to go, by session: several may follow one.
+  absl::flat_hash_map<std::uint64_t, Displaced> displaced_;
+  std::deque<std::uint64_t> displaced_line_;
+};
+
+}  // namespace skald::broker

@@ -1,0 +1,58 @@
+#include "mqtt/broker/sessions/inbox_calls.h"
+
+#include "config/base/assert.h"
+
+namespace skald::broker {
+
+namespace {
+
+inbox::InsertThrottle::Options throttle_options(const Node& node) {
+  return {.loops = node.loops,
+          .wait_us = std::uint64_t{1000} * node.options.mqtt.slow_receiver_timeout_ms};
+}
+
+}  // namespace
+
+InboxCalls::InboxCalls(LoopState& loop)
+    : loop_(loop), client_({loop.node.epoch, loop.index}, throttle_options(loop.node)) {
+  for (const auto& range : loop.node.inbox_ranges) {
+    client_.learn(range);
+  }
+}
+
+void InboxCalls::submit_under(std::uint64_t token, inbox::Operation operation) {
+  const inbox::Name name = *inbox::name_of(operation);
+  client_.submit(name, std::move(operation), token);
+}
+
+std::uint64_t InboxCalls::wait_for(Wait wait) {
+  const std::uint64_t token = ++last_wait_;
+  waits_.emplace(token, std::move(wait));
+  return token;
+}
+
+InboxCalls::Wait InboxCalls::take(std::uint64_t token) {
+  const auto found = waits_.find(token);
+  SKALD_ASSERT(found != waits_.end());
+  Wait wait = std::move(found->second);
+  waits_.erase(found);
+  return wait;
+}
+
+void InboxCalls::on_replies(const Replies& replies) {
+  for (const auto& [id, reply] : replies) client_.on_reply(id, reply);
+}
+
+std::vector<inbox::Completion> InboxCalls::send() {
+  inbox::Client::Out out = client_.take();
+  if (!out.unlogged.empty()) loop_.ready.inbox.emplace_back(PassOn{std::move(out.unlogged)});
+  if (!out.requests.empty()) loop_.ready.inbox.emplace_back(std::move(out.requests));
+  return std::move(out.completions);
+}
+
+void InboxCalls::tick_throttle(std::uint64_t now_us) {
+  client_.tick(now_us);
+  if (client_.throttle().waiting() > 0) watch_throttle();
+}
+
+}  // namespace skald::broker

@@ -1,0 +1,141 @@
+// Operations that the loop has asked of inboxes. Each answer comes back together with the wait that
+// it ends.
+//
+// A part of the loop's broker, which hands each answer to the part that asked. The way to the
+// ranges is inbox::Client; this has the waits by their tokens.
+#pragma once
+
+#include <absl/container/flat_hash_map.h>
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "mqtt/broker/loop_state.h"
+#include "mqtt/broker/sessions/durable_session.h"
+#include "mqtt/inbox/client.h"
+
+namespace skald::broker {
+
+struct AttachWait {
+  std::uint64_t session = 0;
+  inbox::Name name;
+  bool reserved = false;  // a place among the tenant's persistent sessions
+};
+struct DetachWait {
+  std::uint64_t session = 0;
+};
+struct SubscribeWait {
+  AckEntry ack;
+  std::string filter;
+  session::Session::Subscription subscription;
+  bool reserved = false;  // a place among the tenant's subscriptions
+};
+struct UnsubscribeWait {
+  AckEntry ack;
+  std::string filter;
+};
+/// A QoS 2 publish, held under `number`, that its inbox accepts; or one that it has accepted on an
+/// earlier connection: then persistent members of groups are `asked` whether they have it.
+struct AcceptWait {
+  std::uint64_t session = 0;
+  std::uint64_t number = 0;
+  std::vector<inbox::Insert::Target> asked{};
+};
+/// A publish, of a session or a will.
+struct InsertWait {
+  std::uint64_t session = 0;
+  std::optional<std::uint32_t> ticket{};
+  std::uint16_t handed_out = 0;  // QoS 2 of a persistent session: its packet id
+  std::uint64_t sequence = 0;    // and its sequence
+  std::size_t lent = 0;
+  mqtt::TimeMs give_up_ms = 0;
+  RangeId intent_range{};
+  std::uint64_t intent = 0;
+  bool held = false;             // its publisher waits
+  mqtt::TimeMs retained_ms = 0;  // a retained publish: when it was received
+  std::uint64_t nodes = 0;       // see NodeDeliveries::send
+  std::uint32_t joined = 0;   // publishes behind this one that are settled with it: their tickets
+  std::uint64_t placing = 0;  // of a message for another member of its group: see placed() there
+  // As in inbox::Client::Manner: they also hold for the next member of a group, if one refuses.
+  bool once = false;
+  std::uint64_t done_below = 0;
+};
+struct ReceivedWait {
+  std::uint64_t session = 0;
+  inbox::Seq seq = 0;
+};
+struct ReleaseWait {
+  std::uint64_t session = 0;
+  std::uint16_t packet_id = 0;
+  std::optional<std::uint32_t> ticket{};  // of a refused publish: acknowledged after it
+  codec::ReasonCode reason = codec::ReasonCode::success;
+};
+struct FeedWait {
+  std::uint64_t session = 0;
+};
+
+class InboxCalls {
+ public:
+  using Wait = std::variant<AttachWait, DetachWait, SubscribeWait, UnsubscribeWait, AcceptWait,
+                            InsertWait, ReceivedWait, ReleaseWait, FeedWait>;
+
+  explicit InboxCalls(LoopState& loop);
+
+  void learn(const range::Descriptor& range) { client_.learn(range); }
+
+  /// Nobody waits for the answer.
+  void submit(inbox::Operation operation) { submit_under(0, std::move(operation)); }
+  void submit(inbox::Operation operation, Wait wait) {
+    submit_under(wait_for(std::move(wait)), std::move(operation));
+  }
+  /// A token for inserts, which may be several for one wait.
+  std::uint64_t wait_for(Wait wait);
+  void insert(const mqtt::PublicationRef& publication, const inbox::Client::Manner& manner,
+              std::vector<inbox::Insert::Target> targets, std::uint64_t token) {
+    client_.insert(publication, manner, std::move(targets), token);
+  }
+  /// QoS 0, for a connected session. False: dropped.
+  bool pass(const mqtt::PublicationRef& publication, inbox::Insert::Target target) {
+    return client_.pass(publication, std::move(target));
+  }
+  /// Something of this insert waits for the inboxes of connected sessions
+  /// (mqtt/inbox/insert_throttle.h).
+  bool is_held(std::uint64_t token) const { return client_.is_held(token); }
+  bool is_slow(const inbox::Name& name) const {
+    return client_.throttle().is_slow(inbox::InsertThrottle::key_of(name));
+  }
+  /// Asks the shell for tick_throttle(), so that inserts that are held back leave in time.
+  void watch_throttle() { loop_.ready.watch_throttle = true; }
+  void tick_throttle(std::uint64_t now_us);
+  /// Null: it was answered. Requires: it is a T that waits.
+  template <class T>
+  T* waiting(std::uint64_t token) {
+    const auto found = waits_.find(token);
+    return found == waits_.end() ? nullptr : &std::get<T>(found->second);
+  }
+
+  void on_replies(const Replies& replies);
+  void tick(std::uint64_t now_us) { client_.tick(now_us); }
+  /// Sends the gathered operations and returns completions. Call it again until there are none.
+  std::vector<inbox::Completion> send();
+  /// The wait that an answer ends, once.
+  Wait take(std::uint64_t token);
+
+  std::size_t size() const { return waits_.size(); }
+  std::size_t waiting_bytes() const { return client_.waiting_bytes(); }
+  const inbox::InsertThrottle& throttle() const { return client_.throttle(); }
+
+ private:
+  void submit_under(std::uint64_t token, inbox::Operation operation);
+
+  LoopState& loop_;
+  inbox::Client client_;
+  absl::flat_hash_map<std::uint64_t, Wait> waits_;  // by token
+  std::uint64_t last_wait_ = 0;
+};
+
+}  // namespace skald::broker

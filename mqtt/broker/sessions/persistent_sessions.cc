@@ -1,0 +1,255 @@
+#include "mqtt/broker/sessions/persistent_sessions.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "mqtt/broker/connections/connection.h"
+#include "mqtt/broker/guards.h"
+
+namespace skald::broker {
+
+using codec::ReasonCode;
+using session::Session;
+
+namespace {
+
+/// The inbox is told of so many finished messages at once, or on a tick.
+constexpr std::size_t kFinishAt = 128;
+
+bool by_server(session::End end) {
+  return end == session::End::shutting_down || end == session::End::administrative ||
+         end == session::End::not_authorized || end == session::End::internal;
+}
+
+inbox::Name name_of(const Session& session) {
+  return {std::string(session.tenant()), session.client_id()};
+}
+
+}  // namespace
+
+// -- from the inbox
+
+void PersistentSessions::deliver(const inbox::Deliver& delivery) {
+  Session* session = loop_.dispatch.find(delivery.owner.session);
+  if (session == nullptr || !session->persistent()) return;
+  auto* connection = &Connection::of(*session);
+  if (!delivery.is_fed) {
+    const mqtt::Publication& live = *delivery.publication;
+    const auto& subscriptions = connection->durable->subscriptions;
+    const bool had = feeds_.memory().take(session->number, live, subscriptions);
+    const bool is_unlogged = delivery.seq == 0;
+    if (is_unlogged && (had || loop_.dispatch.comes_again(live.info(), *session, loop_.now_ms))) {
+      return;
+    }
+    loop_.dispatch.remember_live(*session, live, subscriptions, loop_.now_ms);
+  }
+  if (delivery.seq == 0) return deliver_unlogged(*session, delivery);
+  if (connection->incarnation != delivery.incarnation) return;
+  mqtt::PublicationView publication = mqtt::PublicationView::of(delivery.publication);
+  forms_.reset(publication, loop_.now_ms);
+  session->deliver_stored(forms_,
+                          {.granted = delivery.qos,
+                           .retain = delivery.retain,
+                           .subscription_ids = delivery.subscription_ids},
+                          delivery.seq);
+  collect(*connection);
+  loop_.dispatch.mark_dirty(*session);
+}
+
+void PersistentSessions::heard_of(const inbox::Waiting& waiting) {
+  Session* session = loop_.dispatch.find(waiting.owner.session);
+  if (session == nullptr || !session->persistent()) return;
+  Connection& connection = Connection::of(*session);
+  if (connection.incarnation != waiting.incarnation) return;
+  session->heard_of(waiting.last);
+  collect(connection);
+}
+
+void PersistentSessions::deliver_unlogged(Session& session, const inbox::Deliver& delivery) {
+  mqtt::PublicationView publication = mqtt::PublicationView::of(delivery.publication);
+  forms_.reset(publication, loop_.now_ms);
+  session.deliver(forms_, {.granted = codec::QoS::at_most_once,
+                           .retain = delivery.retain,
+                           .subscription_ids = delivery.subscription_ids});
+  loop_.dispatch.mark_dirty(session);
+}
+
+void PersistentSessions::on_fetched(Connection& connection, const MessagesFetched& fetched) {
+  Session* session = &connection.session();
+  const session::Stuck& stuck = connection.durable->stuck;
+  for (const inbox::Message& message : fetched.messages) {
+    if (message.seq == stuck.seq && stuck.is_proven() && set_aside(connection, message)) continue;
+    mqtt::PublicationView publication = mqtt::PublicationView::of(message.publication);
+    forms_.reset(publication, loop_.now_ms);
+    const session::Stored stored =
+        session->deliver_fetched(forms_,
+                                 {.granted = message.qos,
+                                  .retain = message.retain,
+                                  .subscription_ids = message.subscription_ids},
+                                 message.seq);
+    if (stored == session::Stored::no_room) break;
+  }
+  session->fetch_done(fetched.failed ? 0 : fetched.next, fetched.at_tail);
+  loop_.dispatch.mark_dirty(*session);
+  connection.read_failed = fetched.failed;
+  if (fetched.failed) {
+    try_later(connection);
+  } else {
+    collect(connection);
+  }
+}
+
+/// The client's connections keep ending behind this message: the operator hears of it, and may have
+/// said that it is to be dropped. True when it is.
+bool PersistentSessions::set_aside(Connection& connection, const inbox::Message& message) {
+  session::Stuck& stuck = connection.durable->stuck;
+  Session& session = connection.session();
+  const std::uint32_t limit = session.limits().set_aside_after;
+  const bool drops = limit != 0 && stuck.ends >= limit;
+  if (drops || stuck.is_to_be_told()) {
+    loop_.node.journal.stuck(loop_.now_ms, connection, *message.publication, stuck.ends, drops);
+  }
+  stuck = {};  // told once a connection
+  if (!drops) return false;
+  ++loop_.stats.of(session.tenant()).dropped_set_aside;
+  loop_.tell_tracer(trace::What::dropped, session.tenant(), *message.publication,
+                    session.client_id(), "the client's connections keep ending behind it");
+  session.pass_over(message.seq);
+  return true;
+}
+
+/// The next tick reads on.
+void PersistentSessions::try_later(Connection& connection) {
+  if (std::exchange(connection.behind, true) || !SKALD_GUARD(Guard::kReadAgain)) return;
+  behind_.push_back(&connection);
+}
+
+// -- to the inbox
+
+void PersistentSessions::collect(Connection& connection) {
+  Session& session = connection.session();
+  if (session.has_finished()) {
+    for (const inbox::Seq seq : session.take_finished())
+      connection.durable->finished.push_back(seq);
+    // A short queue must not look full because of messages that the client has finished.
+    const std::size_t part = session.limits().max_queued_messages / 8;
+    if (connection.durable->finished.size() >= std::min(kFinishAt, part)) {
+      tell(connection);
+    } else {
+      tell_sometime(connection);
+    }
+  }
+  if (session.has_uncommitted()) {
+    const inbox::Name name = name_of(session);
+    for (const inbox::Seq seq : session.take_received()) {
+      if (!SKALD_GUARD(Guard::kReceivedCommitted)) {
+        session.received_committed(seq);
+        continue;
+      }
+      ++connection.owed.asked;
+      inbox_.submit(inbox::Received{name, connection.incarnation, seq},
+                    ReceivedWait{connection.session_id, seq});
+    }
+    for (const std::uint16_t packet_id : session.take_releases()) {
+      std::erase_if(connection.durable->handed_out,
+                    [packet_id](const auto& one) { return one.first == packet_id; });
+      if (!SKALD_GUARD(Guard::kReleaseCommitted)) {
+        session.released(packet_id);
+        continue;
+      }
+      ++connection.owed.asked;
+      inbox_.submit(inbox::Release{name, connection.incarnation, packet_id},
+                    ReleaseWait{connection.session_id, packet_id});
+    }
+  }
+  if (session.state() != Session::State::connected || connection.read_failed) return;
+  if (const auto fetch = session.take_fetch(loop_.now_ms)) {
+    loop_.ready.inbox.emplace_back(FetchMessages{name_of(session), connection.session_id,
+                                                 fetch->from, fetch->max_messages,
+                                                 fetch->max_bytes});
+  } else if (session.is_behind_in_queue()) {
+    try_later(connection);  // a slow client gets its next read from the tick
+  }
+}
+
+void PersistentSessions::completed(const ReceivedWait& wait, const inbox::Completion& completion) {
+  Session* session = loop_.dispatch.find(wait.session);
+  if (session == nullptr || completion.result.result != inbox::Result::done) return;
+  ++Connection::of(*session).owed.answered;
+  session->received_committed(wait.seq);
+  loop_.dispatch.mark_dirty(*session);
+}
+
+void PersistentSessions::forget(const Session& session, std::uint16_t packet_id,
+                                std::optional<std::uint32_t> ticket, ReasonCode reason) {
+  const auto* connection = &Connection::of(session);
+  inbox_.submit(inbox::Release{name_of(session), connection->incarnation, packet_id},
+                ReleaseWait{connection->session_id, packet_id, ticket, reason});
+}
+
+void PersistentSessions::completed(const ReleaseWait& wait, const inbox::Completion& completion) {
+  Session* session = loop_.dispatch.find(wait.session);
+  if (session == nullptr || completion.result.result != inbox::Result::done) return;
+  if (wait.ticket) {
+    session->acknowledge_deferred(*wait.ticket, wait.reason);
+  } else {
+    ++Connection::of(*session).owed.answered;
+    session->released(wait.packet_id);
+  }
+  loop_.dispatch.mark_dirty(*session);
+}
+
+void PersistentSessions::handed_out(Connection& connection, const InsertWait& publish) {
+  if (!SKALD_GUARD(Guard::kHandedOutTold)) return;
+  connection.durable->handed_out.push_back({publish.handed_out, publish.sequence});
+  tell_sometime(connection);
+}
+
+void PersistentSessions::tell_sometime(Connection& connection) {
+  if (connection.lazy) return;
+  connection.lazy = true;
+  lazy_.push_back(&connection);
+}
+
+/// Nobody waits for these.
+void PersistentSessions::tell(Connection& connection) {
+  DurableSession& durable = *connection.durable;
+  const inbox::Name name = name_of(connection.session());
+  if (!durable.finished.empty() && SKALD_GUARD(Guard::kFinishedTold)) {
+    inbox_.submit(inbox::Finish{name, connection.incarnation, std::exchange(durable.finished, {})});
+  }
+  for (const auto& [packet_id, sequence] : std::exchange(durable.handed_out, {})) {
+    inbox_.submit(inbox::HandedOut{name, connection.incarnation, packet_id, sequence});
+  }
+}
+
+// -- comings and goings
+
+void PersistentSessions::tick() {
+  for (Connection* session : std::exchange(lazy_, {})) {
+    session->lazy = false;
+    tell(*session);
+  }
+  for (Connection* session : std::exchange(behind_, {})) {
+    session->behind = false;
+    session->read_failed = false;
+    collect(*session);
+  }
+}
+
+void PersistentSessions::leave(Connection& connection) {
+  collect(connection);
+  tell(connection);
+  const Session& session = connection.session();
+  if (by_server(session.end())) return;  // says nothing about the client
+  const inbox::Seq behind = session.ended_clean() ? 0 : session.first_unacknowledged();
+  loop_.node.shared.ended_behind(name_of(session), connection.durable->birth, behind);
+}
+
+void PersistentSessions::drop(Connection& connection) {
+  if (std::exchange(connection.lazy, false)) std::erase(lazy_, &connection);
+  if (std::exchange(connection.behind, false)) std::erase(behind_, &connection);
+}
+
+}  // namespace skald::broker

@@ -1,0 +1,95 @@
+#include "mqtt/broker/sessions/restored_sessions.h"
+
+#include <optional>
+#include <utility>
+#include <variant>
+
+#include "config/base/coding.h"
+#include "mqtt/broker/subscriptions/sys_topic.h"
+#include "mqtt/dist/keys.h"
+#include "mqtt/inbox/keys.h"
+#include "mqtt/inbox/record.h"
+#include "mqtt/topic/topic.h"
+
+namespace skald::broker {
+
+namespace {
+
+using PutWrite = range::Write::Kind;
+
+Error unreadable_session() {
+  return {"a session of the backup cannot be read, or is of a newer release"};
+}
+
+}  // namespace
+
+Status RestoredSessions::take(const range::Record& record, Out& out) {
+  const auto key = inbox::parse_key(record.key);
+  if (!key) return key.error();
+  if (!key->is_ended_epoch) {
+    switch (key->tag) {
+      case inbox::Tag::session:
+        return take_session(record, key->hash, out);
+      case inbox::Tag::subscription:
+        if (key->prefix != prefix_) return unreadable_session();
+        if (Status s = take_subscription(key->rest, record.value, out); !s) return s;
+        break;
+      case inbox::Tag::accepted:
+        return {};
+      case inbox::Tag::intent: {
+        const auto intent = inbox::read_intent(Reader(key->rest).be64(), key->prefix, record.value);
+        if (!intent) return unreadable_session();
+        // There is no connection left to close.
+        if (std::holds_alternative<inbox::Evict>(*intent)) return {};
+        break;
+      }
+      default:
+        break;
+    }
+  }
+  out.inbox.push_back({PutWrite::put, std::string(record.key), std::string(record.value)});
+  return {};
+}
+
+Status RestoredSessions::take_session(const range::Record& record, std::uint64_t hash, Out& out) {
+  const std::optional<inbox::SessionRecord> session = inbox::read_session(record.value);
+  const auto key = inbox::parse_key(record.key);
+  if (!session || !key) return unreadable_session();
+  prefix_ = key->prefix;
+  name_ = inbox::name_of(prefix_);
+  user_ = session->user;
+  incarnation_ = session->incarnation;
+  if (session->quota) ++persistent_;
+  if (session->owner) {
+    out.inbox.push_back({PutWrite::put,
+                         inbox::ended_epoch_key(inbox::hash_byte(hash), session->owner->epoch),
+                         inbox::ended_epoch_value(stamp_us_)});
+  }
+  out.inbox.push_back({PutWrite::put, std::string(record.key), std::string(record.value)});
+  return {};
+}
+
+/// As Subscriptions::route_of() makes it for a client that is away.
+Status RestoredSessions::take_subscription(std::string_view filter, std::string_view value,
+                                           Out& out) const {
+  const std::optional<inbox::Subscription> subscription = inbox::read_subscription(value);
+  const topic::Filter parsed = topic::parse_filter(filter, {});
+  if (!subscription || !parsed.ok()) return unreadable_session();
+  if (is_sys(filter)) return {};
+  dist::InboxReceiver receiver{.inbox = name_.client_id,
+                               .incarnation = subscription->incarnation,
+                               .qos = subscription->options.qos,
+                               .retain_as_published = subscription->options.retain_as_published,
+                               .no_local = subscription->options.no_local && !parsed.shared(),
+                               .subscription_id = subscription->id,
+                               .user = user_};
+  dist::Route route{name_.tenant, std::string(parsed.filter), receiver};
+  if (parsed.shared()) {
+    dist::InboxMember member{.inbox = std::move(receiver), .owner = {}, .attached = incarnation_};
+    route.receiver = dist::GroupReceiver{std::string(parsed.group), std::move(member)};
+  }
+  out.dist.push_back({PutWrite::put, dist::route_key(route), dist::route_value(route)});
+  return {};
+}
+
+}  // namespace skald::broker

@@ -1,0 +1,326 @@
+#include "mqtt/broker/subscriptions/retained_feeds.h"
+
+#include <algorithm>
+
+#include "mqtt/broker/connections/connection.h"
+#include "mqtt/broker/guards.h"
+
+namespace skald::broker {
+
+using config::TenantKey;
+using session::Session;
+
+namespace {
+
+/// Messages that a feed hands over in one round, and feeds that get a turn in it, before other
+/// clients get theirs.
+constexpr std::size_t kFeedPerRound = 128;
+constexpr std::size_t kFeedsPerRound = 4;
+/// Steps of a feed in one round: a quarter of a millisecond.
+constexpr std::size_t kFeedStepsPerRound = 2048;
+/// How long after a subscription was stored its route may have become visible, at the latest.
+constexpr mqtt::TimeMs kFeedGraceMs = 10'000;
+
+/// When a message that comes live has come. LiveMemory still knows it then.
+constexpr mqtt::TimeMs kChangedMs = 5000;
+/// Topics that are looked at again. Beyond that, a session may miss one as described at Changed.
+constexpr std::size_t kChangedMax = 10'000;
+
+/// The session does not want this message from the feed.
+bool is_left_out(const Session& session, const mqtt::PublicationInfo& info,
+                 const retain::Feed::Wanted& wanted) {
+  // Of this client, whichever session it was published in [MQTT-3.8.3-3].
+  if (wanted.no_local && info.publisher.epoch == session.publisher().epoch) return true;
+  return wanted.only_qos_0 && std::min(wanted.qos, info.qos) != codec::QoS::at_most_once;
+}
+
+/// False: there is nothing to feed. Most subscriptions of a fleet have no wildcard.
+bool may_match(const std::shared_ptr<const retain::RetainSnapshot>& retained,
+               std::string_view tenant, std::string_view filter) {
+  if (filter.find_first_of("+#") == std::string_view::npos) {
+    return retained->find(tenant, filter) != nullptr;
+  }
+  return !retain::RetainWalk(retained, tenant, filter).done();  // not begun, unless it has none
+}
+
+}  // namespace
+
+/// It may have been unsubscribed, or wanted otherwise, while its route was awaited.
+bool RetainedFeeds::is_wanted(const Session& session, const std::string& filter) const {
+  if (session.persistent()) {
+    const auto* connection = &Connection::of(session);
+    return connection->durable->subscriptions.contains(filter);
+  }
+  const Session::Subscriptions* subscriptions = session.subscriptions();
+  if (subscriptions == nullptr) return false;
+  const auto found = subscriptions->find(filter);
+  return found != subscriptions->end() &&
+         found->second.options.retain_handling != codec::RetainHandling::do_not_send;
+}
+
+void RetainedFeeds::start(Session& session, const retain::Feed::Wanted& wanted) {
+  if (!is_wanted(session, wanted.filter)) return;
+  // Asked before the snapshot is taken: what is acknowledged from now on comes live.
+  if (!loop_.node.shared.leases().may_act()) {
+    early_.emplace_back(session.number, wanted);
+    return;
+  }
+  if (auto retained = loop_.node.shared.newer_retained(retained_version_))
+    retained_ = std::move(retained);
+  if (!retained_ || !may_match(retained_, session.tenant(), wanted.filter)) {
+    if (session.persistent()) tell_fed(session, wanted.filter);
+    drop(0);  // only the snapshot, if no session is owed anything
+    return;
+  }
+  const std::uint64_t id = session.number;
+  if (!loop_.node.usage.spend(session.tenant(), TenantKey::total_retain_match_per_seconds, 1,
+                              loop_.now_ms)) {
+    loop_.stats.refused(EventKind::out_of_tenant_resource, session.tenant(),
+                        Connection::of(session), "retained match rate");
+    if (session.persistent()) tell_fed(session, wanted.filter);  // refused, not owed
+    return;
+  }
+  retain::Feed::Wanted limited = wanted;
+  limited.limit = session.limits().retain_match_limit;
+  Owed& owed = owed_[id];
+  owed.feed.add(std::move(limited), retained_);
+  if (!std::exchange(owed.holds, true)) {
+    ++Connection::of(session).subscribing;
+    session.set_subscribing(true);
+  }
+  ready(id);
+}
+
+void RetainedFeeds::resume(Connection& connection) {
+  for (const auto& [filter, subscription] : connection.durable->subscriptions) {
+    if (!subscription.feed_owed || !SKALD_GUARD(Guard::kFeedGoesOn)) continue;
+    const std::uint64_t since_us = subscription.incarnation >> inbox::kIncarnationBits;
+    start(connection.session(), {.filter = filter,
+                                 .qos = subscription.options.qos,
+                                 .subscription_id = subscription.id,
+                                 .no_local = subscription.options.no_local,
+                                 .until_ms = since_us / 1000 + kFeedGraceMs});
+  }
+}
+
+/// All that the filter is owed is on its way to the queue.
+void RetainedFeeds::tell_fed(Session& session, const std::string& filter) {
+  auto& connection = Connection::of(session);
+  const auto subscription = connection.durable->subscriptions.find(filter);
+  if (subscription == connection.durable->subscriptions.end()) return;
+  inbox_.submit(inbox::Fed{{connection.identity()->tenant, session.client_id()},
+                           connection.incarnation,
+                           filter,
+                           subscription->second.incarnation});
+}
+
+/// Publishes behind the SUBSCRIBE are served, unless another SUBSCRIBE is not finished.
+void RetainedFeeds::let_go(Owed& owed, Session& session) {
+  if (!std::exchange(owed.holds, false)) return;
+  if (--Connection::of(session).subscribing > 0) return;
+  session.set_subscribing(false);
+  loop_.dispatch.back_pressure().resume(session);
+}
+
+void RetainedFeeds::cancel(std::uint64_t session, std::string_view filter) {
+  const auto owed = owed_.find(session);
+  if (owed != owed_.end()) owed->second.feed.cancel(filter);
+}
+
+void RetainedFeeds::tick() {
+  memory_.tick(loop_.now_ms);
+  feed_changed();
+  for (const std::uint64_t session : std::exchange(waiting_, {})) ready(session);
+  for (const auto& [number, wanted] : std::exchange(early_, {})) {
+    if (Session* session = loop_.dispatch.find(number)) start(*session, wanted);
+  }
+}
+
+void RetainedFeeds::ready(std::uint64_t session) {
+  const auto owed = owed_.find(session);
+  if (owed == owed_.end() || owed->second.ready) return;
+  owed->second.ready = true;
+  ready_.push_back(session);
+  send_more();
+}
+
+/// Another round, after the sockets had their turn.
+void RetainedFeeds::send_more() {
+  if (more_sent_) return;
+  more_sent_ = true;
+  loop_.ready.feed = true;
+}
+
+void RetainedFeeds::round(mqtt::TimeMs before_ms) {
+  more_sent_ = false;
+  // Messages that other loops had dispatched before this was sent have arrived before it.
+  before_ms_ = before_ms;
+  if (auto retained = loop_.node.shared.newer_retained(retained_version_))
+    retained_ = std::move(retained);
+  for (std::size_t i = 0; i < kFeedsPerRound && !ready_.empty(); ++i) {
+    const std::uint64_t id = ready_.front();
+    ready_.pop_front();
+    const auto owed = owed_.find(id);
+    if (owed == owed_.end()) continue;
+    owed->second.ready = false;
+    Session& session = *loop_.dispatch.find(id);
+    const bool more = feed(session, owed->second);
+    let_go(owed->second, session);
+    for (const std::string& filter : owed->second.feed.take_finished()) {
+      if (session.persistent()) tell_fed(session, filter);
+    }
+    if (owed->second.feed.empty()) {
+      drop(id);
+    } else if (more) {
+      ready(id);
+    }
+  }
+  if (!ready_.empty()) send_more();
+}
+
+/// True when the session could take more at once; otherwise its next progress brings it back.
+bool RetainedFeeds::feed(Session& session, Owed& owed) {
+  retain::Feed& feed = owed.feed;
+  std::size_t steps = kFeedStepsPerRound;
+  auto& connection = Connection::of(session);
+  if (session.persistent() && connection.durable->feeding) return false;
+  // One piece for each backlog, however much has come since.
+  const bool has_turn = owed.behind && session.is_beyond(*owed.behind);
+  if (has_turn) owed.behind.reset();
+  std::uint64_t token = 0;  // of what goes by the queue
+  for (std::size_t i = 0; i < kFeedPerRound; ++i) {
+    const mqtt::PublicationRef* message =
+        feed.next(*retained_, session.tenant(), loop_.now_ms, steps);
+    watch_changed(session, feed);
+    if (message == nullptr) return !feed.empty() && token == 0;
+    const retain::Feed::Wanted& wanted = feed.head();
+    if (is_left_out(session, (*message)->info(), wanted) ||
+        loop_.dispatch.live_memory().knows(session.number, wanted.filter, **message,
+                                           wanted.live_mark)) {
+      continue;
+    }
+    if (!session.may_receive((*message)->topic())) {
+      feed.pass_over();
+      continue;
+    }
+    if ((*message)->info().stamp_ms >= before_ms_ &&
+        SKALD_GUARD(Guard::kLateIsNotFed)) {  // first live, if it comes live
+      feed.put_back();
+      waiting_.push_back(session.number);
+      return false;
+    }
+    const codec::QoS qos = std::min(wanted.qos, (*message)->info().qos);
+    if (!session.has_room(qos) && (!has_turn || qos == codec::QoS::at_most_once)) {
+      if (!owed.behind) owed.behind = session.backlog(loop_.now_ms);
+      feed.put_back();
+      return false;
+    }
+    if (session.limits().metered &&
+        !loop_.node.usage.spend(session.tenant(), TenantKey::total_retain_match_bytes_per_second,
+                                (*message)->size_bytes(), loop_.now_ms)) {
+      feed.put_back();
+      waiting_.push_back(session.number);  // the rest when there is some of it again
+      return false;
+    }
+    if (session.persistent() && qos != codec::QoS::at_most_once) {
+      if (token == 0) token = inbox_.wait_for(FeedWait{connection.session_id});
+      connection.durable->feeding = true;
+      queue(connection, *message, wanted, token);
+    } else {
+      if (session.persistent()) {
+        memory_.add(session.number, wanted.filter, **message, loop_.now_ms);
+      }
+      give(session, *message, wanted);
+    }
+  }
+  return token == 0;
+}
+
+/// When this node dies, its subscribers go, too. So it is of no use to a node alone.
+void RetainedFeeds::watch_changed(const Session& session, retain::Feed& feed) {
+  for (retain::Feed::Changed& one : feed.take_changed()) {
+    if (loop_.node.is_alone() || changed_.size() >= kChangedMax) return;
+    changed_.push_back({loop_.now_ms + kChangedMs, session.number, std::move(one)});
+  }
+}
+
+void RetainedFeeds::feed_changed() {
+  if (changed_.empty() || changed_.front().due_ms > loop_.now_ms) return;
+  std::uint64_t version = 0;
+  const auto retained = loop_.node.shared.newer_retained(version);
+  while (!changed_.empty() && changed_.front().due_ms <= loop_.now_ms) {
+    Changed one = std::move(changed_.front());
+    changed_.pop_front();
+    Session* session = loop_.dispatch.find(one.session);
+    if (!retained || session == nullptr || !is_wanted(*session, one.topic.wanted.filter)) continue;
+    const mqtt::PublicationRef* message = retained->find(session->tenant(), one.topic.topic);
+    if (message == nullptr || feed_changed(*session, *message, one.topic.wanted)) continue;
+    one.due_ms = loop_.now_ms + kChangedMs;
+    changed_.push_back(std::move(one));
+  }
+}
+
+/// False: the message is so new that it may still come live.
+bool RetainedFeeds::feed_changed(Session& session, const mqtt::PublicationRef& message,
+                                 const retain::Feed::Wanted& wanted) {
+  const mqtt::PublicationInfo& info = message->info();
+  if (is_left_out(session, info, wanted) || !session.may_receive(message->topic()) ||
+      loop_.dispatch.live_memory().knows(session.number, wanted.filter, *message,
+                                         wanted.live_mark)) {
+    return true;
+  }
+  if (info.stamp_ms + kChangedMs > loop_.now_ms) return false;
+  if (session.persistent() && std::min(wanted.qos, info.qos) != codec::QoS::at_most_once) {
+    queue(Connection::of(session), message, wanted, 0);
+  } else {
+    give(session, message, wanted);
+  }
+  return true;
+}
+
+void RetainedFeeds::give(Session& session, const mqtt::PublicationRef& message,
+                         const retain::Feed::Wanted& wanted) {
+  mqtt::PublicationView publication = mqtt::PublicationView::of(message);
+  forms_.reset(publication, loop_.now_ms);
+  const std::uint32_t id = wanted.subscription_id;
+  session.deliver(forms_, {.granted = wanted.qos,
+                           .retain = true,  // [MQTT-3.3.1-8]
+                           .subscription_ids = {&id, id == 0 ? 0U : 1U},
+                           .owed = true});
+  // Only now: a flush without bytes would call us again at once.
+  loop_.dispatch.mark_dirty(session);
+}
+
+/// Messages that a persistent session must acknowledge go by its queue, a chunk at a time, when the
+/// client has taken the one before; it does not count against the quota.
+void RetainedFeeds::queue(Connection& connection, const mqtt::PublicationRef& message,
+                          const retain::Feed::Wanted& wanted, std::uint64_t token) {
+  inbox::Insert::Target target;
+  target.name = {connection.identity()->tenant, connection.session().client_id()};
+  target.qos = std::min(wanted.qos, message->info().qos);
+  target.retain = true;
+  const auto subscription = connection.durable->subscriptions.find(wanted.filter);
+  if (subscription != connection.durable->subscriptions.end()) {
+    target.route = subscription->second.incarnation;
+  }
+  if (wanted.subscription_id != 0) target.subscription_ids.push_back(wanted.subscription_id);
+  std::vector<inbox::Insert::Target> targets;
+  targets.push_back(std::move(target));
+  inbox_.insert(message, {.retained_feed = true}, std::move(targets), token);
+}
+
+void RetainedFeeds::completed(const FeedWait& wait, const inbox::Completion&) {
+  Session* session = loop_.dispatch.find(wait.session);
+  if (session == nullptr) return;
+  Connection::of(*session).durable->feeding = false;
+  ready(wait.session);
+}
+
+void RetainedFeeds::drop(std::uint64_t session) {
+  owed_.erase(session);
+  if (!owed_.empty()) return;
+  retained_.reset();
+  retained_version_ = 0;
+}
+
+}  // namespace skald::broker

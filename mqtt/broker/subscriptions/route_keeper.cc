@@ -1,0 +1,194 @@
+#include "mqtt/broker/subscriptions/route_keeper.h"
+
+#include <iterator>
+#include <span>
+#include <utility>
+
+#include "config/base/assert.h"
+#include "mqtt/broker/guards.h"
+#include "mqtt/dist/codec.h"
+#include "mqtt/dist/keys.h"
+#include "mqtt/topic/topic.h"
+
+namespace skald::broker {
+
+namespace {
+
+using dispatch::NodeRoutes;
+using dispatch::SubscribeOutcome;
+
+/// This command channel's number; those of loops are their indexes.
+constexpr std::uint32_t kKeeperChannel = 1000;
+
+SubscribeOutcome outcome_of(dist::RouteResult result) {
+  if (result == dist::RouteResult::full) return SubscribeOutcome::full;
+  return dist::is_refused(result) ? SubscribeOutcome::failed : SubscribeOutcome::done;
+}
+
+dist::RouteChange::Kind kind_of(RouteRequest::Kind kind) {
+  if (kind == RouteRequest::Kind::remove) return dist::RouteChange::Kind::remove;
+  if (kind == RouteRequest::Kind::attend) return dist::RouteChange::Kind::attend;
+  return dist::RouteChange::Kind::add;
+}
+
+}  // namespace
+
+RouteKeeper::RouteKeeper(LivenessEpoch epoch, const std::vector<range::Descriptor>& dist_ranges)
+    : core_(epoch),
+      router_(range::CommandChannelId{epoch, kKeeperChannel}, route::RouterOptions{}) {
+  for (const range::Descriptor& range : dist_ranges) router_.learn(range);
+}
+
+std::uint64_t RouteKeeper::propose(const dist::ChangeRoutes& changes) {
+  const std::uint64_t op = ++last_op_;
+  router_.submit(op, dist::route_key(changes.changes.front().route), dist::encode_command(changes));
+  return op;
+}
+
+/// In as many commands as it takes.
+void RouteKeeper::propose_passed() {
+  if (changes_.changes.empty()) return;
+  std::vector<dist::RouteChange> changes = std::exchange(changes_.changes, {});
+  const Passed all = std::exchange(passed_, {});
+  const auto unanswered = std::make_shared<std::size_t>(0);
+  for (std::span<dist::RouteChange> rest(changes); !rest.empty(); ++*unanswered) {
+    const std::size_t done = changes.size() - rest.size();
+    const std::size_t count = dist::fit_in_command(rest);
+    dist::ChangeRoutes command;
+    command.changes.assign(std::make_move_iterator(rest.begin()),
+                           std::make_move_iterator(rest.begin() + count));
+    rest = rest.subspan(count);
+    Passed part{{}, all.intent_range, all.intent, unanswered};
+    if (!all.intent_range) {
+      const auto first = all.waiters.begin() + static_cast<std::ptrdiff_t>(done);
+      part.waiters.assign(first, first + static_cast<std::ptrdiff_t>(count));
+    }
+    sent_.emplace(propose(command), std::move(part));
+  }
+}
+
+void RouteKeeper::on_core_result(std::uint64_t batch, const route::Router::Result& result) {
+  const auto reply = dist::decode_reply(result.bytes);
+  SKALD_ASSERT(reply.ok());
+  std::vector<NodeRoutes::Outcome> outcomes;
+  for (const dist::RouteResult one : reply->results) {
+    outcomes.push_back(NodeRoutes::outcome_of(one));
+  }
+  core_.on_reply(batch, outcomes);
+}
+
+void RouteKeeper::on_passed_result(const Passed& passed, const route::Router::Result& result) {
+  // An earlier try may have been applied. Clients are closed soon; the next leader repeats intents.
+  if (result.outcome == range::Outcome::kEnded) return;
+  if (passed.intent_range) {
+    if (--*passed.unanswered > 0) return;
+    ready_.done.push_back({passed.intent_range, {passed.intent}});
+    return;
+  }
+  dist::Reply reply;
+  if (result.outcome == range::Outcome::kDone) {
+    auto decoded = dist::decode_reply(result.bytes);
+    SKALD_ASSERT(decoded.ok());
+    reply = std::move(*decoded);
+  }
+  for (std::size_t i = 0; i < passed.waiters.size(); ++i) {
+    if (passed.waiters[i].token == 0) continue;
+    ready_.answers.push_back(
+        {passed.waiters[i].loop, passed.waiters[i].token,
+         i < reply.results.size() ? outcome_of(reply.results[i]) : SubscribeOutcome::failed});
+  }
+}
+
+void RouteKeeper::on_result(const route::Router::Result& result) {
+  if (const auto batch = batches_.find(result.op); batch != batches_.end()) {
+    const std::uint64_t number = batch->second;
+    batches_.erase(batch);
+    if (result.outcome == range::Outcome::kDone) on_core_result(number, result);
+    if (result.outcome == range::Outcome::kTooLarge) core_.on_refused(number);
+    return;  // otherwise this liveness epoch has ended: nobody is answered any more
+  }
+  const auto found = sent_.find(result.op);
+  const Passed passed = std::move(found->second);
+  sent_.erase(found);
+  on_passed_result(passed, result);
+}
+
+RouteKeeper::Ready RouteKeeper::take_ready() {
+  propose_passed();
+  for (;;) {
+    NodeRoutes::Ready core = core_.take_ready();
+    ready_.answers.insert(ready_.answers.end(), core.answers.begin(), core.answers.end());
+    for (const auto& proposal : core.proposals) {
+      const std::uint64_t op = propose(proposal.command);
+      batches_.emplace(op, proposal.id);
+    }
+    route::Router::Out out = router_.take();
+    ready_.dist.insert(ready_.dist.end(), std::make_move_iterator(out.requests.begin()),
+                       std::make_move_iterator(out.requests.end()));
+    if (out.results.empty()) return std::exchange(ready_, {});
+    for (const route::Router::Result& result : out.results) on_result(result);
+  }
+}
+
+void RouteKeeper::pass_through(std::uint16_t loop, const RouteRequest& request) {
+  changes_.changes.push_back({.kind = kind_of(request.kind),
+                              .route = {.tenant = std::string(request.tenant),
+                                        .filter = request.filter,
+                                        .receiver = request.receiver},
+                              .max_members = request.max_members});
+  passed_.waiters.push_back({loop, request.token});
+}
+
+void RouteKeeper::on_route_requests(const RouteRequests& route_requests) {
+  for (const RouteRequest& request : route_requests.route_requests) {
+    switch (request.kind) {
+      case RouteRequest::Kind::subscribe:
+        core_.subscribe(request.tenant, request.filter, route_requests.loop, request.token);
+        break;
+      case RouteRequest::Kind::unsubscribe:
+        core_.unsubscribe(request.tenant, request.filter, route_requests.loop);
+        break;
+      case RouteRequest::Kind::add:
+      case RouteRequest::Kind::remove:
+      case RouteRequest::Kind::attend:
+        pass_through(route_requests.loop, request);
+        break;
+    }
+  }
+}
+
+void RouteKeeper::on_ended(RangeId range, const inbox::RemoveRoutes& remove) {
+  propose_passed();
+  if (remove.routes.empty() || !SKALD_GUARD(Guard::kEndedRoutesGo)) {
+    ready_.done.push_back({range, {remove.intent}});
+    return;
+  }
+  for (const inbox::RemoveRoutes::Route& route : remove.routes) {
+    const topic::Filter parsed = topic::parse_filter(route.filter, {});
+    dist::InboxReceiver inbox;
+    inbox.inbox = remove.name.client_id;
+    inbox.incarnation = route.incarnation;
+    dist::Receiver receiver = inbox;
+    if (parsed.shared()) {
+      receiver = dist::GroupReceiver{std::string(parsed.group), dist::InboxMember{inbox, {}, 0}};
+    }
+    changes_.changes.push_back({.kind = dist::RouteChange::Kind::remove,
+                                .route = {.tenant = remove.name.tenant,
+                                          .filter = std::string(parsed.filter),
+                                          .receiver = std::move(receiver)}});
+  }
+  passed_.intent_range = range;
+  passed_.intent = remove.intent;
+  propose_passed();
+}
+
+void RouteKeeper::on_replies(const Replies& replies) {
+  for (const auto& [id, reply] : replies) router_.on_reply(id, reply);
+}
+
+void RouteKeeper::tick(std::uint64_t now_us) {
+  router_.tick(now_us);
+  core_.retry();
+}
+
+}  // namespace skald::broker

@@ -1,0 +1,267 @@
+// Subscriptions of persistent sessions: their inbox has the subscription, dist its route.
+//
+// Every change that a client has asked for is carried out, in its order for each filter, though its
+// connection may be over: DISCONNECT takes nothing back that came before it.
+#include "mqtt/broker/connections/connection.h"
+#include "mqtt/broker/guards.h"
+#include "mqtt/broker/subscriptions/subscriptions.h"
+#include "mqtt/broker/subscriptions/sys_topic.h"
+#include "mqtt/inbox/session.h"
+#include "mqtt/topic/topic.h"
+
+namespace skald::broker {
+
+using codec::ReasonCode;
+using config::TenantKey;
+using session::Session;
+
+namespace {
+
+/// Where a persistent session's subscription counts.
+TenantKey total_of(std::string_view filter) {
+  return inbox::is_shared(filter) ? TenantKey::total_shared_subscriptions
+                                  : TenantKey::total_persistent_subscriptions;
+}
+
+/// Of a filter that has been judged.
+topic::Filter parsed_again(std::string_view filter) { return topic::parse_filter(filter, {}); }
+
+}  // namespace
+
+// -- one change of a filter after the other
+
+/// False when too many wait already. Requires of a removal that is the first: there is something to
+/// remove.
+bool Subscriptions::enqueue_change(const PendingAck& pending, const std::string& filter,
+                                   const SubscriptionChange& change) {
+  auto& changes = pending.durable->changes;
+  if (!changes) changes = std::make_unique<DurableSession::Changes>();
+  std::deque<SubscriptionChange>& line = (*changes)[filter];
+  if (line.size() >= DurableSession::kMaxChanges) return false;
+  line.push_back(change);
+  if (line.size() == 1 || !SKALD_GUARD(Guard::kChangesInOrder)) {
+    begin_change(pending, filter, change);
+  }
+  return true;
+}
+
+/// False when there is nothing to do.
+bool Subscriptions::begin_change(const PendingAck& pending, const std::string& filter,
+                                 const SubscriptionChange& change) {
+  if (change.remove) return begin_removal(pending, filter, change.ack);
+  submit_subscribe(pending,
+                   {.ack = change.ack, .filter = filter, .subscription = change.subscription});
+  return true;
+}
+
+/// The first change in line is done.
+void Subscriptions::next_change(DurableSession& durable, const std::string& filter) {
+  const auto found = durable.changes->find(filter);
+  std::deque<SubscriptionChange>& line = found->second;
+  for (line.pop_front(); !line.empty(); line.pop_front()) {
+    const SubscriptionChange change = line.front();
+    PendingAck& pending = pending_.at(change.ack.pending);
+    if (begin_change(pending, filter, change)) return;
+    pending.reasons[change.ack.entry] = ReasonCode::no_subscription_existed;
+    settle(change.ack.pending);
+  }
+  durable.changes->erase(found);
+  if (durable.changes->empty()) durable.changes.reset();
+}
+
+// -- a connection that comes or goes
+
+void Subscriptions::announce(Connection& connection, bool online) {
+  for (const auto& [filter, subscription] : connection.durable->subscriptions) {
+    const topic::Filter parsed = parsed_again(filter);
+    if (!parsed.shared()) continue;
+    // An add at the end would follow the removal of a session that ends with its connection.
+    request_route({.kind = online ? RouteRequest::Kind::add : RouteRequest::Kind::attend,
+                   .tenant = connection.session().tenant(),
+                   .filter = std::string(parsed.filter),
+                   .token = 0,
+                   .receiver = member_route(connection.session().client_id(),
+                                            connection.durable->user, connection.incarnation,
+                                            std::string(parsed.group), subscription, online)});
+  }
+}
+
+dist::GroupReceiver Subscriptions::member_route(std::string_view client_id, const std::string& user,
+                                                inbox::Incarnation attached, std::string group,
+                                                const inbox::Subscription& subscription,
+                                                bool online) const {
+  dist::InboxMember member;
+  member.inbox = {.inbox = std::string(client_id),
+                  .incarnation = subscription.incarnation,
+                  .qos = subscription.options.qos,
+                  .retain_as_published = subscription.options.retain_as_published,
+                  .no_local = false,
+                  .subscription_id = subscription.id,
+                  .user = user};
+  if (online) member.owner = loop_.node.epoch;
+  member.attached = attached;
+  return {std::move(group), std::move(member)};
+}
+
+// -- a subscription that comes
+
+ReasonCode Subscriptions::subscribe_kept(Connection& from, const std::string& filter,
+                                         const SubscriptionChange& change, PendingAck& pending) {
+  const std::string_view tenant = from.session().tenant();
+  if (!loop_.node.usage.spend(tenant, TenantKey::total_persistent_subscribe_per_second, 1,
+                              loop_.now_ms)) {
+    loop_.stats.refused(EventKind::out_of_tenant_resource, tenant, from, "subscribe rate");
+    return ReasonCode::quota_exceeded;
+  }
+  if (!enqueue_change(pending, filter, change)) {
+    from.close(ReasonCode::quota_exceeded, session::End::quota, "too many changes of a filter");
+    return ReasonCode::quota_exceeded;
+  }
+  ++pending.waiting;
+  return ReasonCode::success;
+}
+
+dist::Receiver Subscriptions::route_of(const PendingAck& pending, const topic::Filter& parsed,
+                                       const inbox::Subscription& subscription) const {
+  const bool online = loop_.dispatch.find(pending.session) != nullptr;
+  dist::GroupReceiver member =
+      member_route(pending.name.client_id, pending.durable->user, pending.incarnation,
+                   std::string(parsed.group), subscription, online);
+  if (parsed.shared()) return member;
+  dist::InboxReceiver receiver = std::get<dist::InboxMember>(member.member).inbox;
+  receiver.no_local = subscription.options.no_local;
+  return receiver;
+}
+
+void Subscriptions::submit_subscribe(const PendingAck& pending, SubscribeWait wait) {
+  inbox::Subscribe subscribe{.name = pending.name,
+                             .incarnation = pending.incarnation,
+                             .filter = wait.filter,
+                             .options = wait.subscription.options,
+                             .id = wait.subscription.id};
+  // It may turn out to replace one, and need no room.
+  wait.reserved = loop_.node.usage.reserve(pending.name.tenant, total_of(wait.filter));
+  subscribe.may_add = wait.reserved;
+  parts_.inbox.submit(std::move(subscribe), std::move(wait));
+}
+
+/// Refused by the tenant's total: again, when the room was only reserved by others that may not
+/// need it.
+bool Subscriptions::try_again(const SubscribeWait& wait) {
+  const PendingAck& pending = pending_.at(wait.ack.pending);
+  if (loop_.node.usage.exhausted(pending.name.tenant, total_of(wait.filter))) {
+    if (const Session* session = loop_.dispatch.find(pending.session)) {
+      loop_.stats.refused(EventKind::out_of_tenant_resource, pending.name.tenant,
+                          Connection::of(*session), "subscriptions");
+    }
+    return false;
+  }
+  submit_subscribe(pending, wait);
+  return true;
+}
+
+/// The inbox has the subscription; now its route.
+void Subscriptions::completed(const SubscribeWait& wait, const inbox::Completion& completion) {
+  PendingAck& pending = pending_.at(wait.ack.pending);
+  if (wait.reserved) loop_.node.usage.release(pending.name.tenant, total_of(wait.filter));
+  const inbox::OperationResult& result = completion.result;
+  if (result.result == inbox::Result::over_total && try_again(wait)) return;
+  pending.is_fenced |= result.result == inbox::Result::fenced;
+  const Token token{.ack = wait.ack, .filter = wait.filter, .inbox = true};
+  if (result.result != inbox::Result::done) {
+    const bool full =
+        result.result == inbox::Result::full || result.result == inbox::Result::over_total;
+    answer(token, full ? dispatch::SubscribeOutcome::full : dispatch::SubscribeOutcome::failed);
+    return;
+  }
+  const inbox::Subscription subscription{wait.subscription.options, wait.subscription.id,
+                                         result.incarnation};
+  const bool had = pending.durable->subscriptions.contains(wait.filter);
+  pending.durable->subscriptions[wait.filter] = subscription;
+  const topic::Filter parsed = parsed_again(wait.filter);
+  if (!parsed.shared()) {
+    want_retained(parsed, wait.subscription, result.replaced, wait.ack.entry, pending);
+  }
+  if (is_sys(wait.filter)) {
+    Session* session = loop_.dispatch.find(pending.session);
+    if (session != nullptr) parts_.sys.join(*session, wait.filter, subscription, had);
+    answer(token, dispatch::SubscribeOutcome::done);
+    return;
+  }
+  request_route({.kind = RouteRequest::Kind::add,
+                 .tenant = loop_.stats.intern(pending.name.tenant),
+                 .filter = std::string(parsed.filter),
+                 .token = wait_for(token),
+                 .receiver = route_of(pending, parsed, subscription),
+                 .max_members = parsed.shared() ? pending.max_group_members : 0});
+}
+
+// -- a subscription that goes
+
+ReasonCode Subscriptions::unsubscribe_kept(Connection& from, const std::string& filter,
+                                           AckEntry ack, PendingAck& pending) {
+  const DurableSession& durable = *pending.durable;
+  const bool changes = durable.changes && durable.changes->contains(filter);
+  if (!changes && !durable.subscriptions.contains(filter)) {
+    return ReasonCode::no_subscription_existed;
+  }
+  if (!enqueue_change(pending, filter, {.ack = ack, .remove = true})) {
+    from.close(ReasonCode::quota_exceeded, session::End::quota, "too many changes of a filter");
+    return ReasonCode::implementation_specific_error;
+  }
+  ++pending.waiting;
+  return ReasonCode::success;
+}
+
+/// First the route goes, then the subscription: so no route is left behind. False when there is
+/// none.
+bool Subscriptions::begin_removal(const PendingAck& pending, const std::string& filter,
+                                  AckEntry ack) {
+  const auto found = pending.durable->subscriptions.find(filter);
+  if (found == pending.durable->subscriptions.end()) return false;
+  const inbox::Subscription subscription = found->second;
+  pending.durable->subscriptions.erase(found);
+  if (is_sys(filter)) {
+    Session* session = loop_.dispatch.find(pending.session);
+    if (session != nullptr) loop_.dispatch.unsubscribe(*session, filter);
+    parts_.inbox.submit(inbox::Unsubscribe{pending.name, pending.incarnation, filter},
+                        UnsubscribeWait{ack, filter});
+    return true;
+  }
+  const topic::Filter parsed = parsed_again(filter);
+  request_route({.kind = RouteRequest::Kind::remove,
+                 .tenant = loop_.stats.intern(pending.name.tenant),
+                 .filter = std::string(parsed.filter),
+                 .token = wait_for({.ack = ack, .filter = filter, .inbox = true}),
+                 .receiver = route_of(pending, parsed, subscription)});
+  if (subscription.incarnation < pending.incarnation) {
+    parts_.late_routes.removed(pending.session, loop_.ready.route_requests.back());
+  }
+  if (!parsed.shared()) parts_.feeds.cancel(pending.session, parsed.filter);
+  return true;
+}
+
+/// True when the answer has to wait for the inbox.
+bool Subscriptions::finish_in_inbox(const Token& done, dispatch::SubscribeOutcome outcome) {
+  const PendingAck& pending = pending_.at(done.ack.pending);
+  const bool failed = outcome != dispatch::SubscribeOutcome::done;
+  if (pending.unsubscribe == failed) return false;
+  // A removal that was carried out, or an add that was not: the inbox must not have it either.
+  inbox::Unsubscribe remove{pending.name, pending.incarnation, done.filter};
+  if (failed) {
+    parts_.inbox.submit(std::move(remove));
+  } else {
+    parts_.inbox.submit(std::move(remove), UnsubscribeWait{done.ack, done.filter});
+  }
+  return !failed;
+}
+
+void Subscriptions::completed(const UnsubscribeWait& wait, const inbox::Completion& completion) {
+  pending_.at(wait.ack.pending).is_fenced |= completion.result.result == inbox::Result::fenced;
+  const bool gone = completion.result.result == inbox::Result::done ||
+                    completion.result.result == inbox::Result::absent;
+  answer({.ack = wait.ack, .filter = wait.filter, .inbox = true},
+         gone ? dispatch::SubscribeOutcome::done : dispatch::SubscribeOutcome::failed);
+}
+
+}  // namespace skald::broker

@@ -1,0 +1,390 @@
+// Of transient sessions; both kinds share packets and acks. Persistent ones:
+// subscription_changes.cc.
+#include "mqtt/broker/subscriptions/subscriptions.h"
+
+#include <algorithm>
+
+#include "mqtt/broker/connections/connection.h"
+#include "mqtt/broker/guards.h"
+#include "mqtt/broker/subscriptions/sys_topic.h"
+
+namespace skald::broker {
+
+using codec::ReasonCode;
+using session::Session;
+
+namespace {
+
+/// The key of a (tenant, filter) in adding_.
+std::string key_of(std::string_view tenant, std::string_view filter) {
+  std::string key(tenant);
+  key.push_back('\0');
+  key.append(filter);
+  return key;
+}
+
+topic::Limits topic_limits(const session::Limits& limits) {
+  return {.max_bytes = limits.max_topic_bytes,
+          .max_levels = limits.max_topic_levels,
+          .max_level_bytes = limits.max_topic_level_bytes};
+}
+
+bool has_wildcard(std::string_view filter) {
+  return filter.find_first_of("+#") != std::string_view::npos;
+}
+
+ReasonCode refused(dispatch::SubscribeOutcome outcome) {
+  return outcome == dispatch::SubscribeOutcome::full ? ReasonCode::quota_exceeded
+                                                     : ReasonCode::implementation_specific_error;
+}
+
+/// One more in the list of a log line.
+void name(const std::string& filter, std::string& filters) {
+  filters.append(filters.empty() ? "" : ",").append(filter);
+}
+
+}  // namespace
+
+// -- packets
+
+void Subscriptions::change(Connection& from) {
+  if (std::holds_alternative<codec::Subscribe>(loop_.workspace.control)) {
+    subscribe(from);
+  } else {
+    unsubscribe(from);
+  }
+}
+
+void Subscriptions::subscribe(Connection& from) {
+  auto packet = std::get<codec::Subscribe>(std::move(loop_.workspace.control));
+  loop_.dispatch.watch_live(true);
+  Session& session = from.session();
+  const std::size_t most = session.limits().max_filters_per_subscribe;
+  if (packet.entries.size() > most) {
+    loop_.stats.refused(EventKind::out_of_tenant_resource, session.tenant(), from,
+                        "filters in a SUBSCRIBE: " + std::to_string(packet.entries.size()) +
+                            ", at most " + std::to_string(most));
+  }
+  const std::uint64_t key = ++last_pending_;
+  PendingAck pending = pending_ack(from, packet.packet_id, false);
+  const auto highest = static_cast<codec::QoS>(session.limits().maximum_qos);
+  for (std::size_t i = 0; i < packet.entries.size(); ++i) {
+    if (i >= most) {
+      pending.reasons.push_back(ReasonCode::quota_exceeded);
+      continue;
+    }
+    codec::SubscriptionOptions& options = packet.entries[i].options;
+    options.qos = std::min(options.qos, highest);
+    pending.reasons.push_back(subscribe_one(from, packet.entries[i], packet.subscription_id,
+                                            {key, static_cast<std::uint32_t>(i)}, pending));
+  }
+  if (loop_.node.journal.wants_details()) {
+    for (const codec::Subscribe::Entry& entry : packet.entries) name(entry.filter, pending.filters);
+  }
+  finish_packet(session, key, std::move(pending));
+}
+
+void Subscriptions::unsubscribe(Connection& from) {
+  auto packet = std::get<codec::Unsubscribe>(std::move(loop_.workspace.control));
+  const std::uint64_t key = ++last_pending_;
+  PendingAck pending = pending_ack(from, packet.packet_id, true);
+  for (std::size_t i = 0; i < packet.filters.size(); ++i) {
+    pending.reasons.push_back(
+        unsubscribe_one(from, packet.filters[i], {key, static_cast<std::uint32_t>(i)}, pending));
+  }
+  if (loop_.node.journal.wants_details()) {
+    for (const std::string& filter : packet.filters) name(filter, pending.filters);
+  }
+  finish_packet(from.session(), key, std::move(pending));
+}
+
+Subscriptions::PendingAck Subscriptions::pending_ack(const Connection& from,
+                                                     std::uint16_t packet_id, bool unsubscribe) {
+  const Session& session = from.session();
+  PendingAck pending{.session = session.number, .packet_id = packet_id, .unsubscribe = unsubscribe};
+  if (!session.persistent()) return pending;
+  pending.durable = from.durable;
+  pending.name = {from.identity()->tenant, session.client_id()};
+  pending.of_bridge = from.identity()->kind == auth::ClientKind::bridge;
+  pending.incarnation = from.incarnation;
+  pending.max_group_members = session.limits().max_group_members;
+  return pending;
+}
+
+void Subscriptions::finish_packet(Session& session, std::uint64_t key, PendingAck pending) {
+  if (pending.waiting == 0 || (!pending.durable && !SKALD_GUARD(Guard::kSubackVisible))) {
+    acknowledge(session, std::move(pending));
+    return;
+  }
+  ++Connection::of(session).owed.asked;
+  if (!pending.unsubscribe) {
+    ++Connection::of(session).subscribing;
+    session.set_subscribing(true);
+  }
+  if (pending.durable) parts_.departures.hold(pending.session);  // done before its Detach
+  pending_.emplace(key, std::move(pending));
+}
+
+/// Every route of the packet is visible, or refused: the ack, then the retained messages
+/// [MQTT-3.8.4-4].
+void Subscriptions::acknowledge(Session& session, PendingAck pending) {
+  if (pending.unsubscribe) {
+    loop_.stats.done(EventKind::unsub_acked, session.tenant(), pending.filters,
+                     session.client_id());
+    session.unsubscribed(pending.packet_id, std::move(pending.reasons));
+    return;
+  }
+  std::erase_if(pending.wants, [&pending](const WantsRetained& wants) {
+    return codec::is_error(pending.reasons[wants.entry]);
+  });
+  for (const WantsRetained& wants : pending.wants) {
+    if (!is_sys(wants.wanted.filter)) parts_.feeds.start(session, wants.wanted);
+  }
+  loop_.stats.done(EventKind::sub_acked, session.tenant(), pending.filters, session.client_id());
+  session.subscribed(pending.packet_id, std::move(pending.reasons));
+  for (const WantsRetained& wants : pending.wants) {
+    if (!is_sys(wants.wanted.filter)) continue;
+    for (const auto& value : parts_.sys.matching(session.tenant(), wants.wanted.filter)) {
+      parts_.feeds.give(session, value, wants.wanted);
+    }
+  }
+}
+
+// -- a subscription that comes
+
+ReasonCode Subscriptions::judge(Connection& from, const topic::Filter& parsed,
+                                std::uint32_t subscription_id) {
+  const Session& session = from.session();
+  if (!parsed.ok()) return ReasonCode::topic_filter_invalid;
+  if (parsed.shared() && !session.limits().shared_available) {
+    return ReasonCode::shared_subscriptions_not_supported;
+  }
+  if (has_wildcard(parsed.filter) && !session.limits().wildcard_available) {
+    return ReasonCode::wildcard_subscriptions_not_supported;
+  }
+  if (subscription_id != 0 && !session.limits().subscription_ids_available) {
+    return ReasonCode::subscription_identifiers_not_supported;
+  }
+  const auth::Decision right = loop_.rights.decide(from.access(), auth::Action::subscribe,
+                                                   session.client_id(), parsed.filter);
+  if (right == auth::Decision::unknown) {
+    from.close_without_rights();
+    return ReasonCode::unspecified_error;
+  }
+  if (right == auth::Decision::denied) {
+    loop_.stats.refused(EventKind::sub_action_disallow, session.tenant(), from, parsed.filter);
+    return ReasonCode::not_authorized;
+  }
+  // Each value goes to all subscribers.
+  if (parsed.shared() && is_sys(parsed.filter)) return ReasonCode::implementation_specific_error;
+  return ReasonCode::success;
+}
+
+ReasonCode Subscriptions::subscribe_one(Connection& from, const codec::Subscribe::Entry& entry,
+                                        std::uint32_t subscription_id, AckEntry ack,
+                                        PendingAck& pending) {
+  Session& session = from.session();
+  const topic::Filter parsed = topic::parse_filter(entry.filter, topic_limits(session.limits()));
+  const ReasonCode judged = judge(from, parsed, subscription_id);
+  if (judged != ReasonCode::success) return judged;
+  SubscriptionChange change{.ack = ack,
+                            .subscription = {.options = entry.options, .id = subscription_id}};
+  if (session.bridge()) {  // a bridge never wants its own messages back, and wants RETAIN as it was
+    change.subscription.options.no_local = !parsed.shared();
+    change.subscription.options.retain_as_published = true;
+  }
+  const ReasonCode reason = session.persistent()
+                                ? subscribe_kept(from, entry.filter, change, pending)
+                                : subscribe_here(session, parsed, entry.filter, change, pending);
+  return reason == ReasonCode::success ? static_cast<ReasonCode>(entry.options.qos) : reason;
+}
+
+ReasonCode Subscriptions::subscribe_here(Session& session, const topic::Filter& parsed,
+                                         const std::string& filter,
+                                         const SubscriptionChange& change, PendingAck& pending) {
+  bool replaced = session.subscriptions() != nullptr && session.subscriptions()->contains(filter);
+  const bool is_full =
+      loop_.node.is_alone() && loop_.dispatch.is_full();  // or the route is refused
+  if (!replaced && (is_full || !parts_.limits.take_subscription(session, parsed.shared()))) {
+    return ReasonCode::quota_exceeded;
+  }
+  if (!session.add_subscription(filter, change.subscription, replaced)) {
+    parts_.limits.give_back_subscription(session, parsed.shared());
+    return ReasonCode::quota_exceeded;
+  }
+  if (parsed.shared()) {
+    ++pending.waiting;
+    request_route(
+        {.kind = RouteRequest::Kind::add,
+         .tenant = session.tenant(),
+         .filter = std::string(parsed.filter),
+         .token = wait_for({.ack = change.ack, .filter = filter}),
+         .receiver = dist::GroupReceiver{std::string(parsed.group),
+                                         member_of(session, change.subscription.options.qos)},
+         .max_members = session.limits().max_group_members});
+    return ReasonCode::success;
+  }
+  want_retained(parsed, change.subscription, replaced, change.ack.entry, pending);
+  const bool first =
+      loop_.dispatch.subscribe(session, parsed.filter, change.subscription, replaced);
+  // No route leads there; nor does anybody else publish to clients of a node that is alone.
+  if (is_sys(parsed.filter) || loop_.node.is_alone()) return ReasonCode::success;
+  const std::string key = key_of(session.tenant(), parsed.filter);
+  const bool added = !adding_.contains(key) || !SKALD_GUARD(Guard::kAddedMeanwhile);
+  if (!first && added) return ReasonCode::success;
+  ++pending.waiting;
+  ++adding_[key];
+  request_route({.kind = RouteRequest::Kind::subscribe,
+                 .tenant = session.tenant(),
+                 .filter = std::string(parsed.filter),
+                 .token = wait_for({.ack = change.ack, .filter = filter, .adding = key}),
+                 .receiver = {}});
+  return ReasonCode::success;
+}
+
+void Subscriptions::want_retained(const topic::Filter& parsed,
+                                  const Session::Subscription& subscription, bool replaced,
+                                  std::uint32_t entry, PendingAck& pending) const {
+  const auto handling = subscription.options.retain_handling;
+  const bool again = handling == codec::RetainHandling::send_if_new && replaced;
+  // A bridge of this node that returns gets the retained messages that its queue has not kept.
+  if (handling == codec::RetainHandling::do_not_send || (again && !pending.of_bridge)) return;
+  pending.wants.push_back({.wanted = {.filter = std::string(parsed.filter),
+                                      .qos = subscription.options.qos,
+                                      .subscription_id = subscription.id,
+                                      .no_local = subscription.options.no_local,
+                                      .live_mark = loop_.dispatch.live_memory().mark(),
+                                      .only_qos_0 = again},
+                           .entry = entry});
+}
+
+dist::SessionMember Subscriptions::member_of(const Session& session, codec::QoS qos) {
+  return {.epoch = loop_.node.epoch,
+          .session = session.number,
+          .incarnation = ++last_incarnation_,
+          .loop = loop_.index,
+          .qos = qos};
+}
+
+// -- a subscription that goes
+
+ReasonCode Subscriptions::unsubscribe_one(Connection& from, const std::string& filter, AckEntry ack,
+                                          PendingAck& pending) {
+  Session& session = from.session();
+  const topic::Filter parsed = topic::parse_filter(filter);  // limits may have changed since
+  if (!parsed.ok()) return ReasonCode::topic_filter_invalid;
+  if (session.persistent()) return unsubscribe_kept(from, filter, ack, pending);
+  if (session.subscriptions() == nullptr || !session.subscriptions()->contains(filter)) {
+    return ReasonCode::no_subscription_existed;
+  }
+  if (parsed.shared()) {
+    ++pending.waiting;  // nothing may come after UNSUBACK: other loops must know first
+    leave_group(session, parsed, wait_for({.ack = ack, .filter = filter}));
+    if (session.remove_subscription(filter)) parts_.limits.give_back_subscription(session, true);
+  } else {
+    drop(session, filter);
+  }
+  return ReasonCode::success;
+}
+
+void Subscriptions::leave_group(const Session& session, const topic::Filter& parsed,
+                                std::uint64_t token) {
+  request_route({.kind = RouteRequest::Kind::remove,
+                 .tenant = session.tenant(),
+                 .filter = std::string(parsed.filter),
+                 .token = token,
+                 .receiver = dist::GroupReceiver{std::string(parsed.group),
+                                                 member_of(session, codec::QoS::at_most_once)}});
+}
+
+/// The session does without `filter` from now on; nobody waits for what follows from that.
+void Subscriptions::drop(Session& session, const std::string& filter) {
+  const topic::Filter parsed = topic::parse_filter(filter);
+  if (parsed.shared()) {
+    leave_group(session, parsed, 0);
+  } else {
+    const bool last = loop_.dispatch.unsubscribe(session, parsed.filter);
+    if (last && !is_sys(parsed.filter) && !loop_.node.is_alone()) {
+      request_route({.kind = RouteRequest::Kind::unsubscribe,
+                     .tenant = session.tenant(),
+                     .filter = std::string(parsed.filter),
+                     .token = 0,
+                     .receiver = {}});
+    }
+    parts_.feeds.cancel(session.number, parsed.filter);
+  }
+  if (session.remove_subscription(filter)) {
+    parts_.limits.give_back_subscription(session, parsed.shared());
+  }
+}
+
+void Subscriptions::drop_all(Session& session) {
+  if (session.subscriptions() == nullptr) return;
+  std::vector<std::string> filters;
+  filters.reserve(session.subscriptions()->size());
+  for (const auto& [filter, subscription] : *session.subscriptions()) filters.push_back(filter);
+  for (const std::string& filter : filters) drop(session, filter);
+}
+
+// -- answers
+
+std::uint64_t Subscriptions::wait_for(Token token) {
+  const std::uint64_t number = ++last_token_;
+  tokens_.emplace(number, std::move(token));
+  return number;
+}
+
+void Subscriptions::on_answers(const RouteAnswers& answers) {
+  for (const RouteAnswer& route : answers.answers) {
+    const auto token = tokens_.find(route.token);
+    if (token == tokens_.end()) continue;
+    const Token done = std::move(token->second);
+    tokens_.erase(token);
+    if (!done.adding.empty()) {
+      const auto adding = adding_.find(done.adding);
+      if (--adding->second == 0) adding_.erase(adding);
+    }
+    if (done.inbox && finish_in_inbox(done, route.outcome)) continue;
+    answer(done, route.outcome);
+  }
+}
+
+/// One filter of a SUBSCRIBE or UNSUBSCRIBE is settled; the last one lets the ack go.
+void Subscriptions::answer(const Token& done, dispatch::SubscribeOutcome outcome) {
+  PendingAck& pending = pending_.at(done.ack.pending);
+  const std::shared_ptr<DurableSession> durable = pending.durable;
+  const bool failed =
+      outcome == dispatch::SubscribeOutcome::failed || outcome == dispatch::SubscribeOutcome::full;
+  if (failed) {
+    pending.reasons[done.ack.entry] = refused(outcome);
+    Session* session = loop_.dispatch.find(pending.session);
+    const bool there = session != nullptr && session->subscriptions() != nullptr &&
+                       session->subscriptions()->contains(done.filter);
+    if (there && !pending.unsubscribe) drop(*session, done.filter);
+    if (durable && !pending.unsubscribe) durable->subscriptions.erase(done.filter);
+  }
+  settle(done.ack.pending);
+  if (durable) next_change(*durable, done.filter);
+}
+
+void Subscriptions::settle(std::uint64_t key) {
+  const auto found = pending_.find(key);
+  if (--found->second.waiting > 0) return;
+  PendingAck complete = std::move(found->second);
+  pending_.erase(found);
+  const std::uint64_t number = complete.session;
+  const bool kept = complete.durable != nullptr;
+  if (Session* session = complete.is_fenced ? nullptr : loop_.dispatch.find(number)) {
+    ++Connection::of(*session).owed.answered;
+    const bool subscribed = !complete.unsubscribe;
+    acknowledge(*session, std::move(complete));
+    loop_.dispatch.mark_dirty(*session);
+    if (subscribed && --Connection::of(*session).subscribing == 0) {
+      session->set_subscribing(false);
+      loop_.dispatch.back_pressure().resume(*session);
+    }
+  }
+  if (kept) parts_.departures.release(number);
+}
+
+}  // namespace skald::broker

@@ -1,0 +1,154 @@
+// SUBSCRIBE and UNSUBSCRIBE: subscriptions of the session, route requests, and the moment of the
+// ack.
+//
+// A part of the loop's broker. SUBACK waits until the route of every filter is visible to every
+// loop and node that may publish (design.md section 4); then no publish misses the subscriber. Of a
+// persistent session the inbox has the subscription and dist its route (subscription_changes.cc).
+#pragma once
+
+#include <absl/container/flat_hash_map.h>
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "mqtt/broker/access/tenant_limits.h"
+#include "mqtt/broker/loop_state.h"
+#include "mqtt/broker/messages.h"
+#include "mqtt/broker/sessions/departures.h"
+#include "mqtt/broker/sessions/durable_session.h"
+#include "mqtt/broker/sessions/inbox_calls.h"
+#include "mqtt/broker/sessions/late_routes.h"
+#include "mqtt/broker/subscriptions/retained_feeds.h"
+#include "mqtt/broker/subscriptions/sys_feed.h"
+#include "mqtt/topic/topic.h"
+
+namespace skald::broker {
+
+class Connection;
+
+class Subscriptions {
+ public:
+  /// The parts that it uses; they outlive it.
+  struct Parts {
+    TenantLimits& limits;
+    InboxCalls& inbox;
+    Departures& departures;
+    LateRoutes& late_routes;
+    RetainedFeeds& feeds;
+    SysFeed& sys;
+  };
+  Subscriptions(LoopState& loop, const Parts& parts) : loop_(loop), parts_(parts) {}
+
+  /// SUBSCRIBE or UNSUBSCRIBE: the packet of the workspace.
+  void change(Connection& from);
+  /// A persistent session has its connection here from now on, or no longer: members of shared
+  /// groups with one come first.
+  void announce(Connection& connection, bool online);
+  /// The connection is over: its own subscriptions go. Those of an inbox stay.
+  void drop_all(session::Session& session);
+
+  void on_answers(const RouteAnswers& answers);
+  void completed(const SubscribeWait& wait, const inbox::Completion& completion);
+  void completed(const UnsubscribeWait& wait, const inbox::Completion& completion);
+
+  /// Acks that wait.
+  std::size_t size() const { return pending_.size(); }
+
+ private:
+  /// A granted subscription that is owed retained messages once its SUBACK is written.
+  struct WantsRetained {
+    retain::Feed::Wanted wanted;
+    std::uint32_t entry = 0;  // of its SUBSCRIBE
+  };
+  /// A SUBACK or UNSUBACK that waits for routes. That of a persistent session is carried out though
+  /// its connection may be over, which keeps its inbox from being detached until then.
+  struct PendingAck {
+    std::uint64_t session = 0;
+    std::uint16_t packet_id = 0;
+    bool unsubscribe = false;
+    std::vector<codec::ReasonCode> reasons{};
+    std::vector<WantsRetained> wants{};
+    std::string filters{};    // for the log, if it is to be written there
+    std::size_t waiting = 0;  // entries whose routes are not visible yet
+    // Of a persistent session:
+    std::shared_ptr<DurableSession> durable{};
+    inbox::Name name{};
+    inbox::Incarnation incarnation = 0;
+    std::uint32_t max_group_members = 0;
+    bool of_bridge = false;
+    /// The liveness epoch has ended, or the session was taken: nobody knows what was carried out.
+    /// The client gets no answer, and is closed for that reason.
+    bool is_fenced = false;
+  };
+  /// The context of an answer of the route keeper: which entry of which SUBSCRIBE, and how to take
+  /// it back when it is refused.
+  struct Token {
+    AckEntry ack;
+    std::string filter;    // as subscribed
+    std::string adding{};  // key in adding_; empty: not counted there
+    bool inbox = false;    // a persistent session's: its inbox follows a removal
+  };
+
+  void subscribe(Connection& from);
+  void unsubscribe(Connection& from);
+  PendingAck pending_ack(const Connection& from, std::uint16_t packet_id, bool unsubscribe);
+  void finish_packet(session::Session& session, std::uint64_t key, PendingAck pending);
+  void acknowledge(session::Session& session, PendingAck pending);
+  codec::ReasonCode judge(Connection& from, const topic::Filter& parsed,
+                          std::uint32_t subscription_id);
+  codec::ReasonCode subscribe_one(Connection& from, const codec::Subscribe::Entry& entry,
+                                  std::uint32_t subscription_id, AckEntry ack, PendingAck& pending);
+  codec::ReasonCode subscribe_here(session::Session& session, const topic::Filter& parsed,
+                                   const std::string& filter, const SubscriptionChange& change,
+                                   PendingAck& pending);
+  void want_retained(const topic::Filter& parsed,
+                     const session::Session::Subscription& subscription, bool replaced,
+                     std::uint32_t entry, PendingAck& pending) const;
+  codec::ReasonCode unsubscribe_one(Connection& from, const std::string& filter, AckEntry ack,
+                                    PendingAck& pending);
+  void drop(session::Session& session, const std::string& filter);
+  void leave_group(const session::Session& session, const topic::Filter& parsed,
+                   std::uint64_t token);
+  std::uint64_t wait_for(Token token);
+  void answer(const Token& done, dispatch::SubscribeOutcome outcome);
+  void settle(std::uint64_t key);
+  void request_route(RouteRequest request) {
+    loop_.ready.route_requests.push_back(std::move(request));
+  }
+  dist::SessionMember member_of(const session::Session& session, codec::QoS qos);
+
+  // Of persistent sessions:
+  codec::ReasonCode subscribe_kept(Connection& from, const std::string& filter,
+                                   const SubscriptionChange& change, PendingAck& pending);
+  codec::ReasonCode unsubscribe_kept(Connection& from, const std::string& filter, AckEntry ack,
+                                     PendingAck& pending);
+  bool enqueue_change(const PendingAck& pending, const std::string& filter,
+                      const SubscriptionChange& change);
+  bool begin_change(const PendingAck& pending, const std::string& filter,
+                    const SubscriptionChange& change);
+  void next_change(DurableSession& durable, const std::string& filter);
+  void submit_subscribe(const PendingAck& pending, SubscribeWait wait);
+  bool try_again(const SubscribeWait& wait);
+  bool begin_removal(const PendingAck& pending, const std::string& filter, AckEntry ack);
+  bool finish_in_inbox(const Token& done, dispatch::SubscribeOutcome outcome);
+  dist::Receiver route_of(const PendingAck& pending, const topic::Filter& parsed,
+                          const inbox::Subscription& subscription) const;
+  dist::GroupReceiver member_route(std::string_view client_id, const std::string& user,
+                                   inbox::Incarnation attached, std::string group,
+                                   const inbox::Subscription& subscription, bool online) const;
+
+  LoopState& loop_;
+  const Parts parts_;
+  absl::flat_hash_map<std::uint64_t, PendingAck> pending_;  // by key, see AckEntry
+  absl::flat_hash_map<std::uint64_t, Token> tokens_;        // routes awaited
+  absl::flat_hash_map<std::string, std::uint32_t> adding_;  // those by tenant, NUL, filter
+  std::uint64_t last_pending_ = 0;
+  std::uint64_t last_token_ = 0;
+  std::uint64_t last_incarnation_ = 0;
+};
+
+}  // namespace skald::broker

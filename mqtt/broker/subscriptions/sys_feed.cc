@@ -1,0 +1,60 @@
+#include "mqtt/broker/subscriptions/sys_feed.h"
+
+#include "mqtt/broker/connections/connection.h"
+#include "mqtt/broker/subscriptions/sys_topic.h"
+#include "mqtt/topic/topic.h"
+
+namespace skald::broker {
+
+using session::Session;
+
+void SysFeed::join(Session& session, std::string_view filter,
+                   const inbox::Subscription& subscription, bool replace) {
+  Session::Subscription local{.options = subscription.options, .id = subscription.id};
+  local.options.qos = codec::QoS::at_most_once;
+  loop_.dispatch.subscribe(session, filter, local, replace);
+}
+
+void SysFeed::resume(Connection& connection) {
+  for (const auto& [filter, subscription] : connection.durable->subscriptions) {
+    if (is_sys(filter)) join(connection.session(), filter, subscription, false);
+  }
+}
+
+void SysFeed::leave(Connection& connection) {
+  if (connection.durable == nullptr) return;
+  for (const auto& [filter, subscription] : connection.durable->subscriptions) {
+    if (is_sys(filter)) loop_.dispatch.unsubscribe(connection.session(), filter);
+  }
+}
+
+void SysFeed::update(const SysUpdate& update) {
+  dispatch::LoopBatch batch;
+  for (const mqtt::PublicationRef& value : *update.values) {
+    values_[std::string(value->tenant())][std::string(value->topic())] = value;
+    batch.items.push_back({.publication = value, .group = {}});
+  }
+  loop_.dispatch.receive(batch, loop_.now_ms);
+  for (Session* receiver : loop_.dispatch.take_pressed()) {
+    Connection::of(*receiver).flush();
+  }
+}
+
+std::vector<mqtt::PublicationRef> SysFeed::matching(std::string_view tenant,
+                                                    std::string_view filter) const {
+  std::vector<mqtt::PublicationRef> found;
+  const auto values = values_.find(tenant);
+  if (values == values_.end()) return found;
+  for (const auto& [topic, value] : values->second) {
+    if (topic::matches(filter, topic)) found.push_back(value);
+  }
+  return found;
+}
+
+std::size_t SysFeed::size() const {
+  std::size_t size = 0;
+  for (const auto& [tenant, values] : values_) size += values.size();
+  return size;
+}
+
+}  // namespace skald::broker

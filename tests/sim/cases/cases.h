@@ -1,0 +1,132 @@
+// Scripted cases of ranges, stores, leases and brokers: schedules that random seeds reach rarely,
+// one each.
+//
+// Each is a named test (cases_test.cc) and, with a guard switched off, a witness for the sabotage
+// program. The list, and the golden scripts of Raft beside it, is in README.md of this folder.
+#pragma once
+
+#include <span>
+
+#include "tests/sim/engine/outcome.h"
+
+namespace skald::sim {
+
+struct ScriptedCase {
+  const char* name;
+  Violation (*run)();
+  int guard = 0;  ///< made to miss this one; 0: several
+};
+
+std::span<const ScriptedCase> scripted_cases();
+/// With MQTT clients, of one node and of three.
+std::span<const ScriptedCase> mqtt_cases();
+/// Promises that are not kept yet: each of these is expected to fail.
+std::span<const ScriptedCase> failing_cases();
+
+// members_cases.cc
+Violation readded_on_the_same_store();
+Violation removed_while_away_stays_dead();
+Violation crash_at_every_step_of_a_joint_change();
+
+// split_cases.cc
+Violation lagging_parent_beside_its_moved_child();
+Violation split_and_snapshots_in_every_order();
+Violation vote_before_the_split_is_kept();
+Violation parent_destroyed_before_the_split_is_flushed();
+Violation parent_snapshot_before_the_split_is_replayed();
+
+// install_cases.cc
+Violation crash_at_every_step_of_a_snapshot_install();
+Violation late_first_chunk_of_a_snapshot();
+
+// lease_cases.cc
+Violation serve_lease_after_a_paused_leader();
+Violation serve_lease_after_a_cut_off_replica();
+Violation paused_leader_beside_its_successor();
+Violation cut_off_replica_beside_a_reply();
+
+// broker_cases.cc
+Violation a_publish_waits_for_the_retained_publish_before_it();
+Violation a_subscribe_waits_for_the_retained_publish_before_it();
+Violation a_new_subscription_gets_a_message_live_or_as_retained();
+Violation a_session_that_returns_gets_the_rest_of_its_retained_messages();
+Violation what_a_member_has_not_finished_goes_to_another();
+Violation what_a_full_inbox_refuses_goes_to_another_member();
+Violation no_route_of_an_ended_session_is_left();
+Violation a_read_of_a_queue_that_failed_is_tried_again();
+Violation a_packet_id_is_free_after_pubcomp();
+Violation publishers_go_on_when_their_receiver_reads();
+Violation what_a_client_has_finished_does_not_come_again();
+Violation a_second_subscriber_waits_for_the_route_too();
+
+// cluster_cases.cc
+Violation an_ack_waits_for_the_subscribers_node();
+Violation a_takeover_from_another_node_closes_the_earlier_connection();
+Violation a_question_to_a_node_that_dies_is_asked_again();
+Violation a_node_that_never_returns_leaves_its_wills();
+Violation the_end_of_an_epoch_outlives_the_leader_that_decided_it();
+Violation an_epoch_ends_in_every_range_though_a_connection_breaks();
+Violation no_route_of_an_ended_epoch_is_left();
+Violation a_node_whose_epoch_was_ended_closes_its_clients();
+Violation messages_of_a_member_whose_node_dies_go_to_another();
+Violation a_new_leader_tells_sessions_of_their_queues();
+Violation a_message_whose_delivery_was_lost_is_read_from_the_queue();
+Violation an_eviction_outlives_the_leader_that_ordered_it();
+Violation an_eviction_that_was_lost_is_repeated();
+Violation nothing_comes_late_from_an_ended_epoch();
+Violation a_will_comes_once_though_the_next_leader_repeats_it();
+Violation a_leader_that_stood_still_passes_nothing_old_on();
+
+// lease_loss_cases.cc
+Violation a_will_waits_for_the_routes_of_its_node();
+Violation an_ended_epoch_answers_no_retained_publish();
+Violation a_node_that_stood_still_hears_of_takeovers_first();
+Violation an_epoch_that_has_ended_reads_no_queue();
+Violation a_message_waits_for_members_that_its_node_has_not_heard_of();
+Violation a_publish_waits_for_the_lease_of_its_node();
+Violation a_node_without_a_lease_closes_new_clients();
+Violation a_node_that_stays_without_a_lease_sends_its_clients_away();
+
+// delivery_channel_cases.cc
+Violation what_a_broken_connection_lost_comes_once();
+Violation publications_of_a_new_epoch_arrive();
+Violation a_node_that_says_nothing_delays_an_ack_only_briefly();
+Violation a_message_for_a_silent_node_goes_to_another_member_before_its_ack();
+Violation a_qos_2_publish_comes_once_though_its_node_dies();
+
+// host_cases.cc
+Violation a_request_to_idle_stores_does_not_wait_for_their_ticks();
+Violation idle_nodes_keep_their_leases();
+Violation an_idle_node_publishes_a_delayed_will_in_time();
+Violation a_request_to_a_leader_that_stands_still_is_asked_again();
+Violation a_request_to_a_store_that_has_failed_is_asked_again();
+Violation no_ack_waits_for_an_election_after_a_hand_over();
+Violation a_hand_over_ends_though_the_other_nodes_are_gone();
+Violation a_store_whose_data_fails_reopens_it_and_loses_nothing();
+
+// operator_cases.cc
+Violation a_first_seed_that_lost_its_disk_founds_no_second_cluster();
+Violation a_new_cluster_serves_when_it_survives_the_loss_of_its_founder();
+Violation no_node_is_removed_without_a_quorum();
+Violation a_removal_reaches_the_leaders_of_all_ranges();
+Violation a_removed_node_serves_and_is_heard_until_its_ranges_have_moved();
+Violation a_node_that_was_away_learns_of_its_removal();
+Violation a_removed_node_does_not_begin_to_serve();
+Violation drained_nodes_take_clients_when_the_last_other_one_dies();
+Violation a_drain_outlasts_a_restart();
+Violation a_new_node_at_the_address_of_a_dead_one_gets_its_seats();
+Violation four_nodes_keep_three_voters_when_one_is_replaced();
+Violation a_voter_that_is_away_for_some_seconds_keeps_its_seat();
+Violation a_broken_link_kills_no_node();
+Violation a_replica_whose_members_are_all_gone_is_removed();
+Violation a_node_on_an_old_copy_of_its_directory_is_never_heard();
+Violation a_node_that_is_cut_off_turns_unready_and_lets_its_clients_go();
+Violation a_node_without_a_majority_stops_all_the_same();
+
+// failing_cases.cc
+Violation a_slow_reader_on_another_node_holds_its_publisher();
+Violation nodes_are_replaced_one_by_one_as_soon_as_they_are_ready();
+Violation one_slow_disk_delays_no_client_of_another_node();
+Violation messages_of_a_worker_that_hangs_outlive_its_node();
+
+}  // namespace skald::sim

@@ -1,0 +1,37 @@
+// The scripted cases, one named test each.
+#include "tests/sim/cases/cases.h"
+
+#include <boost/test/unit_test.hpp>
+#include <set>
+#include <string>
+
+namespace skald::sim {
+namespace {
+
+void add(std::span<const ScriptedCase> cases, bool is_kept) {
+  std::set<std::string> names;  // a case is listed once for each of its guards
+  for (const ScriptedCase& one : cases) {
+    if (!names.insert(one.name).second) continue;
+    const auto test = [one, is_kept] {
+      const Violation found = one.run();
+      BOOST_TEST(found.none() == is_kept,
+                 (is_kept ? found.checker + ": " + found.what : "it is expected to fail"));
+      BOOST_TEST_MESSAGE(one.name << ": " << found.what);
+    };
+    boost::unit_test::framework::master_test_suite().add(BOOST_TEST_CASE_NAME(test, one.name));
+  }
+}
+
+bool add_all() {
+  add(scripted_cases(), true);
+  add(mqtt_cases(), true);
+  add(failing_cases(), false);
+  return true;
+}
+
+}  // namespace
+}  // namespace skald::sim
+
+int main(int argc, char** argv) {
+  return boost::unit_test::unit_test_main(skald::sim::add_all, argc, argv);
+}

@@ -1,0 +1,373 @@
+// Scripted cases of three nodes with MQTT clients, each for a guard of mqtt/broker/guards.h.
+#include <algorithm>
+#include <map>
+#include <string>
+
+#include "kv/timing.h"
+#include "tests/broker/world.h"
+#include "tests/sim/cases/cases.h"
+
+namespace skald::sim {
+namespace {
+
+using broker::kHour;
+using broker::kThree;
+using codec::QoS;
+using Cluster = broker::World;
+
+void connect_with_will(Cluster& world, std::size_t number, MqttSession& session) {
+  const MqttWill will{.message = world.stage.history.new_message(), .topic = "will"};
+  world.begin_to_connect(number, session, will);
+  world.pass(500 * kMillisecond);
+}
+
+/// As the process does when the other nodes have ended its liveness epoch.
+void begin_anew_by_itself(MqttNode& node) {
+  node.on_begin_anew = [&node] {
+    node.crash();
+    node.start();
+  };
+}
+
+EpochNumber newest_ended(const MqttNode& at, NodeId of) {
+  std::map<NodeId, EpochNumber> newest;
+  at.gather_ended(newest);
+  return newest[of];
+}
+
+std::string got(std::size_t count) { return "delivered " + std::to_string(count) + " times"; }
+
+}  // namespace
+
+/// 231
+Violation an_ack_waits_for_the_subscribers_node() {
+  Cluster world(kThree);
+  MqttConnection& reader = world.connect_to(2, world.stage.session("r", 0));
+  world.subscribe(reader, "a", QoS::at_least_once);
+  MqttConnection& writer = world.connect_to(1, world.stage.session("w", 0));
+  world.cluster.nodes[1]->pause(300 * kMillisecond);
+  writer.publish("a", QoS::at_least_once);
+  world.pass(250 * kMillisecond);
+  if (world.count("puback") != 0) return {"I1", "acked before the subscriber's node had it"};
+  world.pass(kSecond);
+  if (world.count("puback") != 1) return {"liveness", "never acked"};
+  const std::size_t count = world.delivered(reader);
+  return count == 1 ? Violation{} : Violation{"I1", got(count)};
+}
+
+/// 232
+Violation a_takeover_from_another_node_closes_the_earlier_connection() {
+  Cluster world(kThree);
+  MqttSession& session = world.stage.session("c", kHour);
+  const MqttConnection& first = world.connect_to(2, session);
+  world.begin_to_connect(1, session);
+  world.pass(5 * kSecond);
+  return first.is_closed() ? Violation{} : Violation{"I6", "two connections of one client"};
+}
+
+/// 233, 250: a node dies that may lead the range of the session, while it is asked for the
+/// session's state and queue.
+Violation a_question_to_a_node_that_dies_is_asked_again() {
+  for (const std::size_t number : {1U, 2U, 3U}) {
+    for (Micros moment = 0; moment < 80 * kMillisecond; moment += 2 * kMillisecond) {
+      Cluster world(kThree);
+      MqttSession& session = world.stage.session("c", kHour);
+      MqttConnection& before = world.connect_to(number, session);
+      world.subscribe(before, "a", QoS::at_least_once);
+      before.disconnect();
+      MqttConnection& writer = world.connect_to(number, world.stage.session("w", 0));
+      for (int i = 0; i < 3; ++i) writer.publish("a", QoS::at_least_once);
+      world.pass(500 * kMillisecond);
+      MqttConnection& again = world.begin_to_connect(number, session);
+      world.pass(moment);
+      world.cluster.nodes[number % 3]->crash();
+      world.pass(9 * kSecond);
+      if (!again.is_open()) return {"liveness", "no CONNACK"};
+      if (world.delivered(again) < 3) return {"I1", "messages stay in the queue"};
+    }
+  }
+  return {};
+}
+
+/// 234
+Violation a_node_that_never_returns_leaves_its_wills() {
+  Cluster world(kThree);
+  MqttConnection& watcher = world.connect_to(1, world.stage.session("watcher", kHour));
+  world.subscribe(watcher, "will", QoS::at_least_once);
+  connect_with_will(world, 3, world.stage.session("c", 0));
+  world.cluster.nodes[2]->crash();
+  world.pass(10 * kSecond);
+  const std::size_t count = world.delivered(watcher);
+  return count == 1 ? Violation{} : Violation{"I8", "a will was " + got(count)};
+}
+
+/// 235: the leader of the dist range dies when it has ended an epoch there, and told nobody else.
+Violation the_end_of_an_epoch_outlives_the_leader_that_decided_it() {
+  for (const std::size_t leader : {0U, 1U}) {  // one of them leads once the third node is gone
+    Cluster world(kThree);
+    MqttConnection& watcher = world.connect_to(2 - leader, world.stage.session("watcher", kHour));
+    world.subscribe(watcher, "will", QoS::at_least_once);
+    connect_with_will(world, 3, world.stage.session("c", 0));
+    MqttNode& node = *world.cluster.nodes[leader];
+    const EpochNumber before = newest_ended(node, NodeId{3});
+    world.cluster.nodes[2]->crash();
+    for (int i = 0; i < 10'000 && newest_ended(node, NodeId{3}) == before; ++i) {
+      world.pass(kMillisecond);
+    }
+    node.crash();
+    world.pass(100 * kMillisecond);
+    node.start();
+    world.pass(15 * kSecond);
+    const std::size_t count = world.delivered(watcher);
+    if (count != 1) return {"I8", "a will was " + got(count)};
+  }
+  return {};
+}
+
+/// 236: a connection breaks when the inbox ranges are to end the epoch.
+Violation an_epoch_ends_in_every_range_though_a_connection_breaks() {
+  for (const std::size_t dead : {1U, 2U, 3U}) {
+    Cluster world(kThree);
+    const std::size_t one = dead % 3 + 1;
+    const std::size_t other = one % 3 + 1;
+    MqttConnection& watcher = world.connect_to(one, world.stage.session("watcher", kHour));
+    world.subscribe(watcher, "will", QoS::at_least_once);
+    for (int i = 0; i < 6; ++i) {
+      connect_with_will(world, dead, world.stage.session("c" + std::to_string(i), 0));
+    }
+    const auto ended = [&] {
+      return std::max(newest_ended(*world.cluster.nodes[one - 1], NodeId{dead}),
+                      newest_ended(*world.cluster.nodes[other - 1], NodeId{dead}));
+    };
+    const EpochNumber before = ended();
+    world.cluster.nodes[dead - 1]->crash();
+    for (int i = 0; i < 10'000 && ended() == before; ++i) world.pass(kMillisecond);
+    world.cluster.links.network().reset(static_cast<Machine>(one), static_cast<Machine>(other));
+    world.pass(10 * kSecond);
+    const std::size_t count = world.delivered(watcher);
+    if (count != 6) return {"I8", std::to_string(count) + " of 6 wills came"};
+  }
+  return {};
+}
+
+/// 237
+Violation no_route_of_an_ended_epoch_is_left() {
+  Cluster world(kThree);
+  MqttConnection& reader = world.connect_to(3, world.stage.session("r", 0));
+  for (int i = 0; i < 10; ++i) {
+    world.subscribe(reader, "a/" + std::to_string(i), QoS::at_least_once);
+  }
+  world.cluster.nodes[2]->crash();
+  world.pass(8 * kSecond);
+  std::map<NodeId, EpochNumber> ended;
+  world.cluster.nodes[0]->gather_ended(ended);
+  const std::string left = world.cluster.nodes[0]->left_of(ended);
+  return left.empty() ? Violation{} : Violation{"ended liveness epochs", left};
+}
+
+/// 238: the other nodes have ended its epoch while it stood still.
+Violation a_node_whose_epoch_was_ended_closes_its_clients() {
+  Cluster world(kThree);
+  const MqttConnection& client = world.connect_to(3, world.stage.session("c", kHour));
+  begin_anew_by_itself(*world.cluster.nodes[2]);
+  world.cluster.nodes[2]->pause(4 * kSecond);
+  world.pass(6 * kSecond);
+  return client.is_closed() ? Violation{} : Violation{"I6", "still connected"};
+}
+
+/// 239, 307
+Violation messages_of_a_member_whose_node_dies_go_to_another() {
+  Cluster world(kThree);
+  MqttConnection& first = world.connect_to(2, world.stage.session("first", 0));
+  world.subscribe(first, "$share/g/a", QoS::at_least_once);
+  first.set_reading(false);
+  MqttConnection& writer = world.connect_to(1, world.stage.session("w", 0));
+  for (int i = 0; i < 5; ++i) writer.publish("a", QoS::at_least_once);
+  world.pass(kSecond);
+  if (world.count("puback") != 5) return {"liveness", "not acked"};
+  MqttConnection& second = world.connect_to(3, world.stage.session("second", 0));
+  world.subscribe(second, "$share/g/a", QoS::at_least_once);
+  world.cluster.nodes[1]->crash();
+  world.pass(8 * kSecond);
+  const std::size_t count = world.delivered(second);
+  return count == 5 ? Violation{} : Violation{"I9", got(count) + ", not 5"};
+}
+
+/// 240: the connection to the session's node breaks while the message is on its way, and no other
+/// message follows.
+Violation a_message_whose_delivery_was_lost_is_read_from_the_queue() {
+  for (const std::size_t number : {1U, 2U, 3U}) {
+    Cluster world(kThree);
+    MqttConnection& reader = world.connect_to(number, world.stage.session("r", kHour));
+    world.subscribe(reader, "a", QoS::at_least_once);
+    MqttConnection& writer = world.connect_to(number % 3 + 1, world.stage.session("w", 0));
+    for (std::size_t i = 1; i <= 30; ++i) {
+      writer.publish("a", QoS::at_least_once);
+      world.pass(i * kMillisecond);
+      for (const Machine other : {1U, 2U, 3U}) {
+        if (other != number)
+          world.cluster.links.network().reset(static_cast<Machine>(number), other);
+      }
+      world.pass(6 * kSecond);
+      if (world.delivered(reader) < i)
+        return {"I1", "message " + std::to_string(i) + " is missing"};
+    }
+  }
+  return {};
+}
+
+/// 241: the session is taken by force while the earlier connection's node is cut off.
+Violation an_eviction_that_was_lost_is_repeated() {
+  Cluster world(kThree);
+  MqttSession& session = world.stage.session("c", kHour);
+  const MqttConnection& first = world.connect_to(2, session);
+  world.cut_off(2, true);
+  world.pass(100 * kMillisecond);
+  MqttConnection& second = world.begin_to_connect(1, session);
+  world.pass(1800 * kMillisecond);  // its epoch has not ended yet
+  world.cut_off(2, false);
+  world.pass(6 * kSecond);
+  if (!second.is_open()) return {"liveness", "the client is not let in"};
+  return first.is_closed() ? Violation{} : Violation{"I6", "two connections of one client"};
+}
+
+/// 240: the leader of the session's range dies between the commit and the delivery, and no other
+/// message follows.
+Violation a_new_leader_tells_sessions_of_their_queues() {
+  for (const std::size_t dead : {1U, 2U, 3U}) {  // one of them leads
+    for (Micros moment = 0; moment < 20 * kMillisecond; moment += kMillisecond) {
+      Cluster world(kThree);
+      MqttConnection& reader = world.connect_to(dead % 3 + 1, world.stage.session("r", kHour));
+      world.subscribe(reader, "a", QoS::at_least_once);
+      world.connect_to(dead % 3 + 1, world.stage.session("w", 0)).publish("a", QoS::at_least_once);
+      world.pass(moment);
+      world.cluster.nodes[dead - 1]->crash();
+      world.pass(3 * kSecond);
+      if (const std::size_t count = world.delivered(reader); count != 1) return {"I1", got(count)};
+    }
+  }
+  return {};
+}
+
+/// 241: the leader that has given the session away dies before it reaches the earlier node.
+Violation an_eviction_outlives_the_leader_that_ordered_it() {
+  for (const std::size_t dead : {1U, 3U}) {  // one of them leads once the second node is cut off
+    Cluster world(kThree);
+    MqttSession& session = world.stage.session("c", kHour);
+    const MqttConnection& first = world.connect_to(2, session);
+    world.cut_off(2, true);
+    const MqttConnection& second = world.begin_to_connect(4 - dead, session);
+    for (int i = 0; i < 280 && !second.is_open(); ++i) world.pass(10 * kMillisecond);
+    if (!second.is_open()) return {"liveness", "the client is not let in"};
+    world.cluster.nodes[dead - 1]->crash();
+    world.cut_off(2, false);
+    world.pass(6 * kSecond);
+    if (!first.is_closed()) return {"I6", "two connections of one client"};
+  }
+  return {};
+}
+
+/// 242: the publisher's node stands still until its epoch is over, before it has sent a message on,
+/// or knows that it was lost. The client has sent it again by another node.
+Violation nothing_comes_late_from_an_ended_epoch() {
+  // If the node leads dist, its epoch counts anew from the election of another leader.
+  constexpr Micros kPause = 4 * timing::kElectionUs + timing::kLivenessUs;
+  for (Micros moment = 0; moment < 6 * kMillisecond; moment += kMillisecond / 4) {
+    Cluster world(kThree);
+    begin_anew_by_itself(*world.cluster.nodes[0]);
+    MqttConnection& reader = world.connect_to(2, world.stage.session("r", 0));
+    world.subscribe(reader, "a", QoS::at_least_once);
+    MqttSession& session = world.stage.session("w", kHour);
+    MqttConnection& writer = world.connect_to(1, session);
+    writer.publish("a", QoS::at_least_once);
+    world.pass(moment);
+    world.cluster.links.network().reset(1, 2);
+    const EpochNumber ended_before = newest_ended(*world.cluster.nodes[1], NodeId{1});
+    world.cluster.nodes[0]->pause(kPause);
+    world.pass(100 * kMillisecond);
+    writer.abort();
+    world.pass(kSecond);
+    world.begin_to_connect(3, session);
+    world.pass(kPause - 1200 * kMillisecond);
+    if (newest_ended(*world.cluster.nodes[1], NodeId{1}) == ended_before) {
+      return {"liveness", "the liveness epoch of a node that stands still does not end"};
+    }
+    const std::size_t before = world.delivered(reader);
+    world.pass(5 * kSecond);
+    if (before == 0) return {"I1", "not delivered"};
+    if (world.delivered(reader) != before)
+      return {"I2", "a copy came after the end of the liveness epoch"};
+  }
+  return {};
+}
+
+/// 243
+Violation a_qos_2_publish_comes_once_though_its_node_dies() {
+  Cluster world(kThree);
+  MqttConnection& reader = world.connect_to(2, world.stage.session("r", 0));
+  world.subscribe(reader, "a", QoS::exactly_once);
+  MqttSession& session = world.stage.session("w", kHour);
+  world.connect_to(1, session).publish("a", QoS::exactly_once);
+  for (int i = 0; i < 1000 && world.delivered(reader) == 0; ++i) world.pass(kMillisecond / 10);
+  world.cluster.nodes[0]->crash();
+  world.pass(5 * kSecond);
+  world.connect_to(3, session);
+  world.pass(kSecond);
+  const std::size_t count = world.delivered(reader);
+  return count == 1 ? Violation{} : Violation{"I2", got(count)};
+}
+
+/// 243: the leader dies when the will is with its subscribers, and the range does not know yet.
+/// None of these subscribers has a queue that could tell the second copy.
+Violation a_will_comes_once_though_the_next_leader_repeats_it() {
+  for (const std::size_t dead : {1U, 2U, 3U}) {  // one of them leads
+    Cluster world(kThree);
+    const std::size_t other = dead % 3 + 1;
+    MqttConnection& transient = world.connect_to(other, world.stage.session("t", 0));
+    world.subscribe(transient, "will", QoS::at_least_once);
+    MqttConnection& persistent = world.connect_to(other, world.stage.session("p", kHour));
+    world.subscribe(persistent, "will", QoS::at_most_once);
+    MqttConnection& member = world.connect_to(other, world.stage.session("m", 0));
+    world.subscribe(member, "$share/g/will", QoS::at_least_once);
+    connect_with_will(world, other, world.stage.session("c", 0));
+    world.placed.back()->abort();
+    for (int i = 0; i < 1000 && world.delivered(transient) == 0; ++i) world.pass(100);
+    world.cluster.nodes[dead - 1]->crash();
+    world.pass(5 * kSecond);
+    for (const MqttConnection* watcher : {&transient, &persistent, &member}) {
+      const std::size_t count = world.delivered(*watcher);
+      const bool may_miss = watcher == &persistent;  // QoS 0
+      if (count > 1 || (count == 0 && !may_miss)) return {"I8", "a will was " + got(count)};
+    }
+  }
+  return {};
+}
+
+/// 244: QoS 0 messages went through the log, behind those of QoS 1. Each node stands still in turn;
+/// one of them leads the session's range and has not passed them on.
+Violation a_leader_that_stood_still_passes_nothing_old_on() {
+  for (const std::size_t still : {1U, 2U, 3U}) {
+    for (Micros moment = 0; moment < 12 * kMillisecond; moment += kMillisecond) {
+      Cluster world(kThree);
+      MqttConnection& reader = world.connect_to(still % 3 + 1, world.stage.session("r", kHour));
+      world.subscribe(reader, "a", QoS::at_least_once);
+      MqttConnection& writer = world.connect_to((still + 1) % 3 + 1, world.stage.session("w", 0));
+      for (int i = 0; i < 10; ++i) {
+        writer.publish("a", QoS::at_least_once);
+        writer.publish("a", QoS::at_most_once);
+        world.pass(500);
+      }
+      world.pass(moment);
+      world.cluster.nodes[still - 1]->pause(3500 * kMillisecond);
+      world.pass(3 * kSecond);
+      writer.publish("a", QoS::at_most_once);
+      world.pass(3 * kSecond);
+      if (!std::ranges::is_sorted(world.messages(reader, " q=0"))) {
+        return {"I3", "a QoS 0 message came behind a later one"};
+      }
+    }
+  }
+  return {};
+}
+
+}  // namespace skald::sim

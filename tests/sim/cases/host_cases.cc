@@ -1,0 +1,183 @@
+// Scripted cases of stores with MQTT clients: idle mode, silent peers, hand-over and reopening. The
+// numbers are those of kv/host/guards.h.
+#include <algorithm>
+#include <functional>
+#include <string>
+
+#include "kv/timing.h"
+#include "tests/broker/world.h"
+#include "tests/sim/cases/cases.h"
+
+namespace skald::sim {
+namespace {
+
+using broker::kHour;
+using broker::kThree;
+using broker::World;
+using codec::QoS;
+
+/// Enough for stores and network to enter idle mode.
+constexpr Micros kUntilIdle = 3 * kSecond;
+
+/// The time until `is_so`; `most` if it takes longer.
+Micros time_until(World& world, Micros most, const std::function<bool()>& is_so) {
+  Micros took = 0;
+  for (; took < most && !is_so(); took += kMillisecond) world.pass(kMillisecond);
+  return took;
+}
+
+Violation late(const std::string& what, Micros took) {
+  return {"latency", what + " took " + std::to_string(took / kMillisecond) + " ms"};
+}
+
+Micros time_of_hand_over(World& world, MqttNode& node) {
+  node.stop();
+  return time_until(world, 10 * kSecond,
+                    [&node] { return node.state().phase == node::Phase::closing_clients; });
+}
+
+/// Its publishes go into the queue of a session, so their acks wait for the leader of one range.
+class Writer {
+ public:
+  explicit Writer(World& world) : world_(world) {
+    MqttConnection& reader = world.connect_to(1, session_);
+    world.subscribe(reader, "a", QoS::at_least_once);
+    reader.disconnect();
+    leader_ = world.node.leader_of("r").value;
+    writer_ =
+        &world.connect_to(leader_ % world.cluster.nodes.size() + 1, world.stage.session("w", 0));
+    time_of_ack();
+  }
+
+  MqttNode& leader() { return *world_.cluster.nodes[leader_ - 1]; }
+  Micros time_of_ack() {
+    const std::size_t before = world_.count("puback");
+    writer_->publish("a", QoS::at_least_once);
+    ++published_;
+    return time_until(world_, 10 * kSecond, [&] { return world_.count("puback") > before; });
+  }
+  /// The session gets each of them, once.
+  Violation read_all() {
+    const MqttConnection& reader = world_.connect_to(leader_, session_);
+    const std::size_t count = world_.delivered(reader);
+    if (count == published_) return {};
+    return {"I1", std::to_string(count) + " of " + std::to_string(published_) + " messages came"};
+  }
+
+ private:
+  World& world_;
+  MqttSession& session_ = world_.stage.session("r", kHour);
+  std::size_t leader_ = 0;
+  MqttConnection* writer_ = nullptr;
+  std::size_t published_ = 0;
+};
+
+}  // namespace
+
+/// 401, 402: the first command of a channel to a range follows a read, which needs heartbeats.
+Violation a_request_to_idle_stores_does_not_wait_for_their_ticks() {
+  for (const std::size_t number : {1U, 2U, 3U}) {  // one of them leads
+    for (const Micros moment : {10 * kMillisecond, 120 * kMillisecond}) {
+      World world(kThree);
+      world.pass(kUntilIdle + moment);
+      const MqttConnection& client =
+          world.begin_to_connect(number, world.stage.session("c", kHour));
+      const Micros took = time_until(world, kSecond, [&] { return client.is_open(); });
+      if (took > 50 * kMillisecond) return late("CONNACK", took);
+    }
+  }
+  return {};
+}
+
+/// 403, 404: on a fast network, and on one where a lease would end while its report waits.
+Violation idle_nodes_keep_their_leases() {
+  for (const Micros delay : {kMillisecond, 60 * kMillisecond}) {
+    World world(kThree, 2, {.delay_min = delay});
+    world.pass(kUntilIdle);
+    const auto one_has_none = [&] {
+      return !std::ranges::all_of(world.cluster.nodes, &MqttNode::may_act);
+    };
+    if (time_until(world, 10 * kSecond, one_has_none) < 10 * kSecond) {
+      return {"liveness", "an idle node has lost its lease"};
+    }
+  }
+  return {};
+}
+
+/// 405
+Violation an_idle_node_publishes_a_delayed_will_in_time() {
+  World world;
+  MqttConnection& watcher = world.connect("watcher");
+  world.subscribe(watcher, "will", QoS::at_least_once);
+  for (std::size_t i = 0; i < 4; ++i) {
+    const MqttWill will{
+        .message = world.stage.history.new_message(), .topic = "will", .delay_s = 2};
+    MqttConnection& client =
+        world.begin_to_connect(1, world.stage.session(std::to_string(i), kHour), will);
+    world.pass((i + 2) * 50 * kMillisecond);
+    client.abort();
+    const Micros took =
+        time_until(world, 3 * kSecond, [&] { return world.delivered(watcher) > i; });
+    if (took > 2050 * kMillisecond) return late("a will with a delay of 2 s", took);
+  }
+  return {};
+}
+
+/// 406: otherwise the publisher would wait for the timeout of its router.
+Violation a_request_to_a_leader_that_stands_still_is_asked_again() {
+  for (Micros moment = 0; moment < kSecond; moment += 270 * kMillisecond) {  // elections differ
+    World world(kThree);
+    Writer writer(world);
+    world.pass(moment);
+    writer.leader().pause(2900 * kMillisecond);
+    const Micros took = writer.time_of_ack();
+    if (took >= timing::kRequestTimeoutUs) return late("PUBACK", took);
+  }
+  return {};
+}
+
+/// 406: the leader's node goes on answering.
+Violation a_request_to_a_store_that_has_failed_is_asked_again() {
+  World world(kThree);
+  Writer writer(world);
+  writer.leader().break_data(StoreKind::inbox, 10 * kSecond);
+  const Micros took = writer.time_of_ack();
+  return took < timing::kRequestTimeoutUs ? Violation{} : late("PUBACK", took);
+}
+
+/// 407, 408, 483
+Violation no_ack_waits_for_an_election_after_a_hand_over() {
+  World world(kThree);
+  Writer writer(world);
+  MqttNode& node = writer.leader();
+  time_of_hand_over(world, node);
+  node.pause(2900 * kMillisecond);
+  const Micros took = writer.time_of_ack();
+  if (took < timing::kElectionUs / 2) return {};
+  return {"hand-over", late("PUBACK", took).what};
+}
+
+/// 409
+Violation a_hand_over_ends_though_the_other_nodes_are_gone() {
+  World world(kThree);
+  MqttNode& node = Writer(world).leader();
+  world.cut_off(static_cast<Machine>(node.id().value), true);
+  const Micros took = time_of_hand_over(world, node);
+  return took < timing::kAwaitHandOverUs ? Violation{}
+                                         : Violation{"liveness", late("a hand-over", took).what};
+}
+
+Violation a_store_whose_data_fails_reopens_it_and_loses_nothing() {
+  for (const MqttNodeOptions& options : {MqttNodeOptions{}, kThree}) {
+    World world(options);
+    Writer writer(world);
+    writer.leader().break_data(StoreKind::inbox, 1500 * kMillisecond);
+    for (int i = 0; i < 3; ++i) writer.time_of_ack();
+    world.pass(3 * kSecond);
+    if (world.count("puback") != 4) return {"liveness", "a publish is not acked"};
+    if (Violation lost = writer.read_all(); !lost.none()) return lost;
+  }
+  return {};
+}
+
+}  // namespace skald::sim

@@ -1,0 +1,254 @@
+// Scripted cases of a cluster whose members change: founding, readiness, removal, replacement,
+// drains, outdated directories and stops. The numbers are those of balancers/guards.h,
+// gossip/guards.h and mqtt/node/guards.h.
+#include <algorithm>
+#include <string>
+
+#include "balancers/cluster/cluster.h"
+#include "kv/host/store_id.h"
+#include "tests/sim/cases/cases.h"
+#include "tests/sim/nodes/site.h"
+
+namespace skald::sim {
+namespace {
+
+Result<std::string> remove_by(MqttNode& asked, const MqttNode& node) {
+  return asked.command([&node](cluster::Cluster& cluster) { return cluster.remove(node.id()); });
+}
+
+void switch_replica_cnt(MqttNode& asked, bool on) {
+  for (const StoreKind store : kStoreKinds) {
+    const std::string name = std::string(store_name(store)) + ".replica_cnt";
+    const auto command = [&](cluster::Cluster& to) {
+      return to.controls().switch_balancer(name, on);
+    };
+    SKALD_ASSERT(asked.command(command).ok());
+  }
+}
+
+/// As the node's own replica knows them.
+std::set<range::StoreId> dist_voters(const MqttNode& node) {
+  return balancers::standing_of(node.replicas().front().second).voters;
+}
+
+MqttNode& other_dist_voter(Site& site, const MqttNode& than) {
+  std::set<range::StoreId> voters = dist_voters(than);
+  voters.erase(store_of(than.id()));
+  return site.cluster.node(node_of(*voters.begin()));
+}
+
+}  // namespace
+
+/// 431
+Violation a_first_seed_that_lost_its_disk_founds_no_second_cluster() {
+  Site site(3);
+  MqttNode& blank = site.by.replace(site[1], true);
+  site.cut_off(4, true);
+  site.pass(15 * kSecond);
+  if (blank.directory().in_use) return {"one cluster", "a blank node has founded another one"};
+  site.cut_off(4, false);
+  return site.in_balance();
+}
+
+/// 432
+Violation a_new_cluster_serves_when_it_survives_the_loss_of_its_founder() {
+  Site site(3, 0, false);
+  for (MqttNode* node : site.by.members()) site.by.start(*node);
+  while (std::ranges::none_of(site.by.members(), &MqttNode::serves)) site.pass(kMillisecond);
+  site.by.kill(site[1]);
+  site.by.await_ready(site[2]);
+  return site.by.violation();
+}
+
+/// 433
+Violation no_node_is_removed_without_a_quorum() {
+  Site site(3);
+  site.by.kill(site[2]);
+  site.by.kill(site[3]);
+  site.pass(2 * kSecond);
+  if (!remove_by(site[1], site[3])) return {};
+  return {"removal", "a removal is accepted that can never be carried out"};
+}
+
+/// 434
+Violation a_removal_reaches_the_leaders_of_all_ranges() {
+  Site site(4);
+  SKALD_ASSERT(remove_by(site[2], site[1]).ok());
+  site[1].is_retired = true;
+  site.by.await("removal", [&] { return site[1].serves() ? "the node goes on serving" : ""; });
+  return site.in_balance();
+}
+
+/// 435, 436: the founder of two nodes has the only copy of every session.
+Violation a_removed_node_serves_and_is_heard_until_its_ranges_have_moved() {
+  Site site(2);
+  switch_replica_cnt(site[1], false);
+  site.pass(kSecond);
+  SKALD_ASSERT(remove_by(site[2], site[1]).ok());
+  site.pass(2 * timing::kPartingUs);
+  if (!site[1].is_ready() || !site[2].is_ready()) return {"removal", "service ends too early"};
+  switch_replica_cnt(site[2], true);
+  site[1].is_retired = true;
+  site.by.await("removal", [&] { return site[1].serves() ? "the node goes on serving" : ""; });
+  return site.in_balance();
+}
+
+/// 437
+Violation a_node_that_was_away_learns_of_its_removal() {
+  Site site(4);
+  site.by.kill(site[4]);
+  site[4].is_retired = true;
+  site.by.remove(site[4]);
+  site.by.await_balance();
+  site.pass(5 * kSecond);
+  site.by.start(site[4]);
+  site.by.await("removal", [&] { return site[4].directory().removed.empty() ? "it waits" : ""; });
+  return site.by.violation();
+}
+
+/// 481
+Violation a_removed_node_does_not_begin_to_serve() {
+  Site site(4);
+  switch_replica_cnt(site[1], false);
+  site.pass(kSecond);
+  site.by.remove(site[4]);
+  site.pass(2 * kSecond);
+  site.by.crash(site[4]);
+  site.pass(2 * timing::kWaitForVotersUs);
+  return site[4].serves() ? Violation{"removal", "a removed node serves again"} : Violation{};
+}
+
+/// 438
+Violation drained_nodes_take_clients_when_the_last_other_one_dies() {
+  Site site(3);
+  site.by.drain(site[1], 10);
+  site.by.drain(site[2], 10);
+  site.pass(2 * kSecond);
+  if (site[1].is_ready() || site[2].is_ready()) return {"drain", "a drained node is ready"};
+  site.by.kill(site[3]);
+  site.by.await("drain", [&] { return site[1].is_ready() ? "" : "no node takes clients"; });
+  return site.by.violation();
+}
+
+/// 464
+Violation a_drain_outlasts_a_restart() {
+  Site site(3);
+  site.by.drain(site[3], 10);
+  site.pass(kSecond);
+  site.by.stop(site[3]);
+  site.by.start(site[3]);
+  for (int i = 0; i < 2000; ++i) {
+    site.pass(10 * kMillisecond);
+    if (site[3].is_ready()) return {"drain", "a drained node is ready after its restart"};
+  }
+  return site[3].serves() ? Violation{} : Violation{"liveness", "the node does not serve"};
+}
+
+/// 439
+Violation a_new_node_at_the_address_of_a_dead_one_gets_its_seats() {
+  Site site(3);
+  site.by.replace(site[2], true);
+  return site.in_balance();
+}
+
+/// 442, 443: for some seconds there seem to be five nodes, which would call for five voters.
+Violation four_nodes_keep_three_voters_when_one_is_replaced() {
+  for (const std::size_t number : {1U, 2U, 3U, 4U}) {  // a voter of some ranges, and not of others
+    Site site(4);
+    site.by.replace(site[number], true);
+    site.by.await_balance(20 * kSecond);
+    if (!site.by.violation().none()) return site.by.violation();
+  }
+  return {};
+}
+
+/// 440
+Violation a_voter_that_is_away_for_some_seconds_keeps_its_seat() {
+  Site site(4);
+  const auto voters = dist_voters(site[1]);
+  site.by.kill(other_dist_voter(site, site[1]));
+  site.pass(timing::kToLearnerUs - kSecond);
+  return dist_voters(site[1]) == voters ? Violation{}
+                                        : Violation{"replacement", "a seat has moved"};
+}
+
+/// 463: between the leader of dist and one of its voters.
+Violation a_broken_link_kills_no_node() {
+  Site site(4);
+  MqttNode& leader = site[site[1].leader_of_dist().value];
+  const auto voters = dist_voters(leader);
+  const auto other = static_cast<Machine>(other_dist_voter(site, leader).id().value);
+  site.cut(static_cast<Machine>(leader.id().value), other, true);
+  site.pass(2 * timing::kToLearnerUs);
+  return dist_voters(leader) == voters ? Violation{} : Violation{"replacement", "a seat has moved"};
+}
+
+/// 441
+Violation a_replica_whose_members_are_all_gone_is_removed() {
+  Site site(3, 3);
+  site.by.kill(site[3]);
+  site[3].is_retired = true;
+  for (int i = 0; i < 3; ++i) site.by.add();
+  site.by.await_balance(timing::kToNewCopyUs + 60 * kSecond);
+  for (const std::size_t number : {1U, 2U}) {
+    site.by.remove(site[number]);
+    site[number].is_retired = true;
+    site.by.await_balance();
+    site.by.kill(site[number]);
+  }
+  site[3].is_retired = false;
+  site.by.start(site[3]);
+  const Violation found = site.in_balance();
+  return found.none() ? found : Violation{"left over", found.what};
+}
+
+/// 461, 462: it is restarted first while it reaches no other node.
+Violation a_node_on_an_old_copy_of_its_directory_is_never_heard() {
+  Site site(3);
+  MqttNode& node = site[3];
+  site.by.stop(node);
+  const auto put_back = node.copy_disk();
+  site.by.start(node);
+  site.by.await_balance();
+  site.pass(2 * kSecond);
+  site.by.kill(node);
+  put_back();
+  site.cut_off(3, true);
+  for (int i = 0; i < 3; ++i) {
+    site.by.start(node);
+    site.pass(2 * kSecond);
+    site.by.kill(node);
+  }
+  site.cut_off(3, false);
+  site.by.start(node);
+  for (int i = 0; i < 2000; ++i) {
+    site.pass(kMillisecond);
+    if (node.is_up() && site.cluster.links.silent_us(3, 1) != ~Micros{0}) {
+      return {"outdated", "the node is connected"};
+    }
+  }
+  return node.directory().is_outdated ? Violation{} : Violation{"outdated", "the node goes on"};
+}
+
+/// 482, 485
+Violation a_node_that_is_cut_off_turns_unready_and_lets_its_clients_go() {
+  Site site(3);
+  site.cut_off(3, true);
+  site.pass(timing::kServeLeaseUs + 500 * kMillisecond);
+  if (site[3].is_ready()) return {"readiness", "a node without a lease is ready"};
+  site.pass(timing::kLivenessUs + timing::kKeepClientsUs);
+  if (site[3].serves()) return {"liveness", "a node without a majority goes on"};
+  site.cut_off(3, false);
+  return site.in_balance();
+}
+
+/// 484: the sessions cannot detach.
+Violation a_node_without_a_majority_stops_all_the_same() {
+  Site site(3);
+  site.connect_to(3, site.stage.session("c", broker::kHour));
+  site.cut_off(3, true);
+  site.by.stop(site[3]);
+  return site.by.violation();
+}
+
+}  // namespace skald::sim

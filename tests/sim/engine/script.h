@@ -1,0 +1,55 @@
+// A coroutine under virtual time: what a scripted client does, written from top to bottom.
+//
+//   Script live(World& world) { ...; co_await stage.pass(5 * kMillisecond); ... }
+//
+// It runs until its first sleep at once. Its owner destroys it, also in the middle of a sleep; the
+// scheduler must not run any more events then.
+#pragma once
+
+#include <coroutine>
+#include <exception>
+#include <utility>
+
+#include "tests/sim/engine/scheduler.h"
+
+namespace skald::sim {
+
+class Script {
+ public:
+  struct promise_type {
+    Script get_return_object() {
+      return Script(std::coroutine_handle<promise_type>::from_promise(*this));
+    }
+    std::suspend_never initial_suspend() noexcept { return {}; }
+    std::suspend_always final_suspend() noexcept { return {}; }
+    void return_void() {}
+    void unhandled_exception() { std::terminate(); }
+  };
+
+  Script(Script&& other) noexcept : handle_(std::exchange(other.handle_, nullptr)) {}
+  Script& operator=(Script&&) = delete;
+  ~Script() {
+    if (handle_) handle_.destroy();
+  }
+
+  bool is_done() const { return handle_.done(); }
+
+ private:
+  explicit Script(std::coroutine_handle<promise_type> handle) : handle_(handle) {}
+
+  std::coroutine_handle<promise_type> handle_;
+};
+
+/// co_await Sleep{scheduler, micros}
+struct Sleep {
+  Scheduler& scheduler;
+  Micros duration;
+
+  bool await_ready() const noexcept { return false; }
+  void await_suspend(std::coroutine_handle<> handle) const {
+    scheduler.after(duration, [handle] { handle.resume(); });
+  }
+  void await_resume() const noexcept {}
+};
+
+}  // namespace skald::sim

@@ -1,0 +1,107 @@
+#include "tests/sim/nodes/changes.h"
+
+#include <algorithm>
+#include <string>
+
+namespace skald::sim {
+namespace {
+
+constexpr std::size_t kMembersMax = 6;
+
+// A node is ready before another one may be lost, and a dead voter at another address keeps its
+// seat for minutes (failing_cases.cc). Until that is mended, the operator is more careful than a
+// rolling update is.
+constexpr bool kOperatorAwaitsBalance = true;
+constexpr bool kOperatorRemovesLostNodes = true;
+
+void restart(Operator& by, MqttNode& node, Random& random) {
+  const bool drains = random.one_in(2);
+  if (drains) {
+    by.drain(node, random.between(0, 50));
+    by.pass(random.below(3 * kSecond));
+  }
+  by.stop(node);
+  by.pass(random.below(2 * kSecond));
+  by.start(node);
+  if (!drains) return;
+  by.await("drain", [&] { return node.serves() ? "" : "the drained node does not serve"; });
+  by.drain(node, std::nullopt);
+}
+
+void roll_back(Operator& by, MqttNode& node) {
+  by.stop(node);
+  const auto put_back = node.copy_disk();
+  const std::uint64_t count = node.directory().counters.count;
+  by.start(node);
+  const auto has_seen_newer = [&](const MqttNode* other) {
+    const auto& seen = other->directory().counters.seen;
+    return other == &node || (seen.contains(node.id()) && seen.at(node.id()).count > count);
+  };
+  by.await("outdated", [&] {
+    return std::ranges::all_of(by.members(), has_seen_newer) ? "" : "a start was not counted";
+  });
+  by.kill(node);
+  put_back();
+  by.start(node);
+  by.await("outdated", [&] {
+    if (node.serves()) by.fail({"outdated", "a node serves on an old copy of its directory"});
+    return node.directory().is_outdated ? "" : "a node runs on an old copy of its directory";
+  });
+  by.replace(node, true);
+}
+
+void remove(Operator& by, MqttNode& node, bool is_down) {
+  if (is_down) by.kill(node);
+  by.remove(node);
+  by.await("removal", [&] { return node.serves() ? "a removed node goes on serving" : ""; });
+  node.is_retired = true;
+  by.await_balance();
+  by.start(node);
+  by.pass(3 * kSecond);
+  if (node.serves()) by.fail({"removal", "a removed node serves again"});
+  by.kill(node);
+}
+
+}  // namespace
+
+const char* name_of(Change change) {
+  static constexpr const char* kNames[kChanges] = {
+      "join", "restart", "move", "empty-disk", "other-machine", "old-disk", "remove"};
+  return kNames[static_cast<std::size_t>(change)];
+}
+
+void make(Change change, Operator& by, Random& random) {
+  const std::size_t members = by.members().size();
+  if (members < (change == Change::kRemove ? 4 : 3)) change = Change::kJoin;
+  if (members >= kMembersMax && change == Change::kJoin) change = Change::kRemove;
+  MqttNode& node = by.any_member();
+  switch (change) {
+    case Change::kJoin:
+      by.add();
+      break;
+    case Change::kRestart:
+      restart(by, node, random);
+      break;
+    case Change::kMove:
+      by.stop(node);
+      node.address = "other-" + node.address;
+      by.start(node);
+      break;
+    case Change::kEmptyDisk:
+      by.replace(node, true);
+      break;
+    case Change::kOtherMachine:
+      by.replace(node, false);
+      if (kOperatorRemovesLostNodes) by.remove(node);
+      break;
+    case Change::kOldDisk:
+      roll_back(by, node);
+      break;
+    case Change::kRemove:
+      remove(by, node, random.one_in(2));
+      break;
+  }
+  kOperatorAwaitsBalance ? by.await_balance() : by.await_ready(*by.members().back());
+}
+
+}  // namespace skald::sim

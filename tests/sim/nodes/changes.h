@@ -1,0 +1,24 @@
+// The changes of members that the world `members` draws from. Each ends when the cluster is in
+// balance again.
+#pragma once
+
+#include "tests/sim/nodes/operator.h"
+
+namespace skald::sim {
+
+enum class Change : std::uint8_t {
+  kJoin,
+  kRestart,       ///< drained first, now and then
+  kMove,          ///< the same disk at another address
+  kEmptyDisk,     ///< at the same address
+  kOtherMachine,  ///< an empty disk at another address; the lost node is removed
+  kOldDisk,       ///< a copy from before the last start: the node must refuse it
+  kRemove,        ///< a node that runs, or one that is down meanwhile
+};
+inline constexpr std::size_t kChanges = 7;
+const char* name_of(Change change);
+
+/// A change that would lose data or leave too few nodes becomes a kJoin.
+void make(Change change, Operator& by, Random& random);
+
+}  // namespace skald::sim

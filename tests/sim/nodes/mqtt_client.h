@@ -1,0 +1,165 @@
+// An honest MQTT client for the simulator, and the history that it writes for the checker
+// (tests/chaos/checker/history.h defines it). The C++ twin of tests/chaos/driver/client.py.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "mqtt/codec/packets.h"
+#include "tests/session/peer.h"
+#include "tests/sim/engine/scheduler.h"
+#include "tests/sim/nodes/mqtt_node.h"
+
+namespace skald::sim {
+
+inline constexpr std::uint32_t kNever = 0xFFFFFFFF;
+
+/// Lines in the order of time.
+class MqttHistory {
+ public:
+  explicit MqttHistory(const Scheduler& scheduler) : scheduler_(scheduler) {}
+
+  void log(const std::string& line) {
+    text_ += std::to_string(scheduler_.now());
+    text_ += ' ';
+    text_ += line;
+    text_ += '\n';
+  }
+  std::uint64_t new_connection() { return ++connections_; }
+  std::uint64_t new_message() {
+    sent_.push_back(scheduler_.now());
+    return ++messages_;
+  }
+  /// How long ago the message was published.
+  Micros age(std::uint64_t message) const {
+    return message == 0 || message > messages_ ? 0 : scheduler_.now() - sent_[message - 1];
+  }
+  std::uint64_t last_message() const { return messages_; }
+  const std::string& text() const { return text_; }
+  std::uint64_t acked = 0;  // publishes
+
+ private:
+  const Scheduler& scheduler_;
+  std::string text_;
+  std::uint64_t connections_ = 0;
+  std::uint64_t messages_ = 0;
+  std::vector<Micros> sent_;
+};
+
+/// What a client keeps of its session, whatever becomes of its connections.
+struct MqttSession {
+  struct Outgoing {
+    std::uint16_t packet_id = 0;
+    std::uint64_t message = 0;
+    session::testing::Publish publish;
+    bool released = false;  // PUBREC came, PUBREL was sent
+  };
+
+  std::string client;
+  codec::Version version = codec::Version::v5;
+  std::uint32_t expiry_s = 0;
+  std::uint16_t receive_maximum = 100;
+  std::deque<Outgoing> outgoing{};       // in the order of sending
+  std::set<std::uint16_t> unreleased{};  // packet ids of QoS 2 received
+  std::uint16_t last_packet_id = 0;
+  std::map<std::string, std::uint64_t> newest{};  // QoS 2 messages that came live, by topic
+
+  std::uint16_t next_packet_id();
+  Outgoing* find(std::uint16_t packet_id);
+  void forget() {
+    outgoing.clear();
+    unreleased.clear();
+  }
+};
+
+struct MqttWill {
+  std::uint64_t message = 0;
+  std::string topic;
+  codec::QoS qos = codec::QoS::at_least_once;
+  bool retain = false;
+  std::uint32_t delay_s = 0;
+};
+
+/// One connection, from CONNECT to its close.
+class MqttConnection final : public MqttClientEnd {
+ public:
+  MqttConnection(MqttNode& node, MqttHistory& history, const Scheduler& scheduler,
+                 MqttSession& session);
+
+  /// False: nobody listens.
+  bool connect(std::uint16_t loop, bool clean, const std::optional<MqttWill>& will);
+
+  bool is_open() const { return accepted_ && !closed_; }  // after CONNACK
+  bool is_closed() const { return closed_; }
+  bool session_present() const { return session_present_; }
+  /// Publishes that may be sent now.
+  std::size_t room() const;
+  Micros last_received() const { return last_received_; }
+  /// How old the last live message was when it came: much is queued for a slow client.
+  Micros lag() const { return lag_; }
+
+  void publish(const std::string& topic, codec::QoS qos, bool retain = false, bool empty = false,
+               std::optional<std::uint32_t> expiry_s = std::nullopt);
+  /// The operation's number; answer() says what came of it.
+  std::uint32_t subscribe(const std::string& filter, codec::SubscriptionOptions options);
+  std::uint32_t unsubscribe(const std::string& filter);
+  std::optional<codec::ReasonCode> answer(std::uint32_t operation) const;
+  void read_end(std::uint32_t operation);
+  void drained(Micros quiet);
+  void disconnect(codec::ReasonCode reason = codec::ReasonCode::success,
+                  std::optional<std::uint32_t> expiry_s = std::nullopt);
+  /// Ends without a word.
+  void abort();
+  void set_reading(bool reading) { node_.set_reading(socket_, reading); }
+
+  std::uint64_t number() const { return number_; }
+  const MqttNode& node() const { return node_; }
+  std::vector<std::string> retained_topics;  // of what came with RETAIN
+  std::string fault;                         // of the broker's stream
+
+ private:
+  void on_bytes(std::string_view bytes) override;
+  void on_closed() override;
+
+  void on_message(const session::testing::Message& message);
+  void on_packet(const codec::ControlPacket& packet);
+  void on_connack(const codec::Connack& connack);
+  void on_ack(const codec::Ack& ack);
+  void on_answer(const char* name, std::uint16_t packet_id,
+                 const std::vector<codec::ReasonCode>& reasons);
+  void resume();
+  void release(const MqttSession::Outgoing& out);
+  void send(const codec::ControlPacket& packet);
+  void send(const session::testing::Publish& publish);
+  void log(const std::string& kind, const std::string& rest = "");
+  std::uint16_t operation_id(std::uint32_t operation) const;
+  void closed(bool by_server);
+
+  MqttNode& node_;
+  MqttHistory& history_;
+  const Scheduler& scheduler_;
+  MqttSession& session_;
+  const std::uint64_t number_;
+  std::uint64_t socket_ = 0;
+  session::testing::Inbox inbox_;
+  bool clean_ = false;
+  bool accepted_ = false;
+  bool session_present_ = false;
+  bool closed_ = false;
+  std::uint32_t server_reason_ = 0;
+  std::size_t window_ = 65535;  // the broker's receive maximum
+  Micros last_received_ = 0;
+  Micros lag_ = 0;
+  std::map<std::uint16_t, std::uint32_t> operations_;  // by packet id
+  std::map<std::uint32_t, codec::ReasonCode> answers_;
+  std::uint32_t last_operation_ = 0;
+};
+
+}  // namespace skald::sim

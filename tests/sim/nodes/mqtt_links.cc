@@ -1,0 +1,168 @@
+#include "tests/sim/nodes/mqtt_links.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "kv/timing.h"
+
+namespace skald::sim {
+namespace {
+
+/// Shorter than timing::kConnectionSilenceUs and kPingControlUs.
+constexpr Micros kSilence = 3 * kSecond;
+constexpr Micros kPingAfter = 100 * kMillisecond;
+
+NetworkOptions without_half_open(NetworkOptions options) {
+  options.streams = true;
+  options.half_open_one_in = 0;  // see broken()
+  return options;
+}
+
+}  // namespace
+
+MqttLinks::MqttLinks(Scheduler& scheduler, Random random, const NetworkOptions& options)
+    : scheduler_(scheduler),
+      random_(random),
+      network_(scheduler, random_.fork(), without_half_open(options),
+               [this](Machine machine, Machine peer) { broken(machine, peer); }) {}
+
+void MqttLinks::start(Machine machine, End& end) {
+  running_[machine] = &end;
+  for (const auto& [peer, other] : running_) {
+    if (peer != machine) dial_later(machine, peer);
+  }
+}
+
+void MqttLinks::stop(Machine machine) {
+  running_.erase(machine);
+  for (auto& [ends, side] : sides_) {
+    if (ends.first == machine) side = {};
+  }
+  // A machine that loses its power says nothing; a process that ends has its connections closed.
+  if (random_.one_in(4)) return;
+  for (const auto& [peer, other] : running_) network_.reset(machine, peer);
+}
+
+void MqttLinks::dial_later(Machine a, Machine b) {
+  scheduler_.after(random_.between(5, 300) * kMillisecond, [this, a, b] { dial(a, b); });
+}
+
+/// Whichever end still believes in an earlier connection learns now that it has ended.
+void MqttLinks::dial(Machine a, Machine b) {
+  if (!running_.contains(a) || !running_.contains(b)) return;  // the one that starts dials
+  const Side& of_a = sides_[{a, b}];
+  const Side& of_b = sides_[{b, a}];
+  if (of_a.number != 0 && of_a.number == of_b.number && !of_a.is_broken) return;
+  if (network_.is_cut(a, b) || network_.is_cut(b, a)) return dial_later(a, b);
+  lose(a, b);
+  lose(b, a);
+  End& one = *running_.at(a);
+  End& other = *running_.at(b);
+  const End::Answer of_other = other.meet(one.hello());
+  const End::Answer of_one = one.meet(other.hello());
+  one.refused(of_other);
+  other.refused(of_one);
+  if (of_one != End::Answer::kAccepted || of_other != End::Answer::kAccepted) {
+    return scheduler_.after(timing::kCallRefusedUs, [this, a, b] { dial(a, b); });
+  }
+  const std::uint64_t number = ++last_number_;
+  sides_[{a, b}] = {number, scheduler_.now()};
+  sides_[{b, a}] = {number, scheduler_.now()};
+  one.on_peer(b, true);
+  other.on_peer(a, true);
+}
+
+void MqttLinks::lose(Machine machine, Machine peer) {
+  Side& side = sides_[{machine, peer}];
+  if (std::exchange(side.number, 0) == 0) return;
+  if (const auto end = running_.find(machine); end != running_.end()) {
+    end->second->on_peer(peer, false);
+  }
+}
+
+/// One end in eight learns of it only when it is dialled again, or hears nothing for too long.
+void MqttLinks::broken(Machine machine, Machine peer) {
+  Side& side = sides_[{machine, peer}];
+  if (side.number == 0) return;
+  side.is_broken = true;
+  if (!random_.one_in(8)) lose(machine, peer);
+  dial_later(machine, peer);
+}
+
+bool MqttLinks::send(Machine from, Machine to, bool control, std::size_t bytes,
+                     std::function<void()> deliver) {
+  const std::uint64_t number = sides_[{from, to}].number;
+  if (number == 0) return false;
+  flush(from, to);
+  if (!control) sides_[{from, to}].bulk = scheduler_.now();
+  const Micros extra = bytes / 100;  // 100 MB/s
+  network_.send(from, to, control ? 0 : 1, extra,
+                [this, from, to, number, control, deliver = std::move(deliver)] {
+                  Side& side = sides_[{to, from}];
+                  if (side.number != number) return;
+                  side.heard = scheduler_.now();
+                  if (!control) side.bulk = side.heard;
+                  deliver();
+                });
+  return true;
+}
+
+bool MqttLinks::send_soon(Machine from, Machine to, std::function<void()> deliver) {
+  Side& side = sides_[{from, to}];
+  if (side.number != 0) side.lazy.push_back(std::move(deliver));
+  return side.number != 0;
+}
+
+void MqttLinks::flush(Machine from, Machine to) {
+  std::vector<std::function<void()>> lazy = std::exchange(sides_[{from, to}].lazy, {});
+  if (lazy.empty()) return;
+  send(from, to, true, 200, [lazy = std::move(lazy)] {
+    for (const auto& deliver : lazy) deliver();
+  });
+}
+
+void MqttLinks::flush(Machine from) {
+  for (const auto& [ends, side] : sides_) {
+    if (ends.first == from) flush(from, ends.second);
+  }
+}
+
+bool MqttLinks::is_idle(Machine at) const {
+  return std::ranges::all_of(sides_, [&](const auto& one) {
+    return one.first.first != at || (silent_us(at, one.first.second) < timing::kPingControlUs &&
+                                     scheduler_.now() >= one.second.bulk + timing::kNetworkIdleUs);
+  });
+}
+
+Micros MqttLinks::silent_us(Machine at, Machine peer) const {
+  const auto side = sides_.find({at, peer});
+  if (side == sides_.end() || side->second.number == 0) return ~Micros{0};
+  return scheduler_.now() - side->second.heard;
+}
+
+/// Connections over a link that was cut break all the same: what they lost stays lost.
+void MqttLinks::calm() {
+  network_.calm();
+  for (const auto& [ends, side] : sides_) network_.heal(ends.first, ends.second);
+}
+
+/// Also of a machine that has lost its power and never returns.
+void MqttLinks::tick(Machine machine) {
+  auto at = sides_.lower_bound({machine, 0});
+  for (; at != sides_.end() && at->first.first == machine; ++at) {
+    const Machine peer = at->first.second;
+    if (at->second.number == 0) continue;
+    const Micros silent = silent_us(machine, peer);
+    if (silent > kSilence) {
+      lose(machine, peer);
+      dial_later(machine, peer);
+    } else if (silent >= kPingAfter) {
+      send(machine, peer, true, 10, [this, machine, peer] {
+        const auto end = running_.find(peer);
+        if (end != running_.end() && end->second->answers()) send(peer, machine, true, 10, [] {});
+      });
+    }
+  }
+}
+
+}  // namespace skald::sim

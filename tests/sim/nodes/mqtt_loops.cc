@@ -1,0 +1,271 @@
+// The loops of a simulated node and their sockets: what actors/loop/loop_actor.cc does.
+#include <algorithm>
+#include <utility>
+
+#include "config/base/assert.h"
+#include "mqtt/stores/inbox_peers.h"
+#include "mqtt/wire/earlier_epoch.h"
+#include "tests/sim/nodes/mqtt_node.h"
+#include "tests/sim/nodes/mqtt_node_parts.h"
+#include "tests/sim/nodes/mqtt_socket.h"
+#include "tests/sim/nodes/store_shell.h"
+
+namespace skald::sim {
+
+// -- loops
+
+void MqttNode::tick_loops() {
+  after(broker::TimingWheel::kTickMs * kMillisecond, [this] { tick_loops(); });
+  for (const auto& loop : loops_) {
+    tell(loop->index, [this](broker::Broker& broker) { broker.tick(scheduler_.now()); });
+  }
+}
+
+void MqttNode::tell(std::uint16_t loop, std::function<void(broker::Broker&)> what) {
+  post(loop, [this, loop, what = std::move(what)] { input(*loops_[loop], what); });
+}
+
+void MqttNode::send_clients_away() {
+  for (const auto& loop : loops_) {
+    tell(loop->index,
+         [](broker::Broker& broker) { broker.send_away(SIZE_MAX, "a script says so"); });
+  }
+}
+
+void MqttNode::stop_loops() {
+  for (const auto& loop : loops_) {
+    tell(loop->index, [&loop = *loop](broker::Broker& broker) {
+      broker.stop();
+      loop.has_stopped = true;
+    });
+  }
+}
+
+bool MqttNode::are_loops_idle() const {
+  return std::ranges::all_of(
+      loops_, [](const auto& loop) { return loop->has_stopped && loop->broker->is_idle(); });
+}
+
+/// As `skald ctl trace` does.
+void MqttNode::read_trace(Loop& loop) {
+  for (bool more = !options_.traced.empty(); more;) {
+    const trace::Tracer::Answer answer = loop.broker->read_trace(
+        {std::string(auth::kDefaultTenant), {}, options_.traced}, loop.traced);
+    for (const trace::Line& line : answer.lines) {
+      if (line.what != trace::What::dropped || line.client.empty()) continue;
+      on_drop(line.client, line.topic.substr(line.topic.rfind('/') + 1));
+    }
+    loop.traced = answer.last;
+    more = answer.more;
+  }
+}
+
+void MqttNode::input(Loop& loop, const std::function<void(broker::Broker&)>& what) {
+  loop.broker->set_time(wall_us() / 1000);
+  loop.broker->new_burst();
+  loop.broker->set_disk(state().disk_full, state().cannot_commit);
+  loop.broker->set_drain(state().drain_rate);
+  read_trace(loop);
+  what(*loop.broker);
+  read_trace(loop);
+  if (random_.one_in(2)) carry_out(loop);  // or at the end of the round
+  if (std::exchange(loop.round_comes, true)) return;
+  after(random_.below(options_.message_delay + 1), [this, &loop] { end_round(loop); });
+}
+
+void MqttNode::tell_loop_of(std::uint64_t session, std::function<void(broker::Broker&)> what) {
+  const std::size_t loop = stores::loop_of(session);
+  if (loop < loops_.size()) tell(static_cast<std::uint16_t>(loop), std::move(what));
+}
+
+void MqttNode::end_round(Loop& loop) {
+  loop.round_comes = false;
+  loop.broker->set_time(wall_us() / 1000);
+  loop.broker->new_burst();
+  loop.broker->end_round();
+  read_trace(loop);
+  carry_out(loop);
+  trace_.fold(3, loop.index, loop.broker->dispatch().counters().publications);
+}
+
+mqtt::TimeMs MqttNode::held_since_ms() const {
+  mqtt::TimeMs oldest = ~mqtt::TimeMs{0};
+  for (const auto& loop : loops_) oldest = std::min(oldest, loop->held_since_ms);
+  return oldest;
+}
+
+void MqttNode::carry_out(Loop& loop) {
+  if (!loop.broker->has_ready()) return;
+  broker::Ready ready = loop.broker->take_ready();
+  SKALD_ASSERT(ready.logins.empty());
+  loop.held_since_ms = std::min(loop.held_since_ms, ready.held_since_ms);
+  for (auto& [to, batch] : ready.batches) {
+    auto shared = std::make_shared<const dispatch::LoopBatch>(std::move(batch));
+    tell(to, [shared](broker::Broker& broker) { broker.on_batch(*shared); });
+  }
+  for (const dispatch::Credit& credit : ready.credits) {
+    tell(credit.loop, [credit](broker::Broker& broker) { broker.on_credit(credit); });
+  }
+  send_to_nodes(ready);
+  if (!ready.route_requests.empty()) {
+    post(kKeeper, [this, route_requests =
+                             broker::RouteRequests{loop.index, std::move(ready.route_requests)}] {
+      keeper_->on_route_requests(route_requests);
+      carry_out_keeper();
+    });
+  }
+  if (!ready.retain.empty()) request(StoreKind::retain, loop.index, std::move(ready.retain));
+  for (broker::InboxRequest& inbox_request : ready.inbox)
+    ask_inboxes(loop.index, std::move(inbox_request));
+  for (const inbox::Evict& evict : ready.evictions) {
+    tell_loop_of(evict.owner.session, [evict](broker::Broker& broker) {
+      broker::InboxBatch inbox_batch;
+      inbox_batch.evictions.push_back(evict);
+      broker.on_inbox_batch(inbox_batch);
+    });
+  }
+  for (const broker::Evicted& evicted : ready.gone_for) {
+    if (evicted.owner.epoch == epoch_) {
+      tell_loop_of(evicted.owner.session,
+                   [evicted](broker::Broker& broker) { broker.on_gone(evicted); });
+      continue;
+    }
+    // It knows the way to other nodes.
+    store(StoreKind::inbox).tell([evicted](stores::Service& service) {
+      service.sessions()->previous_gone(evicted);
+    });
+  }
+  loop.held_since_ms = ready.held_since_ms;
+  if (ready.feed) {
+    tell(loop.index, [held = held_since_ms()](broker::Broker& broker) { broker.feed(held); });
+  }
+  if (ready.watch_throttle && !std::exchange(loop.throttle_watched, true)) {
+    after(inbox::InsertThrottle::kTickUs, [this, &loop] {
+      loop.throttle_watched = false;
+      input(loop, [this](broker::Broker& broker) { broker.tick_throttle(scheduler_.now()); });
+    });
+  }
+}
+
+void MqttNode::ask_inboxes(Actor asker, broker::InboxRequest inbox_request) {
+  store(StoreKind::inbox)
+      .tell([asker, inbox_request = std::move(inbox_request)](stores::Service& service) {
+        if (const auto* requests = std::get_if<broker::Requests>(&inbox_request)) {
+          service.store().request(asker, *requests);
+        } else if (const auto* state = std::get_if<broker::SessionStateWanted>(&inbox_request)) {
+          service.sessions()->ask(*state);
+        } else if (const auto* fetch = std::get_if<broker::FetchMessages>(&inbox_request)) {
+          service.sessions()->ask(*fetch);
+        } else if (const auto* pass = std::get_if<broker::PassOn>(&inbox_request)) {
+          service.sessions()->pass_on(*pass);
+        } else {
+          service.sessions()->intents_done(std::get<broker::IntentsDone>(inbox_request));
+        }
+      });
+}
+
+/// Each loop has its delivery channels, and talks to the loop of the same number.
+void MqttNode::send_to_nodes(broker::Ready& ready) {
+  const auto send = [this](NodeId to, std::uint16_t channel, const auto& what) {
+    cluster_.links.send(
+        machine(), static_cast<Machine>(to.value), false, 500,
+        [&node = cluster_.node(to), channel, what] {
+          if constexpr (std::is_same_v<std::decay_t<decltype(what)>, wire::DeliveryBatch>) {
+            if (!node.epoch_.number) return node.answer_for_earlier_epoch(what);
+          }
+          if (node.loops_.empty()) return;  // nobody listens yet
+          const auto loop = static_cast<std::uint16_t>(channel % node.loops_.size());
+          node.tell(loop, [what](broker::Broker& broker) { broker.on_frame(what); });
+        });
+  };
+  for (const wire::DeliveryBatch& batch : ready.delivery_batches)
+    send(batch.to.node, batch.channel, batch);
+  for (const wire::DeliveryAck& ack : ready.delivery_acks) send(ack.from.node, ack.channel, ack);
+  for (const wire::OpenList& list : ready.open_lists) send(list.from.node, list.channel, list);
+}
+
+void MqttNode::answer_for_earlier_epoch(const wire::DeliveryBatch& batch) {
+  awake([this, ack = wire::epoch_is_over(batch)] {
+    broker::Ready ready;
+    ready.delivery_acks.push_back(ack);
+    send_to_nodes(ready);
+  });
+}
+
+/// See NodeState::act_until_us.
+broker::Leases MqttNode::leases() const {
+  if (alone()) return {};
+  const Micros act_until = std::min(
+      {store(StoreKind::dist).serve_until(), store(StoreKind::retain).serve_until(), epoch_until_});
+  return {scheduler_.now(), act_until, epoch_until_};
+}
+
+// -- sockets
+
+std::uint64_t MqttNode::connect(std::uint16_t loop, MqttClientEnd& client) {
+  if (!serves_) return 0;
+  const std::uint64_t id = ++last_socket_;
+  Loop& of = *loops_[loop % loops_.size()];
+  const auto input_of = [this, &of](const std::function<void(broker::Broker&)>& what) {
+    awake([this, &of, what] { input(of, what); });
+  };
+  sockets_[id] = std::make_unique<Socket>(
+      Socket::Around{.scheduler = scheduler_,
+                     .number = id,
+                     .input = input_of,
+                     .gone = [this, id] { after(0, [this, id] { sockets_.erase(id); }); },
+                     .delay = options_.network_delay,
+                     .buffer = options_.socket_bytes},
+      *of.broker, client, random_.fork());
+  return id;
+}
+
+void MqttNode::write(std::uint64_t socket, std::string bytes) {
+  if (const auto found = sockets_.find(socket); found != sockets_.end()) {
+    found->second->client_writes(std::move(bytes));
+  }
+}
+
+void MqttNode::close(std::uint64_t socket, bool abort) {
+  if (const auto found = sockets_.find(socket); found != sockets_.end()) {
+    found->second->client_closes(abort);
+  }
+}
+
+void MqttNode::set_reading(std::uint64_t socket, bool reading) {
+  if (const auto found = sockets_.find(socket); found != sockets_.end()) {
+    found->second->client_reads(reading);
+  }
+}
+
+std::string MqttNode::unrest() {
+  if (!serves_) return "the node does not serve";
+  if (paused_until_ != 0) return "the node stands still";
+  for (const auto& loop : loops_) {
+    const broker::LoopLoad load = loop->broker->report().load;
+    const auto busy = [&](std::uint64_t n, const char* what) {
+      return n == 0 ? "" : "loop " + std::to_string(loop->index) + ": " + std::to_string(n) + what;
+    };
+    for (const std::string& one :
+         {busy(load.attaching, " clients wait for CONNACK"),
+          busy(load.acks_waiting, " SUBACKs or UNSUBACKs wait"),
+          busy(load.inbox_operations, " operations on inboxes are unanswered"),
+          busy(load.inbox_bytes, " bytes for inboxes wait"),
+          busy(load.retained_held, " retained publishes are held"),
+          busy(load.frames_held + load.wills_held + load.shared_held,
+               " inputs wait for a serve lease"),
+          busy(load.delivery_channel_bytes, " bytes for other nodes are not acknowledged"),
+          busy(load.feeds, " sessions are owed retained messages"),
+          busy(load.receivers_behind, " receivers are behind"),
+          busy(load.publishers_held, " publishers are held")}) {
+      if (!one.empty()) return one;
+    }
+  }
+  std::size_t evictions = 0;
+  for (range::Range* range : store(StoreKind::inbox).ranges()) {
+    evictions += stores::inbox_of(*range).evictions().size();
+  }
+  return evictions == 0 ? "" : std::to_string(evictions) + " orders to close a connection are open";
+}
+
+}  // namespace skald::sim

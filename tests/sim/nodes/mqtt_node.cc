@@ -1,0 +1,440 @@
+#include "tests/sim/nodes/mqtt_node.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "config/base/assert.h"
+#include "kv/timing.h"
+#include "mqtt/auth/directory.h"
+#include "mqtt/inbox/keys.h"
+#include "mqtt/stores/dist_service.h"
+#include "mqtt/stores/inbox_peers.h"
+#include "tests/sim/nodes/mqtt_node_parts.h"
+#include "tests/sim/nodes/mqtt_socket.h"
+#include "tests/sim/nodes/node_control.h"
+#include "tests/sim/nodes/store_shell.h"
+
+namespace skald::sim {
+namespace {
+
+/// Some day in 2023: stamps are never near 0.
+constexpr std::uint64_t kWallStartUs = 1'700'000'000ULL * kSecond;
+
+auth::DirectoryRef nobody() {
+  auto made = auth::Directory::make({});
+  SKALD_ASSERT(made.ok());
+  return *made;
+}
+
+}  // namespace
+
+MqttCluster::MqttCluster(const MqttNodeOptions& options, const NetworkOptions& network,
+                         Scheduler& scheduler, Trace& trace, Random random)
+    : links(scheduler, random.fork(), network),
+      options_(options),
+      scheduler_(scheduler),
+      trace_(trace),
+      random_(random) {
+  while (nodes.size() < options.nodes) seeds.push_back(add().address);
+}
+
+MqttNode& MqttCluster::add() {
+  const NodeId id{nodes.size() + 1};
+  return *nodes.emplace_back(
+      std::make_unique<MqttNode>(id, options_, *this, scheduler_, trace_, random_.fork()));
+}
+
+std::vector<MqttNode*> MqttCluster::in_use() const {
+  std::vector<MqttNode*> all;
+  for (const auto& node : nodes) {
+    if (!node->is_retired) all.push_back(node.get());
+  }
+  return all;
+}
+
+MqttNode::MqttNode(NodeId id, const MqttNodeOptions& options, MqttCluster& cluster,
+                   Scheduler& scheduler, Trace& trace, Random random)
+    : address("n" + std::to_string(id.value)),
+      id_(id),
+      options_(options),
+      cluster_(cluster),
+      scheduler_(scheduler),
+      trace_(trace),
+      random_(random),
+      disk_(scheduler, random_.fork(), options.disk),
+      wall_base_(kWallStartUs +
+                 mix_seed(options.clock_skew + id.value) % (options.clock_skew + 1)) {
+  if (options.voters != 0) directory_.cluster = ClusterId{1};
+  for (const StoreKind kind : kStoreKinds) {
+    stores_.push_back(std::make_unique<StoreShell>(*this, kind));
+  }
+}
+
+MqttNode::~MqttNode() = default;
+
+// -- the process
+
+void MqttNode::start() {
+  SKALD_ASSERT(!up_);
+  ++process_;
+  up_ = true;
+  trace_.fold(1, id_.value, process_);
+  if (trace_.loud()) trace_.say(id_.value, "starts");
+  epoch_ = {id_, EpochNumber{0}};
+  totals_ = std::make_unique<Totals>();
+  receivers_ = std::make_unique<dispatch::NodeReceivers>();
+  hash_seed_ = random_.next();
+  receivers_->seed(hash_seed_);
+  in_memory_sessions_ = std::make_unique<inbox::InMemorySessions>();
+  control_ = std::make_unique<Control>(*this);
+  if (!alone()) cluster_.links.start(machine(), *control_);
+  beat(0);
+}
+
+void MqttNode::crash() {
+  if (!up_) return;
+  trace_.fold(2, id_.value, process_);
+  if (trace_.loud()) trace_.say(id_.value, "crashes");
+  ++process_;
+  up_ = serves_ = false;
+  paused_until_ = epoch_until_ = 0;
+  ended_.clear();
+  deferred_.clear();
+  if (!alone()) cluster_.links.stop(machine());
+  disk_.crash();
+  for (const auto& store : stores_) store->crash();
+  for (auto& [id, socket] : sockets_) socket->process_died(random_);
+  mailboxes_.clear();
+  sockets_.clear();  // their sessions use the workspaces of the loops
+  loops_.clear();
+  keeper_.reset();
+  control_.reset();
+  receivers_.reset();
+  in_memory_sessions_.reset();
+  stuck_ = {};
+  retained_.reset();
+}
+
+void MqttNode::stop() {
+  control_->stop([this] { crash(); });
+}
+
+Result<std::string> MqttNode::command(const Command& command) { return control_->command(command); }
+
+node::State MqttNode::state() const { return up_ ? control_->state() : node::State{}; }
+
+std::function<void()> MqttNode::copy_disk() {
+  std::vector<std::function<void()>> copies;
+  for (const auto& store : stores_) copies.push_back(store->copy_disk());
+  return [this, copies, directory = directory_] {
+    directory_ = directory;
+    for (const auto& put_back : copies) put_back();
+  };
+}
+
+std::vector<std::pair<StoreKind, range::Descriptor>> MqttNode::replicas() const {
+  std::vector<std::pair<StoreKind, range::Descriptor>> all;
+  for (const StoreKind kind : kStoreKinds) {
+    for (range::Range* range : store(kind).ranges()) all.emplace_back(kind, range->descriptor());
+  }
+  return all;
+}
+
+void MqttNode::break_data(StoreKind kind, Micros duration) { store(kind).break_data(duration); }
+
+bool MqttNode::split_inbox(std::uint64_t hint, RangeId child) {
+  const std::string key(1, static_cast<char>(hint >> 56));
+  StoreShell& inboxes = store(StoreKind::inbox);
+  const range::Range* range = state().has_stores() && paused_until_ == 0
+                                  ? inboxes.store().placement().led_here(key)
+                                  : nullptr;
+  if (range == nullptr) return false;
+  const wire::Request split{range->key().range,
+                            range::ManageRequest{0, range->epoch(), range::SplitAt{key, child}}};
+  inboxes.tell([split](stores::Service& service) {
+    if (service.store().host() == nullptr) return;
+    service.store().request(split, [](const range::Reply&) {});
+  });
+  return true;
+}
+
+std::size_t MqttNode::inbox_splits() const {
+  if (!serves_) return 0;
+  return store(StoreKind::inbox).store().placement().known().ranges().size() - first_inbox_ranges();
+}
+
+NodeId MqttNode::leader_of(const std::string& client) const {
+  const std::string key = inbox::inbox_prefix({std::string(auth::kDefaultTenant), client});
+  const NodeId elsewhere = store(StoreKind::inbox).store().placement().leader_elsewhere(key);
+  return elsewhere ? elsewhere : id_;
+}
+
+NodeId MqttNode::leader_of_dist() const {
+  const NodeId elsewhere = store(StoreKind::dist).store().placement().leader_elsewhere("");
+  return elsewhere ? elsewhere : id_;
+}
+
+void MqttNode::pause(Micros duration) {
+  if (!up_ || paused_until_ != 0) return;
+  if (trace_.loud()) trace_.say(id_.value, "stands still for " + std::to_string(duration / 1000));
+  paused_until_ = scheduler_.now() + duration;
+  scheduler_.after(duration, [this, process = process_] {
+    if (process != process_) return;
+    paused_until_ = 0;
+    while (!deferred_.empty() && paused_until_ == 0) {
+      const Letter letter = std::move(deferred_.front());
+      deferred_.pop_front();
+      letter();
+    }
+  });
+}
+
+void MqttNode::awake(Letter letter) {
+  if (paused_until_ == 0) return letter();
+  deferred_.push_back(std::move(letter));
+}
+
+void MqttNode::after(Micros delay, Letter letter) {
+  scheduler_.after(delay, [this, process = process_, letter = std::move(letter)] {
+    if (process == process_) awake(letter);
+  });
+}
+
+void MqttNode::post(Actor to, Letter letter) {
+  std::deque<Letter>& mailbox = mailboxes_[to];
+  mailbox.push_back(std::move(letter));
+  if (mailbox.size() == 1)
+    after(options_.work_time + random_.below(options_.message_delay + 1), [this, to] { work(to); });
+}
+
+void MqttNode::work(Actor actor) {
+  // Nearly always a few at once, as a thread does that finds its mailbox full.
+  Micros busy = 0;
+  for (std::uint64_t n = 1 + random_.below(8); n > 0 && !mailboxes_[actor].empty(); --n) {
+    busy += options_.work_time;
+    const Letter letter = std::move(mailboxes_[actor].front());
+    letter();
+    mailboxes_[actor].pop_front();
+  }
+  if (mailboxes_[actor].empty()) return;
+  after(busy + random_.below(options_.message_delay + 1), [this, actor] { work(actor); });
+}
+
+/// All timers of a process keep one beat (actors/loop/ticker.h). That of the network comes when the
+/// stores have handled theirs.
+void MqttNode::beat(std::uint64_t beat_ms) {
+  after(timing::kTickUs, [this, beat_ms] { beat(beat_ms + timing::kTickMs); });
+  for (const auto& store : stores_) store->beat(beat_ms);
+  if (!alone()) {
+    const bool is_idle = cluster_.links.is_idle(machine());
+    if (beat_ms % (is_idle ? timing::kIdleNetworkMs : timing::kNetworkTickMs) == 0) {
+      after(timing::kNetworkBehindMs * kMillisecond + options_.message_delay,
+            [this] { cluster_.links.flush(machine()); });
+    }
+    cluster_.links.tick(machine());
+  }
+  control_->beat(beat_ms);
+  if (!keeper_) return;
+  post(kKeeper, [this] {
+    keeper_->tick(scheduler_.now());
+    carry_out_keeper();
+  });
+}
+
+void MqttNode::begin_epoch(EpochNumber number) {
+  epoch_.number = number;
+  for (const auto& store : stores_) {
+    store->tell([this](stores::Service& service) { service.end_epoch(epoch_before()); });
+  }
+}
+
+void MqttNode::serve() {
+  const std::uint64_t seed = random_.next();
+  keeper_ = std::make_unique<broker::RouteKeeper>(epoch_, store(StoreKind::dist).started()->ranges);
+  for (std::uint16_t index = 0; index < options_.loops; ++index) {
+    loops_.push_back(std::make_unique<Loop>(*this));
+    Loop& loop = *loops_.back();
+    loop.index = index;
+    const broker::Node node{.options = options_.config,
+                            .epoch = epoch_,
+                            .seed = seed,
+                            .loops = options_.loops,
+                            .users = nobody(),
+                            .inbox_ranges = store(StoreKind::inbox).started()->ranges,
+                            .retain_ranges = store(StoreKind::retain).started()->ranges,
+                            .receivers = *receivers_,
+                            .usage = *totals_,
+                            .shared = *this,
+                            .journal = loop.journal,
+                            .in_memory_sessions = alone() && options_.has_in_memory_sessions
+                                                      ? in_memory_sessions_.get()
+                                                      : nullptr};
+    loop.broker = std::make_unique<broker::Broker>(node, index, wall_us() / 1000);
+  }
+  serves_ = true;
+  if (trace_.loud()) trace_.say(id_.value, "serves");
+  for (const auto& store : stores_) {
+    store->tell([this](stores::Service& service) { service.serve(epoch_); });
+  }
+  tick_loops();
+}
+
+// -- what is published to all
+
+std::string_view MqttNode::intern(std::string_view tenant) {
+  const auto found = names_.find(tenant);
+  if (found != names_.end()) return *found->second;
+  return *names_.emplace(tenant, std::make_unique<std::string>(tenant)).first->second;
+}
+
+std::shared_ptr<const retain::RetainSnapshot> MqttNode::newer_retained(std::uint64_t& version) {
+  if (retained_version_ == version) return nullptr;
+  version = retained_version_;
+  return retained_ ? std::make_shared<const retain::RetainSnapshot>(retained_->snapshot())
+                   : nullptr;
+}
+
+EpochNumber MqttNode::ended(NodeId node) const {
+  const auto found = ended_.find(node);
+  return found == ended_.end() ? EpochNumber{} : found->second;
+}
+
+// -- from the stores
+
+void MqttNode::carry_out(StoreKind kind, stores::Ready& ready) {
+  using node::Lifecycle;
+  if (const auto& with = ready.started) {
+    control_->tell_lifecycle([ended = with->ended, stamp_us = with->stamp_us](Lifecycle& to) {
+      to.store_started(ended, stamp_us);
+    });
+  }
+  if (ready.handed_over) control_->tell_lifecycle(&Lifecycle::handed_over);
+  if (std::ranges::count(ready.ended_here, epoch_before()) > 0 && store(kind).is_first_end()) {
+    control_->tell_lifecycle(&Lifecycle::last_epoch_ended);
+  }
+  if (ready.liveness_lease) epoch_until_ = ready.liveness_lease->until_us;
+  if (ready.liveness_lease && ready.liveness_lease->ended)
+    control_->tell_lifecycle(&Lifecycle::epoch_ended);
+  for (const LivenessEpoch epoch : ready.silent) epoch_is_silent(epoch);
+  for (const LivenessEpoch epoch : ready.over) {
+    for (const StoreKind other : {StoreKind::inbox, StoreKind::retain}) {
+      store(other).tell([epoch](stores::Service& service) { service.end_epoch(epoch); });
+    }
+  }
+  tell_loops(ready);
+  for (auto& [asker, replies] : ready.replies) send_replies(kind, asker, std::move(replies));
+}
+
+void MqttNode::tell_loops(stores::Ready& ready) {
+  for (std::uint16_t loop = 0; ready.lapsed && loop < loops_.size(); ++loop) {
+    tell(loop, [epochs = *ready.lapsed](broker::Broker& broker) { broker.on_lapsed(epochs); });
+  }
+  for (const broker::SessionStateFound& found : ready.states) {
+    tell_loop_of(found.session, [found](broker::Broker& broker) { broker.on_state(found); });
+  }
+  for (broker::MessagesFetched& one : ready.fetched) {
+    auto fetched = std::make_shared<const broker::MessagesFetched>(std::move(one));
+    tell_loop_of(fetched->session,
+                 [fetched](broker::Broker& broker) { broker.on_fetched(*fetched); });
+  }
+  for (const broker::Evicted& gone : ready.gone) {
+    tell_loop_of(gone.owner.session, [gone](broker::Broker& broker) { broker.on_gone(gone); });
+  }
+  for (auto& [loop, one] : ready.batches) {
+    auto inbox_batch = std::make_shared<const broker::InboxBatch>(std::move(one));
+    tell_loop_of(loop,
+                 [inbox_batch](broker::Broker& broker) { broker.on_inbox_batch(*inbox_batch); });
+  }
+  for (const auto& removal : ready.removals) {
+    post(kKeeper, [this, removal] {
+      keeper_->on_ended(removal.first, removal.second);
+      carry_out_keeper();
+    });
+  }
+}
+
+void MqttNode::send_replies(StoreKind of, Actor asker, broker::Replies replies) {
+  const auto shared = std::make_shared<const broker::Replies>(std::move(replies));
+  if (asker == kKeeper) {
+    return post(kKeeper, [this, shared] {
+      keeper_->on_replies(*shared);
+      carry_out_keeper();
+    });
+  }
+  tell(static_cast<std::uint16_t>(asker), [of, shared](broker::Broker& broker) {
+    of == StoreKind::retain ? broker.on_retain_replies(*shared) : broker.on_inbox_replies(*shared);
+  });
+}
+
+void MqttNode::request(StoreKind of, Actor asker, broker::Requests requests) {
+  store(of).tell([asker, requests = std::move(requests)](stores::Service& service) {
+    service.store().request(asker, requests);
+  });
+}
+
+void MqttNode::carry_out_keeper() {
+  for (;;) {
+    broker::RouteKeeper::Ready ready = keeper_->take_ready();
+    if (ready.empty()) return;
+    for (const dispatch::NodeRoutes::Answer& answer : ready.answers) {
+      tell(static_cast<std::uint16_t>(answer.loop), [answer](broker::Broker& broker) {
+        broker.on_routes({{{answer.token, answer.outcome}}});
+      });
+    }
+    if (!ready.dist.empty()) request(StoreKind::dist, kKeeper, std::move(ready.dist));
+    for (const broker::IntentsDone& done : ready.done) ask_inboxes(kKeeper, done);
+  }
+}
+
+// -- other nodes
+
+std::uint64_t MqttNode::silent_us(NodeId node) const {
+  return cluster_.links.silent_us(machine(), static_cast<Machine>(node.value));
+}
+
+void MqttNode::epoch_is_silent(LivenessEpoch epoch) {
+  if (trace_.loud()) {
+    trace_.say(id_.value, "ends liveness epoch " + std::to_string(epoch.number.value) +
+                              " of node " + std::to_string(epoch.node.value));
+  }
+  MqttNode& of = cluster_.node(epoch.node);
+  if (of.serves_ && of.epoch_ == epoch && of.on_epoch_over) of.on_epoch_over();
+}
+
+void MqttNode::gather_ended(std::map<NodeId, EpochNumber>& newest) const {
+  for (const auto& store : stores_) {
+    for (const range::Range* range : store->ranges()) {
+      for (const auto& [node, number] : range->applier().channels().ended()) {
+        newest[node] = std::max(newest[node], number);
+      }
+    }
+  }
+}
+
+std::string MqttNode::left_of(const std::map<NodeId, EpochNumber>& ended) const {
+  for (const StoreKind kind : kStoreKinds) {
+    for (range::Range* range : store(kind).ranges()) {
+      for (const auto& [node, number] : ended) {
+        const std::string what = "node " + std::to_string(id_.value) + ": liveness epoch " +
+                                 std::to_string(number.value) + " of node " +
+                                 std::to_string(node.value) + " in range " +
+                                 std::to_string(range->key().range.value);
+        if (!range->applier().channels().has_ended({node, number})) return what + " goes on";
+        if (kind == StoreKind::dist && stores::routes_of(*range).has_routes({node, number})) {
+          return what + " has left routes";
+        }
+      }
+    }
+  }
+  return {};
+}
+
+void MqttNode::on_peer(NodeId node, bool connected) {
+  for (const auto& store : stores_) store->on_peer(node, connected);
+  if (!connected) return;
+  for (const auto& loop : loops_) {
+    tell(loop->index, [node](broker::Broker& broker) { broker.on_connected(node); });
+  }
+}
+
+}  // namespace skald::sim

@@ -1,0 +1,296 @@
+// A simulated MQTT node: real loop brokers, the route keeper and the three stores, connected by
+// queues that keep their order and take their time.
+//
+// It is what actors/ is to the real ones: each actor has a mailbox, whose messages it takes one
+// after the other, and a loop ends its rounds some time after its inputs. A crash takes the process
+// and with it all that was not on the disk; its clients see their connections break.
+//
+// Several nodes are a cluster (MqttCluster). A node is one data directory: a machine with an empty
+// disk is another node. node_control.h steers it.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "config/base/cluster_id.h"
+#include "config/base/random.h"
+#include "config/base/store_kind.h"
+#include "config/options.h"
+#include "gossip/counters.h"
+#include "kv/landscape/known_node.h"
+#include "mqtt/broker/broker.h"
+#include "mqtt/broker/connections/connection.h"
+#include "mqtt/broker/subscriptions/route_keeper.h"
+#include "mqtt/node/state.h"
+#include "mqtt/tenant/usage.h"
+#include "tests/sim/engine/disk.h"
+#include "tests/sim/engine/scheduler.h"
+#include "tests/sim/engine/trace.h"
+#include "tests/sim/nodes/mqtt_links.h"
+
+namespace skald::cluster {
+class Cluster;
+}
+namespace skald::stores {
+struct Ready;
+}
+
+namespace skald::sim {
+
+struct MqttNodeOptions {
+  std::uint16_t loops = 2;
+  std::uint32_t nodes = 1;
+  /// Of each range in the cluster that the nodes begin with. 0: they are blank, and found one.
+  std::uint32_t voters = 1;
+  bool balances =
+      false;  ///< false: all balancers are off, so ranges stay where a script expects them
+  /// Without a `[cluster]` section; see broker::Node::in_memory_sessions. Only with one node.
+  bool has_in_memory_sessions = true;
+  config::Options config{};
+  DiskOptions disk{};
+  Micros message_delay = 200;       // between two actors, at most
+  Micros work_time = 0;             // that an actor is busy with each message
+  Micros network_delay = 2000;      // between a client and its socket, at most
+  std::size_t socket_bytes = 8192;  // what the network holds for a client that does not read
+  std::size_t flush_bytes = 4000;   // of a store's log
+  Micros clock_skew = 0;            // between the wall clocks of two nodes, at most
+  /// A filter whose topics end in the numbers of their messages: see MqttNode::on_drop.
+  std::string traced{};
+
+  void set_voter_count(std::uint32_t count) {
+    for (auto* store : {&config.dist_store, &config.inbox_store, &config.retain_store}) {
+      store->voter_count = count;
+    }
+  }
+};
+
+/// The client's end of a connection.
+class MqttClientEnd {
+ public:
+  virtual ~MqttClientEnd() = default;
+  virtual void on_bytes(std::string_view bytes) = 0;
+  /// The broker has closed it, or its process is gone. Nothing comes any more.
+  virtual void on_closed() = 0;
+};
+
+class MqttNode;
+class MqttSocket;
+
+/// The nodes and what connects them.
+struct MqttCluster {
+  MqttCluster(const MqttNodeOptions& options, const NetworkOptions& network, Scheduler& scheduler,
+              Trace& trace, Random random);
+
+  MqttNode& node(NodeId id) { return *nodes[id.value - 1]; }
+
+  /// A node with an empty disk and a new address. It does not run yet.
+  MqttNode& add();
+  /// Those that are not retired.
+  std::vector<MqttNode*> in_use() const;
+  std::uint32_t voter_count() const { return options_.config.inbox_store.voter_count; }
+
+  MqttLinks links;
+  std::vector<std::unique_ptr<MqttNode>> nodes;  // number 1 comes first
+  std::vector<std::string> seeds;                // of every node
+
+ private:
+  const MqttNodeOptions options_;
+  Scheduler& scheduler_;
+  Trace& trace_;
+  Random random_;
+};
+
+/// The small files of a data directory (kv/store/data_directory.h).
+struct Directory {
+  ClusterId cluster;
+  bool is_founding = false;
+  bool in_use = false;
+  bool is_outdated = false;
+  std::vector<landscape::KnownNode> members;
+  std::vector<landscape::KnownNode> removed;
+  gossip::Counters counters{0, 1, {}};
+};
+
+class MqttNode final : private broker::Shared {
+ public:
+  using Command = std::function<Result<std::string>(cluster::Cluster&)>;
+
+  MqttNode(NodeId id, const MqttNodeOptions& options, MqttCluster& cluster, Scheduler& scheduler,
+           Trace& trace, Random random);
+  ~MqttNode();
+
+  NodeId id() const { return id_; }
+  /// The process starts; it serves some time later.
+  void start();
+  void crash();
+  /// The process stands still.
+  void pause(Micros duration);
+  /// As by SIGTERM. Requires: state().has_loops().
+  void stop();
+  /// An operator's. Requires: the node is up, and in a cluster.
+  Result<std::string> command(const Command& command);
+  /// Returns the function that puts the copy back. Both require: the node is down.
+  std::function<void()> copy_disk();
+  /// The next write of that store's data fails, and for so long the data cannot be reopened.
+  void break_data(StoreKind kind, Micros duration);
+  /// Closes all clients at once: Broker::send_away().
+  void send_clients_away();
+  /// Splits the inbox range that holds the hash byte of `hint`, if this node leads it.
+  bool split_inbox(std::uint64_t hint, RangeId child);
+  std::size_t inbox_splits() const;
+  /// The node that leads the range of this client's session, as far as this one knows.
+  NodeId leader_of(const std::string& client) const;
+  NodeId leader_of_dist() const;
+  /// It has its leases, and does not stand still.
+  bool may_act() const { return up_ && paused_until_ == 0 && leases().may_act(); }
+  bool serves() const { return serves_; }
+  bool is_up() const { return up_; }
+  /// As /readyz says.
+  bool is_ready() const { return serves_ && node::why_not_ready(state(), may_act()).empty(); }
+  node::State state() const;
+  const Directory& directory() const { return directory_; }
+  /// Those that have a state here, as they know their ranges.
+  std::vector<std::pair<StoreKind, range::Descriptor>> replicas() const;
+  /// Nothing is under way in brokers and stores.
+  std::string unrest();
+  /// The newest ended liveness epochs of all nodes, as far as the ranges here know.
+  void gather_ended(std::map<NodeId, EpochNumber>& newest) const;
+  /// At rest: a range here that has not ended one of these epochs, or has routes of it. Empty:
+  /// none.
+  std::string left_of(const std::map<NodeId, EpochNumber>& ended) const;
+
+  // -- for clients. `socket` names a connection, of whichever process.
+
+  /// 0: nobody listens.
+  std::uint64_t connect(std::uint16_t loop, MqttClientEnd& client);
+  void write(std::uint64_t socket, std::string bytes);
+  /// The client closes in good order, or breaks the connection: then its last bytes may be lost.
+  void close(std::uint64_t socket, bool abort);
+  /// Whether the client reads.
+  void set_reading(std::uint64_t socket, bool reading);
+
+  Disk& disk() { return disk_; }
+  /// The broker has told that it passes a message of the client over.
+  std::function<void(const std::string& client, std::string_view payload)> on_drop;
+  /// The other nodes end its epoch, whether it knows or not.
+  std::function<void()> on_epoch_over;
+  /// It takes no more clients.
+  std::function<void()> on_stopping;
+  /// It has stopped, and has to be started anew. Without this function it goes on, as if its main
+  /// thread were held up.
+  std::function<void()> on_begin_anew;
+  std::string address;      ///< from its next start on
+  bool is_retired = false;  ///< no client is sent to it
+
+ private:
+  struct Loop;
+  class Control;
+  class StoreShell;
+  using Socket = MqttSocket;
+  using Letter = std::function<void()>;
+
+  // broker::Shared
+  std::string_view intern(std::string_view tenant) override;
+  std::shared_ptr<const retain::RetainSnapshot> newer_retained(std::uint64_t& version) override;
+  session::Stuck stuck_of(const inbox::Name& name, inbox::Incarnation birth) override {
+    return stuck_.of(name, birth);
+  }
+  void ended_behind(const inbox::Name& name, inbox::Incarnation birth, inbox::Seq seq) override {
+    stuck_.ended(name, birth, seq);
+  }
+  std::uint64_t silent_us(NodeId node) const override;
+  EpochNumber ended(NodeId node) const override;
+  broker::Leases leases() const override;
+
+  /// An actor by its number: loops from 0 on, then these.
+  using Actor = std::uint32_t;
+  static constexpr Actor kKeeper = 100;
+  static constexpr Actor kMain = 101;
+  static constexpr Actor kControl = 102;
+  static constexpr Actor kStores = 200;  // and the kind of store
+  StoreShell& store(StoreKind kind) const { return *stores_[static_cast<std::size_t>(kind) - 1]; }
+
+  /// Messages are in the mailbox at once; each is handled some time after the one before.
+  void post(Actor to, Letter letter);
+  void work(Actor actor);
+  /// Not run when the process is gone by then.
+  void after(Micros delay, Letter letter);
+  /// Runs it now, or when the process goes on.
+  void awake(Letter letter);
+  std::uint64_t wall_us() const { return wall_base_ + scheduler_.now(); }
+  unsigned first_inbox_ranges() const { return alone() ? 4 : 2; }
+  bool alone() const { return options_.nodes == 1 && options_.voters != 0; }
+  Machine machine() const { return static_cast<Machine>(id_.value); }
+  void beat(std::uint64_t beat_ms);
+  void on_peer(NodeId node, bool connected);
+  void epoch_is_silent(LivenessEpoch epoch);
+  LivenessEpoch epoch_before() const { return {id_, EpochNumber{epoch_.number.value - 1}}; }
+  void begin_epoch(EpochNumber number);
+  void serve();
+  void request(StoreKind of, Actor asker, broker::Requests requests);
+  void carry_out_keeper();
+  void carry_out(StoreKind kind, stores::Ready& ready);
+  void tell_loops(stores::Ready& ready);
+  void send_replies(StoreKind of, Actor asker, broker::Replies replies);
+
+  // mqtt_loops.cc
+  void tick_loops();
+  void stop_loops();
+  bool are_loops_idle() const;
+  void read_trace(Loop& loop);
+  /// What the shell does around each input of a broker.
+  void input(Loop& loop, const std::function<void(broker::Broker&)>& what);
+  void tell(std::uint16_t loop, std::function<void(broker::Broker&)> what);
+  void tell_loop_of(std::uint64_t session, std::function<void(broker::Broker&)> what);
+  void end_round(Loop& loop);
+  void carry_out(Loop& loop);
+  void send_to_nodes(broker::Ready& ready);
+  void answer_for_earlier_epoch(const wire::DeliveryBatch& batch);
+  void ask_inboxes(Actor asker, broker::InboxRequest ask);
+  mqtt::TimeMs held_since_ms() const;
+
+  const NodeId id_;
+  const MqttNodeOptions options_;
+  MqttCluster& cluster_;
+  Scheduler& scheduler_;
+  Trace& trace_;
+  Random random_;
+  Disk disk_;
+  Directory directory_;
+  std::uint64_t wall_base_;
+  std::vector<std::unique_ptr<StoreShell>> stores_;  // dist, inbox, retain
+  std::uint64_t process_ = 0;
+  bool up_ = false;
+  bool serves_ = false;
+  LivenessEpoch epoch_;
+
+  // Of the process:
+  std::unique_ptr<Control> control_;
+  Micros paused_until_ = 0;
+  std::deque<Letter> deferred_;  // while it stands still
+  std::map<Actor, std::deque<Letter>> mailboxes_;
+  std::unique_ptr<broker::RouteKeeper> keeper_;
+  std::vector<std::unique_ptr<Loop>> loops_;
+  std::map<std::uint64_t, std::unique_ptr<Socket>> sockets_;
+  std::uint64_t last_socket_ = 0;
+  std::map<std::string, std::unique_ptr<std::string>, std::less<>> names_;
+  std::unique_ptr<dispatch::NodeReceivers> receivers_;
+  std::unique_ptr<inbox::InMemorySessions> in_memory_sessions_;
+  session::StuckMessages stuck_;
+  std::uint64_t hash_seed_ = 0;
+  std::map<NodeId, EpochNumber> ended_;
+  Micros epoch_until_ = 0;
+  std::shared_ptr<const retain::Messages> retained_;
+  std::uint64_t retained_version_ = 0;
+  class Journal;
+  class Totals;
+  std::unique_ptr<Totals> totals_;
+};
+
+}  // namespace skald::sim

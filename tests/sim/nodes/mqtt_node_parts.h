@@ -1,0 +1,64 @@
+// The small parts of a simulated node.
+#pragma once
+
+#include "tests/sim/nodes/mqtt_node.h"
+
+namespace skald::sim {
+
+class MqttNode::Journal final : public broker::Journal {
+ public:
+  explicit Journal(MqttNode& of) : node(of) {}
+  void accepted(mqtt::TimeMs, const broker::Connection&, std::string_view, bool) override {}
+  void ended(mqtt::TimeMs, const broker::Connection&) override {}
+  void refused(mqtt::TimeMs, broker::EventKind, std::string_view, const broker::Connection&,
+               std::string_view) override {}
+  void done(mqtt::TimeMs, broker::EventKind, std::string_view, std::string_view,
+            std::string_view) override {}
+  void stalled(mqtt::TimeMs, const broker::Connection&, const mqtt::Publication&) override {}
+  void stuck(mqtt::TimeMs, const broker::Connection& connection, const mqtt::Publication& message,
+             std::uint32_t, bool dropped) override {
+    if (dropped && node.on_drop) node.on_drop(connection.session().client_id(), message.payload());
+  }
+  void duel(mqtt::TimeMs, const broker::Connection&, std::string_view) override {}
+  bool wants_details() const override { return false; }
+
+  MqttNode& node;
+};
+
+class MqttNode::Totals final : public tenant::Totals {
+ public:
+  bool take(std::string_view tenant, Total total) override { return usage_.take(tenant, total); }
+  void add(std::string_view tenant, Total total) override { usage_.add(tenant, total); }
+  void give_back(std::string_view tenant, Total total) override { usage_.give_back(tenant, total); }
+  bool spend(std::string_view tenant, Total rate, std::uint64_t amount,
+             std::uint64_t now_ms) override {
+    return usage_.spend(tenant, rate, amount, now_ms);
+  }
+  bool reserve(std::string_view tenant, Total total, std::uint64_t amount) override {
+    return usage_.reserve(tenant, total, amount);
+  }
+  void release(std::string_view tenant, Total total, std::uint64_t amount) override {
+    usage_.release(tenant, total, amount);
+  }
+  bool exhausted(std::string_view tenant, Total total, std::uint64_t amount) override {
+    return usage_.exhausted(tenant, total, amount);
+  }
+
+ private:
+  tenant::Usage usage_;
+};
+
+struct MqttNode::Loop {
+  explicit Loop(MqttNode& node) : journal(node) {}
+
+  std::uint16_t index = 0;
+  Journal journal;
+  std::unique_ptr<broker::Broker> broker;
+  mqtt::TimeMs held_since_ms = ~mqtt::TimeMs{0};
+  std::uint64_t traced = 0;  // the number of the last line
+  bool has_stopped = false;
+  bool round_comes = false;
+  bool throttle_watched = false;
+};
+
+}  // namespace skald::sim

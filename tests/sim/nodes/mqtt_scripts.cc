@@ -1,0 +1,522 @@
+#include "tests/sim/nodes/mqtt_scripts.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "mqtt/inbox/arrival.h"
+
+namespace skald::sim {
+
+using codec::QoS;
+using codec::ReasonCode;
+using codec::RetainHandling;
+
+namespace {
+
+constexpr std::uint32_t kLasting = 3600;
+constexpr Micros kLook = 5 * kMillisecond;
+
+std::string numbered(const char* name, std::size_t i) { return name + std::to_string(i); }
+
+QoS qos_of(std::uint64_t level) { return static_cast<QoS>(level); }
+
+bool failed(const MqttConnection& connection, std::uint32_t operation) {
+  const auto answer = connection.answer(operation);
+  return !answer || codec::is_error(*answer);
+}
+
+struct Reader {
+  std::string client;
+  std::vector<std::string> filters;
+  QoS qos = QoS::at_least_once;
+  std::uint32_t expiry_s = 0;
+  bool v5 = true;
+  bool absences = false;
+  bool slow = false;  // does not read, now and then
+};
+
+/// Keeps a session with its subscriptions online, but for absences.
+Script read(MqttStage& stage, Reader reader) {
+  MqttSession& session = stage.session(reader.client, reader.expiry_s, reader.v5);
+  std::set<std::string> subscribed;
+  while (!stage.stopping) {
+    MqttConnection& connection = stage.connect(session);
+    while (!connection.is_open() && !connection.is_closed()) co_await stage.pass(kLook);
+    if (connection.is_closed()) {
+      co_await stage.pass_up_to(70 * kMillisecond);
+      continue;
+    }
+    if (!connection.session_present()) subscribed.clear();
+    for (const std::string& filter : reader.filters) {
+      if (subscribed.contains(filter)) continue;
+      const std::uint32_t operation = connection.subscribe(
+          filter, {.qos = reader.qos, .retain_handling = RetainHandling::do_not_send});
+      while (!connection.answer(operation) && !connection.is_closed()) co_await stage.pass(kLook);
+      if (!failed(connection, operation)) subscribed.insert(filter);
+    }
+    const Micros leaves = stage.now() + 100 * kMillisecond + stage.random().below(2 * kSecond);
+    while (!connection.is_closed()) {
+      co_await stage.pass(20 * kMillisecond);
+      if (stage.paused) continue;
+      if (reader.slow && stage.random().one_in(50)) {
+        connection.set_reading(false);
+        co_await stage.pass_up_to(3 * kSecond);
+        connection.set_reading(true);
+      }
+      if (!reader.absences || stage.now() < leaves) continue;
+      if (stage.random().one_in(2)) {
+        connection.disconnect();
+      } else {
+        connection.abort();
+      }
+      co_await stage.pass_up_to(500 * kMillisecond);
+    }
+  }
+}
+
+struct Writer {
+  std::string client;
+  std::vector<std::string> topics;  // one that ends in a slash gets the number of its message
+  std::vector<std::uint64_t> qos;
+  std::uint32_t expiry_s = 0;
+  bool v5 = true;
+  bool absences = false;
+  /// Some messages expire, but not on topics that begin so: slow readers have them, and the
+  /// interval of a message that waits in the network counts down no more.
+  std::vector<std::string> read_slowly = {};
+  Micros pause = 30 * kMillisecond;
+  std::uint64_t burst = 6;
+};
+
+/// Publishes in bursts, and comes back whenever its connection is gone.
+Script write(MqttStage& stage, Writer writer) {
+  MqttSession& session = stage.session(writer.client, writer.expiry_s, writer.v5);
+  Random& random = stage.random();
+  while (!stage.stopping) {
+    MqttConnection& connection = stage.connect(session);
+    const Micros leaves = stage.now() + 300 * kMillisecond + random.below(3 * kSecond);
+    while (!connection.is_closed()) {
+      co_await stage.pass_up_to(writer.pause);
+      if (stage.paused) continue;
+      const std::size_t n =
+          std::min<std::size_t>(connection.room(), random.below(writer.burst + 1));
+      for (std::size_t i = 0; i < n; ++i) {
+        std::string topic = writer.topics[random.below(writer.topics.size())];
+        if (topic.ends_with('/')) topic += std::to_string(stage.history.last_message() + 1);
+        const bool slow = std::ranges::any_of(
+            writer.read_slowly, [&](const std::string& start) { return topic.starts_with(start); });
+        const std::optional<std::uint32_t> expiry =
+            !slow && random.one_in(20) ? std::optional<std::uint32_t>(kLasting) : std::nullopt;
+        connection.publish(topic, qos_of(writer.qos[random.below(writer.qos.size())]), false, false,
+                           expiry);
+      }
+      if (writer.absences && stage.now() > leaves) connection.abort();
+    }
+    co_await stage.pass_up_to(100 * kMillisecond);
+  }
+}
+
+/// Contenders for one client id, each connecting while the one before is still there.
+Script contend(MqttStage& stage, std::string client) {
+  MqttSession& session = stage.session(client, kLasting);
+  Random& random = stage.random();
+  MqttConnection* current = nullptr;
+  while (!stage.stopping) {
+    co_await stage.pass_up_to(400 * kMillisecond);
+    if (stage.paused && current != nullptr && current->is_open()) continue;
+    MqttConnection& connection = stage.connect(session);
+    while (!connection.is_open() && !connection.is_closed()) co_await stage.pass(kLook);
+    current = &connection;
+    for (std::uint64_t n = 1 + random.below(5); n > 0; --n) {
+      if (stage.paused || connection.room() == 0) break;
+      connection.publish("w2/" + client, qos_of(1 + random.below(2)));
+      co_await stage.pass_up_to(20 * kMillisecond);
+    }
+  }
+}
+
+/// Sets, clears and expiries of retained messages.
+Script retain(MqttStage& stage, std::string client, std::vector<std::string> topics,
+              std::uint32_t expiry_s) {
+  MqttSession& session = stage.session(client, expiry_s);
+  Random& random = stage.random();
+  while (!stage.stopping) {
+    MqttConnection& connection = stage.connect(session);
+    while (!connection.is_closed()) {
+      co_await stage.pass_up_to(60 * kMillisecond);
+      // The search for an order of the writes grows with those that are open at once.
+      if (stage.paused || connection.room() == 0 || session.outgoing.size() > 4) continue;
+      const std::uint64_t kind = random.below(100);
+      const std::optional<std::uint32_t> expiry =
+          kind > 95 ? std::optional<std::uint32_t>(4) : std::nullopt;
+      // Most writes go to a few topics: on the others a subscriber can see that nothing is there
+      // before the next write hides it.
+      const std::size_t hot = std::min<std::size_t>(4, topics.size());
+      const std::size_t topic = random.one_in(10) ? random.below(topics.size()) : random.below(hot);
+      connection.publish(topics[topic], qos_of(1 + random.below(2)), true, kind < 30, expiry);
+    }
+    co_await stage.pass_up_to(100 * kMillisecond);
+  }
+}
+
+/// One clean session that subscribes and reads until nothing more comes.
+Script scan(MqttStage& stage, std::string client, std::string filter, Micros quiet) {
+  // A session that could stay gets its retained messages by its queue.
+  const std::uint32_t expiry_s = stage.random().one_in(3) ? 60 : 0;
+  MqttSession& session = stage.session(client, expiry_s);
+  MqttConnection& connection = stage.connect(session, true);
+  while (!connection.is_open() && !connection.is_closed()) co_await stage.pass(kLook);
+  if (connection.is_closed()) co_return;
+  const std::uint32_t operation =
+      connection.subscribe(filter, {.qos = qos_of(stage.random().below(3))});
+  while (!connection.answer(operation) && !connection.is_closed()) co_await stage.pass(kLook);
+  if (connection.is_closed() || failed(connection, operation)) co_return;
+  std::size_t before = 0;
+  for (Micros end = stage.now() + quiet; stage.now() < end && !connection.is_closed();) {
+    co_await stage.pass(20 * kMillisecond);
+    const std::size_t there = connection.retained_topics.size();
+    if (there > 0 && filter.find_first_of("+#") == std::string::npos) break;
+    // Retained messages may wait behind live ones that the client has not read.
+    const bool behind =
+        connection.lag() > quiet / 4 && connection.last_received() + quiet / 2 > stage.now();
+    if (there > before || behind) end = stage.now() + quiet;
+    before = there;
+  }
+  if (connection.is_closed()) co_return;
+  connection.read_end(operation);
+  connection.disconnect(ReasonCode::success,
+                        expiry_s == 0 ? std::nullopt : std::optional<std::uint32_t>(0));
+}
+
+std::vector<std::string> retained_topics() {
+  std::vector<std::string> topics;
+  for (std::size_t i = 0; i < 12; ++i)
+    topics.push_back("w3/" + numbered("", i % 3) + "/" + numbered("", i));
+  return topics;
+}
+
+Script scan_all_the_time(MqttStage& stage, std::size_t scanner) {
+  const std::vector<std::string> topics = retained_topics();
+  Random& random = stage.random();
+  for (std::size_t n = 0; !stage.stopping; ++n) {
+    co_await stage.pass_up_to(500 * kMillisecond);
+    if (stage.paused) continue;
+    const std::uint64_t kind = random.below(10);
+    const std::string filter = kind < 4   ? "w3/" + std::to_string(random.below(3)) + "/+"
+                               : kind < 5 ? "w3/#"
+                                          : topics[random.below(topics.size())];
+    stage.run(scan(stage, "w3-scan-" + std::to_string(scanner) + "-" + std::to_string(n), filter,
+                   stage.feed_time()));
+  }
+}
+
+Script will(MqttStage& stage, std::size_t i) {
+  Random& random = stage.random();
+  const std::string client = numbered("w5-", i);
+  while (!stage.stopping) {
+    co_await stage.pass_up_to(100 * kMillisecond);
+    if (stage.paused) continue;
+    static constexpr std::uint32_t kDelays[] = {0, 0, 2, 4};
+    const std::uint32_t delay_s = kDelays[random.below(4)];
+    MqttSession& session = stage.session(client, delay_s > 0 ? 30 : 0);
+    const MqttWill will{.message = stage.history.new_message(),
+                        .topic = "w5/" + std::to_string(i) + "/will",
+                        .qos = qos_of(1 + random.below(2)),
+                        .delay_s = delay_s};
+    const bool clean = delay_s == 0 || random.below(10) < 3;
+    MqttConnection& connection = stage.connect(session, clean, will);
+    while (!connection.is_open() && !connection.is_closed()) co_await stage.pass(kLook);
+    for (Micros end = stage.now() + random.below(1500 * kMillisecond);
+         stage.now() < end && !connection.is_closed();) {
+      co_await stage.pass(20 * kMillisecond);
+    }
+    if (connection.is_open()) {
+      const std::uint64_t way = random.below(4);
+      if (way == 0) connection.disconnect();
+      if (way == 1) connection.abort();
+      if (way == 2) connection.disconnect(ReasonCode::disconnect_with_will);
+      if (way == 3) {
+        MqttConnection& other = stage.connect(session, delay_s == 0);
+        while (!other.is_open() && !other.is_closed()) co_await stage.pass(kLook);
+        if (other.is_open()) other.disconnect();
+      }
+    }
+    if (delay_s == 0) continue;
+    // Back before the delay, after it, or at an unlucky moment.
+    const Micros back[] = {100 * kMillisecond, 100 * kMillisecond, delay_s * kSecond,
+                           delay_s * kSecond + 2500 * kMillisecond};
+    co_await stage.pass(back[random.below(4)]);
+  }
+}
+
+/// Retains "online" when it is connected, and has its will say "offline". Comes back at once, often
+/// before its earlier connection has ended.
+Script device(MqttStage& stage, std::size_t i) {
+  Random& random = stage.random();
+  const std::string topic = numbered("w7/", i);
+  MqttSession& session = stage.session(numbered("w7-", i), i % 2 == 0 ? 0 : 60);
+  MqttStage::Online& online = stage.devices[topic];
+  while (!stage.stopping) {
+    online.message = 0;
+    const Micros began = stage.now();
+    MqttConnection& connection = stage.connect(
+        session, std::nullopt,
+        MqttWill{.message = stage.history.new_message(), .topic = topic, .retain = true});
+    while (!connection.is_open() && !connection.is_closed()) co_await stage.pass(kLook);
+    // CONNACK waits for what earlier connections have left, but not for ever (design.md section 5).
+    online.in_time &= stage.now() < began + inbox::Arrival::kPatienceMs * kMillisecond;
+    if (connection.is_closed()) {
+      co_await stage.pass_up_to(50 * kMillisecond);
+      continue;
+    }
+    connection.publish(topic, QoS::at_least_once, true);
+    const std::uint64_t message = stage.history.last_message();
+    while (!session.outgoing.empty() && !connection.is_closed()) co_await stage.pass(kLook);
+    if (connection.is_closed()) continue;
+    online.message = message;
+    co_await stage.pass_up_to(500 * kMillisecond);
+    while (stage.paused && !connection.is_closed()) co_await stage.pass(20 * kMillisecond);
+    const std::uint64_t way = random.below(4);
+    if (way == 0) connection.abort();
+    if (way == 1) connection.disconnect(ReasonCode::disconnect_with_will);
+    if (way == 2) connection.disconnect();
+  }
+}
+
+/// Sessions that end, by expiry, clean start or a changed expiry, and subscriptions that come and
+/// go.
+Script live(MqttStage& stage, std::size_t i) {
+  static const std::vector<std::string> kFilters = {"w6/0", "w6/1", "w6/2", "w6/3", "w6/+"};
+  Random& random = stage.random();
+  MqttSession& session = stage.session(numbered("w6-", i), kLasting, i != 0);
+  std::set<std::string> filters;
+  while (!stage.stopping) {
+    co_await stage.pass_up_to(100 * kMillisecond);
+    if (stage.paused) continue;
+    static constexpr std::uint32_t kExpiries[] = {1, 3, kLasting, kLasting, kLasting};
+    if (session.version == codec::Version::v5) session.expiry_s = kExpiries[random.below(5)];
+    MqttConnection& connection = stage.connect(session, random.one_in(10));
+    while (!connection.is_open() && !connection.is_closed()) co_await stage.pass(kLook);
+    if (connection.is_closed()) continue;
+    if (!connection.session_present()) filters.clear();
+    for (std::uint64_t n = 1 + random.below(4); n > 0 && !connection.is_closed(); --n) {
+      const std::string& filter = kFilters[random.below(kFilters.size())];
+      const bool leave = filters.contains(filter) && random.below(10) < 6;
+      const std::uint32_t operation =
+          leave ? connection.unsubscribe(filter)
+                : connection.subscribe(filter, {.qos = qos_of(1 + random.below(2)),
+                                                .retain_handling = RetainHandling::do_not_send});
+      // Mostly it waits for the answer; a change with another behind it takes effect, too.
+      while (random.below(10) < 9 && !connection.answer(operation) && !connection.is_closed()) {
+        co_await stage.pass(kLook);
+      }
+      if (leave) {
+        filters.erase(filter);
+      } else {
+        filters.insert(filter);
+      }
+      co_await stage.pass_up_to(400 * kMillisecond);
+    }
+    while (stage.paused && !connection.is_closed()) co_await stage.pass(100 * kMillisecond);
+    if (connection.is_open()) {
+      if (random.below(10) < 3) {
+        connection.abort();
+      } else if (random.below(10) < 3) {
+        static constexpr std::uint32_t kChanged[] = {0, 1, kLasting};
+        connection.disconnect(ReasonCode::success, kChanged[random.below(3)]);
+      } else {
+        connection.disconnect();
+      }
+    }
+    static constexpr Micros kAway[] = {0, 100 * kMillisecond, 1500 * kMillisecond, 4 * kSecond};
+    co_await stage.pass_up_to(kAway[random.below(4)]);
+  }
+}
+
+void begin_publishes(MqttStage& stage) {
+  std::vector<std::string> topics;
+  for (std::size_t i = 0; i < 8; ++i) {
+    topics.push_back("w1/" + std::to_string(i % 4) + "/" + std::to_string(i));
+  }
+  const std::vector<std::uint64_t> qos[] = {{1}, {2}, {1, 2}, {0, 1, 2}};
+  for (std::size_t i = 0; i < 4; ++i) {
+    stage.run(write(stage, {.client = numbered("w1-pub-", i),
+                            .topics = topics,
+                            .qos = qos[i],
+                            .expiry_s = i % 2 == 0 ? kLasting : 0,
+                            .v5 = i != 3,
+                            .absences = i >= 2,
+                            .read_slowly = {"w1/1/", "w1/3/"}}));
+  }
+  const QoS one = QoS::at_least_once;
+  const QoS two = QoS::exactly_once;
+  const Reader readers[] = {
+      {.client = "w1-sub-0", .filters = {"w1/0/+"}, .qos = one, .expiry_s = kLasting},
+      {.client = "w1-sub-1", .filters = {"w1/1/+"}, .qos = two, .expiry_s = kLasting, .slow = true},
+      {.client = "w1-sub-2",
+       .filters = {"w1/#"},
+       .qos = two,
+       .expiry_s = kLasting,
+       .absences = true},
+      {.client = "w1-sub-3",
+       .filters = {"w1/0/0", "w1/1/1"},
+       .qos = two,
+       .expiry_s = kLasting,
+       .v5 = false,
+       .absences = true},
+      {.client = "w1-sub-4", .filters = {"w1/2/2"}, .qos = one},
+      {.client = "w1-sub-5", .filters = {"w1/+/3", "w1/3/#"}, .qos = two, .slow = true},
+  };
+  for (const Reader& reader : readers) stage.run(read(stage, reader));
+}
+
+void begin_groups(MqttStage& stage) {
+  for (std::size_t i = 0; i < 2; ++i) {
+    stage.run(write(stage, {.client = numbered("w4-pub-", i),
+                            .topics = {"w4/0", "w4/1", "w4/2"},
+                            .qos = {1, 2},
+                            .expiry_s = i == 0 ? kLasting : 0}));
+  }
+  for (std::size_t i = 0; i < 3; ++i) {
+    const std::uint32_t mixed = i == 0 ? 0 : kLasting;
+    stage.run(read(stage, {.client = numbered("w4-p-", i),
+                           .filters = {"$share/p/w4/+"},
+                           .expiry_s = kLasting,
+                           .absences = i > 0}));
+    stage.run(read(stage, {.client = numbered("w4-t-", i),
+                           .filters = {"$share/t/w4/+"},
+                           .expiry_s = 0,
+                           .absences = i > 0}));
+    stage.run(read(stage, {.client = numbered("w4-m-", i),
+                           .filters = {"$share/m/w4/+"},
+                           .expiry_s = mixed,
+                           .absences = i > 0}));
+  }
+  for (std::size_t i = 3; i < stage.group_size; ++i) {
+    stage.run(read(stage, {.client = numbered("w4-m-", i),
+                           .filters = {"$share/m/w4/+"},
+                           .expiry_s = i % 2 == 0 ? 0 : kLasting,
+                           .absences = true}));
+  }
+}
+
+void begin_retained(MqttStage& stage) {
+  const std::vector<std::string> topics = retained_topics();
+  for (std::size_t i = 0; i < 3; ++i) {
+    // Two writers for each topic, so that writes also compete.
+    std::vector<std::string> mine;
+    for (std::size_t j = 0; j < topics.size(); ++j) {
+      if (j % 3 != i) mine.push_back(topics[j]);
+    }
+    stage.run(retain(stage, numbered("w3-pub-", i), mine, i % 2 == 0 ? kLasting : 0));
+  }
+  for (std::size_t i = 0; i < 2; ++i) stage.run(scan_all_the_time(stage, i));
+  stage.run(read(stage, {.client = "w3-watch",
+                         .filters = {"w3/#"},
+                         .qos = QoS::exactly_once,
+                         .expiry_s = kLasting,
+                         .absences = true}));
+}
+
+}  // namespace
+
+MqttSession& MqttStage::session(std::string client, std::uint32_t expiry_s, bool v5) {
+  sessions_.push_back(std::make_unique<MqttSession>(
+      MqttSession{.client = std::move(client),
+                  .version = v5 ? codec::Version::v5 : codec::Version::v311,
+                  .expiry_s = expiry_s}));
+  return *sessions_.back();
+}
+
+MqttConnection& MqttStage::connect(MqttSession& session, std::optional<bool> clean,
+                                   const std::optional<MqttWill>& will) {
+  const std::vector<MqttNode*> nodes = cluster_.in_use();
+  MqttNode& node = *nodes[random_.below(nodes.size())];
+  connections_.push_back(std::make_unique<MqttConnection>(node, history, scheduler_, session));
+  const auto loop = static_cast<std::uint16_t>(random_.below(2));
+  connections_.back()->connect(loop, clean.value_or(session.expiry_s == 0), will);
+  return *connections_.back();
+}
+
+std::string MqttStage::offline(const std::string& watcher) const {
+  const auto seen = std::ranges::find(
+      sessions_, watcher, [](const auto& one) -> const auto& { return one->client; });
+  if (seen == sessions_.end()) return {};
+  for (const auto& [topic, online] : devices) {
+    const auto newest = (*seen)->newest.find(topic);
+    if (online.message == 0 || !online.in_time || newest == (*seen)->newest.end()) continue;
+    if (newest->second == online.message) continue;
+    return topic + " shows message " + std::to_string(newest->second) + ", not " +
+           std::to_string(online.message) + " of the device that is connected";
+  }
+  return {};
+}
+
+std::string MqttStage::fault() const {
+  for (const auto& connection : connections_) {
+    if (!connection->fault.empty()) return connection->fault;
+  }
+  return {};
+}
+
+void begin(MqttStage& stage, MqttLoad load) {
+  const auto watch = [&stage](const char* client, const char* filter, QoS qos) {
+    stage.run(
+        read(stage, {.client = client, .filters = {filter}, .qos = qos, .expiry_s = kLasting}));
+  };
+  switch (load) {
+    case MqttLoad::kPublishes:
+      return begin_publishes(stage);
+    case MqttLoad::kTakeovers:
+      watch("w2-watch", "w2/#", QoS::exactly_once);
+      for (std::size_t i = 0; i < 2; ++i) stage.run(contend(stage, numbered("w2-", i)));
+      return;
+    case MqttLoad::kRetained:
+      return begin_retained(stage);
+    case MqttLoad::kWills:
+      watch("w5-watch-1", "w5/#", QoS::at_least_once);
+      watch("w5-watch-2", "w5/+/will", QoS::exactly_once);
+      for (std::size_t i = 0; i < 3; ++i) stage.run(will(stage, i));
+      return;
+    case MqttLoad::kGroups:
+      return begin_groups(stage);
+    case MqttLoad::kLives:
+      for (std::size_t i = 0; i < 2; ++i) {
+        stage.run(write(stage, {.client = numbered("w6-pub-", i),
+                                .topics = {"w6/0", "w6/1", "w6/2", "w6/3"},
+                                .qos = {1, 2},
+                                .expiry_s = i == 0 ? kLasting : 0}));
+      }
+      for (std::size_t i = 0; i < 4; ++i) stage.run(live(stage, i));
+      return;
+    case MqttLoad::kPresence:
+      watch("w7-watch", "w7/#", QoS::exactly_once);
+      for (std::size_t i = 0; i < 4; ++i) stage.run(device(stage, i));
+      return;
+  }
+}
+
+/// The publishers' sessions end with their connections, so no message is offered twice.
+void begin_full_queues(MqttStage& stage) {
+  for (std::size_t i = 0; i < 2; ++i) {
+    stage.run(write(
+        stage,
+        {.client = numbered("w8-pub-", i), .topics = {"w8/"}, .qos = {1}, .read_slowly = {"w8/"}}));
+  }
+  const std::vector<std::string> all = {"w8/#"};
+  stage.run(
+      read(stage, {.client = "w8-0", .filters = all, .expiry_s = kLasting, .absences = true}));
+  stage.run(read(stage, {.client = "w8-1", .filters = all, .expiry_s = kLasting, .slow = true}));
+  stage.run(read(stage, {.client = "w8-2", .filters = all, .slow = true}));
+}
+
+void read_retained(MqttStage& stage) {
+  std::size_t n = 0;
+  for (const std::string& topic : retained_topics()) {
+    stage.run(scan(stage, numbered("w3-last-", ++n), topic, 2 * kSecond));
+  }
+  stage.run(scan(stage, "w3-last-all", "w3/#", 2 * kSecond));
+}
+
+}  // namespace skald::sim

@@ -1,0 +1,78 @@
+// The broker's end of a simulated connection, and the network between it and the client: bytes in
+// order, late, in pieces; a receive buffer that fills up when nobody reads.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "config/base/random.h"
+#include "mqtt/broker/broker.h"
+#include "mqtt/broker/connections/client_transport.h"
+#include "mqtt/broker/connections/connection.h"
+#include "tests/sim/engine/scheduler.h"
+#include "tests/sim/nodes/mqtt_node.h"
+
+namespace skald::sim {
+
+class MqttSocket final : public broker::ClientTransport {
+ public:
+  struct Around {
+    Scheduler& scheduler;
+    std::uint64_t number;  ///< broker::Peer::number
+    /// Runs something on the connection's loop, as an input of its broker.
+    std::function<void(const std::function<void(broker::Broker&)>&)> input;
+    /// The broker has forgotten the connection: the socket may be freed, but not at once.
+    std::function<void()> gone;
+    Micros delay;
+    std::size_t buffer;
+  };
+
+  MqttSocket(Around around, broker::Broker& broker, MqttClientEnd& client, Random random);
+
+  void client_writes(std::string bytes);
+  void client_closes(bool abort);
+  void client_reads(bool reading);
+  /// Its bytes that are on their way to the client may be lost.
+  void process_died(Random& random);
+
+ private:
+  // broker::ClientTransport
+  Written write(const session::Output::Piece* pieces, std::size_t count) override;
+  void await_room() override { awaits_room_ = true; }
+  void watch(bool reading) override;
+  void probe() override {}
+  bool has_ended() const override { return closed_ && sent_.empty(); }
+  void end_output() override { close_to_client(); }
+  void end() override;
+
+  void read_later();
+  void read();
+  void deliver_later();
+  void deliver();
+  void close_to_client();
+  void after(Micros delay, std::function<void()> what);
+
+  Around around_;
+  std::shared_ptr<int> alive_ = std::make_shared<int>(0);
+  MqttClientEnd* client_;  // null: it has heard of the end
+  Random random_;
+  // From the client:
+  std::string sent_;  // written by it, not read by the broker
+  bool closed_ = false;
+  bool aborted_ = false;
+  bool watched_ = true;
+  bool read_comes_ = false;
+  // To the client:
+  std::string written_;
+  bool output_ended_ = false;
+  bool reads_ = true;
+  bool delivery_comes_ = false;
+  bool awaits_room_ = false;
+  bool reset_ = false;  // the client is gone, and has said so
+  bool ended_ = false;  // the broker has forgotten it
+  broker::Connection connection_;
+};
+
+}  // namespace skald::sim

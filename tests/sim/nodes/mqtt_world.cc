@@ -1,0 +1,374 @@
+#include "tests/sim/nodes/mqtt_world.h"
+
+#include <algorithm>
+#include <cstdio>
+#include <cstdlib>
+#include <fstream>
+#include <map>
+#include <utility>
+#include <vector>
+
+#include "tests/chaos/checker/check.h"
+#include "tests/sim/engine/partitions.h"
+#include "tests/sim/engine/trace.h"
+
+namespace skald::sim {
+namespace {
+
+/// How long everything may take to come to rest after the last fault.
+constexpr Micros kPatience = 60 * kSecond;
+/// How long clients may go on reading what is queued for them: 40,000 messages take 2,000 s with a
+/// window of one and 50 ms for each round trip.
+constexpr Micros kReading = 3600 * kSecond;
+constexpr Micros kQuiet = 1500 * kMillisecond;
+/// What a client did may be seen so much later by nodes that stand still or do not hear each other.
+constexpr Micros kApart = 10 * kSecond;
+/// When a node has died, its ranges may have no leader for so long, and hear of clients late.
+constexpr Micros kLeaderless = 3 * kSecond;
+/// After a silence: until connections stand again (3 s to notice, as in mqtt_links.cc) and delivery
+/// channels have repeated what was lost.
+constexpr Micros kCaughtUp = 6 * kSecond;
+
+class MqttWorld {
+ public:
+  MqttWorld(const MqttOptions& options, bool loud)
+      : options_(options),
+        random_(mix_seed(options.seed) ^ 0x3a77),
+        trace_(scheduler_, loud),
+        cluster_(options.node, options.network, scheduler_, trace_, random_.fork()),
+        stage_(cluster_, scheduler_, random_.fork()),
+        operator_(cluster_, stage_, scheduler_, random_.fork()) {}
+
+  Outcome run() {
+    start_nodes();
+    stage_.group_size = options_.group_size;
+    if (!options_.node.traced.empty()) begin_full_queues(stage_);
+    for (std::size_t i = 0; i < kMqttLoads; ++i) {
+      if (options_.loads[i]) begin(stage_, static_cast<MqttLoad>(i));
+    }
+    schedule_splits();
+    kills_left_ = options_.kills;
+    schedule_kill();
+    if (options_.changes.empty()) under_faults([] {});
+    for (const Change change : options_.changes) {
+      ++stats_[Fault::kMembership];
+      if (trace_.loud()) trace_.say(0, std::string("the operator begins: ") + name_of(change));
+      under_faults([&] { make(change, operator_, random_); });
+    }
+    while (kills_left_ > 0) operator_.pass(100 * kMillisecond);
+    Outcome outcome;
+    outcome.violation = operator_.violation().none() ? come_to_rest() : operator_.violation();
+    if (outcome.violation.none()) {
+      outcome.violation = judge();
+    } else if (trace_.loud()) {
+      std::printf("%s\n", stage_.history.text().c_str());
+    }
+    outcome.trace_hash = mix(trace_.hash(), hash_of(stage_.history.text()));
+    outcome.stats = stats_;
+    outcome.stats[Count::kSeeds] = 1;
+    outcome.stats[Count::kStarts] = operator_.starts();
+    outcome.stats[Count::kEvents] = scheduler_.executed();
+    outcome.stats[Count::kMicros] = scheduler_.now();
+    outcome.stats[Count::kAcked] = stage_.history.acked;
+    outcome.stats[Count::kMessages] = cluster_.links.network().counters().sent;
+    outcome.stats[Count::kLost] = cluster_.links.network().counters().lost;
+    for (const auto& node : cluster_.nodes) {
+      outcome.stats[Count::kSyncs] += node->disk().counters().syncs;
+    }
+    outcome.stats[Count::kSplits] = operator_.members().front()->inbox_splits();
+    return outcome;
+  }
+
+ private:
+  bool alone() const { return options_.node.nodes == 1 && options_.changes.empty(); }
+  bool all_serve() const { return std::ranges::all_of(operator_.members(), &MqttNode::serves); }
+
+  /// Blank nodes start one after the other, and one may die while they found their cluster.
+  void start_nodes() {
+    const bool are_blank = options_.node.voters == 0;
+    if (are_blank && options_.crashes > 0) {
+      scheduler_.after(random_.below(3 * kSecond),
+                       [this] { operator_.crash(operator_.any_member()); });
+    }
+    for (MqttNode* node : operator_.members()) {
+      if (are_blank) operator_.pass(random_.below(500 * kMillisecond));
+      operator_.start(*node);
+    }
+    operator_.pass(3 * kSecond);
+    operator_.await("liveness", [this] { return all_serve() ? "" : "the nodes do not serve"; });
+    if (are_blank) operator_.await_balance();
+  }
+
+  /// Clients work and faults strike for `load_time`, however long `work` takes.
+  void under_faults(const std::function<void()>& work) {
+    const Micros end = scheduler_.now() + options_.load_time;
+    Disk& slow = operator_.any_member().disk();
+    slow.slow_down(options_.slow_sync);
+    stats_[Fault::kDiskSlow] += options_.slow_sync > 0 ? 1 : 0;
+    stage_.paused = false;
+    scheduler_.at(end, [this, &slow] {
+      stage_.paused = kills_left_ == 0;
+      slow.slow_down(0);
+    });
+    schedule_faults();
+    work();
+    if (scheduler_.now() <= end) operator_.pass(end + 1 - scheduler_.now());
+  }
+
+  void schedule_faults() {
+    const auto strike = [this](std::uint32_t times, Fault fault, auto what) {
+      for (std::uint32_t i = 0; i < times; ++i) {
+        scheduler_.after(random_.below(options_.load_time), [this, fault, what] {
+          ++stats_[fault];
+          what(operator_.any_member());
+        });
+      }
+    };
+    strike(options_.crashes, Fault::kCrash, [this](MqttNode& node) { operator_.crash(node); });
+    strike(options_.pauses, Fault::kPause, [this](MqttNode& node) {
+      const Micros duration = random_.between(5, 5000) * kMillisecond;
+      node.pause(duration);
+      silent_for(duration);
+    });
+    strike(options_.partitions, Fault::kPartition, [this](MqttNode&) {
+      partition(scheduler_, cluster_.links.network(), random_,
+                static_cast<Machine>(cluster_.nodes.size()));
+      silent_for(kPartitionMax);
+    });
+  }
+
+  /// At times when no other fault is drawn, so that these stay as they are in the world mqtt.
+  void schedule_splits() {
+    Random random(mix_seed(options_.seed) ^ 0x5b11);
+    for (std::uint32_t i = 0; i < options_.splits; ++i) {
+      const std::uint64_t hint = random.next();
+      scheduler_.after(random.below(options_.load_time), [this, hint, i] {
+        for (const auto& node : cluster_.nodes) {
+          if (node->split_inbox(hint, RangeId{1000 + i})) ++stats_[Fault::kSplit];
+        }
+      });
+    }
+  }
+
+  void schedule_kill() {
+    if (kills_left_ == 0) return;
+    scheduler_.after(random_.between(10, 1000) * kMillisecond, [this] {
+      if (all_serve()) {
+        --kills_left_;
+        ++stats_[Fault::kCrash];
+        operator_.crash(operator_.any_member());
+      }
+      schedule_kill();
+    });
+  }
+
+  void silent_for(Micros duration) {
+    silences_.push_back({scheduler_.now(), scheduler_.now() + duration + kCaughtUp});
+  }
+
+  /// Everybody comes back, all that is queued is read, nobody waits.
+  Violation come_to_rest() {
+    stage_.paused = true;
+    cluster_.links.calm();
+    // A loop remembers for a minute that a queue was long (mqtt/inbox/insert_throttle.h).
+    const Micros end = scheduler_.now() + (options_.node.traced.empty() ? 1 : 2) * kPatience;
+    std::string why;
+    do {
+      if (scheduler_.now() >= end + (reads() ? kReading : 0)) return {"liveness", why};
+      operator_.pass(100 * kMillisecond);
+      why = unrest();
+    } while (!why.empty());
+    for (const auto& connection : stage_.connections()) {
+      if (connection->is_open()) connection->drained(kQuiet);
+    }
+    if (options_.loads[static_cast<std::size_t>(MqttLoad::kRetained)]) read_retained(stage_);
+    // A connection that lost its session shows itself by staying open.
+    operator_.pass((alone() ? 4 : 16) * kSecond);
+    stage_.stopping = true;
+    return {};
+  }
+
+  std::string unrest() {
+    for (MqttNode* node : operator_.members()) {
+      const std::string why = node->unrest();
+      if (!why.empty()) return "node " + std::to_string(node->id().value) + ": " + why;
+    }
+    for (const auto& connection : stage_.connections()) {
+      if (connection->is_closed()) continue;
+      if (!connection->is_open())
+        return "connection " + std::to_string(connection->number()) + " waits for CONNACK";
+    }
+    return reads() ? "messages still come" : "";
+  }
+
+  bool reads() const {
+    return std::ranges::any_of(stage_.connections(), [this](const auto& one) {
+      return !one->is_closed() && one->last_received() + kQuiet > scheduler_.now();
+    });
+  }
+
+  /// A liveness epoch that has ended in one range has ended in all, and left nothing.
+  std::string left_of_epochs() const {
+    std::map<NodeId, EpochNumber> ended;
+    for (const auto& node : cluster_.nodes) node->gather_ended(ended);
+    for (const auto& node : cluster_.nodes) {
+      if (std::string left = node->left_of(ended); !left.empty()) return left;
+    }
+    return {};
+  }
+
+  Violation judge() {
+    if (std::string fault = stage_.fault(); !fault.empty()) return {"a client's stream", fault};
+    if (std::string left = left_of_epochs(); !left.empty()) return {"ended liveness epochs", left};
+    if (std::string fault = stage_.offline("w7-watch"); !fault.empty()) return {"presence", fault};
+    auto history = checker::parse_history(stage_.history.text());
+    if (!history.ok()) return {"history", history.error().message};
+    checker::Options options;
+    options.silences = silences_;
+    options.eps_us = !silences_.empty() ? kApart
+                     : !alone() && options_.crashes + options_.kills + options_.changes.size() > 0
+                         ? kLeaderless
+                         : Micros{200 * kMillisecond};
+    options.eps_us += options_.node.clock_skew;
+    // The inbox and the dist range, one after the other; each may wait for two slow syncs.
+    if (options_.node.disk.slow_per_mille > 0) options.request_us = 4 * options_.node.disk.slow;
+    options.request_us += 4 * options_.slow_sync;
+    options.weak_transients = !alone();
+    // In a cluster the epoch of a node ends 3 s after it was heard last, when there is a quorum.
+    options.kill_grace_us = (alone() ? 3 : 15) * kSecond;
+    options.close_grace_us = (alone() ? 3 : 15) * kSecond;
+    const checker::Report report = checker::check(*history, options);
+    if (report.total() == 0) return {};
+    if (trace_.loud()) {
+      std::printf("%s\n%s\n", stage_.history.text().c_str(), report.text(*history).c_str());
+    }
+    const checker::Violation& first = report.violations().front();
+    const auto& row = checker::kInvariantRows[static_cast<std::size_t>(first.invariant)];
+    std::string what = first.what;
+    for (const std::uint32_t event : first.events) what += "; " + history->line(event);
+    return {std::string(row.name) + " " + row.what, what};
+  }
+
+  const MqttOptions options_;
+  Random random_;
+  Scheduler scheduler_;
+  Trace trace_;
+  MqttCluster cluster_;
+  MqttStage stage_;
+  Operator operator_;
+  std::vector<checker::Silence> silences_;
+  Stats stats_;
+  std::uint32_t kills_left_ = 0;
+};
+
+void draw_cluster(Random& random, MqttOptions& options) {
+  options.node.voters = options.node.nodes < 5 || random.one_in(2) ? 3 : 5;
+  options.node.balances = true;
+  options.node.set_voter_count(options.node.voters);
+  options.crashes = static_cast<std::uint32_t>(random.below(3));
+  options.pauses = static_cast<std::uint32_t>(random.below(3));
+  options.partitions = static_cast<std::uint32_t>(random.below(3));
+  options.network.delay_min = std::uint64_t{1} << random.between(6, 11);
+  options.network.delay_spread = options.network.delay_min * random.between(1, 6);
+  options.network.slow_per_mille = random.one_in(3) ? 5 : 0;
+  options.network.reset_per_mille = 0;
+}
+
+const char* const kLoadNames[] = {"publishes", "takeovers", "retained", "wills",
+                                  "groups",    "lives",     "presence"};
+
+}  // namespace
+
+/// Regression seeds were found below it, and must stay what they were.
+constexpr std::uint64_t kFirstSkewedSeed = 1'000'000;
+
+MqttOptions draw_mqtt_options(std::uint64_t seed, std::uint32_t nodes) {
+  Random random(mix_seed(seed) ^ 0x0977);
+  MqttOptions options;
+  options.seed = seed;
+  options.loads[random.below(kMqttLoads)] = true;
+  options.loads[random.below(kMqttLoads)] = true;
+  options.crashes = static_cast<std::uint32_t>(random.below(4));
+  options.load_time = random.between(3, 10) * kSecond;
+  config::MqttOptions& mqtt = options.node.config.mqtt;
+  mqtt.max_queued_messages = 10'000'000;  // nothing is dropped: a loss is a fault
+  mqtt.max_queued_bytes = 4'000'000'000;
+  mqtt.publisher_credit = std::uint64_t{1} << random.between(10, 20);
+  mqtt.write_buffer_low = std::uint64_t{1} << random.between(9, 18);
+  mqtt.write_buffer_high = mqtt.write_buffer_low * 4;
+  mqtt.max_inflight = static_cast<std::uint16_t>(random.between(1, 100));
+  mqtt.receive_maximum = static_cast<std::uint16_t>(random.between(5, 100));
+  mqtt.topic_alias_maximum_out = random.one_in(2) ? 10 : 0;
+  options.node.message_delay = std::uint64_t{1} << random.between(4, 13);
+  options.node.network_delay = std::uint64_t{1} << random.between(6, 14);
+  options.node.socket_bytes = std::size_t{1} << random.between(8, 15);
+  options.node.flush_bytes = 200 * random.between(2, 60);
+  options.node.disk.sync_spread = random.between(100, 20'000);
+  options.node.disk.slow_per_mille = random.one_in(3) ? 20 : 0;
+  options.node.nodes = nodes;
+  options.node.has_in_memory_sessions = nodes == 1 && random.one_in(2);
+  if (nodes > 1) draw_cluster(random, options);
+  // Nodes do not correct less than 500 ms (gossip::takes_time_of).
+  if (nodes > 1 && seed >= kFirstSkewedSeed && random.one_in(2)) {
+    options.node.clock_skew = random.between(1, 500) * kMillisecond;
+  }
+  return options;
+}
+
+void die_often(MqttOptions& options) {
+  options.kills = 30;
+  options.crashes = options.pauses = options.partitions = 0;
+}
+
+void change_members(MqttOptions& options) {
+  Random random(mix_seed(options.seed) ^ 0xc4a9);
+  static constexpr std::uint32_t kFounders[] = {1, 2, 3, 3, 3, 4, 5};
+  options.node.nodes = kFounders[random.below(std::size(kFounders))];
+  options.node.has_in_memory_sessions = false;
+  draw_cluster(random, options);
+  options.node.voters = 0;
+  config::Options& config = options.node.config;
+  options.node.set_voter_count(random.one_in(2) || options.node.nodes < 3 ? 0 : 3);
+  for (std::uint64_t n = random.between(2, 4); n > 0; --n) {
+    options.changes.push_back(static_cast<Change>(random.below(kChanges)));
+  }
+  for (auto* times : {&options.crashes, &options.pauses, &options.partitions}) {
+    *times = random.one_in(3) ? 1 : 0;
+  }
+  options.load_time = random.between(2, 6) * kSecond;
+  options.node.work_time = random.one_in(2) ? 0 : random.between(10, 200);
+  if (random.one_in(4)) options.slow_sync = random.between(20, 300) * kMillisecond;
+  if (random.one_in(2)) options.group_size = random.between(4, 60);
+  if (!random.one_in(5)) return;
+  options.loads = {};
+  options.node.traced = "w8/#";
+  config.mqtt.max_queued_messages = static_cast<std::uint32_t>(random.between(5, 100));
+  config.mqtt.slow_receiver_timeout_ms = static_cast<std::uint32_t>(random.between(100, 2000));
+}
+
+std::string describe(const MqttOptions& options) {
+  std::string text = "mqtt seed " + std::to_string(options.seed) + ":";
+  for (std::size_t i = 0; i < kMqttLoads; ++i) {
+    if (options.loads[i]) text += std::string(" ") + kLoadNames[i];
+  }
+  if (!options.node.traced.empty()) text += " full queues";
+  for (const Change change : options.changes) text += std::string(", ") + name_of(change);
+  if (options.slow_sync > 0) text += ", a slow disk";
+  if (options.group_size > 3) text += ", groups of " + std::to_string(options.group_size);
+  text += ", " + std::to_string(options.crashes) + " crashes";
+  if (options.kills > 0) text += ", " + std::to_string(options.kills) + " kills";
+  if (options.splits > 0) text += ", " + std::to_string(options.splits) + " splits";
+  if (options.node.nodes > 1) {
+    text += ", " + std::to_string(options.pauses) + " pauses, " +
+            std::to_string(options.partitions) + " partitions of " +
+            std::to_string(options.node.nodes) + " nodes";
+  }
+  return text + " in " + std::to_string(options.load_time / kSecond) + " s";
+}
+
+Outcome run_mqtt(const MqttOptions& options, bool loud) {
+  auto world = std::make_unique<MqttWorld>(options, loud);
+  return world->run();
+}
+
+}  // namespace skald::sim

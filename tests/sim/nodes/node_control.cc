@@ -1,0 +1,248 @@
+#include "tests/sim/nodes/node_control.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "kv/timing.h"
+#include "tests/sim/nodes/store_shell.h"
+
+namespace skald::sim {
+
+MqttNode::Control::Control(MqttNode& node)
+    : node_(node),
+      directory_(node.directory_),
+      lifecycle_({!node.alone(), directory_.cluster, directory_.in_use}),
+      stored_(directory_.counters),
+      counters_(stored_.get()) {
+  if (node.alone()) return;
+  const landscape::Introduction self{.node = node.id_,
+                                     .name = "node" + std::to_string(node.id_.value),
+                                     .endpoint = node.address,
+                                     .cluster = directory_.cluster,
+                                     .seeds = node.cluster_.seeds};
+  const cluster::Environment& environment = *this;
+  cluster_.emplace(
+      cluster::Start{self, directory_.members, directory_.removed, node.random_.next()},
+      node.options_.config, environment);
+  for (const StoreKind store : kStoreKinds) {
+    for (balancers::Balancer& one : balancers::balancers_of(store, node.options_.config)) {
+      one.is_enabled &= node.options_.balances;
+      balancers_.push_back({store, cluster_->controls().add(store, one), std::move(one)});
+    }
+  }
+}
+
+void MqttNode::Control::beat(std::uint64_t beat_ms) {
+  if (beat_ms % timing::kClusterTickMs != 0) return;
+  tell_cluster([](cluster::Cluster& cluster) { cluster.tick(); });
+  tell_lifecycle([](node::Lifecycle&) {});
+}
+
+void MqttNode::Control::say(const std::string& text) {
+  if (node_.trace_.loud()) node_.trace_.say(node_.id_.value, text);
+}
+
+// -- the main thread
+
+void MqttNode::Control::tell_lifecycle(std::function<void(node::Lifecycle&)> input) {
+  node_.post(kMain, [this, input = std::move(input)] {
+    go_on();
+    input(lifecycle_);
+    go_on();
+  });
+}
+
+void MqttNode::Control::stop(Letter then) {
+  if (on_stopped_) return;
+  on_stopped_ = std::move(then);
+  node_.serves_ = false;
+  if (node_.on_stopping) node_.on_stopping();
+  tell_lifecycle([](node::Lifecycle& lifecycle) { lifecycle.stop(); });
+}
+
+void MqttNode::Control::go_on() {
+  if (cluster_) keep_counters();
+  for (;;) {
+    lifecycle_.tick(now_us(), {.epoch_until_us = node_.epoch_until_});
+    for (const Notice& notice : lifecycle_.take_notices()) say(notice.text);
+    state_ = lifecycle_.state();
+    const std::optional<node::Step> step = lifecycle_.next_step();
+    if (!step) break;
+    take(*step);
+  }
+  if (node_.serves_ && node_.on_begin_anew && lifecycle_.why_begin_anew() != nullptr) {
+    say(lifecycle_.why_begin_anew());
+    stop(node_.on_begin_anew);
+  }
+  if (state_.phase != node::Phase::closing_clients || !node_.are_loops_idle()) return;
+  for (const auto& store : node_.stores_) {
+    store->tell([](stores::Service& service) { service.store().stop(); });
+  }
+  node_.after(10 * kMillisecond, on_stopped_);
+}
+
+void MqttNode::Control::take(node::Step step) {
+  switch (step) {
+    case node::Step::empty_directory:  // no simulated node is alone before it joins
+      SKALD_ASSERT(false);
+      return;
+    case node::Step::begin_founding:
+      directory_.is_founding = true;
+      return;
+    case node::Step::settle:
+      directory_.is_founding = false;
+      directory_.cluster = lifecycle_.cluster();
+      return tell_cluster([](cluster::Cluster& cluster) { cluster.settle(); });
+    case node::Step::open_stores:
+      directory_.in_use = true;
+      for (const auto& store : node_.stores_) store->start();
+      return lifecycle_.stores_opened();
+    case node::Step::begin_epoch:
+      if (const std::uint64_t stamp_us = lifecycle_.newest_stamp_us(); stamp_us > wall_us()) {
+        node_.wall_base_ += stamp_us - wall_us();
+      }
+      return node_.begin_epoch(lifecycle_.begin_epoch(wall_us() / 1000));
+    case node::Step::open_listeners:
+      node_.serve();
+      tell_cluster([](cluster::Cluster& cluster) { cluster.serve(); });
+      return lifecycle_.listens();
+    case node::Step::hand_over:
+      for (const auto& store : node_.stores_) {
+        store->tell([](stores::Service& service) { service.store().hand_over(); });
+      }
+      return lifecycle_.handed_over();  // the cluster has nothing to hand over here
+    case node::Step::close_clients:
+      return node_.stop_loops();
+  }
+}
+
+void MqttNode::Control::keep_counters() {
+  const auto write = [this](const gossip::Counters& counters) {
+    directory_.counters = counters;
+    return true;
+  };
+  if (!stored_.keep(counters_, now_us(), node_.may_act(), write)) return;
+  counters_.count = stored_.get().count;
+  for (const NodeId node : connected_) {
+    send(node, true, [says = hello()](Control& other) { other.meet(says); });
+  }
+}
+
+void MqttNode::Control::end_as_outdated() {
+  say("its data directory is outdated");
+  directory_.is_outdated = true;
+  node_.after(0, [&node = node_] { node.crash(); });
+}
+
+// -- the network
+
+gossip::Hello MqttNode::Control::hello() const {
+  gossip::Hello hello;
+  hello.cluster = directory_.cluster.value;
+  hello.node = node_.id_;
+  hello.process = node_.process_;
+  hello.counters = counters_;
+  return hello;
+}
+
+MqttLinks::End::Answer MqttNode::Control::meet(const gossip::Hello& theirs) {
+  const gossip::Hello ours = hello();
+  if (gossip::is_outdated(ours, theirs)) end_as_outdated();
+  if (gone_.contains(theirs.node)) return Answer::kRemoved;
+  if (judge_hello(ours, theirs).kind != gossip::Verdict::Kind::accept) return Answer::kRefused;
+  counters_.learn(theirs.node, theirs.process, theirs.counters);
+  return Answer::kAccepted;
+}
+
+void MqttNode::Control::on_peer(Machine peer, bool connected) {
+  say((connected ? "is connected to node " : "has lost node ") + std::to_string(peer));
+  connected ? void(connected_.insert(NodeId{peer})) : void(connected_.erase(NodeId{peer}));
+  tell_cluster(
+      [peer, connected](cluster::Cluster& cluster) { cluster.on_peer(NodeId{peer}, connected); });
+  node_.on_peer(NodeId{peer}, connected);
+}
+
+std::uint64_t MqttNode::Control::silent_us(NodeId node) const {
+  return node_.cluster_.links.silent_us(node_.machine(), static_cast<Machine>(node.value));
+}
+
+void MqttNode::Control::send(NodeId to, bool is_urgent, std::function<void(Control&)> deliver) {
+  auto arrive = [&other = node_.cluster_.node(to), deliver = std::move(deliver)] {
+    deliver(*other.control_);
+  };
+  MqttLinks& links = node_.cluster_.links;
+  const auto machine = static_cast<Machine>(to.value);
+  is_urgent ? links.send(node_.machine(), machine, true, 200, std::move(arrive))
+            : links.send_soon(node_.machine(), machine, std::move(arrive));
+}
+
+// -- the control loop
+
+void MqttNode::Control::tell_cluster(std::function<void(cluster::Cluster&)> input) {
+  if (!cluster_) return;
+  node_.post(kControl, [this, input = std::move(input)] {
+    input(*cluster_);
+    carry_out();
+  });
+}
+
+Result<std::string> MqttNode::Control::command(const Command& command) {
+  Result<std::string> answer = command(*cluster_);
+  carry_out();
+  return answer;
+}
+
+void MqttNode::Control::carry_out() {
+  cluster::Ready ready = cluster_->take_ready();
+  const auto send_to_cluster = [this](NodeId to, bool is_urgent, auto input) {
+    send(to, is_urgent, [input](Control& other) { other.tell_cluster(input); });
+  };
+  for (const Notice& notice : ready.notices) say(notice.text);
+  for (const NodeId node : connected_) {
+    if (!ready.introduction) break;
+    send_to_cluster(node, ready.is_urgent,
+                    [says = *ready.introduction](cluster::Cluster& other) { other.hear(says); });
+  }
+  for (auto& [to, message] : ready.gossip) {
+    auto shared = std::make_shared<const gossip::Message>(std::move(message));
+    send_to_cluster(to, false, [from = node_.id_, shared](cluster::Cluster& other) {
+      other.hear(from, *shared);
+    });
+  }
+  for (const landscape::KnownNode& gone : ready.gone) {
+    gone_.insert(gone.node);
+    node_.cluster_.links.part(node_.machine(), static_cast<Machine>(gone.node.value));
+  }
+  if (ready.bootstrap) {
+    tell_cluster([plan = balancers::range_bootstrap(*ready.bootstrap)](cluster::Cluster& cluster) {
+      cluster.decide(plan);
+    });
+  }
+  for (const auto& seen : ready.landscapes) {
+    node_.store(seen.first).tell([seen](stores::Service& to) { to.store().see(seen.second); });
+  }
+  for (const auto& [store, view] : ready.views) {
+    for (Balancer& one : balancers_) {
+      if (one.store == store && cluster_->controls().is_on(one.name)) balance(one, *view);
+    }
+  }
+  if (ready.news.empty()) return;
+  tell_lifecycle([this, news = std::move(ready.news)](node::Lifecycle& lifecycle) {
+    if (news.members) directory_.members = *news.members;
+    if (news.removed) directory_.removed = *news.removed;
+    if (news.status) lifecycle.on_status(*news.status);
+  });
+}
+
+void MqttNode::Control::balance(Balancer& balancer, const balancers::View& view) {
+  for (const balancers::Command& command :
+       balancer.pace.due(balancer.core.plan(view), view, now_us())) {
+    say(balancer.name + ": range " + std::to_string(command.range.value) + " " +
+        describe(command, view));
+    node_.store(balancer.store).manage(command, [this, &balancer, range = command.range] {
+      node_.post(kControl, [&balancer, range] { balancer.pace.answered(range); });
+    });
+  }
+}
+
+}  // namespace skald::sim

@@ -1,0 +1,83 @@
+// The shell of the cores that steer a simulated node: Lifecycle, Cluster, the balancers, and the
+// counters of its data directory. It stands for the main thread and the control loop of actors/.
+//
+// One for each process.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "balancers/cluster/cluster.h"
+#include "balancers/pace.h"
+#include "mqtt/node/lifecycle.h"
+#include "tests/sim/nodes/mqtt_node.h"
+
+namespace skald::sim {
+
+class MqttNode::Control final : public MqttLinks::End, private cluster::Environment {
+ public:
+  explicit Control(MqttNode& node);
+
+  /// Every timing::kTickMs.
+  void beat(std::uint64_t beat_ms);
+  /// Both by way of a mailbox.
+  void tell_lifecycle(std::function<void(node::Lifecycle&)> input);
+  void tell_cluster(std::function<void(cluster::Cluster&)> input);
+  /// An operator's command: it runs at once.
+  Result<std::string> command(const Command& command);
+  void stop(Letter then);
+  /// The process ends, because its data directory is an old copy.
+  void end_as_outdated();
+
+  const node::State& state() const { return state_; }
+  const std::set<NodeId>& connected() const { return connected_; }
+
+ private:
+  struct Balancer {
+    StoreKind store;
+    std::string name;
+    balancers::Balancer core;
+    balancers::Pace pace{core.patience_us};
+  };
+
+  // MqttLinks::End
+  gossip::Hello hello() const override;
+  Answer meet(const gossip::Hello& theirs) override;
+  void refused(Answer answer) override { is_refused_as_removed_ |= answer == Answer::kRemoved; }
+  void on_peer(Machine peer, bool connected) override;
+  bool answers() const override { return node_.paused_until_ == 0; }
+  // cluster::Environment
+  std::uint64_t now_us() const override { return node_.scheduler_.now(); }
+  std::uint64_t wall_us() const override { return node_.wall_us(); }
+  std::uint64_t silent_us(NodeId node) const override;
+  std::string refusal() const override { return {}; }
+  bool is_refused_as_removed() const override { return is_refused_as_removed_; }
+
+  void go_on();
+  void take(node::Step step);
+  void keep_counters();
+  void carry_out();
+  void balance(Balancer& balancer, const balancers::View& view);
+  /// To the Control of another node.
+  void send(NodeId to, bool is_urgent, std::function<void(Control&)> deliver);
+  void say(const std::string& text);
+
+  MqttNode& node_;
+  Directory& directory_;
+  node::Lifecycle lifecycle_;
+  node::State state_;  // as published
+  std::optional<cluster::Cluster> cluster_;
+  std::deque<Balancer> balancers_;
+  gossip::StoredCounters stored_;
+  gossip::Counters counters_;  // as the network has them
+  std::set<NodeId> connected_;
+  std::set<NodeId> gone_;
+  bool is_refused_as_removed_ = false;
+  Letter on_stopped_;
+};
+
+}  // namespace skald::sim

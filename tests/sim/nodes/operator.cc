@@ -1,0 +1,172 @@
+#include "tests/sim/nodes/operator.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "balancers/cluster/cluster.h"
+#include "kv/host/store_id.h"
+
+namespace skald::sim {
+namespace {
+
+std::string title(const MqttNode& node) { return "node " + std::to_string(node.id().value); }
+
+}  // namespace
+
+void Operator::log(const std::string& what, const MqttNode& node) {
+  stage_.history.log(what + " n=" + std::to_string(node.id().value));
+}
+
+void Operator::start(MqttNode& node) {
+  kept_down_.erase(node.id());
+  if (node.is_up() || node.directory().is_outdated) return;
+  node.on_drop = [this](const std::string& client, std::string_view payload) {
+    stage_.history.log("drop id=" + client + " m=" + std::string(payload));
+  };
+  node.on_epoch_over = [this, &node] { log("kill", node); };  // for its clients it is the same
+  node.on_stopping = [this, &node] { log("stop", node); };
+  node.on_begin_anew = [this, &node] {
+    node.crash();
+    restart(node);
+  };
+  ++starts_;
+  node.start();
+  await_service(node);
+}
+
+/// A directory whose founding was cut short is emptied, and its node gets another identity.
+void Operator::restart(MqttNode& node) {
+  if (node.is_up() || kept_down_.contains(node.id())) return;
+  node.directory().is_founding ? void(replace(node, true)) : start(node);
+}
+
+void Operator::await_service(MqttNode& node) {
+  if (node.serves()) {
+    log("up", node);
+  } else if (node.is_up()) {
+    scheduler_.after(10 * kMillisecond, [this, &node] { await_service(node); });
+  }
+}
+
+void Operator::crash(MqttNode& node) {
+  if (!node.is_up()) return;
+  log("kill", node);
+  node.crash();
+  scheduler_.after(random_.below(kSecond), [this, &node] { restart(node); });
+}
+
+void Operator::kill(MqttNode& node) {
+  kept_down_.insert(node.id());
+  crash(node);
+}
+
+void Operator::stop(MqttNode& node) {
+  kept_down_.insert(node.id());
+  if (!node.state().has_loops()) return crash(node);  // nobody was served
+  node.stop();
+  // The program aborts if its clients are not gone 10 s after the hand-over.
+  await(
+      "liveness", [&] { return node.is_up() ? title(node) + " does not stop" : ""; }, 20 * kSecond);
+}
+
+MqttNode& Operator::add() {
+  MqttNode& node = cluster_.add();
+  start(node);
+  return node;
+}
+
+MqttNode& Operator::replace(MqttNode& lost, bool same_address) {
+  kill(lost);
+  lost.is_retired = true;
+  MqttNode& node = cluster_.add();
+  if (same_address) node.address = lost.address;
+  start(node);
+  return node;
+}
+
+void Operator::ask(const MqttNode& about, const MqttNode::Command& command) {
+  await("operator", [&]() -> std::string {
+    MqttNode& asked = any_member();
+    if (&asked == &about || !asked.serves() || !asked.may_act()) return "no node serves";
+    const Result<std::string> answer = asked.command(command);
+    return answer ? "" : title(about) + ": " + answer.error().message;
+  });
+}
+
+void Operator::remove(const MqttNode& node) {
+  ask(node, [&node](cluster::Cluster& cluster) -> Result<std::string> {
+    const bool is_gone =
+        !node.is_up() && std::ranges::none_of(cluster.nodes(), [&](const auto& one) {
+          return one.known.node == node.id();
+        });
+    return is_gone ? Result<std::string>(std::string()) : cluster.remove(node.id());
+  });
+}
+
+void Operator::drain(const MqttNode& node, std::optional<std::uint64_t> rate) {
+  ask(node, [&](cluster::Cluster& cluster) { return cluster.drain(node.id(), rate); });
+}
+
+void Operator::pass(Micros time) {
+  for (const Micros end = scheduler_.now() + time; scheduler_.step(end);) {
+  }
+}
+
+void Operator::await(const std::string& checker, const std::function<std::string()>& why_not,
+                     Micros patience) {
+  for (const Micros end = scheduler_.now() + patience; violation_.none();) {
+    std::string why = why_not();
+    if (why.empty()) return;
+    if (scheduler_.now() >= end) return fail({checker, std::move(why)});
+    pass(100 * kMillisecond);
+  }
+}
+
+void Operator::fail(Violation violation) {
+  if (violation_.none()) violation_ = std::move(violation);
+}
+
+void Operator::await_ready(const MqttNode& node) {
+  await("readiness", [&] { return node.is_ready() ? "" : title(node) + " is not ready"; });
+}
+
+void Operator::await_balance(Micros patience) {
+  await(
+      "balance", [this] { return imbalance(); }, patience);
+}
+
+std::vector<MqttNode*> Operator::members() const { return cluster_.in_use(); }
+
+/// By the replicas themselves, not by what gossip says of them.
+std::string Operator::imbalance() const {
+  std::set<range::StoreId> stores;
+  for (const MqttNode* node : members()) {
+    if (node->directory().is_outdated) return title(*node) + " takes its directory for outdated";
+    if (!node->is_ready()) return title(*node) + " is not ready";
+    if (node->directory().cluster != members().front()->directory().cluster) {
+      return title(*node) + " is of another cluster";
+    }
+    stores.insert(store_of(node->id()));
+  }
+  const std::size_t wanted = balancers::voters_wanted({cluster_.voter_count(), 0}, stores.size());
+  for (const MqttNode* node : members()) {
+    for (const auto& [store, range] : node->replicas()) {
+      const std::string name =
+          title(*node) + ": " + store_name(store) + " range " + std::to_string(range.id.value);
+      if (balancers::standing_of(range).is_changing) return name + " is changing";
+      if (balancers::voters_among(range, stores) < wanted) return name + " lacks voters";
+      for (const range::Replica& replica : range.replicas) {
+        const auto there = cluster_.node(node_of(replica.store)).replicas();
+        if (stores.contains(replica.store) &&
+            std::ranges::count(there, std::pair(store, range)) > 0)
+          continue;
+        if (replica.role == range::Replica::Role::kLearner && !stores.contains(replica.store))
+          continue;
+        return name + " names node " + std::to_string(replica.store.value) + ", which differs";
+      }
+    }
+  }
+  return {};
+}
+
+}  // namespace skald::sim

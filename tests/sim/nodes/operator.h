@@ -1,0 +1,71 @@
+// The people and the service manager around simulated nodes: they start what has died, and change
+// the members of the cluster as docs/operations.md says.
+//
+// Its calls block, while the scheduler goes on. One that does not end in time leaves a violation,
+// and all later ones return at once. Each end and start of a node goes into the clients' history.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "tests/sim/engine/outcome.h"
+#include "tests/sim/nodes/mqtt_scripts.h"
+
+namespace skald::sim {
+
+class Operator {
+ public:
+  /// The references outlive it.
+  Operator(MqttCluster& cluster, MqttStage& stage, Scheduler& scheduler, Random random)
+      : cluster_(cluster), stage_(stage), scheduler_(scheduler), random_(random) {}
+
+  /// From now on the node is started again whenever it has ended.
+  void start(MqttNode& node);
+  /// It is back within a second.
+  void crash(MqttNode& node);
+  /// Both keep it down until start().
+  void kill(MqttNode& node);
+  void stop(MqttNode& node);
+  /// A blank node at a new address, or at that of a node that is down for good.
+  MqttNode& add();
+  MqttNode& replace(MqttNode& lost, bool same_address);
+
+  /// Both ask a node that serves, until it agrees.
+  void remove(const MqttNode& node);
+  void drain(const MqttNode& node, std::optional<std::uint64_t> rate);
+
+  void pass(Micros time);
+  /// `why_not` tells what is missing; empty: nothing.
+  void await(const std::string& checker, const std::function<std::string()>& why_not,
+             Micros patience = 60 * kSecond);
+  void await_ready(const MqttNode& node);
+  /// Until every node is ready, and every range has its voters on them and no other replica.
+  void await_balance(Micros patience = 90 * kSecond);
+  void fail(Violation violation);
+
+  const Violation& violation() const { return violation_; }
+  /// Those that clients are sent to.
+  std::vector<MqttNode*> members() const;
+  MqttNode& any_member() { return *members()[random_.below(members().size())]; }
+  std::uint64_t starts() const { return starts_; }
+
+ private:
+  void log(const std::string& what, const MqttNode& node);
+  void restart(MqttNode& node);
+  void await_service(MqttNode& node);
+  void ask(const MqttNode& about, const MqttNode::Command& command);
+  std::string imbalance() const;
+
+  MqttCluster& cluster_;
+  MqttStage& stage_;
+  Scheduler& scheduler_;
+  Random random_;
+  std::set<NodeId> kept_down_;
+  Violation violation_;
+  std::uint64_t starts_ = 0;
+};
+
+}  // namespace skald::sim

@@ -1,0 +1,36 @@
+// For scripted cases: blank nodes that found a cluster, with balancers and an operator.
+#pragma once
+
+#include "tests/broker/world.h"
+#include "tests/sim/nodes/operator.h"
+
+namespace skald::sim {
+
+struct Site : broker::World {
+  /// `voter_count`: 0 follows the number of nodes.
+  explicit Site(std::uint32_t nodes, std::uint32_t voter_count = 0, bool starts = true)
+      : World(options_of(nodes, voter_count)) {
+    if (!starts) return;
+    for (MqttNode* one : by.members()) by.start(*one);
+    SKALD_ASSERT(in_balance().none());
+    pass(10 * kSecond);  // the leaders are evened out
+  }
+
+  /// From 1 on.
+  MqttNode& operator[](std::size_t number) { return cluster.node(NodeId{number}); }
+  Violation in_balance() {
+    by.await_balance();
+    return by.violation();
+  }
+
+  Operator by{cluster, stage, scheduler, Random(1)};
+
+ private:
+  static MqttNodeOptions options_of(std::uint32_t nodes, std::uint32_t voter_count) {
+    MqttNodeOptions options{.nodes = nodes, .voters = 0, .balances = true};
+    options.set_voter_count(voter_count);
+    return options;
+  }
+};
+
+}  // namespace skald::sim

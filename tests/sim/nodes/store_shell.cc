@@ -1,0 +1,225 @@
+#include "tests/sim/nodes/store_shell.h"
+
+#include <string>
+
+#include "config/base/assert.h"
+#include "kv/host/store_id.h"
+#include "kv/range/read_stores.h"
+#include "tests/sim/nodes/node_control.h"
+
+namespace skald::sim {
+
+MqttNode::StoreShell::StoreShell(MqttNode& node, StoreKind kind) : node_(node), kind_(kind) {
+  auto engine = std::make_unique<store::MemoryEngine>();
+  engine_ = engine.get();
+  data_ = std::move(*store::DataStore::open(std::move(engine)));
+}
+
+void MqttNode::StoreShell::start() {
+  stores::Options options{.kind = kind_,
+                          .node = node_.id_,
+                          .loops = node_.options_.loops,
+                          .hash_seed = node_.hash_seed_,
+                          .sweep = 3};
+  options.store.name = std::to_string(static_cast<int>(kind_));
+  options.store.host.range.keep_entries = 20;  // so that snapshots are sent, too
+  options.store.alone = node_.alone();
+  options.store.apply_bytes = 4000;
+  options.store.flush_bytes = node_.options_.flush_bytes;
+  options.store.seed = node_.random_.next();
+  process_ = Process{};
+  process_->service = stores::make_service(std::move(options), *data_, *this);
+  SKALD_ASSERT(store().open(*range::read_log(log_, store().options().host.number)).ok());
+  store().start();
+  for (const NodeId node : node_.control_->connected()) store().on_peer(node, true);
+  round();
+}
+
+std::vector<range::Descriptor> MqttNode::StoreShell::first_ranges() {
+  using Role = range::Replica::Role;
+  const MqttNodeOptions& options = node_.options_;
+  if (options.voters == 0) {
+    if (!node_.state().founds) return {};
+    const range::Replica own{store_of(node_.id_), ReplicaId{1}, Role::kVoter};
+    return stores::first_ranges(kind_, node_.first_inbox_ranges(), {own}, node_.random_.fork());
+  }
+  const std::uint32_t copies = kind_ == StoreKind::inbox ? options.voters : options.nodes;
+  if (node_.id_.value > copies) return {};
+  std::vector<range::Replica> replicas;
+  for (std::uint32_t node = 1; node <= copies; ++node) {
+    replicas.push_back({range::StoreId{node}, ReplicaId{node},
+                        node <= options.voters ? Role::kVoter : Role::kLearner});
+  }
+  return stores::first_ranges(kind_, node_.first_inbox_ranges(), replicas,
+                              Random(static_cast<std::uint64_t>(kind_)));
+}
+
+void MqttNode::StoreShell::crash() {
+  process_.reset();
+  Random& random = node_.random_;
+  engine_->crash(random.one_in(2) ? 0 : random.below(engine_->unflushed() + 1));
+  engine_->refuse_reopen(std::nullopt);
+  SKALD_ASSERT(data_->reopen().ok());
+}
+
+std::function<void()> MqttNode::StoreShell::copy_disk() {
+  return [this, log = log_, engine = *engine_] {
+    log_ = log;
+    auto copy = std::make_unique<store::MemoryEngine>(engine);
+    engine_ = copy.get();
+    data_ = std::move(*store::DataStore::open(std::move(copy)));
+  };
+}
+
+void MqttNode::StoreShell::break_data(Micros duration) {
+  engine_->fail_next(Error{"a script says so"});
+  engine_->refuse_reopen(Error{"a script says so"});
+  node_.after(duration, [this] { engine_->refuse_reopen(std::nullopt); });
+}
+
+std::vector<range::Range*> MqttNode::StoreShell::ranges() const {
+  std::vector<range::Range*> all;
+  if (!process_ || store().host() == nullptr) return all;
+  for (const auto& [id, range] : store().host()->ranges()) {
+    if (range->initialised()) all.push_back(range.get());
+  }
+  return all;
+}
+
+// -- inputs
+
+void MqttNode::StoreShell::tell(Input input) {
+  if (!process_) return;  // nobody listens yet
+  node_.post(actor(), [this, input = std::move(input)] {
+    input(*process_->service);
+    if (node_.mailboxes_[actor()].size() == 1 || node_.random_.one_in(2)) round();
+  });
+}
+
+void MqttNode::StoreShell::beat(std::uint64_t beat_ms) {
+  if (process_ && beat_ms % process_->period_ms == 0) tick();
+}
+
+void MqttNode::StoreShell::tick() {
+  tell([this](stores::Service&) {
+    store().begin_tick();
+    collect();
+    store().fail(process_->flushed);
+    store().tick();
+  });
+}
+
+void MqttNode::StoreShell::collect() {
+  for (auto& [from, frame] : std::exchange(process_->arrived, {})) {
+    store().hear(from, std::move(frame));
+  }
+}
+
+void MqttNode::StoreShell::on_peer(NodeId node, bool connected) {
+  tell([this, node, connected](stores::Service&) {
+    collect();
+    store().on_peer(node, connected);
+  });
+}
+
+void MqttNode::StoreShell::manage(const balancers::Command& command, Letter done) {
+  tell([this, command, done](stores::Service&) {
+    if (store().host() == nullptr) return;
+    if (const auto* request = std::get_if<balancers::MembershipRequest>(&command.body)) {
+      store().host()->ask_membership(command.range, request->stores);
+      return done();
+    }
+    store().request({command.range, request_of(command)}, [done](const range::Reply& reply) {
+      if (reply.outcome == range::Outcome::kDone) done();
+    });
+  });
+}
+
+void MqttNode::StoreShell::round() {
+  for (bool more = true; more;) {
+    for (const auto& [id, inputs] : store().take_mail().inputs) store().replica(id)->step(inputs);
+    more = store().gather();
+    if (more) carry_out();
+    more |= store().apply();
+  }
+  store().end_round();
+  carry_out();
+}
+
+// -- the Ready
+
+void MqttNode::StoreShell::carry_out() {
+  stores::Ready& ready = process_->service->ready();
+  if (ready.serve_until_us) process_->serve_until = *ready.serve_until_us;
+  for (const host::Frame& frame : ready.frames) {
+    if (!send(frame)) store().not_sent(frame);
+  }
+  use_disks(ready);
+  if (ready.tick_period_ms != 0) process_->period_ms = ready.tick_period_ms;
+  if (ready.tick_within_ms != 0)
+    node_.after(ready.tick_within_ms * kMillisecond, [this] { tick(); });
+  for (const host::Notice& notice : ready.notices) {
+    if (node_.trace_.loud()) node_.trace_.say(node_.id_.value, notice.text);
+    const bool is_outdated = notice.level == host::Notice::Level::outdated;
+    SKALD_ASSERT(notice.level <= host::Notice::Level::error || is_outdated);
+    if (is_outdated) node_.control_->end_as_outdated();
+  }
+  if (ready.announcement) {
+    node_.control_->tell_cluster([kind = kind_, news = *ready.announcement](cluster::Cluster& to) {
+      to.landscapes().announce(kind, news.says, news.loads);
+    });
+  }
+  if (ready.started) process_->started = ready.started;
+  node_.carry_out(kind_, ready);
+  ready.clear();
+}
+
+/// A lazy frame waits at the other end, too: for the next tick, or for a frame that does not.
+bool MqttNode::StoreShell::send(const host::Frame& frame) {
+  if (node_.alone() || frame.to == node_.id_) return false;
+  const bool is_lazy = frame.channel == host::Frame::Channel::lazy;
+  auto arrive = [&to = node_.cluster_.node(frame.to).store(kind_), from = node_.id_, is_lazy,
+                 body = frame.body] {
+    if (!to.process_) return;
+    to.process_->arrived.emplace_back(from, body);
+    if (!is_lazy) to.tell([&to](stores::Service&) { to.collect(); });
+  };
+  MqttLinks& links = node_.cluster_.links;
+  const auto to = static_cast<Machine>(frame.to.value);
+  if (is_lazy) return links.send_soon(node_.machine(), to, std::move(arrive));
+  return links.send(node_.machine(), to, frame.channel == host::Frame::Channel::control, 200,
+                    std::move(arrive));
+}
+
+void MqttNode::StoreShell::use_disks(stores::Ready& ready) {
+  const auto after_sync = [this](Input input) {
+    return [this, input, process = node_.process_] {
+      if (process == node_.process_) tell(input);
+    };
+  };
+  const auto in_background = [this](Input input) {
+    node_.after(node_.random_.below(20 * kMillisecond), [this, input] { tell(input); });
+  };
+  if (ready.flush_before_log && process_->flushed) process_->flushed = data_->flush();
+  if (!ready.log.empty() && process_->flushed) {
+    const auto set = std::make_shared<const store::WriteSet>(std::move(ready.log));
+    node_.disk_.submit(
+        {[this, set] { SKALD_ASSERT(log_.append(*set).ok()); },
+         after_sync([this, commit = ready.commit](stores::Service&) { store().logged(commit); })});
+  }
+  if (ready.flush) in_background([this](stores::Service&) { store().flushed(data_->flush()); });
+  if (ready.tidy) {
+    in_background([this, piece = *ready.tidy](stores::Service&) {
+      const auto worth = host::tidy(*data_, piece);
+      worth ? store().tidied({}, *worth) : store().tidied(worth.error(), {});
+    });
+  }
+  if (!ready.reopen) return;
+  process_->flushed = {};
+  if (!store().reopen()) return;
+  node_.disk_.submit({[] {}, after_sync([this](stores::Service&) {
+                        store().reopened(range::read_log(log_, store().options().host.number));
+                      })});
+}
+
+}  // namespace skald::sim

@@ -1,0 +1,108 @@
+// The shell of one store of a simulated MQTT node. Its core is the one that ships
+// (mqtt/stores/service.h); the shell gives it a mailbox, a timer, the network and the disks.
+//
+// The log is synced on the node's simulated disk. The data is written at once, and a crash forgets
+// it as far as it was not flushed.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "balancers/view.h"
+#include "kv/store/memory_engine.h"
+#include "kv/store/memory_log_store.h"
+#include "mqtt/stores/service.h"
+#include "tests/sim/nodes/mqtt_node.h"
+
+namespace skald::sim {
+
+class MqttNode::StoreShell final : private stores::Node {
+ public:
+  using Input = std::function<void(stores::Service&)>;
+
+  StoreShell(MqttNode& node, StoreKind kind);
+
+  /// From what the disks hold.
+  void start();
+  /// The process is gone. The disk has been told.
+  void crash();
+  /// See MqttNode::copy_disk().
+  std::function<void()> copy_disk();
+  /// The next write of the data fails, and for so long it cannot be reopened.
+  void break_data(Micros duration);
+  /// By way of the mailbox. A round follows, after this input or a later one.
+  void tell(Input input);
+  /// Every timing::kTickMs.
+  void beat(std::uint64_t beat_ms);
+  void on_peer(NodeId node, bool connected);
+  /// A balancer's. `done` is called if the range carries it out.
+  void manage(const balancers::Command& command, Letter done);
+  /// True once in each process: the actor answers each EndEpochEverywhere once.
+  bool is_first_end() { return !std::exchange(process_->has_ended_last_epoch, true); }
+
+  /// Requires: the node is up.
+  host::Store& store() const { return process_->service->store(); }
+  /// Those that have a state here; none while the node is down or the store has failed.
+  std::vector<range::Range*> ranges() const;
+  const std::optional<host::Started>& started() const { return process_->started; }
+  Micros serve_until() const { return process_ ? process_->serve_until : 0; }
+
+ private:
+  struct Process {
+    std::unique_ptr<stores::Service> service;
+    std::uint64_t period_ms = timing::kTickMs;
+    std::vector<std::pair<NodeId, wire::StoreFrame>> arrived;  // until the next collect()
+    Status flushed;                                            // see actors/store/flush_barrier.h
+    bool has_ended_last_epoch = false;
+    std::optional<host::Started> started;
+    Micros serve_until = 0;
+  };
+
+  std::uint64_t now_us() const override { return node_.scheduler_.now(); }
+  std::uint64_t wall_us() const override { return node_.wall_us(); }
+  std::uint64_t silent_us(NodeId node) const override {
+    return node_.cluster_.links.silent_us(node_.machine(), static_cast<Machine>(node.value));
+  }
+  bool network_is_idle() const override { return node_.cluster_.links.is_idle(node_.machine()); }
+  bool disk_is_full() const override { return false; }
+  std::vector<range::Descriptor> first_ranges() override;
+  dispatch::NodeReceivers& receivers() override { return *node_.receivers_; }
+  void publish_ended(const std::map<NodeId, EpochNumber>& ended) override { node_.ended_ = ended; }
+  std::shared_ptr<retain::Messages> make_retained() override {
+    return std::make_shared<retain::Messages>(node_.hash_seed_);
+  }
+  void publish_retained(const std::shared_ptr<retain::Messages>& messages) override {
+    node_.retained_ = messages;
+    ++node_.retained_version_;
+  }
+  inbox::InMemorySessions& in_memory_sessions() override { return *node_.in_memory_sessions_; }
+  // This world limits neither memory nor what tenants store.
+  void add_queue_memory(std::uint64_t) override {}
+  bool wants_stored() const override { return false; }
+  void stored(std::string_view, config::TenantKey, std::int64_t) override {}
+  void led(std::string_view, config::TenantKey, std::int64_t) override {}
+  void set_has_all(bool) override {}
+
+  Actor actor() const { return kStores + static_cast<Actor>(kind_); }
+  void tick();
+  void collect();
+  void round();
+  void carry_out();
+  bool send(const host::Frame& frame);
+  void use_disks(stores::Ready& ready);
+
+  MqttNode& node_;
+  const StoreKind kind_;
+  store::MemoryLogStore log_;
+  store::MemoryEngine* engine_ = nullptr;
+  std::unique_ptr<store::DataStore> data_;
+  std::optional<Process> process_;
+};
+
+}  // namespace skald::sim
