@@ -80,6 +80,27 @@ BANS = [
         "import from the packages tests and tools, and run it with python3 -m"),
 ]
 
+# Words that the field's own have replaced (the glossary in ARCHITECTURE.md): the pattern, the word
+# to use, and where the old one means something else.
+RETIRED_WORDS = [
+    ("lanes?", "command channel or delivery channel", ["*/auth/password*", "tests/store/data_*"]),
+    ("post offices?", "loop actor", []),
+    ("doz(?:es?|ing)", "idle mode", []),
+    ("gatekeepers?", "authenticator", []),
+    ("switchboards?", "connection manager", []),
+    ("detours?", "relay", []),
+    ("parcels?", "batch", []),
+    ("errands?", "internal client", []),
+    ("deaf", "stalled", ["tests/sim/*", "tests/chaos/*", "tools/chaoslib/*"]),  # a partition
+]
+# These are plain English, too: they are refused only in the names of C++.
+RETIRED_NAMES = [
+    ("(?<!half )life", "liveness epoch", []),
+    ("wish(?:es|ed)?", "request", []),
+    ("figures", "stats", []),
+    ("gates?", "what it does: barrier, throttle, scheduler", []),
+]
+
 # (rule, path pattern): why it is allowed there.
 EXCEPTIONS = {
     ("pragma-once", "*_pch.h"): "a precompiled header is compiled as a main file",
@@ -90,6 +111,8 @@ EXCEPTIONS = {
     ("unreferenced", "*/__*__.py"): "Python finds them by their names",
     ("import-path", "tools/tidy.py"): "names the words it looks for",
     ("import-path", "tests/house/*"): "holds examples of what is refused",
+    ("retired-word", "tools/tidy.py"): "names the words it looks for",
+    ("retired-word", "tests/house/*"): "holds examples of what is refused",
     ("marker", "tools/tidy.py"): "names the words it looks for",
     ("marker", "tests/house/*"): "holds examples of what is refused",
 }
@@ -178,6 +201,7 @@ class Tidy:
         self.complaints = []
         self.near = []
         self.files = {}
+        self.documents = {}
         for folder, names, files in os.walk(root):
             names[:] = [n for n in names if not n.startswith((".", "build", "data", "__"))]
             for name in files:
@@ -185,6 +209,9 @@ class Tidy:
                 if name.endswith(SOURCES) or name in ("meson.build", "dev"):
                     with open(os.path.join(root, path), encoding="utf-8") as file:
                         self.files[path] = file.read()
+                elif name.endswith(".md"):
+                    with open(os.path.join(root, path), encoding="utf-8") as file:
+                        self.documents[path] = file.read()
         self.code = {path: blanked(text) for path, text in self.files.items()
                      if path.endswith((".h", ".cc"))}
         self.included = {name for text in self.code.values()
@@ -204,6 +231,9 @@ class Tidy:
                 self.function_lengths(path)
                 self.hash_iteration(path)
                 self.has_test(path)
+                self.retired_words(path, self.code[path], RETIRED_NAMES)
+        for path, text in sorted({**self.files, **self.documents}.items()):
+            self.retired_words(path, text, RETIRED_WORDS)
         self.clashes()
 
     def clashes(self):
@@ -272,6 +302,15 @@ class Tidy:
             for number, line in enumerate(text.splitlines(), 1):
                 if re.search(ban.pattern, line):
                     self.complain(ban.rule, path, number, ban.instead)
+
+    def retired_words(self, path, text, retired):
+        words = re.sub(r"_|(?<=[a-z])(?=[A-Z])", " ", text).lower()
+        for pattern, instead, but in retired:
+            if matches(path, but):
+                continue
+            for found in re.finditer(rf"\b{pattern}\b", words):
+                self.complain("retired-word", path, words.count("\n", 0, found.start()) + 1,
+                              f"{found.group()}: say {instead}")
 
     def includes(self, path):
         layer = path.split("/")[0]

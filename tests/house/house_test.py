@@ -30,6 +30,10 @@ TEST = "tests/raft/raft_test.cc"
 
 # (rule, file, its text): refused with that rule.
 REFUSED = [
+    ("retired-word", RAFT, "int kLaneWindow;\n"),
+    ("retired-word", RAFT, "// Tells the post office.\n"),
+    ("retired-word", RAFT, "void end_life();\n"),
+    ("retired-word", "docs/a.md", "Frames take a detour.\n"),
     ("layer", RAFT, '#include "mqtt/a.h"\n'),
     ("layer", "config/a.cc", '#include "kv/raft/raft.h"\n'),
     ("layer", "gossip/a.cc", '#include "kv/raft/raft.h"\n'),
@@ -107,6 +111,7 @@ REFUSED = [
 
 # (file, its text): not refused, though it looks alike.
 ACCEPTED = [
+    (RAFT, "int kHalfLifeUs, lifetime, plane, gateway;  // a sign of life\n"),
     (RAFT, "// <caf/actor.hpp>, std::thread, throw and [=] are only talked about\n"),
     (RAFT, 'auto a = "throw std::mutex";\n'),
     (RAFT, "namespace {\nint f(char a) {\n  int kOwn = 1;\n  return kOwn;\n}\n}\n"),
