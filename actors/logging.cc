@@ -182,11 +182,11 @@ std::uint64_t lines_dropped() {
   return lost + (pool == nullptr ? 0 : pool->overrun_counter());
 }
 
-void log_notice(std::string_view prefix, const Notice& notice) {
+void log_notice(const Notice& notice) {
   const auto level = notice.level == Notice::Level::info      ? spdlog::level::info
                      : notice.level == Notice::Level::warning ? spdlog::level::warn
                                                               : spdlog::level::err;
-  spdlog::log(level, "{}{}", prefix, notice.text);
+  spdlog::log(level, "{}", notice.text);
 }
 
 bool write_last_lines() {

@@ -161,6 +161,7 @@ class Node {
 
   /// True when everyone ended in time.
   bool stop() {
+    is_stopping_ = true;
     const std::vector<caf::actor> bridges = bridges_.actors();
     if (!stop_and_wait(bridges) || !stop_and_wait(observers())) return false;
     for (const caf::actor& one : bridges) {
@@ -246,13 +247,13 @@ class Node {
 
   /// A tick of the lifecycle.
   void watch() {
-    if (network_) membership_->watch_counters();
+    if (network_ && !is_stopping_) membership_->watch_counters();  // a disk may hang
     lifecycle_->tick(
         Clock::monotonic_us(),
         {.epoch_until_us = state_.epoch_until_us,
          .disk_fails = (log_writer_ && log_writer_->failing()) || state_.stores_failing > 0,
          .disk_is_low = disk_watch_.is_low(state_.options.node)});
-    for (const Notice& notice : lifecycle_->take_notices()) log_notice("", notice);
+    for (const Notice& notice : lifecycle_->take_notices()) log_notice(notice);
     state_.lifecycle = lifecycle_->state();
   }
 
@@ -483,6 +484,7 @@ class Node {
   std::optional<net::ListeningSocket> admin_socket_;
   std::optional<node::Lifecycle> lifecycle_;
   bool left_own_cluster_ = false;
+  bool is_stopping_ = false;
   bool are_clients_gone_ = false;
   std::uint64_t rules_version_ = 0;
   CertificatesInForce certificates_{state_};

@@ -176,7 +176,7 @@ void ClusterActor::command(const OperatorCommand& wanted) {
 void ClusterActor::carry_out(std::function<void(const Status&)> then) {
   cluster::Ready ready = cluster_.take_ready();
   Network& network = *node_.network;
-  for (const Notice& notice : ready.notices) log_notice("cluster: ", notice);
+  for (const Notice& notice : ready.notices) log_notice(notice);
   if (ready.waits_for) node_.waits_for.set(*ready.waits_for);
   if (ready.introduction) {
     const std::string frame = wire::encode(*ready.introduction);

@@ -77,7 +77,7 @@ Ready Cluster::take_ready() {
 }
 
 void Cluster::note(Level level, std::string text) {
-  ready_.notices.push_back({level, std::move(text)});
+  ready_.notices.push_back({level, "cluster: " + std::move(text)});
 }
 
 void Cluster::wait_for(std::string what) {
@@ -105,10 +105,10 @@ void Cluster::decide(const balancers::BootstrapPlan& plan) {
   peers_.set_cluster(self_.cluster);
   peers_changed_ = true;
   gossip_.set(holds_key(StoreKind::inbox), options_.inbox_store.hold_replicas ? "yes" : "no");
-  note(Level::info, hex_id(self_.cluster.value) + ": " +
-                        (status_.founds                 ? "founded by this node"
-                         : plan.action == Action::kJoin ? "this node joins it"
-                                                        : "this node belongs to it"));
+  const char* const how = status_.founds                 ? "founded by this node"
+                          : plan.action == Action::kJoin ? "this node joins it"
+                                                         : "this node belongs to it";
+  ready_.notices.push_back({Level::info, "cluster " + hex_id(self_.cluster.value) + ": " + how});
 }
 
 void Cluster::settle() {

@@ -53,8 +53,8 @@ Result<std::string> Controls::switch_balancer(const std::string& balancer, bool 
   Status done = check(balancer);
   if (done) done = change(switch_key(balancer), state);
   if (!done) return done.error();
-  ready_.notices.push_back(
-      {Notice::Level::warning, "an operator switches the balancer " + balancer + " " + state});
+  ready_.notices.push_back({Notice::Level::warning, "cluster: an operator switches the balancer " +
+                                                        balancer + " " + state});
   return balancer + " is " + state + " " + kEverywhere +
          (on && !is_on(balancer) ? "; but here it has failed" : "");
 }
@@ -86,8 +86,9 @@ Status Controls::change_number(const std::string& balancer, const std::string& s
   }
   if (Status changed = change(number_key(balancer, **key), value); !changed) return changed;
   ready_.notices.push_back(
-      {Notice::Level::warning, "an operator sets " + setting + " of the balancer " + balancer +
-                                   " to " + (value.empty() ? "the configured value" : value)});
+      {Notice::Level::warning, "cluster: an operator sets " + setting + " of the balancer " +
+                                   balancer + " to " +
+                                   (value.empty() ? "the configured value" : value)});
   return {};
 }
 
@@ -103,7 +104,7 @@ void Controls::take_numbers() {
       if (taken) continue;
       ready_.notices.push_back(
           {Notice::Level::error,
-           "a setting of " + name + " is ignored here: " + taken.error().message});
+           "cluster: a setting of " + name + " is ignored here: " + taken.error().message});
     }
   }
 }

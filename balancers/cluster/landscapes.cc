@@ -38,7 +38,7 @@ void Landscapes::learn(NodeId node, StoreKind store) {
   Result<landscape::StoreAnnouncement> announcement = wire::decode_store(says->value);
   if (!announcement) {
     ready_.notices.push_back(
-        {Notice::Level::warning, std::string("store ") + store_name(store) + " of node " +
+        {Notice::Level::warning, std::string("cluster: store ") + store_name(store) + " of node " +
                                      hex_id(node.value) +
                                      " cannot be understood: " + announcement.error().message});
     return;
