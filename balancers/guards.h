@@ -18,8 +18,7 @@ namespace skald::balancers {
   X(439, SuccessorSeated, "a new node at a dead one's address gets its seats", "replacement") \
   X(440, DeadAwaited, "a dead voter keeps its seat for a while", "replacement")               \
   X(441, RedundantAsked, "a replica that no range names asks for proof", "left over")         \
-  X(442, SuspectUnseated, "a node that is not heard gets no new seat", "replacement")         \
-  X(443, GrowsWhenHeard, "a range gets more voters only while all are heard", "replacement")
+  X(442, SuspectAwaited, "no seat moves while a node is neither heard nor dead", "replacement")
 
 SKALD_MAKE_GUARDS(SKALD_BALANCER_GUARDS)
 

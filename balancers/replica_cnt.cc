@@ -25,15 +25,9 @@ struct Picture {
   Standing now;
   std::map<StoreId, std::uint64_t> silent_us;  ///< of every member and node
   std::set<StoreId> leaving;
-  std::set<StoreId> suspects{};
 
   std::size_t nodes() const { return silent_us.size() - leaving.size(); }
   bool is_dead(StoreId store) const { return silent_us.at(store) != 0; }
-  bool is_heard(StoreId store) const { return !is_dead(store) && !suspects.contains(store); }
-  /// A change that names a store which does not answer holds up all others for a minute.
-  bool may_get_a_seat(StoreId store) const {
-    return SKALD_GUARD(Guard::kSuspectUnseated) ? is_heard(store) : !is_dead(store);
-  }
 
   /// Stores that learn already first: they have most of the data.
   void sort(std::vector<StoreId>& stores) const {
@@ -56,7 +50,7 @@ StoreId most_dispensable(const Picture& picture, const std::set<StoreId>& voters
 std::set<StoreId> choose_voters(const Picture& picture, std::uint32_t wanted) {
   std::vector<StoreId> candidates;
   for (const auto& [store, silent] : picture.silent_us) {
-    const bool may = picture.may_get_a_seat(store) && !picture.leaving.contains(store);
+    const bool may = silent == 0 && !picture.leaving.contains(store);
     if (may && !picture.now.voters.contains(store)) candidates.push_back(store);
   }
   picture.sort(candidates);
@@ -79,11 +73,6 @@ std::set<StoreId> choose_voters(const Picture& picture, std::uint32_t wanted) {
     voters.insert(*candidate++);
   }
   if (wanted != 0) count = wanted;
-  // A voter that is not heard may have been replaced by one of the nodes that seem to be new.
-  const bool all_heard =
-      std::ranges::all_of(voters, [&](StoreId one) { return picture.is_heard(one); });
-  if (!all_heard && SKALD_GUARD(Guard::kGrowsWhenHeard))
-    count = std::min(count, picture.now.voters.size());
   std::optional<StoreId> added;
   while (voters.size() < count && candidate != candidates.end()) {
     added = *candidate;
@@ -101,7 +90,7 @@ std::set<StoreId> choose_learners(const Picture& picture, const std::set<StoreId
   std::vector<StoreId> others;
   for (const auto& [store, silent] : picture.silent_us) {
     // A dead store cannot begin to learn; one that learns already stays a learner while it is away.
-    const bool may = picture.may_get_a_seat(store) || picture.now.learners.contains(store);
+    const bool may = silent == 0 || picture.now.learners.contains(store);
     if (may && !picture.leaving.contains(store) && !voters.contains(store)) others.push_back(store);
   }
   picture.sort(others);
@@ -161,11 +150,14 @@ std::optional<range::ChangeReplicas> replica_cnt(const range::Descriptor& range,
                                                  const std::vector<StoreSeen>& stores,
                                                  const ReplicaCount& wanted) {
   Picture picture{range.id, standing_of(range), {}, {}};
-  if (picture.now.is_changing) return std::nullopt;
+  // Within seconds it is alive or dead. Until then a seat for it could hold up the range for a
+  // minute, and a plan without it could take voters away for nothing.
+  const bool is_unsure =
+      std::ranges::any_of(stores, &StoreSeen::is_suspect) && SKALD_GUARD(Guard::kSuspectAwaited);
+  if (picture.now.is_changing || is_unsure) return std::nullopt;
   for (const StoreSeen& seen : stores) {
     picture.silent_us[seen.store] = seen.is_replaced ? timing::kToNewCopyUs : seen.silent_us;
     if (seen.leaves) picture.leaving.insert(seen.store);
-    if (seen.is_suspect) picture.suspects.insert(seen.store);
   }
   spare_those_that_decline(picture, stores, wanted);
   // A member that was not heard of since this node started is dead, but not for long.

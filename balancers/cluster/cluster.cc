@@ -230,14 +230,15 @@ std::vector<StoreSeen> Cluster::stores_seen(StoreKind of) const {
     const NodeId node = node_of(store);
     const gossip::Entry* holds = gossip_.registry().find(node, holds_key(of));
     const bool has_successor = !peers_.is_heard(node) && peers_.has_successor(node);
-    stores.push_back({.store = store,
-                      .silent_us = silent,
-                      .leaves = removals_.has(node),
-                      .drains = controls_.drain_rate(node).has_value(),
-                      .declines = holds != nullptr && holds->value == "no",
-                      .is_replaced = silent >= timing::kDeadUs && has_successor &&
-                                     SKALD_GUARD(Guard::kSuccessorSeated),
-                      .is_suspect = has_successor || members.silent_us(node, now_us) != 0});
+    stores.push_back(
+        {.store = store,
+         .silent_us = silent,
+         .leaves = removals_.has(node),
+         .drains = controls_.drain_rate(node).has_value(),
+         .declines = holds != nullptr && holds->value == "no",
+         .is_replaced =
+             silent >= timing::kDeadUs && has_successor && SKALD_GUARD(Guard::kSuccessorSeated),
+         .is_suspect = silent == 0 && (has_successor || members.silent_us(node, now_us) != 0)});
   }
   return stores;
 }

@@ -237,6 +237,19 @@ BOOST_AUTO_TEST_CASE(two_nodes_are_left) {
   }
 }
 
+/// By a plan without the suspect, the range would be left with one voter.
+BOOST_AUTO_TEST_CASE(a_removal_waits_while_the_only_other_node_is_suspect) {
+  std::vector<StoreSeen> stores = {{StoreId{1}}, {StoreId{2}}, {StoreId{3}, 0, true}, {StoreId{4}}};
+  stores.back().is_suspect = true;
+  range::Descriptor range;
+  for (std::uint64_t store = 1; store <= 3; ++store) {
+    range.replicas.push_back({StoreId{store}, ReplicaId{store}, Role::kVoter});
+  }
+  BOOST_TEST(!replica_cnt(range, stores, kAll));
+  stores.back().is_suspect = false;
+  BOOST_TEST(replica_cnt(range, stores, kAll)->voters.size() == 3U);
+}
+
 /// Stores 1 to 3 vote. In `stores`: + alive, x dead for an hour, d declines.
 std::string voters_with(std::string_view stores, const ReplicaCount& wanted = kInbox) {
   range::Descriptor range;

@@ -151,10 +151,12 @@ Violation a_new_node_at_the_address_of_a_dead_one_gets_its_seats() {
   return site.in_balance();
 }
 
-/// 442, 443: for some seconds there seem to be five nodes, which would call for five voters.
+/// 442: for some seconds there seem to be five nodes, which would call for five voters.
 Violation four_nodes_keep_three_voters_when_one_is_replaced() {
   for (const std::size_t number : {1U, 2U, 3U, 4U}) {  // a voter of some ranges, and not of others
     Site site(4);
+    site.by.kill(site[number]);
+    site.pass(timing::kHeardUs);
     site.by.replace(site[number], true);
     site.by.await_balance(20 * kSecond);
     if (!site.by.violation().none()) return site.by.violation();

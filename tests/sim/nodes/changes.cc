@@ -28,6 +28,14 @@ void restart(Operator& by, MqttNode& node, Random& random) {
   by.drain(node, std::nullopt);
 }
 
+/// A node that died without a word is heard for a second more. If its successor comes in that time,
+/// four nodes look like five, and get five voters.
+void replace(Operator& by, MqttNode& lost, bool same_address) {
+  const bool keeps_a_seat = !same_address || by.members().size() == 4;
+  by.replace(lost, same_address);
+  if (keeps_a_seat && kOperatorRemovesLostNodes) by.remove(lost);
+}
+
 void roll_back(Operator& by, MqttNode& node) {
   by.stop(node);
   const auto put_back = node.copy_disk();
@@ -47,7 +55,7 @@ void roll_back(Operator& by, MqttNode& node) {
     if (node.serves()) by.fail({"outdated", "a node serves on an old copy of its directory"});
     return node.directory().is_outdated ? "" : "a node runs on an old copy of its directory";
   });
-  by.replace(node, true);
+  replace(by, node, true);
 }
 
 void remove(Operator& by, MqttNode& node, bool is_down) {
@@ -88,11 +96,10 @@ void make(Change change, Operator& by, Random& random) {
       by.start(node);
       break;
     case Change::kEmptyDisk:
-      by.replace(node, true);
+      replace(by, node, true);
       break;
     case Change::kOtherMachine:
-      by.replace(node, false);
-      if (kOperatorRemovesLostNodes) by.remove(node);
+      replace(by, node, false);
       break;
     case Change::kOldDisk:
       roll_back(by, node);
