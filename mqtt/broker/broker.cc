@@ -472,8 +472,10 @@ void Broker::stop() {
 }
 
 bool Broker::is_idle() const {
-  // When the disk refuses writes, uncommitted operations are given up, as in a crash.
-  const bool waits = inbox_.waiting_bytes() > 0 || inbox_.size() > 0 || !departures_.empty();
+  // Publishes for a silent node count as delivered while a channel repeats them (P1). When nothing
+  // can be committed, all this is given up, as in a crash.
+  const bool waits = inbox_.waiting_bytes() > 0 || inbox_.size() > 0 || !departures_.empty() ||
+                     (nodes_.waiting_bytes() > 0 && SKALD_GUARD(Guard::kStopAwaitsChannels));
   return connections_.size() == 0 && (!waits || loop_.disk_failing);
 }
 

@@ -57,6 +57,7 @@ namespace skald::broker {
   X(248, EndedReadsNothing, "a liveness epoch that may have ended reads no queue", "I2")          \
   X(249, SharedLeased, "a group is not taken for empty by stale routes", "I9")                    \
   X(250, StateAgain, "the state of a session is asked of the next leader, too", "liveness")       \
+  X(251, StopAwaitsChannels, "a stop waits for publishes to other nodes", "I1")                   \
   X(421, ClientsLeased, "a node without a lease reads no client", "I1")                           \
   X(422, UnleasedRefuses, "a node without a lease soon closes new clients", "liveness")           \
   X(423, UnleasedSendsAway, "a node that stays without a lease sends its clients away", "liveness")

@@ -101,6 +101,7 @@ constexpr ScriptedCase kWithClients[] = {
     SKALD_CASE(no_ack_waits_for_an_election_after_a_hand_over, 483),
     SKALD_CASE(a_node_without_a_majority_stops_all_the_same, 484),
     SKALD_CASE(a_node_that_is_cut_off_turns_unready_and_lets_its_clients_go, 485),
+    SKALD_CASE(a_stop_waits_for_acknowledged_messages_to_a_silent_node, 251),
     SKALD_CASE(a_store_whose_data_fails_reopens_it_and_loses_nothing, 0),
 };
 

@@ -121,6 +121,7 @@ Violation a_broken_link_kills_no_node();
 Violation a_replica_whose_members_are_all_gone_is_removed();
 Violation a_node_on_an_old_copy_of_its_directory_is_never_heard();
 Violation a_node_that_is_cut_off_turns_unready_and_lets_its_clients_go();
+Violation a_stop_waits_for_acknowledged_messages_to_a_silent_node();
 Violation a_node_without_a_majority_stops_all_the_same();
 
 // failing_cases.cc

@@ -244,6 +244,23 @@ Violation a_node_that_is_cut_off_turns_unready_and_lets_its_clients_go() {
   return site.in_balance();
 }
 
+/// 251 of mqtt/broker/guards.h: the publisher's node stops while the subscriber's is cut off, for
+/// less than its epoch lasts.
+Violation a_stop_waits_for_acknowledged_messages_to_a_silent_node() {
+  Site site(5);
+  MqttConnection& reader = site.connect_to(4, site.stage.session("r", 0));
+  MqttConnection& writer = site.connect_to(5, site.stage.session("w", 0));
+  site.subscribe(reader, "a", codec::QoS::at_least_once);
+  site.cut(4, 5, true);
+  site.scheduler.after(2500 * kMillisecond, [&site] { site.cut(4, 5, false); });
+  writer.publish("a", codec::QoS::at_least_once);
+  site.pass(1500 * kMillisecond);
+  SKALD_ASSERT(site.count("puback") == 1);
+  site.by.stop(site[5]);
+  site.pass(5 * kSecond);
+  return site.delivered(reader) == 1 ? Violation{} : Violation{"I1", "the message is lost"};
+}
+
 /// 484: the sessions cannot detach.
 Violation a_node_without_a_majority_stops_all_the_same() {
   Site site(3);
