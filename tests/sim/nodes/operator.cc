@@ -11,6 +11,18 @@ namespace {
 
 std::string title(const MqttNode& node) { return "node " + std::to_string(node.id().value); }
 
+/// Balancers leave a range without a known leader alone, and no new node starts.
+Result<std::string> check_leaders(cluster::Cluster& cluster) {
+  for (const StoreKind store : kStoreKinds) {
+    const balancers::View view = cluster.landscapes().view(store);
+    for (const auto& [id, range] : view.ranges()) {
+      if (!view.leader_of(id))
+        return Error{" knows no leader of range " + std::to_string(id.value)};
+    }
+  }
+  return std::string();
+}
+
 }  // namespace
 
 void Operator::log(const std::string& what, const MqttNode& node) {
@@ -140,12 +152,14 @@ std::vector<MqttNode*> Operator::members() const { return cluster_.in_use(); }
 /// By the replicas themselves, not by what gossip says of them.
 std::string Operator::imbalance() const {
   std::set<range::StoreId> stores;
-  for (const MqttNode* node : members()) {
+  for (MqttNode* node : members()) {
     if (node->directory().is_outdated) return title(*node) + " takes its directory for outdated";
     if (!node->is_ready()) return title(*node) + " is not ready";
     if (node->directory().cluster != members().front()->directory().cluster) {
       return title(*node) + " is of another cluster";
     }
+    if (const auto led = node->command(check_leaders); !led)
+      return title(*node) + led.error().message;
     stores.insert(store_of(node->id()));
   }
   const std::size_t wanted = balancers::voters_wanted({cluster_.voter_count(), 0}, stores.size());
