@@ -90,7 +90,7 @@ RETIRED_WORDS = [
     ("switchboards?", "connection manager", []),
     ("detours?", "relay", []),
     ("parcels?", "batch", []),
-    ("errands?", "internal client", []),
+    ("errands?", "own client", []),
     ("deaf", "stalled", ["tests/sim/*", "tests/chaos/*", "tools/chaoslib/*"]),  # a partition
 ]
 # These are plain English, too: they are refused only in the names of C++.

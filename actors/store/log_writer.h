@@ -82,7 +82,7 @@ class LogWriter {
   std::atomic<bool> failing_{false};
   // The disk thread's: nothing to do since note_idle(); what was there at the last compaction.
   bool noted_ = true;
-  std::uint64_t compacted_bytes_;  // behind, at first: an earlier liveness epoch may have left much
+  std::uint64_t compacted_bytes_;  // behind, at first: an earlier process may have left much
   std::uint64_t compacted_deletes_ = 0;
   std::chrono::steady_clock::time_point compacted_at_{};
   std::chrono::steady_clock::time_point measured_at_{};

@@ -57,7 +57,7 @@ class Upkeep {
   std::uint64_t logged_ms_ = 0;  // of the last command
   std::uint64_t flushed_ms_ = 0;
   std::uint64_t erased_ = 0;  // keys, since the last compaction
-  // Of log, since the last compaction; an earlier liveness epoch may have left much to compact.
+  // Of log, since the last compaction; an earlier process may have left much to compact.
   std::uint64_t logged_bytes_ = std::uint64_t{1} << 40;
   std::vector<store::Garbage> to_compact_;
   std::uint64_t compact_ms_ = 0;  // spent on it since it began

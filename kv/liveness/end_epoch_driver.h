@@ -1,7 +1,7 @@
 // Carries the end of each liveness epoch to all ranges of the stores that it is given, and repeats
 // it until every key is in a range that has applied it.
 //
-// A pure core, in mqtt/broker/epoch_ends.h. A range that answers covers the keys that it had when
+// A pure core, in mqtt/stores/epoch_ends.h. A range that answers covers the keys that it had when
 // it applied the command. Ranges that split off later inherit the end of the epoch with the command
 // channels. Who takes over starts from the beginning; a second EndEpoch does nothing.
 #pragma once

@@ -1,5 +1,5 @@
-// Command channels as stored records: 'l' node liveness epoch number slot -> seq and reply, 'e'
-// node -> ended epoch.
+// Command channels as stored records: ('l', node, liveness epoch, number, slot) -> seq and reply;
+// ('e', node) -> ended epoch.
 #include <algorithm>
 #include <utility>
 

@@ -1,4 +1,4 @@
-// Scripted cases of promises that Skald does not keep yet (docs/known-gaps.md). Each is expected to
+// Scripted cases of promises that Skald does not keep yet. Each is expected to
 // fail; one that passes moves to the other cases.
 #include <string>
 

@@ -1,5 +1,5 @@
 // An honest MQTT client for the simulator, and the history that it writes for the checker
-// (tests/chaos/checker/history.h defines it). The C++ twin of tests/chaos/driver/client.py.
+// (tests/chaos/checker/history.h defines it). The C++ twin of tools/chaoslib/client.py.
 #pragma once
 
 #include <cstdint>

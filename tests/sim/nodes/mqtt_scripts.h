@@ -1,4 +1,4 @@
-// What the clients of a simulated node do: the workloads of the chaos tests (tests/chaos/driver),
+// What the clients of a simulated node do: the workloads of the chaos tests (tools/chaoslib),
 // smaller and under virtual time.
 #pragma once
 
