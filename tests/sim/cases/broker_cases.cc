@@ -161,10 +161,11 @@ Violation a_read_of_a_queue_that_failed_is_tried_again() {
     MqttConnection& writer = world.connect_to(1, world.stage.session("w", 0));
     for (std::size_t i = 0; i < kMessages; ++i) writer.publish("a", QoS::at_least_once);
     world.pass(5 * kSecond);
-    MqttConnection& reader = world.connect_to(1, session);
+    const std::size_t leader = world.node.leader_of(session.client).value;
+    MqttConnection& reader = world.connect_to(leader % 3 + 1, session);
     world.pass(moment);
     if (world.delivered(reader) == kMessages) return {"script", "all was read before"};
-    MqttNode& dies = *world.cluster.nodes[moment / kMillisecond % 2 + 1];
+    MqttNode& dies = *world.cluster.nodes[leader - 1];
     dies.crash();
     dies.start();
     world.pass(20 * kSecond);

@@ -274,11 +274,12 @@ Violation nothing_comes_late_from_an_ended_epoch() {
   constexpr Micros kPause = 4 * timing::kElectionUs + timing::kLivenessUs;
   for (Micros moment = 0; moment < 6 * kMillisecond; moment += kMillisecond / 4) {
     Cluster world(kThree);
-    begin_anew_by_itself(*world.cluster.nodes[0]);
     MqttConnection& reader = world.connect_to(2, world.stage.session("r", 0));
     world.subscribe(reader, "a", QoS::at_least_once);
     MqttSession& session = world.stage.session("w", kHour);
     MqttConnection& writer = world.connect_to(1, session);
+    world.cut(1, 2, true);  // the first try is lost
+    world.scheduler.after(10 * kMillisecond, [&world] { world.cut(1, 2, false); });
     writer.publish("a", QoS::at_least_once);
     world.pass(moment);
     world.cluster.links.network().reset(1, 2);

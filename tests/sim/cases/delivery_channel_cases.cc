@@ -20,8 +20,8 @@ using Cluster = broker::World;
 /// 301, 302, 303, 305: the connection from the publisher to the subscriber breaks again
 /// and again during a stream. Some publications are lost on their way, some are sent over the next
 /// connection before their loop knows that there is a next one, and that one breaks soon, too.
-Violation what_a_broken_connection_lost_comes_once() {
-  Cluster world(kThree);
+static Violation break_again_and_again(Micros message_delay) {
+  Cluster world({.nodes = 3, .voters = 3, .message_delay = message_delay});
   MqttConnection& reader = world.connect_to(2, world.stage.session("r", 0));
   world.subscribe(reader, "a", QoS::exactly_once);
   MqttConnection& writer = world.connect_to(1, world.stage.session("w", 0));
@@ -39,6 +39,7 @@ Violation what_a_broken_connection_lost_comes_once() {
     world.pass(5 * kMillisecond);
     network.heal(1, 2);
     network.reset(1, 2);
+    world.pass(i % 2 * kMillisecond);  // or the next round begins before the node has noticed
   }
   world.pass(10 * kSecond);
   const std::vector<std::uint64_t> got = world.messages(reader);
@@ -46,6 +47,13 @@ Violation what_a_broken_connection_lost_comes_once() {
   if (got.size() < published) return {"I1", std::to_string(got.size()) + " have arrived"};
   if (got.size() > published) return {"I2", std::to_string(got.size()) + " have arrived"};
   return std::ranges::is_sorted(got) ? Violation{} : Violation{"I3", "out of order"};
+}
+
+Violation what_a_broken_connection_lost_comes_once() {
+  for (const Micros message_delay : {100, 200, 400, 800}) {
+    if (Violation found = break_again_and_again(message_delay); !found.none()) return found;
+  }
+  return {};
 }
 
 /// 304
