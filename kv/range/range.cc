@@ -71,7 +71,6 @@ void Range::learn_stores(const raft::Entry& entry) {
 void Range::tick(std::uint64_t now_us) {
   if (halted_) return;
   raft_.tick(now_us);
-  if (!raft_.leads()) leadership();
   if (serves()) tick_serve(now_us);
   tick_change();
   tick_membership();
@@ -96,8 +95,6 @@ void Range::step(StoreId from, const raft::Message& message) {
   // As the leader it would answer nobody until it is rebuilt.
   if (rebuilding_ && std::holds_alternative<raft::TimeoutNow>(message.body)) return;
   raft_.step(message);
-  // At once: until the next Ready it would be announced as the leader of its successor's term.
-  if (!raft_.leads()) leadership();
 }
 
 void Range::step_snapshot(ReplicaId from, raft::Term term, StagedSnapshot staged,
@@ -110,7 +107,6 @@ void Range::step_snapshot(ReplicaId from, raft::Term term, StagedSnapshot staged
   staged_ = std::move(staged);
   next_machine_ = std::move(machine);
   raft_.step({from, id(), term, raft::InstallSnapshot{meta}});
-  if (!raft_.leads()) leadership();
 }
 
 void Range::store_disconnected(StoreId store) {

@@ -213,8 +213,9 @@ class Range {
   /// This replica may answer matches until then (serve_lease.h).
   std::uint64_t serve_until_us() const;
   const std::optional<Error>& halted() const { return halted_; }
-  /// True if this replica leads and has applied an entry of its own term.
-  bool leads_up_to_date() const { return leading_; }
+  /// True if this replica leads and has applied an entry of its own term. False as soon as it is
+  /// deposed, though its machine hears of that only with the next Ready.
+  bool leads_up_to_date() const { return leading_ && raft_.leads(); }
   /// True if no change is in progress, and the applied configuration is the last in the log.
   bool settled() const;
   /// True if an applied, committed configuration does not include this replica, but an earlier one

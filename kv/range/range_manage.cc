@@ -24,7 +24,7 @@ void Range::manage(const ManageRequest& request, std::uint64_t wall_us) {
 }
 
 void Range::manage_body(std::uint64_t id, const SplitAt& split, std::uint64_t wall_us) {
-  if (!leading_ || !settled() || change_) return reply(id, Outcome::kBusy);
+  if (!leads_up_to_date() || !settled() || change_) return reply(id, Outcome::kBusy);
   const std::optional<std::string> key = applier_->machine().split_key(split.hint);
   const Boundary& boundary = descriptor().boundary;
   if (!key || *key <= boundary.start || !boundary.contains(*key) || !split.child) {
@@ -80,7 +80,7 @@ ReplicaId Range::replica_for(StoreId store) {
 }
 
 void Range::manage_body(std::uint64_t id, const ChangeReplicas& wanted, std::uint64_t) {
-  if (!leading_ || !settled() || change_) return reply(id, Outcome::kBusy);
+  if (!leads_up_to_date() || !settled() || change_) return reply(id, Outcome::kBusy);
   if (wanted.voters.empty()) return reply(id, Outcome::kInvalid);
   Change change;
   change.id = id;

@@ -15,12 +15,13 @@ bool Range::alone() const {
 
 std::uint64_t Range::serve_until_us() const {
   if (!serves() || !initialised() || halted_) return 0;
-  const bool own = leading_ && alone() && granter_ && lease_.visible() >= granter_->replied();
+  const bool own =
+      leads_up_to_date() && alone() && granter_ && lease_.visible() >= granter_->replied();
   return own ? ~std::uint64_t{0} : lease_.until_us();
 }
 
 bool Range::has_lapsed(StoreId store) const {
-  if (!leading_ || !granter_) return false;
+  if (!leads_up_to_date() || !granter_) return false;
   // A leader that stood still does not know what others have granted since.
   const std::optional<std::uint64_t> anchor_us = raft_.lease_anchor();
   if (!anchor_us || now_us_ > *anchor_us + options_.serve_lease_us / 2) return false;

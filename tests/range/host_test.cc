@@ -21,6 +21,19 @@ std::set<StoreId> stores(std::initializer_list<std::uint64_t> list) {
 
 BOOST_AUTO_TEST_SUITE(host)
 
+/// Its store would announce it as the leader of its successor's term.
+BOOST_AUTO_TEST_CASE(a_deposed_leader_says_so_before_its_next_ready) {
+  Cluster c(3);
+  c.genesis(3);
+  const std::uint64_t other = c.leader(kFirst) % 3 + 1;
+  Range& range = *c.node(c.leader(kFirst)).host().find(kFirst);
+  const raft::Term next = range.raft().term() + 1;
+  BOOST_REQUIRE(range.leads_up_to_date());
+  range.step(StoreId{other}, {ReplicaId{other}, range.id(), next, raft::Heartbeat{}});
+  BOOST_REQUIRE_EQUAL(range.raft().term(), next);
+  BOOST_TEST(!range.leads_up_to_date());
+}
+
 BOOST_AUTO_TEST_CASE(one_voter_applies_answers_and_survives) {
   Cluster c(1);
   c.genesis(1);
