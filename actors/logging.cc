@@ -183,9 +183,11 @@ std::uint64_t lines_dropped() {
 }
 
 void log_notice(const Notice& notice) {
-  const auto level = notice.level == Notice::Level::info      ? spdlog::level::info
-                     : notice.level == Notice::Level::warning ? spdlog::level::warn
-                                                              : spdlog::level::err;
+  using Level = Notice::Level;
+  const auto level = notice.level == Level::info      ? spdlog::level::info
+                     : notice.level == Level::warning ? spdlog::level::warn
+                     : notice.level == Level::error   ? spdlog::level::err
+                                                      : spdlog::level::critical;
   spdlog::log(level, "{}", notice.text);
 }
 

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "actors/fail_points.h"
+#include "actors/logging.h"
 #include "actors/store/replica_actor.h"
 #include "actors/store/store_admin.h"
 #include "config/base/assert.h"
@@ -219,7 +220,7 @@ void StoreActor::carry_out() {
   use_disks(ready);
   if (ready.tick_period_ms != 0) ticker_->set_period(ready.tick_period_ms);
   if (ready.tick_within_ms != 0) ticker_->tick_within(ready.tick_within_ms);
-  for (const host::Notice& notice : ready.notices) log(notice);
+  for (const Notice& notice : ready.notices) log(notice);
   tell_node(ready);
   tell_of_epochs(ready);
   tell_loops(ready);
@@ -260,17 +261,10 @@ void StoreActor::use_disks(stores::Ready& ready) {
   if (store_.reopen()) setup_->log.read(store_.options().host.number, self());
 }
 
-void StoreActor::log(const host::Notice& notice) {
-  using Level = host::Notice::Level;
-  if (notice.level == Level::outdated) {
-    node_.counters.set_outdated(notice.text);
-    return;
-  }
-  const auto level = notice.level == Level::warning ? spdlog::level::warn
-                     : notice.level == Level::error ? spdlog::level::err
-                                                    : spdlog::level::critical;
-  spdlog::log(level, "{}", notice.text);
-  SKALD_ASSERT(notice.level != Level::fatal);
+void StoreActor::log(const Notice& notice) {
+  if (notice.level == Notice::Level::outdated) return node_.counters.set_outdated(notice.text);
+  log_notice(notice);
+  SKALD_ASSERT(notice.level != Notice::Level::fatal);
 }
 
 void StoreActor::tell_node(stores::Ready& ready) {

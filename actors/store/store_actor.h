@@ -49,7 +49,7 @@ class StoreActor final : public Pinned, private Loop::Client {
   void carry_out();
   bool send_frame(const host::Frame& frame);
   void use_disks(stores::Ready& ready);
-  void log(const host::Notice& notice);
+  void log(const Notice& notice);
   void tell_node(stores::Ready& ready);
   void tell_of_epochs(stores::Ready& ready);
   void tell_loops(stores::Ready& ready);

@@ -63,8 +63,8 @@ admin::Answer skip(host::Store& store, const admin::SkipEntry& command) {
     return admin::Refused{done.error().message};
   }
   const std::string range = hex_id(command.range.value);
-  store.notice(host::Notice::Level::warning, "range " + range + ": an operator leaves out entry " +
-                                                 std::to_string(command.entry));
+  store.notice(Notice::Level::warning, "range " + range + ": an operator leaves out entry " +
+                                           std::to_string(command.entry));
   return admin::Done{command.store + " " + range + ": this node's copy goes on without the entry"};
 }
 
@@ -144,7 +144,7 @@ admin::Answer recover_range(host::Store& store, const admin::RecoverRange& comma
   if (const Status done = store.host()->recover(command.range); !done) {
     return admin::Refused{done.error().message};
   }
-  store.notice(host::Notice::Level::warning,
+  store.notice(Notice::Level::warning,
                "range " + id + ": an operator lets the copy here go on alone");
   return admin::Done{command.store + " " + id + " goes on with the copy of " + node_name};
 }

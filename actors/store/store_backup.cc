@@ -72,7 +72,7 @@ void StoreBackups::open(const range::RangeCopies::Key& key) {
                                 .stamp_us = range->applier().stamp_us(),
                                 .level = here.level};
   const Status opened = copies_.open(key, head, Clock::monotonic_us());
-  if (!opened) store_.notice(host::Notice::Level::warning, "backup: " + opened.error().message);
+  if (!opened) store_.notice(Notice::Level::warning, "backup: " + opened.error().message);
 }
 
 void StoreBackups::tick() {

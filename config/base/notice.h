@@ -7,7 +7,14 @@
 namespace skald {
 
 struct Notice {
-  enum class Level : std::uint8_t { info, warning, error };
+  enum class Level : std::uint8_t {
+    info,
+    warning,
+    error,
+    critical,
+    fatal,     ///< the process must end
+    outdated,  ///< the data directory is an old copy: the node must not go on with it
+  };
 
   Level level = Level::info;
   std::string text;

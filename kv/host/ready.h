@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "config/base/notice.h"
 #include "kv/landscape/landscape.h"
 #include "kv/range/load.h"
 #include "kv/store/data_types.h"
@@ -29,20 +30,6 @@ struct Frame {
   Channel channel = Channel::bulk;
   wire::StoreFrame body;
   std::uint8_t tag = 0;  ///< the application's own, for Application::not_sent()
-};
-
-/// A line for operators.
-struct Notice {
-  enum class Level : std::uint8_t {
-    warning,
-    error,
-    critical,
-    fatal,     ///< the process must end
-    outdated,  ///< the data directory is an old copy: the node must not go on with it
-  };
-
-  Level level = Level::warning;
-  std::string text;
 };
 
 /// One piece of work that frees disk space: a compaction, or without an interval some garbage.

@@ -95,7 +95,7 @@ void DistService::hear(NodeId from, std::string_view bytes) {
   if (store().host() == nullptr) return;
   const Result<liveness::LivenessMessage> message = liveness::decode_liveness_message(bytes);
   if (!message) {
-    store().notice(host::Notice::Level::warning,
+    store().notice(Notice::Level::warning,
                    "from node " + hex_id(from.value) + ": " + message.error().message);
   } else if (const auto* answer = std::get_if<liveness::RenewalAnswer>(&*message)) {
     take(*answer);

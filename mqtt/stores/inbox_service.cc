@@ -69,7 +69,7 @@ void InboxService::hear(NodeId from, std::string_view bytes) {
   store().wake();
   auto message = inbox::decode_peer_message(bytes);
   if (message) return sessions_.hear(from, *message);
-  store().notice(host::Notice::Level::warning,
+  store().notice(Notice::Level::warning,
                  "from node " + hex_id(from.value) + ": " + message.error().message);
 }
 

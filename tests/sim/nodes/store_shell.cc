@@ -158,10 +158,10 @@ void MqttNode::StoreShell::carry_out() {
   if (ready.tick_period_ms != 0) process_->period_ms = ready.tick_period_ms;
   if (ready.tick_within_ms != 0)
     node_.after(ready.tick_within_ms * kMillisecond, [this] { tick(); });
-  for (const host::Notice& notice : ready.notices) {
+  for (const Notice& notice : ready.notices) {
     if (node_.trace_.loud()) node_.trace_.say(node_.id_.value, notice.text);
-    const bool is_outdated = notice.level == host::Notice::Level::outdated;
-    SKALD_ASSERT(notice.level <= host::Notice::Level::error || is_outdated);
+    const bool is_outdated = notice.level == Notice::Level::outdated;
+    SKALD_ASSERT(notice.level <= Notice::Level::error || is_outdated);
     if (is_outdated) node_.control_->end_as_outdated();
   }
   if (ready.announcement) {
