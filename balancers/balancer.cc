@@ -6,6 +6,7 @@
 #include "balancers/redundant_epoch_removal.h"
 #include "balancers/replica_cnt.h"
 #include "balancers/unreachable_replica_removal.h"
+#include "kv/host/store.h"
 #include "kv/timing.h"
 
 namespace skald::balancers {
@@ -44,6 +45,17 @@ std::vector<Balancer> balancers_of(StoreKind store, const config::Options& of_no
                    [](const View& view) { return range_split(view, limits_of(view.settings)); }});
   }
   return all;
+}
+
+void carry_out(const Command& command, host::Store& store,
+               std::function<void(range::Outcome)> done) {
+  if (store.host() == nullptr) return;
+  if (const auto* request = std::get_if<MembershipRequest>(&command.body)) {
+    store.host()->ask_membership(command.range, request->stores);
+    return done(range::Outcome::kDone);
+  }
+  store.request({command.range, request_of(command)},
+                [done = std::move(done)](const range::Reply& reply) { done(reply.outcome); });
 }
 
 }  // namespace skald::balancers

@@ -12,6 +12,11 @@
 #include "balancers/view.h"
 #include "config/base/store_kind.h"
 #include "config/options.h"
+#include "kv/range/reply.h"
+
+namespace skald::host {
+class Store;
+}
 
 namespace skald::balancers {
 
@@ -27,5 +32,9 @@ struct Balancer {
 
 const config::StoreOptions& options_of(StoreKind store, const config::Options& options);
 std::vector<Balancer> balancers_of(StoreKind store, const config::Options& options);
+
+/// On the store's thread. A store that has failed drops the command, and `done` is not called.
+void carry_out(const Command& command, host::Store& store,
+               std::function<void(range::Outcome)> done);
 
 }  // namespace skald::balancers

@@ -120,7 +120,7 @@ Status ClusterActor::hear(const PeerFrames& frames, const std::string& bytes) {
     if (!message) return message.error();
     cluster_.hear(frames.from, *message);
     // otherwise it may be for the liveness epoch that has begun
-  } else if (!node_.clock.is_settled()) {
+  } else if (!node_.state().has_epoch()) {
     const Result<wire::LoopFrame> frame = wire::decode_loop_frame(bytes);
     const auto* batch = frame ? std::get_if<wire::DeliveryBatch>(&*frame) : nullptr;
     if (batch == nullptr || batch->to.node != cluster_.self().node) return {};

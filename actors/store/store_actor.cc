@@ -11,6 +11,7 @@
 #include "actors/logging.h"
 #include "actors/store/replica_actor.h"
 #include "actors/store/store_admin.h"
+#include "balancers/balancer.h"
 #include "config/base/assert.h"
 #include "config/base/fail_point.h"
 #include "kv/timing.h"
@@ -139,16 +140,11 @@ void StoreActor::hear(const PeerFrames& frames) {
 }
 
 void StoreActor::manage(const ManageRange& wanted) {
-  if (store_.host() == nullptr) return;
-  const balancers::Command& command = wanted.command;
-  if (const auto* request = std::get_if<balancers::MembershipRequest>(&command.body)) {
-    store_.host()->ask_membership(command.range, request->stores);
-    return send(sender(), RangeManaged{command.range, range::Outcome::kDone});
-  }
-  store_.request({command.range, balancers::request_of(command)},
-                 [this, who = current_sender()->address(), id = command.range](const auto& reply) {
-                   send(caf::actor_cast<caf::actor>(who), RangeManaged{id, reply.outcome});
-                 });
+  balancers::carry_out(
+      wanted.command, store_,
+      [this, who = current_sender()->address(), id = wanted.command.range](range::Outcome outcome) {
+        send(caf::actor_cast<caf::actor>(who), RangeManaged{id, outcome});
+      });
 }
 
 void StoreActor::command(const OperatorCommand& wanted) {

@@ -39,6 +39,8 @@ struct State {
   /// The actors of stores, and of loops, exist.
   bool has_stores() const { return phase > Phase::opening; }
   bool has_loops() const { return phase >= Phase::serving; }
+  /// False: a publish that another node sends here is for an earlier liveness epoch.
+  bool has_epoch() const { return phase >= Phase::ending_last_epoch; }
   bool is_drained() const { return drain_rate != broker::Drain::kOff; }
 };
 

@@ -171,7 +171,7 @@ void MqttNode::send_to_nodes(broker::Ready& ready) {
         machine(), static_cast<Machine>(to.value), false, 500,
         [&node = cluster_.node(to), channel, what] {
           if constexpr (std::is_same_v<std::decay_t<decltype(what)>, wire::DeliveryBatch>) {
-            if (!node.epoch_.number) return node.answer_for_earlier_epoch(what);
+            if (!node.state().has_epoch()) return node.answer_for_earlier_epoch(what);
           }
           if (node.loops_.empty()) return;  // nobody listens yet
           const auto loop = static_cast<std::uint16_t>(channel % node.loops_.size());

@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "balancers/balancer.h"
 #include "config/base/assert.h"
 #include "kv/host/store_id.h"
 #include "kv/range/read_stores.h"
@@ -124,13 +125,8 @@ void MqttNode::StoreShell::on_peer(NodeId node, bool connected) {
 
 void MqttNode::StoreShell::manage(const balancers::Command& command, Letter done) {
   tell([this, command, done](stores::Service&) {
-    if (store().host() == nullptr) return;
-    if (const auto* request = std::get_if<balancers::MembershipRequest>(&command.body)) {
-      store().host()->ask_membership(command.range, request->stores);
-      return done();
-    }
-    store().request({command.range, request_of(command)}, [done](const range::Reply& reply) {
-      if (reply.outcome == range::Outcome::kDone) done();
+    balancers::carry_out(command, store(), [done](range::Outcome outcome) {
+      if (outcome == range::Outcome::kDone) done();
     });
   });
 }
