@@ -3,6 +3,7 @@
 #include <spdlog/spdlog.h>
 
 #include <caf/send.hpp>
+#include <set>
 #include <utility>
 
 #include "actors/cluster/balancer_actor.h"
@@ -38,12 +39,13 @@ caf::behavior ClusterActor::make_behavior() {
     node_.network->listen(port_of_loop(channel), self);
   }
   bootstrap_ = spawn_pinned<BootstrapActor, caf::hidden>(loop());
+  std::set<std::string> errors;  // most are the same for each store
   for (const StoreKind store : kStoreKinds) {
     for (auto& one : balancers::balancers_of(store, node_.options)) add_balancer(store, one);
     for (const std::string& path : node_.options.cluster.balancer_libraries) {
       if (Result<balancers::Balancer> own = open_balancer(path, store_name(store))) {
         add_balancer(store, std::move(*own));
-      } else if (store == kStoreKinds[0]) {
+      } else if (errors.insert(own.error().message).second) {
         spdlog::error("cluster: {}; this node goes on without it", own.error().message);
       }
     }
