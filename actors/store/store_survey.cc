@@ -1,5 +1,5 @@
-// What a store tells operators and the monitor: copies of ranges, persistent sessions of the ranges
-// that it leads, requests that wait, stats. It looks at kAtOnce sessions in one go.
+// A store's answers to operators and the monitor: copies of ranges, persistent sessions of the
+// ranges that it leads, requests that wait, stats. It looks at kAtOnce sessions in one go.
 #include <algorithm>
 #include <iterator>
 #include <utility>

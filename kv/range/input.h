@@ -1,4 +1,4 @@
-// What is addressed to one replica of a range: ticks, messages of its peers, requests, commands.
+// The inputs of one replica of a range: ticks, messages of its peers, requests, commands.
 //
 // The StoreHost sorts its inputs by range. The owner of a replica steps it with those of a round.
 #pragma once

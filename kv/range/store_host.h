@@ -137,8 +137,8 @@ class StoreHost {
   void request(RangeId range, DataRequest request);
   void read(RangeId range, const ReadRequest& request);
   void manage(RangeId range, ManageRequest request);
-  /// What the functions above have addressed to each replica. The caller steps them with it, before
-  /// take_ready().
+  /// The inputs that the functions above have made for each replica. The caller steps it with them,
+  /// before take_ready().
   std::vector<std::pair<RangeId, Inputs>> take_inputs();
   bool has_inputs() const { return !addressed_.empty(); }
   /// Does both, for a shell whose replicas have no owners of their own.

@@ -476,7 +476,7 @@ bool Broker::is_idle() const {
   // can be committed, all this is given up, as in a crash.
   const bool waits = inbox_.waiting_bytes() > 0 || inbox_.size() > 0 || !departures_.empty() ||
                      (nodes_.waiting_bytes() > 0 && SKALD_GUARD(Guard::kStopAwaitsChannels));
-  return connections_.size() == 0 && (!waits || loop_.disk_failing);
+  return connections_.size() == 0 && (!waits || loop_.cannot_commit);
 }
 
 }  // namespace skald::broker

@@ -51,11 +51,10 @@ class Broker {
   void new_burst() { loop_.dispatch.new_burst(); }
   /// Queues take all the memory that they may: clients that are away miss messages.
   void set_queues_full(bool full) { loop_.queues_full = full; }
-  /// `full`: nothing is taken that would have to be kept. `failing`: nothing that must be committed
-  /// will be, for now.
-  void set_disk(bool full, bool failing) {
+  /// As in node::State.
+  void set_disk(bool full, bool cannot_commit) {
     loop_.disk_full = full;
-    loop_.disk_failing = failing;
+    loop_.cannot_commit = cannot_commit;
   }
 
   /// An operator drains the node, or not: see Drain::set(). Clients of the node itself are let in

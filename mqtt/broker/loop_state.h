@@ -49,10 +49,10 @@ class LoopState {
 
   const Node node;
   const std::uint16_t index;
-  mqtt::TimeMs now_ms;        // of this input
-  bool disk_full = false;     // nothing is taken that would have to be kept
-  bool disk_failing = false;  // nothing that must be committed will be, for now
-  bool queues_full = false;   // of all sessions together
+  mqtt::TimeMs now_ms;         // of this input
+  bool disk_full = false;      // nothing is taken that would have to be kept
+  bool cannot_commit = false;  // nothing that must be committed will be, for now
+  bool queues_full = false;    // of all sessions together
   session::Workspace workspace;
   dispatch::Dispatch dispatch;
   Ready ready;  // what has gathered since the last take_ready()

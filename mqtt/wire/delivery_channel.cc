@@ -190,7 +190,7 @@ std::vector<LivenessEpoch> DeliverySender::epochs() const {
   return epochs;
 }
 
-/// Whoever waits for a node that says nothing at all waits no longer.
+/// Publishers wait no longer for a node that says nothing at all.
 void DeliverySender::let_go(DeliveryChannel& channel) {
   if (!SKALD_GUARD(Guard::kSilentLetGo)) return;
   for (std::size_t i = 0; i < channel.kept.size(); ++i) {
@@ -288,7 +288,7 @@ std::size_t DeliveryReceiver::accept(const DeliveryBatch& batch) {
 }
 
 bool DeliveryReceiver::answer(const DeliveryBatch& batch, DeliveryAck& ack) const {
-  // Whoever sends to an earlier epoch of this node learns that there is a new one.
+  // A loop that sends to an earlier epoch of this node learns that there is a new one.
   if (batch.to.node == self_.node && batch.to.number < self_.number) {
     ack = {batch.from, self_, batch.channel, 0, false};
     return true;

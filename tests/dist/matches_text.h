@@ -1,4 +1,4 @@
-// What the tests of the dist state machine share: liveness epochs, contexts, and matches as text.
+// Helpers of the tests of the dist state machine: liveness epochs, contexts, and matches as text.
 #pragma once
 
 #include <string>

@@ -346,7 +346,7 @@ BOOST_AUTO_TEST_CASE(an_entry_that_cannot_be_applied_is_left_out_by_hand) {
   }
   c.until([&c] { return c.leader(kFirst) != 0; });
   BOOST_CHECK_EQUAL(c.write(kFirst, "a", 2).bytes, "1 1");
-  // Who repeats the command is answered, and its channel goes on.
+  // A loop that repeats the command is answered, and its channel goes on.
   c.node(c.leader(kFirst)).host().request(kFirst, nonsense);
   c.settle();
   BOOST_CHECK(c.node(c.leader(kFirst)).replies()[99].outcome == Outcome::kDone);

@@ -318,7 +318,7 @@ void Attachments::tick() {
   }
   // a liveness epoch ends without having lapsed when its node starts again at once
   take_from_lapsed();
-  if (loop_.disk_failing) refuse_waiting();
+  if (loop_.cannot_commit) refuse_waiting();
 }
 
 /// Nothing can be committed: refuses the clients that wait for their inboxes, so that they come

@@ -244,7 +244,7 @@ class MqttNode final : private broker::Shared {
   void stop_loops();
   bool are_loops_idle() const;
   void read_trace(Loop& loop);
-  /// What the shell does around each input of a broker.
+  /// Gives a broker the time and the node's state, then the input; a round follows.
   void input(Loop& loop, const std::function<void(broker::Broker&)>& what);
   void tell(std::uint16_t loop, std::function<void(broker::Broker&)> what);
   void tell_loop_of(std::uint64_t session, std::function<void(broker::Broker&)> what);
