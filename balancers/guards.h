@@ -6,19 +6,20 @@
 
 namespace skald::balancers {
 
-#define SKALD_BALANCER_GUARDS(X)                                                              \
-  X(431, AllSeedsAnswer, "a blank first seed founds only if all seeds answer", "one cluster") \
-  X(432, VotersAwaited, "a new cluster serves when its ranges survive a loss", "readiness")   \
-  X(433, RemovalNeedsQuorum, "no node is removed while a range has no quorum", "removal")     \
-  X(434, RemovalSpreads, "a removal travels with every introduction", "removal")              \
-  X(435, PartsWhenEmpty, "a removed node is heard while a range names it", "removal")         \
-  X(436, LeavesWhenEmpty, "a removed node serves until its ranges have moved", "removal")     \
-  X(437, RefusalRemoves, "a node that is refused as removed says so", "removal")              \
-  X(438, DrainNeedsRefuge, "a drain rests while no other node takes clients", "drain")        \
-  X(439, SuccessorSeated, "a new node at a dead one's address gets its seats", "replacement") \
-  X(440, DeadAwaited, "a dead voter keeps its seat for a while", "replacement")               \
-  X(441, RedundantAsked, "a replica that no range names asks for proof", "left over")         \
-  X(442, SuspectAwaited, "no seat moves while a node is neither heard nor dead", "replacement")
+#define SKALD_BALANCER_GUARDS(X)                                                                \
+  X(431, AllSeedsAnswer, "a blank first seed founds only if all seeds answer", "one cluster")   \
+  X(432, VotersAwaited, "a new cluster serves when its ranges survive a loss", "readiness")     \
+  X(433, RemovalNeedsQuorum, "no node is removed while a range has no quorum", "removal")       \
+  X(434, RemovalSpreads, "a removal travels with every introduction", "removal")                \
+  X(435, PartsWhenEmpty, "a removed node is heard while a range names it", "removal")           \
+  X(436, LeavesWhenEmpty, "a removed node serves until its ranges have moved", "removal")       \
+  X(437, RefusalRemoves, "a node that is refused as removed says so", "removal")                \
+  X(438, DrainNeedsRefuge, "a drain rests while no other node takes clients", "drain")          \
+  X(439, SuccessorSeated, "a new node at a dead one's address gets its seats", "replacement")   \
+  X(440, DeadAwaited, "a dead voter keeps its seat for a while", "replacement")                 \
+  X(441, RedundantAsked, "a replica that no range names asks for proof", "left over")           \
+  X(442, SuspectAwaited, "no seat moves while a node is neither heard nor dead", "replacement") \
+  X(443, SlowDiskLeadsNothing, "a node with a slow disk hands its ranges over", "P8")
 
 SKALD_MAKE_GUARDS(SKALD_BALANCER_GUARDS)
 

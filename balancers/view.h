@@ -26,7 +26,7 @@ struct StoreSeen {
   /// An operator takes its node out of the cluster: other stores get its seats at once. If there
   /// are none, the number of voters falls to what the remaining nodes are to have.
   bool leaves = false;
-  /// An operator drains its node: it is to lead no range.
+  /// An operator drains its node, or its disk is slow: it is to lead no range.
   bool drains = false;
   /// Its node is configured to hold no replicas of this kind: see holders_of().
   bool declines = false;

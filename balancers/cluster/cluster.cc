@@ -198,6 +198,12 @@ bool Cluster::ranges_have_voters() const {
 // -- the balancers' views -------------------------------------------------------------------------
 
 void Cluster::balance() {
+  const bool is_slow = landscapes_.has_slow_disk(self_.node);
+  if (std::exchange(has_slow_disk_, is_slow) != is_slow) {
+    note(Level::warning, is_slow ? "this node's disk is far slower than those of the others: they "
+                                   "lead its ranges"
+                                 : "this node's disk is no longer slow");
+  }
   ready_.voters.emplace();
   for (const StoreKind store : kStoreKinds) {
     auto view = std::make_shared<balancers::View>(landscapes_.view(store));
@@ -234,7 +240,8 @@ std::vector<StoreSeen> Cluster::stores_seen(StoreKind of) const {
         {.store = store,
          .silent_us = silent,
          .leaves = removals_.has(node),
-         .drains = controls_.drain_rate(node).has_value(),
+         .drains = controls_.drain_rate(node) ||
+                   (landscapes_.has_slow_disk(node) && SKALD_GUARD(Guard::kSlowDiskLeadsNothing)),
          .declines = holds != nullptr && holds->value == "no",
          .is_replaced =
              silent >= timing::kDeadUs && has_successor && SKALD_GUARD(Guard::kSuccessorSeated),

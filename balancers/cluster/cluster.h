@@ -111,6 +111,7 @@ class Cluster {
   std::set<std::string> conflicts_;  // that were logged
   bool is_settled_ = false;
   bool serves_ = false;
+  bool has_slow_disk_ = false;  // as logged
   bool is_spared_ = true;       // by ReplicaCnt, if it declines inbox replicas
   bool has_news_ = true;        // for the other nodes
   bool peers_changed_ = false;  // since RangeBootstrap has looked

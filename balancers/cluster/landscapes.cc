@@ -80,6 +80,13 @@ bool Landscapes::may_have_replicas(NodeId node) const {
   });
 }
 
+bool Landscapes::has_slow_disk(NodeId node) const {
+  return std::ranges::any_of(kinds_, [node](const Kind& kind) {
+    const landscape::StoreView* store = kind.landscape.store(store_of(node));
+    return store != nullptr && store->last.has_slow_disk;
+  });
+}
+
 bool Landscapes::is_empty_here() const {
   return !may_have_replicas(self_) && std::ranges::all_of(kinds_, [this](const Kind& kind) {
     const landscape::StoreView* own = kind.landscape.store(store_of(self_));

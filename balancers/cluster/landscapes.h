@@ -39,6 +39,8 @@ class Landscapes {
   bool has_gaps(StoreKind store) const { return !of(store).landscape.routes().gaps().empty(); }
   /// A range names the node, or this one does not know all ranges.
   bool may_have_replicas(NodeId node) const;
+  /// One of its stores says so.
+  bool has_slow_disk(NodeId node) const;
   /// No range names this node, and no copy is left here.
   bool is_empty_here() const;
 

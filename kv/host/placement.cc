@@ -83,6 +83,7 @@ std::optional<Announcement> Placement::announce(std::uint64_t now_ms) {
   announced_ms_ = now_ms;
   Announcement announcement;
   for (const auto& [id, range] : host_->ranges()) {
+    announcement.says.has_slow_disk |= range->has_slow_disk();
     if (range->initialised()) {
       announcement.says.replicas.push_back(
           {range->descriptor(), range->leads_up_to_date(), range->raft().term()});

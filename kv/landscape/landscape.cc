@@ -33,11 +33,6 @@ bool Landscape::announce(const StoreAnnouncement& announcement) {
   return true;
 }
 
-void Landscape::set_alive(range::StoreId store, bool alive) {
-  const auto found = stores_.find(store);
-  if (found != stores_.end()) found->second.alive = alive;
-}
-
 void Landscape::forget(range::StoreId store) {
   stores_.erase(store);
   for (auto& [range, view] : views_) {
@@ -53,23 +48,6 @@ const RangeView* Landscape::view(RangeId range) const {
 const StoreView* Landscape::store(range::StoreId store) const {
   const auto found = stores_.find(store);
   return found == stores_.end() ? nullptr : &found->second;
-}
-
-std::vector<RangeId> Landscape::ranges_on(range::StoreId store) const {
-  std::vector<RangeId> all;
-  for (const auto& [id, descriptor] : routes_.ranges()) {
-    if (descriptor.on(store) != nullptr) all.push_back(id);
-  }
-  return all;
-}
-
-std::vector<range::StoreId> Landscape::alive_of(const range::Descriptor& descriptor) const {
-  std::vector<range::StoreId> alive;
-  for (const range::Replica& replica : descriptor.replicas) {
-    const StoreView* view = store(replica.store);
-    if (view != nullptr && view->alive) alive.push_back(replica.store);
-  }
-  return alive;
 }
 
 }  // namespace skald::landscape

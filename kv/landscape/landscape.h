@@ -26,9 +26,7 @@ struct StoreAnnouncement {
   range::StoreId store;
   NodeId node;
   std::uint64_t version = 0;
-  std::uint64_t bytes_used = 0;
-  std::uint64_t bytes_free = 0;
-  std::uint32_t cpu_per_mille = 0;
+  bool has_slow_disk = false;  ///< see range::SlowDisk
   struct Replica {
     range::Descriptor descriptor;
     bool leads = false;
@@ -41,7 +39,6 @@ struct StoreAnnouncement {
 struct StoreView {
   StoreAnnouncement last;   ///< its replicas moved into the landscape's ranges
   std::set<RangeId> holds;  ///< of which it has a replica, be it an empty one
-  bool alive = true;
 };
 
 struct RangeView {
@@ -55,7 +52,6 @@ class Landscape {
   bool announce(const StoreAnnouncement& announcement);
   /// Learns a descriptor from another source, such as a stale-epoch reply.
   bool learn(const range::Descriptor& descriptor);
-  void set_alive(range::StoreId store, bool alive);
   /// Removes a store that has left for good.
   void forget(range::StoreId store);
 
@@ -65,10 +61,6 @@ class Landscape {
   const RangeView* view(RangeId range) const;
   const StoreView* store(range::StoreId store) const;
   const std::map<range::StoreId, StoreView>& stores() const { return stores_; }
-  /// The ranges whose newest descriptor has a replica on `store`.
-  std::vector<RangeId> ranges_on(range::StoreId store) const;
-  /// The stores of a range that are alive.
-  std::vector<range::StoreId> alive_of(const range::Descriptor& descriptor) const;
 
  private:
   route::RouteTable routes_;

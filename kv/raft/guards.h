@@ -42,7 +42,6 @@ namespace skald::raft {
   X(26, ConfigFollowsLog, "a configuration cut off the log is no longer in force",                 \
     "config follows log")                                                                          \
   X(27, ActiveAtAppend, "a configuration is in force from its append", "config follows log")       \
-  X(28, ApplySynced, "only synced entries are applied", "applied is durable")                      \
   X(29, OldSnapshotIgnored, "a snapshot behind the commit index changes nothing",                  \
     "committed never lost")                                                                        \
   X(30, SnapshotAckDurable, "a snapshot is acked when it is installed",                            \
@@ -62,7 +61,9 @@ namespace skald::raft {
   X(43, NewTermPersisted, "a new term is written before it is acted on",                           \
     "no promise before its sync")                                                                  \
   X(44, RemovedTold, "a removed replica that asks for votes is told so", "golden script")          \
-  X(45, CommitQuorum, "an entry is committed when a quorum has it (5.3)", "committed never lost")
+  X(45, CommitQuorum, "an entry is committed when a quorum has it (5.3)", "committed never lost")  \
+  X(46, AppliesUnsynced, "committed entries are applied before the own sync", "P8")                \
+  X(47, CommitAhead, "a follower hears of a commit before its own sync", "P8")
 
 SKALD_MAKE_GUARDS(SKALD_RAFT_GUARDS)
 

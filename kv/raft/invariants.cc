@@ -11,8 +11,6 @@ void Raft::check_invariants() const {
   SKALD_ASSERT(handed_to_apply_ <= commit_);
   SKALD_ASSERT(commit_ <= last_index());
   SKALD_ASSERT(log_.installing() || applied_ + 1 >= log_.first_index());
-  SKALD_ASSERT(log_.installing() || handed_to_apply_ <= log_.stable() ||
-               !SKALD_GUARD(Guard::kApplySynced));
   SKALD_ASSERT(log_.stable() <= last_index());
   SKALD_ASSERT(log_.last_term() <= term_);
   SKALD_ASSERT(log_.last_done() <= log_.last_issued());

@@ -25,7 +25,7 @@ struct Options {
   std::uint32_t snapshot_ticks = timing::kSnapshotTicks;
 
   std::size_t append_bytes_max = 1u << 20;    ///< in one Append (one entry always fits)
-  std::size_t inflight_messages_max = 256;    ///< unacked Appends to one follower
+  std::size_t inflight_messages_max = 8192;   ///< unacked Appends: all during one slow sync
   std::size_t inflight_bytes_max = 8u << 20;  ///< unacked entries to one follower
   /// A larger proposal is refused for good, so callers must keep commands below this. The largest
   /// MQTT packet (256 MiB) fits, whatever the configuration says at the moment.

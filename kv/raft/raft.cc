@@ -281,10 +281,11 @@ void Raft::take_write(Ready& ready) {
   ready.write = std::move(write);
 }
 
+/// A quorum has synced these entries, so a slow disk here delays nobody (thesis 10.2.1).
 void Raft::take_committed(Ready& ready) {
   if (log_.installing()) return;
-  const Index synced = SKALD_GUARD(Guard::kApplySynced) ? log_.stable() : log_.last_index();
-  const Index high = std::min(commit_, synced);
+  const Index high =
+      SKALD_GUARD(Guard::kAppliesUnsynced) ? commit_ : std::min(commit_, log_.stable());
   if (handed_to_apply_ >= high || applying_bytes_ >= options_.apply_bytes_max) return;
   Fetch fetch =
       log_.entries(handed_to_apply_ + 1, high + 1, options_.apply_bytes_max - applying_bytes_);

@@ -4,19 +4,22 @@
 // out **in field order**. The order that safety needs is kept by the core, not by the shell:
 //
 //  - `messages` may leave at once. A message with a promise that must survive a crash (a vote, an
-// ack, a request for votes) stays inside the core until the write it leans on was reported by
-// Raft::written(), and comes out of a later Ready. - `write` goes to the disk: everything in one
-// Write is atomic (one batch), writes reach the disk in order of their numbers, and
-// Raft::written(n) is called when write n and all before it are synced and LogView shows them.
-// Several may be under way; many groups may share one sync. A write that fails is never reported:
-// the shell stops the replica. - `committed` is applied in order, later or on another thread;
-// Raft::applied(index) tells so. Everything in it is synced on this replica too. - `reads` that are
-// ok may be served once the state machine has applied `index`. - `snapshots`: send a snapshot of
-// the applied state to that follower. The receiver's shell stages it, then steps Message{leader,
-// follower, term, InstallSnapshot{meta}} into its own core, which answers with a Write that
-// installs it or ignores it. The sender's shell calls Raft::snapshot_progress() while bytes flow
-// and Raft::snapshot_finished() at the end; both may be lost. - `events` are for logs and counters
-// only, except kToldRemoved and kEntriesLost.
+//    ack, a request for votes) stays inside the core until the write it leans on was reported by
+//    Raft::written(), and comes out of a later Ready.
+//  - `write` goes to the disk: everything in one Write is atomic (one batch), writes reach the disk
+//    in order of their numbers, and Raft::written(n) is called when write n and all before it are
+//    synced and LogView shows them. Several may be under way; many groups may share one sync. A
+//    write that fails is never reported: the shell stops the replica.
+//  - `committed` is applied in order, later or on another thread; Raft::applied(index) tells so. A
+//    quorum has synced it, but perhaps not this replica. So after a crash the state may be ahead of
+//    the log: the shell then lets the log begin anew at the state. It cuts no log above stable().
+//  - `reads` that are ok may be served once the state machine has applied `index`.
+//  - `snapshots`: send a snapshot of the applied state to that follower. The receiver's shell
+//    stages it, then steps Message{leader, follower, term, InstallSnapshot{meta}} into its own
+//    core, which answers with a Write that installs it or ignores it. The sender's shell calls
+//    Raft::snapshot_progress() while bytes flow and Raft::snapshot_finished() at the end; both may
+//    be lost.
+//  - `events` are for logs and counters only, except kToldRemoved and kEntriesLost.
 #pragma once
 
 #include <cstdint>

@@ -252,11 +252,16 @@ void Raft::ask_for_snapshot(ReplicaId peer, Progress& progress) {
   pending_.snapshots.push_back({peer, term_});
 }
 
-/// Tells an idle follower of a commit at once, not with the next heartbeat.
+/// Tells a follower of a commit at once, not with the next heartbeat. Above its match that takes an
+/// Append, which checks the log.
 void Raft::send_commit(ReplicaId peer, Progress& progress) {
-  const Index commit = std::min(progress.match, commit_);
+  const Index sent = progress.next - 1;
+  const bool is_ahead = progress.flow == Progress::Flow::kReplicate && progress.match < commit_ &&
+                        log_.term(sent) && SKALD_GUARD(Guard::kCommitAhead);
+  const Index commit = std::min(is_ahead ? sent : progress.match, commit_);
   if (commit <= progress.sent_commit) return;
   progress.sent_commit = commit;
+  if (commit > progress.match) return send(peer, Append{sent, *log_.term(sent), commit_, {}});
   send(peer, Heartbeat{.round = 0, .commit = commit});
 }
 

@@ -105,7 +105,7 @@ Status StoreHost::start_data(const store::ReplicaRecord& record, const store::Ap
                  ", its log begins behind " + std::to_string(start.log.first_index() - 1)};
   }
   if (start.log.term(applied.index) != applied.term) {
-    // The data was flushed, but the log was not cut before the crash: start the log there.
+    // The data was flushed, but the log had not followed before the crash: start the log there.
     start.log.reset(applied.index, applied.term);
     if (start.hard_state.term < applied.term) start.hard_state = {applied.term, {}, applied.index};
     store::ReplicaWrite write;

@@ -71,6 +71,7 @@ void Range::learn_stores(const raft::Entry& entry) {
 void Range::tick(std::uint64_t now_us) {
   if (halted_) return;
   raft_.tick(now_us);
+  disk_.tick(raft_.last_index(), raft_.stable(), raft_.commit());
   if (serves()) tick_serve(now_us);
   tick_change();
   tick_membership();

@@ -26,6 +26,7 @@
 #include "kv/range/reply.h"
 #include "kv/range/requests.h"
 #include "kv/range/serve_lease.h"
+#include "kv/range/slow_disk.h"
 #include "kv/store/log_types.h"
 #include "kv/timing.h"
 
@@ -222,6 +223,7 @@ class Range {
   /// did. (The snapshot of a new replica may be older than the entry that adds it.)
   bool removed() const;
   bool replayed() const;
+  bool has_slow_disk() const { return disk_.is_slow(); }
   std::optional<StoreId> store_of(ReplicaId replica) const;
   /// True if this replica leads, and the one of `store` certainly has no serve lease.
   bool has_lapsed(StoreId store) const;
@@ -315,6 +317,7 @@ class Range {
   bool was_member_ = false;
   std::uint32_t leaderless_ticks_ = 0;
   std::optional<Error> halted_;
+  SlowDisk disk_;
   RangeReady pending_;
 
   struct Held {

@@ -201,7 +201,7 @@ void Range::maybe_truncate(const store::Applied& applied) {
   raft::Index to = applied.index;
   if (!SKALD_GUARD(Guard::kTruncateFlushed)) to = applier_->applied().index;
   if (to <= options_.keep_entries || raft_.log().installing()) return;
-  to -= options_.keep_entries;
+  to = std::min(to - options_.keep_entries, raft_.stable());
   if (raft_.leads()) {
     for (const auto& [peer, progress] : raft_.progress()) {
       const bool near = progress.match + options_.hold_entries >= raft_.last_index();

@@ -20,6 +20,9 @@ Status StoreHost::recover(RangeId id) {
   }
   const ReplicaId self = range->id();
   if (range->raft().config().all_voters() == std::vector{self}) return {};
+  if (range->raft().stable() < range->applier().applied().index) {
+    return Error{"the log of range " + hex_id(id.value) + " is not synced yet; try again"};
+  }
   const raft::MemoryLog& log = range->durable_log();
   RangeStart start;
   start.key = range->key();
@@ -50,7 +53,7 @@ Status StoreHost::pass_over(RangeId id, raft::Index index) {
   if (range == nullptr || !range->halted() || range->applier().applied().index + 1 != index) {
     return Error{"this copy does not stand still at entry " + std::to_string(index)};
   }
-  if (range->durable_log().last_index() < index) return Error{"its log is not synced yet"};
+  if (range->raft().stable() < index) return Error{"its log is not synced yet"};
   Result<store::DataBatch> batch = range->pass_over();
   if (!batch) return batch.error();
   pending_.data.push_back(std::move(*batch));

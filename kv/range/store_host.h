@@ -5,14 +5,14 @@
 // databases. HostReady says what to do with them, in an order that survives a crash at any point:
 //
 //  - A replica's data (data store) and its log (log store) are two databases. Changes that lead to
-// a *later* state in the data are flushed before the log follows (snapshot install, bootstrap), so
-// that after a crash the data may be ahead of the log, never behind its base: start() then lets the
-// log begin anew at the data. - A split is in the data by an ordinary, unflushed batch, in the log
-// by the child's birth. A crash may undo the first: start() keeps the child's log aside (an
-// *embryo*) and lets the parent apply its log again up to the split; nothing may replace the
-// parent's data before. - A replica is destroyed only on proof; then all data is flushed (its
-// children may stand on the same batch), log and tombstone change in one commit, and the data goes
-// last.
+//    a *later* state in the data are flushed before the log follows (snapshot install, bootstrap),
+//    and committed entries are applied before they are synced here. So after a crash the data may
+//    be ahead of the log, never behind its base: start() then lets the log begin anew at the data.
+//  - A split is in the data by an ordinary, unflushed batch, in the log by the child's birth. A
+//    crash may undo the first: start() keeps the child's log aside (an *embryo*) and lets the
+//    parent apply its log again up to the split; nothing may replace the parent's data before.
+//  - A replica is destroyed only on proof; then all data is flushed (its children may stand on the
+//    same batch), log and tombstone change in one commit, and the data goes last.
 //
 // Bounds: kMaxUninitialised replicas that were made by a message and have no data.
 #pragma once

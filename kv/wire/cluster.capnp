@@ -27,6 +27,7 @@ struct RemovedNode {
 struct Store {
   replicas @0 :List(Replica);
   empty @1 :List(UInt64);  # ranges of which it waits for the first snapshot
+  hasSlowDisk @2 :Bool;
 }
 
 struct Replica {

@@ -46,7 +46,7 @@ BOOST_AUTO_TEST_CASE(any_order_one_picture) {
     BOOST_REQUIRE(landscape.find("x")->id == RangeId{2});
     BOOST_REQUIRE(landscape.view(RangeId{1})->leader == StoreId{3});
     BOOST_REQUIRE(landscape.view(RangeId{2})->leader == StoreId{2});
-    BOOST_REQUIRE_EQUAL(landscape.ranges_on(StoreId{1}).size(), 2U);
+    BOOST_REQUIRE_EQUAL(landscape.routes().ranges().size(), 2U);
     BOOST_REQUIRE(landscape.routes().gaps().empty());
   } while (std::next_permutation(order.begin(), order.end()));
 }
@@ -66,13 +66,10 @@ BOOST_AUTO_TEST_CASE(the_leader_of_the_newest_term_counts_in_any_order) {
   } while (std::next_permutation(order.begin(), order.end()));
 }
 
-BOOST_AUTO_TEST_CASE(who_lives) {
+BOOST_AUTO_TEST_CASE(a_store_that_is_forgotten_leads_nothing) {
   Landscape landscape;
   landscape.announce(announcement(1, 1, descriptor(1, 1), true));
   landscape.announce(announcement(2, 1, descriptor(1, 1), false));
-  BOOST_CHECK_EQUAL(landscape.alive_of(*landscape.find("a")).size(), 2U);
-  landscape.set_alive(StoreId{2}, false);
-  BOOST_CHECK_EQUAL(landscape.alive_of(*landscape.find("a")).size(), 1U);
   landscape.forget(StoreId{1});
   BOOST_CHECK(!landscape.view(RangeId{1})->leader);
 }

@@ -59,12 +59,6 @@ void GroupChecks::on_ready(GroupNode& node, const raft::Ready& ready) {
   }
   for (const raft::Event& event : ready.events) check_event(node, event);
   for (const raft::Message& message : ready.messages) check_promise(node, message);
-  for (const raft::Entry& entry : ready.committed) {
-    if (!holds(node.durable(), entry.index, entry.term)) {
-      report("applied is durable", "replica " + text(node.id().value) + " applies " +
-                                       raft::describe(entry) + ", which it has not synced");
-    }
-  }
   check_commit(node);
   check_limits(node);
   if (seen.config != node.raft().config()) {

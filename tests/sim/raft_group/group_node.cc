@@ -64,6 +64,11 @@ void GroupNode::restart() {
   state_ = durable_.flushed;
   apply_free_at_ = scheduler_.now();
   fetching_ = false;
+  if (durable_.log.term(state_.index) != state_.term) {  // as StoreHost::start_data()
+    durable_.log.reset(state_.index, state_.term);
+    if (durable_.hard_state.term < state_.term) durable_.hard_state = {state_.term, {}, 0};
+    durable_.hard_state.commit = state_.index;
+  }
   const raft::Restart found{durable_.hard_state, state_.index, state_.config};
   view_ = std::make_unique<CachedLog>(durable_.log);
   raft_ = std::make_unique<raft::Raft>(raft_options(), *view_, found, random_.fork());
@@ -236,7 +241,7 @@ void GroupNode::maybe_flush() {
   durable_.flushed = state_;
   if (state_.index <= options_.compact_behind) return;
   const raft::Index behind = state_.index - options_.compact_behind;
-  if (behind <= durable_.log.last_index() && !raft_->log().installing()) {
+  if (behind <= raft_->stable() && !raft_->log().installing()) {
     durable_.log.compact(behind);
   }
 }
