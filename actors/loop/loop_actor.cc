@@ -260,13 +260,15 @@ void LoopActor::send_to_nodes(const broker::Ready& ready) {
     node_.network->send(batch.to.node, Channel::bulk, port_of_loop(batch.channel),
                         wire::encode(batch));
   }
-  for (const wire::DeliveryAck& ack : ready.delivery_acks) {
-    node_.network->send(ack.from.node, Channel::bulk, port_of_loop(ack.channel), wire::encode(ack));
-  }
-  for (const wire::OpenList& list : ready.open_lists) {
-    node_.network->send(list.from.node, Channel::bulk, port_of_loop(list.channel),
-                        wire::encode(list));
-  }
+  const auto send_back = [this](const auto& answers) {
+    for (const auto& one : answers) {
+      node_.network->send(one.from.node, Channel::bulk, port_of_loop(one.channel),
+                          wire::encode(one));
+    }
+  };
+  send_back(ready.held_lists);
+  send_back(ready.delivery_acks);
+  send_back(ready.open_lists);
 }
 
 void LoopActor::hear(const PeerFrames& frames) {

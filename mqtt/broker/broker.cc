@@ -101,6 +101,7 @@ void Broker::tick(std::uint64_t now_us) {
   stalled_.tick();
   overdue_.tick();
   nodes_.tick(now_us);
+  remote_holds_.tick(now_us);
   publishes_.pass_on(nodes_.take_orphans());
   settle_nodes();
   send_away(drain_.due(loop_.now_ms), "an operator drains the node");
@@ -318,6 +319,10 @@ void Broker::on_batch(const dispatch::LoopBatch& batch) {
   publishes_.insert_unawaited();
 }
 
+void Broker::on_credit(const dispatch::Credit& credit) {
+  credit.publisher == NodeDeliveries::kChannels ? nodes_.on_credit(credit) : loop_.hear(credit);
+}
+
 void Broker::on_frame(const wire::LoopFrame& frame) {
   if (!lease_.hold(frame)) hear(frame);
 }
@@ -329,6 +334,8 @@ void Broker::hear(const wire::LoopFrame& frame) {
   } else if (const auto* ack = std::get_if<wire::DeliveryAck>(&frame)) {
     nodes_.on_ack(*ack);
     settle_nodes();
+  } else if (const auto* held = std::get_if<wire::HeldList>(&frame)) {
+    remote_holds_.on_list(*held);
   } else {
     nodes_.on_open(std::get<wire::OpenList>(frame));
   }
@@ -390,6 +397,7 @@ void Broker::end_round() {
   if (loop_.dispatch.has_batches()) loop_.send_batches(nullptr);
   if (loop_.dispatch.back_pressure().has_credits()) loop_.send_credits();
   nodes_.flush();
+  remote_holds_.flush();
 }
 
 Ready Broker::take_ready() {

@@ -26,6 +26,7 @@
 #include "mqtt/broker/publishing/inbox_publishes.h"
 #include "mqtt/broker/publishing/lease_barrier.h"
 #include "mqtt/broker/publishing/node_deliveries.h"
+#include "mqtt/broker/publishing/remote_holds.h"
 #include "mqtt/broker/sessions/attachments.h"
 #include "mqtt/broker/sessions/departures.h"
 #include "mqtt/broker/sessions/inbox_calls.h"
@@ -118,7 +119,7 @@ class Broker {
   void on_frame(const wire::LoopFrame& frame);
   /// A connection to the node stands again.
   void on_connected(NodeId node) { nodes_.connected(node); }
-  void on_credit(const dispatch::Credit& credit) { loop_.hear(credit); }
+  void on_credit(const dispatch::Credit& credit);
   void on_verdict(const CredentialVerdict& verdict) { loop_.authority.on_verdict(verdict); }
   void on_vouched(const Vouched& vouched) { loop_.authority.on_vouched(vouched); }
   void on_told(const RightsTold& told) { loop_.rights.on_told(told); }
@@ -195,6 +196,7 @@ class Broker {
   Attachments attachments_;
   PersistentSessions sessions_;
   NodeDeliveries nodes_;
+  RemoteHolds remote_holds_{loop_};
   InboxPublishes publishes_;
   HeldPublishes held_;
   Subscriptions subscriptions_;

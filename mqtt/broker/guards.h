@@ -58,6 +58,8 @@ namespace skald::broker {
   X(249, SharedLeased, "a group is not taken for empty by stale routes", "I9")                    \
   X(250, StateAgain, "the state of a session is asked of the next leader, too", "liveness")       \
   X(251, StopAwaitsChannels, "a stop waits for publishes to other nodes", "I1")                   \
+  X(252, HeldAcrossNodes, "a receiver that is behind holds publishers of other nodes", "P8")      \
+  X(253, HoldsLapse, "no publisher waits for a receiver whose node is gone", "liveness")          \
   X(421, ClientsLeased, "a node without a lease reads no client", "I1")                           \
   X(422, UnleasedRefuses, "a node without a lease soon closes new clients", "liveness")           \
   X(423, UnleasedSendsAway, "a node that stays without a lease sends its clients away", "liveness")

@@ -38,10 +38,20 @@ LoopState::LoopState(const Node& of, std::uint16_t loop, mqtt::TimeMs now)
   workspace.receive_rights = &rights;
 }
 
-void LoopState::flush_pressed(Session& publisher) {
-  const std::vector<Session*> pressed = dispatch.take_pressed();
+std::vector<Session*> LoopState::flush_pressed() {
+  std::vector<Session*> pressed = dispatch.take_pressed();
   for (Session* receiver : pressed) Connection::of(*receiver).flush();
-  if (publisher.state() == Session::State::connected) {
+  return pressed;
+}
+
+void LoopState::hold_for_pressed(Session& publisher) {
+  const std::vector<Session*> pressed = flush_pressed();
+  if (publisher.state() == Session::State::connected) dispatch.settle(publisher, pressed, now_ms);
+}
+
+void LoopState::hold_for_pressed(const dispatch::RemotePublisher& publisher) {
+  const std::vector<Session*> pressed = flush_pressed();
+  if (publisher.session != 0 && SKALD_GUARD(Guard::kHeldAcrossNodes)) {
     dispatch.settle(publisher, pressed, now_ms);
   }
 }
@@ -57,10 +67,11 @@ void LoopState::send_batches(Session* publisher) {
 }
 
 void LoopState::receive(const dispatch::LoopBatch& batch) {
-  dispatch.receive(batch, now_ms);
-  const std::vector<Session*> pressed = dispatch.take_pressed();
-  for (Session* receiver : pressed) Connection::of(*receiver).flush();
-  dispatch.return_credit(batch.credit, pressed, now_ms);
+  for (const dispatch::LoopItem& item : batch.items) {
+    dispatch.receive(item, now_ms);
+    if (item.remote.session != 0) settle_pressed(item.remote);
+  }
+  dispatch.return_credit(batch.credit, flush_pressed(), now_ms);
   if (dispatch.has_batches()) send_batches(nullptr);
 }
 

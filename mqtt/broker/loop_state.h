@@ -25,7 +25,10 @@ class LoopState {
 
   /// Flushes the receivers that got much; the publisher waits for those that are behind even so.
   void settle_pressed(session::Session& publisher) {
-    if (dispatch.has_pressed()) flush_pressed(publisher);
+    if (dispatch.has_pressed()) hold_for_pressed(publisher);
+  }
+  void settle_pressed(const dispatch::RemotePublisher& publisher) {
+    if (dispatch.has_pressed()) hold_for_pressed(publisher);
   }
   /// Sends the publications for other loops; `publisher` may have to wait for those loops.
   void send_batches(session::Session* publisher);
@@ -62,7 +65,9 @@ class LoopState {
   trace::Tracer tracer;  // the workspace has it while there is a trace
 
  private:
-  void flush_pressed(session::Session& publisher);
+  std::vector<session::Session*> flush_pressed();
+  void hold_for_pressed(session::Session& publisher);
+  void hold_for_pressed(const dispatch::RemotePublisher& publisher);
 };
 
 }  // namespace skald::broker

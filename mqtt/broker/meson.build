@@ -6,6 +6,7 @@ broker_sources = files('sessions/attachments.cc', 'broker.cc', 'connections/conn
   'publishing/held_publishes.cc', 'sessions/inbox_calls.cc', 'publishing/inbox_publishes.cc',
   'publishing/lease_barrier.cc', 'access/loop_authority.cc', 'monitoring/loop_stats.cc',
   'access/loop_rights.cc', 'loop_state.cc', 'publishing/node_deliveries.cc',
+  'publishing/remote_holds.cc',
   'sessions/persistent_sessions.cc', 'sessions/restored_sessions.cc',
   'subscriptions/retained_feeds.cc', 'subscriptions/route_keeper.cc', 'access/stored_limits.cc',
   'connections/overdue_answers.cc', 'subscriptions/subscription_changes.cc',

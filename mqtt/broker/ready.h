@@ -44,6 +44,7 @@ struct Ready {
   std::vector<wire::DeliveryBatch> delivery_batches;
   std::vector<wire::DeliveryAck> delivery_acks;
   std::vector<wire::OpenList> open_lists;
+  std::vector<wire::HeldList> held_lists;
 
   /// To the route keeper.
   std::vector<RouteRequest> route_requests;
@@ -69,7 +70,7 @@ struct Ready {
            credits.empty() && evictions.empty() && gone_for.empty() && !feed && !watch_throttle &&
            logins.empty() && tokens.empty() && questions.empty() && left.empty() &&
            failed_logins == 0 && delivery_batches.empty() && delivery_acks.empty() &&
-           open_lists.empty();
+           open_lists.empty() && held_lists.empty();
   }
 };
 

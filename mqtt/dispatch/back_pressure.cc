@@ -44,6 +44,11 @@ void BackPressure::wait(const Credit& batch, const std::vector<Session*>& receiv
   remote_.emplace(key, wait);
 }
 
+void BackPressure::wait(const RemotePublisher& publisher, Session& to, mqtt::TimeMs now_ms) {
+  if (to.slow() || !receiver(to, now_ms).elsewhere.insert(publisher).second) return;
+  has_news_ |= ++elsewhere_[publisher] == 1;
+}
+
 void BackPressure::hear(Session& publisher, const Credit& credit) {
   if (credit.news == Credit::News::delayed) return hold(publisher);
   give_back(publisher, credit.bytes);
@@ -100,6 +105,11 @@ void BackPressure::release(Session& to) {
     if (state == publishers_.end()) continue;
     std::erase(state->second.waits_for, &to);
     update(*publisher, state->second);
+  }
+  for (const RemotePublisher& publisher : gone.elsewhere) {
+    if (--elsewhere_[publisher] > 0) continue;
+    elsewhere_.erase(publisher);
+    has_news_ = true;
   }
   for (const std::uint64_t key : gone.remote) {
     const auto waiting = remote_.find(key);

@@ -4,7 +4,8 @@
 // its further publishes stay unread. The wait ends when the receiver has caught up, is gone, or has
 // used up its time; from then on it is slow, and what it cannot take is dropped by its own limits
 // until it has caught up. Publishers of other loops are told, and wait until the byte credit of
-// their batch comes back, which it does when nothing of it waits any more.
+// their batch comes back, which it does when nothing of it waits any more. Publishers of other
+// nodes wait while they are among held_elsewhere().
 //
 // Messages that come before a publisher waits are taken, also above the receiver's limit of
 // messages (Session::enqueue); bytes are limited.
@@ -16,6 +17,8 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -39,6 +42,15 @@ struct Credit {
   News news = News::returned;
 };
 
+/// A session of another node.
+struct RemotePublisher {
+  LivenessEpoch epoch;
+  std::uint16_t loop = 0;
+  std::uint64_t session = 0;  // 0: there is none
+
+  auto operator<=>(const RemotePublisher&) const = default;
+};
+
 class BackPressure {
  public:
   struct Options {
@@ -54,6 +66,12 @@ class BackPressure {
   /// As above for a batch of another loop. Its credit comes back through take_credits().
   void wait(const Credit& batch, const std::vector<session::Session*>& receivers,
             mqtt::TimeMs now_ms);
+  /// As above for a publisher of another node.
+  void wait(const RemotePublisher& publisher, session::Session& receiver, mqtt::TimeMs now_ms);
+  /// Each with the number of receivers that it waits for.
+  const std::map<RemotePublisher, std::uint32_t>& held_elsewhere() const { return elsewhere_; }
+  /// Whether those are others than at the last call.
+  bool take_news() { return std::exchange(has_news_, false); }
 
   /// `bytes` of `publisher` are on their way to other loops.
   void lend(session::Session& publisher, std::uint64_t bytes);
@@ -81,8 +99,10 @@ class BackPressure {
   bool has_credits() const { return !credits_.empty(); }
 
   std::size_t receivers_behind() const { return receivers_.size(); }
-  /// Publishers that wait for somebody or have lent bytes, and batches of other loops that wait.
-  std::size_t publishers_held() const { return publishers_.size() + remote_.size(); }
+  /// Publishers that wait for somebody or have lent bytes, also those of other loops and nodes.
+  std::size_t publishers_held() const {
+    return publishers_.size() + remote_.size() + elsewhere_.size();
+  }
   std::uint64_t slow_receivers_total() const { return slow_total_; }
 
  private:
@@ -95,6 +115,7 @@ class BackPressure {
     mqtt::TimeMs since_ms = 0;
     std::vector<session::Session*> publishers;
     std::vector<std::uint64_t> remote;  // keys of remote_
+    std::set<RemotePublisher> elsewhere;
   };
   struct PublisherState {
     std::vector<session::Session*> waits_for;
@@ -118,6 +139,8 @@ class BackPressure {
   absl::flat_hash_map<session::Session*, PublisherState> publishers_;
   absl::flat_hash_map<std::uint64_t, RemoteWait> remote_;
   std::uint64_t last_remote_ = 0;
+  std::map<RemotePublisher, std::uint32_t> elsewhere_;
+  bool has_news_ = false;
   std::vector<session::Session*> released_;
   std::vector<Credit> credits_;
   std::uint64_t slow_total_ = 0;

@@ -11,15 +11,6 @@ namespace skald::dispatch {
 using codec::QoS;
 using session::Session;
 
-namespace {
-
-/// A session that ended during the flush holds nobody up.
-bool still_behind(const Session& session) {
-  return session.state() == Session::State::connected && session.behind();
-}
-
-}  // namespace
-
 Dispatch::Dispatch(const Options& options, session::Workspace& workspace, NodeReceivers& receivers)
     : options_(options),
       workspace_(workspace),
@@ -276,7 +267,7 @@ PublishResult Dispatch::publish(mqtt::PublicationView& publication, Session* pub
           {.publication = publication.share(), .group = {}});
   }
   const std::size_t to_nodes_before = to_nodes_.deliveries.size();
-  if (elsewhere) hand_to_nodes(entry.routes.nodes, publication);
+  if (elsewhere) hand_to_nodes(entry.routes.nodes, publication, publisher);
   const auto awaits_nodes = [&] {
     return to_nodes_.deliveries.size() != to_nodes_before &&
            publication.info.qos != QoS::at_most_once;
@@ -366,13 +357,6 @@ std::vector<Session*> Dispatch::take_pressed() {
   return std::exchange(pressed_, {});
 }
 
-void Dispatch::settle(Session& publisher, const std::vector<Session*>& pressed,
-                      mqtt::TimeMs now_ms) {
-  for (Session* session : pressed) {
-    if (still_behind(*session)) back_pressure_.wait(publisher, *session, now_ms);
-  }
-}
-
 void Dispatch::return_credit(const Credit& credit, const std::vector<Session*>& pressed,
                              mqtt::TimeMs now_ms) {
   std::vector<Session*> behind;
@@ -406,11 +390,7 @@ std::vector<std::pair<std::uint16_t, LoopBatch>> Dispatch::take_batches(Session*
   return taken;
 }
 
-void Dispatch::receive(const LoopBatch& batch, mqtt::TimeMs now_ms) {
-  for (const LoopItem& item : batch.items) receive_one(item, now_ms);
-}
-
-void Dispatch::receive_one(const LoopItem& item, mqtt::TimeMs now_ms) {
+void Dispatch::receive(const LoopItem& item, mqtt::TimeMs now_ms) {
   mqtt::PublicationView publication = mqtt::PublicationView::of(item.publication);
   forms_.reset(publication, now_ms);
   if (item.member == 0) {
@@ -424,9 +404,9 @@ void Dispatch::receive_one(const LoopItem& item, mqtt::TimeMs now_ms) {
 }
 
 void Dispatch::hand_to_nodes(const std::vector<LivenessEpoch>& nodes,
-                             const mqtt::PublicationView& publication) {
+                             const mqtt::PublicationView& publication, const Session* publisher) {
   const std::size_t begin = to_nodes_.bytes.size();
-  wire::put_item(to_nodes_.bytes, publication);
+  wire::put_item(to_nodes_.bytes, publication, publisher == nullptr ? 0 : publisher->number);
   for (const LivenessEpoch& node : nodes) {
     to_nodes_.deliveries.push_back({.to = node, .begin = begin, .end = to_nodes_.bytes.size()});
   }
@@ -440,8 +420,8 @@ void Dispatch::take_to_nodes(ToNodes& taken) {
   std::swap(taken, to_nodes_);
 }
 
-void Dispatch::receive(wire::DeliveryItemView& item, session::GroupKeyRef group,
-                       mqtt::TimeMs now_ms) {
+void Dispatch::receive(wire::DeliveryItemView& item, const RemotePublisher& publisher,
+                       session::GroupKeyRef group, mqtt::TimeMs now_ms) {
   mqtt::PublicationView& publication = item.publication;
   if (item.member != 0) {
     const LoopItem own{.publication = publication.share(),
@@ -451,7 +431,7 @@ void Dispatch::receive(wire::DeliveryItemView& item, session::GroupKeyRef group,
                        .member_qos = item.member_qos};
     const std::uint16_t loop = item.member_loop;
     if (loop != options_.loop && loop < options_.loops) return batch(loop, own);
-    return receive_one(own, now_ms);
+    return receive(own, now_ms);
   }
   const MatchEntry& entry = match(publication.tenant, publication.topic);
   // Delivering may change the cache.
@@ -460,7 +440,7 @@ void Dispatch::receive(wire::DeliveryItemView& item, session::GroupKeyRef group,
   deliver_local(entry, publication, nullptr);
   for (LoopMask left = other_loops; left != 0; left &= left - 1) {
     batch(static_cast<std::uint16_t>(std::countr_zero(left)),
-          {.publication = publication.share(), .group = {}});
+          {.publication = publication.share(), .group = {}, .remote = publisher});
   }
 }
 

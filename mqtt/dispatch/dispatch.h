@@ -50,6 +50,7 @@ struct LoopItem {
   session::GroupKeyRef group;  // with `member`
   std::uint32_t redispatches = 0;
   codec::QoS member_qos = codec::QoS::at_most_once;
+  RemotePublisher remote{};  // of a publication of another node
 };
 
 /// Messages of one read burst for one other loop.
@@ -148,8 +149,8 @@ class Dispatch {
       }
     }
   }
-  /// A batch from another loop. Its credit comes back through back_pressure().take_credits().
-  void receive(const LoopBatch& batch, mqtt::TimeMs now_ms);
+  /// From another loop.
+  void receive(const LoopItem& item, mqtt::TimeMs now_ms);
   /// A message that a group member could not finish goes to another one; not matched: there is
   /// none. Nobody waits for it any more.
   PublishResult redispatch(const session::SharedMessage& message, mqtt::TimeMs now_ms) {
@@ -176,7 +177,8 @@ class Dispatch {
   void take_to_nodes(ToNodes& taken);
   /// A message of another node for clients of this one. `group`: of an item for one member, which
   /// holds it until it has finished the publication.
-  void receive(wire::DeliveryItemView& item, session::GroupKeyRef group, mqtt::TimeMs now_ms);
+  void receive(wire::DeliveryItemView& item, const RemotePublisher& publisher,
+               session::GroupKeyRef group, mqtt::TimeMs now_ms);
   /// Nodes that say nothing: members of shared groups there come after all that are connected.
   void set_silent(std::vector<NodeId> nodes) {
     silent_nodes_ = std::move(nodes);
@@ -228,8 +230,13 @@ class Dispatch {
   bool has_pressed() const { return !pressed_.empty(); }
   std::vector<session::Session*> take_pressed();
   /// After the flush: the publisher waits for those that are still behind.
-  void settle(session::Session& publisher, const std::vector<session::Session*>& pressed,
-              mqtt::TimeMs now_ms);
+  template <class Publisher>
+  void settle(Publisher& publisher, const std::vector<session::Session*>& pressed,
+              mqtt::TimeMs now_ms) {
+    for (session::Session* one : pressed) {
+      if (still_behind(*one)) back_pressure_.wait(publisher, *one, now_ms);
+    }
+  }
   /// After the flush: the credit of a batch goes back, now or when those still behind have caught
   /// up.
   void return_credit(const Credit& credit, const std::vector<session::Session*>& pressed,
@@ -270,6 +277,10 @@ class Dispatch {
     FanOut fan_out;
   };
 
+  /// A session that ended during the flush holds nobody up.
+  static bool still_behind(const session::Session& session) {
+    return session.state() == session::Session::State::connected && session.behind();
+  }
   MatchEntry& match(std::string_view tenant, std::string_view topic);
   MatchEntry& match_cached(std::string_view tenant, std::string_view topic);
   void refresh();
@@ -328,8 +339,7 @@ class Dispatch {
                                std::uint32_t redispatches, const Tried& tried);
   void batch(std::uint16_t loop, LoopItem item);
   void hand_to_nodes(const std::vector<LivenessEpoch>& nodes,
-                     const mqtt::PublicationView& publication);
-  void receive_one(const LoopItem& item, mqtt::TimeMs now_ms);
+                     const mqtt::PublicationView& publication, const session::Session* publisher);
   void no_member_for(const mqtt::PublicationView& publication, const session::GroupKey& group);
 
   // For those who follow a topic live: traced.cc.

@@ -70,8 +70,18 @@ struct DeliveryAck {
   bool gap = false;
 };
 
+/// The publishers of a channel that wait for receivers on one loop of the other node. That loop
+/// tells the whole list when it changes and with each tick, so that a lost frame harms nobody.
+struct HeldList {
+  LivenessEpoch from;  ///< the channel's sender
+  LivenessEpoch to;
+  std::uint16_t channel = 0;
+  std::uint16_t loop = 0;  ///< of the receivers
+  std::vector<std::uint64_t> sessions{};
+};
+
 /// Everything that loops of two nodes send each other.
-using LoopFrame = std::variant<DeliveryBatch, DeliveryAck, OpenList>;
+using LoopFrame = std::variant<DeliveryBatch, DeliveryAck, OpenList, HeldList>;
 
 /// A publication for a member of a shared group that its node cannot get: another member gets it.
 struct Orphan {

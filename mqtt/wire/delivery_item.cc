@@ -22,6 +22,7 @@ struct Head {
   std::uint64_t session = 0;
   std::uint64_t sequence = 0;
   std::uint64_t stamp_ms = 0;
+  std::uint64_t sender = 0;
   std::uint32_t payload = 0;
   std::uint32_t properties = 0;
   std::uint16_t topic = 0;
@@ -31,7 +32,7 @@ struct Head {
   std::uint8_t after_topic = 0;   ///< likewise, in front of the properties
   std::uint8_t unused = 0;
 };
-static_assert(sizeof(Head) == 48 && std::endian::native == std::endian::little);
+static_assert(sizeof(Head) == 56 && std::endian::native == std::endian::little);
 
 constexpr unsigned kQos = 3;
 constexpr unsigned kRetain = 1 << 2;
@@ -75,7 +76,8 @@ void read_packet(Reader& reader, const Head& head, mqtt::PublicationView& public
   publication.frame_is_v5 = (head.flags & kPacketIsV5) != 0;
 }
 
-void read_for_all(Reader& reader, mqtt::PublicationView& publication) {
+void read_for_all(Reader& reader, DeliveryItemView& item) {
+  mqtt::PublicationView& publication = item.publication;
   Head head;
   const std::string_view bytes = reader.raw(sizeof head);
   if (!reader.ok()) return;
@@ -83,6 +85,7 @@ void read_for_all(Reader& reader, mqtt::PublicationView& publication) {
   const bool impossible = (head.flags & kQos) > 2 || head.flags >= 2 * kPacketIsV5 ||
                           head.properties > kMostBytes || head.payload > kMostBytes;
   if (impossible) return reader.fail();
+  item.sender = head.sender;
   mqtt::PublicationInfo& info = publication.info;
   info = {.publisher = {{NodeId{head.node}, EpochNumber{0}}, head.session},
           .sequence = head.sequence,
@@ -116,7 +119,7 @@ void read_member(Reader& reader, DeliveryItemView& item) {
 
 }  // namespace
 
-void put_item(std::string& out, const mqtt::PublicationView& for_all) {
+void put_item(std::string& out, const mqtt::PublicationView& for_all, std::uint64_t sender) {
   constexpr std::size_t kSmall = 512;  // is appended in one piece
   const mqtt::PublicationInfo& info = for_all.info;
   const std::uint64_t more = info.publisher.epoch.number.value | info.trace_id | info.expiry_ms;
@@ -125,6 +128,7 @@ void put_item(std::string& out, const mqtt::PublicationView& for_all) {
       .session = info.publisher.session,
       .sequence = info.sequence,
       .stamp_ms = info.stamp_ms,
+      .sender = sender,
       .payload = static_cast<std::uint32_t>(for_all.payload.size()),
       .properties = static_cast<std::uint32_t>(for_all.properties.size()),
       .topic = static_cast<std::uint16_t>(for_all.topic.size()),
@@ -176,11 +180,11 @@ bool next_item(Reader& reader, DeliveryItemView& item) {
   const std::uint8_t kind = reader.u8();
   item.withdrawn = kind == kWithdrawn;
   if (item.withdrawn) return true;
-  item.member = 0;
+  item.member = item.sender = 0;
   item.publication.shared = {};
   item.publication.frame = {};
   if (kind == kForAll) {
-    read_for_all(reader, item.publication);
+    read_for_all(reader, item);
     return reader.ok();
   }
   if (kind != kForMember) reader.fail();

@@ -32,6 +32,7 @@ struct DeliveryItem {
 struct DeliveryItemView {
   bool withdrawn = false;  ///< see DeliverySender: there is nothing else
   mqtt::PublicationView publication;
+  std::uint64_t sender = 0;  ///< the session that waits for receivers that are behind; 0: none
   std::uint64_t member = 0;
   std::uint16_t member_loop = 0;
   codec::QoS member_qos = codec::QoS::at_most_once;
@@ -40,7 +41,7 @@ struct DeliveryItemView {
   std::string_view filter{};
 };
 
-void put_item(std::string& out, const mqtt::PublicationView& for_all);
+void put_item(std::string& out, const mqtt::PublicationView& for_all, std::uint64_t sender = 0);
 /// Requires: `item` has its group.
 void put_item(std::string& out, const DeliveryItem& item);
 /// Keeps the number of an item that another member got.

@@ -11,6 +11,7 @@ struct LoopFrame {
     batch @0 :DeliveryBatch;
     ack @1 :DeliveryAck;
     open @2 :OpenList;
+    held @3 :HeldList;
   }
 }
 
@@ -33,6 +34,12 @@ struct OpenList {
   id @0 :DeliveryChannelId;
   through @1 :UInt64;
   open @2 :List(UInt64);
+}
+
+struct HeldList {
+  id @0 :DeliveryChannelId;
+  loop @1 :UInt16;
+  sessions @2 :List(UInt64);
 }
 
 struct DeliveryAck @0x892de9252e4842c8 {

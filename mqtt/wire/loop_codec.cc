@@ -46,6 +46,14 @@ Result<LoopFrame> read_open(schema::OpenList::Reader from) {
   return LoopFrame(std::move(list));
 }
 
+Result<LoopFrame> read_held(schema::HeldList::Reader from) {
+  HeldList list;
+  read_id(from.getId(), list);
+  list.loop = from.getLoop();
+  for (const std::uint64_t session : from.getSessions()) list.sessions.push_back(session);
+  return LoopFrame(std::move(list));
+}
+
 Result<LoopFrame> read_batch(schema::DeliveryBatch::Reader from) {
   DeliveryBatch batch;
   read_id(from.getId(), batch);
@@ -91,11 +99,22 @@ std::string encode(const OpenList& list) {
   return to_bytes(message);
 }
 
+std::string encode(const HeldList& list) {
+  capnp::MallocMessageBuilder message(static_cast<unsigned>(list.sessions.size() + 32));
+  auto to = message.initRoot<schema::LoopFrame>().initHeld();
+  put_id(to.initId(), list.from, list.to, list.channel);
+  to.setLoop(list.loop);
+  auto sessions = to.initSessions(static_cast<unsigned>(list.sessions.size()));
+  for (unsigned i = 0; i < sessions.size(); ++i) sessions.set(i, list.sessions[i]);
+  return to_bytes(message);
+}
+
 Result<LoopFrame> decode_loop_frame(std::string_view bytes) {
   const auto read = [](schema::LoopFrame::Reader from) -> Result<LoopFrame> {
     if (from.isBatch()) return read_batch(from.getBatch());
     if (from.isAck()) return read_ack(from.getAck());
     if (from.isOpen()) return read_open(from.getOpen());
+    if (from.isHeld()) return read_held(from.getHeld());
     return Error{"a frame of a loop of an unknown kind"};
   };
   return read_message<schema::LoopFrame>(bytes, read);

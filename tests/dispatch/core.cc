@@ -100,7 +100,7 @@ void Core::hand_over() {
   for (const auto& from : loops_) {
     for (const auto& [to, batch] : from->dispatch.take_batches(nullptr)) {
       dispatch(to).new_burst();
-      dispatch(to).receive(batch, kNowMs);
+      for (const LoopItem& item : batch.items) dispatch(to).receive(item, kNowMs);
     }
   }
 }

@@ -24,7 +24,8 @@ NodeDeliveries::NodeDeliveries(LoopState& loop)
     : loop_(loop),
       sender_(loop.node.epoch, loop.index, {.crowded_bytes = crowded_bytes(loop)}),
       receiver_(loop.node.epoch),
-      open_(loop.node.epoch) {}
+      open_(loop.node.epoch),
+      unasked_bytes_(loop.node.loops) {}
 
 std::uint64_t NodeDeliveries::send(bool awaited, std::uint64_t open) {
   if (Wait* const wait = find(open)) {
@@ -148,10 +149,32 @@ void NodeDeliveries::on_batch(const wire::DeliveryBatch& batch) {
   const bool is_late = loop_.node.shared.ended(batch.from.node) >= batch.from.number;
   if (is_late && SKALD_GUARD(Guard::kEndedUnheard)) return;
   const bool is_awaited = hand_out(batch);
-  for (session::Session* receiver : loop_.dispatch.take_pressed()) {
-    Connection::of(*receiver).flush();
-  }
+  if (loop_.dispatch.has_batches()) send_to_loops();
   answer(batch, is_awaited);
+}
+
+/// Only now and then a batch asks for its credit back, since that wakes this loop.
+void NodeDeliveries::send_to_loops() {
+  for (auto& [to, batch] : loop_.dispatch.take_batches(nullptr)) {
+    if ((unasked_bytes_[to] += batch.credit.bytes) >= crowded_bytes(loop_)) {
+      batch.credit.publisher = kChannels;
+      lent_bytes_ += batch.credit.bytes = std::exchange(unasked_bytes_[to], 0);
+    }
+    loop_.ready.batches.emplace_back(to, std::move(batch));
+  }
+}
+
+/// That loop has handed the batch out, whether or not a member of a group is behind.
+void NodeDeliveries::on_credit(const dispatch::Credit& credit) {
+  if (credit.news == dispatch::Credit::News::returned_late) return;
+  const bool lagged = loops_lag();
+  lent_bytes_ -= credit.bytes;
+  if (lagged) pay_owed();
+}
+
+void NodeDeliveries::pay_owed() {
+  if (loops_lag()) return;
+  for (const Owed& owed : std::exchange(owed_, {})) pay(owed.ack);
 }
 
 /// Whether anybody may wait for the answer.
@@ -170,7 +193,9 @@ bool NodeDeliveries::hand_out(const wire::DeliveryBatch& batch) {
           session::GroupKey{std::string(item.group), std::string(item.filter)});
       open_.add(batch.from, batch.channel, batch.first + i, group);
     }
-    loop_.dispatch.receive(item, std::move(group), loop_.now_ms);
+    const dispatch::RemotePublisher publisher{batch.from, batch.channel, item.sender};
+    loop_.dispatch.receive(item, publisher, std::move(group), loop_.now_ms);
+    loop_.settle_pressed(publisher);
   }
   if (!reader.ok()) ++dropped_;  // the rest of what a strange node has sent
   return is_awaited;
@@ -187,6 +212,7 @@ void NodeDeliveries::answer(const wire::DeliveryBatch& batch, bool is_awaited) {
   owed->bytes += batch.items.size();
   // The sender has the same limit as this node, as a rule, and is not to reach it.
   if (!is_awaited && !ack.gap && owed->bytes < crowded_bytes(loop_) / 4) return;
+  if (loops_lag()) return;
   owed_.erase(owed);
   pay(ack);
 }
@@ -212,7 +238,7 @@ void NodeDeliveries::tick(std::uint64_t now_us) {
   for (const LivenessEpoch epoch : sender_.epochs()) {
     if (loop_.node.shared.ended(epoch.node) >= epoch.number) sender_.end(epoch);
   }
-  for (const Owed& owed : std::exchange(owed_, {})) pay(owed.ack);
+  pay_owed();
   loop_.ready.open_lists = open_.tick();
   release();
 }

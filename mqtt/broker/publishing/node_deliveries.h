@@ -12,6 +12,9 @@
 // Nobody waits for the answer to messages of QoS 0. It leaves with the next one that somebody waits
 // for, when much has come, or with the next tick: each answer wakes two threads of both nodes.
 //
+// While other loops of this node lag by more than `publisher_credit` with what came from other
+// nodes, no answers leave: the channels become crowded.
+//
 // Messages that a full channel refuses are dropped and counted; those for a member of a shared
 // group go to another one. So do those whose node has gone or says nothing: see take_orphans().
 #pragma once
@@ -37,6 +40,9 @@ class NodeDeliveries {
     InsertWait wait;
     codec::ReasonCode reason = codec::ReasonCode::success;
   };
+
+  /// Credit::publisher of batches with publications of other nodes.
+  static constexpr std::uint64_t kChannels = ~std::uint64_t{0};
 
   explicit NodeDeliveries(LoopState& loop);
 
@@ -66,6 +72,7 @@ class NodeDeliveries {
     sender_.on_ack(ack);
     release();
   }
+  void on_credit(const dispatch::Credit& credit);
   void on_open(const wire::OpenList& list) { sender_.on_open(list); }
   void connected(NodeId node) {
     sender_.connected(node);
@@ -103,12 +110,18 @@ class NodeDeliveries {
   bool hand_out(const wire::DeliveryBatch& batch);
   void answer(const wire::DeliveryBatch& batch, bool is_awaited);
   void pay(const wire::DeliveryAck& ack);
+  void pay_owed();
+  void send_to_loops();
+  bool loops_lag() const { return lent_bytes_ > loop_.node.options.mqtt.publisher_credit; }
 
   LoopState& loop_;
   wire::DeliverySender sender_;
   wire::DeliveryReceiver receiver_;
   wire::OpenItems open_;
   std::vector<Owed> owed_;  // one a channel
+  /// Bytes for each other loop since a batch has last asked for its credit back.
+  std::vector<std::uint64_t> unasked_bytes_;
+  std::uint64_t lent_bytes_ = 0;
   dispatch::ToNodes to_send_;
   std::deque<Wait> waits_;  // by name, which rises; those that are over go from the front
   std::uint64_t first_wait_ = 1;

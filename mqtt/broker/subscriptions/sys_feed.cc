@@ -34,7 +34,7 @@ void SysFeed::update(const SysUpdate& update) {
     values_[std::string(value->tenant())][std::string(value->topic())] = value;
     batch.items.push_back({.publication = value, .group = {}});
   }
-  loop_.dispatch.receive(batch, loop_.now_ms);
+  for (const dispatch::LoopItem& item : batch.items) loop_.dispatch.receive(item, loop_.now_ms);
   for (Session* receiver : loop_.dispatch.take_pressed()) {
     Connection::of(*receiver).flush();
   }

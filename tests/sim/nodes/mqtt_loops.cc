@@ -180,6 +180,7 @@ void MqttNode::send_to_nodes(broker::Ready& ready) {
   };
   for (const wire::DeliveryBatch& batch : ready.delivery_batches)
     send(batch.to.node, batch.channel, batch);
+  for (const wire::HeldList& list : ready.held_lists) send(list.from.node, list.channel, list);
   for (const wire::DeliveryAck& ack : ready.delivery_acks) send(ack.from.node, ack.channel, ack);
   for (const wire::OpenList& list : ready.open_lists) send(list.from.node, list.channel, list);
 }

@@ -1,0 +1,48 @@
+// Back-pressure between nodes: a receiver that is behind holds its publishers on other nodes as it
+// does those on other loops (mqtt/dispatch/back_pressure.h). Only they wait; their delivery channel
+// goes on for all others.
+//
+// A part of the loop's broker, for both ends. It tells other nodes which of their publishers wait
+// for receivers of this loop, and holds the publishers of this loop that they name. A list that is
+// not repeated lapses after timing::kStuckUs, and at once when its node is silent.
+//
+// Bound: one list for each loop of each other node, of sessions that are connected here.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "mqtt/broker/loop_state.h"
+
+namespace skald::broker {
+
+class RemoteHolds {
+ public:
+  explicit RemoteHolds(LoopState& loop) : loop_(loop) {}
+
+  void on_list(const wire::HeldList& list);
+  void tick(std::uint64_t now_us);
+  /// At the end of a round.
+  void flush() {
+    if (loop_.dispatch.back_pressure().take_news()) tell();
+  }
+
+ private:
+  struct Held {
+    std::vector<std::uint64_t> sessions;
+    std::uint64_t heard_us = 0;
+  };
+
+  void tell();
+  void let_go(const std::vector<std::uint64_t>& sessions);
+
+  LoopState& loop_;
+  std::map<std::pair<NodeId, std::uint16_t>, Held> held_;   // by the loop of the receivers
+  std::set<std::pair<LivenessEpoch, std::uint16_t>> told_;  // loops whose last list was not empty
+  std::uint64_t now_us_ = 0;
+};
+
+}  // namespace skald::broker
