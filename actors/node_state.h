@@ -177,9 +177,10 @@ struct NodeState {
   /// 0: not now. Without a cluster always.
   std::uint64_t act_until_us() const {
     if (network == nullptr) return ~std::uint64_t{0};
-    return std::min({serve_until_us[1].load(std::memory_order_relaxed),
-                     serve_until_us[3].load(std::memory_order_relaxed),
-                     epoch_until_us.load(std::memory_order_relaxed)});
+    return std::min(serve_until(StoreKind::dist), epoch_until_us.load(std::memory_order_relaxed));
+  }
+  std::uint64_t serve_until(StoreKind store) const {
+    return serve_until_us[static_cast<std::size_t>(store)].load(std::memory_order_acquire);
   }
   bool has_lease() const { return Clock::monotonic_us() < act_until_us(); }
   /// The ranges of each store when the node began to serve; command channels learn later ones from

@@ -151,7 +151,8 @@ session::Stuck LoopActor::stuck_of(const inbox::Name& name, inbox::Incarnation b
 
 broker::Leases LoopActor::leases() const {
   if (node_.network == nullptr) return {};
-  return {Clock::monotonic_us(), node_.act_until_us(), node_.epoch_until_us};
+  return {Clock::monotonic_us(), node_.act_until_us(), node_.epoch_until_us,
+          node_.serve_until(StoreKind::retain)};
 }
 
 std::uint64_t LoopActor::silent_us(NodeId node) const {

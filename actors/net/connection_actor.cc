@@ -53,7 +53,6 @@ void ConnectionActor::start() {
 void ConnectionActor::on_readable(evutil_socket_t, short, void* self) noexcept {
   auto* session = static_cast<ConnectionActor*>(self);
   session->enter();
-  if (!session->connection_.may_read()) return;
   session->read();
   session->loop_actor_.carry_out();
 }

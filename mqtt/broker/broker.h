@@ -182,7 +182,7 @@ class Broker {
 
   // Its parts. Each knows only some of those before it.
   LoopState loop_;
-  LeaseBarrier lease_{loop_.node.shared};
+  LeaseBarrier lease_{loop_.node.shared, loop_.node.options.cluster.time_scale};
   Connections connections_;
   StalledClients stalled_;
   OverdueAnswers overdue_{loop_, connections_};

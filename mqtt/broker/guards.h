@@ -60,7 +60,8 @@ namespace skald::broker {
   X(251, StopAwaitsChannels, "a stop waits for publishes to other nodes", "I1")                   \
   X(252, HeldAcrossNodes, "a receiver that is behind holds publishers of other nodes", "P8")      \
   X(253, HoldsLapse, "no publisher waits for a receiver whose node is gone", "liveness")          \
-  X(421, ClientsLeased, "a node without a lease reads no client", "I1")                           \
+  X(421, ClientsLeased, "a node without a lease serves no client", "I1")                          \
+  X(424, UnleasedPinged, "a node without a lease answers pings", "P8")                            \
   X(422, UnleasedRefuses, "a node without a lease soon closes new clients", "liveness")           \
   X(423, UnleasedSendsAway, "a node that stays without a lease sends its clients away", "liveness")
 

@@ -32,13 +32,15 @@ namespace skald::broker {
 /// are those of a node without a cluster.
 struct Leases {
   std::uint64_t now_us = 0;
-  /// The earliest end of its serve leases and of its liveness epoch.
+  /// The earlier end of its serve lease of dist and of its liveness epoch.
   std::uint64_t act_until_us = ~std::uint64_t{0};
   std::uint64_t epoch_until_us = ~std::uint64_t{0};
+  std::uint64_t retain_until_us = ~std::uint64_t{0};
 
-  /// Whether the node holds its serve leases and its epoch. Then its routes and retained messages
-  /// include every change that any node has acknowledged.
+  /// The node's routes include every change that any node has acknowledged.
   bool may_act() const { return now_us < act_until_us; }
+  /// So do its retained messages.
+  bool has_retained() const { return now_us < retain_until_us; }
   /// False: other nodes may have ended the epoch of this one.
   bool is_alive() const { return now_us < epoch_until_us; }
   /// wire::certain_silence_us of another node. The serve lease began when a majority had answered.

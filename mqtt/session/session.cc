@@ -169,7 +169,7 @@ Session::Topics Session::topics_of(std::string_view in) const {
 }
 
 Session::Event Session::receive_past_block(std::string& buffered, std::size_t& scan,
-                                           mqtt::TimeMs now_ms) {
+                                           mqtt::TimeMs now_ms, bool only_pings) {
   std::size_t at = scan;  // what is between scan and here has been served: gone at the end
   const auto keep = [&buffered, &scan, &at](std::size_t size) {
     if (at != scan) std::memmove(buffered.data() + scan, buffered.data() + at, size);
@@ -188,11 +188,11 @@ Session::Event Session::receive_past_block(std::string& buffered, std::size_t& s
     if (found.status != codec::FrameStatus::complete) break;  // told in its turn
     const PacketType type = found.frame.type();
     const std::size_t size = found.frame.bytes.size();
-    if (may_overtake(type)) {
+    if (only_pings ? type == PacketType::pingreq : may_overtake(type)) {
       on_packet(found.frame, now_ms);
       at += size;
     } else if (type == PacketType::publish || type == PacketType::subscribe ||
-               type == PacketType::unsubscribe) {
+               type == PacketType::unsubscribe || may_overtake(type)) {
       keep(size);
     } else {
       break;  // nothing counts behind the end

@@ -98,7 +98,9 @@ class Session {
   Step receive(std::string_view in, mqtt::TimeMs now_ms);
   /// Takes acks and pings out of `buffered` while a PUBLISH at its head is blocked, so that a
   /// client that waits for itself goes on. `scan` remembers how far it looked; start it at 0.
-  Event receive_past_block(std::string& buffered, std::size_t& scan, mqtt::TimeMs now_ms);
+  /// `only_pings`: acks keep their place, too.
+  Event receive_past_block(std::string& buffered, std::size_t& scan, mqtt::TimeMs now_ms,
+                           bool only_pings = false);
   /// The topics that the packet at the head of `in` publishes to, or subscribes to (as filters,
   /// without $share/...). Empty for other packets, unfinished ones, and wrong ones.
   struct Topics {

@@ -6,6 +6,7 @@
 
 #include "mqtt/broker/broker.h"
 #include "mqtt/broker/connections/answer_time.h"
+#include "mqtt/broker/guards.h"
 #include "mqtt/codec/reasons.h"
 
 namespace skald::broker {
@@ -50,12 +51,11 @@ Connection::Connection(Broker& broker, ClientTransport& transport, Peer peer)
 
 bool Connection::must_wait() const {
   const bool connecting = session_.state() == Session::State::connecting;
-  return session_.publish_blocked() || (connecting && !(exchange_ && exchange_->awaits_client));
+  return session_.publish_blocked() || unleased_ ||
+         (connecting && !(exchange_ && exchange_->awaits_client));
 }
 
-/// A closed connection only waits for the end of its input, which needs no lease.
-bool Connection::may_read() {
-  if (phase_ != Phase::open || broker_.lease().reads_clients()) return true;
+void Connection::await_lease() {
   unleased_ = true;
   rest();
   if (session_.is_traced()) {
@@ -64,7 +64,6 @@ bool Connection::may_read() {
          .any_topic = true,
          .reason = "this node has lost the others: what the client sends must wait"});
   }
-  return false;
 }
 
 Connection::Space Connection::space() {
@@ -92,8 +91,11 @@ void Connection::received(std::size_t n) {
     read_enough_ = true;
     rest();
   }
-  if (aside_) {
-    input_.append(broker_.read_buffer(), n);
+  // After the read: all that was acknowledged anywhere before the client sent this is known here.
+  if (!unleased_ && !broker_.lease().serves_clients()) [[unlikely]]
+    await_lease();
+  if (aside_ || unleased_) {
+    input_.append(broker_.read_buffer() + (aside_ ? 0 : input_.size()), n);
     process_aside();
   } else {
     const std::size_t carried = input_.size();
@@ -103,10 +105,15 @@ void Connection::received(std::size_t n) {
 }
 
 void Connection::process_aside() {
-  if (session_.publish_blocked()) {
+  if (unleased_ &&
+      (session_.state() != Session::State::connected || !SKALD_GUARD(Guard::kUnleasedPinged))) {
+    return read_on();
+  }
+  if (session_.publish_blocked() || unleased_) {
     session_.was_not_read(broker_.now_ms());  // it is alive, though its packets have to wait
     processing_ = true;
-    const Session::Event event = session_.receive_past_block(input_, scan_, broker_.now_ms());
+    const Session::Event event =
+        session_.receive_past_block(input_, scan_, broker_.now_ms(), unleased_);
     processing_ = false;
     broker_.burst_done(*this);
     if (event == Session::Event::closed) linger();
@@ -239,15 +246,12 @@ void Connection::released() {
 
 /// Serves the input that had to wait; then the client is read again, or its end takes effect.
 void Connection::serve_waiting() {
+  if (unleased_) return;
   broker_.workspace().aside_bytes -= std::exchange(aside_counted_, 0);
   const std::string waiting = std::exchange(input_, {});
   process(waiting);
   if (phase_ != Phase::open) return;
-  if (!ended_early_) {
-    if (!session_.publish_blocked()) set_reading(true);
-  } else if (!session_.publish_blocked()) {
-    lost();
-  }
+  if (!must_wait()) ended_early_ ? lost() : set_reading(true);
 }
 
 /// Reads on, or not, depending on how much input waits already.
@@ -267,8 +271,13 @@ void Connection::set_reading(bool reading) {
 }
 
 void Connection::watch() {
-  const bool watched = reading_ && !read_enough_ && !unleased_;
-  if (std::exchange(watched_, watched) != watched) transport_.watch(watched);
+  const bool watched = reading_ && !read_enough_;
+  if (std::exchange(watched_, watched) == watched) return;
+  transport_.watch(watched);
+  // Keep-alive is suspended for a client that is not read.
+  if (watched && session_.state() == Session::State::connected) {
+    session_.was_not_read(broker_.now_ms());
+  }
 }
 
 /// The broker's tick asks rested().
@@ -279,9 +288,10 @@ void Connection::rest() {
 
 bool Connection::rested() {
   const std::uint64_t now = broker_.now_ms();
-  if (unleased_ && broker_.lease().reads_clients()) {
+  if (unleased_ && broker_.lease().serves_clients()) {
     unleased_ = false;
-    watch();
+    broker_.new_burst();
+    if (session_.state() != Session::State::connecting || !must_wait()) serve_waiting();
   }
   const bool is_new = session_.state() != Session::State::connected;
   if (unleased_ && is_new && broker_.lease().refuses_clients()) {
@@ -289,7 +299,6 @@ bool Connection::rested() {
   }
   if (read_enough_ && in_.is_due(now)) {
     read_enough_ = false;
-    session_.was_not_read(now);
     watch();
   }
   if (sent_enough_ && out_.is_due(now)) {

@@ -3,7 +3,7 @@
 //
 // Owned by its shell, which moves the bytes (client_transport.h). All of it is used on the
 // connection's loop only. Input that has to wait (its CONNECT is being judged, its publishes are
-// held back) is kept here up to a limit; then the client is not read.
+// held back, the node has no lease) is kept here up to a limit; then the client is not read.
 #pragma once
 
 #include <cstddef>
@@ -53,9 +53,6 @@ class Connection {
   // -- from its transport. The broker has been told the time and the newest snapshots
   // (Broker::set_time)
 
-  /// To be asked before each read, also before the broker is told the time. False: the node has no
-  /// lease (LeaseBarrier), and the transport is not watched until it has.
-  bool may_read();
   struct Space {
     char* at = nullptr;
     std::size_t size = 0;
@@ -169,6 +166,7 @@ class Connection {
   void challenge(const std::string& data);
   void authenticate_again(const std::string& data);
   void on_authenticated(const auth::ConnectVerdict& verdict);
+  void await_lease();
   void process(std::string_view in);
   void process_aside();
   bool carry_out(session::Session::Step step);
@@ -198,7 +196,7 @@ class Connection {
   bool owed_ = false;              // the transport has not taken all that it was given
   bool aside_ = false;             // what comes belongs behind input_
   bool read_enough_ = false;       // InBoundBandWidth: not read until rested()
-  bool unleased_ = false;          // see may_read(): not read until rested()
+  bool unleased_ = false;          // input came without a lease: it waits until rested()
   bool sent_enough_ = false;       // OutBoundBandWidth: nothing is written until rested()
   bool kept_out_ = false;          // by something that passes: tried again when the timer fires
   bool ended_early_ = false;       // the client closed while what it had sent must wait

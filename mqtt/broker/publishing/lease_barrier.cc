@@ -10,21 +10,23 @@
 
 namespace skald::broker {
 
-bool LeaseBarrier::reads_clients() const {
+bool LeaseBarrier::serves_clients() const {
   return may_act() || !SKALD_GUARD(Guard::kClientsLeased);
 }
 
 bool LeaseBarrier::refuses_clients() const {
-  return lapsed_ms_ >= timing::kRefuseClientsMs && SKALD_GUARD(Guard::kUnleasedRefuses);
+  return lapsed_ms_ >= timing::kRefuseClientsMs * time_scale_ &&
+         SKALD_GUARD(Guard::kUnleasedRefuses);
 }
 
 bool LeaseBarrier::sends_clients_away() const {
-  return lapsed_ms_ > 0 && lapsed_ms_ % timing::kSendClientsAwayMs == 0 &&
+  return lapsed_ms_ > 0 && lapsed_ms_ % (timing::kSendClientsAwayMs * time_scale_) == 0 &&
          SKALD_GUARD(Guard::kUnleasedSendsAway);
 }
 
 bool LeaseBarrier::frames_wait() const {
-  return lapsed_ms_ < timing::kHoldFramesMs && !may_act() && SKALD_GUARD(Guard::kFramesLeased);
+  return lapsed_ms_ < timing::kHoldFramesMs * time_scale_ && !may_act() &&
+         SKALD_GUARD(Guard::kFramesLeased);
 }
 
 bool LeaseBarrier::hold(const wire::LoopFrame& frame) {

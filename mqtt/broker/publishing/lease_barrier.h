@@ -1,8 +1,10 @@
-// Input that a loop holds back while its node has no serve lease (docs/design.md section 4).
+// Input that a loop holds back while its node has no serve lease of dist (docs/design.md section
+// 4).
 //
-// Clients. They are not read, so that no publish misses a subscription that this node has not heard
-// of. A node that only stood still may act again within some ticks. Otherwise it closes new clients
-// after kRefuseClientsMs and all others after kSendClientsAwayMs, so that they find another node.
+// Clients. All but their pings waits, so that no publish misses a subscription that this node has
+// not heard of. A node that only stood still may act again within some ticks. Otherwise it closes
+// new clients after kRefuseClientsMs and all others after kSendClientsAwayMs, so that they find
+// another node.
 //
 // Wills. The node may still lead an inbox range, but its routes may be stale, so that a will would
 // miss subscribers. Wills wait until the lease is back. If the node begins anew instead, their
@@ -39,13 +41,13 @@ class LeaseBarrier {
   /// By intent and range, so in the order in which they fell due.
   using Wills = std::map<std::pair<std::uint64_t, RangeId>, inbox::PublishWill>;
 
-  explicit LeaseBarrier(const Shared& node) : node_(node) {}
+  explicit LeaseBarrier(const Shared& node, std::uint32_t time_scale = 1)
+      : node_(node), time_scale_(time_scale) {}
 
-  bool reads_clients() const;
+  bool serves_clients() const;
   /// Clients that wait for their CONNACK are to be closed.
   bool refuses_clients() const;
-  /// Connected clients are to be closed in this tick. A node that cannot renew its epoch has begun
-  /// anew by then, so this one lacks only a serve lease.
+  /// Connected clients are to be closed in this tick.
   bool sends_clients_away() const;
 
   /// True when the input has to wait: the barrier keeps a copy.
@@ -69,6 +71,7 @@ class LeaseBarrier {
   bool frames_wait() const;
 
   const Shared& node_;
+  const std::uint32_t time_scale_;
   mqtt::TimeMs lapsed_ms_ = 0;  // without a lease, counted in ticks: a standstill does not count
   std::vector<wire::LoopFrame> frames_;
   Wills wills_;

@@ -196,9 +196,8 @@ void MqttNode::answer_for_earlier_epoch(const wire::DeliveryBatch& batch) {
 /// See NodeState::act_until_us.
 broker::Leases MqttNode::leases() const {
   if (alone()) return {};
-  const Micros act_until = std::min(
-      {store(StoreKind::dist).serve_until(), store(StoreKind::retain).serve_until(), epoch_until_});
-  return {scheduler_.now(), act_until, epoch_until_};
+  return {scheduler_.now(), std::min(store(StoreKind::dist).serve_until(), epoch_until_),
+          epoch_until_, store(StoreKind::retain).serve_until()};
 }
 
 // -- sockets

@@ -63,7 +63,7 @@ void MqttSocket::read_later() {
     if (ended_) return;
     around_.input([this](broker::Broker&) {
       read_comes_ = false;
-      if (!ended_ && watched_ && connection_.may_read()) read();
+      if (!ended_ && watched_) read();
       read_later();
     });
   });
