@@ -96,9 +96,7 @@ using broker::TokenCheck;
 using broker::Vouched;
 
 /// Loop actor -> itself: feeds have more to give (broker::Ready::feed).
-struct FeedMore {
-  mqtt::TimeMs held_since_ms = 0;
-};
+struct FeedMore {};
 
 /// Loop actor or route keeper -> store: on the sender's command channel. Store -> sender: the
 /// replies, by the ids of the requests.

@@ -73,8 +73,6 @@ class Node {
     state_.seed = random_u64();
     state_.receivers.seed(state_.seed);
     state_.connections = std::vector<std::atomic<std::uint64_t>>(capacity_.loops);
-    state_.retained_held = std::vector<std::atomic<std::uint64_t>>(capacity_.loops);
-    for (auto& held : state_.retained_held) held = ~std::uint64_t{0};
     state_.queue_memory.max = capacity_.queue_bytes_max;
     state_.connections_max = capacity_.connections_max;
   }

@@ -131,8 +131,6 @@ struct NodeState {
   SharedRetained retained;
   /// Open connections by loop; the acceptor fills the emptiest.
   std::vector<std::atomic<std::uint64_t>> connections;
-  /// By loop: when the oldest retained publish came that may be stored and is not dispatched yet.
-  std::vector<std::atomic<std::uint64_t>> retained_held;
   std::atomic<std::uint64_t> connections_refused{0};  // at connections_max
   /// When all loops and stores had last answered the monitor, by CLOCK_BOOTTIME; at first the
   /// start.

@@ -20,9 +20,9 @@ class SharedMessages final : public retain::Messages {
  public:
   using Messages::Messages;
 
-  void change(Change change) override {
+  void change(std::uint64_t number, Change change) override {
     const std::lock_guard lock(mutex_);
-    Messages::change(change);
+    Messages::change(number, change);
   }
   retain::RetainSnapshot snapshot() const override {
     const std::lock_guard lock(mutex_);

@@ -38,10 +38,10 @@ inline Publisher persistent_publisher(std::string_view tenant, std::string_view 
 /// The data of a publication in addition to its bytes.
 struct PublicationInfo {
   Publisher publisher;
-  std::uint64_t sequence = 0;  // of the publisher's session
-  std::uint64_t trace_id = 0;  // 0: not traced
-  TimeMs stamp_ms = 0;         // when it was received
-  TimeMs expiry_ms = 0;        // deadline; 0: never
+  std::uint64_t sequence = 0;       // of the publisher's session
+  std::uint64_t retain_number = 0;  // see retain::Reply::first_number; 0: it was not stored
+  TimeMs stamp_ms = 0;              // when it was received
+  TimeMs expiry_ms = 0;             // deadline; 0: never
   codec::QoS qos = codec::QoS::at_most_once;
   bool retain = false;
 };

@@ -25,7 +25,7 @@ void put_info(std::string& out, const PublicationInfo& info) {
     *at++ = static_cast<char>((info.publisher.epoch.node.value >> shift) & 0xff);
   }
   for (const std::uint64_t v : {info.publisher.epoch.number.value, info.publisher.session,
-                                info.sequence, info.trace_id, info.stamp_ms, info.expiry_ms}) {
+                                info.sequence, info.retain_number, info.stamp_ms, info.expiry_ms}) {
     at = write_varint(at, v);
   }
   out.append(head, static_cast<std::size_t>(at - head));
@@ -50,7 +50,7 @@ bool read_publication(Reader& reader, PublicationView& publication) {
   info.publisher.epoch.number.value = reader.varint();
   info.publisher.session = reader.varint();
   info.sequence = reader.varint();
-  info.trace_id = reader.varint();
+  info.retain_number = reader.varint();
   info.stamp_ms = reader.varint();
   info.expiry_ms = reader.varint();
   publication.tenant = reader.bytes();

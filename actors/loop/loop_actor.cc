@@ -99,7 +99,7 @@ caf::behavior LoopActor::make_behavior() {
             return seen;
           },
           [this](const SysUpdate& update) { input([&] { broker_.on_sys(update); }); },
-          [this](FeedMore more) { input([&] { broker_.feed(more.held_since_ms); }); },
+          [this](FeedMore) { input([&] { broker_.feed(); }); },
           [this](Stop) {
             stop_asked_by_ = current_sender();
             input([&] { broker_.stop(); });
@@ -175,10 +175,6 @@ void LoopActor::ended_behind(const inbox::Name& name, inbox::Incarnation birth, 
 void LoopActor::send_all(broker::Ready ready) {
   enter();
   ask_authenticator(ready);
-  std::atomic<std::uint64_t>& held = node_.retained_held[loop().index()];
-  if (ready.held_since_ms < held.load(std::memory_order_relaxed)) {
-    held.store(ready.held_since_ms, std::memory_order_release);
-  }
   send_to_loops(ready);
   if (node_.network != nullptr) send_to_nodes(ready);
   if (!ready.route_requests.empty()) {
@@ -198,8 +194,7 @@ void LoopActor::send_all(broker::Ready ready) {
                                 : node_.stores[static_cast<std::size_t>(StoreKind::inbox)];
     caf::anon_send(to, std::move(evicted));
   }
-  held.store(ready.held_since_ms, std::memory_order_release);
-  if (ready.feed) send(caf::actor_cast<caf::actor>(ctrl()), FeedMore{held_since_ms()});
+  if (ready.feed) send(caf::actor_cast<caf::actor>(ctrl()), FeedMore{});
   if (ready.watch_throttle && !evtimer_pending(throttle_event_, nullptr)) {
     const timeval period{0, inbox::InsertThrottle::kTickUs};
     event_add(throttle_event_, &period);
@@ -281,15 +276,6 @@ void LoopActor::hear(const PeerFrames& frames) {
     }
     broker_.on_frame(*frame);
   }
-}
-
-/// Of all loops.
-mqtt::TimeMs LoopActor::held_since_ms() const {
-  mqtt::TimeMs oldest = ~mqtt::TimeMs{0};
-  for (const auto& held : node_.retained_held) {
-    oldest = std::min<mqtt::TimeMs>(oldest, held.load(std::memory_order_acquire));
-  }
-  return oldest;
 }
 
 // -- connections, the monitor, the end

@@ -76,7 +76,6 @@ class LoopActor final : public Pinned, private Loop::Client, private broker::Sha
   void send_to_loops(broker::Ready& ready);
   void send_to_nodes(const broker::Ready& ready);
   void hear(const PeerFrames& frames);
-  mqtt::TimeMs held_since_ms() const;
 
   NodeState& node_;
   ConnectionLog log_;

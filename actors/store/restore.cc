@@ -164,6 +164,8 @@ class Restoring {
       Status understood;
       if (range.kind == StoreKind::inbox) {
         understood = sessions.take(record, out);
+      } else if (!retain::is_message_key(record.key)) {
+        continue;
       } else if (const auto message = retain::decode_record(record.key, record.value); !message) {
         understood = message.error();
       }
@@ -180,8 +182,8 @@ class Restoring {
     if (range.kind == StoreKind::retain) {
       for (const range::Record& record : *records) {
         batch.put(range.space, std::string(record.key), std::string(record.value));
+        retained_ += retain::is_message_key(record.key) ? 1 : 0;
       }
-      retained_ += records->size();
       return stores_[StoreKind::retain]->write(batch);
     }
     broker::RestoredSessions::Out out;

@@ -82,14 +82,13 @@ void Broker::tick(std::uint64_t now_us) {
   tick_lease();
   connections_.advance_wheel();
   loop_.dispatch.back_pressure().tick(loop_.now_ms);
-  loop_.dispatch.tick(loop_.now_ms);
   loop_.tick_traces();
   loop_.rights.tick();
   for (const session::SharedMessage& message : std::exchange(loop_.workspace.denied_shared, {})) {
     loop_.dispatch.redispatch(message, loop_.now_ms);
     publishes_.insert_unawaited();
   }
-  if (subscriptions_.size() == 0 && feeds_.empty()) loop_.dispatch.watch_live(false);
+  subscriptions_.tick();
   inbox_.tick(now_us);
   held_.tick(now_us);
   sessions_.tick();
@@ -291,7 +290,7 @@ void Broker::progressed(Connection& session) {
   if (loop_.dispatch.back_pressure().receivers_behind() > 0 || session.session().slow()) {
     loop_.dispatch.back_pressure().progressed(session.session());
   }
-  if (!feeds_.empty()) feeds_.ready(session.session_id);
+  if (feeds_.size() > 0) feeds_.ready(session.session_id);
   if (session.session().persistent()) sessions_.collect(session);
 }
 
@@ -400,14 +399,6 @@ void Broker::end_round() {
   remote_holds_.flush();
 }
 
-Ready Broker::take_ready() {
-  const mqtt::TimeMs held_since_ms = held_.oldest_ms();
-  loop_.ready.held_since_ms = held_since_ms;
-  Ready ready = std::exchange(loop_.ready, {});
-  loop_.ready.held_since_ms = held_since_ms;
-  return ready;
-}
-
 void Broker::flush_dirty() {
   std::vector<Session*>& dirty = loop_.dispatch.dirty();
   // By index: a flush may make other sessions dirty, never a clean one gone.
@@ -450,7 +441,7 @@ LoopLoad Broker::load() {
           .inbox_bytes = inbox_.waiting_bytes(),
           .retained_held = held_.size(),
           .feeds = feeds_.size(),
-          .fed_lately = loop_.dispatch.live_memory().size() + feeds_.memory().size(),
+          .fed_lately = feeds_.order().size(),
           .handed_out = loop_.dispatch.handed_out(),
           .receivers_behind =
               loop_.dispatch.back_pressure().receivers_behind() + inbox_.throttle().watched(),

@@ -132,7 +132,7 @@ class Broker {
   void tick(std::uint64_t now_us);
   /// See Ready.
   void tick_throttle(std::uint64_t now_us) { inbox_.tick_throttle(now_us); }
-  void feed(mqtt::TimeMs held_since_ms) { feeds_.round(held_since_ms); }
+  void feed() { feeds_.round(); }
 
   /// The end of a round, in which there may have been several inputs: flushes the sessions that
   /// have something for their clients, and ends those that are over.
@@ -140,10 +140,8 @@ class Broker {
   bool has_buried() const { return connections_.has_buried(); }
 
   /// The messages for others that have gathered since the last call.
-  bool has_ready() const {
-    return !loop_.ready.empty() || loop_.ready.held_since_ms != held_.oldest_ms();
-  }
-  Ready take_ready();
+  bool has_ready() const { return !loop_.ready.empty(); }
+  Ready take_ready() { return std::exchange(loop_.ready, {}); }
 
   /// Closes every connection, and those that still come.
   void stop();

@@ -19,7 +19,7 @@ namespace skald::broker {
   X(209, InsertOnce, "an insert that may come again names its publish", "I2")                     \
   X(210, IntentAfterWill, "the intent of a will is done when its receivers have it", "I8")        \
   X(211, SubscribeBehindHeld, "SUBSCRIBE waits behind publishes that are being stored", "I4")     \
-  X(212, LateIsNotFed, "what comes live is not fed before it has come", "I4")                     \
+  X(212, FedNotLive, "what a new subscription is fed does not come live", "I4")                   \
   X(213, FeedGoesOn, "a session that comes back gets the rest of its retained messages", "I4")    \
   X(214, UnfinishedGoOn, "another member gets what a shared subscriber has not finished", "I9")   \
   X(215, RefusedGoOn, "another member gets what an inbox of the group has refused", "I9")         \
@@ -60,6 +60,8 @@ namespace skald::broker {
   X(251, StopAwaitsChannels, "a stop waits for publishes to other nodes", "I1")                   \
   X(252, HeldAcrossNodes, "a receiver that is behind holds publishers of other nodes", "P8")      \
   X(253, HoldsLapse, "no publisher waits for a receiver whose node is gone", "liveness")          \
+  X(254, LateFedAgain, "a topic that comes live behind its feed is fed again", "I4")              \
+  X(255, SubackLeased, "SUBACK waits for the lease of the retain range", "I4")                    \
   X(421, ClientsLeased, "a node without a lease serves no client", "I1")                          \
   X(424, UnleasedPinged, "a node without a lease answers pings", "P8")                            \
   X(422, UnleasedRefuses, "a node without a lease soon closes new clients", "liveness")           \

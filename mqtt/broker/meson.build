@@ -2,13 +2,14 @@ broker_dependencies = [config, store, range, route, landscape, liveness, auth, b
   inbox, retain, dispatch, session, tenant, trace]
 broker_sources = files('sessions/attachments.cc', 'broker.cc', 'connections/connection.cc',
   'connections/connection_login.cc', 'connections/connections.cc', 'connections/stalled_clients.cc',
-  'sessions/departures.cc', 'monitoring/events.cc', 'subscriptions/fed_memory.cc',
+  'sessions/departures.cc', 'monitoring/events.cc',
   'publishing/held_publishes.cc', 'sessions/inbox_calls.cc', 'publishing/inbox_publishes.cc',
   'publishing/lease_barrier.cc', 'access/loop_authority.cc', 'monitoring/loop_stats.cc',
   'access/loop_rights.cc', 'loop_state.cc', 'publishing/node_deliveries.cc',
   'publishing/remote_holds.cc',
   'sessions/persistent_sessions.cc', 'sessions/restored_sessions.cc',
-  'subscriptions/retained_feeds.cc', 'subscriptions/route_keeper.cc', 'access/stored_limits.cc',
+  'subscriptions/retained_feeds.cc', 'subscriptions/retained_order.cc',
+  'subscriptions/route_keeper.cc', 'access/stored_limits.cc',
   'connections/overdue_answers.cc', 'subscriptions/subscription_changes.cc',
   'subscriptions/subscriptions.cc', 'subscriptions/sys_feed.cc', 'access/tenant_limits.cc')
 # In a few large units: most of what each file compiles is the same headers.

@@ -28,12 +28,6 @@ struct Ready {
   std::vector<ServiceQuestion> questions;
   std::uint32_t failed_logins = 0;  // refused without a look at a password: to be counted
 
-  /// When the oldest retained publish came that may be stored and is not dispatched yet; all ones:
-  /// there is none. Every loop sees the value of every other. A lower value than before is
-  /// published now, before `retain` can store anything; a higher one only after `batches` have
-  /// left, because it says that what was dispatched is on its way.
-  mqtt::TimeMs held_since_ms = ~mqtt::TimeMs{0};
-
   /// To other loops. First, because of what follows from `inbox`: the will of a connection that has
   /// ended comes after all that it has published.
   std::vector<std::pair<std::uint16_t, dispatch::LoopBatch>> batches;
@@ -59,8 +53,7 @@ struct Ready {
   /// gone, and what it has published has left.
   std::vector<Evicted> gone_for;
 
-  /// Broker::feed() is to be called after the messages that wait now, with the lowest
-  /// `held_since_ms` of all loops as it is now.
+  /// Broker::feed() is to be called after the messages that wait now.
   bool feed = false;
   /// Broker::tick_throttle() is to be called in inbox::InsertThrottle::kTickUs, once.
   bool watch_throttle = false;

@@ -299,13 +299,12 @@ void Dispatch::deliver_local(const MatchEntry& entry, mqtt::PublicationView& pub
     if (!fan_out_->may_hand_out(publication, receivers)) return;
   }
   for (const LocalReceiver& receiver : entry.receivers) {
+    if (publication.info.retain_number != 0 && takes_retained_) [[unlikely]] {
+      if (!takes_retained_(*receiver.session, publication)) continue;
+    }
     if (receiver.no_local && receiver.session == publisher) {
       deliver_to_no_local(publication, *receiver.session);
       continue;
-    }
-    const Session::Subscriptions* subscriptions = receiver.session->subscriptions();
-    if (watches_live_ && publication.info.retain && subscriptions != nullptr) {
-      remember_live(*receiver.session, *publication.share(), *subscriptions, forms_.now_ms());
     }
     deliver_to(*receiver.session,
                {.granted = receiver.qos,

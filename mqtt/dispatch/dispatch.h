@@ -27,7 +27,6 @@
 #include "mqtt/dispatch/handed_out.h"
 #include "mqtt/dispatch/inbox_delivery.h"
 #include "mqtt/dispatch/inbox_rights.h"
-#include "mqtt/dispatch/live_memory.h"
 #include "mqtt/dispatch/match_cache.h"
 #include "mqtt/dispatch/receivers.h"
 #include "mqtt/dist/route_snapshot.h"
@@ -198,10 +197,10 @@ class Dispatch {
   bool has_unlogged() const { return !unlogged_.empty(); }
   std::vector<InboxDelivery> take_unlogged() { return std::exchange(unlogged_, {}); }
 
-  /// While subscriptions wait for their retained messages: retained publishes that reach them live
-  /// meanwhile are remembered here, and not fed again.
-  void watch_live(bool watch) { watches_live_ = watch; }
-  const LiveMemory& live_memory() const { return live_; }
+  /// `takes` is asked before a session gets a publish with a retain_number.
+  void on_retained(std::function<bool(session::Session&, const mqtt::PublicationView&)> takes) {
+    takes_retained_ = std::move(takes);
+  }
   /// `keep` is offered each message that redispatch() finds no member for, or that would go on
   /// searching for one. True: the routes may be stale, and it will be tried again.
   void on_unplaced(std::function<bool(const session::SharedMessage&)> keep) {
@@ -212,14 +211,6 @@ class Dispatch {
   /// session has got it before. It is remembered from now on.
   bool comes_again(const mqtt::PublicationInfo& info, const session::Session& to,
                    mqtt::TimeMs now_ms);
-  /// The session is handed `live` now; `subscriptions` are all that it has, by filter.
-  template <class Subscriptions>
-  void remember_live(const session::Session& session, const mqtt::Publication& live,
-                     const Subscriptions& subscriptions, mqtt::TimeMs now_ms) {
-    if (!watches_live_ || !live.info().retain) return;
-    live_.remember(session.number, live, subscriptions, now_ms);
-  }
-  void tick(mqtt::TimeMs now_ms) { live_.tick(now_ms); }
 
   // -- what the shell must do ---------------------------------------------------------------------
 
@@ -382,8 +373,7 @@ class Dispatch {
   std::vector<InboxDelivery> unlogged_;
   std::size_t inserts_before_ = 0;  // how many there were before the publication at hand
   std::size_t unlogged_before_ = 0;
-  LiveMemory live_;
-  bool watches_live_ = false;
+  std::function<bool(session::Session&, const mqtt::PublicationView&)> takes_retained_;
   HandedOut publishes_out_;
   HandedOut wills_out_;
   std::function<bool(const session::SharedMessage&)> keep_unplaced_;

@@ -10,7 +10,7 @@ std::uint64_t RetainHold::hold(std::uint64_t session, mqtt::PublicationRef publi
                                const Manner& manner) {
   const bool retained = publication->info().retain;
   const std::uint64_t number = ++last_number_;
-  if (retained) retained_.emplace(number, publication->info().stamp_ms);
+  retained_ += retained ? 1 : 0;
   Line& line = lines_[session];
   line.held.push_back({.publication = std::move(publication),
                        .session = session,
@@ -46,7 +46,7 @@ void RetainHold::release(std::uint64_t session, std::vector<Held>& ready) {
   const auto line = lines_.find(session);
   std::deque<Held>& all = line->second.held;
   while (!all.empty() && all.front().awaits == 0) {
-    retained_.erase(all.front().number);
+    retained_ -= all.front().publication->info().retain ? 1 : 0;
     ready.push_back(std::move(all.front()));
     all.pop_front();
   }
@@ -71,7 +71,7 @@ std::vector<mqtt::PublicationRef> RetainHold::take_to_store(std::uint64_t comman
 }
 
 std::vector<RetainHold::Held> RetainHold::stored(std::uint64_t command,
-                                                 const std::vector<retain::StoreResult>& results) {
+                                                 const retain::Reply& reply) {
   const auto found = storing_.find(command);
   SKALD_ASSERT(found != storing_.end());
   const std::vector<Place> places = std::move(found->second);
@@ -79,7 +79,10 @@ std::vector<RetainHold::Held> RetainHold::stored(std::uint64_t command,
   std::vector<Held> ready;
   for (std::size_t i = 0; i < places.size(); ++i) {
     Held& held = find(places[i].session, places[i].number);
-    held.result = i < results.size() ? results[i] : retain::StoreResult::quota;
+    held.result = i < reply.results.size() ? reply.results[i] : retain::StoreResult::quota;
+    if (!is_refused(held.result) && reply.first_number != 0) {
+      held.retain_number = reply.first_number + i;
+    }
     if (--held.awaits == 0) release(places[i].session, ready);
   }
   return ready;

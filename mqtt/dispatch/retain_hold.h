@@ -19,7 +19,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
-#include <map>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -42,7 +41,8 @@ class RetainHold {
     std::uint64_t number = 0;             // of all that was held, rising
     std::uint32_t awaits = 0;             // commits
     retain::StoreResult result = retain::StoreResult::done;
-    bool refused = false;  // its inbox would not accept it
+    std::uint64_t retain_number = 0;  // once it is stored
+    bool refused = false;             // its inbox would not accept it
     bool awaits_inbox = false;
   };
 
@@ -58,13 +58,8 @@ class RetainHold {
   /// before it. Publications to be stored come back through take_to_store().
   std::uint64_t hold(std::uint64_t session, mqtt::PublicationRef publication, const Manner& manner);
 
-  /// When the oldest retained publish came that is held here; all ones: none is.
-  mqtt::TimeMs oldest_ms() const {
-    return retained_.empty() ? ~mqtt::TimeMs{0} : retained_.begin()->second;
-  }
-
   /// How many retained publishes are held.
-  std::size_t retained() const { return retained_.size(); }
+  std::size_t retained() const { return retained_; }
 
   bool has_to_store() const { return !to_store_.empty(); }
   /// The next publications to store, in order: those for one command, which the caller names. At
@@ -72,7 +67,7 @@ class RetainHold {
   std::vector<mqtt::PublicationRef> take_to_store(std::uint64_t command);
   /// The results of that command, in its order; those that are missing were refused. Commands may
   /// be answered in any order. Returns what may now be dispatched, in each publisher's order.
-  std::vector<Held> stored(std::uint64_t command, const std::vector<retain::StoreResult>& results);
+  std::vector<Held> stored(std::uint64_t command, const retain::Reply& reply);
   /// The publish of that number is accepted, or will never be.
   std::vector<Held> accepted(std::uint64_t session, std::uint64_t number, bool ok);
 
@@ -93,7 +88,7 @@ class RetainHold {
   absl::flat_hash_map<std::uint64_t, Line> lines_;  // by session
   std::deque<std::pair<Place, mqtt::PublicationRef>> to_store_;
   absl::flat_hash_map<std::uint64_t, std::vector<Place>> storing_;  // by command
-  std::map<std::uint64_t, mqtt::TimeMs> retained_;  // held ones by number: when they came
+  std::size_t retained_ = 0;
   std::uint64_t last_number_ = 0;
 };
 

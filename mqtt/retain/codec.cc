@@ -12,7 +12,8 @@ namespace skald::retain {
 namespace {
 
 constexpr std::uint8_t kCommandVersion =
-    3;  // 1: a Store without limits; 2: without those of all tenants
+    3;                                 // 1: a Store without limits; 2: without those of all tenants
+constexpr std::uint8_t kNumbered = 4;  // a reply: this, its first number, and one of version 3
 constexpr std::uint8_t kStore = 1;
 constexpr std::uint8_t kExpire = 2;
 
@@ -88,12 +89,22 @@ Result<Command> decode_command(std::string_view bytes) {
 }
 
 std::string encode_reply(const Reply& reply) {
-  return range::encode_batch_reply(kCommandVersion, reply);
+  std::string out;
+  put_u8(out, kNumbered);
+  put_varint(out, reply.first_number);
+  return out + range::encode_batch_reply(kCommandVersion, reply);
 }
 
 Result<Reply> decode_reply(std::string_view bytes) {
-  return range::decode_batch_reply<Reply>(bytes, kCommandVersion, kMaxPublications,
-                                          StoreResult::invalid, "retain reply");
+  Reader reader(bytes);
+  const bool is_numbered = reader.version(kNumbered) == kNumbered;
+  const std::uint64_t number = is_numbered ? reader.varint() : 0;
+  if (!reader.ok()) return unreadable(reader, "retain reply");
+  Result<Reply> reply =
+      range::decode_batch_reply<Reply>(is_numbered ? reader.rest() : bytes, kCommandVersion,
+                                       kMaxPublications, StoreResult::invalid, "retain reply");
+  if (reply) reply->first_number = number;
+  return reply;
 }
 
 }  // namespace skald::retain

@@ -33,11 +33,11 @@ class Feed {
     std::string filter;  // without $share: shared subscriptions get none [MQTT-3.3.1-9]
     codec::QoS qos = codec::QoS::at_most_once;
     std::uint32_t subscription_id = 0;
-    bool no_local = false;        // skip messages that the session itself published [MQTT-3.8.3-3]
-    std::uint32_t limit = 0;      // most messages; 0: all
-    mqtt::TimeMs until_ms = 0;    // a feed that begins again: later ones came live; 0: has no end
-    std::uint64_t live_mark = 0;  // dispatch::LiveMemory::mark() when the client subscribed
-    bool only_qos_0 = false;      // skip messages that a persistent session has had by its queue
+    bool no_local = false;      // skip messages that the session itself published [MQTT-3.8.3-3]
+    std::uint32_t limit = 0;    // most messages; 0: all
+    mqtt::TimeMs until_ms = 0;  // a feed that begins again: later ones came live; 0: has no end
+    bool replaces = false;      // the session had this filter before
+    bool only_qos_0 = false;    // skip messages that a persistent session has had by its queue
   };
 
   using SnapshotRef = std::shared_ptr<const RetainSnapshot>;

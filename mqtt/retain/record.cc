@@ -1,6 +1,7 @@
 #include "mqtt/retain/record.h"
 
 #include "config/base/coding.h"
+#include "config/base/finished.h"
 #include "mqtt/topic/topic.h"
 
 namespace skald::retain {
@@ -64,6 +65,26 @@ Result<mqtt::PublicationRef> decode_record(std::string_view key, std::string_vie
   if (!keys.done() || !reader.done() || impossible) return Error{"retained record is damaged"};
   info.qos = static_cast<codec::QoS>(qos);
   return mqtt::Publication::make(info, tenant, topic, properties, payload);
+}
+
+bool is_message_key(std::string_view key) {
+  Reader reader(key);
+  reader.ordered();
+  return !reader.ordered().empty() || !reader.ok();
+}
+
+std::string number_value(std::uint64_t number) {
+  std::string value;
+  put_u8(value, kRecordVersion);
+  put_varint(value, number);
+  return value;
+}
+
+Result<std::uint64_t> decode_number(std::string_view value) {
+  Reader reader(value);
+  reader.version(kRecordVersion);
+  const std::uint64_t number = reader.varint();
+  return finished(reader, number, "number of retained publishes");
 }
 
 }  // namespace skald::retain

@@ -18,4 +18,13 @@ std::string record_value(const mqtt::Publication& publication);
 /// The reverse of both. Fails when no command could have stored them.
 Result<mqtt::PublicationRef> decode_record(std::string_view key, std::string_view value);
 
+/// False: the record is that of the number, or one of StoredPublishes.
+bool is_message_key(std::string_view key);
+
+/// The one record with the number of the newest publish (Reply::first_number). Its key is that of
+/// an empty tenant and topic. Value: u8 version (1) | varint number.
+inline std::string number_key() { return record_key("", ""); }
+std::string number_value(std::uint64_t number);
+Result<std::uint64_t> decode_number(std::string_view value);
+
 }  // namespace skald::retain

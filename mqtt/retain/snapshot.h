@@ -24,8 +24,11 @@ namespace skald::retain {
 class RetainSnapshot {
  public:
   RetainSnapshot() = default;
-  explicit RetainSnapshot(topic::TenantTries<mqtt::PublicationRef> tries)
-      : tries_(std::move(tries)) {}
+  RetainSnapshot(topic::TenantTries<mqtt::PublicationRef> tries, std::uint64_t number)
+      : tries_(std::move(tries)), number_(number) {}
+
+  /// It shows all publishes up to this number (Reply::first_number), and no later one.
+  std::uint64_t number() const { return number_; }
 
   /// Every stored message that `filter` matches, in no useful order; some may have expired. Returns
   /// all at once; RetainWalk does it in pieces.
@@ -37,6 +40,7 @@ class RetainSnapshot {
   friend class RetainWalk;
 
   topic::TenantTries<mqtt::PublicationRef> tries_;
+  std::uint64_t number_ = 0;
 };
 
 /// Walks through the messages of a snapshot that a filter matches, in pieces. Whatever the
@@ -72,13 +76,18 @@ class Messages {
   Messages(const Messages&) = delete;
   Messages& operator=(const Messages&) = delete;
 
-  virtual void change(Change change) { change(tries_); }
-  virtual RetainSnapshot snapshot() const { return RetainSnapshot(tries_); }
+  /// `number`: of the newest publish that they show afterwards.
+  virtual void change(std::uint64_t number, Change change) {
+    change(tries_);
+    number_ = number;
+  }
+  virtual RetainSnapshot snapshot() const { return {tries_, number_}; }
   /// For the thread that changes it.
   const Tries& tries() const { return tries_; }
 
  private:
   Tries tries_;
+  std::uint64_t number_ = 0;
 };
 
 }  // namespace skald::retain

@@ -38,14 +38,18 @@ bool is_later(const mqtt::Publication& stored, const mqtt::Publication& than) {
 StateMachine::Applied StateMachine::apply(const range::ApplyContext& context,
                                           const Command& command) {
   SKALD_ASSERT(!rebuilding_);
-  if (const auto* store = std::get_if<Store>(&command)) return apply_store(*store);
+  if (const auto* store = std::get_if<Store>(&command))
+    return apply_store(context.stamp_us, *store);
   return apply_expire(context.stamp_us / 1000, std::get<Expire>(command));
 }
 
-StateMachine::Applied StateMachine::apply_store(const Store& command) {
+StateMachine::Applied StateMachine::apply_store(std::uint64_t stamp_us, const Store& command) {
   Applied applied;
+  number_ = std::max(number_, stamp_us);
+  applied.reply.first_number = number_ + 1;
   std::vector<std::string> keys;
   for (const mqtt::PublicationRef& publication : command.publications) {
+    ++number_;
     keys.push_back(record_key(publication->tenant(), publication->topic()));
     applied.reply.results.push_back(store(publication, keys.back(), command));
     if (applied.reply.results.back() == StoreResult::done) stored_.add(*publication, boundary_);
@@ -65,6 +69,10 @@ StateMachine::Applied StateMachine::apply_store(const Store& command) {
     }
   }
   stored_.take_writes(applied.writes);
+  // The next stamp may not be above it.
+  if (boundary_.contains(number_key())) {
+    applied.writes.push_back({range::Write::Kind::put, number_key(), number_value(number_)});
+  }
   return applied;
 }
 
@@ -94,7 +102,7 @@ StoreResult StateMachine::store(const mqtt::PublicationRef& publication, std::st
   StoreResult result = StoreResult::done;
   bool is_kept = false;
   mqtt::PublicationRef old;
-  messages_->change([&](Messages::Tries& tries) {
+  messages_->change(number_, [&](Messages::Tries& tries) {
     mqtt::PublicationRef& place = tries.change(tenant, topic);
     if (place && is_later(*place, *publication) && SKALD_GUARD(mqtt::Guard::kStoredOnce)) {
       return;
@@ -160,7 +168,7 @@ bool StateMachine::remove(std::string_view tenant, std::string_view topic) {
   --used->second.messages;
   used->second.bytes -= old->size_bytes();
   if (used->second.messages == 0) usage_.erase(used);
-  messages_->change([&](Messages::Tries& tries) { tries.erase(tenant, topic); });
+  messages_->change(number_, [&](Messages::Tries& tries) { tries.erase(tenant, topic); });
   return true;
 }
 
@@ -198,7 +206,8 @@ std::optional<std::string> StateMachine::split_key(std::string_view hint) const 
 
 void StateMachine::rebuild_start() {
   rebuilding_ = true;
-  messages_->change([](Messages::Tries& tries) { tries.clear(); });
+  number_ = 0;
+  messages_->change(number_, [](Messages::Tries& tries) { tries.clear(); });
   usage_.clear();
   expiries_.clear();
   stored_.clear();
@@ -207,13 +216,19 @@ void StateMachine::rebuild_start() {
 Status StateMachine::rebuild_chunk(std::span<const range::Record> records) {
   SKALD_ASSERT(rebuilding_);
   for (const range::Record& record : records) {
-    if (StoredPublishes::is_key(record.key)) {
+    if (record.key == number_key()) {
+      const Result<std::uint64_t> number = decode_number(record.value);
+      if (!number) return number.error();
+      messages_->change(number_ = *number, [](Messages::Tries&) {});
+      continue;
+    }
+    if (!is_message_key(record.key)) {
       if (Status loaded = stored_.load(record); !loaded.ok()) return loaded;
       continue;
     }
     const auto publication = decode_record(record.key, record.value);
     if (!publication) return publication.error();
-    messages_->change([&](Messages::Tries& tries) {
+    messages_->change(number_, [&](Messages::Tries& tries) {
       tries.change((*publication)->tenant(), (*publication)->topic()) = *publication;
     });
     count(**publication, {});

@@ -80,7 +80,7 @@ class StateMachine {
   void count(const mqtt::Publication& publication, const mqtt::PublicationRef& old);
   void forget_expiry(const mqtt::Publication& publication);
   bool remove(std::string_view tenant, std::string_view topic);
-  Applied apply_store(const Store& command);
+  Applied apply_store(std::uint64_t stamp_us, const Store& command);
   Applied apply_expire(std::uint64_t now_ms, const Expire& command);
 
   const Messages::Tries& tries() const { return messages_->tries(); }
@@ -90,6 +90,7 @@ class StateMachine {
   std::set<std::tuple<mqtt::TimeMs, std::string, std::string>> expiries_;  // when, tenant, topic
   StoredPublishes stored_;
   range::Boundary boundary_;
+  std::uint64_t number_ = 0;  // of the newest publish
   bool rebuilding_ = false;
 };
 

@@ -27,12 +27,6 @@ bool may_come_again(const mqtt::Publication& publication) {
 
 }  // namespace
 
-bool StoredPublishes::is_key(std::string_view key) {
-  Reader reader(key);
-  reader.ordered();
-  return reader.ordered().empty() && reader.ok();
-}
-
 bool StoredPublishes::has(const mqtt::Publication& publication) const {
   if (!may_come_again(publication)) return false;
   const auto found = highest_.find(key_of(publication));

@@ -30,7 +30,6 @@ class StoredPublishes {
  public:
   static constexpr std::size_t kMax = 100'000;
 
-  static bool is_key(std::string_view key);
   /// It was stored before.
   bool has(const mqtt::Publication& publication) const;
   /// It is stored now. What that changes is written by take_writes().

@@ -57,6 +57,9 @@ constexpr bool is_refused(StoreResult result) { return result != StoreResult::do
 struct Reply {
   std::vector<StoreResult> results;  // one for each publication
   bool more = false;                 // for Expire: repeat the command
+  /// Of the first publication; the others follow. Numbers give all retained publishes one order.
+  /// They come from the stamps of commands, so they grow over a restore, too. 0: of an old command.
+  std::uint64_t first_number = 0;
 
   bool operator==(const Reply&) const = default;
 };

@@ -39,8 +39,9 @@ struct Delivery {
   std::span<const std::uint32_t> subscription_ids{};  // every matching one, in order of filters
   const GroupKeyRef* group = nullptr;                 // set for a shared subscription
   std::uint32_t redispatches = 0;                     // of a shared subscription
-  bool on_its_way = false;  // chosen by another loop, which does not see this session's queue
-  bool owed = false;        // by a feed: gets its place in the queue of a slow client, too
+  bool on_its_way = false;     // chosen by another loop, which does not see this session's queue
+  bool owed = false;           // by a feed: gets its place in the queue of a slow client, too
+  bool is_superseded = false;  // of an inbox: a feed has this message, or a later one
 };
 
 /// The encodings of one publication, each made when a receiver first needs it. Lives as long as the

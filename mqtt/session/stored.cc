@@ -102,6 +102,10 @@ Stored Session::send_stored(WireForms& forms, const Delivery& delivery, Seq seq)
     return Stored::finished;
   }
   const bool repeated = out.sent_before(seq);
+  if (delivery.is_superseded && !repeated) {
+    finish_unsent(seq);
+    return Stored::finished;
+  }
   const mqtt::PublicationInfo& info = forms.publication().info;
   if (info.expiry_ms != 0 && info.expiry_ms <= forms.now_ms() && !repeated) {
     // [MQTT-3.3.2-5]; but a flow that may have begun has to come to its end: the client may hold

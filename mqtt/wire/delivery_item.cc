@@ -36,7 +36,7 @@ static_assert(sizeof(Head) == 56 && std::endian::native == std::endian::little);
 
 constexpr unsigned kQos = 3;
 constexpr unsigned kRetain = 1 << 2;
-/// Varints follow, which are 0 for most: liveness epoch of the publisher, trace id, expiry_ms.
+/// Varints follow, which are 0 for most: liveness epoch of the publisher, retain_number, expiry_ms.
 constexpr unsigned kHasMore = 1 << 3;
 constexpr unsigned kPacket = 1 << 4;
 constexpr unsigned kPacketIsV5 = 1 << 5;
@@ -94,7 +94,7 @@ void read_for_all(Reader& reader, DeliveryItemView& item) {
           .retain = (head.flags & kRetain) != 0};
   if ((head.flags & kHasMore) != 0) {
     info.publisher.epoch.number.value = reader.varint();
-    info.trace_id = reader.varint();
+    info.retain_number = reader.varint();
     info.expiry_ms = reader.varint();
   }
   publication.tenant = reader.raw(head.tenant);
@@ -122,7 +122,8 @@ void read_member(Reader& reader, DeliveryItemView& item) {
 void put_item(std::string& out, const mqtt::PublicationView& for_all, std::uint64_t sender) {
   constexpr std::size_t kSmall = 512;  // is appended in one piece
   const mqtt::PublicationInfo& info = for_all.info;
-  const std::uint64_t more = info.publisher.epoch.number.value | info.trace_id | info.expiry_ms;
+  const std::uint64_t more =
+      info.publisher.epoch.number.value | info.retain_number | info.expiry_ms;
   Head head{
       .node = info.publisher.epoch.node.value,
       .session = info.publisher.session,
@@ -151,7 +152,7 @@ void put_item(std::string& out, const mqtt::PublicationView& for_all, std::uint6
   out.append(bytes, end);
   if (more != 0) {
     put_varint(out, info.publisher.epoch.number.value);
-    put_varint(out, info.trace_id);
+    put_varint(out, info.retain_number);
     put_varint(out, info.expiry_ms);
   }
   out.append(for_all.tenant);

@@ -249,53 +249,5 @@ BOOST_FIXTURE_TEST_CASE(in_an_overloaded_group_messages_wait_for_the_first_membe
 
 BOOST_AUTO_TEST_SUITE_END()
 
-BOOST_AUTO_TEST_SUITE(live_memory)
-
-/// Only while somebody waits for retained messages, by the subscriptions of that moment.
-BOOST_AUTO_TEST_CASE(what_came_live) {
-  testing::Core core;
-  testing::Receiver& sink = core.client();
-  core.subscribe(sink, "a/+", {.qos = kQoS1});
-  Dispatch& dispatch = core.dispatch();
-  const auto now = testing::kNowMs;
-  const auto message = [&](std::uint64_t sequence, std::uint64_t publisher) {
-    mqtt::PublicationInfo info;
-    info.publisher = {testing::kLivenessEpoch, publisher};
-    info.sequence = sequence;
-    info.stamp_ms = now;
-    info.retain = true;
-    return mqtt::Publication::make(info, "t", "a/b", "", std::to_string(sequence));
-  };
-  const auto publish = [&](std::uint64_t sequence, std::uint64_t publisher) {
-    mqtt::PublicationView view = mqtt::PublicationView::of(message(sequence, publisher));
-    BOOST_TEST(dispatch.publish(view, nullptr, now).matched);
-  };
-  std::uint64_t mark = 0;
-  const auto knows = [&](std::string_view filter, std::uint64_t sequence, std::uint64_t publisher) {
-    return dispatch.live_memory().knows(sink.session.number, filter, *message(sequence, publisher),
-                                        mark);
-  };
-  publish(3, 7);
-  BOOST_TEST(!knows("a/+", 3, 7));  // nobody waits
-  dispatch.watch_live(true);
-  publish(4, 7);
-  BOOST_TEST(knows("a/+", 4, 7));
-  BOOST_TEST(knows("a/+", 3, 7));
-  BOOST_TEST(!knows("a/+", 5, 7));
-  BOOST_TEST(!knows("a/+", 4, 8));
-  BOOST_TEST(!knows("#", 4, 7));
-  core.subscribe(sink, "#", {.qos = kQoS1});
-  publish(5, 7);
-  BOOST_TEST(knows("#", 5, 7));
-  mark = dispatch.live_memory().mark();  // subscribes again: it may have what it has had before
-  BOOST_TEST(!knows("#", 5, 7));
-  publish(6, 7);
-  BOOST_TEST(knows("#", 6, 7));
-  dispatch.tick(now + LiveMemory::kWindowMs + 10);
-  BOOST_TEST(dispatch.live_memory().size() == 0U);
-}
-
-BOOST_AUTO_TEST_SUITE_END()
-
 }  // namespace
 }  // namespace skald::dispatch

@@ -20,7 +20,7 @@ Command every_operation() {
   const Name name{"t", "c"};
   mqtt::PublicationInfo info{.publisher = {epoch(9, 8), 7},
                              .sequence = 300,
-                             .trace_id = 5,
+                             .retain_number = 5,
                              .stamp_ms = 1'700'000'000'000,
                              .expiry_ms = 1'700'000'000'500,
                              .qos = codec::QoS::exactly_once,

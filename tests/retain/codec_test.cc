@@ -18,7 +18,7 @@ namespace {
 std::vector<mqtt::PublicationRef> samples() {
   mqtt::PublicationInfo info;
   info.publisher = mqtt::persistent_publisher("t", "client", ~0ULL);
-  info.trace_id = ~0ULL;
+  info.retain_number = ~0ULL;
   info.qos = codec::QoS::exactly_once;
   return {make({}), make({.payload = "", .properties = "properties", .expiry_ms = ~0ULL}),
           mqtt::Publication::make(info, "", "topic", "", std::string(1000, 'p'))};
@@ -27,7 +27,7 @@ std::vector<mqtt::PublicationRef> samples() {
 bool same_all(const std::vector<mqtt::PublicationRef>& a,
               const std::vector<mqtt::PublicationRef>& b) {
   return std::equal(a.begin(), a.end(), b.begin(), b.end(), [](const auto& x, const auto& y) {
-    return same(*x, *y) && x->info().trace_id == y->info().trace_id;
+    return same(*x, *y) && x->info().retain_number == y->info().retain_number;
   });
 }
 

@@ -354,8 +354,8 @@ BOOST_AUTO_TEST_CASE(behind_a_retained_one) {
     for (const auto& one : ready) all.push_back(one.publication->info().sequence);
     return all;
   };
-  BOOST_CHECK(hold.stored(2, {StoreResult::done}).empty());  // its answer came first
-  const auto ready = hold.stored(1, {StoreResult::quota, StoreResult::done});
+  BOOST_CHECK(hold.stored(2, {.results = {StoreResult::done}}).empty());  // its answer came first
+  const auto ready = hold.stored(1, {.results = {StoreResult::quota, StoreResult::done}});
   BOOST_CHECK(sequences(ready) == (std::vector<std::uint64_t>{1, 2, 3, 4, 5}));
   BOOST_CHECK(ready[0].result == StoreResult::quota && ready[0].ticket == 10U);
   BOOST_CHECK(ready[1].result == StoreResult::done && !ready[1].ticket);
@@ -405,7 +405,7 @@ BOOST_AUTO_TEST_CASE(accepted_and_then_stored) {
   BOOST_REQUIRE_EQUAL(accepted.size(), 1U);
   BOOST_CHECK_EQUAL(accepted[0].packet_id, 7);
   BOOST_CHECK_EQUAL(hold.take_to_store(1).size(), 2U);
-  const auto stored = hold.stored(1, {StoreResult::done, StoreResult::done});
+  const auto stored = hold.stored(1, {.results = {StoreResult::done, StoreResult::done}});
   BOOST_REQUIRE_EQUAL(stored.size(), 2U);
   BOOST_CHECK(!stored[0].refused && stored[0].packet_id == 8);
   BOOST_CHECK_EQUAL(stored[1].publication->info().sequence, 3U);
@@ -421,7 +421,7 @@ BOOST_AUTO_TEST_CASE(what_no_inbox_accepts_is_not_stored) {
   BOOST_REQUIRE_EQUAL(ready.size(), 1U);
   BOOST_CHECK(ready[0].refused);
   BOOST_CHECK_EQUAL(hold.take_to_store(1).size(), 1U);
-  BOOST_CHECK_EQUAL(hold.stored(1, {StoreResult::done}).size(), 1U);
+  BOOST_CHECK_EQUAL(hold.stored(1, {.results = {StoreResult::done}}).size(), 1U);
 }
 
 /// Several publishers, commands that are answered in any order, publishers that end with a will
@@ -457,7 +457,7 @@ BOOST_AUTO_TEST_CASE(random_lines) {
       }
       if (storing.empty() || !random.one_in(3)) continue;
       const auto answered = std::next(storing.begin(), random.below(storing.size()));
-      const std::vector<RetainHold::Held> all = hold.stored(answered->first, answered->second);
+      const std::vector<RetainHold::Held> all = hold.stored(answered->first, {answered->second});
       storing.erase(answered);
       for (const auto& ready : all) {
         const std::uint64_t number = ready.publication->info().sequence;

@@ -155,7 +155,7 @@ void HeldPublishes::store() {
     const auto reply =
         result.outcome == range::Outcome::kDone ? retain::decode_reply(result.bytes) : none;
     SKALD_ASSERT(reply.ok());
-    release(hold_.stored(result.op, reply->results));
+    release(hold_.stored(result.op, *reply));
   }
 }
 
@@ -227,6 +227,10 @@ void HeldPublishes::release_one(const dispatch::RetainHold::Held& held) {
   Session* session = loop_.dispatch.find(held.session);
   Connection* connection = session == nullptr ? nullptr : &Connection::of(*session);
   mqtt::PublicationView view = mqtt::PublicationView::of(held.publication);
+  if (held.retain_number != 0) {
+    view.info.retain_number = held.retain_number;
+    view.shared = {};
+  }
   parts_.publishes.hand_out(view, connection, std::move(wait), served);
 }
 

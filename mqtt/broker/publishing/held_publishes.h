@@ -8,7 +8,6 @@
 
 #include <absl/container/flat_hash_map.h>
 
-#include <algorithm>
 #include <cstdint>
 #include <utility>
 #include <vector>
@@ -63,10 +62,6 @@ class HeldPublishes {
   void tick(std::uint64_t now_us) { router_.tick(now_us); }
   /// Sends the retained publishes of this round to the range.
   void round() { store(); }
-  /// See Ready::held_since_ms.
-  mqtt::TimeMs oldest_ms() const {
-    return std::min(hold_.oldest_ms(), parts_.publishes.oldest_retained_ms());
-  }
   /// Retained ones that wait.
   std::size_t size() const { return hold_.retained(); }
 

@@ -110,10 +110,6 @@ void InboxPublishes::insert(const mqtt::PublicationView& publication, Connection
     loop_.dispatch.back_pressure().lend(publisher->session(), wait.lent);
     parts_.departures.hold(publisher->session_id);
   }
-  if (publication.info.retain) {
-    wait.retained_ms = publication.info.stamp_ms;
-    retained_.insert(wait.retained_ms);
-  }
   if (loop_.dispatch.has_to_nodes()) {
     wait.nodes = parts_.nodes.send(publication.info.qos != QoS::at_most_once);
   }
@@ -314,7 +310,6 @@ bool InboxPublishes::redispatch(const std::vector<dispatch::InboxDelivery>& inse
 void InboxPublishes::settle(const InsertWait& wait, ReasonCode reason) {
   if (wait.nodes != 0 && parts_.nodes.park(wait, reason)) return;
   if (wait.placing != 0) return parts_.nodes.placed(wait.placing, reason);
-  if (wait.retained_ms != 0) retained_.erase(retained_.find(wait.retained_ms));
   if (wait.intent_range) {
     if (reason == kEpochEnded) return;
     loop_.ready.inbox.emplace_back(IntentsDone{wait.intent_range, {wait.intent}});

@@ -10,7 +10,6 @@
 
 #include <cstdint>
 #include <deque>
-#include <set>
 #include <utility>
 #include <vector>
 
@@ -75,11 +74,6 @@ class InboxPublishes {
   /// At once, and before anything is promised: the client may try again.
   void refuse_by_disk(Connection& from);
 
-  /// When the oldest retained publish was received that is not in all inboxes yet; all ones: none.
-  mqtt::TimeMs oldest_retained_ms() const {
-    return retained_.empty() ? ~mqtt::TimeMs{0} : *retained_.begin();
-  }
-
   void completed(InsertWait wait, const inbox::Completion& completion);
   void tick();
 
@@ -104,7 +98,6 @@ class InboxPublishes {
   LoopState& loop_;
   const Parts parts_;
   std::deque<std::pair<mqtt::TimeMs, std::uint64_t>> deadlines_;  // with the tokens of inserts
-  std::multiset<mqtt::TimeMs> retained_;                          // InsertWait::retained_ms of all
   /// Inserts for members of shared groups, which others get when their inboxes refuse; by token.
   absl::flat_hash_map<std::uint64_t, std::vector<dispatch::InboxDelivery>> shared_;
   /// Publications that wait for answers of inboxes, kept for traces only; by token.

@@ -55,9 +55,8 @@ struct InsertWait {
   mqtt::TimeMs give_up_ms = 0;
   RangeId intent_range{};
   std::uint64_t intent = 0;
-  bool held = false;             // its publisher waits
-  mqtt::TimeMs retained_ms = 0;  // a retained publish: when it was received
-  std::uint64_t nodes = 0;       // see NodeDeliveries::send
+  bool held = false;          // its publisher waits
+  std::uint64_t nodes = 0;    // see NodeDeliveries::send
   std::uint32_t joined = 0;   // publishes behind this one that are settled with it: their tickets
   std::uint64_t placing = 0;  // of a message for another member of its group: see placed() there
   // As in inbox::Client::Manner: they also hold for the next member of a group, if one refuses.

@@ -34,24 +34,21 @@ void PersistentSessions::deliver(const inbox::Deliver& delivery) {
   Session* session = loop_.dispatch.find(delivery.owner.session);
   if (session == nullptr || !session->persistent()) return;
   auto* connection = &Connection::of(*session);
-  if (!delivery.is_fed) {
-    const mqtt::Publication& live = *delivery.publication;
-    const auto& subscriptions = connection->durable->subscriptions;
-    const bool had = feeds_.memory().take(session->number, live, subscriptions);
-    const bool is_unlogged = delivery.seq == 0;
-    if (is_unlogged && (had || loop_.dispatch.comes_again(live.info(), *session, loop_.now_ms))) {
-      return;
-    }
-    loop_.dispatch.remember_live(*session, live, subscriptions, loop_.now_ms);
-  }
-  if (delivery.seq == 0) return deliver_unlogged(*session, delivery);
-  if (connection->incarnation != delivery.incarnation) return;
   mqtt::PublicationView publication = mqtt::PublicationView::of(delivery.publication);
+  const bool is_superseded = !feeds_.takes_live(*session, publication);
+  if (delivery.seq == 0) {
+    const bool comes_again =
+        !delivery.is_fed && loop_.dispatch.comes_again(publication.info, *session, loop_.now_ms);
+    if (!is_superseded && !comes_again) deliver_unlogged(*session, delivery);
+    return;
+  }
+  if (connection->incarnation != delivery.incarnation) return;
   forms_.reset(publication, loop_.now_ms);
   session->deliver_stored(forms_,
                           {.granted = delivery.qos,
                            .retain = delivery.retain,
-                           .subscription_ids = delivery.subscription_ids},
+                           .subscription_ids = delivery.subscription_ids,
+                           .is_superseded = is_superseded},
                           delivery.seq);
   collect(*connection);
   loop_.dispatch.mark_dirty(*session);
@@ -86,7 +83,8 @@ void PersistentSessions::on_fetched(Connection& connection, const MessagesFetche
         session->deliver_fetched(forms_,
                                  {.granted = message.qos,
                                   .retain = message.retain,
-                                  .subscription_ids = message.subscription_ids},
+                                  .subscription_ids = message.subscription_ids,
+                                  .is_superseded = !feeds_.takes_live(*session, publication)},
                                  message.seq);
     if (stored == session::Stored::no_room) break;
   }

@@ -4,6 +4,7 @@
 
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/guards.h"
+#include "mqtt/topic/topic.h"
 
 namespace skald::broker {
 
@@ -21,7 +22,7 @@ constexpr std::size_t kFeedStepsPerRound = 2048;
 /// How long after a subscription was stored its route may have become visible, at the latest.
 constexpr mqtt::TimeMs kFeedGraceMs = 10'000;
 
-/// When a message that comes live has come. LiveMemory still knows it then.
+/// When a message that comes live has come. RetainedOrder still knows it then.
 constexpr mqtt::TimeMs kChangedMs = 5000;
 /// Topics that are looked at again. Beyond that, a session may miss one as described at Changed.
 constexpr std::size_t kChangedMax = 10'000;
@@ -43,7 +44,33 @@ bool may_match(const std::shared_ptr<const retain::RetainSnapshot>& retained,
   return !retain::RetainWalk(retained, tenant, filter).done();  // not begun, unless it has none
 }
 
+template <class Subscriptions>
+std::size_t count_matching(const Subscriptions& subscriptions, std::string_view topic) {
+  return static_cast<std::size_t>(std::ranges::count_if(subscriptions, [topic](const auto& one) {
+    return topic::matches(topic::parse_filter(one.first).filter, topic);
+  }));
+}
+
 }  // namespace
+
+RetainedFeeds::RetainedFeeds(LoopState& loop, InboxCalls& inbox) : loop_(loop), inbox_(inbox) {
+  loop_.dispatch.on_retained(
+      [this](const Session& session, const auto& live) { return takes_live(session, live); });
+}
+
+bool RetainedFeeds::judge(const Session& session, const mqtt::PublicationView& live) {
+  const std::size_t matching =
+      session.persistent()
+          ? count_matching(Connection::of(session).durable->subscriptions, live.topic)
+      : session.subscriptions() != nullptr ? count_matching(*session.subscriptions(), live.topic)
+                                           : 0;
+  RetainedOrder::Verdict verdict = order_.judge(session.number, live, matching);
+  for (retain::Feed::Changed& one : verdict.to_feed_again) {
+    if (changed_.size() >= kChangedMax || !SKALD_GUARD(Guard::kLateFedAgain)) break;
+    changed_.push_back({loop_.now_ms + kChangedMs, session.number, std::move(one)});
+  }
+  return verdict.is_taken;
+}
 
 /// It may have been unsubscribed, or wanted otherwise, while its route was awaited.
 bool RetainedFeeds::is_wanted(const Session& session, const std::string& filter) const {
@@ -59,17 +86,18 @@ bool RetainedFeeds::is_wanted(const Session& session, const std::string& filter)
 }
 
 void RetainedFeeds::start(Session& session, const retain::Feed::Wanted& wanted) {
-  if (!is_wanted(session, wanted.filter)) return;
+  if (!is_wanted(session, wanted.filter)) return order_.cancel(session.number, wanted.filter);
   // Asked before the snapshot is taken: what is acknowledged from now on comes live.
-  if (!loop_.node.shared.leases().may_act()) {
+  if (!loop_.node.shared.leases().has_retained()) {
     early_.emplace_back(session.number, wanted);
     return;
   }
   if (auto retained = loop_.node.shared.newer_retained(retained_version_))
     retained_ = std::move(retained);
+  order_.begin(session.number, wanted.filter, retained_ ? retained_->number() : 0);
   if (!retained_ || !may_match(retained_, session.tenant(), wanted.filter)) {
     if (session.persistent()) tell_fed(session, wanted.filter);
-    drop(0);  // only the snapshot, if no session is owed anything
+    end_feed(0);  // only the snapshot, if no session is owed anything
     return;
   }
   const std::uint64_t id = session.number;
@@ -95,11 +123,14 @@ void RetainedFeeds::resume(Connection& connection) {
   for (const auto& [filter, subscription] : connection.durable->subscriptions) {
     if (!subscription.feed_owed || !SKALD_GUARD(Guard::kFeedGoesOn)) continue;
     const std::uint64_t since_us = subscription.incarnation >> inbox::kIncarnationBits;
-    start(connection.session(), {.filter = filter,
-                                 .qos = subscription.options.qos,
-                                 .subscription_id = subscription.id,
-                                 .no_local = subscription.options.no_local,
-                                 .until_ms = since_us / 1000 + kFeedGraceMs});
+    const retain::Feed::Wanted wanted{.filter = filter,
+                                      .qos = subscription.options.qos,
+                                      .subscription_id = subscription.id,
+                                      .no_local = subscription.options.no_local,
+                                      .until_ms = since_us / 1000 + kFeedGraceMs,
+                                      .replaces = true};
+    subscribed(connection.session_id, wanted);
+    start(connection.session(), wanted);
   }
 }
 
@@ -123,12 +154,13 @@ void RetainedFeeds::let_go(Owed& owed, Session& session) {
 }
 
 void RetainedFeeds::cancel(std::uint64_t session, std::string_view filter) {
+  order_.cancel(session, filter);
   const auto owed = owed_.find(session);
   if (owed != owed_.end()) owed->second.feed.cancel(filter);
 }
 
 void RetainedFeeds::tick() {
-  memory_.tick(loop_.now_ms);
+  order_.tick(loop_.now_ms, [this](std::uint64_t session) { return owed_.contains(session); });
   feed_changed();
   for (const std::uint64_t session : std::exchange(waiting_, {})) ready(session);
   for (const auto& [number, wanted] : std::exchange(early_, {})) {
@@ -151,10 +183,16 @@ void RetainedFeeds::send_more() {
   loop_.ready.feed = true;
 }
 
-void RetainedFeeds::round(mqtt::TimeMs before_ms) {
+void RetainedFeeds::round() {
   more_sent_ = false;
-  // Messages that other loops had dispatched before this was sent have arrived before it.
-  before_ms_ = before_ms;
+  // Otherwise a message may have come live that the snapshot lacks.
+  if (!loop_.node.shared.leases().has_retained()) {
+    for (const std::uint64_t id : std::exchange(ready_, {})) {
+      if (const auto owed = owed_.find(id); owed != owed_.end()) owed->second.ready = false;
+      waiting_.push_back(id);
+    }
+    return;
+  }
   if (auto retained = loop_.node.shared.newer_retained(retained_version_))
     retained_ = std::move(retained);
   for (std::size_t i = 0; i < kFeedsPerRound && !ready_.empty(); ++i) {
@@ -170,7 +208,7 @@ void RetainedFeeds::round(mqtt::TimeMs before_ms) {
       if (session.persistent()) tell_fed(session, filter);
     }
     if (owed->second.feed.empty()) {
-      drop(id);
+      end_feed(id);
     } else if (more) {
       ready(id);
     }
@@ -194,20 +232,10 @@ bool RetainedFeeds::feed(Session& session, Owed& owed) {
     watch_changed(session, feed);
     if (message == nullptr) return !feed.empty() && token == 0;
     const retain::Feed::Wanted& wanted = feed.head();
-    if (is_left_out(session, (*message)->info(), wanted) ||
-        loop_.dispatch.live_memory().knows(session.number, wanted.filter, **message,
-                                           wanted.live_mark)) {
-      continue;
-    }
+    if (is_left_out(session, (*message)->info(), wanted)) continue;
     if (!session.may_receive((*message)->topic())) {
       feed.pass_over();
       continue;
-    }
-    if ((*message)->info().stamp_ms >= before_ms_ &&
-        SKALD_GUARD(Guard::kLateIsNotFed)) {  // first live, if it comes live
-      feed.put_back();
-      waiting_.push_back(session.number);
-      return false;
     }
     const codec::QoS qos = std::min(wanted.qos, (*message)->info().qos);
     if (!session.has_room(qos) && (!has_turn || qos == codec::QoS::at_most_once)) {
@@ -227,9 +255,6 @@ bool RetainedFeeds::feed(Session& session, Owed& owed) {
       connection.durable->feeding = true;
       queue(connection, *message, wanted, token);
     } else {
-      if (session.persistent()) {
-        memory_.add(session.number, wanted.filter, **message, loop_.now_ms);
-      }
       give(session, *message, wanted);
     }
   }
@@ -265,8 +290,7 @@ bool RetainedFeeds::feed_changed(Session& session, const mqtt::PublicationRef& m
                                  const retain::Feed::Wanted& wanted) {
   const mqtt::PublicationInfo& info = message->info();
   if (is_left_out(session, info, wanted) || !session.may_receive(message->topic()) ||
-      loop_.dispatch.live_memory().knows(session.number, wanted.filter, *message,
-                                         wanted.live_mark)) {
+      order_.has_had(session.number, wanted.filter, *message)) {
     return true;
   }
   if (info.stamp_ms + kChangedMs > loop_.now_ms) return false;
@@ -317,6 +341,13 @@ void RetainedFeeds::completed(const FeedWait& wait, const inbox::Completion&) {
 }
 
 void RetainedFeeds::drop(std::uint64_t session) {
+  order_.drop(session);
+  end_feed(session);
+}
+
+/// The last feed to go lets the snapshot go, too: it would keep messages alive that have been
+/// replaced since.
+void RetainedFeeds::end_feed(std::uint64_t session) {
   owed_.erase(session);
   if (!owed_.empty()) return;
   retained_.reset();

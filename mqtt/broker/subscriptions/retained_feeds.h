@@ -17,7 +17,7 @@
 
 #include "mqtt/broker/loop_state.h"
 #include "mqtt/broker/sessions/inbox_calls.h"
-#include "mqtt/broker/subscriptions/fed_memory.h"
+#include "mqtt/broker/subscriptions/retained_order.h"
 #include "mqtt/retain/feed.h"
 #include "mqtt/session/session.h"
 
@@ -27,8 +27,16 @@ class Connection;
 
 class RetainedFeeds {
  public:
-  RetainedFeeds(LoopState& loop, InboxCalls& inbox) : loop_(loop), inbox_(inbox) {}
+  RetainedFeeds(LoopState& loop, InboxCalls& inbox);
 
+  /// The session has this subscription from now on; start() or cancel() follows.
+  void subscribed(std::uint64_t session, const retain::Feed::Wanted& wanted) {
+    order_.subscribed(session, wanted, loop_.now_ms);
+  }
+  /// False: a feed gives the session this message, or a later one (retained_order.h).
+  bool takes_live(const session::Session& session, const mqtt::PublicationView& live) {
+    return live.info.retain_number == 0 || !order_.watches(session.number) || judge(session, live);
+  }
   /// The retained messages of a subscription whose SUBACK is about to be written.
   void start(session::Session& session, const retain::Feed::Wanted& wanted);
   /// A session that comes back before its feeds were over. Messages published since it subscribed
@@ -36,8 +44,7 @@ class RetainedFeeds {
   void resume(Connection& connection);
   /// The client has unsubscribed.
   void cancel(std::uint64_t session, std::string_view filter);
-  /// The last feed to go lets the snapshot go too: it would keep messages alive that have been
-  /// replaced since.
+  /// The session is over.
   void drop(std::uint64_t session);
   /// The session may take more.
   void ready(std::uint64_t session);
@@ -46,14 +53,11 @@ class RetainedFeeds {
             const retain::Feed::Wanted& wanted);
 
   /// See Ready::feed.
-  void round(mqtt::TimeMs before_ms);
+  void round();
   void tick();
   void completed(const FeedWait& wait, const inbox::Completion& completion);
 
-  /// Retained messages that persistent sessions have got, and need not get live.
-  FedMemory& memory() { return memory_; }
-
-  bool empty() const { return owed_.empty() && early_.empty() && changed_.empty(); }
+  const RetainedOrder& order() const { return order_; }
   std::size_t size() const { return owed_.size(); }
 
  private:
@@ -69,13 +73,16 @@ class RetainedFeeds {
   };
 
   /// A topic that has changed since the session subscribed. The new message comes live, unless the
-  /// node of its publisher has died after it was stored, and before it was handed out.
+  /// node of its publisher has died after it was stored, and before it was handed out. Or one that
+  /// has come live behind its feed.
   struct Changed {
     mqtt::TimeMs due_ms = 0;
     std::uint64_t session = 0;
     retain::Feed::Changed topic;
   };
 
+  bool judge(const session::Session& session, const mqtt::PublicationView& live);
+  void end_feed(std::uint64_t session);
   bool is_wanted(const session::Session& session, const std::string& filter) const;
   void watch_changed(const session::Session& session, retain::Feed& feed);
   void feed_changed();
@@ -93,16 +100,14 @@ class RetainedFeeds {
   absl::flat_hash_map<std::uint64_t, Owed> owed_;  // by session
   std::deque<std::uint64_t> ready_;                // sessions that may take more, each once
   std::vector<std::uint64_t> waiting_;             // for the next tick
-  /// Subscriptions by session, while the node's retained messages may be old.
+  /// Of sessions that came back, while the node's retained messages may be old.
   std::vector<std::pair<std::uint64_t, retain::Feed::Wanted>> early_;
   std::deque<Changed> changed_;                             // those that are due first come first
   std::shared_ptr<const retain::RetainSnapshot> retained_;  // kept while there are feeds
   std::uint64_t retained_version_ = 0;
-  /// Retained messages from here on may not be dispatched, or not have come here from their loop.
-  mqtt::TimeMs before_ms_ = 0;
   bool more_sent_ = false;  // the next round is asked for
   session::WireForms forms_;
-  FedMemory memory_;
+  RetainedOrder order_;
 };
 
 }  // namespace skald::broker

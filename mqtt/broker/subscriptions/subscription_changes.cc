@@ -221,6 +221,7 @@ bool Subscriptions::begin_removal(const PendingAck& pending, const std::string& 
   if (found == pending.durable->subscriptions.end()) return false;
   const inbox::Subscription subscription = found->second;
   pending.durable->subscriptions.erase(found);
+  parts_.feeds.cancel(pending.session, filter);
   if (is_sys(filter)) {
     Session* session = loop_.dispatch.find(pending.session);
     if (session != nullptr) loop_.dispatch.unsubscribe(*session, filter);

@@ -57,7 +57,6 @@ void Subscriptions::change(Connection& from) {
 
 void Subscriptions::subscribe(Connection& from) {
   auto packet = std::get<codec::Subscribe>(std::move(loop_.workspace.control));
-  loop_.dispatch.watch_live(true);
   Session& session = from.session();
   const std::size_t most = session.limits().max_filters_per_subscribe;
   if (packet.entries.size() > most) {
@@ -112,7 +111,8 @@ Subscriptions::PendingAck Subscriptions::pending_ack(const Connection& from,
 }
 
 void Subscriptions::finish_packet(Session& session, std::uint64_t key, PendingAck pending) {
-  if (pending.waiting == 0 || (!pending.durable && !SKALD_GUARD(Guard::kSubackVisible))) {
+  if ((pending.waiting == 0 && !awaits_lease(key, pending)) ||
+      (!pending.durable && !SKALD_GUARD(Guard::kSubackVisible))) {
     acknowledge(session, std::move(pending));
     return;
   }
@@ -125,6 +125,22 @@ void Subscriptions::finish_packet(Session& session, std::uint64_t key, PendingAc
   pending_.emplace(key, std::move(pending));
 }
 
+/// The snapshot for its feeds is taken before SUBACK, and must have all that was acknowledged.
+/// True: the ack waits for the next tick.
+bool Subscriptions::awaits_lease(std::uint64_t key, PendingAck& pending) {
+  if (pending.wants.empty() || loop_.node.shared.leases().has_retained()) return false;
+  if (loop_.dispatch.find(pending.session) == nullptr || !SKALD_GUARD(Guard::kSubackLeased)) {
+    return false;
+  }
+  ++pending.waiting;
+  unleased_.push_back(key);
+  return true;
+}
+
+void Subscriptions::tick() {
+  for (const std::uint64_t key : std::exchange(unleased_, {})) settle(key);
+}
+
 /// Every route of the packet is visible, or refused: the ack, then the retained messages
 /// [MQTT-3.8.4-4].
 void Subscriptions::acknowledge(Session& session, PendingAck pending) {
@@ -134,8 +150,10 @@ void Subscriptions::acknowledge(Session& session, PendingAck pending) {
     session.unsubscribed(pending.packet_id, std::move(pending.reasons));
     return;
   }
-  std::erase_if(pending.wants, [&pending](const WantsRetained& wants) {
-    return codec::is_error(pending.reasons[wants.entry]);
+  std::erase_if(pending.wants, [&](const WantsRetained& wants) {
+    const bool is_refused = codec::is_error(pending.reasons[wants.entry]);
+    if (is_refused) parts_.feeds.cancel(session.number, wants.wanted.filter);
+    return is_refused;
   });
   for (const WantsRetained& wants : pending.wants) {
     if (!is_sys(wants.wanted.filter)) parts_.feeds.start(session, wants.wanted);
@@ -244,7 +262,7 @@ ReasonCode Subscriptions::subscribe_here(Session& session, const topic::Filter& 
 
 void Subscriptions::want_retained(const topic::Filter& parsed,
                                   const Session::Subscription& subscription, bool replaced,
-                                  std::uint32_t entry, PendingAck& pending) const {
+                                  std::uint32_t entry, PendingAck& pending) {
   const auto handling = subscription.options.retain_handling;
   const bool again = handling == codec::RetainHandling::send_if_new && replaced;
   // A bridge of this node that returns gets the retained messages that its queue has not kept.
@@ -253,9 +271,11 @@ void Subscriptions::want_retained(const topic::Filter& parsed,
                                       .qos = subscription.options.qos,
                                       .subscription_id = subscription.id,
                                       .no_local = subscription.options.no_local,
-                                      .live_mark = loop_.dispatch.live_memory().mark(),
+                                      .replaces = replaced,
                                       .only_qos_0 = again},
                            .entry = entry});
+  if (is_sys(parsed.filter) || loop_.dispatch.find(pending.session) == nullptr) return;
+  parts_.feeds.subscribed(pending.session, pending.wants.back().wanted);
 }
 
 dist::SessionMember Subscriptions::member_of(const Session& session, codec::QoS qos) {
@@ -369,7 +389,7 @@ void Subscriptions::answer(const Token& done, dispatch::SubscribeOutcome outcome
 
 void Subscriptions::settle(std::uint64_t key) {
   const auto found = pending_.find(key);
-  if (--found->second.waiting > 0) return;
+  if (--found->second.waiting > 0 || awaits_lease(key, found->second)) return;
   PendingAck complete = std::move(found->second);
   pending_.erase(found);
   const std::uint64_t number = complete.session;

@@ -51,6 +51,7 @@ class Subscriptions {
   /// The connection is over: its own subscriptions go. Those of an inbox stay.
   void drop_all(session::Session& session);
 
+  void tick();
   void on_answers(const RouteAnswers& answers);
   void completed(const SubscribeWait& wait, const inbox::Completion& completion);
   void completed(const UnsubscribeWait& wait, const inbox::Completion& completion);
@@ -107,7 +108,7 @@ class Subscriptions {
                                    PendingAck& pending);
   void want_retained(const topic::Filter& parsed,
                      const session::Session::Subscription& subscription, bool replaced,
-                     std::uint32_t entry, PendingAck& pending) const;
+                     std::uint32_t entry, PendingAck& pending);
   codec::ReasonCode unsubscribe_one(Connection& from, const std::string& filter, AckEntry ack,
                                     PendingAck& pending);
   void drop(session::Session& session, const std::string& filter);
@@ -115,6 +116,7 @@ class Subscriptions {
                    std::uint64_t token);
   std::uint64_t wait_for(Token token);
   void answer(const Token& done, dispatch::SubscribeOutcome outcome);
+  bool awaits_lease(std::uint64_t key, PendingAck& pending);
   void settle(std::uint64_t key);
   void request_route(RouteRequest request) {
     loop_.ready.route_requests.push_back(std::move(request));
@@ -146,6 +148,7 @@ class Subscriptions {
   absl::flat_hash_map<std::uint64_t, PendingAck> pending_;  // by key, see AckEntry
   absl::flat_hash_map<std::uint64_t, Token> tokens_;        // routes awaited
   absl::flat_hash_map<std::string, std::uint32_t> adding_;  // those by tenant, NUL, filter
+  std::vector<std::uint64_t> unleased_;                     // keys of pending_: see awaits_lease()
   std::uint64_t last_pending_ = 0;
   std::uint64_t last_token_ = 0;
   std::uint64_t last_incarnation_ = 0;

@@ -88,17 +88,10 @@ void MqttNode::end_round(Loop& loop) {
   trace_.fold(3, loop.index, loop.broker->dispatch().counters().publications);
 }
 
-mqtt::TimeMs MqttNode::held_since_ms() const {
-  mqtt::TimeMs oldest = ~mqtt::TimeMs{0};
-  for (const auto& loop : loops_) oldest = std::min(oldest, loop->held_since_ms);
-  return oldest;
-}
-
 void MqttNode::carry_out(Loop& loop) {
   if (!loop.broker->has_ready()) return;
   broker::Ready ready = loop.broker->take_ready();
   SKALD_ASSERT(ready.logins.empty());
-  loop.held_since_ms = std::min(loop.held_since_ms, ready.held_since_ms);
   for (auto& [to, batch] : ready.batches) {
     auto shared = std::make_shared<const dispatch::LoopBatch>(std::move(batch));
     tell(to, [shared](broker::Broker& broker) { broker.on_batch(*shared); });
@@ -135,10 +128,7 @@ void MqttNode::carry_out(Loop& loop) {
       service.sessions()->previous_gone(evicted);
     });
   }
-  loop.held_since_ms = ready.held_since_ms;
-  if (ready.feed) {
-    tell(loop.index, [held = held_since_ms()](broker::Broker& broker) { broker.feed(held); });
-  }
+  if (ready.feed) tell(loop.index, &broker::Broker::feed);
   if (ready.watch_throttle && !std::exchange(loop.throttle_watched, true)) {
     after(inbox::InsertThrottle::kTickUs, [this, &loop] {
       loop.throttle_watched = false;

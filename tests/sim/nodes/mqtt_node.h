@@ -253,7 +253,6 @@ class MqttNode final : private broker::Shared {
   void send_to_nodes(broker::Ready& ready);
   void answer_for_earlier_epoch(const wire::DeliveryBatch& batch);
   void ask_inboxes(Actor asker, broker::InboxRequest ask);
-  mqtt::TimeMs held_since_ms() const;
 
   const NodeId id_;
   const MqttNodeOptions options_;

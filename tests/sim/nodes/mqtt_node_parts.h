@@ -54,7 +54,6 @@ struct MqttNode::Loop {
   std::uint16_t index = 0;
   Journal journal;
   std::unique_ptr<broker::Broker> broker;
-  mqtt::TimeMs held_since_ms = ~mqtt::TimeMs{0};
   std::uint64_t traced = 0;  // the number of the last line
   bool has_stopped = false;
   bool round_comes = false;

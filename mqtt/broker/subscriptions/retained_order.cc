@@ -1,0 +1,101 @@
+#include "mqtt/broker/subscriptions/retained_order.h"
+
+#include <algorithm>
+
+#include "mqtt/broker/guards.h"
+#include "mqtt/topic/topic.h"
+
+namespace skald::broker {
+
+void RetainedOrder::subscribed(std::uint64_t session, const retain::Feed::Wanted& wanted,
+                               mqtt::TimeMs now_ms) {
+  const auto [found, is_new] = sessions_.try_emplace(session);
+  if (is_new) looks_.emplace_back(now_ms + kWindowMs, session);
+  found->second.is_active = !is_new;
+  cancel(session, wanted.filter);
+  found->second.subscriptions.push_back({wanted});
+}
+
+void RetainedOrder::begin(std::uint64_t session, std::string_view filter, std::uint64_t number) {
+  const auto found = sessions_.find(session);
+  if (found == sessions_.end()) return;
+  for (Subscription& one : found->second.subscriptions) {
+    if (one.wanted.filter == filter) one.fed_up_to = number;
+  }
+}
+
+void RetainedOrder::cancel(std::uint64_t session, std::string_view filter) {
+  const auto found = sessions_.find(session);
+  if (found == sessions_.end()) return;
+  std::erase_if(found->second.subscriptions, [&](const Subscription& one) {
+    if (one.wanted.filter != filter) return false;
+    topics_ -= one.live.size();
+    return true;
+  });
+}
+
+void RetainedOrder::drop(std::uint64_t session) {
+  const auto gone = sessions_.extract(session);
+  if (gone.empty()) return;
+  for (const Subscription& one : gone.mapped().subscriptions) topics_ -= one.live.size();
+}
+
+RetainedOrder::Verdict RetainedOrder::judge(std::uint64_t session,
+                                            const mqtt::PublicationView& live,
+                                            std::size_t matching) {
+  const mqtt::PublicationInfo& info = live.info;
+  std::vector<Subscription*> recent;
+  std::size_t leave_out = 0;
+  for (Subscription& one : sessions_.at(session).subscriptions) {
+    if (!topic::matches(one.wanted.filter, live.topic)) continue;
+    recent.push_back(&one);
+    leave_out += !one.wanted.replaces && info.retain_number <= one.fed_up_to ? 1 : 0;
+  }
+  if (leave_out > 0 && leave_out == matching && SKALD_GUARD(Guard::kFedNotLive)) return {false};
+  Verdict verdict;
+  const std::string topic(live.topic);
+  for (Subscription* one : recent) {
+    if (topics_ >= kTopicsMax && !one->live.contains(topic)) continue;
+    const auto [had, is_new] = one->live.try_emplace(topic);
+    topics_ += is_new ? 1 : 0;
+    had->second.publisher = info.publisher;
+    had->second.sequence = info.sequence;
+    // Numbers follow the clock. Much older ones wait in the queue, in front of the feed.
+    const bool is_late = one->fed_up_to != kNotYet && info.retain_number < one->fed_up_to &&
+                         one->fed_up_to - info.retain_number < kWindowMs * 1000;
+    if (is_late && !std::exchange(had->second.is_fed_again, true)) {
+      verdict.to_feed_again.push_back({one->wanted, topic});
+    }
+  }
+  return verdict;
+}
+
+bool RetainedOrder::has_had(std::uint64_t session, std::string_view filter,
+                            const mqtt::Publication& message) const {
+  const auto found = sessions_.find(session);
+  if (found == sessions_.end()) return false;
+  return std::ranges::any_of(found->second.subscriptions, [&](const Subscription& one) {
+    const auto had = one.live.find(std::string(message.topic()));
+    return one.wanted.filter == filter && had != one.live.end() &&
+           had->second.publisher == message.info().publisher &&
+           had->second.sequence >= message.info().sequence;
+  });
+}
+
+void RetainedOrder::tick(mqtt::TimeMs now_ms, absl::FunctionRef<bool(std::uint64_t)> is_fed) {
+  for (; !looks_.empty() && looks_.front().first <= now_ms; looks_.pop_front()) {
+    const std::uint64_t session = looks_.front().second;
+    const auto found = sessions_.find(session);
+    if (found == sessions_.end()) continue;
+    const bool is_active =
+        is_fed(session) ||
+        std::ranges::count(found->second.subscriptions, kNotYet, &Subscription::fed_up_to) > 0;
+    if (std::exchange(found->second.is_active, is_active) || is_active) {
+      looks_.emplace_back(now_ms + kWindowMs, session);
+    } else {
+      drop(session);
+    }
+  }
+}
+
+}  // namespace skald::broker
