@@ -249,6 +249,7 @@ class Node {
     lifecycle_->tick(
         Clock::monotonic_us(),
         {.epoch_until_us = state_.epoch_until_us,
+         .leases_until_us = std::min(state_.act_until_us(), state_.serve_until(StoreKind::retain)),
          .disk_fails = (log_writer_ && log_writer_->failing()) || state_.stores_failing > 0,
          .disk_is_low = disk_watch_.is_low(state_.options.node)});
     for (const Notice& notice : lifecycle_->take_notices()) log_notice(notice);
@@ -269,6 +270,8 @@ class Node {
     switch (step) {
       case node::Step::empty_directory:
         return empty_directory();
+      case node::Step::give_up:
+        return Error{state_.waits_for.get()};
       case node::Step::begin_founding:
         return data_->begin_founding(lifecycle_->cluster());
       case node::Step::settle:

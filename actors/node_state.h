@@ -142,6 +142,8 @@ struct NodeState {
   std::atomic<unsigned> stores_failing{0};  // whose data is not open
 
   Published<std::vector<cluster::RangeVoters>> voters;  // by the cluster actor
+  std::atomic<std::int64_t> margin{0};                  // likewise: cluster::Cluster::margin()
+  std::atomic<std::uint32_t> nodes{1};  // likewise: those that are connected, and this one
   SharedCounters counters;
   /// To other nodes; null: there is no cluster.
   Network* network = nullptr;

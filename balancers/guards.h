@@ -15,11 +15,14 @@ namespace skald::balancers {
   X(436, LeavesWhenEmpty, "a removed node serves until its ranges have moved", "removal")       \
   X(437, RefusalRemoves, "a node that is refused as removed says so", "removal")                \
   X(438, DrainNeedsRefuge, "a drain rests while no other node takes clients", "drain")          \
-  X(439, SuccessorSeated, "a new node at a dead one's address gets its seats", "replacement")   \
+  X(439, SuccessorSeated, "a node that starts gets the seats of dead voters", "replacement")    \
   X(440, DeadAwaited, "a dead voter keeps its seat for a while", "replacement")                 \
   X(441, RedundantAsked, "a replica that no range names asks for proof", "left over")           \
   X(442, SuspectAwaited, "no seat moves while a node is neither heard nor dead", "replacement") \
-  X(443, SlowDiskLeadsNothing, "a node with a slow disk hands its ranges over", "P8")
+  X(443, SlowDiskLeadsNothing, "a node with a slow disk hands its ranges over", "P8")           \
+  X(444, SeatsAwaited, "a node is ready when it has its seats", "readiness")                    \
+  X(445, CopiesAwaited, "a node is ready when its copies have caught up", "readiness")          \
+  X(446, ReplacedRemoved, "the id that a node had before it lost its disk is removed", "left over")
 
 SKALD_MAKE_GUARDS(SKALD_BALANCER_GUARDS)
 

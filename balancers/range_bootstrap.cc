@@ -91,6 +91,20 @@ BootstrapPlan found_with_seeds(const BootstrapView& view) {
   return plan;
 }
 
+/// A domain name does not tell how many nodes there are, so they cannot agree on a founder.
+BootstrapPlan without_seeds(const BootstrapView& view) {
+  const std::string help =
+      "for a new cluster, set cluster.bootstrap = true on one node, or name "
+      "the first nodes in cluster.seed_endpoints";
+  if (view.has_domain && view.now_us - view.started_us >= timing::kFindFounderUs) {
+    return {Action::kGiveUp,
+            {},
+            "no node at cluster.domain_name has a cluster or founds one; " + help,
+            {}};
+  }
+  return wait("waiting for a node of the cluster to be found or to call; " + help);
+}
+
 BootstrapPlan stay(const BootstrapView& view) {
   BootstrapPlan plan{Action::kStay, view.self.cluster, {}, {}};
   for (const Peer& peer : view.peers) {
@@ -123,7 +137,7 @@ BootstrapPlan range_bootstrap(const BootstrapView& view) {
     return plan;
   }
   if (self.bootstrap) return found_later(view);
-  if (self.seeds.empty()) return wait("a node of the cluster to be found or to call");
+  if (self.seeds.empty()) return without_seeds(view);
   const bool only_self = self.seeds.size() == 1 && self.seeds.front() == self.endpoint;
   return only_self ? found_later(view) : found_with_seeds(view);
 }

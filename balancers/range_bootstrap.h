@@ -26,7 +26,8 @@ struct BootstrapView {
   };
 
   Introduction self;
-  bool clustered = true;  ///< there is a [cluster] section
+  bool clustered = true;    ///< there is a [cluster] section
+  bool has_domain = false;  ///< it has cluster.domain_name
   std::uint64_t started_us = 0;
   std::uint64_t now_us = 0;
   std::vector<Peer> peers;  ///< the last introduction of each
@@ -34,10 +35,11 @@ struct BootstrapView {
 
 struct BootstrapPlan {
   enum class Action : std::uint8_t {
-    kWait,   ///< `waits_for` says for what
-    kFound,  ///< a new cluster, or its own goes on if it has one
-    kJoin,   ///< `cluster`
-    kStay,   ///< it is settled
+    kWait,    ///< `waits_for` says for what
+    kFound,   ///< a new cluster, or its own goes on if it has one
+    kJoin,    ///< `cluster`
+    kStay,    ///< it is settled
+    kGiveUp,  ///< it would wait for ever; `waits_for` names the keys to change
   };
 
   Action action = Action::kWait;

@@ -25,13 +25,15 @@ struct Picture {
   Standing now;
   std::map<StoreId, std::uint64_t> silent_us;  ///< of every member and node
   std::set<StoreId> leaving;
+  std::set<StoreId> starting{};
 
   std::size_t nodes() const { return silent_us.size() - leaving.size(); }
   bool is_dead(StoreId store) const { return silent_us.at(store) != 0; }
 
-  /// Stores that learn already first: they have most of the data.
+  /// Stores that start first; then those that learn already: they have most of the data.
   void sort(std::vector<StoreId>& stores) const {
     std::sort(stores.begin(), stores.end(), [this](StoreId a, StoreId b) {
+      if (starting.contains(a) != starting.contains(b)) return starting.contains(a);
       const bool learns = now.learners.contains(a);
       if (learns != now.learners.contains(b)) return learns;
       return rank(range, a) < rank(range, b);
@@ -65,7 +67,9 @@ std::set<StoreId> choose_voters(const Picture& picture, std::uint32_t wanted) {
     }
     if (candidate == candidates.end()) continue;
     const bool learns = picture.now.learners.contains(*candidate);
-    const std::uint64_t patience_us = learns ? timing::kToLearnerUs : timing::kToNewCopyUs;
+    const std::uint64_t patience_us = picture.starting.contains(*candidate) ? 1
+                                      : learns                              ? timing::kToLearnerUs
+                                                                            : timing::kToNewCopyUs;
     const bool may_return = picture.silent_us.at(voter) < patience_us &&
                             (!picture.is_dead(voter) || SKALD_GUARD(Guard::kDeadAwaited));
     if (!leaves && may_return) continue;
@@ -156,7 +160,8 @@ std::optional<range::ChangeReplicas> replica_cnt(const range::Descriptor& range,
       std::ranges::any_of(stores, &StoreSeen::is_suspect) && SKALD_GUARD(Guard::kSuspectAwaited);
   if (picture.now.is_changing || is_unsure) return std::nullopt;
   for (const StoreSeen& seen : stores) {
-    picture.silent_us[seen.store] = seen.is_replaced ? timing::kToNewCopyUs : seen.silent_us;
+    picture.silent_us[seen.store] = seen.silent_us;
+    if (seen.starts && SKALD_GUARD(Guard::kSuccessorSeated)) picture.starting.insert(seen.store);
     if (seen.leaves) picture.leaving.insert(seen.store);
   }
   spare_those_that_decline(picture, stores, wanted);

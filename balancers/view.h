@@ -30,8 +30,8 @@ struct StoreSeen {
   bool drains = false;
   /// Its node is configured to hold no replicas of this kind: see holders_of().
   bool declines = false;
-  /// It is dead, and a new node has its address: nobody waits for its return.
-  bool is_replaced = false;
+  /// Its node is not ready yet, and waits for its seats: it gets those of dead voters at once.
+  bool starts = false;
   /// It is not heard, but not dead yet (SWIM 4.2): it keeps its seats, and gets no new ones.
   bool is_suspect = false;
 };

@@ -145,4 +145,11 @@ void check_cluster(Loaded& loaded, std::vector<std::string>& errors) {
   Check(loaded, errors).run();
 }
 
+bool is_founder(const ClusterOptions& cluster) {
+  if (cluster.port == 0 || cluster.bootstrap) return true;
+  if (cluster.seed_endpoints.empty()) return cluster.domain_name.empty();
+  return parse_endpoint(cluster.seed_endpoints.front(), cluster.port) ==
+         Endpoint{cluster.host, cluster.port};
+}
+
 }  // namespace skald::config

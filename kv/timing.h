@@ -158,6 +158,10 @@ inline constexpr std::uint64_t kForgetNodeUs = 7 * 24 * 3'600'000'000ULL;
 inline constexpr std::uint64_t kFoundingAnswerUs = 5'000'000;
 /// A node that may found by itself first waits so long to be called by a cluster.
 inline constexpr std::uint64_t kWaitForCallUs = 10'000'000;
+/// A blank node that knows only a domain name gives up when no node there has or founds a cluster.
+inline constexpr std::uint64_t kFindFounderUs = 2 * kWaitForCallUs;
+/// A node turns unready when it has had no lease for so long, or most inbox ranges no leader.
+inline constexpr std::uint64_t kUnreadyUs = 3'000'000;
 /// A new cluster serves without the copies of its ranges after so long.
 inline constexpr std::uint64_t kWaitForVotersUs = 10'000'000;
 inline constexpr std::uint64_t kBalanceUs = 1'000'000;

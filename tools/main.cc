@@ -18,6 +18,7 @@
 #include "actors/net/node_certificates.h"
 #include "actors/node.h"
 #include "actors/store/restore.h"
+#include "config/cluster_check.h"
 #include "config/file.h"
 #include "config/keys.h"
 #include "config/load.h"
@@ -88,7 +89,16 @@ skald::Result<skald::config::Loaded> load(const NodeArguments& arguments) {
 }
 
 /// False after a complaint.
-bool restore(const std::string& file, const std::string& data_dir) {
+bool restore(const std::string& file, const skald::config::Options& options) {
+  const std::string& data_dir = options.node.data_dir;
+  if (!skald::config::is_founder(options.cluster)) {
+    std::fputs(
+        "--restore founds a cluster, so it is for one node only: the first of "
+        "cluster.seed_endpoints, or the one with cluster.bootstrap = true. Start the others "
+        "without it, and they get their copies\n",
+        stderr);
+    return false;
+  }
   if (data_dir.empty()) {
     std::fputs("--restore needs a data directory: --data, or node.data_dir\n", stderr);
     return false;
@@ -171,7 +181,7 @@ int run_node(const NodeArguments& arguments) {
     return 1;
   }
 #endif
-  if (arguments.restore && !restore(*arguments.restore, loaded->options.node.data_dir)) return 1;
+  if (arguments.restore && !restore(*arguments.restore, loaded->options)) return 1;
   merge_freed_memory_at_once();
   return skald::actors::run_node(
       *loaded, [&arguments] { return load(arguments); }, supervision());

@@ -274,6 +274,7 @@ void AdminActor::complete() {
   }
   add_epochs(epochs_);
   std::ranges::stable_sort(picture_.ranges, {}, &admin::RangeSeen::store);
+  picture_.may_fail = static_cast<std::uint64_t>(std::max<std::int64_t>(0, node_.margin));
   picture_.waits = waits();
   picture_.bridge_troubles = node_.bridges.troubles();
   awaited_ = 0;
@@ -314,7 +315,7 @@ std::vector<std::string> AdminActor::waits() const {
   if (!node_.state().has_loops()) {
     const std::string why = node_.waits_for.get();
     what.push_back(why.empty() ? "starting" : why);
-  } else if (node_.act_until_us() < Clock::monotonic_us()) {
+  } else if (!node_.has_lease()) {
     what.emplace_back("this node does not reach the leaders of the dist and retain ranges");
   }
   if (node_.state().is_drained()) {

@@ -58,6 +58,12 @@ const std::vector<Descriptor> kClusterQuestions = {
     .parameters = [](RemoveNode& q) -> Parameters { return {
       {"node", &q.node, "node", "the node", kRequired}}; }},
 
+  DescriptorOf<MayStop>{
+    .name = "may-stop", .help = "whether the cluster would survive it if a node stopped now",
+    .details = "It is refused if not.", .role = config::Role::read, .handler = {Handler::cluster},
+    .parameters = [](MayStop& q) -> Parameters { return {
+      {"node", &q.node, "node", "the node", kRequired}}; }},
+
   DescriptorOf<DrainNode>{
     .name = "drain", .help = "let a node's clients go to other nodes; it takes no new ones",
     .details = "This goes on after a restart, until it is ended or no node of the cluster runs.",

@@ -110,6 +110,9 @@ struct Look {};
 struct RemoveNode {
   NodeId node;
 };
+struct MayStop {
+  NodeId node;
+};
 struct DrainNode {
   NodeId node;
   bool on = true;
@@ -199,12 +202,13 @@ struct SetFailPoints {
 /// Opens the port of `skald console` on this machine; see console_gateway.h.
 struct OpenConsole {};
 
-using Question = std::variant<Look, RemoveNode, DrainNode, TransferLeader, SplitRange,
-                              ListBalancers, SwitchBalancer, TuneBalancer, RecoverRange, SkipEntry,
-                              ListCopies, CopyRange, ListClients, ShowClient, ShowQueue, ShowRoute,
-                              ListRetained, FollowTopic, ReadTrace, Disconnect, EndSession, Publish,
-                              OpenClient, ListActors, ListStats, ListWaits, ListLimits, SetLimit,
-                              SetLogLevel, SetFailPoints, OpenConsole, ListListeners, ListSessions>;
+using Question =
+    std::variant<Look, RemoveNode, DrainNode, TransferLeader, SplitRange, ListBalancers,
+                 SwitchBalancer, TuneBalancer, RecoverRange, SkipEntry, ListCopies, CopyRange,
+                 ListClients, ShowClient, ShowQueue, ShowRoute, ListRetained, FollowTopic,
+                 ReadTrace, Disconnect, EndSession, Publish, OpenClient, ListActors, ListStats,
+                 ListWaits, ListLimits, SetLimit, SetLogLevel, SetFailPoints, OpenConsole,
+                 ListListeners, ListSessions, MayStop>;
 
 // -- answers --------------------------------------------------------------------------------------
 
@@ -257,8 +261,9 @@ struct Picture {
   std::vector<RangeSeen> ranges;
   std::vector<std::string> balancers_off;    ///< "inbox.range_leader"; of this node
   std::vector<std::string> bridge_troubles;  ///< "cloud: down: ..."; of this node
+  std::uint64_t may_fail = 0;                ///< more nodes, before a range loses its quorum
   SKALD_RECORD(self, version, uptime_s, cluster, waits, nodes, ranges, balancers_off,
-               bridge_troubles)
+               bridge_troubles, may_fail)
 };
 
 /// A client and its session.

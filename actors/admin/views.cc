@@ -160,6 +160,11 @@ std::string status_text(const Picture& picture) {
                     " of them connected");
   line("ranges", std::to_string(picture.ranges.size()) + ", " + std::to_string(led) +
                      " with a leader, " + std::to_string(led_here) + " led here");
+  if (picture.cluster) {
+    line("may fail", picture.may_fail == 0
+                         ? "no more node: the next one stops some or all service"
+                         : std::to_string(picture.may_fail) + " more of the nodes");
+  }
   line("clients", picture.waits.empty() ? "served" : "not served, or not fully:");
   for (const std::string& what : picture.waits) line("", config::escaped(what));
   for (const std::string& name : picture.balancers_off) {

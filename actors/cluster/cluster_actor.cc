@@ -146,6 +146,7 @@ ClusterSeen ClusterActor::look(LookWanted wanted) {
 Result<std::string> ClusterActor::run(const admin::Question& command) {
   cluster::Controls& controls = cluster_.controls();
   if (const auto* one = std::get_if<admin::RemoveNode>(&command)) return cluster_.remove(one->node);
+  if (const auto* one = std::get_if<admin::MayStop>(&command)) return cluster_.may_stop(one->node);
   if (const auto* one = std::get_if<admin::DrainNode>(&command)) {
     return cluster_.drain(one->node, one->on ? std::optional(one->rate) : std::nullopt);
   }
@@ -198,6 +199,8 @@ void ClusterActor::carry_out(std::function<void(const Status&)> then) {
   if (ready.voters) {
     node_.voters.publish(std::make_shared<const std::vector<cluster::RangeVoters>>(*ready.voters));
   }
+  if (ready.margin) node_.margin = *ready.margin;
+  node_.nodes = static_cast<std::uint32_t>(cluster_.peers().connected().size() + 1);
   const gossip::Gossip& gossip = cluster_.gossip();
   if (ready.registry_changed)
     tenant_news_.learn(gossip.registry(), cluster_.peers().members_heard());

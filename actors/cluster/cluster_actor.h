@@ -42,6 +42,9 @@ class ClusterActor final : public Pinned, private cluster::Environment {
   std::uint64_t wall_us() const override { return node_.clock.now_us(); }
   std::uint64_t silent_us(NodeId node) const override { return node_.network->silent_us(node); }
   std::string refusal() const override { return node_.network->refusal(); }
+  bool is_own(const std::string& endpoint) const override {
+    return node_.network->is_own(endpoint);
+  }
   bool is_refused_as_removed() const override { return node_.network->is_removed(); }
 
   void add_balancer(StoreKind store, balancers::Balancer balancer);

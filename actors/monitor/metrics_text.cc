@@ -324,6 +324,10 @@ void add_voters(const NodeFacts& facts, Families& out) {
             "the loss of a disk could be the loss of what they hold",
             false);
   out.value({}, missing);
+  out.begin("skald_nodes_may_fail",
+            "how many more nodes may fail before a range loses its quorum; below 0: one has",
+            false);
+  if (facts.voters) out.number({}, static_cast<double>(facts.margin));
 }
 
 void add_peers(const NodeFacts& facts, Families& out) {

@@ -68,6 +68,7 @@ struct NodeFacts {
   std::vector<tenant::Usage::Limited> limited;
   const LogStats* log = nullptr;  // outlives the call
   std::vector<PeerStats> peers;
+  std::int64_t margin = 0;  // see cluster::Cluster::margin()
   std::map<std::string, BridgeStats> bridges;
   std::shared_ptr<const std::vector<cluster::RangeVoters>> voters;  // null: there is no cluster
   std::uint64_t filters = 0;

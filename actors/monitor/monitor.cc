@@ -298,7 +298,7 @@ std::string Monitor::not_ready() const {
     if (failing_[i])
       why += std::string("store ") + store_name(kStoreKinds[i]) + ": cannot write to its disk\n";
   }
-  for (const std::string& one : node::why_not_ready(node_.state(), node_.has_lease())) {
+  for (const std::string& one : node::why_not_ready(node_.state())) {
     why += one + "\n";
   }
   const std::uint64_t answered = node_.answered_us.load(std::memory_order_relaxed);
@@ -359,6 +359,7 @@ NodeFacts Monitor::facts(bool ready) const {
   if (node_.state().has_loops() && node_.network != nullptr) facts.peers = node_.network->stats();
   facts.bridges = node_.bridges.all();
   std::uint64_t any = 0;
+  facts.margin = node_.margin;
   facts.voters = node_.voters.newer(any);
   facts.process = process_stats();
   count_descriptors(facts.process);

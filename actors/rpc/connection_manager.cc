@@ -439,6 +439,7 @@ void ConnectionManager::note(const config::Endpoint& called, const CallResult& r
   book_.called(called, result.outcome, result.node, loop().awake_us());
   // Another node may have told its address before it knew.
   if (removed_.contains(result.node)) return book_.forget(result.node, called);
+  if (result.outcome == Outcome::itself) lines_->add_own(address);
   if (result.is_removed) lines_->set_removed();
   if (result.outcome == Outcome::refused) lines_->set_refusal(result.reason);
   if (result.outcome == Outcome::met) {

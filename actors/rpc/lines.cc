@@ -7,6 +7,7 @@
 
 #include "actors/fail_points.h"
 #include "actors/messages.h"
+#include "config/base/hex.h"
 
 namespace skald::actors {
 namespace {
@@ -51,6 +52,12 @@ std::vector<PeerStats> Lines::stats() const {
     PeerStats stats = line->stats();
     if (stats.connects > 0) all.push_back(std::move(stats));
   }
+  // A name is a label of metrics. The first node that is connected keeps it.
+  std::stable_partition(all.begin(), all.end(), [](const PeerStats& one) { return one.connected; });
+  std::set<std::string> names;
+  for (PeerStats& one : all) {
+    if (!names.insert(one.name).second) one.name += "." + hex_id(one.node.value);
+  }
   return all;
 }
 
@@ -62,6 +69,16 @@ std::string Lines::refusal() const {
 void Lines::set_refusal(std::string reason) {
   const std::unique_lock lock(mutex_);
   refusal_ = std::move(reason);
+}
+
+bool Lines::is_own(const std::string& endpoint) const {
+  const std::shared_lock lock(mutex_);
+  return own_.contains(endpoint);
+}
+
+void Lines::add_own(const std::string& endpoint) {
+  const std::unique_lock lock(mutex_);
+  own_.insert(endpoint);
 }
 
 void Lines::forget(NodeId node) {

@@ -38,6 +38,7 @@ class Lines {
   std::shared_ptr<Line> want(NodeId node);
   std::vector<PeerStats> stats() const;
   std::string refusal() const;
+  bool is_own(const std::string& endpoint) const;
   bool is_removed() const { return is_removed_; }
   /// Bytes that actors have been given and not handled yet.
   std::uint64_t unhandled_bytes() const { return unhandled_->load(std::memory_order_relaxed); }
@@ -59,6 +60,7 @@ class Lines {
   /// Its stats go, too.
   void forget(NodeId node);
   void set_refusal(std::string reason);
+  void add_own(const std::string& endpoint);
   void set_removed() { is_removed_ = true; }
 
  private:
@@ -83,6 +85,7 @@ class Lines {
   std::map<NodeId, std::shared_ptr<Line>> lines_;
   std::set<NodeId> forgotten_;
   std::map<Port, Listener> listeners_;
+  std::set<std::string> own_;  // endpoints
   std::string refusal_;
 };
 

@@ -114,6 +114,8 @@ class Network {
   /// Why the last node that refused to talk did so; empty: none has, or another one talks. Any
   /// thread.
   virtual std::string refusal() const { return {}; }
+  /// A call to this endpoint has reached this very node. Any thread.
+  virtual bool is_own(const std::string& /*endpoint*/) const { return false; }
   /// A node has refused this one because an operator has removed it. Any thread.
   virtual bool is_removed() const { return false; }
   /// One for each node that was ever connected. Any thread.

@@ -61,6 +61,7 @@ class RpcNetwork final : public Network {
   void forget(NodeId node, const std::string& endpoint) override;
   void renew_tls(std::shared_ptr<SSL_CTX> context) override;
   std::string refusal() const override { return lines_->refusal(); }
+  bool is_own(const std::string& endpoint) const override { return lines_->is_own(endpoint); }
   bool is_removed() const override { return lines_->is_removed(); }
   std::vector<PeerStats> stats() const override { return lines_->stats(); }
 

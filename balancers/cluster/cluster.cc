@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "balancers/cluster/margin.h"
 #include "balancers/guards.h"
 #include "config/base/hex.h"
 #include "kv/host/store_id.h"
@@ -19,6 +20,9 @@ constexpr std::uint64_t kDrainRateMax = 100'000;
 
 /// Of the registry's entry that says whether a node holds replicas of that store: "yes" or "no".
 std::string holds_key(StoreKind store) { return std::string("holds.") + store_name(store); }
+
+/// Of the entry that says whether a node has its seats: "yes" or "no".
+constexpr std::string_view kSeatedKey = "seated";
 
 std::string title_of(const KnownNode& node) {
   return node.name + " (" + hex_id(node.node.value) + ")";
@@ -41,7 +45,16 @@ Cluster::Cluster(Start start, const config::Options& options, const Environment&
 void Cluster::tick() {
   const std::uint64_t now_us = environment_.now_us();
   if (std::exchange(peers_changed_, false) || !status_.cluster) {
-    ready_.bootstrap = {.self = self_, .started_us = started_us_, .now_us = now_us, .peers = {}};
+    // The seeds may call this node by a name, and `host` by its address.
+    for (const std::string& seed : self_.seeds) {
+      if (status_.cluster || std::ranges::count(self_.seeds, self_.endpoint) > 0) break;
+      if (environment_.is_own(seed)) self_.endpoint = seed;
+    }
+    ready_.bootstrap = {.self = self_,
+                        .has_domain = !options_.cluster.domain_name.empty(),
+                        .started_us = started_us_,
+                        .now_us = now_us,
+                        .peers = {}};
     for (const auto& [node, peer] : peers_.all()) ready_.bootstrap->peers.push_back(peer);
   }
   if (has_news_ || now_us - introduced_us_ >= timing::kIntroduceUs) introduce();
@@ -59,9 +72,18 @@ void Cluster::tick() {
     status_.ranges_have_voters = ranges_have_voters();
   }
   landscapes_.share();
+  if (serves_ && !status_.has_its_seats) {
+    const std::string lacks = lacks_for_seats();
+    status_.has_its_seats = lacks.empty();
+    wait_for(lacks.empty() ? "this node is ready" : lacks);
+    if (lacks.empty()) gossip_.set(kSeatedKey, "yes");
+  }
+  status_.inboxes_have_leaders = inboxes_have_leaders();
   if (serves_ && now_us - balanced_us_ < timing::kBalanceUs) return;
   balanced_us_ = now_us;
   balance();
+  ready_.margin = margin();
+  remove_replaced();
   part_from_removed();
 }
 
@@ -96,7 +118,8 @@ void Cluster::decide(const balancers::BootstrapPlan& plan) {
     }
   }
   if (status_.cluster) return;
-  if (plan.action == Action::kWait) return wait_for(plan.waits_for);
+  status_.gives_up = plan.action == Action::kGiveUp;
+  if (plan.action == Action::kWait || status_.gives_up) return wait_for(plan.waits_for);
   status_.founds = plan.action == Action::kFound;
   if (status_.founds && !self_.cluster) self_.cluster = ClusterId{seed_ | 1};
   if (plan.action == Action::kJoin) self_.cluster = plan.cluster;
@@ -105,6 +128,7 @@ void Cluster::decide(const balancers::BootstrapPlan& plan) {
   peers_.set_cluster(self_.cluster);
   peers_changed_ = true;
   gossip_.set(holds_key(StoreKind::inbox), options_.inbox_store.hold_replicas ? "yes" : "no");
+  gossip_.set(kSeatedKey, "no");
   const char* const how = status_.founds                 ? "founded by this node"
                           : plan.action == Action::kJoin ? "this node joins it"
                                                          : "this node belongs to it";
@@ -195,6 +219,75 @@ bool Cluster::ranges_have_voters() const {
   });
 }
 
+/// Empty: nothing. It plans as the leaders of the ranges do, but takes every node that it does not
+/// hear for dead: the leaders will soon.
+std::string Cluster::lacks_for_seats() const {
+  for (const StoreKind store : kStoreKinds) {
+    if (!SKALD_GUARD(Guard::kSeatsAwaited)) break;
+    std::vector<StoreSeen> stores = stores_heard(store);
+    for (StoreSeen& seen : stores) seen.is_suspect = false;
+    const balancers::ReplicaCount wanted{controls_.options(store).voter_count, 0};
+    const bool is_on = controls_.is_on(std::string(store_name(store)) + ".replica_cnt");
+    for (const auto& [id, range] : landscapes_.ranges(store)) {
+      const balancers::Standing now = balancers::standing_of(range);
+      const auto plan = is_on ? balancers::replica_cnt(range, stores, wanted) : std::nullopt;
+      const range::StoreId self = store_of(self_.node);
+      if (now.is_changing || (plan && plan->voters.contains(self) && !now.voters.contains(self))) {
+        return std::string("this node serves; it is ready when it has its seats as a voter of ") +
+               store_name(store) + " ranges";
+      }
+    }
+  }
+  if (!SKALD_GUARD(Guard::kCopiesAwaited)) return {};
+  if (!landscapes_.has_caught_up(self_.node)) {
+    return "this node serves; it is ready when its copies have caught up";
+  }
+  // Without a quorum there is no plan, and so no seat in it.
+  return margin() < 0 ? "this node serves; it is ready when it hears a quorum of each range" : "";
+}
+
+bool Cluster::inboxes_have_leaders() const {
+  const balancers::View view = landscapes_.view(StoreKind::inbox);
+  if (view.landscape == nullptr) return false;
+  const auto led = std::ranges::count_if(view.ranges(), [&](const auto& range) {
+    const NodeId leader = node_of(view.leader_of(range.first));
+    return leader == self_.node || peers_.is_heard(leader);
+  });
+  return 2 * led >= std::ssize(view.ranges());
+}
+
+bool Cluster::starts(NodeId node) const {
+  const gossip::Entry* seated = gossip_.registry().find(node, kSeatedKey);
+  return seated != nullptr && seated->value == "no";
+}
+
+std::int64_t Cluster::margin(NodeId without) const {
+  gossip::Nodes heard = peers_.members_heard();
+  heard.insert(self_.node);
+  std::set<range::StoreId> able;
+  for (const NodeId node : heard) {
+    const bool is_behind = starts(node) && !landscapes_.has_caught_up(node);
+    if (node != without && !is_behind) able.insert(store_of(node));
+  }
+  std::int64_t least = std::ssize(able);
+  for (const StoreKind store : kStoreKinds) {
+    least = std::min(least, margin_of(landscapes_.ranges(store), able));
+  }
+  return least;
+}
+
+Result<std::string> Cluster::may_stop(NodeId node) const {
+  const std::string name = node == self_.node ? self_.name : peers_.find(node).name;
+  if (name.empty()) return Error{"there is no such node in this cluster"};
+  const std::int64_t left = margin(node);
+  if (left >= 0) {
+    return name + " may stop; nodes that may fail besides it: " + std::to_string(left);
+  }
+  return Error{"without " + name +
+               ", a range would have no quorum now. Wait until the other "
+               "nodes are ready, add one, or `remove` those that are gone for good"};
+}
+
 // -- the balancers' views -------------------------------------------------------------------------
 
 void Cluster::balance() {
@@ -235,7 +328,7 @@ std::vector<StoreSeen> Cluster::stores_seen(StoreKind of) const {
   for (const auto& [store, silent] : silent_us) {
     const NodeId node = node_of(store);
     const gossip::Entry* holds = gossip_.registry().find(node, holds_key(of));
-    const bool has_successor = !peers_.is_heard(node) && peers_.has_successor(node);
+    const bool has_successor = !peers_.is_heard(node) && peers_.successor_of(node);
     stores.push_back(
         {.store = store,
          .silent_us = silent,
@@ -243,8 +336,7 @@ std::vector<StoreSeen> Cluster::stores_seen(StoreKind of) const {
          .drains = controls_.drain_rate(node) ||
                    (landscapes_.has_slow_disk(node) && SKALD_GUARD(Guard::kSlowDiskLeadsNothing)),
          .declines = holds != nullptr && holds->value == "no",
-         .is_replaced =
-             silent >= timing::kDeadUs && has_successor && SKALD_GUARD(Guard::kSuccessorSeated),
+         .starts = starts(node),
          .is_suspect = silent == 0 && (has_successor || members.silent_us(node, now_us) != 0)});
   }
   return stores;
@@ -307,6 +399,13 @@ std::vector<NodeSeen> Cluster::nodes() const {
   }
   for (const KnownNode& member : peers_.members()) {
     if (!peers_.all().contains(member.node)) add(member, false, now_us - started_us_);  // at least
+  }
+  for (NodeSeen& one : nodes) {
+    const auto is_namesake = [&one](const NodeSeen& other) {
+      return &other != &one && other.known.name == one.known.name;
+    };
+    if (one.is_connected || std::ranges::none_of(nodes, is_namesake)) continue;
+    one.known.name += "." + hex_id(one.known.node.value);
   }
   return nodes;
 }
@@ -392,12 +491,27 @@ void Cluster::learn_removals(const std::vector<KnownNode>& nodes) {
            "clients. To use it again, empty " +
                options_.node.data_dir);
     } else {
-      note(Level::warning,
-           "an operator removes " + title_of(node) + ": its ranges move to other nodes");
+      note(Level::warning, title_of(node) + " is being removed: its ranges move to other nodes");
     }
   }
   has_news_ = true;
   ready_.news.removed = removals_.all();
+}
+
+/// A node with the name and the address of a dead one is that node after the loss of its disk. It
+/// knows the least of the old id, so the others remove that, once the node has its seats.
+void Cluster::remove_replaced() {
+  // The other half is kept for operators.
+  if (removals_.all().size() >= landscape::kRemovedMax / 2) return;
+  for (const KnownNode& member : peers_.members()) {
+    const NodeId next = peers_.successor_of(member.node);
+    if (!next || peers_.find(next).name != member.name || removals_.has(member.node)) continue;
+    const bool is_seated = gossip_.registry().find(next, kSeatedKey) != nullptr && !starts(next);
+    if (is_seated && gossip_.members().is_dead(member.node, environment_.now_us()) &&
+        margin() >= 0 && SKALD_GUARD(Guard::kReplacedRemoved)) {
+      learn_removals({member});
+    }
+  }
 }
 
 void Cluster::part_from_removed() {

@@ -51,7 +51,7 @@ class Cluster {
   void decide(const balancers::BootstrapPlan& plan);
   /// The data directory names the cluster. Until then a crash could undo it, so others do not hear.
   void settle();
-  void serve() { serves_ = true; }
+  void serve(bool serves = true) { serves_ = serves; }
   Landscapes& landscapes() { return landscapes_; }
 
   // -- other nodes
@@ -66,8 +66,13 @@ class Cluster {
   Result<std::string> remove(NodeId node);
   /// `rate`: clients a second; nothing ends the drain.
   Result<std::string> drain(NodeId node, std::optional<std::uint64_t> rate);
+  /// How many more nodes may fail, besides `without`, before a range loses its quorum; below 0: one
+  /// has. A node counts when it is heard, and its copies have caught up.
+  std::int64_t margin(NodeId without = {}) const;
+  /// An Error: the cluster would not survive it now.
+  Result<std::string> may_stop(NodeId node) const;
   Controls& controls() { return controls_; }
-  /// This one first.
+  /// This one first. A silent node whose name another one has, too, gets its id appended.
   std::vector<NodeSeen> nodes() const;
 
   const Introduction& self() const { return self_; }
@@ -81,6 +86,9 @@ class Cluster {
   void introduce();
   std::string missing() const;
   bool ranges_have_voters() const;
+  std::string lacks_for_seats() const;
+  bool inboxes_have_leaders() const;
+  bool starts(NodeId node) const;
 
   void balance();
   std::vector<balancers::StoreSeen> stores_seen(StoreKind of) const;
@@ -92,6 +100,7 @@ class Cluster {
   bool has_refuge_from(NodeId node) const;
   std::string why_not_removed(NodeId node) const;
   void learn_removals(const std::vector<KnownNode>& nodes);
+  void remove_replaced();
   void part_from_removed();
 
   const config::Options& options_;

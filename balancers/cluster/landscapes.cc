@@ -87,6 +87,17 @@ bool Landscapes::has_slow_disk(NodeId node) const {
   });
 }
 
+bool Landscapes::has_caught_up(NodeId node) const {
+  return std::ranges::all_of(kStoreKinds, [&](StoreKind kind) {
+    const landscape::StoreView* store = of(kind).landscape.store(store_of(node));
+    if (store == nullptr || !store->last.has_caught_up) return false;
+    // It may not have heard yet of a range that names it.
+    return std::ranges::all_of(ranges(kind), [&](const auto& range) {
+      return range.second.on(store_of(node)) == nullptr || store->holds.contains(range.first);
+    });
+  });
+}
+
 bool Landscapes::is_empty_here() const {
   return !may_have_replicas(self_) && std::ranges::all_of(kinds_, [this](const Kind& kind) {
     const landscape::StoreView* own = kind.landscape.store(store_of(self_));

@@ -41,6 +41,8 @@ class Landscapes {
   bool may_have_replicas(NodeId node) const;
   /// One of its stores says so.
   bool has_slow_disk(NodeId node) const;
+  /// All of its stores say so.
+  bool has_caught_up(NodeId node) const;
   /// No range names this node, and no copy is left here.
   bool is_empty_here() const;
 

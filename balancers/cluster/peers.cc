@@ -63,11 +63,13 @@ KnownNode Peers::find(NodeId node) const {
   return member == members_.end() ? KnownNode{node, {}, {}} : *member;
 }
 
-bool Peers::has_successor(NodeId node) const {
+NodeId Peers::successor_of(NodeId node) const {
   const auto known = std::ranges::find(members_, node, &KnownNode::node);
-  return known != members_.end() && std::ranges::any_of(members_heard(), [&](NodeId other) {
-           return other != node && peers_.at(other).says.endpoint == known->endpoint;
-         });
+  if (known == members_.end()) return {};
+  for (const NodeId other : members_heard()) {
+    if (other != node && peers_.at(other).says.endpoint == known->endpoint) return other;
+  }
+  return {};
 }
 
 bool Peers::is_heard_at(const std::string& endpoint) const {

@@ -45,8 +45,8 @@ class Peers {
   gossip::Nodes members_heard() const;
   /// Name and address are empty if the node is unknown.
   KnownNode find(NodeId node) const;
-  /// Another member is heard at the address of `node`.
-  bool has_successor(NodeId node) const;
+  /// Another member that is heard at the address of `node`; 0: there is none.
+  NodeId successor_of(NodeId node) const;
   bool is_heard_at(const std::string& endpoint) const;
 
  private:

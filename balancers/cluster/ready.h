@@ -30,6 +30,8 @@ class Environment {
   virtual std::uint64_t silent_us(NodeId node) const = 0;
   /// Why the last node that refused to talk did so; empty: none has, or another one talks.
   virtual std::string refusal() const = 0;
+  /// A call to this endpoint has reached this very node.
+  virtual bool is_own(const std::string& /*endpoint*/) const { return false; }
   /// A node has refused this one because an operator has removed it.
   virtual bool is_refused_as_removed() const = 0;
 
@@ -72,6 +74,7 @@ struct Ready {
   /// For the balancers that are switched on (Controls::is_on).
   std::vector<std::pair<StoreKind, std::shared_ptr<const balancers::View>>> views;
   std::optional<std::vector<RangeVoters>> voters;
+  std::optional<std::int64_t> margin;  ///< Cluster::margin(), with `voters`
 
   bool registry_changed = false;  ///< the entries of other nodes, or which nodes are heard
   bool settings_changed = false;

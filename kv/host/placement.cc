@@ -73,15 +73,17 @@ bool Placement::holds_all() const {
   return cover_all(*host_, [](const range::Range& range) { return !range.needs_rebuild(); });
 }
 
-std::optional<Announcement> Placement::announce(std::uint64_t now_ms) {
+std::optional<Announcement> Placement::announce(std::uint64_t now_ms, bool has_caught_up) {
   std::vector<std::pair<range::Epoch, bool>> now;
   for (const auto& [id, range] : host_->ranges()) {
     now.emplace_back(range->epoch(), range->leads_up_to_date());
   }
+  now.emplace_back(range::Epoch{}, has_caught_up);
   if (now == announced_ && now_ms - announced_ms_ < timing::kAnnounceMs) return std::nullopt;
   announced_ = std::move(now);
   announced_ms_ = now_ms;
   Announcement announcement;
+  announcement.says.has_caught_up = has_caught_up;
   for (const auto& [id, range] : host_->ranges()) {
     announcement.says.has_slow_disk |= range->has_slow_disk();
     if (range->initialised()) {

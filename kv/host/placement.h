@@ -46,7 +46,7 @@ class Placement {
   /// There is a replica here for every key.
   bool holds_all() const;
   /// Set if one is due: a range has changed, or the last one is old.
-  std::optional<Announcement> announce(std::uint64_t now_ms);
+  std::optional<Announcement> announce(std::uint64_t now_ms, bool has_caught_up);
   /// Set if clients can be served as far as this store goes.
   std::optional<Started> started(std::uint64_t now_us) const;
 
@@ -58,7 +58,7 @@ class Placement {
   Application& application_;
   route::RouteTable known_;
   std::shared_ptr<const landscape::Landscape> others_;
-  std::vector<std::pair<range::Epoch, bool>> announced_;  // by range: whether it leads
+  std::vector<std::pair<range::Epoch, bool>> announced_;  // whether each leads; last: has_caught_up
   std::uint64_t announced_ms_ = 0;
 };
 

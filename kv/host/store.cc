@@ -122,7 +122,12 @@ void Store::tick() {
 void Store::finish_tick() {
   if (!options_.alone) {
     if (fail(snapshots_->poll(environment_.now_us()))) return;
-    if (auto news = placement_.announce(now_ms_)) ready_.announcement = std::move(news);
+    const bool has_caught_up =
+        catch_up_.step(*host_, placement_.known(), [this](RangeId range, Done done) {
+          request_here({range, range::ReadRequest{}}, std::move(done));
+        });
+    if (auto news = placement_.announce(now_ms_, has_caught_up))
+      ready_.announcement = std::move(news);
     give_up_silent();
   }
   application_.on_tick();

@@ -30,6 +30,7 @@
 
 #include "config/base/random.h"
 #include "kv/host/application.h"
+#include "kv/host/catch_up.h"
 #include "kv/host/environment.h"
 #include "kv/host/hand_over.h"
 #include "kv/host/idle_mode.h"
@@ -156,6 +157,7 @@ class Store {
   IdleMode idle_{options_.alone, environment_, ready_};
   Upkeep upkeep_{data_, ready_, options_.flush_bytes};
   Replicas replicas_{options_, host_, application_, placement_, upkeep_, ready_};
+  CatchUp catch_up_;
   std::optional<Snapshots> snapshots_;  // with the host
   std::optional<HandOver> hand_over_;
   std::map<RangeId, std::uint64_t> leases_us_;

@@ -26,6 +26,7 @@ struct StoreAnnouncement {
   range::StoreId store;
   NodeId node;
   std::uint64_t version = 0;
+  bool has_caught_up = false;  ///< see host::CatchUp
   bool has_slow_disk = false;  ///< see range::SlowDisk
   struct Replica {
     range::Descriptor descriptor;

@@ -28,6 +28,7 @@ struct Store {
   replicas @0 :List(Replica);
   empty @1 :List(UInt64);  # ranges of which it waits for the first snapshot
   hasSlowDisk @2 :Bool;
+  hasCaughtUp @3 :Bool;
 }
 
 struct Replica {

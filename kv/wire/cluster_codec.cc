@@ -56,6 +56,7 @@ std::string encode(const landscape::StoreAnnouncement& store) {
     replicas[i].setLeads(replica.leads);
     replicas[i].setTerm(replica.term);
   }
+  to.setHasCaughtUp(store.has_caught_up);
   to.setHasSlowDisk(store.has_slow_disk);
   auto empty = to.initEmpty(static_cast<unsigned>(store.empty.size()));
   for (unsigned i = 0; i < empty.size(); ++i) empty.set(i, store.empty[i].value);
@@ -66,6 +67,7 @@ Result<landscape::StoreAnnouncement> decode_store(std::string_view bytes) {
   return read_message<schema::Store>(
       bytes, [](schema::Store::Reader from) -> Result<landscape::StoreAnnouncement> {
         landscape::StoreAnnouncement store;
+        store.has_caught_up = from.getHasCaughtUp();
         store.has_slow_disk = from.getHasSlowDisk();
         for (const auto one : from.getReplicas()) {
           Result<range::Descriptor> range = range::decode_descriptor(text(one.getDescriptor()));

@@ -15,12 +15,16 @@ constexpr std::size_t kStores = std::size(kStoreKinds);
 
 }  // namespace
 
-std::vector<std::string> why_not_ready(const State& state, bool has_lease) {
+std::vector<std::string> why_not_ready(const State& state) {
   std::vector<std::string> why;
   if (state.disk_full) why.emplace_back("the disk is full");
   if (state.is_drained()) why.emplace_back("an operator drains this node");
-  if (!has_lease && SKALD_GUARD(Guard::kUnreadyWithoutLease)) {
+  if (state.readiness == Readiness::lacks_seats) {
+    why.emplace_back("this node waits for its seats and copies; `skald ctl ranges` shows them");
+  } else if (state.readiness == Readiness::no_lease) {
     why.emplace_back("this node does not reach a majority of its cluster");
+  } else if (state.readiness == Readiness::no_leaders) {
+    why.emplace_back("most ranges of sessions have no leader");
   }
   return why;
 }
@@ -55,6 +59,7 @@ void Lifecycle::on_status(const landscape::NodeStatus& status) {
   const bool is_decided = !std::exchange(status_, status).cluster && status.cluster;
   state_.drain_rate = status.drain_rate.value_or(broker::Drain::kOff);
   if (is_decided) decided();
+  if (status.gives_up) steps_ = {Step::give_up};
   go_on();
 }
 
@@ -71,7 +76,8 @@ void Lifecycle::store_started(EpochNumber ended, std::uint64_t stamp_us) {
   ended_ = std::max(ended_, ended);
   stamp_us_ = std::max(stamp_us_, stamp_us);
   if (--awaited_ > 0) return;
-  if (std::exchange(state_.founds, false) && start_.is_clustered) steps_.push_back(Step::settle);
+  if (state_.founds && start_.is_clustered) steps_.push_back(Step::settle);
+  state_.founds = false;
   steps_.push_back(Step::begin_epoch);
 }
 
@@ -146,6 +152,20 @@ void Lifecycle::go_on() {
                         now_us_ >= give_up_us_ && SKALD_GUARD(Guard::kStopGivesUp);
   state_.cannot_commit = health_.disk_fails || gives_up;
   state_.disk_full = health_.disk_fails || health_.disk_is_low;
+  if (start_.is_clustered) state_.readiness = readiness();
+}
+
+/// A node that was ready stays so through an election: all would turn unready at once.
+Readiness Lifecycle::readiness() {
+  if (status_.inboxes_have_leaders) led_us_ = now_us_;
+  const auto is_long_ago = [this](std::uint64_t us) { return now_us_ - us >= timing::kUnreadyUs; };
+  if (health_.leases_until_us > now_us_) leased_us_ = now_us_;
+  if (is_long_ago(leased_us_) && SKALD_GUARD(Guard::kUnreadyWithoutLease))
+    return Readiness::no_lease;
+  if (!status_.has_its_seats) return Readiness::lacks_seats;
+  if (is_long_ago(led_us_) && SKALD_GUARD(Guard::kUnreadyWithoutLeaders))
+    return Readiness::no_leaders;
+  return Readiness::ready;
 }
 
 }  // namespace skald::node

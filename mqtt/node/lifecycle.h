@@ -22,6 +22,7 @@ namespace skald::node {
 
 enum class Step : std::uint8_t {
   empty_directory,  ///< it founded alone, holds nothing and joins another cluster: start again
+  give_up,          ///< it finds no cluster: the process ends
   begin_founding,   ///< DataDirectory::begin_founding()
   settle,           ///< DataDirectory::join(); then other nodes may hear of it
   open_stores,      ///< then stores_opened()
@@ -41,7 +42,8 @@ struct Start {
 
 /// The surroundings that a shell looks at, five times a second.
 struct Health {
-  std::uint64_t epoch_until_us = 0;  ///< its liveness lease; 0: it has had none
+  std::uint64_t epoch_until_us = 0;                   ///< its liveness lease; 0: it has had none
+  std::uint64_t leases_until_us = ~std::uint64_t{0};  ///< the first of all its leases to end
   bool disk_fails = false;
   bool disk_is_low = false;
 };
@@ -78,6 +80,7 @@ class Lifecycle {
   void decided();
   void enter(Phase phase, std::size_t answers, std::uint64_t patience_us);
   void go_on();
+  Readiness readiness();
 
   const Start start_;
   State state_;
@@ -88,6 +91,8 @@ class Lifecycle {
   std::size_t awaited_ = 0;       // answers, in this phase
   std::uint64_t give_up_us_ = 0;  // on this phase
   std::uint64_t now_us_ = 0;
+  std::uint64_t leased_us_ = 0;  // when it last had all leases
+  std::uint64_t led_us_ = 0;     // when most inbox ranges last had leaders
   EpochNumber ended_;
   std::uint64_t stamp_us_ = 0;
   bool has_epoch_ended_ = false;

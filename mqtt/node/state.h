@@ -26,14 +26,23 @@ enum class Phase : std::uint8_t {
   closing_clients,  ///< their sessions detach
 };
 
+/// As far as the cluster goes. A rolling update waits for `ready` before it stops the next node.
+enum class Readiness : std::uint8_t {
+  ready,
+  lacks_seats,  ///< see landscape::NodeStatus::has_its_seats; no timeout ends this
+  no_lease,     ///< for timing::kUnreadyUs
+  no_leaders,   ///< of most inbox ranges, likewise
+};
+
 struct State {
   Phase phase = Phase::joining;
+  Readiness readiness = Readiness::ready;
   /// A store that has nothing makes its first ranges. Otherwise it waits for replicas from others.
-  bool founds = false;
+  bool founds : 1 = false;
   /// The disk refuses writes, or has little room left: nothing is taken that would have to be kept.
-  bool disk_full = false;
+  bool disk_full : 1 = false;
   /// The disk refuses writes, or the node stops without a majority. Nothing waits for a commit.
-  bool cannot_commit = false;
+  bool cannot_commit : 1 = false;
   std::uint32_t drain_rate = broker::Drain::kOff;  ///< see broker::Drain::set()
 
   /// The actors of stores, and of loops, exist.
@@ -45,6 +54,6 @@ struct State {
 };
 
 /// Why a node that has loops should get no new clients, in words for operators; empty: it should.
-std::vector<std::string> why_not_ready(const State& state, bool has_lease);
+std::vector<std::string> why_not_ready(const State& state);
 
 }  // namespace skald::node

@@ -68,7 +68,7 @@ BOOST_AUTO_TEST_CASE(a_low_disk_keeps_nothing_more_but_still_commits) {
   lifecycle.tick(0, {.disk_fails = true});
   BOOST_TEST((lifecycle.state().disk_full && lifecycle.state().cannot_commit));
   lifecycle.tick(0, {});
-  BOOST_TEST(why_not_ready(lifecycle.state(), true).empty());
+  BOOST_TEST(why_not_ready(lifecycle.state()).empty());
 }
 
 }  // namespace

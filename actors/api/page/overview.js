@@ -44,6 +44,10 @@ function troubles(status, stats, waits) {
     const less = copies ? ` ${plural(copies, "range")} ${copies === 1 ? "has" : "have"} one copy less until it returns.` : "";
     found.push(["bad", `${name(node.id)} has not answered for ${duration(node.silent_ms / 1000)}.${less}`, to("ranges")]);
   }
+  if (status.nodes.length > 1 && status.may_fail === 0) {
+    found.push(["warn", "No more node may fail or restart: the next one stops some or all service. " +
+      "Add a node, or remove those that are gone for good.", to("ranges")]);
+  }
   for (const [store, {title}] of Object.entries(kStores)) {
     const ranges = status.ranges.filter((range) => range.store === store);
     const headless = ranges.filter((range) => !range.leader).length;

@@ -8,12 +8,6 @@ namespace {
 
 constexpr std::size_t kMembersMax = 6;
 
-// A node is ready before another one may be lost, and a dead voter at another address keeps its
-// seat for minutes (failing_cases.cc). Until that is mended, the operator is more careful than a
-// rolling update is.
-constexpr bool kOperatorAwaitsBalance = true;
-constexpr bool kOperatorRemovesLostNodes = true;
-
 void restart(Operator& by, MqttNode& node, Random& random) {
   const bool drains = random.one_in(2);
   if (drains) {
@@ -29,11 +23,11 @@ void restart(Operator& by, MqttNode& node, Random& random) {
 }
 
 /// A node that died without a word is heard for a second more. If its successor comes in that time,
-/// four nodes look like five, and get five voters.
+/// four nodes look like five, and get five voters: then only an operator knows better.
 void replace(Operator& by, MqttNode& lost, bool same_address) {
-  const bool keeps_a_seat = !same_address || by.members().size() == 4;
+  const bool may_keep_a_seat = !same_address && by.members().size() == 4;
   by.replace(lost, same_address);
-  if (keeps_a_seat && kOperatorRemovesLostNodes) by.remove(lost);
+  if (may_keep_a_seat) by.remove(lost);
 }
 
 void roll_back(Operator& by, MqttNode& node) {
@@ -108,7 +102,7 @@ void make(Change change, Operator& by, Random& random) {
       remove(by, node, random.one_in(2));
       break;
   }
-  kOperatorAwaitsBalance ? by.await_balance() : by.await_ready(*by.members().back());
+  for (const MqttNode* member : by.members()) by.await_ready(*member);
 }
 
 }  // namespace skald::sim

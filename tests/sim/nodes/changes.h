@@ -1,5 +1,5 @@
-// The changes of members that the world `members` draws from. Each ends when the cluster is in
-// balance again.
+// The changes of members that the world `members` draws from. Each ends as a step of a rolling
+// update does: when all nodes are ready.
 #pragma once
 
 #include "tests/sim/nodes/operator.h"
@@ -11,7 +11,7 @@ enum class Change : std::uint8_t {
   kRestart,       ///< drained first, now and then
   kMove,          ///< the same disk at another address
   kEmptyDisk,     ///< at the same address
-  kOtherMachine,  ///< an empty disk at another address; the lost node is removed
+  kOtherMachine,  ///< an empty disk at another address
   kOldDisk,       ///< a copy from before the last start: the node must refuse it
   kRemove,        ///< a node that runs, or one that is down meanwhile
 };

@@ -152,7 +152,7 @@ class MqttNode final : private broker::Shared {
   bool serves() const { return serves_; }
   bool is_up() const { return up_; }
   /// As /readyz says.
-  bool is_ready() const { return serves_ && node::why_not_ready(state(), may_act()).empty(); }
+  bool is_ready() const { return serves_ && node::why_not_ready(state()).empty(); }
   node::State state() const;
   const Directory& directory() const { return directory_; }
   /// Those that have a state here, as they know their ranges.

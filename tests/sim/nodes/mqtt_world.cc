@@ -59,6 +59,7 @@ class MqttWorld {
       if (trace_.loud()) trace_.say(0, std::string("the operator begins: ") + name_of(change));
       under_faults([&] { make(change, operator_, random_); });
     }
+    if (!options_.changes.empty()) operator_.await_balance();
     while (kills_left_ > 0) operator_.pass(100 * kMillisecond);
     Outcome outcome;
     outcome.violation = operator_.violation().none() ? come_to_rest() : operator_.violation();

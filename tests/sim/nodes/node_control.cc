@@ -16,7 +16,7 @@ MqttNode::Control::Control(MqttNode& node)
       counters_(stored_.get()) {
   if (node.alone()) return;
   const landscape::Introduction self{.node = node.id_,
-                                     .name = "node" + std::to_string(node.id_.value),
+                                     .name = node.address,
                                      .endpoint = node.address,
                                      .cluster = directory_.cluster,
                                      .seeds = node.cluster_.seeds};
@@ -63,7 +63,9 @@ void MqttNode::Control::stop(Letter then) {
 void MqttNode::Control::go_on() {
   if (cluster_) keep_counters();
   for (;;) {
-    lifecycle_.tick(now_us(), {.epoch_until_us = node_.epoch_until_});
+    lifecycle_.tick(now_us(), {.epoch_until_us = node_.epoch_until_,
+                               .leases_until_us = std::min(node_.leases().act_until_us,
+                                                           node_.leases().retain_until_us)});
     for (const Notice& notice : lifecycle_.take_notices()) say(notice.text);
     state_ = lifecycle_.state();
     const std::optional<node::Step> step = lifecycle_.next_step();
@@ -84,6 +86,7 @@ void MqttNode::Control::go_on() {
 void MqttNode::Control::take(node::Step step) {
   switch (step) {
     case node::Step::empty_directory:  // no simulated node is alone before it joins
+    case node::Step::give_up:          // or lacks seeds
       SKALD_ASSERT(false);
       return;
     case node::Step::begin_founding:

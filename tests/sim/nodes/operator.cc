@@ -11,6 +11,14 @@ namespace {
 
 std::string title(const MqttNode& node) { return "node " + std::to_string(node.id().value); }
 
+std::string only_has_voters(const range::Descriptor& range) {
+  std::string text = " lacks voters; it has those of nodes";
+  for (const auto voter : balancers::standing_of(range).voters) {
+    text += " " + std::to_string(voter.value);
+  }
+  return text;
+}
+
 /// Balancers leave a range without a known leader alone, and no new node starts.
 Result<std::string> check_leaders(cluster::Cluster& cluster) {
   for (const StoreKind store : kStoreKinds) {
@@ -168,7 +176,7 @@ std::string Operator::imbalance() const {
       const std::string name =
           title(*node) + ": " + store_name(store) + " range " + std::to_string(range.id.value);
       if (balancers::standing_of(range).is_changing) return name + " is changing";
-      if (balancers::voters_among(range, stores) < wanted) return name + " lacks voters";
+      if (balancers::voters_among(range, stores) < wanted) return name + only_has_voters(range);
       for (const range::Replica& replica : range.replicas) {
         const auto there = cluster_.node(node_of(replica.store)).replicas();
         if (stores.contains(replica.store) &&

@@ -1,0 +1,48 @@
+// Tells whether the replicas of a store have caught up with their ranges.
+//
+// A replica has when a read of its own was answered: it has then applied all that its leader had
+// committed (Raft thesis 6.4). Each is asked until that has happened once.
+//
+// A part of a store (store.h).
+#pragma once
+
+#include <functional>
+#include <map>
+#include <utility>
+
+#include "kv/host/requests.h"
+#include "kv/range/store_host.h"
+#include "kv/route/route_table.h"
+
+namespace skald::host {
+
+class CatchUp {
+ public:
+  /// True: so have all replicas that the `known` ranges name here. `read` asks the replica here.
+  bool step(range::StoreHost& host, const route::RouteTable& known,
+            const std::function<void(RangeId, Done)>& read) {
+    bool have_all = known.gaps().empty();
+    for (const auto& [id, descriptor] : known.ranges()) {
+      const range::Replica* named = descriptor.on(host.store());
+      if (named == nullptr || replicas_[id].caught_up == named->id) continue;
+      have_all = false;
+      const range::Range* here = host.find(id);
+      const bool can_ask = here != nullptr && here->id() == named->id && here->raft().leader();
+      if (!can_ask || std::exchange(replicas_[id].is_asked, true)) continue;
+      read(id, [&one = replicas_[id], replica = named->id](const range::Reply& reply) {
+        one.is_asked = false;
+        if (reply.outcome == range::Outcome::kDone) one.caught_up = replica;
+      });
+    }
+    return have_all;
+  }
+
+ private:
+  struct State {
+    ReplicaId caught_up;
+    bool is_asked = false;
+  };
+  std::map<RangeId, State> replicas_;
+};
+
+}  // namespace skald::host
