@@ -38,13 +38,21 @@ bool CoreActors::stop(const std::vector<caf::actor>& actors,
   return left == 0;
 }
 
-bool CoreActors::wait_for_end() {
+bool CoreActors::end(const std::vector<caf::actor>& actors) {
+  const auto is_ending = [&actors](const auto& one) {
+    return std::ranges::count(actors, one.first, &caf::actor::address) > 0;
+  };
+  std::string unexpected = ended_;
+  for (const caf::actor& actor : actors) main_->send_exit(actor, caf::exit_reason::user_shutdown);
   const auto deadline = std::chrono::steady_clock::now() + kStopGrace;
-  while (!watched_.empty() && std::chrono::steady_clock::now() < deadline) {
+  while (std::ranges::any_of(watched_, is_ending) && std::chrono::steady_clock::now() < deadline) {
     take_mail(std::chrono::milliseconds(100));
   }
-  for (const auto& [address, name] : watched_) spdlog::error("still alive: {}", name);
-  return watched_.empty();
+  ended_ = std::move(unexpected);
+  for (const auto& one : watched_) {
+    if (is_ending(one)) spdlog::error("still alive: {}", one.second);
+  }
+  return std::ranges::none_of(watched_, is_ending);
 }
 
 }  // namespace skald::actors

@@ -60,8 +60,9 @@ class CoreActors {
   /// Sends Stop to all and waits for their answers, `meanwhile` being called now and then; false
   /// when one is late.
   bool stop(const std::vector<caf::actor>& actors, const std::function<void()>& meanwhile);
-  /// Waits until all that are watched have ended; false, and logs their names, when some are late.
-  bool wait_for_end();
+  /// Ends these watched actors, and waits for that; false, and logs their names, when some are
+  /// late.
+  bool end(const std::vector<caf::actor>& actors);
 
  private:
   void on_down(const caf::actor_addr& gone);

@@ -250,7 +250,7 @@ struct HandOver {};
 struct HandedOver {};
 
 /// Node -> store, cluster: the epoch that has begun, and the addresses of loops and route keeper.
-/// Until then the store keeps its messages for them.
+/// Until then the store keeps its messages for them. With an epoch of number 0: it is over.
 struct NodeServes {
   LivenessEpoch epoch;
   std::vector<caf::actor> loop_actors;

@@ -97,13 +97,20 @@ class Node {
     } else if (Status opened = open_cluster(); !opened) {
       return opened;
     }
-    for (;; core_.take_mail(std::chrono::milliseconds(20))) {
-      if (Status done = go_on(); !done || state_.state().has_loops()) return done;
-      if (!told_to_end()) continue;
-      // Nobody was served, nothing acknowledged: there is nothing to end in order.
-      spdlog::warn("told to end before this node served; {}", state_.waits_for.get());
-      std::_Exit(ended(0));
-    }
+    return await_service();
+  }
+
+  /// With a new liveness epoch. Requires: why_begin_anew().
+  Status begin_anew() {
+    if (!stop_clients(&node::Lifecycle::begin_anew))
+      return Error{"did not close its clients in time"};
+    auto admin = state_.listeners.open_admin();
+    if (!admin) return admin.error();
+    admin_socket_ = std::move(*admin);
+    lifecycle_->clients_gone();
+    watch();
+    start_monitor();
+    return await_service();
   }
 
   /// Takes all settings that can change without a restart, or none of them when anything is wrong.
@@ -127,7 +134,7 @@ class Node {
     log_warnings(rules.users->warnings());
     core_.send(monitor_, rules);
     rules_.set(rules.users, rules.options);
-    bridges_.set(*rules.options, acceptor_);
+    bridges_.set(*rules.options, state_.acceptor);
     spdlog::info("reload: {} users, {} tenants", rules.users->size(),
                  rules.options->tenants.size());
     log_who_is_let_in(*rules.users, state_.options);  // its listeners are those of the start
@@ -143,11 +150,7 @@ class Node {
     membership_.reset();  // news that still come are not for the emptied directory
     std::vector<caf::actor> running = observers();
     running.push_back(state_.cluster);
-    if (!core_.stop(running, [] {})) return false;
-    for (const caf::actor& actor : running) {
-      caf::anon_send_exit(actor, caf::exit_reason::user_shutdown);
-    }
-    if (!core_.wait_for_end()) return false;
+    if (!core_.stop(running, [] {}) || !core_.end(running)) return false;
     close_network();
     monitor_ = nullptr;
     state_.admin = nullptr;
@@ -160,50 +163,21 @@ class Node {
   /// True when everyone ended in time.
   bool stop() {
     is_stopping_ = true;
-    const std::vector<caf::actor> bridges = bridges_.actors();
-    if (!stop_and_wait(bridges) || !stop_and_wait(observers())) return false;
-    for (const caf::actor& one : bridges) {
-      caf::anon_send_exit(one, caf::exit_reason::user_shutdown);
+    if (!stop_clients(&node::Lifecycle::stop)) return false;
+    if (!stop_and_wait(stores()) || !core_.end(stores())) return false;
+    if (state_.cluster && (!stop_and_wait({state_.cluster}) || !core_.end({state_.cluster}))) {
+      return false;
     }
-    // The order is the design: no new clients, then the clients, then the actors that they need.
-    if (!stop_and_wait({acceptor_})) return false;
-    watch();
-    lifecycle_->stop();
-    while (go_on() && state_.state().phase == node::Phase::handing_over) {
-      core_.take_mail(std::chrono::milliseconds(20));
-    }
-    if (!are_clients_gone_) return false;
-    caf::anon_send_exit(state_.authenticator, caf::exit_reason::user_shutdown);
-    caf::anon_send_exit(state_.route_keeper, caf::exit_reason::user_shutdown);
-    caf::anon_send_exit(acceptor_, caf::exit_reason::user_shutdown);
-    for (const caf::actor& one : observers()) {
-      caf::anon_send_exit(one, caf::exit_reason::user_shutdown);
-    }
-    for (const caf::actor& loop_actor : state_.loop_actors) {
-      caf::anon_send_exit(loop_actor, caf::exit_reason::user_shutdown);
-    }
-    if (!stop_and_wait(stores())) return false;
-    for (const caf::actor& store : stores()) {
-      caf::anon_send_exit(store, caf::exit_reason::user_shutdown);
-    }
-    if (state_.cluster) {
-      if (!stop_and_wait({state_.cluster})) return false;
-      caf::anon_send_exit(state_.cluster, caf::exit_reason::user_shutdown);
-    }
-    if (!core_.wait_for_end()) return false;
     close_network();
-    bridges_.close();
-    acceptor_ = nullptr;
-    state_.acceptor = nullptr;
     monitor_ = nullptr;
     state_.admin = nullptr;
+    state_.acceptor = nullptr;
     state_.loop_actors.clear();
     state_.route_keeper = nullptr;
     state_.authenticator = nullptr;
     state_.stores = {};
     background_.stop();
     control_loop_->stop();
-    for (auto& loop : loops_) loop->stop();
     for (auto& loop : store_loops_) loop->stop();
     log_writer_->stop();
     const store::LogCounters log = log_writer_->log().counters();
@@ -226,6 +200,35 @@ class Node {
   }
 
  private:
+  Status await_service() {
+    for (;; core_.take_mail(std::chrono::milliseconds(20))) {
+      if (Status done = go_on(); !done || state_.state().has_loops()) return done;
+      if (!told_to_end()) continue;
+      // Nobody is served: there is nothing to end in order.
+      spdlog::warn("told to end before this node served; {}", state_.waits_for.get());
+      std::_Exit(ended(0));
+    }
+  }
+
+  /// The order is the design: no new clients, then the clients, then the actors that they need.
+  bool stop_clients(void (node::Lifecycle::*why)()) {
+    std::vector<caf::actor> all = bridges_.actors();
+    if (!stop_and_wait(all) || !stop_and_wait(observers()) || !core_.end(all)) return false;
+    if (!stop_and_wait({state_.acceptor})) return false;
+    watch();
+    std::invoke(why, *lifecycle_);
+    while (go_on() && state_.state().phase == node::Phase::handing_over) {
+      core_.take_mail(std::chrono::milliseconds(20));
+    }
+    all = state_.loop_actors;
+    all.insert(all.end(), {state_.authenticator, state_.route_keeper, state_.acceptor, monitor_,
+                           state_.admin});
+    if (!are_clients_gone_ || !core_.end(all)) return false;
+    bridges_.close();
+    for (auto& loop : loops_) loop->stop();
+    return true;
+  }
+
   /// The inputs of the lifecycle.
   caf::message_handler mail() {
     return {[this](const ClusterNews& told) {
@@ -248,8 +251,7 @@ class Node {
     if (network_ && !is_stopping_) membership_->watch_counters();  // a disk may hang
     lifecycle_->tick(
         Clock::monotonic_us(),
-        {.epoch_until_us = state_.epoch_until_us,
-         .leases_until_us = std::min(state_.act_until_us(), state_.serve_until(StoreKind::retain)),
+        {.leases_until_us = std::min(state_.act_until_us(), state_.serve_until(StoreKind::retain)),
          .disk_fails = (log_writer_ && log_writer_->failing()) || state_.stores_failing > 0,
          .disk_is_low = disk_watch_.is_low(state_.options.node)});
     for (const Notice& notice : lifecycle_->take_notices()) log_notice(notice);
@@ -289,6 +291,9 @@ class Node {
         break;
       case node::Step::close_clients:
         are_clients_gone_ = stop_and_wait(state_.loop_actors);
+        break;
+      case node::Step::end_loops:
+        tell_of({LivenessEpoch{state_.epoch.node, {}}, {}, {}});
         break;
     }
     return {};
@@ -357,22 +362,24 @@ class Node {
 
   void start_monitor() {
     std::optional<net::ListeningSocket> admin = std::move(admin_socket_);
-    control_loop_ = std::make_unique<Loop>(system_, 0, "control");
+    const bool is_first = !control_loop_;
+    if (is_first) control_loop_ = std::make_unique<Loop>(system_, 0, "control");
     if (admin) {
       spdlog::info("{}://{}/ for operators, /metrics",
                    admin->listener->has_tls() ? "https" : "http", net::name_of(*admin));
     }
     monitor_ = spawn_pinned<Monitor>(*control_loop_, state_, std::move(admin));
     core_.watch(monitor_);
+    if (!is_first) core_.send(monitor_, rules_.configured());
     state_.admin = spawn_admin(*control_loop_, state_);
     core_.watch(state_.admin);
-    control_loop_->start();
+    if (is_first) control_loop_->start();
   }
 
   /// Those that run from the start of the control loop on.
   std::vector<caf::actor> observers() const { return {monitor_, state_.admin}; }
 
-  /// A node of a cluster begins anew when its disk has failed. It must not end then, because no
+  /// A node of a cluster may start while its disk fails. It must not end then, because no
   /// service manager starts a node that has refused its data. False: waiting does not help.
   bool wait_for_disk(const Error& error) {
     if (!store::is_refusal_of_disk(error) || told_to_end()) return false;
@@ -423,7 +430,7 @@ class Node {
 
   Status open_listeners() {
     if (network_) {  // certificates may have been renewed while this node waited for its cluster
-      if (Status renewed = certificates_.renew(state_.options); !renewed) return renewed;
+      if (Status renewed = certificates_.renew(rules_.options()); !renewed) return renewed;
       auto sockets = state_.listeners.open();
       if (!sockets) return sockets.error();
       sockets_ = std::move(*sockets);
@@ -450,16 +457,22 @@ class Node {
     core_.watch(state_.authenticator);
     state_.route_keeper = system_.spawn(route_keeper, &state_);
     core_.watch(state_.route_keeper);
-    for (std::size_t i = 0; i < state_.connections.size(); ++i) {
-      loops_.push_back(std::make_unique<Loop>(system_, static_cast<std::uint16_t>(i)));
-      state_.loop_actors.push_back(spawn_pinned<LoopActor>(*loops_.back(), state_));
-      core_.watch(state_.loop_actors.back());
+    state_.loop_actors.resize(capacity_.loops);
+    std::vector<std::unique_ptr<Loop>> loops;
+    for (std::size_t i = 0; i < capacity_.loops; ++i) {
+      loops.push_back(std::make_unique<Loop>(system_, static_cast<std::uint16_t>(i)));
+      state_.loop_actors[i] = spawn_pinned<LoopActor>(*loops.back(), state_);
+      core_.watch(state_.loop_actors[i]);
     }
-    acceptor_ = spawn_pinned<Acceptor>(*loops_.front(), state_, std::move(sockets));
-    core_.watch(acceptor_);
-    state_.acceptor = acceptor_;
-    bridges_.set(state_.options, acceptor_);
-    const NodeServes serves{state_.epoch, state_.loop_actors, state_.route_keeper};
+    if (!loops_.empty()) rules_.tell();  // before any client comes
+    state_.acceptor = spawn_pinned<Acceptor>(*loops.front(), state_, std::move(sockets));
+    core_.watch(state_.acceptor);
+    loops_ = std::move(loops);
+    bridges_.set(rules_.options(), state_.acceptor);
+    tell_of({state_.epoch, state_.loop_actors, state_.route_keeper});
+  }
+
+  void tell_of(const NodeServes& serves) {
     for (const caf::actor& store : stores()) core_.send(store, serves);
     if (network_) core_.send(state_.cluster, serves);
   }
@@ -479,7 +492,6 @@ class Node {
   std::unique_ptr<LogWriter> log_writer_;
   Background background_;
   std::unique_ptr<Loop> control_loop_;
-  caf::actor acceptor_;
   caf::actor monitor_;
   std::vector<net::ListeningSocket> sockets_;  // until the acceptor has them
   std::optional<net::ListeningSocket> admin_socket_;
@@ -498,12 +510,16 @@ class Node {
   Bridges bridges_{system_, state_, core_};
 };
 
-/// Serves until a signal ends it (false), or until the node has to begin anew.
-bool serve(Node& node, const Reload& reload, ServiceManager& manager) {
-  while (node.why_begin_anew() == nullptr) {
+/// Serves until a signal ends it.
+Status serve(Node& node, const Reload& reload, ServiceManager& manager) {
+  for (;;) {
+    if (const char* why = node.why_begin_anew()) {
+      spdlog::warn("closing all clients, to begin anew: {}", why);
+      if (Status again = node.begin_anew(); !again) return again;
+    }
     const int signal =
         next_signal(std::chrono::milliseconds(until_beat_us(timing::kClusterTickMs) / 1000 + 1));
-    if (signal == SIGTERM || signal == SIGINT) return false;
+    if (signal == SIGTERM || signal == SIGINT) return {};
     if (signal == SIGHUP) {
       manager.reloading();
       reopen_log();
@@ -523,21 +539,20 @@ bool serve(Node& node, const Reload& reload, ServiceManager& manager) {
     write_last_lines();
     std::abort();
   }
-  return true;
 }
 
 }  // namespace
 
 int run_node(const config::Loaded& config, const Reload& reload, const Supervision& supervision) {
   hold_signals();
-  config::Options options = config.options;
+  const config::Options& options = config.options;
   if (const Status logs = start_logging(options.log, options.node.name); !logs) {
     std::fprintf(stderr, "%s\n", logs.error().message.c_str());
     return 1;
   }
   log_warnings(config.warnings);
   ServiceManager manager(supervision);
-  for (bool again = true; again;) {
+  for (;;) {
     Node node(options);
     if (const Status started = node.start(); !started) {
       if (node.left_own_cluster() && node.stop_waiting()) continue;
@@ -548,20 +563,18 @@ int run_node(const config::Loaded& config, const Reload& reload, const Supervisi
       return code;
     }
     manager.ready();
-    again = serve(node, reload, manager);
-    if (again) {
-      spdlog::warn("closing all clients, to begin anew: {}", node.why_begin_anew());
-    } else {
-      manager.stopping();
-      spdlog::info("stopping");
+    if (const Status served = serve(node, reload, manager); !served) {
+      log_errors("", served.error().message);
+      std::_Exit(ended(1));
     }
+    manager.stopping();
+    spdlog::info("stopping");
     if (!node.stop()) {
       spdlog::critical("did not stop in time");
       write_last_lines();
       std::abort();
     }
-    if (!again) break;
-    if (auto fresh = reload()) options = std::move(fresh->options);
+    break;
   }
   spdlog::info("stopped");
   return ended(0);

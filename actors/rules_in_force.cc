@@ -43,13 +43,17 @@ void RulesInForce::publish() {
       std::make_shared<const TenantRules>(TenantRules{users_, options_->tenants}));
 }
 
-void RulesInForce::apply() {
+void RulesInForce::tell() {
   config::Options options = *options_;
   options.tenants = tenant::with_changes(std::move(options.tenants), *changes_);
   const NewRules rules{users_, std::make_shared<const config::Options>(std::move(options))};
   node_.usage.set_limits(*rules.options);
   core_.send(node_.authenticator, rules);
   for (const caf::actor& loop_actor : node_.loop_actors) core_.send(loop_actor, rules);
+}
+
+void RulesInForce::apply() {
+  tell();
   std::size_t left = node_.loop_actors.size();
   bool late = false;
   while (left > 0 && !late) late = !core_.take_mail(kGrace, [&left](RulesTaken) { --left; });

@@ -23,6 +23,11 @@ class RulesInForce {
   void set(auth::DirectoryRef users, std::shared_ptr<const config::Options> options);
   /// Takes limits that operators have changed. Call it a few times a second while the node serves.
   void look();
+  /// For loops and an authenticator that were made anew, with the rules of the start. It waits for
+  /// nothing.
+  void tell();
+  NewRules configured() const { return {users_, options_}; }
+  const config::Options& options() const { return *options_; }
 
  private:
   void publish();

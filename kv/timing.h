@@ -51,9 +51,9 @@ inline constexpr std::uint64_t kLapsedUs = 3 * kRenewUs;
 /// clients; then it sends all clients away.
 inline constexpr std::uint64_t kHoldFramesMs = 400;
 inline constexpr std::uint64_t kRefuseClientsMs = 700;
-inline constexpr std::uint64_t kSendClientsAwayMs = 10'000;
-/// A node that cannot renew its epoch keeps its clients for so long, in case it can again.
-inline constexpr std::uint64_t kKeepClientsUs = 5'000'000;
+inline constexpr std::uint64_t kSendClientsAwayMs = 7000;
+/// A node that stops waits so long for the commits of its clients.
+inline constexpr std::uint64_t kAwaitCommitsUs = 5'000'000;
 
 // -- Stores
 
@@ -208,9 +208,8 @@ static_assert(kServeLeaseUs + 2 * kElectionUs < kLivenessUs, "an election ends n
 static_assert(kRenewUs + 4 * kIdleNetworkMs * 1000 < kLivenessUs / 2, "idle nodes renew in time");
 static_assert(kIdleNetworkMs * 1000 < kLedgerStandstillUs, "an idle tick is no standstill");
 static_assert(kHoldFramesMs * 1000 < kStuckUs, "a node that holds frames back is not stuck");
-static_assert(
-    kLivenessUs + kKeepClientsUs < kSendClientsAwayMs * 1000,
-    "a node that cannot renew its liveness epoch begins anew before its loops send clients away");
+static_assert(kLivenessUs < kSendClientsAwayMs * 1000 && kUnreadyUs < kSendClientsAwayMs * 1000,
+              "clients are sent away when their sessions are free, and not back to the same node");
 static_assert(kIdleSilenceUs < kSilentUs && kIdleSilenceUs < kStalledPeerUs &&
                   kIdleSilenceUs < kRelayBrokenUs && kIdleSilenceUs < kHeardUs,
               "an idle node is not taken for a silent one");

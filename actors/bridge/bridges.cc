@@ -38,6 +38,7 @@ std::vector<caf::actor> Bridges::actors() const {
 void Bridges::close() {
   all_.clear();
   if (loop_) loop_->stop();
+  loop_.reset();
 }
 
 }  // namespace skald::actors

@@ -76,7 +76,7 @@ caf::behavior ClusterActor::make_behavior() {
             cluster_.settle();
             carry_out();
           },
-          [this](const NodeServes&) { cluster_.serve(); },
+          [this](const NodeServes& serves) { cluster_.serve(serves.epoch.number.value != 0); },
           [this](LookWanted wanted) { return look(wanted); },
           [this](const OperatorCommand& wanted) { command(wanted); },
           [this](HandOver) {

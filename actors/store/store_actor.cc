@@ -74,6 +74,7 @@ caf::behavior StoreActor::make_behavior() {
           [this](const Evicted& evicted) { service_.sessions()->previous_gone(evicted); },
           [this](const NodeServes& serves) {
             serves_ = serves;
+            if (!serves.epoch.number) std::ranges::fill(askers_, nullptr);
             service_.serve(serves.epoch);
           },
           [](Tick) {},  // only wakes the loop: there is more to apply

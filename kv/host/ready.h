@@ -81,7 +81,7 @@ struct Ready {
   std::vector<Notice> notices;
   std::optional<bool> failing;               ///< the data cannot be written, or can again
   std::optional<Announcement> announcement;  ///< for the stores of all nodes
-  std::optional<Started> started;            ///< once
+  std::optional<Started> started;            ///< once for each start
   bool handed_over = false;                  ///< the answer to Store::hand_over()
   /// Last of all, also after the application's output.
   std::vector<std::pair<Asker, Replies>> replies;

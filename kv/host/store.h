@@ -54,6 +54,8 @@ class Store {
   Status open(range::HostStart found);
   /// Call this second, on the store's thread.
   void start();
+  /// Ready::started comes once more, when clients can be served.
+  void start_again() { has_started_ = false; }
   /// A tick is two calls. Between them the shell hands over the lazy frames that have waited.
   void begin_tick();
   void tick();

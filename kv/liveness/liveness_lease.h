@@ -32,10 +32,18 @@ class LivenessHolder {
   std::uint64_t ask(std::uint64_t now_us);
   /// The answer to a request. `duration_us` 0: not now.
   void granted(std::uint64_t number, std::uint64_t duration_us);
+  /// Its epoch is over. Answers to the requests so far say nothing of the next one.
+  void forget() {
+    first_number_ = next_number_;
+    until_us_ = 0;
+    sent_us_.clear();
+  }
+  bool has_forgotten(std::uint64_t number) const { return number < first_number_; }
   /// Until then the node may act for its clients.
   std::uint64_t until_us() const { return until_us_; }
 
  private:
+  std::uint64_t first_number_ = 0;
   std::uint64_t next_number_ = 1;
   std::uint64_t until_us_ = 0;
   std::map<std::uint64_t, std::uint64_t> sent_us_;  ///< of the last kLivenessUs

@@ -351,6 +351,13 @@ void Range::leadership() {
   }
 }
 
+void Range::repeat_intents() {
+  if (!leads_up_to_date()) return;
+  applier_->machine().leader_stopped();
+  leading_ = false;
+  leadership();
+}
+
 bool Range::settled() const {
   return initialised() && !raft_.config().joint() &&
          raft_.config_index() <= applier_->applied().index;

@@ -152,6 +152,8 @@ class Range {
   void request(const DataRequest& request, std::uint64_t wall_us);
   void read(const ReadRequest& request);
   void manage(const ManageRequest& request, std::uint64_t wall_us);
+  /// A leader has its machine repeat what it does when a leadership begins.
+  void repeat_intents();
   void campaign() { raft_.campaign(); }
   /// The store to hand the leadership to: its replica votes, is alive, and lacks least. None if
   /// this replica does not lead, or has heard of no such one lately.

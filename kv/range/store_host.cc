@@ -152,6 +152,14 @@ void StoreHost::surrender() {
   }
 }
 
+void StoreHost::repeat_intents() {
+  for (const auto& [id, range] : ranges_) {
+    if (slots_.at(id).dying) continue;
+    range->repeat_intents();
+    touch(id);
+  }
+}
+
 bool StoreHost::may_serve(RangeId id, std::uint64_t now_us) {
   const Range* range = find(id);
   return range != nullptr && now_us < range->serve_until_us();

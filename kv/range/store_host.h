@@ -150,6 +150,7 @@ class StoreHost {
   void flushed(RangeId range, const store::Applied& applied);
   /// The process ends: no replica here answers matches any more.
   void surrender();
+  void repeat_intents();
   void snapshot_arrived(RangeId range, ReplicaId to, ReplicaId from, raft::Term term,
                         StagedSnapshot staged);
   void snapshot_progress(RangeId range, ReplicaId to);

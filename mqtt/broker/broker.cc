@@ -104,7 +104,8 @@ void Broker::tick(std::uint64_t now_us) {
   publishes_.pass_on(nodes_.take_orphans());
   settle_nodes();
   send_away(drain_.due(loop_.now_ms), "an operator drains the node");
-  if (lease_.sends_clients_away()) send_away(SIZE_MAX, "this node has no serve lease");
+  if (lease_.sends_clients_away())
+    send_away(SIZE_MAX, "this node reaches no majority of its cluster");
 }
 
 void Broker::tick_lease() {
@@ -224,7 +225,7 @@ void Broker::session_over(Connection& connection) {
     sessions_.leave(connection);
     subscriptions_.announce(connection, false);
   }
-  const bool sent_away = (stopping_ || drain_.is_on()) && session.end() == End::shutting_down;
+  const bool sent_away = session.end() == End::shutting_down;
   attachments_.detach(connection, sent_away);
   sessions_.drop(connection);
   stalled_.drop(connection);

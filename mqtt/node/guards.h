@@ -6,12 +6,11 @@
 
 namespace skald::node {
 
-#define SKALD_NODE_GUARDS(X)                                                                     \
-  X(481, RemovedNeverServes, "a removed node does not begin to serve", "removal")                \
-  X(482, GivesUpWithoutEpoch, "a node that reaches no majority lets its clients go", "liveness") \
-  X(483, StopHandsOver, "a node that stops lets others lead first", "hand-over")                 \
-  X(484, StopGivesUp, "a stop does not wait for ever for commits", "liveness")                   \
-  X(485, UnreadyWithoutLease, "a node without a lease is not ready", "readiness")                \
+#define SKALD_NODE_GUARDS(X)                                                      \
+  X(481, RemovedNeverServes, "a removed node does not begin to serve", "removal") \
+  X(483, StopHandsOver, "a node that stops lets others lead first", "hand-over")  \
+  X(484, StopGivesUp, "a stop does not wait for ever for commits", "liveness")    \
+  X(485, UnreadyWithoutLease, "a node without a lease is not ready", "readiness") \
   X(486, UnreadyWithoutLeaders, "nor is one whose inbox ranges have no leaders", "readiness")
 
 SKALD_MAKE_GUARDS(SKALD_NODE_GUARDS)

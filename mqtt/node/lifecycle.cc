@@ -84,6 +84,7 @@ void Lifecycle::store_started(EpochNumber ended, std::uint64_t stamp_us) {
 /// The liveness epoch before it has a number, too, that has not ended yet.
 EpochNumber Lifecycle::begin_epoch(std::uint64_t node_time_ms) {
   enter(Phase::ending_last_epoch, kStores, 0);
+  has_epoch_ended_ = false;
   return EpochNumber{std::max(node_time_ms, ended_.value + 2)};
 }
 
@@ -101,13 +102,21 @@ void Lifecycle::epoch_ended() {
 }
 
 const char* Lifecycle::why_begin_anew() const {
-  if (has_epoch_ended_ || status_.must_leave)
-    return "the cluster has ended this liveness epoch of the node";
-  const std::uint64_t until_us = health_.epoch_until_us;
-  if (until_us == 0 || now_us_ <= until_us + timing::kKeepClientsUs) return nullptr;
-  if (!SKALD_GUARD(Guard::kGivesUpWithoutEpoch)) return nullptr;
-  return "this node has stood still, or reaches no majority of its cluster; if most nodes are "
-         "lost for good, see `skald ctl recover`";
+  const bool must = state_.phase == Phase::serving && (has_epoch_ended_ || status_.must_leave);
+  return must ? "the cluster has ended this liveness epoch of the node" : nullptr;
+}
+
+/// Nothing of an ended epoch is committed. Without its detaches, the state is as after a crash.
+void Lifecycle::begin_anew() {
+  enter(Phase::closing_clients, 0, 0);
+  steps_.push_back(Step::close_clients);
+  go_on();
+}
+
+void Lifecycle::clients_gone() {
+  enter(Phase::waiting_for_ranges, kStores, 0);
+  steps_.push_back(Step::end_loops);
+  go_on();
 }
 
 /// Clients of other nodes then wait for no election, and those here detach as usual.
@@ -144,15 +153,21 @@ void Lifecycle::go_on() {
                               "now (`skald ctl ranges` shows the voters)"});
     }
   } else if (state_.phase == Phase::handing_over && (awaited_ == 0 || is_late)) {
-    // Nothing of an ended epoch is committed. Without its detaches, the state is as after a crash.
-    enter(Phase::closing_clients, 0, why_begin_anew() == nullptr ? timing::kKeepClientsUs : 0);
+    enter(Phase::closing_clients, 0, has_epoch_ended_ ? 0 : timing::kAwaitCommitsUs);
     steps_.push_back(Step::close_clients);
   }
   const bool gives_up = state_.phase == Phase::closing_clients && start_.is_clustered &&
                         now_us_ >= give_up_us_ && SKALD_GUARD(Guard::kStopGivesUp);
   state_.cannot_commit = health_.disk_fails || gives_up;
   state_.disk_full = health_.disk_fails || health_.disk_is_low;
-  if (start_.is_clustered) state_.readiness = readiness();
+  if (!start_.is_clustered) return;
+  const Readiness before = std::exchange(state_.readiness, readiness());
+  if (state_.phase == Phase::serving && before != state_.readiness &&
+      state_.readiness == Readiness::no_lease) {
+    notices_.push_back({Notice::Level::warning,
+                        "this node has stood still, or reaches no majority of its cluster; if most "
+                        "nodes are lost for good, see `skald ctl recover`"});
+  }
 }
 
 /// A node that was ready stays so through an election: all would turn unready at once.

@@ -30,7 +30,9 @@ enum class Step : std::uint8_t {
   begin_epoch,
   open_listeners,  ///< and make the loops; then listens()
   hand_over,       ///< each store and the cluster; each answers by handed_over()
-  close_clients,   ///< the last one: when they are gone, the stores stop
+  close_clients,   ///< then the stores stop; after begin_anew(), clients_gone() follows
+  /// End the loops, and Service::serve() with an epoch of number 0. Each store starts again.
+  end_loops,
 };
 
 /// The node as it starts.
@@ -42,7 +44,6 @@ struct Start {
 
 /// The surroundings that a shell looks at, five times a second.
 struct Health {
-  std::uint64_t epoch_until_us = 0;                   ///< its liveness lease; 0: it has had none
   std::uint64_t leases_until_us = ~std::uint64_t{0};  ///< the first of all its leases to end
   bool disk_fails = false;
   bool disk_is_low = false;
@@ -67,13 +68,17 @@ class Lifecycle {
   /// Requires: state().has_loops(), and that no new clients come.
   void stop();
   void handed_over();
+  /// Stores, Raft and connections to other nodes go on. Requires: why_begin_anew(), and that no new
+  /// clients come.
+  void begin_anew();
+  void clients_gone();
 
   std::optional<Step> next_step();
   std::vector<Notice> take_notices() { return std::exchange(notices_, {}); }
   const State& state() const { return state_; }
   ClusterId cluster() const { return status_.cluster; }
   std::uint64_t newest_stamp_us() const { return stamp_us_; }
-  /// Why a node that serves has to stop and start again, for the log; null: it need not.
+  /// Why a node that serves needs a new liveness epoch, for the log; null: it need not.
   const char* why_begin_anew() const;
 
  private:

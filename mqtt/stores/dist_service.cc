@@ -44,6 +44,13 @@ const range::Range* DistService::dist_range() {
   return ranges.empty() ? nullptr : ranges.begin()->second.get();
 }
 
+void DistService::serve(LivenessEpoch epoch) {
+  Service::serve(epoch);
+  if (epoch.number) return;
+  liveness_.forget_own();
+  ready().liveness_lease = Ready::LivenessLease{};
+}
+
 void DistService::on_tick() {
   Service::on_tick();
   const range::Range* dist = dist_range();
@@ -63,8 +70,8 @@ void DistService::carry_out(NodeLiveness::Ready todo, const range::Range& dist) 
     end_epoch(epoch);
   }
   if (todo.begin) {
-    store().request({id, std::move(*todo.begin)}, [this](const range::Reply& reply) {
-      if (reply.outcome == range::Outcome::kDone) liveness_.known();
+    store().request({id, std::move(*todo.begin)}, [this, own = epoch()](const range::Reply& reply) {
+      if (reply.outcome == range::Outcome::kDone && own == epoch()) liveness_.known();
     });
   }
   for (const NodeId node : todo.hear_of_lapsed) {

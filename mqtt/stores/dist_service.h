@@ -23,6 +23,7 @@ class DistService final : public Service {
 
  private:
   std::shared_ptr<host::Replica> make_replica(std::shared_ptr<range::Range> range) override;
+  void serve(LivenessEpoch epoch) override;
   void on_tick() override;
   void on_failed() override { liveness_.stop_leading(); }
   void hear(NodeId from, std::string_view bytes) override;

@@ -112,7 +112,14 @@ liveness::RenewalAnswer NodeLiveness::answer(const liveness::Renewal& renewal,
   return answer;
 }
 
+void NodeLiveness::forget_own() {
+  holder_.forget();
+  known_ = ended_ = false;
+  lapsed_told_.clear();
+}
+
 void NodeLiveness::take(const liveness::RenewalAnswer& answer) {
+  if (holder_.has_forgotten(answer.number)) return;
   ended_ = ended_ || (answer.ended && SKALD_GUARD(broker::Guard::kEndedStops));
   holder_.granted(answer.number, answer.duration_us);
 }

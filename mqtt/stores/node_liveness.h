@@ -43,6 +43,8 @@ class NodeLiveness {
 
   /// `dist`: this node's replica of the dist range. `self`: its number is 0 until the node serves.
   Ready tick(const range::Range& dist, LivenessEpoch self, std::uint64_t now_us);
+  /// This node's epoch is over, and another one will begin.
+  void forget_own();
   void known() { known_ = true; }
   liveness::RenewalAnswer answer(const liveness::Renewal& renewal, const range::Range& dist,
                                  std::uint64_t now_us);

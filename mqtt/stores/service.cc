@@ -5,6 +5,7 @@
 
 #include "kv/host/store_id.h"
 #include "kv/timing.h"
+#include "mqtt/broker/guards.h"
 #include "mqtt/inbox/keys.h"
 #include "mqtt/stores/dist_service.h"
 #include "mqtt/stores/inbox_service.h"
@@ -18,6 +19,14 @@ Service::Service(const Options& options, store::DataStore& data, Node& node)
       epoch_{options.node, {}},
       ends_(options.kind, options.sweep),
       store_(options.store, data, node, *this, ready_) {}
+
+/// The loops of the last epoch may have left wills unpublished.
+void Service::serve(LivenessEpoch epoch) {
+  epoch_ = epoch;
+  if (!epoch.number) return store_.start_again();
+  if (!std::exchange(has_served_, true) || store_.host() == nullptr) return;
+  if (SKALD_GUARD(broker::Guard::kIntentsRepeated)) store_.host()->repeat_intents();
+}
 
 void Service::end_epoch(LivenessEpoch epoch) {
   ends_.end(epoch);

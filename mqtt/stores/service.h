@@ -36,8 +36,8 @@ class Service : protected host::Application {
   virtual ~Service() = default;
 
   /// The node's epoch has begun. Until then the store keeps its messages for loops and route
-  /// keeper.
-  void serve(LivenessEpoch epoch) { epoch_ = epoch; }
+  /// keeper. Number 0: the epoch is over, and so are its loops; Ready::started comes again.
+  virtual void serve(LivenessEpoch epoch);
   /// Ends the epoch, and those of its node before it, in all ranges: Ready::ended_here.
   void end_epoch(LivenessEpoch epoch);
   /// Takes the loops' inputs about sessions. Null but for the inbox store.
@@ -62,6 +62,7 @@ class Service : protected host::Application {
   const StoreKind kind_;
   Node& node_;
   LivenessEpoch epoch_;
+  bool has_served_ = false;
   EpochEnds ends_;
   Ready ready_;
   host::Store store_;

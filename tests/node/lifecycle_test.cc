@@ -56,7 +56,7 @@ BOOST_AUTO_TEST_CASE(a_stop_without_a_majority_gives_up_commits_and_does_not_bla
   lifecycle.tick(closing_us, {});
   BOOST_CHECK(steps_of(lifecycle) == (std::vector{Step::hand_over, Step::close_clients}));
   BOOST_TEST(!lifecycle.state().cannot_commit);
-  lifecycle.tick(closing_us + timing::kKeepClientsUs, {});
+  lifecycle.tick(closing_us + timing::kAwaitCommitsUs, {});
   BOOST_TEST(lifecycle.state().cannot_commit);
   BOOST_TEST(!lifecycle.state().disk_full);
 }

@@ -7,8 +7,8 @@
 // another node.
 //
 // Wills. The node may still lead an inbox range, but its routes may be stale, so that a will would
-// miss subscribers. Wills wait until the lease is back. If the node begins anew instead, their
-// intents are still open, and the next leader publishes them. Bound: the outboxes of the ranges.
+// miss subscribers. Wills wait until the lease is back. If the epoch ends instead, their
+// intents are still open, and are repeated. Bound: the outboxes of the ranges.
 //
 // Messages that a member of a shared group has left, when this node knows no other member or would
 // search for one. Newer members may have joined, so these messages wait, too. If the node's

@@ -232,15 +232,20 @@ Violation a_node_on_an_old_copy_of_its_directory_is_never_heard() {
   return node.directory().is_outdated ? Violation{} : Violation{"outdated", "the node goes on"};
 }
 
-/// 482, 485
+/// 485; 423 of mqtt/broker/guards.h
 Violation a_node_that_is_cut_off_turns_unready_and_lets_its_clients_go() {
   Site site(3);
+  const MqttConnection& client = site.connect_to(3, site.stage.session("c", 0));
   site.cut_off(3, true);
+  site.pass(timing::kUnreadyUs);
+  if (!site[3].is_ready()) return {"readiness", "a node is unready during an election"};
   site.pass(timing::kServeLeaseUs + 500 * kMillisecond);
   if (site[3].is_ready()) return {"readiness", "a node without a lease is ready"};
-  site.pass(timing::kLivenessUs + timing::kKeepClientsUs);
-  if (site[3].serves()) return {"liveness", "a node without a majority goes on"};
+  if (!client.is_open()) return {"liveness", "the client is sent away early"};
+  site.pass(timing::kSendClientsAwayMs * kMillisecond - timing::kUnreadyUs);
+  if (client.is_open()) return {"liveness", "a node without a majority keeps its clients"};
   site.cut_off(3, false);
+  site.pass(5 * kSecond);
   return site.in_balance();
 }
 

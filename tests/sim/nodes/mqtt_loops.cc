@@ -15,14 +15,16 @@ namespace skald::sim {
 // -- loops
 
 void MqttNode::tick_loops() {
-  after(broker::TimingWheel::kTickMs * kMillisecond, [this] { tick_loops(); });
+  after(broker::TimingWheel::kTickMs * kMillisecond, [this, epochs = epochs_] {
+    if (epochs == epochs_) tick_loops();
+  });
   for (const auto& loop : loops_) {
     tell(loop->index, [this](broker::Broker& broker) { broker.tick(scheduler_.now()); });
   }
 }
 
 void MqttNode::tell(std::uint16_t loop, std::function<void(broker::Broker&)> what) {
-  post(loop, [this, loop, what = std::move(what)] { input(*loops_[loop], what); });
+  post(loop, [this, to = loops_[loop].get(), what = std::move(what)] { input(*to, what); });
 }
 
 void MqttNode::send_clients_away() {
@@ -61,6 +63,7 @@ void MqttNode::read_trace(Loop& loop) {
 }
 
 void MqttNode::input(Loop& loop, const std::function<void(broker::Broker&)>& what) {
+  if (loop.has_ended) return;
   loop.broker->set_time(wall_us() / 1000);
   loop.broker->new_burst();
   loop.broker->set_disk(state().disk_full, state().cannot_commit);
@@ -79,6 +82,7 @@ void MqttNode::tell_loop_of(std::uint64_t session, std::function<void(broker::Br
 }
 
 void MqttNode::end_round(Loop& loop) {
+  if (loop.has_ended) return;
   loop.round_comes = false;
   loop.broker->set_time(wall_us() / 1000);
   loop.broker->new_burst();
@@ -101,11 +105,8 @@ void MqttNode::carry_out(Loop& loop) {
   }
   send_to_nodes(ready);
   if (!ready.route_requests.empty()) {
-    post(kKeeper, [this, route_requests =
-                             broker::RouteRequests{loop.index, std::move(ready.route_requests)}] {
-      keeper_->on_route_requests(route_requests);
-      carry_out_keeper();
-    });
+    tell_keeper([requests = broker::RouteRequests{loop.index, std::move(ready.route_requests)}](
+                    broker::RouteKeeper& keeper) { keeper.on_route_requests(requests); });
   }
   if (!ready.retain.empty()) request(StoreKind::retain, loop.index, std::move(ready.retain));
   for (broker::InboxRequest& inbox_request : ready.inbox)
@@ -139,7 +140,8 @@ void MqttNode::carry_out(Loop& loop) {
 
 void MqttNode::ask_inboxes(Actor asker, broker::InboxRequest inbox_request) {
   store(StoreKind::inbox)
-      .tell([asker, inbox_request = std::move(inbox_request)](stores::Service& service) {
+      .tell([asker = asker + epochs_ * kAskersOfEpoch,
+             inbox_request = std::move(inbox_request)](stores::Service& service) {
         if (const auto* requests = std::get_if<broker::Requests>(&inbox_request)) {
           service.store().request(asker, *requests);
         } else if (const auto* state = std::get_if<broker::SessionStateWanted>(&inbox_request)) {

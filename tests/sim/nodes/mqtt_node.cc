@@ -107,6 +107,7 @@ void MqttNode::crash() {
   mailboxes_.clear();
   sockets_.clear();  // their sessions use the workspaces of the loops
   loops_.clear();
+  ended_loops_.clear();
   keeper_.reset();
   control_.reset();
   receivers_.reset();
@@ -234,11 +235,7 @@ void MqttNode::beat(std::uint64_t beat_ms) {
     cluster_.links.tick(machine());
   }
   control_->beat(beat_ms);
-  if (!keeper_) return;
-  post(kKeeper, [this] {
-    keeper_->tick(scheduler_.now());
-    carry_out_keeper();
-  });
+  tell_keeper([this](broker::RouteKeeper& keeper) { keeper.tick(scheduler_.now()); });
 }
 
 void MqttNode::begin_epoch(EpochNumber number) {
@@ -279,6 +276,18 @@ void MqttNode::serve() {
   tick_loops();
 }
 
+void MqttNode::end_loops() {
+  ++epochs_;
+  keeper_.reset();
+  for (auto& loop : std::exchange(loops_, {})) {
+    loop->has_ended = true;
+    ended_loops_.push_back(std::move(loop));
+  }
+  for (const auto& store : stores_) {
+    store->tell([this](stores::Service& service) { service.serve({id_, {}}); });
+  }
+}
+
 // -- what is published to all
 
 std::string_view MqttNode::intern(std::string_view tenant) {
@@ -309,7 +318,8 @@ void MqttNode::carry_out(StoreKind kind, stores::Ready& ready) {
     });
   }
   if (ready.handed_over) control_->tell_lifecycle(&Lifecycle::handed_over);
-  if (std::ranges::count(ready.ended_here, epoch_before()) > 0 && store(kind).is_first_end()) {
+  if (std::ranges::count(ready.ended_here, epoch_before()) > 0 &&
+      store(kind).is_first_end(epoch_.number)) {
     control_->tell_lifecycle(&Lifecycle::last_epoch_ended);
   }
   if (ready.liveness_lease) epoch_until_ = ready.liveness_lease->until_us;
@@ -346,44 +356,40 @@ void MqttNode::tell_loops(stores::Ready& ready) {
                  [inbox_batch](broker::Broker& broker) { broker.on_inbox_batch(*inbox_batch); });
   }
   for (const auto& removal : ready.removals) {
-    post(kKeeper, [this, removal] {
-      keeper_->on_ended(removal.first, removal.second);
-      carry_out_keeper();
-    });
+    tell_keeper([removal](auto& keeper) { keeper.on_ended(removal.first, removal.second); });
   }
 }
 
 void MqttNode::send_replies(StoreKind of, Actor asker, broker::Replies replies) {
   const auto shared = std::make_shared<const broker::Replies>(std::move(replies));
-  if (asker == kKeeper) {
-    return post(kKeeper, [this, shared] {
-      keeper_->on_replies(*shared);
-      carry_out_keeper();
-    });
-  }
+  if (asker / kAskersOfEpoch != epochs_) return;
+  asker %= kAskersOfEpoch;
+  if (asker == kKeeper) return tell_keeper([shared](auto& keeper) { keeper.on_replies(*shared); });
   tell(static_cast<std::uint16_t>(asker), [of, shared](broker::Broker& broker) {
     of == StoreKind::retain ? broker.on_retain_replies(*shared) : broker.on_inbox_replies(*shared);
   });
 }
 
 void MqttNode::request(StoreKind of, Actor asker, broker::Requests requests) {
-  store(of).tell([asker, requests = std::move(requests)](stores::Service& service) {
-    service.store().request(asker, requests);
-  });
+  store(of).tell([asker = asker + epochs_ * kAskersOfEpoch, requests = std::move(requests)](
+                     stores::Service& service) { service.store().request(asker, requests); });
 }
 
-void MqttNode::carry_out_keeper() {
-  for (;;) {
-    broker::RouteKeeper::Ready ready = keeper_->take_ready();
-    if (ready.empty()) return;
-    for (const dispatch::NodeRoutes::Answer& answer : ready.answers) {
-      tell(static_cast<std::uint16_t>(answer.loop), [answer](broker::Broker& broker) {
-        broker.on_routes({{{answer.token, answer.outcome}}});
-      });
+void MqttNode::tell_keeper(std::function<void(broker::RouteKeeper&)> what) {
+  if (!keeper_) return;
+  post(kKeeper, [this, what = std::move(what), epochs = epochs_] {
+    if (epochs != epochs_) return;
+    what(*keeper_);
+    for (auto ready = keeper_->take_ready(); !ready.empty(); ready = keeper_->take_ready()) {
+      for (const dispatch::NodeRoutes::Answer& answer : ready.answers) {
+        tell(static_cast<std::uint16_t>(answer.loop), [answer](broker::Broker& broker) {
+          broker.on_routes({{{answer.token, answer.outcome}}});
+        });
+      }
+      if (!ready.dist.empty()) request(StoreKind::dist, kKeeper, std::move(ready.dist));
+      for (const broker::IntentsDone& done : ready.done) ask_inboxes(kKeeper, done);
     }
-    if (!ready.dist.empty()) request(StoreKind::dist, kKeeper, std::move(ready.dist));
-    for (const broker::IntentsDone& done : ready.done) ask_inboxes(kKeeper, done);
-  }
+  });
 }
 
 // -- other nodes

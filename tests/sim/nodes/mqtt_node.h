@@ -182,8 +182,8 @@ class MqttNode final : private broker::Shared {
   std::function<void()> on_epoch_over;
   /// It takes no more clients.
   std::function<void()> on_stopping;
-  /// It has stopped, and has to be started anew. Without this function it goes on, as if its main
-  /// thread were held up.
+  /// Its loops have ended, and a new epoch follows. Without this function the node goes on with the
+  /// old one, as if its main thread were held up.
   std::function<void()> on_begin_anew;
   std::string address;      ///< from its next start on
   bool is_retired = false;  ///< no client is sent to it
@@ -204,6 +204,9 @@ class MqttNode final : private broker::Shared {
   void ended_behind(const inbox::Name& name, inbox::Incarnation birth, inbox::Seq seq) override {
     stuck_.ended(name, birth, seq);
   }
+  std::uint32_t nodes() const override {
+    return static_cast<std::uint32_t>(cluster_.in_use().size());
+  }
   std::uint64_t silent_us(NodeId node) const override;
   EpochNumber ended(NodeId node) const override;
   broker::Leases leases() const override;
@@ -213,7 +216,8 @@ class MqttNode final : private broker::Shared {
   static constexpr Actor kKeeper = 100;
   static constexpr Actor kMain = 101;
   static constexpr Actor kControl = 102;
-  static constexpr Actor kStores = 200;  // and the kind of store
+  static constexpr Actor kAskersOfEpoch = 1000;  // to a store, each epoch has askers of its own
+  static constexpr Actor kStores = 200;          // and the kind of store
   StoreShell& store(StoreKind kind) const { return *stores_[static_cast<std::size_t>(kind) - 1]; }
 
   /// Messages are in the mailbox at once; each is handled some time after the one before.
@@ -233,8 +237,9 @@ class MqttNode final : private broker::Shared {
   LivenessEpoch epoch_before() const { return {id_, EpochNumber{epoch_.number.value - 1}}; }
   void begin_epoch(EpochNumber number);
   void serve();
+  void end_loops();
+  void tell_keeper(std::function<void(broker::RouteKeeper&)> what);
   void request(StoreKind of, Actor asker, broker::Requests requests);
-  void carry_out_keeper();
   void carry_out(StoreKind kind, stores::Ready& ready);
   void tell_loops(stores::Ready& ready);
   void send_replies(StoreKind of, Actor asker, broker::Replies replies);
@@ -276,6 +281,8 @@ class MqttNode final : private broker::Shared {
   std::map<Actor, std::deque<Letter>> mailboxes_;
   std::unique_ptr<broker::RouteKeeper> keeper_;
   std::vector<std::unique_ptr<Loop>> loops_;
+  std::vector<std::unique_ptr<Loop>> ended_loops_;  // letters for them may be under way
+  Actor epochs_ = 0;                                // that have ended in this process
   std::map<std::uint64_t, std::unique_ptr<Socket>> sockets_;
   std::uint64_t last_socket_ = 0;
   std::map<std::string, std::unique_ptr<std::string>, std::less<>> names_;

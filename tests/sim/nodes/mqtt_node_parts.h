@@ -56,6 +56,7 @@ struct MqttNode::Loop {
   std::unique_ptr<broker::Broker> broker;
   std::uint64_t traced = 0;  // the number of the last line
   bool has_stopped = false;
+  bool has_ended = false;
   bool round_comes = false;
   bool throttle_watched = false;
 };

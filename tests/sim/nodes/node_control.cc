@@ -57,14 +57,14 @@ void MqttNode::Control::stop(Letter then) {
   on_stopped_ = std::move(then);
   node_.serves_ = false;
   if (node_.on_stopping) node_.on_stopping();
+  if (state_.phase != node::Phase::serving) return;  // it is closing its clients already
   tell_lifecycle([](node::Lifecycle& lifecycle) { lifecycle.stop(); });
 }
 
 void MqttNode::Control::go_on() {
   if (cluster_) keep_counters();
   for (;;) {
-    lifecycle_.tick(now_us(), {.epoch_until_us = node_.epoch_until_,
-                               .leases_until_us = std::min(node_.leases().act_until_us,
+    lifecycle_.tick(now_us(), {.leases_until_us = std::min(node_.leases().act_until_us,
                                                            node_.leases().retain_until_us)});
     for (const Notice& notice : lifecycle_.take_notices()) say(notice.text);
     state_ = lifecycle_.state();
@@ -74,9 +74,16 @@ void MqttNode::Control::go_on() {
   }
   if (node_.serves_ && node_.on_begin_anew && lifecycle_.why_begin_anew() != nullptr) {
     say(lifecycle_.why_begin_anew());
-    stop(node_.on_begin_anew);
+    node_.serves_ = false;
+    node_.on_stopping();
+    lifecycle_.begin_anew();
+    return go_on();
   }
   if (state_.phase != node::Phase::closing_clients || !node_.are_loops_idle()) return;
+  if (!on_stopped_) {
+    lifecycle_.clients_gone();
+    return go_on();
+  }
   for (const auto& store : node_.stores_) {
     store->tell([](stores::Service& service) { service.store().stop(); });
   }
@@ -116,6 +123,10 @@ void MqttNode::Control::take(node::Step step) {
       return lifecycle_.handed_over();  // the cluster has nothing to hand over here
     case node::Step::close_clients:
       return node_.stop_loops();
+    case node::Step::end_loops:
+      node_.end_loops();
+      tell_cluster([](cluster::Cluster& cluster) { cluster.serve(false); });
+      return node_.on_begin_anew();
   }
 }
 

@@ -45,10 +45,7 @@ void Operator::start(MqttNode& node) {
   };
   node.on_epoch_over = [this, &node] { log("kill", node); };  // for its clients it is the same
   node.on_stopping = [this, &node] { log("stop", node); };
-  node.on_begin_anew = [this, &node] {
-    node.crash();
-    restart(node);
-  };
+  node.on_begin_anew = [this, &node] { await_service(node); };
   ++starts_;
   node.start();
   await_service(node);

@@ -43,8 +43,10 @@ class MqttNode::StoreShell final : private stores::Node {
   void on_peer(NodeId node, bool connected);
   /// A balancer's. `done` is called if the range carries it out.
   void manage(const balancers::Command& command, Letter done);
-  /// True once in each process: the actor answers each EndEpochEverywhere once.
-  bool is_first_end() { return !std::exchange(process_->has_ended_last_epoch, true); }
+  /// True once for each epoch: the actor answers each EndEpochEverywhere once.
+  bool is_first_end(EpochNumber epoch) {
+    return std::exchange(process_->ended_before, epoch) != epoch;
+  }
 
   /// Requires: the node is up.
   host::Store& store() const { return process_->service->store(); }
@@ -59,7 +61,7 @@ class MqttNode::StoreShell final : private stores::Node {
     std::uint64_t period_ms = timing::kTickMs;
     std::vector<std::pair<NodeId, wire::StoreFrame>> arrived;  // until the next collect()
     Status flushed;                                            // see actors/store/flush_barrier.h
-    bool has_ended_last_epoch = false;
+    EpochNumber ended_before;
     std::optional<host::Started> started;
     Micros serve_until = 0;
   };
