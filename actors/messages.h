@@ -118,7 +118,9 @@ struct LogSynced {
 };
 /// Disk thread -> store: its part of the log (LogWriter::read).
 struct LogRead {
-  std::shared_ptr<Result<range::HostStart>> found;
+  std::shared_ptr<Result<range::HostStart>> found;  ///< null: the answer to a fetch
+  store::ReplicaKey key{};
+  std::vector<raft::Entry> entries{};
 };
 /// Background -> store: a flush of the data has ended.
 struct DataFlushed {

@@ -106,11 +106,23 @@ void LogWriter::submit(store::WriteSet set, std::uint64_t commit, caf::actor who
   if (was_empty) wake_.notify_one();
 }
 
-void LogWriter::read(store::StoreNumber number, caf::actor who) {
+void LogWriter::read(store::StoreNumber number, range::AppliedIndexes applied, caf::actor who) {
+  read_in_turn([this, number, applied = std::move(applied), who = std::move(who)] {
+    caf::anon_send(who,
+                   LogRead{std::make_shared<Result<range::HostStart>>(contents(number, applied))});
+  });
+}
+
+void LogWriter::fetch(const range::LogFetch& fetch, caf::actor who) {
+  read_in_turn([this, fetch, who = std::move(who)] {
+    caf::anon_send(who, LogRead{nullptr, fetch.key, range::read_entries(*log_, fetch)});
+  });
+}
+
+void LogWriter::read_in_turn(std::function<void()> read) {
   {
     const std::lock_guard lock(mutex_);
-    waiting_.push_back(
-        {.set = {}, .commit = 0, .who = std::move(who), .read = true, .number = number});
+    waiting_.push_back({.set = {}, .commit = 0, .who = {}, .read = std::move(read)});
   }
   wake_.notify_one();
 }
@@ -206,23 +218,20 @@ bool LogWriter::wait_for_compaction() {
   return !stopping_;
 }
 
-Result<range::HostStart> LogWriter::contents(store::StoreNumber number) {
+Result<range::HostStart> LogWriter::contents(store::StoreNumber number,
+                                             const range::AppliedIndexes& applied) {
   if (!log_->status()) {
     if (!wait_for_compaction()) return Error{"the log cannot be read: the node is stopping"};
     if (Status reopened = log_->reopen(); !reopened) return reopened.error();
   }
-  return range::read_log(*log_, number);
+  return range::read_log(*log_, number, applied);
 }
 
 void LogWriter::finish(const std::deque<Job>& done) {
   for (const Job& job : done) {
-    if (!job.read) stats_.waiting.fetch_sub(1, std::memory_order_relaxed);
-    if (job.read) {
-      caf::anon_send(job.who,
-                     LogRead{std::make_shared<Result<range::HostStart>>(contents(job.number))});
-    } else {
-      caf::anon_send(job.who, LogSynced{job.commit});
-    }
+    if (job.read) return job.read();  // it is alone in its group
+    stats_.waiting.fetch_sub(1, std::memory_order_relaxed);
+    caf::anon_send(job.who, LogSynced{job.commit});
   }
 }
 

@@ -19,6 +19,7 @@
 #include <condition_variable>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -45,8 +46,10 @@ class LogWriter {
 
   /// Any thread. `who` gets LogSynced{commit} once `set` is synced, in order of submission.
   void submit(store::WriteSet set, std::uint64_t commit, caf::actor who);
-  /// Any thread. `who` gets LogContents{...} of its store as it is behind all that was submitted.
-  void read(store::StoreNumber number, caf::actor who);
+  /// Any thread. `who` gets LogRead of its store as it is behind all that was submitted.
+  void read(store::StoreNumber number, range::AppliedIndexes applied, caf::actor who);
+  /// Likewise for some entries.
+  void fetch(const range::LogFetch& fetch, caf::actor who);
 
   store::LogStore& log() { return *log_; }
   /// True while the disk refuses writes.
@@ -57,8 +60,7 @@ class LogWriter {
     store::WriteSet set;
     std::uint64_t commit = 0;
     caf::actor who;
-    bool read = false;
-    store::StoreNumber number = 0;
+    std::function<void()> read{};  // in place of all that
   };
 
   void run();
@@ -66,7 +68,9 @@ class LogWriter {
   void measure();
   bool write_until_done(const store::WriteSet& set);
   bool wait_for_compaction();
-  Result<range::HostStart> contents(store::StoreNumber number);
+  void read_in_turn(std::function<void()> read);
+  Result<range::HostStart> contents(store::StoreNumber number,
+                                    const range::AppliedIndexes& applied);
   void finish(const std::deque<Job>& done);
   void idle();
   void maybe_compact(bool idle);

@@ -35,7 +35,8 @@ Result<OpenedStores> open_stores(NodeState& node, store::DataDirectory* director
   for (const StoreKind kind : kStoreKinds) {
     auto data = open_data(directory, kind);
     if (!data) return data.error();
-    auto found = range::read_log(opened.log->log(), static_cast<store::StoreNumber>(kind));
+    auto found = range::read_log(opened.log->log(), static_cast<store::StoreNumber>(kind),
+                                 range::applied_indexes(**data));
     if (!found) return found.error();
     auto setup = std::make_shared<StoreSetup>(node, kind, std::move(*data), directory == nullptr,
                                               *opened.log, background);

@@ -50,7 +50,10 @@ caf::behavior StoreActor::make_behavior() {
   store_.start();
   return {[this](const RangeRequests& asked) { store_.request(asker(), asked.requests); },
           [this](LogSynced synced) { store_.logged(synced.commit); },
-          [this](const LogRead& read) { store_.reopened(std::move(*read.found)); },
+          [this](LogRead& read) {
+            read.found ? store_.reopened(std::move(*read.found))
+                       : store_.fetched(read.key, std::move(read.entries));
+          },
           [this](const DataFlushed& done) { store_.flushed(done.status); },
           [this](const DataTidied& done) { store_.tidied(done.status, done.worth); },
           [this](const EndEpochEverywhere& end) {
@@ -238,6 +241,7 @@ void StoreActor::use_disks(stores::Ready& ready) {
   Background& background = setup_->background;
   if (ready.flush_before_log) flush_barrier_.flush_first();
   if (!ready.log.empty()) flush_barrier_.submit(std::move(ready.log), ready.commit, self());
+  for (const range::LogFetch& fetch : ready.fetches) setup_->log.fetch(fetch, self());
   if (ready.flush) {
     background.submit([&data = store_.data(), self = self()] {
       caf::anon_send(self, DataFlushed{data.flush()});
@@ -255,7 +259,8 @@ void StoreActor::use_disks(stores::Ready& ready) {
   }
   if (!ready.reopen || flush_barrier_.is_busy()) return;
   flush_barrier_.reset();
-  if (store_.reopen()) setup_->log.read(store_.options().host.number, self());
+  if (!store_.reopen()) return;
+  setup_->log.read(store_.options().host.number, range::applied_indexes(store_.data()), self());
 }
 
 void StoreActor::log(const Notice& notice) {

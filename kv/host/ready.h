@@ -12,6 +12,7 @@
 #include "config/base/notice.h"
 #include "kv/landscape/landscape.h"
 #include "kv/range/load.h"
+#include "kv/range/store_host.h"
 #include "kv/store/data_types.h"
 #include "kv/store/log_types.h"
 #include "kv/wire/store_codec.h"
@@ -66,6 +67,8 @@ struct Ready {
   /// To be synced; then Store::logged(commit).
   store::WriteSet log;
   std::uint64_t commit = 0;
+  /// range::read_entries(), on the thread that writes the log; then Store::fetched().
+  std::vector<range::LogFetch> fetches;
 
   // Slow work, for another thread.
   bool flush = false;        ///< DataStore::flush(), then Store::flushed()

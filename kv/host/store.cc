@@ -283,6 +283,10 @@ void Store::logged(std::uint64_t commit) {
   if (host_) host_->logged(commit);
 }
 
+void Store::fetched(const store::ReplicaKey& key, std::vector<raft::Entry> entries) {
+  if (host_) host_->fetched(key, std::move(entries));
+}
+
 void Store::flushed(const Status& status) {
   upkeep_.flushed();
   cut_logs(status);
@@ -294,7 +298,7 @@ void Store::cut_logs(const Status& flush) {
     const auto flushed = data_.flushed(record.range);
     const range::Range* range = host_->find(record.range);
     if (range != nullptr && range->id() == record.replica && flushed) {
-      host_->flushed(record.range, *flushed);
+      host_->flushed(record.range, *flushed, !environment_.disk_is_full());
     }
   }
 }
@@ -371,6 +375,7 @@ void Store::take(range::HostReady& from) {
     ready_.flush_before_log = from.flush;
     ready_.log = std::move(from.log);
     ready_.commit = from.commit;
+    ready_.fetches = std::move(from.fetches);
   }
   for (auto& one : from.replies) answer(one.id, {}, std::move(one.reply));
   for (const range::HostReady::Effect& one : from.effects) {

@@ -92,6 +92,7 @@ class Store {
   // -- the disks: answers to the Ready
 
   void logged(std::uint64_t commit);
+  void fetched(const store::ReplicaKey& key, std::vector<raft::Entry> entries);
   void flushed(const Status& status);
   void tidied(const Status& status, std::optional<store::Garbage> worth);
   /// Returns true if `status` is a failure; the data cannot be used from then on.

@@ -34,7 +34,8 @@ namespace skald::range {
   X(133, BuryFlushed, "what a parent's children stand on is flushed before its log goes",          \
     "liveness")                                                                                    \
   X(134, ReadApplied, "a read is answered when its index is applied", "linearizable")              \
-  X(135, SnapshotMoves, "only a snapshot that gets further is kept alive", "liveness")
+  X(135, SnapshotMoves, "only a snapshot that gets further is kept alive", "liveness")             \
+  X(136, LogHeld, "the log is held while a snapshot is under way", "liveness")
 
 SKALD_MAKE_GUARDS(SKALD_RANGE_GUARDS)
 

@@ -1,7 +1,8 @@
 range_sources = files('applier.cc', 'backup_file.cc', 'command.cc', 'descriptor.cc',
   'first_replica.cc', 'host_messages.cc', 'host_start.cc', 'input.cc', 'command_channel_pieces.cc',
   'command_channels.cc', 'load.cc', 'range.cc', 'range_copies.cc', 'range_manage.cc',
-  'range_serve.cc', 'read_stores.cc', 'recovery.cc', 'serve_lease.cc', 'slow_disk.cc',
+  'range_serve.cc', 'read_stores.cc', 'recovery.cc', 'replica_log.cc', 'serve_lease.cc',
+  'slow_disk.cc',
   'snapshot_receiver.cc',
   'snapshot_sender.cc', 'store_host.cc', 'tombstone.cc')
 range_lib = static_library('skald_range', range_sources, include_directories: root,

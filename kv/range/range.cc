@@ -72,6 +72,8 @@ void Range::tick(std::uint64_t now_us) {
   if (halted_) return;
   raft_.tick(now_us);
   disk_.tick(raft_.last_index(), raft_.stable(), raft_.commit());
+  ++ticks_;
+  if (view_.held_bytes() > 0) cut_held();
   if (serves()) tick_serve(now_us);
   tick_change();
   tick_membership();
@@ -90,6 +92,7 @@ void Range::step(StoreId from, const raft::Message& message) {
   if (stores_.size() < 4 * raft::kMembersMax || stores_.contains(message.from)) {
     stores_[message.from] = from;
   }
+  if (raft_.progress().contains(message.from)) followers_[message.from].heard = ticks_;
   const bool leads = std::holds_alternative<raft::Heartbeat>(message.body) ||
                      std::holds_alternative<raft::Append>(message.body);
   if (leads && message.term >= raft_.term()) leaderless_ticks_ = 0;
@@ -434,6 +437,10 @@ RangeReady Range::take_ready() {
     }
   }
   answer_reads();
+  for (const raft::SnapshotRequest& request : ready.snapshots) {
+    followers_[request.to].copied_from = applier_->applied().index;
+  }
+  if (raft_.leads()) pending_.fetch = view_.take_wanted();
   pending_.snapshots = std::move(ready.snapshots);
   for (const raft::Event& event : ready.events) {
     if (event.kind == raft::Event::Kind::kToldRemoved) pending_.ask_membership = true;

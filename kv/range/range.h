@@ -6,8 +6,8 @@
 // its group and knows nothing yet: it votes, and waits for its first snapshot.
 //
 // Bounds: truncation limits the log in memory (Options::keep_entries behind the flushed state, and
-// hold_entries for followers). Raft's byte limits and Options::unapplied_entries limit proposals,
-// raft::Options::reads_max limits reads.
+// hold_entries for followers), and hold_bytes that on disk. Raft's byte limits and
+// Options::unapplied_entries limit proposals, raft::Options::reads_max limits reads.
 #pragma once
 
 #include <cstdint>
@@ -20,9 +20,9 @@
 #include <vector>
 
 #include "config/base/random.h"
-#include "kv/raft/memory_log.h"
 #include "kv/raft/raft.h"
 #include "kv/range/applier.h"
+#include "kv/range/replica_log.h"
 #include "kv/range/reply.h"
 #include "kv/range/requests.h"
 #include "kv/range/serve_lease.h"
@@ -35,8 +35,12 @@ namespace skald::range {
 struct RangeOptions {
   raft::Options raft;
   StoreId store;
-  std::uint64_t keep_entries = 1000;     ///< kept behind the flushed state, for slow followers
-  std::uint64_t hold_entries = 10'000;   ///< no active follower holds back more than this
+  std::uint64_t keep_entries = 1000;    ///< kept behind the flushed state, for slow followers
+  std::uint64_t hold_entries = 10'000;  ///< no active follower holds back more than this
+  /// Of older entries, held on disk only: so that a follower that gets a snapshot, or is far
+  /// behind, can go on from there. Beyond it, its copy begins again. 0: the shell fetches no
+  /// entries.
+  std::uint64_t hold_bytes = 0;
   std::uint64_t catch_up_entries = 100;  ///< a learner may vote when it lacks no more than these
   /// A learner that takes longer is given up; likewise new voters, most of which write nothing.
   std::uint32_t catch_up_ticks = timing::kCatchUpTicks;
@@ -87,6 +91,7 @@ struct RangeStart {
 ///    appended. `abandon`: a staged snapshot was not wanted, its spaces go.
 ///  - `log`: synced, with what other ranges have. Then Range::written(write_number), unless that
 ///    is 0.
+///  - `fetch`: read held entries from that index on, behind all earlier writes; Range::fetched().
 ///  - `replies`: may leave at once; the data behind them is in the batches of earlier applies.
 ///  - `effects`: of what was applied; those that are for leaders are there only if this is one.
 ///  - `snapshots`: to be sent; see raft/ready.h.
@@ -120,6 +125,7 @@ struct RangeReady {
   std::optional<StagedSnapshot> abandon;
   std::optional<store::ReplicaWrite> log;
   std::uint64_t write_number = 0;
+  std::optional<raft::Index> fetch;
   std::vector<Answer> replies;
   std::vector<ApplyResult::Effect> effects;
   std::vector<raft::SnapshotRequest> snapshots;
@@ -128,7 +134,7 @@ struct RangeReady {
 
   bool empty() const {
     return !serve_until_us && messages.empty() && !report && grants.empty() && !install &&
-           !abandon && !log && replies.empty() && effects.empty() && snapshots.empty() &&
+           !abandon && !log && !fetch && replies.empty() && effects.empty() && snapshots.empty() &&
            events.empty() && !ask_membership;
   }
 };
@@ -161,7 +167,9 @@ class Range {
   void store_disconnected(StoreId store);
   void written(std::uint64_t write_number);
   /// The data store has everything up to `index` on disk.
-  void flushed(const store::Applied& applied);
+  /// `may_hold`: the disk has room for Options::hold_bytes.
+  void flushed(const store::Applied& applied, bool may_hold = true);
+  void fetched(std::vector<raft::Entry> entries) { view_.fetched(std::move(entries)); }
   void snapshot_progress(ReplicaId to) { raft_.snapshot_progress(to); }
   void snapshot_finished(ReplicaId to, raft::Index index, bool ok) {
     raft_.snapshot_finished(to, index, ok);
@@ -204,7 +212,8 @@ class Range {
   const store::ReplicaKey& key() const { return key_; }
   ReplicaId id() const { return key_.replica; }
   bool is_installing() const { return installing_.has_value() || staged_.has_value(); }
-  const raft::MemoryLog& durable_log() const { return view_; }
+  const raft::MemoryLog& durable_log() const { return view_.memory(); }
+  std::uint64_t held_bytes() const { return view_.held_bytes(); }
   bool initialised() const { return applier_ != nullptr; }
   /// Requires: initialised().
   const Descriptor& descriptor() const { return applier_->descriptor(); }
@@ -289,11 +298,12 @@ class Range {
   bool caught_up(ReplicaId replica) const;
   bool try_voters();
   void maybe_truncate(const store::Applied& applied);
+  void cut_held();
 
   const RangeOptions options_;
   const store::ReplicaKey key_;
   const raft::Index replay_to_;
-  raft::MemoryLog view_;  ///< the durable part of the log
+  ReplicaLog view_;
   std::unique_ptr<Applier> applier_;
   bool rebuild_begun_ = false;
   bool rebuilding_ = false;
@@ -319,6 +329,13 @@ class Range {
   bool was_member_ = false;
   std::uint32_t leaderless_ticks_ = 0;
   std::optional<Error> halted_;
+  struct Follower {
+    std::uint64_t heard = 0;      ///< tick
+    raft::Index copied_from = 0;  ///< its snapshot has this index at least
+  };
+  std::map<ReplicaId, Follower> followers_;  ///< of a leader
+  std::uint64_t ticks_ = 0;
+  bool may_hold_ = true;
   SlowDisk disk_;
   RangeReady pending_;
 

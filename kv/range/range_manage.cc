@@ -191,7 +191,8 @@ void Range::end_change(Reply outcome) {
   reply(id, std::move(outcome));
 }
 
-void Range::flushed(const store::Applied& applied) {
+void Range::flushed(const store::Applied& applied, bool may_hold) {
+  may_hold_ = may_hold;
   if (initialised() && !halted_ && !installing_ && !staged_) maybe_truncate(applied);
 }
 
@@ -208,9 +209,26 @@ void Range::maybe_truncate(const store::Applied& applied) {
       if (progress.recently_active && near && progress.match > 0) to = std::min(to, progress.match);
     }
   }
-  if (to < view_.first_index() || to > view_.last_index()) return;
-  truncate_ = {to, *view_.term(to)};
-  view_.compact(to);
+  if (to > view_.last_index()) return;
+  view_.move_to_disk(to);
+  cut_held();
+}
+
+/// Otherwise the copy of a large and busy range would be too old whenever it has arrived.
+void Range::cut_held() {
+  if (installing_ || staged_ || raft_.log().installing()) return;
+  std::erase_if(followers_, [this](const auto& one) {
+    return !raft_.progress().contains(one.first) ||
+           ticks_ - one.second.heard > timing::kHoldLogTicks;
+  });
+  raft::Index needed_after = view_.last_index();
+  for (const auto& [replica, follower] : followers_) {
+    const raft::Index has = std::max(raft_.progress().at(replica).match, follower.copied_from);
+    if (has + 1 >= view_.first_index()) needed_after = std::min(needed_after, has);
+  }
+  const bool holds = may_hold_ && SKALD_GUARD(Guard::kLogHeld);
+  if (!view_.cut(needed_after, holds ? options_.hold_bytes : 0)) return;
+  truncate_ = {view_.first_index() - 1, *view_.term(view_.first_index() - 1)};
 }
 
 }  // namespace skald::range

@@ -7,8 +7,16 @@
 
 namespace skald::range {
 
+/// What the data has of each replica. Entries far before that are held for followers, and may be
+/// more than fit into memory: read_log() leaves them out.
+using AppliedIndexes = std::map<std::pair<RangeId, ReplicaId>, raft::Index>;
+AppliedIndexes applied_indexes(const store::DataStore& data);
+
 /// The logs and the records of one store, without its data.
-Result<HostStart> read_log(store::LogStore& log, store::StoreNumber number);
+Result<HostStart> read_log(store::LogStore& log, store::StoreNumber number,
+                           const AppliedIndexes& applied = {});
+/// Empty if the log cannot be read now.
+std::vector<raft::Entry> read_entries(store::LogStore& log, const LogFetch& fetch);
 void add_data(HostStart& found, const store::DataStore& data);
 
 }  // namespace skald::range

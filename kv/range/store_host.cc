@@ -130,11 +130,18 @@ void StoreHost::logged(std::uint64_t commit) {
   }
 }
 
-void StoreHost::flushed(RangeId id, const store::Applied& applied) {
+void StoreHost::flushed(RangeId id, const store::Applied& applied, bool may_hold) {
   if (Range* range = find(id)) {
-    range->flushed(applied);
+    range->flushed(applied, may_hold);
     touch(id);
   }
+}
+
+void StoreHost::fetched(const store::ReplicaKey& key, std::vector<raft::Entry> entries) {
+  Range* range = find(key.range);
+  if (range == nullptr || range->key() != key) return;
+  if (!entries.empty()) touch(key.range);  // otherwise it asks again with its next tick
+  range->fetched(std::move(entries));
 }
 
 void StoreHost::published(RangeId id, raft::Index index) {
@@ -327,6 +334,9 @@ void StoreHost::take(RangeId id, HostReady& ready) {
   if (from.log) {
     ready.log.replicas.push_back(std::move(*from.log));
     to_issue_.push_back({id, range.id(), slot.instance, from.write_number, false});
+  }
+  if (from.fetch) {
+    ready.fetches.push_back({range.key(), *from.fetch, range.durable_log().first_index()});
   }
   answer_queries(range, from.replies);
   for (auto& answer : from.replies) ready.replies.push_back(std::move(answer));

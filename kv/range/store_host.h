@@ -54,6 +54,13 @@ struct HostStart {
   std::vector<store::StoreRecord> records;
 };
 
+/// Entries from `from` on, and below `to`, as many as are read in a few milliseconds.
+struct LogFetch {
+  store::ReplicaKey key;
+  raft::Index from = 0;
+  raft::Index to = 0;
+};
+
 /// To be carried out in field order; writes of one call before those of the next.
 ///
 ///  - `serve`: see RangeReady::serve_until_us; 0 also when the replica is gone.
@@ -61,6 +68,7 @@ struct HostStart {
 ///  - `data`: written, each a batch of its own; then, if `flush`, the data store is flushed.
 ///  - `abandon`: spaces of snapshots that are not wanted.
 ///  - `log`: synced; then StoreHost::logged(commit), unless that is 0.
+///  - `fetches`: read from the log, behind all earlier writes; then StoreHost::fetched().
 ///  - `replies` and `effects` may leave at once.
 struct HostReady {
   struct Effect {
@@ -91,6 +99,7 @@ struct HostReady {
   std::vector<store::Space> abandon;
   store::WriteSet log;
   std::uint64_t commit = 0;
+  std::vector<LogFetch> fetches;
   std::vector<RangeReady::Answer> replies;
   std::vector<Effect> effects;
   std::vector<Snapshot> snapshots;
@@ -99,8 +108,8 @@ struct HostReady {
 
   bool empty() const {
     return serve.empty() && packets.empty() && data.empty() && !flush && abandon.empty() &&
-           log.empty() && replies.empty() && effects.empty() && snapshots.empty() &&
-           events.empty() && acks.empty();
+           log.empty() && fetches.empty() && replies.empty() && effects.empty() &&
+           snapshots.empty() && events.empty() && acks.empty();
   }
 };
 
@@ -147,7 +156,8 @@ class StoreHost {
   void logged(std::uint64_t commit);
   /// Needed with serve leases; see Range::published.
   void published(RangeId range, raft::Index index);
-  void flushed(RangeId range, const store::Applied& applied);
+  void flushed(RangeId range, const store::Applied& applied, bool may_hold = true);
+  void fetched(const store::ReplicaKey& key, std::vector<raft::Entry> entries);
   /// The process ends: no replica here answers matches any more.
   void surrender();
   void repeat_intents();

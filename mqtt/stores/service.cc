@@ -13,6 +13,12 @@
 
 namespace skald::stores {
 
+namespace {
+
+constexpr std::uint64_t kHoldLogBytes = std::uint64_t{8} << 30;
+
+}  // namespace
+
 Service::Service(const Options& options, store::DataStore& data, Node& node)
     : kind_(options.kind),
       node_(node),
@@ -56,6 +62,7 @@ std::unique_ptr<Service> make_service(Options options, store::DataStore& data, N
   host.number = static_cast<store::StoreNumber>(options.kind);
   host.range.store = store_of(options.node);
   if (options.store.alone) host.range.keep_entries = 0;  // no follower would ask for them
+  if (!options.store.alone) host.range.hold_bytes = kHoldLogBytes;
   if (options.kind == StoreKind::inbox) {
     host.make_machine = [] { return std::make_unique<inbox::Machine>(); };
     return std::make_unique<InboxService>(options, data, node);

@@ -30,7 +30,10 @@ void MqttNode::StoreShell::start() {
   options.store.seed = node_.random_.next();
   process_ = Process{};
   process_->service = stores::make_service(std::move(options), *data_, *this);
-  SKALD_ASSERT(store().open(*range::read_log(log_, store().options().host.number)).ok());
+  SKALD_ASSERT(store()
+                   .open(*range::read_log(log_, store().options().host.number,
+                                          range::applied_indexes(*data_)))
+                   .ok());
   store().start();
   for (const NodeId node : node_.control_->connected()) store().on_peer(node, true);
   round();
@@ -202,6 +205,13 @@ void MqttNode::StoreShell::use_disks(stores::Ready& ready) {
     node_.disk_.submit(
         {[this, set] { SKALD_ASSERT(log_.append(*set).ok()); },
          after_sync([this, commit = ready.commit](stores::Service&) { store().logged(commit); })});
+  }
+  for (const range::LogFetch& fetch : ready.fetches) {
+    auto entries = std::make_shared<std::vector<raft::Entry>>();
+    node_.disk_.submit({[this, entries, fetch] { *entries = range::read_entries(log_, fetch); },
+                        after_sync([this, entries, fetch](stores::Service&) {
+                          store().fetched(fetch.key, *entries);
+                        })});
   }
   if (ready.flush) in_background([this](stores::Service&) { store().flushed(data_->flush()); });
   if (ready.tidy) {
