@@ -54,6 +54,7 @@ class LoopActor final : public Pinned, private Loop::Client, private broker::Sha
   broker::Leases leases() const override;
   session::Stuck stuck_of(const inbox::Name& name, inbox::Incarnation birth) override;
   void ended_behind(const inbox::Name& name, inbox::Incarnation birth, inbox::Seq seq) override;
+  std::uint32_t nodes() const override { return node_.nodes; }
   std::uint64_t silent_us(NodeId node) const override;
   EpochNumber ended(NodeId node) const override;
 

@@ -74,6 +74,7 @@ void Router::tick(std::uint64_t now_us) {
       try_again(line, {});
     }
     for (Op& op : line.ops) {
+      if (op.seq == 0) break;  // none behind it has been sent
       if (is_first) op.sent_us = now_us;
       const std::uint64_t patience_us = options_.timeout_us + op.bytes.size() / kBytesPerUs;
       if (op.request == 0 || now_us_ - op.sent_us <= patience_us) continue;
@@ -112,7 +113,8 @@ void Router::pump(RangeId range, Line& line) {
   if (!to) return;
   std::uint64_t oldest = 0;
   for (const Op& op : line.ops) {
-    if (op.seq != 0 && (oldest == 0 || op.seq < oldest)) oldest = op.seq;
+    if (op.seq == 0) break;  // numbers are given in order
+    if (oldest == 0 || op.seq < oldest) oldest = op.seq;
   }
   std::size_t under_way = 0;
   for (Op& op : line.ops) {

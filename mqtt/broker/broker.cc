@@ -19,6 +19,9 @@ namespace {
 /// A tick that comes later than this was not delayed by work but by the process standing still.
 constexpr mqtt::TimeMs kStandstillMs = 1000;
 
+/// With so many SUBACKs and retained publishes open, fewer new clients are let in.
+constexpr std::size_t kBusyAcks = 256;
+
 void trace_end(const Session& session) {
   std::string why(event_name(event_of(session.end(), true)));
   if (*session.end_message() != '\0') why += std::string(": ") + session.end_message();
@@ -393,6 +396,7 @@ void Broker::end_round() {
   if (loop_.dispatch.has_batches()) loop_.send_batches(nullptr);  // what ended sessions left
   publishes_.insert_unawaited();
   held_.round();
+  attachments_.admit(subscriptions_.size() + held_.size() > kBusyAcks);
   send_requests();
   if (loop_.dispatch.has_batches()) loop_.send_batches(nullptr);
   if (loop_.dispatch.back_pressure().has_credits()) loop_.send_credits();

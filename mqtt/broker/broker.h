@@ -73,6 +73,7 @@ class Broker {
   LoopAuthority& authority() { return loop_.authority; }
   LoopRights& rights() { return loop_.rights; }
   const LeaseBarrier& lease() const { return lease_; }
+  const Admission& admission() const { return attachments_.admission(); }
   const config::Options& options() const { return loop_.node.options; }
   /// Where the connections read to.
   char* read_buffer() { return read_buffer_.get(); }

@@ -2,7 +2,7 @@ broker_dependencies = [config, store, range, route, landscape, liveness, auth, b
   inbox, retain, dispatch, session, tenant, trace]
 broker_sources = files('sessions/attachments.cc', 'broker.cc', 'connections/connection.cc',
   'connections/connection_login.cc', 'connections/connections.cc', 'connections/stalled_clients.cc',
-  'sessions/departures.cc', 'monitoring/events.cc',
+  'sessions/admission.cc', 'sessions/departures.cc', 'monitoring/events.cc',
   'publishing/held_publishes.cc', 'sessions/inbox_calls.cc', 'publishing/inbox_publishes.cc',
   'publishing/lease_barrier.cc', 'access/loop_authority.cc', 'monitoring/loop_stats.cc',
   'access/loop_rights.cc', 'loop_state.cc', 'publishing/node_deliveries.cc',

@@ -66,6 +66,8 @@ class Shared {
   virtual session::Stuck stuck_of(const inbox::Name& name, inbox::Incarnation birth) = 0;
   /// One more has; `seq` 0: behind nothing.
   virtual void ended_behind(const inbox::Name& name, inbox::Incarnation birth, inbox::Seq seq) = 0;
+  /// Those that are connected, and this one.
+  virtual std::uint32_t nodes() const { return 1; }
   /// How long another node has not been heard; ~0: it is not connected.
   virtual std::uint64_t silent_us(NodeId) const { return ~std::uint64_t{0}; }
   /// The newest epoch of another node that this node knows to have ended; 0: none.

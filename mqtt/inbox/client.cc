@@ -83,6 +83,11 @@ const Name* some_name_of(const Command& command, std::uint64_t number) {
   return insert->targets.empty() ? nullptr : &insert->targets[number % insert->targets.size()].name;
 }
 
+RangeId Client::range_for(const Name& name) const {
+  const range::Descriptor* where = router_.table().find(inbox_prefix(name));
+  return where == nullptr ? RangeId{} : where->id;
+}
+
 RangeId Client::range_of(const std::string& key) {
   notice_boundaries();
   if (moved_ > 0) {

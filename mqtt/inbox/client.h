@@ -83,6 +83,10 @@ class Client {
       : router_(channel, {}), throttle_(throttle) {}
 
   void learn(const range::Descriptor& descriptor) { router_.learn(descriptor); }
+  /// As far as it knows; 0: it knows none.
+  RangeId range_for(const Name& name) const;
+  /// Of all nodes.
+  void set_loops(std::uint32_t loops) { throttle_.set_loops(loops); }
   /// `token` comes back in a Completion; 0: nobody waits.
   void submit(const Name& name, Operation operation, std::uint64_t token);
   void insert(const mqtt::PublicationRef& publication, Manner manner,

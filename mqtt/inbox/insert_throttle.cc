@@ -25,8 +25,8 @@ InsertThrottle::Key InsertThrottle::key_of(const Name& name) {
 
 bool InsertThrottle::enter(Key key, const Quota& quota, std::size_t bytes) {
   Inbox& inbox = inboxes_[key];
-  inbox.window = std::max<std::uint64_t>(1, quota.messages / 4 / options_.loops);
-  inbox.bytes_window = quota.bytes / 4 / options_.loops;
+  inbox.window = std::max<std::uint64_t>(1, quota.messages / 4 / shares_);
+  inbox.bytes_window = quota.bytes / 4 / shares_;
   if (!inbox.queue.empty() || !inbox.is_open()) return false;
   ++inbox.on_way;
   inbox.bytes_on_way += bytes;

@@ -5,7 +5,7 @@
 // of its queue is used. From then on further messages wait here in their order, until the inbox
 // says that the queue is shorter; meanwhile single ones are let through, further and further apart,
 // to learn of it. No more is on the way to an inbox at a time than its queue's other half has
-// room for, in messages and in bytes, shared by all loops of the node. A message waits for
+// room for, in messages and in bytes, shared by all loops of all nodes. A message waits for
 // `wait_us` at the most and is then let through, to be taken or dropped and counted by the inbox; a
 // session that leaves its queue long for that time is slow, and nothing waits for it until it has
 // caught up. The queues of sessions that are away hold nothing up.
@@ -19,6 +19,7 @@
 
 #include <absl/container/flat_hash_map.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <utility>
@@ -45,7 +46,10 @@ class InsertThrottle {
   /// tick() is to be called this often while anything waits.
   static constexpr std::uint64_t kTickUs = 5000;
 
-  explicit InsertThrottle(const Options& options) : options_(options) {}
+  explicit InsertThrottle(const Options& options) : options_(options), shares_(options.loops) {}
+
+  /// Of all nodes. Windows are a quarter of a queue together, so twice as many loops fit.
+  void set_loops(std::uint32_t loops) { shares_ = std::max(options_.loops, (loops + 1) / 2); }
 
   static Key key_of(const Name& name);
 
@@ -111,6 +115,7 @@ class InsertThrottle {
   bool is_idle(const Inbox& inbox) const;
 
   const Options options_;
+  std::uint32_t shares_;
   std::uint64_t now_us_ = 0;
   absl::flat_hash_map<Key, Inbox> inboxes_;
   std::vector<Key> watched_;

@@ -51,12 +51,17 @@ Connection::Connection(Broker& broker, ClientTransport& transport, Peer peer)
 
 bool Connection::must_wait() const {
   const bool connecting = session_.state() == Session::State::connecting;
-  return session_.publish_blocked() || unleased_ ||
+  return session_.publish_blocked() || postponed_ ||
          (connecting && !(exchange_ && exchange_->awaits_client));
 }
 
-void Connection::await_lease() {
-  unleased_ = true;
+bool Connection::may_be_served() const {
+  return broker_.lease().serves_clients() &&
+         (session_.state() != Session::State::awaits_connect || !broker_.admission().is_full());
+}
+
+void Connection::postpone() {
+  postponed_ = true;
   rest();
   if (session_.is_traced()) {
     session_.tell_tracer(
@@ -92,9 +97,9 @@ void Connection::received(std::size_t n) {
     rest();
   }
   // After the read: all that was acknowledged anywhere before the client sent this is known here.
-  if (!unleased_ && !broker_.lease().serves_clients()) [[unlikely]]
-    await_lease();
-  if (aside_ || unleased_) {
+  if (!postponed_ && !may_be_served()) [[unlikely]]
+    postpone();
+  if (aside_ || postponed_) {
     input_.append(broker_.read_buffer() + (aside_ ? 0 : input_.size()), n);
     process_aside();
   } else {
@@ -105,15 +110,15 @@ void Connection::received(std::size_t n) {
 }
 
 void Connection::process_aside() {
-  if (unleased_ &&
+  if (postponed_ &&
       (session_.state() != Session::State::connected || !SKALD_GUARD(Guard::kUnleasedPinged))) {
     return read_on();
   }
-  if (session_.publish_blocked() || unleased_) {
+  if (session_.publish_blocked() || postponed_) {
     session_.was_not_read(broker_.now_ms());  // it is alive, though its packets have to wait
     processing_ = true;
     const Session::Event event =
-        session_.receive_past_block(input_, scan_, broker_.now_ms(), unleased_);
+        session_.receive_past_block(input_, scan_, broker_.now_ms(), postponed_);
     processing_ = false;
     broker_.burst_done(*this);
     if (event == Session::Event::closed) linger();
@@ -131,7 +136,8 @@ void Connection::ended() {
   bool waits = phase_ == Phase::open && must_wait();
   // A password is not compared for a client that is gone and wants nothing but to be let in.
   const bool will_waits = awaits_rights_ && session_.state() == Session::State::connecting;
-  if ((question_ != 0 || kept_out_ || will_waits) && input_.empty()) waits = false;
+  if ((question_ != 0 || kept_out_ || will_waits || awaits_admission) && input_.empty())
+    waits = false;
   if (!waits) {
     lost();
     return;
@@ -246,7 +252,7 @@ void Connection::released() {
 
 /// Serves the input that had to wait; then the client is read again, or its end takes effect.
 void Connection::serve_waiting() {
-  if (unleased_) return;
+  if (postponed_) return;
   broker_.workspace().aside_bytes -= std::exchange(aside_counted_, 0);
   const std::string waiting = std::exchange(input_, {});
   process(waiting);
@@ -288,13 +294,13 @@ void Connection::rest() {
 
 bool Connection::rested() {
   const std::uint64_t now = broker_.now_ms();
-  if (unleased_ && broker_.lease().serves_clients()) {
-    unleased_ = false;
+  if (postponed_ && may_be_served()) {
+    postponed_ = false;
     broker_.new_burst();
     if (session_.state() != Session::State::connecting || !must_wait()) serve_waiting();
   }
   const bool is_new = session_.state() != Session::State::connected;
-  if (unleased_ && is_new && broker_.lease().refuses_clients()) {
+  if (postponed_ && is_new && broker_.lease().refuses_clients()) {
     close(codec::ReasonCode::server_busy, End::server_busy, "this node has lost the others");
   }
   if (read_enough_ && in_.is_due(now)) {
@@ -306,7 +312,7 @@ bool Connection::rested() {
     writing_ = false;
     broker_.dispatch().mark_dirty(session_);
   }
-  return !read_enough_ && !sent_enough_ && !unleased_;
+  return !read_enough_ && !sent_enough_ && !postponed_;
 }
 
 // -- bytes to the client
@@ -382,7 +388,7 @@ void Connection::linger() {
     forget_question();
     broker_.session_over(*this);
     broker_.wheel().add(timer, broker_.now_ms() + kLingerMs);
-    read_enough_ = unleased_ = false;
+    read_enough_ = postponed_ = false;
     if (std::exchange(sent_enough_, false)) writing_ = false;
     set_reading(true);
     if (owed_ || !session_.output().empty()) {

@@ -95,7 +95,7 @@ class Connection {
   void on_timer();
 
   bool is_open() const { return phase_ == Phase::open; }
-  bool awaits_lease() const { return unleased_; }
+  bool awaits_lease() const { return postponed_; }
   /// The client has gone, though the broker has not read that yet.
   bool has_left() const { return is_open() && transport_.has_ended(); }
   /// The peer closed before it sent a byte of MQTT, as the health check of a load balancer does.
@@ -135,6 +135,7 @@ class Connection {
   std::uint32_t position = 0;     // in the list of connections
   bool buried = false;            // it ends with this round
   bool attached = false;          // its inbox knows it, or inbox::InMemorySessions
+  bool awaits_admission = false;  // its attach has not left
   bool visits = false;            // inbox::InMemorySessions
   bool counted = false;           // among the connections of its tenant
   bool lazy = false;              // in the list of those with something to tell their inbox
@@ -166,7 +167,8 @@ class Connection {
   void challenge(const std::string& data);
   void authenticate_again(const std::string& data);
   void on_authenticated(const auth::ConnectVerdict& verdict);
-  void await_lease();
+  bool may_be_served() const;
+  void postpone();
   void process(std::string_view in);
   void process_aside();
   bool carry_out(session::Session::Step step);
@@ -196,7 +198,7 @@ class Connection {
   bool owed_ = false;              // the transport has not taken all that it was given
   bool aside_ = false;             // what comes belongs behind input_
   bool read_enough_ = false;       // InBoundBandWidth: not read until rested()
-  bool unleased_ = false;          // input came without a lease: it waits until rested()
+  bool postponed_ = false;         // see may_be_served(): its input waits until rested()
   bool sent_enough_ = false;       // OutBoundBandWidth: nothing is written until rested()
   bool kept_out_ = false;          // by something that passes: tried again when the timer fires
   bool ended_early_ = false;       // the client closed while what it had sent must wait

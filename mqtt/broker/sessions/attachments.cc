@@ -53,10 +53,33 @@ void Attachments::attach(Connection& connection) {
                                    .arrival = inbox::Arrival(loop_.now_ms),
                                    .since_ms = loop_.now_ms});
   deadlines_.emplace_back(loop_.now_ms + inbox::Arrival::kPatienceMs, id);
-  submit(connection);
+  const bool needs_no_range = loop_.node.is_alone() && !session.connect_packet().will &&
+                              session.requested_expiry_s(session.limits()) == 0;
+  if (needs_no_range || connection.peer().own) return submit(connection);
+  const RangeId range = inbox_.range_for({connection.identity()->tenant, client_id});
+  const auto& will = session.connect_packet().will;
+  const std::size_t bytes =
+      sizeof(Connection) + (will ? will->payload.size() + will->topic.size() : 0);
+  if (admission_.enter(range, id, bytes, loop_.now_ms)) return submit(connection, range);
+  attaching_.at(id).line = range;
+  connection.awaits_admission = true;
 }
 
-void Attachments::submit(Connection& connection) {
+void Attachments::admit(bool is_busy) {
+  admission_.set_busy(is_busy);
+  while (const std::optional<std::uint64_t> session = admission_.next(loop_.now_ms)) {
+    Attaching& attaching = attaching_.at(*session);
+    const RangeId range = *std::exchange(attaching.line, std::nullopt);
+    attaching.connection->awaits_admission = false;
+    // Its patience with an earlier connection begins now.
+    attaching.arrival = inbox::Arrival(loop_.now_ms);
+    deadlines_.emplace_back(loop_.now_ms + inbox::Arrival::kPatienceMs, *session);
+    is_connecting(*attaching.connection) ? submit(*attaching.connection, range)
+                                         : admission_.answered(range);
+  }
+}
+
+void Attachments::submit(Connection& connection, std::optional<RangeId> admitted) {
   Session& session = connection.session();
   const std::string& tenant = connection.identity()->tenant;
   inbox::Attach attach;
@@ -76,8 +99,11 @@ void Attachments::submit(Connection& connection) {
   attach.quota.max_bytes = limits.max_queued_bytes;
   attach.quota.max_subscriptions = limits.max_subscriptions;
   attach.may_connect = TenantLimits::has_place(connection) || attaching.arrival.displaces();
-  if (attach_in_memory(connection, attach)) return;
-  AttachWait wait{.session = connection.session_id, .name = attach.name};
+  if (attach_in_memory(connection, attach)) {
+    if (admitted) admission_.answered(*admitted);
+    return;
+  }
+  AttachWait wait{.session = connection.session_id, .name = attach.name, .admitted = admitted};
   if (attach.expiry_s > 0) {  // it may turn out to be there already, and need no room
     wait.reserved = loop_.node.usage.reserve(tenant, TenantKey::total_persistent_sessions);
     attach.may_begin = wait.reserved;
@@ -98,6 +124,7 @@ bool Attachments::attach_in_memory(Connection& connection, const inbox::Attach& 
 
 void Attachments::completed(const AttachWait& wait, const inbox::Completion& completion) {
   const inbox::OperationResult& result = completion.result;
+  if (wait.admitted) admission_.answered(*wait.admitted);
   if (wait.reserved) {
     loop_.node.usage.release(wait.name.tenant, TenantKey::total_persistent_sessions);
   }
@@ -311,7 +338,8 @@ void Attachments::tick() {
     const std::uint64_t session = deadlines_.front().second;
     deadlines_.pop_front();
     const auto found = attaching_.find(session);
-    if (found != attaching_.end()) go_on(session, found->second.arrival.tick(loop_.now_ms));
+    if (found == attaching_.end() || found->second.line) continue;
+    go_on(session, found->second.arrival.tick(loop_.now_ms));
   }
   for (const std::uint64_t session : std::exchange(ask_again_, {})) {
     if (attaching_.contains(session)) go_on(session, inbox::Arrival::Next::enter);
@@ -336,6 +364,8 @@ void Attachments::refuse_waiting() {
 void Attachments::detach(Connection& connection, bool stopping) {
   const auto attaching = attaching_.find(connection.session_id);
   const bool accepted = attaching == attaching_.end();
+  if (!accepted && attaching->second.line)
+    admission_.withdraw(*attaching->second.line, connection.session_id);
   if (!accepted) attaching_.erase(attaching);
   if (!std::exchange(connection.attached, false)) {
     departures_.leave(connection.session_id, std::nullopt);

@@ -14,6 +14,7 @@
 
 #include "config/options.h"
 #include "mqtt/broker/loop_state.h"
+#include "mqtt/broker/sessions/admission.h"
 #include "mqtt/broker/sessions/departures.h"
 #include "mqtt/broker/sessions/inbox_calls.h"
 #include "mqtt/broker/sessions/late_routes.h"
@@ -49,6 +50,9 @@ class Attachments {
   /// See inbox::Settled.
   void settled(std::uint64_t session);
   void tick();
+  /// At the end of a round: attaches leave for which there is room now. See Admission::set_busy().
+  void admit(bool is_busy);
+  const Admission& admission() const { return admission_; }
 
   std::size_t size() const { return attaching_.size(); }
 
@@ -62,9 +66,10 @@ class Attachments {
     bool evicted = false;              // by a newer connection: closes after its CONNACK
     std::string rival{};               // the address of the connection that it has displaced
     LivenessEpoch occupied_by{};       // the node of the connection that has the session
+    std::optional<RangeId> line{};     // of Admission, while it waits there
   };
 
-  void submit(Connection& connection);
+  void submit(Connection& connection, std::optional<RangeId> admitted = {});
   bool attach_in_memory(Connection& connection, const inbox::Attach& attach);
   void answered(const AttachWait& wait, const inbox::OperationResult& result);
   void refuse(const AttachWait& wait, Connection& connection, const inbox::OperationResult& result);
@@ -83,6 +88,7 @@ class Attachments {
   LateRoutes& late_routes_;
   config::ForeignSession foreign_session_ = config::ForeignSession::refuse;
   std::map<std::uint64_t, Attaching> attaching_;  // by session
+  Admission admission_;
   std::vector<LivenessEpoch> lapsed_;
   std::vector<std::uint64_t> ask_again_;  // sessions whose state was not told; at the next tick
   /// When the patience of each ends; oldest first.

@@ -23,7 +23,8 @@ namespace skald::broker {
 struct AttachWait {
   std::uint64_t session = 0;
   inbox::Name name;
-  bool reserved = false;  // a place among the tenant's persistent sessions
+  bool reserved = false;              // a place among the tenant's persistent sessions
+  std::optional<RangeId> admitted{};  // see Admission
 };
 struct DetachWait {
   std::uint64_t session = 0;
@@ -85,6 +86,7 @@ class InboxCalls {
   explicit InboxCalls(LoopState& loop);
 
   void learn(const range::Descriptor& range) { client_.learn(range); }
+  RangeId range_for(const inbox::Name& name) const { return client_.range_for(name); }
 
   /// Nobody waits for the answer.
   void submit(inbox::Operation operation) { submit_under(0, std::move(operation)); }
@@ -118,7 +120,10 @@ class InboxCalls {
   }
 
   void on_replies(const Replies& replies);
-  void tick(std::uint64_t now_us) { client_.tick(now_us); }
+  void tick(std::uint64_t now_us) {
+    client_.set_loops(loop_.node.loops * loop_.node.shared.nodes());
+    client_.tick(now_us);
+  }
   /// Sends the gathered operations and returns completions. Call it again until there are none.
   std::vector<inbox::Completion> send();
   /// The wait that an answer ends, once.

@@ -19,6 +19,7 @@ using dispatch::SubscribeOutcome;
 
 /// This command channel's number; those of loops are their indexes.
 constexpr std::uint32_t kKeeperChannel = 1000;
+constexpr std::size_t kCommandsInFlight = 4;
 
 SubscribeOutcome outcome_of(dist::RouteResult result) {
   if (result == dist::RouteResult::full) return SubscribeOutcome::full;
@@ -45,26 +46,20 @@ std::uint64_t RouteKeeper::propose(const dist::ChangeRoutes& changes) {
   return op;
 }
 
-/// In as many commands as it takes.
 void RouteKeeper::propose_passed() {
-  if (changes_.changes.empty()) return;
-  std::vector<dist::RouteChange> changes = std::exchange(changes_.changes, {});
-  const Passed all = std::exchange(passed_, {});
-  const auto unanswered = std::make_shared<std::size_t>(0);
-  for (std::span<dist::RouteChange> rest(changes); !rest.empty(); ++*unanswered) {
-    const std::size_t done = changes.size() - rest.size();
-    const std::size_t count = dist::fit_in_command(rest);
+  std::span<dist::RouteChange> rest(changes_.changes);
+  auto waiters = passed_.begin();
+  while (!rest.empty() && sent_.size() < kCommandsInFlight) {
+    const auto count = static_cast<std::ptrdiff_t>(dist::fit_in_command(rest));
     dist::ChangeRoutes command;
     command.changes.assign(std::make_move_iterator(rest.begin()),
                            std::make_move_iterator(rest.begin() + count));
-    rest = rest.subspan(count);
-    Passed part{{}, all.intent_range, all.intent, unanswered};
-    if (!all.intent_range) {
-      const auto first = all.waiters.begin() + static_cast<std::ptrdiff_t>(done);
-      part.waiters.assign(first, first + static_cast<std::ptrdiff_t>(count));
-    }
-    sent_.emplace(propose(command), std::move(part));
+    sent_.emplace(propose(command), Passed(waiters, waiters + count));
+    rest = rest.subspan(static_cast<std::size_t>(count));
+    waiters += count;
   }
+  changes_.changes.erase(changes_.changes.begin(), changes_.changes.end() - std::ssize(rest));
+  passed_.erase(passed_.begin(), waiters);
 }
 
 void RouteKeeper::on_core_result(std::uint64_t batch, const route::Router::Result& result) {
@@ -80,21 +75,17 @@ void RouteKeeper::on_core_result(std::uint64_t batch, const route::Router::Resul
 void RouteKeeper::on_passed_result(const Passed& passed, const route::Router::Result& result) {
   // An earlier try may have been applied. Clients are closed soon; the next leader repeats intents.
   if (result.outcome == range::Outcome::kEnded) return;
-  if (passed.intent_range) {
-    if (--*passed.unanswered > 0) return;
-    ready_.done.push_back({passed.intent_range, {passed.intent}});
-    return;
-  }
   dist::Reply reply;
   if (result.outcome == range::Outcome::kDone) {
     auto decoded = dist::decode_reply(result.bytes);
     SKALD_ASSERT(decoded.ok());
     reply = std::move(*decoded);
   }
-  for (std::size_t i = 0; i < passed.waiters.size(); ++i) {
-    if (passed.waiters[i].token == 0) continue;
+  for (std::size_t i = 0; i < passed.size(); ++i) {
+    if (passed[i].intent_range) ready_.done.push_back({passed[i].intent_range, {passed[i].intent}});
+    if (passed[i].token == 0) continue;
     ready_.answers.push_back(
-        {passed.waiters[i].loop, passed.waiters[i].token,
+        {passed[i].loop, passed[i].token,
          i < reply.results.size() ? outcome_of(reply.results[i]) : SubscribeOutcome::failed});
   }
 }
@@ -114,8 +105,8 @@ void RouteKeeper::on_result(const route::Router::Result& result) {
 }
 
 RouteKeeper::Ready RouteKeeper::take_ready() {
-  propose_passed();
   for (;;) {
+    propose_passed();
     NodeRoutes::Ready core = core_.take_ready();
     ready_.answers.insert(ready_.answers.end(), core.answers.begin(), core.answers.end());
     for (const auto& proposal : core.proposals) {
@@ -136,7 +127,7 @@ void RouteKeeper::pass_through(std::uint16_t loop, const RouteRequest& request) 
                                         .filter = request.filter,
                                         .receiver = request.receiver},
                               .max_members = request.max_members});
-  passed_.waiters.push_back({loop, request.token});
+  passed_.push_back({loop, request.token});
 }
 
 void RouteKeeper::on_route_requests(const RouteRequests& route_requests) {
@@ -158,7 +149,6 @@ void RouteKeeper::on_route_requests(const RouteRequests& route_requests) {
 }
 
 void RouteKeeper::on_ended(RangeId range, const inbox::RemoveRoutes& remove) {
-  propose_passed();
   if (remove.routes.empty() || !SKALD_GUARD(Guard::kEndedRoutesGo)) {
     ready_.done.push_back({range, {remove.intent}});
     return;
@@ -176,10 +166,9 @@ void RouteKeeper::on_ended(RangeId range, const inbox::RemoveRoutes& remove) {
                                 .route = {.tenant = remove.name.tenant,
                                           .filter = std::string(parsed.filter),
                                           .receiver = std::move(receiver)}});
+    passed_.emplace_back();
   }
-  passed_.intent_range = range;
-  passed_.intent = remove.intent;
-  propose_passed();
+  passed_.back() = {.intent_range = range, .intent = remove.intent};  // commands apply in order
 }
 
 void RouteKeeper::on_replies(const Replies& replies) {

@@ -2,7 +2,8 @@
 //
 // Transient subscribers are gathered to one route a (filter, liveness epoch) by
 // dispatch::NodeRoutes; routes of group members and of inboxes pass through. Everything goes on one
-// command channel, in order.
+// command channel, in order. While a few commands are under way, further changes gather in the
+// next.
 //
 // A pure value; after each input its shell (actors/route_keeper_actor.h) calls take_ready() until
 // that is empty, and carries it out in field order.
@@ -11,7 +12,6 @@
 #include <absl/container/flat_hash_map.h>
 
 #include <cstdint>
-#include <memory>
 #include <utility>
 #include <vector>
 
@@ -46,18 +46,16 @@ class RouteKeeper {
   std::size_t filters() const { return core_.filters(); }
 
  private:
-  /// A loop that waits for a passed through change; token 0: nobody.
+  /// A loop that waits for a passed through change (token 0: none), or the intent that is done with
+  /// it.
   struct Waiter {
     std::uint16_t loop = 0;
     std::uint64_t token = 0;
-  };
-  /// A command of passed through changes: for loops, one waiter a change, or an intent.
-  struct Passed {
-    std::vector<Waiter> waiters;
-    RangeId intent_range;  // 0: no intent
+    RangeId intent_range{};
     std::uint64_t intent = 0;
-    std::shared_ptr<std::size_t> unanswered{};  // commands of the intent
   };
+  /// One for each change of a command.
+  using Passed = std::vector<Waiter>;
 
   std::uint64_t propose(const dist::ChangeRoutes& changes);
   void propose_passed();
@@ -68,7 +66,7 @@ class RouteKeeper {
 
   dispatch::NodeRoutes core_;
   route::Router router_;
-  dist::ChangeRoutes changes_;                                 // of the input being handled
+  dist::ChangeRoutes changes_;                                 // not proposed yet
   Passed passed_;                                              // who waits for them
   absl::flat_hash_map<std::uint64_t, Passed> sent_;            // by the router's op
   absl::flat_hash_map<std::uint64_t, std::uint64_t> batches_;  // op -> batch of the core
