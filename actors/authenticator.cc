@@ -1,6 +1,7 @@
 #include "actors/authenticator.h"
 
 #include <spdlog/spdlog.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include <atomic>
@@ -152,6 +153,8 @@ void set_options(Authenticator* self, NodeState& node, const config::Options& op
 }  // namespace
 
 caf::behavior hasher(caf::event_based_actor*, AuthCounters* counters) {
+  // Of this thread only: stores and RPC keep their leases through a storm of logins.
+  setpriority(PRIO_PROCESS, 0, getpriority(PRIO_PROCESS, 0) + 5);
   return {[counters](const Credentials& wanted) {
     ++counters->running;
     HashDone done{wanted.login, wanted.login.hash.matches(wanted.login.password)};
@@ -172,7 +175,7 @@ caf::behavior authenticator(Authenticator* self, NodeState* node) {
       });
   set_options(self, *node, node->options);
   self->state.token_checker = self->spawn<caf::detached + caf::linked>(token_checker, node);
-  const std::size_t hashers = node->hash_threads();
+  const std::size_t hashers = node->hash_threads;
   for (std::size_t i = 0; i < hashers; ++i) {
     self->state.idle.push_back(
         self->spawn<caf::detached + caf::linked>(hasher, &node->auth_counters));

@@ -11,13 +11,14 @@ namespace skald::actors {
 struct Capacity {
   std::size_t loops = 0;    ///< threads that serve connections
   std::size_t workers = 0;  ///< threads of CAF's scheduler
+  std::size_t hashers = 0;  ///< threads that compare passwords
   std::uint64_t descriptors = 0;
   std::uint64_t connections_max = 0;
   std::uint64_t queue_bytes_max = 0;  ///< of the queues of all sessions
 };
 
-/// As the options set it; the rest follows from cores and memory. Raises the process's limit of
-/// file descriptors as far as the system allows.
+/// As the options set it; the rest follows from the CPUs and the memory that the process may use.
+/// Raises the process's limit of file descriptors as far as the system allows.
 Capacity capacity_for(const config::Options& options);
 
 }  // namespace skald::actors

@@ -14,7 +14,6 @@
 #include <memory>
 #include <mutex>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "actors/admin/socket.h"
@@ -105,6 +104,7 @@ struct NodeState {
   LivenessEpoch epoch;
   std::uint64_t seed = 0;
   std::uint64_t connections_max = 0;  // by the limit of file descriptors
+  std::size_t hash_threads = 1;
   /// At the start; a reload sends the next one to each loop.
   auth::DirectoryRef users;
   AuthCounters auth_counters;
@@ -163,10 +163,6 @@ struct NodeState {
   caf::actor authenticator;
   caf::actor acceptor;
 
-  std::size_t hash_threads() const {
-    if (options.auth.hash_threads != 0) return options.auth.hash_threads;
-    return std::max(1U, std::thread::hardware_concurrency() / 2);
-  }
   /// False: a loop or a store stands still for so long that only a new start helps.
   bool is_alive() const {
     if (!state().has_loops()) return true;  // it waits for other nodes

@@ -1,11 +1,7 @@
 #include "actors/queue_memory.h"
 
 #include <spdlog/spdlog.h>
-#include <unistd.h>
 
-#include <algorithm>
-#include <fstream>
-#include <string>
 #include <utility>
 
 namespace skald::actors {
@@ -21,19 +17,6 @@ void QueueWatch::look(const QueueMemory& memory) {
   } else {
     spdlog::warn("queues of sessions have room again");
   }
-}
-
-std::uint64_t memory_there_is() {
-  const auto pages = static_cast<std::uint64_t>(sysconf(_SC_PHYS_PAGES));
-  std::uint64_t memory = pages * static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));
-  std::ifstream groups("/proc/self/cgroup");  // version 2: one line, "0::/path"
-  for (std::string line; std::getline(groups, line);) {
-    if (!line.starts_with("0::")) continue;
-    std::ifstream limit("/sys/fs/cgroup" + line.substr(3) + "/memory.max");
-    std::uint64_t bytes = 0;
-    if (limit >> bytes) memory = std::min(memory, bytes);  // or the word "max"
-  }
-  return memory;
 }
 
 }  // namespace skald::actors

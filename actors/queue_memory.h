@@ -29,7 +29,4 @@ class QueueWatch {
   bool full_ = false;
 };
 
-/// Memory of this machine, or of the control group that the process is in when that has less.
-std::uint64_t memory_there_is();
-
 }  // namespace skald::actors
