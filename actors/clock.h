@@ -34,8 +34,14 @@ class Clock {
   static std::uint64_t wall_ms();
   /// Microseconds of CLOCK_BOOTTIME.
   static std::uint64_t monotonic_us();
+  /// Cluster time (kv/timing.h): that divided by time_scale().
+  static std::uint64_t cluster_us() { return monotonic_us() / time_scale_; }
+  static std::uint64_t time_scale() { return time_scale_; }
+  /// Before any thread of a node runs.
+  static void set_time_scale(std::uint64_t scale) { time_scale_ = scale; }
 
  private:
+  static inline std::uint64_t time_scale_ = 1;
   std::mutex changing_;                  // of the offset
   std::atomic<bool> settled_ = false;    // written under changing_
   std::atomic<std::int64_t> offset_us_;  // wall clock minus boot time at start

@@ -4,6 +4,8 @@
 
 #include <caf/local_actor.hpp>
 
+#include "actors/clock.h"
+
 namespace skald::actors {
 
 namespace {
@@ -30,7 +32,7 @@ bool CoreActors::stop(const std::vector<caf::actor>& actors,
                       const std::function<void()>& meanwhile) {
   for (const caf::actor& actor : actors) main_->send(actor, Stop{});
   std::size_t left = actors.size();
-  const auto deadline = std::chrono::steady_clock::now() + kStopGrace;
+  const auto deadline = std::chrono::steady_clock::now() + kStopGrace * Clock::time_scale();
   while (left > 0 && std::chrono::steady_clock::now() < deadline) {
     take_mail(std::chrono::milliseconds(100), [&](const Stopped&) { --left; });
     meanwhile();
@@ -44,7 +46,7 @@ bool CoreActors::end(const std::vector<caf::actor>& actors) {
   };
   std::string unexpected = ended_;
   for (const caf::actor& actor : actors) main_->send_exit(actor, caf::exit_reason::user_shutdown);
-  const auto deadline = std::chrono::steady_clock::now() + kStopGrace;
+  const auto deadline = std::chrono::steady_clock::now() + kStopGrace * Clock::time_scale();
   while (std::ranges::any_of(watched_, is_ending) && std::chrono::steady_clock::now() < deadline) {
     take_mail(std::chrono::milliseconds(100));
   }

@@ -251,7 +251,7 @@ class Node {
   void watch() {
     if (network_ && !is_stopping_) membership_->watch_counters();  // a disk may hang
     lifecycle_->tick(
-        Clock::monotonic_us(),
+        Clock::cluster_us(),
         {.leases_until_us = std::min(state_.act_until_us(), state_.serve_until(StoreKind::retain)),
          .disk_fails = (log_writer_ && log_writer_->failing()) || state_.stores_failing > 0,
          .disk_is_low = disk_watch_.is_low(state_.options.node)});
@@ -552,6 +552,7 @@ int run_node(const config::Loaded& config, const Reload& reload, const Supervisi
     return 1;
   }
   log_warnings(config.warnings);
+  Clock::set_time_scale(options.cluster.time_scale);
   ServiceManager manager(supervision);
   for (;;) {
     Node node(options);

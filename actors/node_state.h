@@ -148,7 +148,7 @@ struct NodeState {
   /// To other nodes; null: there is no cluster.
   Network* network = nullptr;
   WaitsFor waits_for;  // nothing: clients are served
-  /// By CLOCK_BOOTTIME: until then this node's copies of routes and retained messages are those
+  /// In cluster time: until then this node's copies of routes and retained messages are those
   /// that a publish must see, and its epoch holds. After a socket read, loops look at
   /// act_until_us().
   std::array<std::atomic<std::uint64_t>, 4> serve_until_us{};  // by StoreKind; dist and retain
@@ -178,7 +178,7 @@ struct NodeState {
   std::uint64_t serve_until(StoreKind store) const {
     return serve_until_us[static_cast<std::size_t>(store)].load(std::memory_order_acquire);
   }
-  bool has_lease() const { return Clock::monotonic_us() < act_until_us(); }
+  bool has_lease() const { return Clock::cluster_us() < act_until_us(); }
   /// The ranges of each store when the node began to serve; command channels learn later ones from
   /// replies.
   std::array<std::vector<range::Descriptor>, 4> ranges;

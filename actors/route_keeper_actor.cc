@@ -54,7 +54,7 @@ caf::behavior route_keeper(Self self, NodeState* node) {
             carry_out(self, *node);
           },
           [self, node](Tick) {
-            self->state.core->tick(Clock::monotonic_us());
+            self->state.core->tick(Clock::cluster_us());
             carry_out(self, *node);
           }};
 }

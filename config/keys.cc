@@ -318,6 +318,9 @@ constexpr Key kKeys[] = {
    "disconnects the nodes that it revokes; empty = none", {}, Needs::reload_within_tls},
   {"cluster", "trusted_network", in<kCluster, &C::trusted_network>, 0, 1, "",
    "only the cluster's nodes can reach `port`, so it may listen beyond loopback without TLS", {}},
+  {"cluster", "time_scale", in<kCluster, &C::time_scale>, 1, 20, "",
+   "multiplies every timeout between nodes, for distant regions and throttled containers; the "
+   "same on all nodes, and changed only while all are stopped", {}},
   {"cluster", "balancer_libraries", in<kCluster, &C::balancer_libraries>, 0, 8, "path",
    "shared libraries with balancers of your own; see balancers/skald_balancer.h", {}},
 

@@ -238,6 +238,7 @@ struct ClusterOptions {
   std::string authority_file;
   std::string revoked_file;
   bool trusted_network = false;
+  std::uint32_t time_scale = 1;
   std::vector<std::string> balancer_libraries;  // balancers/skald_balancer.h
 
   bool operator==(const ClusterOptions&) const = default;

@@ -37,6 +37,11 @@ Verdict judge_hello(const Hello& ours, const Hello& theirs) {
     return refuse("its [cluster] env is \"" + theirs.env + "\", that of this node \"" + ours.env +
                   "\"");
   }
+  if (ours.time_scale != theirs.time_scale) {
+    return refuse("its [cluster] time_scale is " + std::to_string(theirs.time_scale) +
+                  ", that of this node " + std::to_string(ours.time_scale) +
+                  "; to change it, stop all nodes first");
+  }
   if (theirs.protocol < ours.oldest_protocol || ours.protocol < theirs.oldest_protocol) {
     return refuse("its version " + theirs.version + " and " + ours.version +
                   " of this node are too far apart; update one release at a time");
@@ -62,7 +67,8 @@ bool is_outdated(const Hello& node, const Hello& witness) {
 }
 
 bool takes_time_of(const Hello& ours, const Hello& theirs) {
-  return theirs.has_epoch && !ours.has_epoch && apart(ours, theirs) > timing::kMaxClockDifferenceMs;
+  return theirs.has_epoch && !ours.has_epoch &&
+         apart(ours, theirs) > timing::kMaxClockDifferenceMs * ours.time_scale;
 }
 
 std::string common_name(const std::string& env, const std::string& node) {
@@ -87,7 +93,7 @@ std::vector<Difference> differences(const Hello& ours, const Hello& theirs) {
   // A hello that has waited, in the network or during a standstill, looks like a clock that is
   // behind. So only the node whose own clock is behind tells of the difference.
   const std::uint64_t ms = theirs.clock_ms > ours.clock_ms ? apart(ours, theirs) : 0;
-  if (ms > timing::kMaxClockDifferenceMs) {
+  if (ms > timing::kMaxClockDifferenceMs * ours.time_scale) {
     found.push_back({"clock", "has a clock that is " + std::to_string(ms) +
                                   " ms ahead of that of this node: set both by NTP"});
   }

@@ -16,8 +16,8 @@
 namespace skald::gossip {
 
 /// The version of the messages between nodes. A release speaks its own and that of the last one.
-inline constexpr std::uint32_t kProtocol = 2;  // 2: messages travel as PUBLISH packets
-inline constexpr std::uint32_t kOldestProtocol = 2;
+inline constexpr std::uint32_t kProtocol = 3;  // 3: messages name the session of their publisher
+inline constexpr std::uint32_t kOldestProtocol = 3;
 
 struct Hello {
   std::uint64_t cluster = 0;  ///< 0: not settled, it may still join any
@@ -27,7 +27,8 @@ struct Hello {
   std::uint64_t process = 0;  ///< random for each start; the network sets it
   std::uint32_t oldest_protocol = kOldestProtocol;
   std::uint32_t protocol = kProtocol;
-  std::string version;  ///< of the program, for log lines
+  std::uint32_t time_scale = 1;  ///< leases are safe only if all nodes agree on it
+  std::string version;           ///< of the program, for log lines
   /// Node time when it was said; the network sets it. 0: that was too long ago to be compared.
   std::uint64_t clock_ms = 0;
   bool has_epoch = false;                 ///< it serves, or is about to; the network sets it

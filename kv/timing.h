@@ -2,6 +2,9 @@
 //
 // The end of a name is its unit. A tick is that of Raft, kTickMs. This file includes nothing of
 // Skald, so gossip/ may use it, too. Deadlines that a client sees are in docs/waits.md.
+//
+// All are in cluster time, which runs `cluster.time_scale` times slower than the clock: shells slow
+// down the time and the ticks that they give to cores (actors/clock.h).
 #pragma once
 
 #include <cstdint>

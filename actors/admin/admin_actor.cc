@@ -120,7 +120,7 @@ void AdminActor::tick() {
     console_open_.reset();
   }
   own_.tick(now_us);
-  gatherings_.tick(now_us);
+  gatherings_.tick(Clock::cluster_us());
   carry_out_gatherings();
   std::erase_if(askers_,
                 [now_us](const auto& one) { return now_us - one.second.since_us > kForgetUs; });

@@ -59,7 +59,7 @@ void AdminActor::gather(std::uint64_t asker, const admin::Question& question) {
     actors = 0;
   }
   const std::string bytes = frame_of(Frame::question, asker, admin::encode(question));
-  gatherings_.begin(asker, question, actors, nodes, Clock::monotonic_us());
+  gatherings_.begin(asker, question, actors, nodes, Clock::cluster_us());
   for (const NodeId node : nodes) {
     const bool sent = node_.network->send(node, Channel::bulk, Port::admin, bytes);
     if (!sent) gatherings_.lost(node);

@@ -25,7 +25,7 @@ caf::behavior BalancerActor::make_behavior() {
 }
 
 void BalancerActor::look(const balancers::View& view) {
-  for (balancers::Command& command : pace_.due(balancer_.plan(view), view, Clock::monotonic_us())) {
+  for (balancers::Command& command : pace_.due(balancer_.plan(view), view, Clock::cluster_us())) {
     std::string& asked = asked_[command.range];
     asked = describe(command, view);
     node_.balancers.decided(full_name_, node_.clock.now_ms(),

@@ -28,7 +28,7 @@ ClusterActor::ClusterActor(caf::actor_config& config, NodeState& node, cluster::
       tenant_news_(node.usage) {}
 
 caf::behavior ClusterActor::make_behavior() {
-  ticker_.emplace(loop().base(), timing::kClusterTickMs, [this] {
+  ticker_.emplace(loop().base(), timing::kClusterTickMs * Clock::time_scale(), [this] {
     enter();
     tick();
   });
@@ -138,7 +138,8 @@ ClusterSeen ClusterActor::look(LookWanted wanted) {
   ClusterSeen seen{wanted.round, cluster_.self().cluster, {}, cluster_.controls().switched_off()};
   for (const cluster::NodeSeen& one : cluster_.nodes()) {
     seen.nodes.push_back({one.known.node, one.known.name, one.known.endpoint, one.is_connected,
-                          one.silent_us / 1000, EpochNumber{}, one.leaves, one.drains});
+                          one.silent_us / 1000 * Clock::time_scale(), EpochNumber{}, one.leaves,
+                          one.drains});
   }
   return seen;
 }

@@ -38,7 +38,7 @@ class ClusterActor final : public Pinned, private cluster::Environment {
     caf::actor actor;
   };
 
-  std::uint64_t now_us() const override { return Clock::monotonic_us(); }
+  std::uint64_t now_us() const override { return Clock::cluster_us(); }
   std::uint64_t wall_us() const override { return node_.clock.now_us(); }
   std::uint64_t silent_us(NodeId node) const override { return node_.network->silent_us(node); }
   std::string refusal() const override { return node_.network->refusal(); }

@@ -105,8 +105,7 @@ void Membership::watch_counters() {
   const auto write = [this](const gossip::Counters& next) {
     return write_counters(next, kCurrent);
   };
-  if (!counters_->keep(node_.counters.get(), Clock::monotonic_us(), node_.has_lease(), write))
-    return;
+  if (!counters_->keep(node_.counters.get(), Clock::cluster_us(), node_.has_lease(), write)) return;
   node_.counters.change([this](gossip::Counters& told) { told.count = counters_->get().count; });
   node_.network->counted();
 }

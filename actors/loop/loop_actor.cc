@@ -46,7 +46,7 @@ caf::behavior LoopActor::make_behavior() {
   ticker_.emplace(loop().base(), broker::TimingWheel::kTickMs, [this] {
     enter();
     new_burst();
-    broker_.tick(Clock::monotonic_us());
+    broker_.tick(Clock::cluster_us());
   });
   throttle_event_ = evtimer_new(loop().base(), &LoopActor::on_throttle, this);
   SKALD_ASSERT(throttle_event_ != nullptr);
@@ -124,7 +124,7 @@ void LoopActor::on_throttle(evutil_socket_t, short, void* self) noexcept {
   auto* loop_actor = static_cast<LoopActor*>(self);
   loop_actor->enter();
   loop_actor->new_burst();
-  loop_actor->broker_.tick_throttle(Clock::monotonic_us());
+  loop_actor->broker_.tick_throttle(Clock::cluster_us());
 }
 
 void LoopActor::on_round() noexcept {
@@ -151,7 +151,7 @@ session::Stuck LoopActor::stuck_of(const inbox::Name& name, inbox::Incarnation b
 
 broker::Leases LoopActor::leases() const {
   if (node_.network == nullptr) return {};
-  return {Clock::monotonic_us(), node_.act_until_us(), node_.epoch_until_us,
+  return {Clock::cluster_us(), node_.act_until_us(), node_.epoch_until_us,
           node_.serve_until(StoreKind::retain)};
 }
 

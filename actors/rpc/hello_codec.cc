@@ -59,6 +59,7 @@ void write_hello(const gossip::Hello& hello, schema::Hello::Builder to) {
   to.setProcess(hello.process);
   to.setOldestProtocol(hello.oldest_protocol);
   to.setProtocol(hello.protocol);
+  to.setTimeScale(hello.time_scale);
   to.setVersion(hello.version);
   to.setClockMs(hello.clock_ms);
   to.setHasEpoch(hello.has_epoch);
@@ -79,6 +80,7 @@ gossip::Hello read_hello(schema::Hello::Reader from) {
   hello.process = from.getProcess();
   hello.oldest_protocol = from.getOldestProtocol();
   hello.protocol = from.getProtocol();
+  hello.time_scale = from.getTimeScale();
   hello.version = text(from.getVersion());
   hello.clock_ms = from.getClockMs();
   hello.has_epoch = from.getHasEpoch();

@@ -71,7 +71,7 @@ void KjLoop::serve(const std::function<void(KjLoop&)>& prepare, std::function<vo
   observer_ = &observer;
   tasks_ = &tasks;
   end_ = end.fulfiller.get();
-  ticked_us_ = Clock::monotonic_us();
+  ticked_us_ = Clock::cluster_us();
   const auto failed = kj::runCatchingExceptions([&] { prepare(*this); });
   KJ_IF_MAYBE (exception, failed) {
     ready(Error{brief(*exception)});
@@ -122,7 +122,7 @@ void KjLoop::run_jobs() {
 void KjLoop::tick() {
   // A tick that comes late says nothing about other nodes: their messages of that time are not read
   // yet.
-  const std::uint64_t now_us = Clock::monotonic_us();
+  const std::uint64_t now_us = Clock::cluster_us();
   awake_us_ +=
       std::min(now_us - ticked_us_, (timing::kNetworkTickMs + timing::kNetworkJitterMs) * 1000);
   ticked_us_ = now_us;
@@ -131,9 +131,10 @@ void KjLoop::tick() {
   // that of the following beat.
   const std::uint64_t period_ms =
       in_idle_mode() ? 2 * timing::kNetworkTickMs : timing::kNetworkTickMs;
+  const std::uint64_t scale = Clock::time_scale();
+  const std::uint64_t behind_ms = period_ms + timing::kNetworkBehindMs - timing::kNetworkJitterMs;
   const std::uint64_t wait_us =
-      timing::kNetworkJitterMs * 1000 +
-      until_beat_us(period_ms, period_ms + timing::kNetworkBehindMs - timing::kNetworkJitterMs);
+      timing::kNetworkJitterMs * 1000 * scale + until_beat_us(period_ms * scale, behind_ms * scale);
   run(io_->provider->getTimer().afterDelay(wait_us * kj::MICROSECONDS).then([this] { tick(); }));
 }
 

@@ -30,6 +30,7 @@ struct Hello {  # gossip/hello.h
   countAtStart @13 :UInt64;  # gossip/counters.h
   count @14 :UInt64;
   seen @15 :List(SeenCount);
+  timeScale @16 :UInt32 = 1;
 }
 
 struct SeenCount {

@@ -125,6 +125,7 @@ Result<std::unique_ptr<Network>> open_network(caf::actor_system& system,
   rpc.bind = cluster.bind.empty() ? cluster.host : cluster.bind;
   rpc.port = cluster.port;
   rpc.hello.env = cluster.env;
+  rpc.hello.time_scale = cluster.time_scale;
   rpc.hello.node = node;
   rpc.hello.name = options.node.name;
   rpc.hello.version = SKALD_VERSION;

@@ -45,7 +45,7 @@ StoreActor::StoreActor(caf::actor_config& config, NodeState& node,
 
 caf::behavior StoreActor::make_behavior() {
   loop().set_client(this);
-  ticker_.emplace(loop().base(), timing::kTickMs, [this] { tick(); });
+  ticker_.emplace(loop().base(), timing::kTickMs * Clock::time_scale(), [this] { tick(); });
   if (node_.network != nullptr) node_.network->listen_lazily(port_, self());
   store_.start();
   return {[this](const RangeRequests& asked) { store_.request(asker(), asked.requests); },
@@ -218,7 +218,7 @@ void StoreActor::carry_out() {
     if (!send_frame(frame)) store_.not_sent(frame);
   }
   use_disks(ready);
-  if (ready.tick_period_ms != 0) ticker_->set_period(ready.tick_period_ms);
+  if (ready.tick_period_ms != 0) ticker_->set_period(ready.tick_period_ms * Clock::time_scale());
   if (ready.tick_within_ms != 0) ticker_->tick_within(ready.tick_within_ms);
   for (const Notice& notice : ready.notices) log(notice);
   tell_node(ready);
@@ -295,7 +295,7 @@ void StoreActor::tell_of_epochs(stores::Ready& ready) {
   for (const LivenessEpoch epoch : ready.silent) {
     spdlog::warn(
         "node {:x} has not been heard for {} s: its liveness epoch ends, its sessions are detached",
-        epoch.node.value, timing::kLivenessUs / 1'000'000);
+        epoch.node.value, timing::kLivenessUs * Clock::time_scale() / 1'000'000);
   }
   for (const LivenessEpoch epoch : ready.over) {
     for (const StoreKind kind : {StoreKind::inbox, StoreKind::retain}) {

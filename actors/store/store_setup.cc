@@ -17,7 +17,7 @@ class StoreEnvironment final : public stores::Node {
   StoreEnvironment(NodeState& node, StoreKind kind) : node_(node), kind_(kind) {}
 
  private:
-  std::uint64_t now_us() const override { return Clock::monotonic_us(); }
+  std::uint64_t now_us() const override { return Clock::cluster_us(); }
   std::uint64_t wall_us() const override { return node_.clock.now_us(); }
   std::uint64_t silent_us(NodeId node) const override { return node_.network->silent_us(node); }
   bool network_is_idle() const override { return node_.network->in_idle_mode(); }

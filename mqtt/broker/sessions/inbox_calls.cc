@@ -6,9 +6,11 @@ namespace skald::broker {
 
 namespace {
 
+/// Its ticks bring cluster time.
 inbox::InsertThrottle::Options throttle_options(const Node& node) {
   return {.loops = node.loops,
-          .wait_us = std::uint64_t{1000} * node.options.mqtt.slow_receiver_timeout_ms};
+          .wait_us = std::uint64_t{1000} * node.options.mqtt.slow_receiver_timeout_ms /
+                     node.options.cluster.time_scale};
 }
 
 }  // namespace
