@@ -266,7 +266,9 @@ std::int64_t Cluster::margin(NodeId without) const {
   heard.insert(self_.node);
   std::set<range::StoreId> able;
   for (const NodeId node : heard) {
-    const bool is_behind = starts(node) && !landscapes_.has_caught_up(node);
+    // Others are behind only for a moment, as after a split.
+    const bool may_stay_behind = starts(node) || landscapes_.has_slow_disk(node);
+    const bool is_behind = may_stay_behind && !landscapes_.has_caught_up(node);
     if (node != without && !is_behind) able.insert(store_of(node));
   }
   std::int64_t least = std::ssize(able);

@@ -82,8 +82,22 @@ std::optional<Announcement> Placement::announce(std::uint64_t now_ms, bool has_c
   if (now == announced_ && now_ms - announced_ms_ < timing::kAnnounceMs) return std::nullopt;
   announced_ = std::move(now);
   announced_ms_ = now_ms;
-  Announcement announcement;
+  Announcement announcement = describe();
   announcement.says.has_caught_up = has_caught_up;
+  application_.add_to(announcement);
+  return announcement;
+}
+
+Announcement Placement::announce_failure() {
+  announced_.clear();
+  Announcement announcement = describe();
+  announcement.says.has_slow_disk = true;
+  for (auto& replica : announcement.says.replicas) replica.leads = false;
+  return announcement;
+}
+
+Announcement Placement::describe() const {
+  Announcement announcement;
   for (const auto& [id, range] : host_->ranges()) {
     announcement.says.has_slow_disk |= range->has_slow_disk();
     if (range->initialised()) {
@@ -93,7 +107,6 @@ std::optional<Announcement> Placement::announce(std::uint64_t now_ms, bool has_c
       announcement.says.empty.push_back(id);
     }
   }
-  application_.add_to(announcement);
   return announcement;
 }
 

@@ -47,10 +47,13 @@ class Placement {
   bool holds_all() const;
   /// Set if one is due: a range has changed, or the last one is old.
   std::optional<Announcement> announce(std::uint64_t now_ms, bool has_caught_up);
+  /// The store cannot write, and closes its replicas.
+  Announcement announce_failure();
   /// Set if clients can be served as far as this store goes.
   std::optional<Started> started(std::uint64_t now_us) const;
 
  private:
+  Announcement describe() const;
   bool may_serve(std::uint64_t now_us) const;
 
   const Options& options_;

@@ -316,6 +316,7 @@ bool Store::fail(const Status& status) {
          "cannot write its data; reopening it from the log: " + status.error().message);
   ready_.failing = true;
   reopen_ms_ = now_ms_ + timing::kReopenAfterMs;
+  if (!options_.alone) ready_.announcement = placement_.announce_failure();
   snapshots_.reset();
   host_.reset();
   replicas_.match();

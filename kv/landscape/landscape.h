@@ -27,7 +27,7 @@ struct StoreAnnouncement {
   NodeId node;
   std::uint64_t version = 0;
   bool has_caught_up = false;  ///< see host::CatchUp
-  bool has_slow_disk = false;  ///< see range::SlowDisk
+  bool has_slow_disk = false;  ///< see range::SlowDisk; or it cannot write at all
   struct Replica {
     range::Descriptor descriptor;
     bool leads = false;

@@ -48,15 +48,15 @@ struct World {
   }
   /// Sends a CONNECT to a certain node, from 1 on, and waits for nothing.
   MqttConnection& begin_to_connect(std::size_t number, MqttSession& session,
-                                   const std::optional<sim::MqttWill>& will = {}) {
+                                   const std::optional<sim::MqttWill>& will = {}, std::uint16_t loop = 0) {
     sim::MqttNode& to = *cluster.nodes[number - 1];
     placed.push_back(std::make_unique<MqttConnection>(to, stage.history, scheduler, session));
-    placed.back()->connect(0, session.expiry_s == 0, will);
+    placed.back()->connect(loop, session.expiry_s == 0, will);
     return *placed.back();
   }
   /// The same until its CONNACK has come.
-  MqttConnection& connect_to(std::size_t number, MqttSession& session) {
-    MqttConnection& connection = begin_to_connect(number, session);
+  MqttConnection& connect_to(std::size_t number, MqttSession& session, std::uint16_t loop = 0) {
+    MqttConnection& connection = begin_to_connect(number, session, {}, loop);
     pass(500 * kMillisecond);
     SKALD_ASSERT(connection.is_open());
     return connection;
@@ -80,6 +80,16 @@ struct World {
     const std::uint32_t operation = connection.subscribe(filter, {.qos = qos});
     pass(100 * kMillisecond);
     SKALD_ASSERT(connection.answer(operation));
+  }
+  /// At QoS 1, as fast as the broker's window allows, until all are acked.
+  void publish_all(MqttConnection& writer, const std::string& topic, std::size_t count) {
+    const std::size_t before = stage.history.acked;
+    const sim::Micros end = scheduler.now() + 60 * kSecond;
+    for (std::size_t sent = 0; stage.history.acked < before + count;) {
+      for (; sent < count && writer.room() > 0; ++sent) writer.publish(topic, QoS::at_least_once);
+      pass(kMillisecond);
+      SKALD_ASSERT(scheduler.now() < end);
+    }
   }
   /// Lines of the history that hold the text.
   std::size_t count(const std::string& text) const {

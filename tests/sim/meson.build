@@ -14,7 +14,7 @@ case_sources = files('cases/broker_cases.cc', 'cases/cases.cc', 'cases/cluster_c
   'cases/install_cases.cc', 'cases/host_cases.cc', 'cases/delivery_channel_cases.cc',
   'cases/lease_cases.cc', 'cases/members_cases.cc', 'cases/scripted_stores.cc',
   'cases/failing_cases.cc', 'cases/operator_cases.cc', 'cases/split_cases.cc',
-  'cases/lease_loss_cases.cc')
+  'cases/lease_loss_cases.cc', 'cases/weather_cases.cc')
 sim_dependencies = [range, route, landscape, kv_wire, broker, services, balancers, lifecycle,
   session_testing, history_checker, linearizable]
 sim_mqtt_lib = static_library('sim_mqtt', sim_mqtt_sources, include_directories: root,

@@ -15,7 +15,7 @@ wire_tests = {
               'upgrade_test'],
   'cluster': ['cluster_test', 'cross_node_delivery_test', 'cross_node_takeover_test', 'links_test',
               'suback_test', 'clock_test', 'waits_test', 'members_test', 'membership_tls_test',
-              'drain_test'],
+              'drain_test', 'weather_test', 'starts_test'],
   'process': ['node_test', 'process_environment_test', 'options_test', 'created_files_test',
               'printed_text_test', 'cert_test'],
   'admin': ['ctl_test', 'ctl_commands_test', 'console_test', 'trace_test', 'monitor_test',

@@ -8,7 +8,7 @@ from . import brokers, faults, growth
 
 MIX = ("kills", "kills/brief", "standstills", "powerlosses", "restarts", "partitions/isolated",
        "partitions", "partitions/slow", "partitions/lossy", "outages", "transfers", "descriptors",
-       "memory", "splits")
+       "memory", "splits", "slowreaders", "overloads", "replacements/rolling")
 WORKLOADS = "W1,W2,W3,W4,W5,W6,W8"
 
 

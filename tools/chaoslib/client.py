@@ -159,6 +159,12 @@ class Connection(asyncio.Protocol):
             self._packet(mqtt.Packet(packet, self.store.version))
         self._flush()
 
+    async def read_nothing(self, seconds):
+        if self.open:
+            self._transport.pause_reading()
+            await asyncio.sleep(seconds)
+            self._transport.resume_reading()
+
     def _flush(self):
         if self._out and self._transport and not self._transport.is_closing():
             self._transport.write(b"".join(self._out))

@@ -9,7 +9,11 @@ import errno
 import os
 import random
 import resource
+import shutil
+import sys
 import time
+
+from tools.testbed import ROOT
 
 from . import growth, partitions
 
@@ -189,6 +193,7 @@ async def spoil_disk(scene, node, shape):
     milliseconds = scene.random.choice([50, 200, 1000, 3000])
     point, what = {
         "": ("sync_ms %d" % milliseconds, "each sync takes %d ms longer" % milliseconds),
+        "lasting": ("sync_ms 300", "each sync takes 300 ms longer, for a long time"),
         "full": ("write_error %d" % errno.ENOSPC, "the disk is full"),
         "failing": ("sync_error %d" % errno.EIO, "each sync fails"),
         "apply": ("apply_ms 50", "each step of applying takes 50 ms longer")}[shape]
@@ -200,7 +205,7 @@ async def spoil_disk(scene, node, shape):
         if loses_lease:
             scene.history.log("still" + broker.name)
         async with broker.failing(point):
-            await asyncio.sleep(scene.random.uniform(2, 8))
+            await asyncio.sleep(scene.random.uniform(2, 8) + (20 if shape == "lasting" else 0))
         if loses_lease:
             await broker.serves(time.monotonic(), 30)
             scene.history.log("awake" + broker.name)
@@ -222,9 +227,49 @@ async def step_clock(scene, node, shape):
     scene.probes.up(clock())
 
 
-async def replace(scene, node, _shape):
+async def read_slowly(scene, _node, _shape):
+    """A third of the clients read nothing for some seconds, but not so long that they count as
+    slow receivers, whose messages may be dropped."""
+    seconds = scene.random.uniform(1, 4)
+    readers = [one for one in scene.world.connections if scene.random.random() < 1 / 3]
+    with scene.record.fault("slow readers", scene.everybody(), "%d clients read nothing for %.1f s"
+                            % (len(readers), seconds)):
+        await asyncio.gather(*[one.read_nothing(seconds) for one in readers])
+
+
+async def overload(scene, _node, _shape):
+    """Thousands of devices come and go, and give up when they have to wait."""
+    seconds = scene.random.uniform(5, 12)
+    scene.probes.all_down(clock())
+    with scene.record.fault("overload", scene.everybody(), "3000 devices storm for %.0f s" % seconds):
+        crowd = await asyncio.create_subprocess_exec(
+            sys.executable, "-m", "tools.testbed.crowd", "3000", str(seconds),
+            *(str(node.address[1]) for node in scene.cluster.nodes), cwd=ROOT,
+            stdout=asyncio.subprocess.DEVNULL)
+        await crowd.wait()
+    scene.probes.up(clock())
+
+
+async def replace_all(scene):
+    """One node after the other loses its disk, as soon as `skald ctl may-stop` allows it."""
+    nodes = scene.cluster.nodes
+    for number, node in enumerate(nodes):
+        await growth.until_done(nodes[number - 1], "may-stop", node.config.name)
+        scene.probes.down(number, clock(), True)
+        with scene.record.fault("replace", {number}, "node %d starts anew, empty" % (number + 1)):
+            await scene.cluster.kill(scene.history, number)
+            shutil.rmtree(node.data)
+            await scene.cluster.start_one(scene.history, number)
+        scene.probes.up(clock())
+    await growth.until_settled(scene, scene.everybody(), "a rolling replacement")
+
+
+async def replace(scene, node, shape):
     """A node dies for good, is removed, and comes back as a new one without data. The fault lasts
     until the new one has a copy of everything: the next loss would be one too many before."""
+    if shape == "rolling":
+        await replace_all(scene)
+        return
     what = "node %d is lost with its disk, removed, and replaced by a blank one" % (node + 1)
     scene.probes.down(node, clock(), True)
     with scene.record.fault("replace", {node}, what):
@@ -245,9 +290,10 @@ FAULTS = {
     "powerlosses": Fault(lose_power, "ctl"), "restarts": Fault(restart),
     "partitions": Fault(part, "cluster", partitions.SHAPES), "outages": Fault(outage),
     "transfers": Fault(move_leaders, "ctl"), "descriptors": Fault(limit_files),
-    "replacements": Fault(replace, "ctl"), "splits": Fault(split_range, "ctl"),
+    "replacements": Fault(replace, "ctl", ("rolling",)), "splits": Fault(split_range, "ctl"),
+    "slowreaders": Fault(read_slowly, "ctl"), "overloads": Fault(overload, "ctl"),
     "memory": Fault(limit_memory, "ctl"),
-    "disks": Fault(spoil_disk, "fail points", ("full", "failing", "apply")),
+    "disks": Fault(spoil_disk, "fail points", ("lasting", "full", "failing", "apply")),
     "clocks": Fault(step_clock, "fail points", ("ahead", "skewed"))}
 
 

@@ -69,7 +69,7 @@ async def replace(scene, node):
     broker, other = scene.cluster.nodes[node], scene.cluster.nodes[0 if node else 1]
     old = await id_of(other, "node%d" % (node + 1))
     await scene.cluster.kill(scene.history, node)
-    await remove_id(other, old)
+    await until_done(other, "remove", old)
     shutil.rmtree(broker.data)
     await scene.cluster.start_one(scene.history, node)
 
@@ -86,13 +86,13 @@ async def id_of(asked, name):
 
 async def remove(scene, *nodes):
     for node in nodes:
-        await remove_id(scene.cluster.nodes[0], "node%d" % (node + 1))
+        await until_done(scene.cluster.nodes[0], "remove", "node%d" % (node + 1))
 
 
-async def remove_id(asked, node):
-    """It may be refused until the node is taken for dead."""
+async def until_done(asked, *words):
+    """A command may be refused at first: `remove`, until the node is taken for dead."""
     end = time.monotonic() + PATIENCE
-    while not await asked.tell("remove", node):
+    while not await asked.tell(*words):
         if time.monotonic() > end:
-            raise RunFailed("%s is not removed" % node)
+            raise RunFailed("skald ctl %s is refused" % " ".join(words))
         await asyncio.sleep(0.5)

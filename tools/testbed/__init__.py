@@ -7,6 +7,7 @@
     links.py     a network between the nodes that can be disturbed; relay.py is one link of it
     packets.py   the codec of MQTT
     client.py    a blocking client
+    crowd.py     thousands of impatient devices
     checks.py    expectations, and waits with a deadline
 
 It needs nothing but the standard library. docs/development.md says how its users are run.

@@ -3,8 +3,10 @@ import json
 import os
 import subprocess
 import tempfile
+import urllib.error
+import urllib.request
 
-from .checks import PATIENCE, WireError, equal
+from .checks import PATIENCE, WireError, equal, until
 from .node import Node, NodeConfig
 from .ports import free_ports
 
@@ -12,10 +14,11 @@ from .ports import free_ports
 class Cluster:
     """`nodes[i]` is a Node, or None while it is stopped. `hosts`: where other nodes call a node,
     by index; something has to listen there, and to pass on to its port on 127.0.0.1. `tls`: nodes
-    talk TLS, with certificates of `skald cert`; SKALD_WIRE_TLS=1 makes that the default."""
+    talk TLS, with certificates of `skald cert`; SKALD_WIRE_TLS=1 makes that the default. `admin`:
+    nodes have HTTP endpoints."""
 
     def __init__(self, count=3, loops=2, env="Test", start=True, hosts=None,
-                 tls="SKALD_WIRE_TLS" in os.environ):
+                 tls="SKALD_WIRE_TLS" in os.environ, admin=False):
         self.folder = tempfile.TemporaryDirectory(prefix="skald-cluster-")
         self.ports = free_ports(count)
         self.nodes = [None] * count
@@ -29,7 +32,8 @@ class Cluster:
         self.seeds = [f"{host}:{port}" for host, port in zip(addresses, self.ports)]
         self.configs = [NodeConfig(self.folder.name, index + 1, peer_port=self.ports[index],
                                    seeds=self.seeds, host=addresses[index], bind="127.0.0.1",
-                                   env=env, certificates=self.certificates)
+                                   env=env, certificates=self.certificates,
+                                   admin_port=free_ports(1)[0] if admin else None)
                         for index in range(count)]
         for index in range(count):
             self.configure(index, self.seeds)
@@ -61,6 +65,22 @@ class Cluster:
         for node in self.nodes:
             if node and node.port is None:
                 node.wait_until_it_serves(patience)
+
+    def readyz(self, index):
+        """(status, text); (0, "") when nobody answers."""
+        url = f"http://127.0.0.1:{self.configs[index].admin_port}/readyz"
+        try:
+            with urllib.request.urlopen(url, timeout=5) as got:
+                return got.status, got.read().decode()
+        except urllib.error.HTTPError as error:
+            return error.code, error.read().decode()
+        except OSError:
+            return 0, ""
+
+    def wait_until_ready(self, patience=3 * PATIENCE):
+        for index, node in enumerate(self.nodes):
+            until(lambda: not node or self.readyz(index)[0] == 200, f"node{index + 1} is ready",
+                  patience)
 
     def has_voters(self, count):
         """Each of the ten ranges has so many, as the log of its leader says. Before that the node

@@ -85,7 +85,6 @@ Violation an_epoch_that_has_ended_reads_no_queue();
 Violation a_message_waits_for_members_that_its_node_has_not_heard_of();
 Violation a_publish_waits_for_the_lease_of_its_node();
 Violation a_node_without_a_lease_closes_new_clients();
-Violation a_node_that_stays_without_a_lease_sends_its_clients_away();
 
 // delivery_channel_cases.cc
 Violation what_a_broken_connection_lost_comes_once();
@@ -124,10 +123,23 @@ Violation a_node_that_is_cut_off_turns_unready_and_lets_its_clients_go();
 Violation a_stop_waits_for_acknowledged_messages_to_a_silent_node();
 Violation a_node_without_a_majority_stops_all_the_same();
 
-// failing_cases.cc
+// weather_cases.cc
 Violation a_slow_reader_on_another_node_holds_its_publisher();
-Violation nodes_are_replaced_one_by_one_as_soon_as_they_are_ready();
+Violation a_held_publisher_goes_on_when_the_node_of_its_reader_dies();
+Violation a_node_without_a_lease_answers_pings();
+Violation retained_values_never_go_backwards();
+Violation a_subscription_that_replaces_another_ends_with_the_newest_value();
+Violation only_what_needs_retained_messages_waits_for_their_lease();
 Violation one_slow_disk_delays_no_client_of_another_node();
+Violation nodes_are_replaced_one_by_one_as_soon_as_they_are_ready();
+Violation a_node_is_ready_when_its_copies_have_caught_up();
+Violation a_busy_range_is_copied_though_that_takes_long();
+Violation a_node_that_lost_its_disk_leaves_no_id_behind();
+Violation a_node_turns_unready_when_no_client_can_connect();
+Violation wills_outlast_the_epoch_of_their_leader();
+Violation a_storm_of_clients_that_give_up_leaves_no_work();
+
+// failing_cases.cc
 Violation messages_of_a_worker_that_hangs_outlive_its_node();
 
 }  // namespace skald::sim

@@ -23,10 +23,7 @@ void connect_with_will(Cluster& world, std::size_t number, MqttSession& session)
 
 /// As the process does when the other nodes have ended its liveness epoch.
 void begin_anew_by_itself(MqttNode& node) {
-  node.on_begin_anew = [&node] {
-    node.crash();
-    node.start();
-  };
+  node.on_begin_anew = [] {};
 }
 
 EpochNumber newest_ended(const MqttNode& at, NodeId of) {

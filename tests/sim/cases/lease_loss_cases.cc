@@ -167,20 +167,4 @@ Violation a_node_without_a_lease_closes_new_clients() {
   return old.is_open() ? Violation{} : Violation{"liveness", "a connected client is closed early"};
 }
 
-/// 423: the node renews its epoch, but its copy of the retained messages has failed for long.
-Violation a_node_that_stays_without_a_lease_sends_its_clients_away() {
-  broker::World world(kThree);
-  const MqttConnection& client = world.connect_to(3, world.stage.session("c", 0));
-  MqttConnection& writer = world.connect_to(1, world.stage.session("w", 0));
-  world.cluster.nodes[2]->break_data(StoreKind::retain, 60 * kSecond);
-  writer.publish("a", QoS::at_least_once, true);
-  const auto has_lease = [&world] { return world.cluster.nodes[2]->may_act(); };
-  for (int i = 0; i < 100 && has_lease(); ++i) world.pass(100 * kMillisecond);
-  if (has_lease()) return {"liveness", "the node keeps its lease"};
-  world.pass(9 * kSecond);
-  if (!client.is_open()) return {"liveness", "the client is sent away early"};
-  world.pass(2 * kSecond);
-  return client.is_closed() ? Violation{} : Violation{"liveness", "the client goes on waiting"};
-}
-
 }  // namespace skald::sim

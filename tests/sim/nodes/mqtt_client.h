@@ -111,6 +111,7 @@ class MqttConnection final : public MqttClientEnd {
   std::uint32_t subscribe(const std::string& filter, codec::SubscriptionOptions options);
   std::uint32_t unsubscribe(const std::string& filter);
   std::optional<codec::ReasonCode> answer(std::uint32_t operation) const;
+  void ping() { send(codec::ControlPacket(codec::Pingreq{})); }
   void read_end(std::uint32_t operation);
   void drained(Micros quiet);
   void disconnect(codec::ReasonCode reason = codec::ReasonCode::success,

@@ -165,14 +165,20 @@ std::size_t MqttNode::inbox_splits() const {
 }
 
 NodeId MqttNode::leader_of(const std::string& client) const {
-  const std::string key = inbox::inbox_prefix({std::string(auth::kDefaultTenant), client});
-  const NodeId elsewhere = store(StoreKind::inbox).store().placement().leader_elsewhere(key);
+  return leader_at(StoreKind::inbox, inbox::inbox_prefix({std::string(auth::kDefaultTenant), client}));
+}
+
+NodeId MqttNode::leader_at(StoreKind kind, const std::string& key) const {
+  const NodeId elsewhere = store(kind).store().placement().leader_elsewhere(key);
   return elsewhere ? elsewhere : id_;
 }
 
-NodeId MqttNode::leader_of_dist() const {
-  const NodeId elsewhere = store(StoreKind::dist).store().placement().leader_elsewhere("");
-  return elsewhere ? elsewhere : id_;
+std::size_t MqttNode::sessions() const {
+  std::size_t count = 0;
+  for (range::Range* range : store(StoreKind::inbox).ranges()) {
+    stores::inbox_of(*range).for_each_name([&count](std::string_view) { ++count; });
+  }
+  return count;
 }
 
 void MqttNode::pause(Micros duration) {

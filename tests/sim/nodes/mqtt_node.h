@@ -146,7 +146,10 @@ class MqttNode final : private broker::Shared {
   std::size_t inbox_splits() const;
   /// The node that leads the range of this client's session, as far as this one knows.
   NodeId leader_of(const std::string& client) const;
-  NodeId leader_of_dist() const;
+  NodeId leader_of_dist() const { return leader_at(StoreKind::dist, ""); }
+  NodeId leader_of_retain() const { return leader_at(StoreKind::retain, ""); }
+  /// With a record in a replica here.
+  std::size_t sessions() const;
   /// It has its leases, and does not stand still.
   bool may_act() const { return up_ && paused_until_ == 0 && leases().may_act(); }
   bool serves() const { return serves_; }
@@ -185,6 +188,7 @@ class MqttNode final : private broker::Shared {
   /// Its loops have ended, and a new epoch follows. Without this function the node goes on with the
   /// old one, as if its main thread were held up.
   std::function<void()> on_begin_anew;
+  Micros chunk_delay = 0;  ///< of each chunk of a snapshot of inboxes for it
   std::string address;      ///< from its next start on
   bool is_retired = false;  ///< no client is sent to it
 
@@ -231,6 +235,7 @@ class MqttNode final : private broker::Shared {
   unsigned first_inbox_ranges() const { return alone() ? 4 : 2; }
   bool alone() const { return options_.nodes == 1 && options_.voters != 0; }
   Machine machine() const { return static_cast<Machine>(id_.value); }
+  NodeId leader_at(StoreKind kind, const std::string& key) const;
   void beat(std::uint64_t beat_ms);
   void on_peer(NodeId node, bool connected);
   void epoch_is_silent(LivenessEpoch epoch);

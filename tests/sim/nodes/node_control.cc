@@ -75,7 +75,7 @@ void MqttNode::Control::go_on() {
   if (node_.serves_ && node_.on_begin_anew && lifecycle_.why_begin_anew() != nullptr) {
     say(lifecycle_.why_begin_anew());
     node_.serves_ = false;
-    node_.on_stopping();
+    if (node_.on_stopping) node_.on_stopping();
     lifecycle_.begin_anew();
     return go_on();
   }

@@ -185,6 +185,13 @@ bool MqttNode::StoreShell::send(const host::Frame& frame) {
   };
   MqttLinks& links = node_.cluster_.links;
   const auto to = static_cast<Machine>(frame.to.value);
+  const auto* packet = std::get_if<range::Packet>(&frame.body);
+  const Micros delay = node_.cluster_.node(frame.to).chunk_delay;
+  if (delay != 0 && kind_ == StoreKind::inbox && packet != nullptr &&
+      std::holds_alternative<range::SnapshotChunk>(packet->bodies.front())) {
+    node_.after(delay, arrive);
+    return true;
+  }
   if (is_lazy) return links.send_soon(node_.machine(), to, std::move(arrive));
   return links.send(node_.machine(), to, frame.channel == host::Frame::Channel::control, 200,
                     std::move(arrive));

@@ -5,8 +5,6 @@ import re
 import shutil
 import subprocess
 import sys
-import urllib.error
-import urllib.request
 
 from tests.wire.harness import brokers, main
 from tools.testbed import Cluster, Node, elapse, equal, free_ports, until
@@ -26,18 +24,6 @@ def with_defaults(count=3):
     return cluster
 
 
-def readyz(cluster, index):
-    """(status, text); (0, "") when nobody answers."""
-    url = f"http://127.0.0.1:{cluster.configs[index].admin_port}/readyz"
-    try:
-        with urllib.request.urlopen(url, timeout=5) as got:
-            return got.status, got.read().decode()
-    except urllib.error.HTTPError as error:
-        return error.code, error.read().decode()
-    except OSError:
-        return 0, ""
-
-
 def cluster_id(node):
     found = [re.search(r"cluster ([0-9a-f]{16}): ", line) for line in node.log]
     return next(one.group(1) for one in reversed(found) if one)
@@ -55,7 +41,7 @@ def test_three_nodes_found_one_cluster_whatever_their_order():
             cluster.wait()
             equal(len(set(map(cluster_id, cluster.nodes))), 1, f"clusters, seed {seed}")
             for index, node in enumerate(cluster.nodes):
-                until(lambda index=index: readyz(cluster, index) == (200, "ok\n"), "ready", READY)
+                until(lambda index=index: cluster.readyz(index) == (200, "ok\n"), "ready", READY)
                 equal(node.logged("clock"), [], "complaints about clocks")
             cluster.stop()
 
@@ -66,7 +52,7 @@ def test_two_go_on_when_one_is_killed():
         cluster.start_all()
         until(lambda: cluster.has_voters(3), "three voters", READY)
         for victim in range(3):
-            until(lambda: all(readyz(cluster, at)[0] == 200 for at in range(3)), "ready", READY)
+            until(lambda: all(cluster.readyz(at)[0] == 200 for at in range(3)), "ready", READY)
             cluster.kill(victim)
             for at, node in enumerate(cluster.nodes):
                 if node:  # a session with a queue needs a quorum of its range
@@ -80,8 +66,8 @@ def test_a_node_says_what_it_waits_for():
     with with_defaults() as cluster:
         first = cluster.start(0)
         wanted = f"waiting for {cluster.seeds[1]}, {cluster.seeds[2]}"
-        until(lambda: wanted in readyz(cluster, 0)[1], wanted)
-        equal(readyz(cluster, 0)[0], 503, "status while it waits")
+        until(lambda: wanted in cluster.readyz(0)[1], wanted)
+        equal(cluster.readyz(0)[0], 503, "status while it waits")
         equal(first.stop(), 0, "exit code while it waits")
         cluster.start_all()
         cluster.stop()
@@ -155,7 +141,7 @@ def test_nodes_of_two_environments_never_mix():
             cluster.start(index, env={"cluster.env": env})
         for index, node in enumerate(cluster.nodes):  # both say so
             node.wait_for_log("Prod.*Test|Test.*Prod", READY)
-            equal(readyz(cluster, index)[0], 503, "status")
+            equal(cluster.readyz(index)[0], 503, "status")
             cluster.kill(index)
 
 

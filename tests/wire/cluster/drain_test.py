@@ -2,13 +2,11 @@
 import json
 import sys
 import time
-import urllib.error
-import urllib.request
 
 from tests.wire.admin.ctl_test import READY, ctl
 from tests.wire.harness import brokers, folder, main, memory
 from tests.wire.sessions.durable_test import durable, send
-from tools.testbed import Cluster, Node, check, elapse, equal, free_ports, until
+from tools.testbed import Cluster, Node, check, elapse, equal, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, Packet, connect, puback, publish, suback,
                                    subscribe)
 
@@ -21,22 +19,9 @@ class Drained(Cluster):
     """Three nodes with HTTP endpoints."""
 
     def __init__(self):
-        super().__init__(start=False)
-        self.admin = free_ports(3)
-        for index, port in enumerate(self.admin):
-            with open(self.config(index), "a", encoding="ascii") as file:
-                file.write(f"[admin]\nport = {port}\n")
-        self.start_all()
+        super().__init__(admin=True)
+        self.wait_until_ready()
         until(lambda: self.has_voters(3), "three voters", READY)
-
-    def readyz(self, index):
-        """Status and text."""
-        url = f"http://127.0.0.1:{self.admin[index]}/readyz"
-        try:
-            with urllib.request.urlopen(url, timeout=5) as answer:
-                return answer.status, answer.read().decode()
-        except urllib.error.HTTPError as error:
-            return error.code, error.read().decode()
 
     def drains(self, index):
         """As each node knows it."""

@@ -6,7 +6,7 @@ import sys
 import tarfile
 
 from tests.wire.auth.auth_test import user
-from tests.wire.cluster.cluster_test import READY, readyz, with_defaults
+from tests.wire.cluster.cluster_test import READY, with_defaults
 from tests.wire.harness import brokers, main, memory
 from tools.testbed import check, elapse, equal, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, block, prop, puback, pubcomp, publish, pubrec,
@@ -198,7 +198,7 @@ def test_old_data_grows_to_three_nodes():
         cluster.start_all()
         until(lambda: cluster.has_voters(3), "three voters", READY)
         cluster.kill(0)
-        until(lambda: all(readyz(cluster, index)[0] == 200 for index in (1, 2)), "ready", READY)
+        until(lambda: all(cluster.readyz(index)[0] == 200 for index in (1, 2)), "ready", READY)
         all_is_there(cluster.nodes[1:])
         cluster.stop()
 

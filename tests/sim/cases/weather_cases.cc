@@ -1,0 +1,314 @@
+// Scripted cases of bad days without a death: slow readers and disks, lost leases, storms, and
+// machines that are replaced. The numbers are those of their guards.
+#include <algorithm>
+#include <string>
+
+#include "balancers/cluster/cluster.h"
+#include "kv/host/store_id.h"
+#include "tests/sim/cases/cases.h"
+#include "tests/sim/nodes/site.h"
+
+namespace skald::sim {
+namespace {
+
+using broker::kHour;
+using broker::kThree;
+using codec::QoS;
+
+MqttNodeOptions with_short_queues() {
+  MqttNodeOptions options = kThree;
+  options.config.mqtt.max_queued_messages = 1000;
+  options.config.mqtt.max_queued_bytes = 100'000;
+  options.config.mqtt.publisher_credit = 4096;
+  return options;
+}
+
+/// Publishes retained messages on "a", one each half millisecond.
+void count_up(broker::World& world, MqttConnection& writer, int count) {
+  for (int i = 0; i < count; ++i) {
+    if (writer.room() > 0) writer.publish("a", QoS::at_least_once, true);
+    world.pass(500);
+  }
+}
+
+std::size_t ranges_led_by(MqttNode& node) {
+  std::size_t led = 0;
+  static_cast<void>(node.command([&](cluster::Cluster& cluster) -> Result<std::string> {
+    for (const StoreKind store : kStoreKinds) {
+      const balancers::View view = cluster.landscapes().view(store);
+      for (const auto& [id, range] : view.ranges()) led += view.leader_of(id) == view.self ? 1 : 0;
+    }
+    return std::string();
+  }));
+  return led;
+}
+
+/// Queues messages for a session that is away. Returns their publisher.
+MqttConnection& fill(Site& site, std::size_t messages) {
+  MqttConnection& away = site.connect_to(1, site.stage.session("away", kHour));
+  site.subscribe(away, "a", QoS::at_least_once);
+  away.disconnect();
+  MqttConnection& writer = site.connect_to(1, site.stage.session("w", 0));
+  site.publish_all(writer, "a", messages);
+  return writer;
+}
+
+}  // namespace
+
+/// 252
+Violation a_slow_reader_on_another_node_holds_its_publisher() {
+  constexpr std::size_t kMessages = 3000;
+  for (const std::size_t node : {1U, 2U}) {
+    for (const std::uint16_t loop : {std::uint16_t{0}, std::uint16_t{1}}) {
+      broker::World world(with_short_queues());
+      MqttConnection& reader = world.connect_to(node, world.stage.session("r", 0), loop);
+      MqttConnection& writer = world.connect_to(1, world.stage.session("w", 0));
+      MqttConnection& other = world.connect_to(1, world.stage.session("other", 0));
+      MqttConnection& bystander = world.connect_to(node, world.stage.session("b", 0), loop);
+      world.subscribe(reader, "a", QoS::at_least_once);
+      world.subscribe(bystander, "b", QoS::at_least_once);
+      reader.set_reading(false);
+      std::size_t passed = 0;
+      world.scheduler.after(kSecond, [&] { other.publish("b", QoS::at_most_once); });
+      world.scheduler.after(1050 * kMillisecond, [&] { passed = world.delivered(bystander); });
+      world.scheduler.after(1500 * kMillisecond, [&reader] { reader.set_reading(true); });
+      world.publish_all(writer, "a", kMessages);
+      world.pass(10 * kSecond);
+      const std::size_t missed = kMessages - world.delivered(reader);
+      if (missed != 0) return {"P8", std::to_string(missed) + " messages are lost"};
+      if (passed != 1) return {"P8", "another publisher waits, too"};
+    }
+  }
+  return {};
+}
+
+/// 253
+Violation a_held_publisher_goes_on_when_the_node_of_its_reader_dies() {
+  broker::World world(with_short_queues());
+  MqttConnection& reader = world.connect_to(3, world.stage.session("r", 0));
+  MqttConnection& writer = world.connect_to(1, world.stage.session("w", 0));
+  world.subscribe(reader, "a", QoS::at_least_once);
+  reader.set_reading(false);
+  for (int i = 0; i < 1000; ++i) {
+    while (writer.room() > 0) writer.publish("a", QoS::at_least_once);
+    world.pass(kMillisecond);
+  }
+  SKALD_ASSERT(writer.room() == 0);
+  world.cluster.nodes[2]->crash();
+  world.pass(3 * kSecond);
+  return writer.room() > 0 ? Violation{} : Violation{"liveness", "the publisher is still held"};
+}
+
+/// 424
+Violation a_node_without_a_lease_answers_pings() {
+  broker::World world(kThree);
+  MqttConnection& client = world.connect_to(3, world.stage.session("c", 0));
+  for (const std::size_t other : {0U, 1U}) world.cluster.nodes[other]->pause(6 * kSecond);
+  world.pass(2 * kSecond);
+  client.publish("a", QoS::at_least_once);
+  const Micros before = client.last_received();
+  client.ping();
+  world.pass(100 * kMillisecond);
+  if (client.last_received() == before) return {"P8", "a ping is not answered"};
+  world.pass(15 * kSecond);
+  if (!client.is_open()) return {"P8", "the client is closed"};
+  return world.count("puback") == 1 ? Violation{} : Violation{"liveness", "no PUBACK"};
+}
+
+/// 212
+Violation retained_values_never_go_backwards() {
+  broker::World world(kThree);
+  MqttConnection& writer = world.connect_to(1, world.stage.session("w", 0));
+  for (std::size_t i = 0; i < 12; ++i) {
+    const std::string name = "r" + std::to_string(i);
+    MqttConnection& reader = world.connect_to(1 + i % 3, world.stage.session(name, i % 2 * kHour));
+    count_up(world, writer, 20);
+    reader.subscribe("a", {.qos = i < 6 ? QoS::at_least_once : QoS::at_most_once});
+    count_up(world, writer, 100);
+    world.pass(500 * kMillisecond);
+    const std::vector<std::uint64_t> got = world.messages(reader);
+    if (got.empty() || got.back() != world.stage.history.last_message()) {
+      return {"I4", name + " lacks the last value"};
+    }
+    if (std::ranges::adjacent_find(got, std::greater_equal()) != got.end()) {
+      return {"I4", name + " sees a value twice, or behind a newer one"};
+    }
+    reader.disconnect(codec::ReasonCode::success, 0);
+  }
+  return {};
+}
+
+/// 254: the older of two values is held up on its way, and comes behind the feed.
+Violation a_subscription_that_replaces_another_ends_with_the_newest_value() {
+  for (const Machine slow : {1U, 2U, 3U}) {
+    broker::World world(kThree);
+    const Machine home = slow % 3 + 1, third = home % 3 + 1;
+    if (world.node.leader_of_retain().value != third) continue;
+    MqttConnection& reader = world.connect_to(home, world.stage.session("r", 0));
+    MqttConnection& first = world.connect_to(slow, world.stage.session("first", 0));
+    MqttConnection& second = world.connect_to(third, world.stage.session("second", 0));
+    world.subscribe(reader, "a", QoS::at_least_once);
+    world.cut(slow, home, true);
+    for (MqttConnection* writer : {&first, &second}) {
+      writer->publish("a", QoS::at_least_once, true);
+      world.pass(50 * kMillisecond);
+    }
+    world.subscribe(reader, "a", QoS::at_least_once);
+    world.cut(slow, home, false);
+    world.pass(15 * kSecond);
+    if (world.messages(reader).back() != 2) return {"I4", "the older value comes last"};
+  }
+  return {};
+}
+
+/// 255: the node's copy of the retained messages has failed.
+Violation only_what_needs_retained_messages_waits_for_their_lease() {
+  broker::World world(kThree);
+  MqttConnection& client = world.connect_to(3, world.stage.session("c", 0));
+  MqttConnection& writer = world.connect_to(1, world.stage.session("w", 0));
+  world.cluster.nodes[2]->break_data(StoreKind::retain, 4 * kSecond);
+  writer.publish("a", QoS::at_least_once, true);
+  world.pass(3 * kSecond);
+  client.publish("b", QoS::at_least_once);
+  const std::uint32_t operation = client.subscribe("a", {});
+  world.pass(300 * kMillisecond);
+  if (world.count("puback") != 2) return {"P8", "a publish waits"};
+  if (client.answer(operation)) return {"I4", "SUBACK comes before the snapshot"};
+  world.pass(4 * kSecond);
+  return world.delivered(client) == 1 ? Violation{} : Violation{"I4", "no retained message"};
+}
+
+/// 46, 47, 443
+Violation one_slow_disk_delays_no_client_of_another_node() {
+  for (const std::size_t slow : {1U, 2U, 3U}) {
+    Site site(3);
+    site[slow].disk().slow_down(300 * kMillisecond);
+    for (int i = 0; i < 40; ++i) {
+      const std::string name = "c" + std::to_string(i);
+      MqttConnection& client = site.begin_to_connect(slow % 3 + 1, site.stage.session(name, 0));
+      site.pass(30 * kMillisecond);
+      if (!client.is_open()) return {"P8", "CONNACK takes more than 30 ms"};
+      const std::uint32_t operation = client.subscribe(name, {});
+      site.pass(30 * kMillisecond);
+      if (!client.answer(operation)) return {"P8", "SUBACK takes more than 30 ms"};
+      const std::size_t acked = site.stage.history.acked;
+      client.publish(name, QoS::at_least_once, true);
+      site.pass(30 * kMillisecond);
+      if (site.stage.history.acked == acked) {
+        return {"P8", "PUBACK " + std::to_string(i) + " takes more than 30 ms"};
+      }
+      site.pass(i == 20 ? 8 * kSecond : 400 * kMillisecond);
+    }
+    if (ranges_led_by(site[slow]) != 0) return {"P8", "the slow node leads"};
+  }
+  return {};
+}
+
+/// 444
+Violation nodes_are_replaced_one_by_one_as_soon_as_they_are_ready() {
+  for (const std::uint32_t nodes : {3U, 5U}) {
+    Site site(nodes);
+    for (int round = 0; round < 6; ++round) {
+      MqttNode& fresh = site.by.replace(*site.by.members().front(), false);
+      site.by.await_ready(fresh);
+      const auto asked = fresh.command([&](auto& cluster) { return cluster.may_stop(fresh.id()); });
+      if (!asked) return {"readiness", asked.error().message};
+    }
+    if (!site.in_balance().none()) return site.by.violation();
+  }
+  return {};
+}
+
+/// 445: it has all its seats, but lacks what came while it was away.
+Violation a_node_is_ready_when_its_copies_have_caught_up() {
+  Site site(3);
+  site.by.stop(site[3]);
+  site.pass(timing::kHoldLogTicks * timing::kTickUs);
+  fill(site, 2000);
+  site[3].chunk_delay = 1000 * kSecond;
+  site.by.start(site[3]);
+  site.pass(15 * kSecond);
+  if (site[3].is_ready()) return {"readiness", "a node that is behind is ready"};
+  if (site[1].command([&](auto& cluster) { return cluster.may_stop(site[2].id()); })) {
+    return {"readiness", "another node may stop"};
+  }
+  site[3].chunk_delay = 0;
+  return site.in_balance();
+}
+
+/// 136: the snapshot takes so long that the log would be cut behind it each time.
+Violation a_busy_range_is_copied_though_that_takes_long() {
+  Site site(3);
+  MqttNode& fresh = site.by.replace(site[3], true);
+  fresh.chunk_delay = 800 * kMillisecond;
+  site.pass(3 * kSecond);
+  MqttConnection& writer = fill(site, 200);
+  for (int i = 0; i < 6000 && !fresh.is_ready(); ++i) {
+    if (writer.room() > 0) writer.publish("a", QoS::at_least_once);
+    site.pass(5 * kMillisecond);
+  }
+  return fresh.is_ready() ? Violation{} : Violation{"liveness", "the copy does not end"};
+}
+
+/// 446
+Violation a_node_that_lost_its_disk_leaves_no_id_behind() {
+  Site site(3);
+  site.by.await_ready(site.by.replace(site[2], true));
+  site.pass(20 * kSecond);
+  std::size_t nodes = 0;
+  static_cast<void>(site[1].command([&](cluster::Cluster& cluster) -> Result<std::string> {
+    nodes = cluster.nodes().size();
+    return std::string();
+  }));
+  return nodes == 3 ? Violation{} : Violation{"left over", std::to_string(nodes) + " nodes"};
+}
+
+/// 486: routes and retained messages have their quorum, sessions have not.
+Violation a_node_turns_unready_when_no_client_can_connect() {
+  Site site(3);
+  for (const std::size_t number : {2U, 3U}) site[number].break_data(StoreKind::inbox, 30 * kSecond);
+  for (int i = 0; i < 20; ++i) site.begin_to_connect(1, site.stage.session(std::to_string(i), 0));
+  site.pass(6 * kSecond);
+  return site[1].is_ready() ? Violation{"readiness", "the node is ready"} : Violation{};
+}
+
+/// 256: the leader of the inbox ranges has no lease when wills fall due, and then a new epoch.
+Violation wills_outlast_the_epoch_of_their_leader() {
+  for (const std::size_t number : {1U, 2U, 3U}) {
+    Site site(3);
+    const std::size_t other = number % 3 + 1;
+    MqttConnection& watcher = site.connect_to(other, site.stage.session("watcher", kHour));
+    site.subscribe(watcher, "will", QoS::at_least_once);
+    std::vector<MqttConnection*> devices;
+    for (int i = 0; i < 6; ++i) {
+      const MqttWill will{.message = site.stage.history.new_message(), .topic = "will"};
+      devices.push_back(&site.begin_to_connect(other, site.stage.session(std::to_string(i), 0), will));
+    }
+    site[number].break_data(StoreKind::dist, 6 * kSecond);
+    watcher.subscribe("another", {});
+    site.pass(4 * kSecond);
+    for (MqttConnection* device : devices) device->abort();
+    site.pass(15 * kSecond);
+    if (site.delivered(watcher) != devices.size()) return {"I8", "a will is missing"};
+  }
+  return {};
+}
+
+/// 257
+Violation a_storm_of_clients_that_give_up_leaves_no_work() {
+  broker::World world(kThree);
+  for (const auto& node : world.cluster.nodes) node->disk().stall(500 * kMillisecond);
+  std::vector<MqttConnection*> clients;
+  for (int i = 0; i < 1000; ++i) {
+    clients.push_back(&world.begin_to_connect(1, world.stage.session(std::to_string(i), kHour)));
+  }
+  world.pass(100 * kMillisecond);
+  for (MqttConnection* client : clients) client->disconnect();
+  world.pass(5 * kSecond);
+  const std::size_t sessions = world.node.sessions();
+  return sessions <= 2 * broker::Admission::kWindow
+             ? Violation{}
+             : Violation{"P8", std::to_string(sessions) + " attaches were committed"};
+}
+
+}  // namespace skald::sim

@@ -1,0 +1,71 @@
+"""Starts that are easily got wrong. Each forms one cluster, or ends and names the key to change."""
+import os
+import sys
+
+from tests.wire.admin.ctl_test import READY, ctl
+from tests.wire.cluster.cluster_test import cluster_id
+from tests.wire.harness import brokers, folder, main
+from tools.testbed import Cluster, Node, check, equal
+
+OWN = brokers(None)
+
+
+def expect_one_cluster(cluster):
+    cluster.wait_until_ready()
+    equal(len({cluster_id(node) for node in cluster.nodes}), 1, "clusters")
+
+
+@OWN
+def test_restore_in_the_arguments_of_all_nodes():
+    with folder() as place, Cluster(start=False, admin=True) as cluster:
+        data, file = os.path.join(place, "data"), os.path.join(place, "backup")
+        with Node(arguments=("--port", "0", "--data", data)) as alone:
+            alone.client("away", 4, clean=False)
+            ctl(data, "backup", file)
+        for index in range(3):
+            cluster.start(index, "--restore", file)
+        cluster.wait()
+        expect_one_cluster(cluster)
+        equal(cluster.nodes[2].client("away", 4, clean=False).connack.present, 1, "the session")
+
+
+@OWN
+def test_seeds_are_names_and_host_is_an_address():
+    with Cluster(start=False, admin=True, tls=False) as cluster:
+        for config in cluster.configs:
+            config.write(seeds=[f"localhost:{port}" for port in cluster.ports])
+        cluster.start_all()
+        expect_one_cluster(cluster)
+
+
+@OWN
+def test_a_domain_name_alone():
+    cluster = Cluster(1, start=False, tls=False)
+    cluster.configs[0].write(seeds=[])
+    node = cluster.start(0, env={"cluster.domain_name": "localhost"})
+    equal(node.ended(READY), 1, "exit code")
+    check(node.logged("cluster.bootstrap.*cluster.seed_endpoints"), "".join(node.log))
+
+
+@OWN
+def test_a_node_with_another_time_scale_is_refused_in_words():
+    with Cluster(admin=True) as cluster:
+        cluster.wait_until_ready()
+        cluster.kill(2)
+        cluster.start(2, env={"cluster.time_scale": 2}).wait_for_log("cluster.time_scale")
+        check(cluster.readyz(2)[0] != 200, "it is ready")
+
+
+@OWN
+def test_one_cpu_means_one_loop():
+    cpu = str(min(os.sched_getaffinity(0)))
+    with Node(None, wrapper=("taskset", "-c", cpu)) as node:
+        names = []
+        for task in os.scandir(f"/proc/{node.pid}/task"):
+            with open(task.path + "/comm", encoding="ascii") as name:
+                names.append(name.read())
+        equal(sum("loop" in name for name in names), 1, f"loops among {names}")
+
+
+if __name__ == "__main__":
+    sys.exit(main(globals()))
