@@ -5,7 +5,7 @@ subdir('codec')
 subdir('topic')
 
 publication_lib = static_library('skald_publication',
-  files('publication.cc', 'publication_codec.cc'),
+  files('publication.cc', 'publication_codec.cc', 'tombstones.cc'),
   include_directories: root, dependencies: [codec],
   override_options: units)
 publication = declare_dependency(link_with: publication_lib, dependencies: [codec])

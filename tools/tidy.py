@@ -106,6 +106,7 @@ EXCEPTIONS = {
     ("pragma-once", "*_pch.h"): "a precompiled header is compiled as a main file",
     ("untested", "mqtt/publication.cc"): "its users test it: tests/session, tests/dispatch",
     ("untested", "mqtt/publication_codec.cc"): "its users test it: tests/retain",
+    ("untested", "mqtt/tombstones.cc"): "its users test it: tests/dist, tests/retain",
     ("lock", "mqtt/publication.h"): "counts references to payloads that loops share",
     ("lock", "mqtt/topic/counted.h"): "counts references to route snapshots that loops share",
     ("unreferenced", "*/__*__.py"): "Python finds them by their names",

@@ -40,8 +40,7 @@ Broker::Broker(const Node& node, std::uint16_t loop, mqtt::TimeMs now_ms)
       inbox_(loop_),
       feeds_(loop_, inbox_),
       departures_(loop_, inbox_),
-      late_routes_(loop_),
-      attachments_(loop_, inbox_, departures_, late_routes_),
+      attachments_(loop_, inbox_, departures_),
       sessions_(loop_, inbox_, feeds_),
       nodes_(loop_),
       publishes_(loop_, {.limits = tenant_limits_,
@@ -57,7 +56,6 @@ Broker::Broker(const Node& node, std::uint16_t loop, mqtt::TimeMs now_ms)
       subscriptions_(loop_, {.limits = tenant_limits_,
                              .inbox = inbox_,
                              .departures = departures_,
-                             .late_routes = late_routes_,
                              .feeds = feeds_,
                              .sys = sys_}),
       drain_(node.loops),
@@ -99,7 +97,6 @@ void Broker::tick(std::uint64_t now_us) {
   feeds_.tick();
   publishes_.tick();
   attachments_.tick();
-  late_routes_.tick();
   stalled_.tick();
   overdue_.tick();
   nodes_.tick(now_us);

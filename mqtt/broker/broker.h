@@ -30,7 +30,6 @@
 #include "mqtt/broker/sessions/attachments.h"
 #include "mqtt/broker/sessions/departures.h"
 #include "mqtt/broker/sessions/inbox_calls.h"
-#include "mqtt/broker/sessions/late_routes.h"
 #include "mqtt/broker/sessions/persistent_sessions.h"
 #include "mqtt/broker/subscriptions/retained_feeds.h"
 #include "mqtt/broker/subscriptions/subscriptions.h"
@@ -191,7 +190,6 @@ class Broker {
   InboxCalls inbox_;
   RetainedFeeds feeds_;
   Departures departures_;
-  LateRoutes late_routes_;
   Attachments attachments_;
   PersistentSessions sessions_;
   NodeDeliveries nodes_;

@@ -64,6 +64,7 @@ namespace skald::broker {
   X(255, SubackLeased, "SUBACK waits for the lease of the retain range", "I4")                    \
   X(256, IntentsRepeated, "a new liveness epoch repeats the open intents", "I8")                  \
   X(257, AttachWindow, "the attach of a client that has given up is not sent", "P8")              \
+  X(258, RouteTombstone, "a route that comes after its removal is refused", "I7")                 \
   X(421, ClientsLeased, "a node without a lease serves no client", "I1")                          \
   X(424, UnleasedPinged, "a node without a lease answers pings", "P8")                            \
   X(422, UnleasedRefuses, "a node without a lease soon closes new clients", "liveness")           \

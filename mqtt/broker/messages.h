@@ -44,6 +44,7 @@ struct RouteRequest {
   std::uint64_t token = 0;  // of all but unsubscribe: comes back in RouteAnswers; 0: nobody waits
   dist::Receiver receiver;  // of add and remove
   std::uint32_t max_members = 0;  // of add: see dist::RouteChange
+  bool leaves_tombstone = false;  // of remove, likewise
 };
 struct RouteRequests {
   std::uint16_t loop = 0;

@@ -20,9 +20,10 @@ constexpr std::uint8_t kAdd = 1;
 constexpr std::uint8_t kRemove = 2;
 constexpr std::uint8_t kAddWithin = 3;  // with RouteChange::max_members in front
 constexpr std::uint8_t kAttend = 4;
+constexpr std::uint8_t kRemoveWithTombstone = 5;
 
 RouteChange::Kind kind_of(std::uint8_t kind) {
-  if (kind == kRemove) return RouteChange::Kind::remove;
+  if (kind == kRemove || kind == kRemoveWithTombstone) return RouteChange::Kind::remove;
   return kind == kAttend ? RouteChange::Kind::attend : RouteChange::Kind::add;
 }
 
@@ -52,7 +53,7 @@ ChangeRoutes read_changes(Reader& reader) {
     const std::uint64_t max_members = kind == kAddWithin ? reader.varint() : 0;
     const std::string_view key = reader.bytes();
     Result<Route> route = decode_route(key, reader.bytes());
-    const bool sound = kind == kAdd || kind == kRemove || kind == kAttend ||
+    const bool sound = kind == kAdd || kind_of(kind) != RouteChange::Kind::add ||
                        (kind == kAddWithin && max_members != 0 && max_members <= UINT32_MAX);
     if (!sound || !route.ok()) {
       reader.fail();
@@ -60,7 +61,8 @@ ChangeRoutes read_changes(Reader& reader) {
     }
     command.changes.push_back({.kind = kind_of(kind),
                                .route = std::move(*route),
-                               .max_members = static_cast<std::uint32_t>(max_members)});
+                               .max_members = static_cast<std::uint32_t>(max_members),
+                               .leaves_tombstone = kind == kRemoveWithTombstone});
   }
   return command;
 }
@@ -106,7 +108,7 @@ std::string encode_command(const Command& command) {
     if (change.kind == RouteChange::Kind::attend) {
       put_u8(out, kAttend);
     } else if (change.kind == RouteChange::Kind::remove) {
-      put_u8(out, kRemove);
+      put_u8(out, change.leaves_tombstone ? kRemoveWithTombstone : kRemove);
     } else if (change.max_members == 0) {
       put_u8(out, kAdd);
     } else {

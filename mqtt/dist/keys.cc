@@ -172,6 +172,16 @@ Result<Route> decode_route_key(std::string_view key) {
   return route;
 }
 
+const std::string& tombstone_prefix() {
+  static const std::string prefix = [] {
+    std::string key;
+    put_ordered(key, "");
+    put_ordered(key, "");
+    return key;
+  }();
+  return prefix;
+}
+
 Result<Route> decode_route(std::string_view key, std::string_view value) {
   Result<Route> route = decode_route_key(key);
   if (!route.ok()) return route;

@@ -35,6 +35,10 @@ Result<Route> decode_route_key(std::string_view key);
 /// The reverse of route_key and route_value.
 Result<Route> decode_route(std::string_view key, std::string_view value);
 
+/// In front of the key of a route, it makes that of its tombstone (mqtt/tombstones.h): an empty
+/// tenant and an empty filter, which no route has.
+const std::string& tombstone_prefix();
+
 /// The common prefix of all members of a group, if `key` (a whole key or the beginning of one) is
 /// inside the group, after that prefix; absent otherwise.
 std::optional<std::string> group_prefix(std::string_view key);

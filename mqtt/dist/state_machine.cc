@@ -43,6 +43,7 @@ struct Age {
   std::uint64_t attached = 0;
 
   auto operator<=>(const Age&) const = default;
+  std::uint64_t newest() const { return std::max(incarnation, attached); }
 };
 
 /// Zero for routes of nodes, which have no age: they end with their node's liveness epoch.
@@ -113,6 +114,7 @@ StateMachine::Applied StateMachine::change_routes(const range::ApplyContext& con
   for (const RouteChange& change : command.changes) {
     applied.reply.results.push_back(change_route(context, change, applied.writes));
   }
+  tombstones_.take_writes(applied.writes);
   return applied;
 }
 
@@ -128,11 +130,16 @@ RouteResult StateMachine::change_route(const range::ApplyContext& context,
 
   const std::optional<Route> present = table_.find(route);
   if (present && is_newer(present->receiver, change)) return RouteResult::newer_present;
+  const std::uint64_t number = age_of(route.receiver).newest();
   if (change.kind == RouteChange::Kind::remove) {
+    if (change.leaves_tombstone) tombstones_.add(tombstone_prefix() + key, number, boundary_);
     if (!present) return RouteResult::unchanged;
     table_.remove(route);
     writes.push_back({range::Write::Kind::erase, std::move(key), {}});
     return RouteResult::done;
+  }
+  if (!tombstones_.empty() && tombstones_.outdates(tombstone_prefix() + key, number)) {
+    return RouteResult::newer_present;
   }
   const bool attends = change.kind == RouteChange::Kind::attend;
   if (attends && !present) return RouteResult::unchanged;  // its session has ended meanwhile
@@ -171,6 +178,7 @@ StateMachine::Applied StateMachine::end_epoch(const EndEpoch& command) {
 void StateMachine::boundary_changed(const range::Boundary& boundary) {
   boundary_ = boundary;
   if (boundary == range::Boundary{}) return;  // all keys: no need to scan
+  tombstones_.boundary_changed(boundary);
   for (const Route& route : table_.routes()) {
     if (!boundary_.contains(route_key(route))) table_.remove(route);
   }
@@ -194,12 +202,17 @@ std::optional<std::string> StateMachine::split_key(std::string_view hint) const 
 
 void StateMachine::rebuild_start() {
   table_.clear();
+  tombstones_.clear();
   rebuilding_ = true;
 }
 
 Status StateMachine::rebuild_chunk(std::span<const range::Record> records) {
   SKALD_ASSERT(rebuilding_);
   for (const range::Record& record : records) {
+    if (record.key.starts_with(tombstone_prefix())) {
+      if (Status loaded = tombstones_.load(record); !loaded) return loaded;
+      continue;
+    }
     Result<Route> route = decode_route(record.key, record.value);
     if (!route.ok()) return route.error();
     if (!is_valid(*route) || !boundary_.contains(record.key)) {

@@ -21,6 +21,7 @@
 #include "mqtt/dist/route_snapshot.h"
 #include "mqtt/dist/route_table.h"
 #include "mqtt/dist/types.h"
+#include "mqtt/tombstones.h"
 
 namespace skald::dist {
 
@@ -71,6 +72,7 @@ class StateMachine {
   Applied end_epoch(const EndEpoch& command);
 
   RouteTable table_;
+  mqtt::Tombstones tombstones_;
   range::Boundary boundary_;
   bool rebuilding_ = false;
 };

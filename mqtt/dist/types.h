@@ -102,6 +102,9 @@ struct RouteChange {
   /// part of the command, so that replicas agree whatever their configuration is. 0: only
   /// dist::kMaxGroupMembers, which always applies.
   std::uint32_t max_members = 0;
+  /// For a removal: an earlier connection has made the subscription, and its add may still be under
+  /// way, from a node that is cut off. That one will be refused.
+  bool leaves_tombstone = false;
 
   bool operator==(const RouteChange&) const = default;
 };
@@ -130,7 +133,7 @@ using Command = std::variant<ChangeRoutes, EndEpoch>;
 enum class RouteResult : std::uint8_t {
   done,           // added or replaced, or removed
   unchanged,      // an add of an existing route, or a removal of a missing one
-  newer_present,  // a route of a newer incarnation stays as it is
+  newer_present,  // a route of a newer incarnation stays as it is; or its tombstone
   wrong_range,    // refused: outside this range's boundary; ask the range that has it
   invalid,        // refused: no valid tenant, filter, group or receiver
   foreign_epoch,  // refused: an epoch may only add itself

@@ -67,6 +67,14 @@ Result<mqtt::PublicationRef> decode_record(std::string_view key, std::string_vie
   return mqtt::Publication::make(info, tenant, topic, properties, payload);
 }
 
+std::string tombstone_key(const mqtt::Publication& publication, std::uint64_t session) {
+  std::string key = record_key(publication.tenant(), "");
+  put_ordered(key, publication.topic());
+  put_be64(key, publication.info().publisher.epoch.node.value);
+  put_be64(key, session);
+  return key;
+}
+
 bool is_message_key(std::string_view key) {
   Reader reader(key);
   reader.ordered();

@@ -18,7 +18,12 @@ std::string record_value(const mqtt::Publication& publication);
 /// The reverse of both. Fails when no command could have stored them.
 Result<mqtt::PublicationRef> decode_record(std::string_view key, std::string_view value);
 
-/// False: the record is that of the number, or one of StoredPublishes.
+/// Of the tombstones (mqtt/tombstones.h) of a topic and a client, in front of the messages of its
+/// tenant: ordered tenant | ordered "" | ordered topic | be64 publisher node | be64 `session`. That
+/// of a session has its last publish of QoS 2; that of session 0, the client's last clear.
+std::string tombstone_key(const mqtt::Publication& publication, std::uint64_t session);
+
+/// False: the record is that of the number, or a tombstone.
 bool is_message_key(std::string_view key);
 
 /// The one record with the number of the newest publish (Reply::first_number). Its key is that of

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "config/base/assert.h"
+#include "mqtt/inbox/types.h"
 #include "mqtt/process_guards.h"
 #include "mqtt/retain/record.h"
 #include "mqtt/topic/topic.h"
@@ -33,6 +34,15 @@ bool is_later(const mqtt::Publication& stored, const mqtt::Publication& than) {
          info.sequence > than.info().sequence;
 }
 
+bool is_of_a_client(const mqtt::PublicationInfo& info) {
+  return info.publisher.epoch.node && info.publisher.epoch.number.value == 0;
+}
+
+/// A client that has seen no PUBREC sends it again, perhaps after another one has written.
+bool may_come_again(const mqtt::PublicationInfo& info) {
+  return info.qos == codec::QoS::exactly_once && is_of_a_client(info);
+}
+
 }  // namespace
 
 StateMachine::Applied StateMachine::apply(const range::ApplyContext& context,
@@ -52,7 +62,7 @@ StateMachine::Applied StateMachine::apply_store(std::uint64_t stamp_us, const St
     ++number_;
     keys.push_back(record_key(publication->tenant(), publication->topic()));
     applied.reply.results.push_back(store(publication, keys.back(), command));
-    if (applied.reply.results.back() == StoreResult::done) stored_.add(*publication, boundary_);
+    if (applied.reply.results.back() == StoreResult::done) leave_tombstones(*publication);
   }
   // A topic is written once, as it ends up.
   std::set<std::string> cleared;
@@ -68,7 +78,7 @@ StateMachine::Applied StateMachine::apply_store(std::uint64_t stamp_us, const St
           {range::Write::Kind::put, std::move(keys[i]), record_value(publication)});
     }
   }
-  stored_.take_writes(applied.writes);
+  tombstones_.take_writes(applied.writes);
   // The next stamp may not be above it.
   if (boundary_.contains(number_key())) {
     applied.writes.push_back({range::Write::Kind::put, number_key(), number_value(number_)});
@@ -94,7 +104,7 @@ StoreResult StateMachine::store(const mqtt::PublicationRef& publication, std::st
   const std::string_view topic = publication->topic();
   if (topic::check_name(topic) != topic::Refusal::none) return StoreResult::invalid;
   if (!boundary_.contains(key)) return StoreResult::wrong_range;
-  if (stored_.has(*publication) && SKALD_GUARD(mqtt::Guard::kStoredOnce)) return StoreResult::done;
+  if (is_outdated(*publication) && SKALD_GUARD(mqtt::Guard::kStoredOnce)) return StoreResult::done;
   if (publication->payload().empty()) {
     remove(tenant, topic);
     return StoreResult::done;
@@ -117,6 +127,27 @@ StoreResult StateMachine::store(const mqtt::PublicationRef& publication, std::st
   });
   if (is_kept) count(*publication, old);
   return result;
+}
+
+/// It was stored before; or it is the will of a connection whose client has cleared the topic
+/// since.
+bool StateMachine::is_outdated(const mqtt::Publication& publication) const {
+  const mqtt::PublicationInfo& info = publication.info();
+  const auto has = [&](std::uint64_t session) {
+    return tombstones_.outdates(tombstone_key(publication, session), info.sequence);
+  };
+  return (may_come_again(info) && has(info.publisher.session)) ||
+         (inbox::may_be_will(info) && has(0));
+}
+
+void StateMachine::leave_tombstones(const mqtt::Publication& publication) {
+  const mqtt::PublicationInfo& info = publication.info();
+  if (may_come_again(info)) {
+    tombstones_.add(tombstone_key(publication, info.publisher.session), info.sequence, boundary_);
+  }
+  if (publication.payload().empty() && is_of_a_client(info)) {
+    tombstones_.add(tombstone_key(publication, 0), info.sequence, boundary_);
+  }
 }
 
 /// In place of `old`; null: there was none.
@@ -192,7 +223,7 @@ void StateMachine::boundary_changed(const range::Boundary& boundary) {
     });
   });
   for (const auto& [tenant, topic] : outside) remove(tenant, topic);
-  stored_.boundary_changed(boundary);
+  tombstones_.boundary_changed(boundary);
 }
 
 // Nothing to repeat: the shell calls next_expiry_ms().
@@ -210,7 +241,7 @@ void StateMachine::rebuild_start() {
   messages_->change(number_, [](Messages::Tries& tries) { tries.clear(); });
   usage_.clear();
   expiries_.clear();
-  stored_.clear();
+  tombstones_.clear();
 }
 
 Status StateMachine::rebuild_chunk(std::span<const range::Record> records) {
@@ -223,7 +254,7 @@ Status StateMachine::rebuild_chunk(std::span<const range::Record> records) {
       continue;
     }
     if (!is_message_key(record.key)) {
-      if (Status loaded = stored_.load(record); !loaded.ok()) return loaded;
+      if (Status loaded = tombstones_.load(record); !loaded.ok()) return loaded;
       continue;
     }
     const auto publication = decode_record(record.key, record.value);

@@ -24,8 +24,8 @@
 #include "kv/range/state_machine.h"
 #include "mqtt/publication.h"
 #include "mqtt/retain/snapshot.h"
-#include "mqtt/retain/stored_publishes.h"
 #include "mqtt/retain/types.h"
+#include "mqtt/tombstones.h"
 
 namespace skald::retain {
 
@@ -75,6 +75,8 @@ class StateMachine {
   /// `key`: of its record.
   StoreResult store(const mqtt::PublicationRef& publication, std::string_view key,
                     const Store& command);
+  bool is_outdated(const mqtt::Publication& publication) const;
+  void leave_tombstones(const mqtt::Publication& publication);
   bool has_room(const mqtt::PublicationRef& old, const mqtt::Publication& publication,
                 const Store& command) const;
   void count(const mqtt::Publication& publication, const mqtt::PublicationRef& old);
@@ -88,7 +90,7 @@ class StateMachine {
   std::shared_ptr<Messages> messages_;
   std::map<std::string, Usage, std::less<>> usage_;
   std::set<std::tuple<mqtt::TimeMs, std::string, std::string>> expiries_;  // when, tenant, topic
-  StoredPublishes stored_;
+  mqtt::Tombstones tombstones_;
   range::Boundary boundary_;
   std::uint64_t number_ = 0;  // of the newest publish
   bool rebuilding_ = false;

@@ -48,7 +48,7 @@ BOOST_AUTO_TEST_CASE(a_log_that_failed_in_a_quiet_moment_is_reopened_to_be_read)
   LogWriter writer(std::move(log), background, stats);
   writer.start();
   const auto read = [&writer, &self] {
-    writer.read(1, caf::actor_cast<caf::actor>(self->ctrl()));
+    writer.read(1, {}, caf::actor_cast<caf::actor>(self->ctrl()));
     std::size_t logs = 0;
     self->receive([&logs](const LogRead& found) {
       if (found.found->ok()) logs = (*found.found)->logs.size();

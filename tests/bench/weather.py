@@ -79,7 +79,7 @@ def slow_reader(_):
             elapse(0.005)
         with scenes.meanwhile(pass_one):
             row("  on another node", scenes.slow_reader(near, far), 0)
-            row("  there, by one that reads slowly", scenes.slow_reader(near, far, 8000, 0, 0.001), 0)
+            row("  there, by a slow one", scenes.slow_reader(near, far, 8000, 0, 0.001), 0)
         row("p99 of another pair meanwhile, ms", statistics.quantiles(waits, n=100)[-1], 50)
 
 
@@ -105,7 +105,8 @@ def slow_disk(_):
             while (since := time.monotonic() - began) < 20:
                 number += 1
                 name = f"disk{slow}-{number}"
-                with contextlib.closing(Client(cluster.port((slow + 1 + number % 2) % 3))) as client:
+                other = (slow + 1 + number % 2) % 3
+                with contextlib.closing(Client(cluster.port(other))) as client:
                     for what, packet in (("CONNACK", connect(name)), ("SUBACK", subscribe(1, name)),
                                          ("retained", publish("kept", name, 1, 1, retain=True))):
                         waits[what, since >= 10].append(timed_ms(client, packet))

@@ -48,7 +48,8 @@ struct World {
   }
   /// Sends a CONNECT to a certain node, from 1 on, and waits for nothing.
   MqttConnection& begin_to_connect(std::size_t number, MqttSession& session,
-                                   const std::optional<sim::MqttWill>& will = {}, std::uint16_t loop = 0) {
+                                   const std::optional<sim::MqttWill>& will = {},
+                                   std::uint16_t loop = 0) {
     sim::MqttNode& to = *cluster.nodes[number - 1];
     placed.push_back(std::make_unique<MqttConnection>(to, stage.history, scheduler, session));
     placed.back()->connect(loop, session.expiry_s == 0, will);

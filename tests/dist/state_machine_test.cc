@@ -45,6 +45,20 @@ Route inbox_member(const std::string& name, std::uint64_t incarnation) {
 
 BOOST_AUTO_TEST_SUITE(state_machine)
 
+BOOST_AUTO_TEST_CASE(a_tombstone_refuses_a_late_add_also_after_a_restart) {
+  const Command removal = ChangeRoutes{
+      {{.kind = RouteChange::Kind::remove, .route = inbox(5), .leaves_tombstone = true}}};
+  const auto applied = StateMachine().apply(context_of(epoch(1)), removal);
+  BOOST_REQUIRE_EQUAL(applied.writes.size(), 1U);
+  StateMachine machine;
+  const range::Record record{applied.writes[0].key, applied.writes[0].value};
+  machine.rebuild_start();
+  BOOST_REQUIRE(machine.rebuild_chunk({&record, 1}).ok());
+  machine.rebuild_finish();
+  BOOST_CHECK(add(machine, inbox(5)) == RouteResult::newer_present);
+  BOOST_CHECK(add(machine, inbox(6)) == RouteResult::done);
+}
+
 BOOST_AUTO_TEST_CASE(node_routes) {
   StateMachine machine;
   const Route route{"t", "a/+", NodeReceiver{epoch(1)}};

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "config/base/random.h"
+#include "mqtt/inbox/types.h"
 #include "mqtt/retain/record.h"
 #include "mqtt/topic/topic.h"
 #include "tests/retain/publications.h"
@@ -286,6 +287,25 @@ BOOST_AUTO_TEST_CASE(what_a_client_has_published_last_stays) {
   BOOST_CHECK_EQUAL(store("device", 202, "busy"), "busy");
   BOOST_CHECK_EQUAL(store("other", 3, "hello"), "hello");
   BOOST_CHECK_EQUAL(store("device", 150, "offline"), "offline");
+}
+
+BOOST_AUTO_TEST_CASE(a_late_will_does_not_undo_a_clear_of_its_client) {
+  StateMachine machine;
+  const auto is_retained = [&](std::string_view client, std::uint64_t ms,
+                               std::string_view payload) {
+    mqtt::PublicationInfo info;
+    info.publisher = mqtt::persistent_publisher("t", client, ms);
+    info.sequence = ms * 1000 << inbox::kIncarnationBits;
+    info.stamp_ms = ms;
+    machine.apply(at(1),
+                  Store{.publications = {mqtt::Publication::make(info, "t", "a", "", payload)}});
+    return static_cast<bool>(machine.snapshot().find("t", "a"));
+  };
+  BOOST_TEST(!is_retained("device", 20, ""));
+  BOOST_TEST(!is_retained("device", 10, "offline"));
+  BOOST_TEST(is_retained("device", 30, "offline"));
+  BOOST_TEST(!is_retained("device", 40, ""));
+  BOOST_TEST(is_retained("other", 10, "offline"));
 }
 
 /// The client has seen no PUBREC, and sends it again after another one has written.

@@ -241,7 +241,7 @@ async def overload(scene, _node, _shape):
     """Thousands of devices come and go, and give up when they have to wait."""
     seconds = scene.random.uniform(5, 12)
     scene.probes.all_down(clock())
-    with scene.record.fault("overload", scene.everybody(), "3000 devices storm for %.0f s" % seconds):
+    with scene.record.fault("overload", scene.everybody(), "a storm of %.0f s" % seconds):
         crowd = await asyncio.create_subprocess_exec(
             sys.executable, "-m", "tools.testbed.crowd", "3000", str(seconds),
             *(str(node.address[1]) for node in scene.cluster.nodes), cwd=ROOT,

@@ -1,5 +1,5 @@
-"""Many impatient devices. Each connects with a will, subscribes, publishes a retained message, leaves
-and comes again. One that has not got through within 2 s gives up, and tries again at once.
+"""Many impatient devices. Each connects with a will, subscribes, publishes a retained message,
+leaves and comes again. One that has not got through within 2 s gives up, and tries again at once.
 
     python3 -m tools.testbed.crowd CLIENTS SECONDS [tls] PORT...   prints how many got through
 """

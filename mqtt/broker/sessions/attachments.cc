@@ -252,7 +252,6 @@ void Attachments::grant(std::uint64_t session, const inbox::SessionState* state)
   const auto found = attaching_.find(session);
   Connection& connection = *found->second.connection;
   const bool evicted = found->second.evicted;
-  if (found->second.result.previous) late_routes_.taken(session);
   if (connection.takeovers == inbox::kDuelTakeovers) {
     loop_.node.journal.duel(loop_.now_ms, connection, found->second.rival);
   }
@@ -307,7 +306,7 @@ void Attachments::evict(const inbox::Evict& evict) {
 
 void Attachments::previous_gone(const Evicted& evicted) {
   const auto found = attaching_.find(evicted.owner.session);
-  if (found == attaching_.end()) return late_routes_.previous_gone(evicted.owner.session);
+  if (found == attaching_.end()) return;
   Connection& connection = *found->second.connection;
   if (evicted.takeovers == inbox::kOvertaken) return overtaken(connection);
   found->second.result.previous.reset();

@@ -17,7 +17,6 @@
 #include "mqtt/broker/sessions/admission.h"
 #include "mqtt/broker/sessions/departures.h"
 #include "mqtt/broker/sessions/inbox_calls.h"
-#include "mqtt/broker/sessions/late_routes.h"
 #include "mqtt/inbox/arrival.h"
 #include "mqtt/inbox/client.h"
 
@@ -27,8 +26,8 @@ class Connection;
 
 class Attachments {
  public:
-  Attachments(LoopState& loop, InboxCalls& inbox, Departures& departures, LateRoutes& late_routes)
-      : loop_(loop), inbox_(inbox), departures_(departures), late_routes_(late_routes) {}
+  Attachments(LoopState& loop, InboxCalls& inbox, Departures& departures)
+      : loop_(loop), inbox_(inbox), departures_(departures) {}
 
   /// The rule for sessions that another user asks for, from now on.
   void set_foreign_session(config::ForeignSession rule) { foreign_session_ = rule; }
@@ -85,7 +84,6 @@ class Attachments {
   LoopState& loop_;
   InboxCalls& inbox_;
   Departures& departures_;
-  LateRoutes& late_routes_;
   config::ForeignSession foreign_session_ = config::ForeignSession::refuse;
   std::map<std::uint64_t, Attaching> attaching_;  // by session
   Admission admission_;

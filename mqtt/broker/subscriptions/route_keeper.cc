@@ -126,7 +126,8 @@ void RouteKeeper::pass_through(std::uint16_t loop, const RouteRequest& request) 
                               .route = {.tenant = std::string(request.tenant),
                                         .filter = request.filter,
                                         .receiver = request.receiver},
-                              .max_members = request.max_members});
+                              .max_members = request.max_members,
+                              .leaves_tombstone = request.leaves_tombstone});
   passed_.push_back({loop, request.token});
 }
 

@@ -234,10 +234,9 @@ bool Subscriptions::begin_removal(const PendingAck& pending, const std::string& 
                  .tenant = loop_.stats.intern(pending.name.tenant),
                  .filter = std::string(parsed.filter),
                  .token = wait_for({.ack = ack, .filter = filter, .inbox = true}),
-                 .receiver = route_of(pending, parsed, subscription)});
-  if (subscription.incarnation < pending.incarnation) {
-    parts_.late_routes.removed(pending.session, loop_.ready.route_requests.back());
-  }
+                 .receiver = route_of(pending, parsed, subscription),
+                 .leaves_tombstone = subscription.incarnation < pending.incarnation &&
+                                     SKALD_GUARD(Guard::kRouteTombstone)});
   if (!parsed.shared()) parts_.feeds.cancel(pending.session, parsed.filter);
   return true;
 }

@@ -21,7 +21,6 @@
 #include "mqtt/broker/sessions/departures.h"
 #include "mqtt/broker/sessions/durable_session.h"
 #include "mqtt/broker/sessions/inbox_calls.h"
-#include "mqtt/broker/sessions/late_routes.h"
 #include "mqtt/broker/subscriptions/retained_feeds.h"
 #include "mqtt/broker/subscriptions/sys_feed.h"
 #include "mqtt/topic/topic.h"
@@ -37,7 +36,6 @@ class Subscriptions {
     TenantLimits& limits;
     InboxCalls& inbox;
     Departures& departures;
-    LateRoutes& late_routes;
     RetainedFeeds& feeds;
     SysFeed& sys;
   };

@@ -50,7 +50,6 @@ class Deliveries {
   void asked_for(std::uint32_t i, const Event& e, const Message& m, std::uint32_t session) {
     bool asked = false;
     bool holds = false;
-    bool unsettled = false;
     std::uint8_t qos = 0;
     std::uint32_t last = kNone;
     for (const std::uint32_t f : model_.filters_for(e.text)) {
@@ -67,29 +66,17 @@ class Deliveries {
       for (auto it = after; it != subs.begin() && qos < 2; --it) {
         const Subscription& one = model_.subscriptions[*(it - 1)];
         qos = std::max(qos, model_.event(one.sub).qos());
-        unsettled = unsettled || (!one.accepted && is_unsettled(one, m, e));
       }
     }
     report_.judge(Invariant::kSubscription);
     if (!asked) {
       phantom("delivered without a subscription", {m.first, i});
-    } else if (!holds && unsettled) {
-      report_.excuse(Invariant::kSubscription);
     } else if (!holds && !e.has(kRetain)) {
       report_.violate(Invariant::kSubscription, "sent after the unsubscribe, yet delivered",
                       {last, m.first, i});
     } else if (e.qos() > qos) {
       phantom("delivered at a higher QoS than subscribed", {last, i});
     }
-  }
-
-  /// The SUBSCRIBE was under way when nodes lost each other, and had no answer in time. Its client
-  /// has gone on elsewhere; the subscription may come into effect when the nodes meet again, until
-  /// the client's new node has removed it once more.
-  bool is_unsettled(const Subscription& one, const Message& m, const Event& delivery) const {
-    const std::uint64_t answered = one.suback == kNone ? delivery.time_us : model_.time(one.suback);
-    return model_.was_silent(model_.time(one.sub), answered) &&
-           model_.was_silent(model_.time(m.first), delivery.time_us);
   }
 
   /// [MQTT-3.3.2-5] forbids to *start* a delivery late; [MQTT-3.3.2-6] what is left of the expiry.

@@ -282,7 +282,8 @@ Violation wills_outlast_the_epoch_of_their_leader() {
     std::vector<MqttConnection*> devices;
     for (int i = 0; i < 6; ++i) {
       const MqttWill will{.message = site.stage.history.new_message(), .topic = "will"};
-      devices.push_back(&site.begin_to_connect(other, site.stage.session(std::to_string(i), 0), will));
+      devices.push_back(
+          &site.begin_to_connect(other, site.stage.session(std::to_string(i), 0), will));
     }
     site[number].break_data(StoreKind::dist, 6 * kSecond);
     watcher.subscribe("another", {});
@@ -290,6 +291,34 @@ Violation wills_outlast_the_epoch_of_their_leader() {
     for (MqttConnection* device : devices) device->abort();
     site.pass(15 * kSecond);
     if (site.delivered(watcher) != devices.size()) return {"I8", "a will is missing"};
+  }
+  return {};
+}
+
+/// 258: the route of a SUBSCRIBE is held up on its way.
+Violation a_route_that_comes_after_its_removal_is_refused() {
+  for (const Machine home : {1U, 2U, 3U}) {
+    broker::World world(kThree);
+    const auto leader = static_cast<Machine>(world.node.leader_of_dist().value);
+    if (home == leader) continue;
+    std::string name = "c";
+    while (world.node.leader_of(name).value != 6 - home - leader && name.size() < 99) name += "c";
+    MqttSession& session = world.stage.session(name, kHour);
+    MqttConnection& first = world.connect_to(home, session);
+    MqttConnection& writer = world.connect_to(leader, world.stage.session("w", 0));
+    world.cut(home, leader, true);
+    first.subscribe("a", {.qos = QoS::at_least_once});
+    world.pass(50 * kMillisecond);
+    MqttConnection& second = world.begin_to_connect(leader, session);
+    for (int i = 0; i < 300 && !second.is_open(); ++i) world.pass(10 * kMillisecond);
+    second.unsubscribe("a");
+    world.pass(50 * kMillisecond);
+    world.cut(home, leader, false);
+    for (int i = 0; i < 400; ++i) {
+      if (writer.room() > 0) writer.publish("a", QoS::at_least_once);
+      world.pass(10 * kMillisecond);
+    }
+    if (world.delivered(second) != 0) return {"I7", "a message comes after the UNSUBACK"};
   }
   return {};
 }

@@ -165,7 +165,8 @@ std::size_t MqttNode::inbox_splits() const {
 }
 
 NodeId MqttNode::leader_of(const std::string& client) const {
-  return leader_at(StoreKind::inbox, inbox::inbox_prefix({std::string(auth::kDefaultTenant), client}));
+  return leader_at(StoreKind::inbox,
+                   inbox::inbox_prefix({std::string(auth::kDefaultTenant), client}));
 }
 
 NodeId MqttNode::leader_at(StoreKind kind, const std::string& key) const {

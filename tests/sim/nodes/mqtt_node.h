@@ -188,7 +188,7 @@ class MqttNode final : private broker::Shared {
   /// Its loops have ended, and a new epoch follows. Without this function the node goes on with the
   /// old one, as if its main thread were held up.
   std::function<void()> on_begin_anew;
-  Micros chunk_delay = 0;  ///< of each chunk of a snapshot of inboxes for it
+  Micros chunk_delay = 0;   ///< of each chunk of a snapshot of inboxes for it
   std::string address;      ///< from its next start on
   bool is_retired = false;  ///< no client is sent to it
 

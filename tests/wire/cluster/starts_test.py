@@ -24,6 +24,10 @@ def test_restore_in_the_arguments_of_all_nodes():
             ctl(data, "backup", file)
         for index in range(3):
             cluster.start(index, "--restore", file)
+        for index in (1, 2):
+            equal(cluster.nodes[index].ended(), 1, "exit code")
+            check(cluster.nodes[index].logged("--restore.*for one node only"), "the reason")
+            cluster.start(index)
         cluster.wait()
         expect_one_cluster(cluster)
         equal(cluster.nodes[2].client("away", 4, clean=False).connack.present, 1, "the session")
@@ -52,7 +56,7 @@ def test_a_node_with_another_time_scale_is_refused_in_words():
     with Cluster(admin=True) as cluster:
         cluster.wait_until_ready()
         cluster.kill(2)
-        cluster.start(2, env={"cluster.time_scale": 2}).wait_for_log("cluster.time_scale")
+        cluster.start(2, env={"cluster.time_scale": 2}).wait_for_log(r"\[cluster\] time_scale is 1")
         check(cluster.readyz(2)[0] != 200, "it is ready")
 
 
@@ -60,11 +64,7 @@ def test_a_node_with_another_time_scale_is_refused_in_words():
 def test_one_cpu_means_one_loop():
     cpu = str(min(os.sched_getaffinity(0)))
     with Node(None, wrapper=("taskset", "-c", cpu)) as node:
-        names = []
-        for task in os.scandir(f"/proc/{node.pid}/task"):
-            with open(task.path + "/comm", encoding="ascii") as name:
-                names.append(name.read())
-        equal(sum("loop" in name for name in names), 1, f"loops among {names}")
+        check(node.logged(" 1 loops, 1 workers"), "".join(node.log))
 
 
 if __name__ == "__main__":
