@@ -3,7 +3,8 @@ broker_testing_lib = static_library('broker_testing', files('byte_script.cc'),
   include_directories: root, dependencies: sim_dependencies, link_with: sim_lib)
 broker_testing = declare_dependency(link_with: broker_testing_lib, dependencies: sim_dependencies)
 
-test('broker', executable('broker_test', files('acks_test.cc', 'back_pressure_test.cc',
+test('broker', executable('broker_test', files('acks_test.cc', 'admission_test.cc',
+  'back_pressure_test.cc',
     'broker_test.cc', 'byte_script_test.cc', 'drain_test.cc', 'groups_test.cc',
     'lease_barrier_test.cc', 'main.cc', 'timing_wheel_test.cc'),
   include_directories: root, dependencies: [broker_testing, boost_test]))

@@ -10,6 +10,8 @@ range_test = executable('range_test',
     'level_test.cc',
     'main.cc',
     'codec_test.cc',
+    'replica_log_test.cc',
+    'slow_disk_test.cc',
   ),
   include_directories: root, dependencies: [range, boost_test])
 test('range', range_test)

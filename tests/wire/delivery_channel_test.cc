@@ -365,6 +365,10 @@ BOOST_AUTO_TEST_CASE(batches_and_answers_come_back_from_bytes) {
       wire::decode_loop_frame(wire::encode(DeliveryAck{kSender, kReceiver, 3, 7, true}));
   BOOST_REQUIRE(ack.ok());
   BOOST_TEST((std::get<DeliveryAck>(*ack).through == 7 && std::get<DeliveryAck>(*ack).gap));
+  const auto held = wire::decode_loop_frame(
+      wire::encode(wire::HeldList{kSender, kReceiver, 3, 1, {5, 1U << 30}}));
+  BOOST_REQUIRE(held.ok());
+  BOOST_TEST((std::get<wire::HeldList>(*held).sessions == std::vector<std::uint64_t>{5, 1U << 30}));
   const auto read_all = [](std::string_view frame) {
     const auto any = wire::decode_loop_frame(frame);
     if (!any || any->index() != 0) return;
