@@ -99,7 +99,7 @@ constexpr ScriptedCase kWithClients[] = {
     SKALD_CASE(a_node_that_is_cut_off_turns_unready_and_lets_its_clients_go, 423),
     SKALD_CASE(no_ack_waits_for_an_election_after_a_hand_over, 483),
     SKALD_CASE(a_node_without_a_majority_stops_all_the_same, 484),
-    SKALD_CASE(a_node_that_is_cut_off_turns_unready_and_lets_its_clients_go, 485),
+    SKALD_CASE(a_node_turns_unready_when_no_client_can_connect, 485),
     SKALD_CASE(a_stop_waits_for_acknowledged_messages_to_a_silent_node, 251),
     SKALD_CASE(a_slow_reader_on_another_node_holds_its_publisher, 252),
     SKALD_CASE(a_held_publisher_goes_on_when_the_node_of_its_reader_dies, 253),

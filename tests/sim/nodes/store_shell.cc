@@ -24,6 +24,7 @@ void MqttNode::StoreShell::start() {
                           .sweep = 3};
   options.store.name = std::to_string(static_cast<int>(kind_));
   options.store.host.range.keep_entries = 20;  // so that snapshots are sent, too
+  options.store.host.range.hold_entries = 40;  // and entries from the disk
   options.store.alone = node_.alone();
   options.store.apply_bytes = 4000;
   options.store.flush_bytes = node_.options_.flush_bytes;

@@ -256,7 +256,7 @@ def test_a_message_is_live_or_retained(broker):
     """Not both, to whoever subscribes while it is published, also when the session is kept."""
     publisher = broker.client("p", 5)
     for options in ({}, {"clean": False, "properties": prop(0x11, 60)}):
-        for qos in (1,) if options else (0, 1):  # docs/known-gaps.md
+        for qos in (0, 1):
             for i in range(6):
                 clients = [broker.client(f"either{k}", 5, **options) for k in range(8)]
                 for k, client in enumerate(clients):
