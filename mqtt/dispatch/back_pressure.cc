@@ -58,13 +58,16 @@ void BackPressure::hear(Session& publisher, const Credit& credit) {
 void BackPressure::lend(Session& publisher, std::uint64_t bytes) {
   PublisherState& state = publishers_[&publisher];
   state.lent_bytes += bytes;
+  lent_bytes_ += bytes;
   update(publisher, state);
 }
 
 void BackPressure::give_back(Session& publisher, std::uint64_t bytes) {
   const auto found = publishers_.find(&publisher);
   if (found == publishers_.end()) return;
-  found->second.lent_bytes -= std::min(bytes, found->second.lent_bytes);
+  bytes = std::min(bytes, found->second.lent_bytes);
+  found->second.lent_bytes -= bytes;
+  lent_bytes_ -= bytes;
   update(publisher, found->second);
 }
 
@@ -85,10 +88,15 @@ void BackPressure::resume(Session& session) {
   if (!session.publish_blocked()) released_.push_back(&session);
 }
 
+bool BackPressure::is_over_credit(const PublisherState& state) const {
+  const std::uint64_t of_loop = kCreditsOfLoop * options_.publisher_credit_bytes;
+  return state.lent_bytes > options_.publisher_credit_bytes ||
+         (lent_bytes_ > of_loop && state.lent_bytes * publishers_.size() > of_loop);
+}
+
 /// Sets or lifts the block; drops the state of a publisher that nothing holds.
 void BackPressure::update(Session& publisher, const PublisherState& state) {
-  const bool blocked = !state.waits_for.empty() ||
-                       state.lent_bytes > options_.publisher_credit_bytes || state.holds > 0;
+  const bool blocked = !state.waits_for.empty() || is_over_credit(state) || state.holds > 0;
   const bool was_blocked = publisher.publish_blocked();
   publisher.set_publish_blocked(blocked);
   if (was_blocked && !publisher.publish_blocked()) released_.push_back(&publisher);
@@ -144,6 +152,7 @@ void BackPressure::forget(Session& session) {
     for (Session* to : found->second.waits_for) {
       std::erase(receivers_.find(to)->second.publishers, &session);
     }
+    lent_bytes_ -= found->second.lent_bytes;
     publishers_.erase(found);
   }
   session.set_publish_blocked(false);

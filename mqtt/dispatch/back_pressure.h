@@ -58,6 +58,8 @@ class BackPressure {
     std::uint64_t publisher_credit_bytes = 1024 * 1024;
   };
 
+  static constexpr std::uint64_t kCreditsOfLoop = 8;
+
   explicit BackPressure(const Options& options) : options_(options) {}
 
   /// `publisher` (of this loop) waits until `receiver` is no longer behind. No effect when the
@@ -73,7 +75,9 @@ class BackPressure {
   /// Whether those are others than at the last call.
   bool take_news() { return std::exchange(has_news_, false); }
 
-  /// `bytes` of `publisher` are on their way to other loops.
+  /// `bytes` of `publisher` are on their way to other loops, nodes or ranges. It waits while that
+  /// is more than its credit. All publishers together have kCreditsOfLoop credits; beyond that they
+  /// share them evenly. So an overload waits in the sockets, where no deadline runs.
   void lend(session::Session& publisher, std::uint64_t bytes);
   void give_back(session::Session& publisher, std::uint64_t bytes);
   /// Another loop's answer to a batch of the publisher.
@@ -131,12 +135,14 @@ class BackPressure {
 
   Receiver& receiver(session::Session& session, mqtt::TimeMs now_ms);
   void release(session::Session& receiver);
+  bool is_over_credit(const PublisherState& state) const;
   void update(session::Session& publisher, const PublisherState& state);
 
   Options options_;
   absl::flat_hash_map<session::Session*, Receiver> receivers_;
   std::deque<Deadline> deadlines_;  // of receivers_, oldest first; some may have caught up since
   absl::flat_hash_map<session::Session*, PublisherState> publishers_;
+  std::uint64_t lent_bytes_ = 0;  // by all of them
   absl::flat_hash_map<std::uint64_t, RemoteWait> remote_;
   std::uint64_t last_remote_ = 0;
   std::map<RemotePublisher, std::uint32_t> elsewhere_;

@@ -40,8 +40,8 @@ class Disks(Cluster):
         certificate, key = Authority(self.folder.name, "authority").sign("node")
         for index, port in enumerate(self.tls_ports):
             with open(self.config(index), "a", encoding="ascii") as file:
-                file.write(f'[[listener]]\nport = {port}\ncertificate_file = "{certificate}"\n'
-                           f'key_file = "{key}"\n' * has_tls)
+                file.write(f'[[listener]]\nport = {port}\nprotocol = "tls"\nkey_file = "{key}"\n'
+                           f'certificate_file = "{certificate}"\n' * has_tls)
         self.start_all()
         self.wait_until_ready()
 
@@ -162,7 +162,7 @@ class Residents:
 
 def devices(cluster, seconds, is_overload, tls=False):
     """How many got through in a second."""
-    clients = (3000 if tls else 15_000) if is_overload else 200
+    clients = (3000 if tls else 15_000) if is_overload else 1000
     ports = ["tls", *cluster.tls_ports] if tls else [cluster.port(index) for index in range(3)]
     out = subprocess.check_output([sys.executable, "-m", "tools.testbed.crowd", str(clients),
                                    str(seconds), *map(str, ports)], cwd=ROOT)

@@ -56,7 +56,7 @@ void HeldPublishes::hold(Connection& from) {
     if (session.accepted_before()) asked = members_to_ask(*kept);
     manner.accept = !session.accepted_before() || !asked.empty();
   }
-  loop_.dispatch.back_pressure().lend(session, kept->size_bytes());
+  loop_.dispatch.back_pressure().lend(session, InsertWait::credit_for(kept->size_bytes()));
   parts_.departures.hold(from.session_id);
   const std::uint64_t number = hold_.hold(from.session_id, kept, manner);
   if (!manner.accept) return;
@@ -204,7 +204,7 @@ void HeldPublishes::release_one(const dispatch::RetainHold::Held& held) {
                   .ticket = held.ticket,
                   .handed_out = held.packet_id,
                   .sequence = publication.info().sequence,
-                  .lent = publication.size_bytes()};
+                  .lent = InsertWait::credit_for(publication.size_bytes())};
   if (const auto will = wills_.find(held.session); will != wills_.end()) {
     wait = will->second;
     wills_.erase(will);

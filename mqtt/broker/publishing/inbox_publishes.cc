@@ -77,7 +77,7 @@ void InboxPublishes::hand_out_again(Connection& from) {
                         .ticket = session.defer_acknowledge(),
                         .handed_out = loop_.workspace.publish.packet_id,
                         .sequence = publication.info.sequence,
-                        .lent = publication.size_bytes()};
+                        .lent = InsertWait::credit_for(publication.size_bytes())};
   loop_.dispatch.back_pressure().lend(session, wait.lent);
   parts_.departures.hold(from.session_id);
   hand_out(publication, &from, wait);
@@ -106,7 +106,7 @@ void InboxPublishes::insert(const mqtt::PublicationView& publication, Connection
   wait.once = manner.once;
   wait.done_below = manner.done_below;
   if (publisher != nullptr && wait.lent == 0) {
-    wait.lent = publication.size_bytes();
+    wait.lent = InsertWait::credit_for(publication.size_bytes());
     loop_.dispatch.back_pressure().lend(publisher->session(), wait.lent);
     parts_.departures.hold(publisher->session_id);
   }

@@ -48,6 +48,9 @@ struct AcceptWait {
 };
 /// A publish, of a session or a will.
 struct InsertWait {
+  /// What a publication takes of its publisher's credit: its commands and waits count, too.
+  static constexpr std::size_t credit_for(std::size_t bytes) { return bytes + 256; }
+
   std::uint64_t session = 0;
   std::optional<std::uint32_t> ticket{};
   std::uint16_t handed_out = 0;  // QoS 2 of a persistent session: its packet id
