@@ -65,6 +65,7 @@ namespace skald::broker {
   X(256, IntentsRepeated, "a new liveness epoch repeats the open intents", "I8")                  \
   X(257, AttachWindow, "the attach of a client that has given up is not sent", "P8")              \
   X(258, RouteTombstone, "a route that comes after its removal is refused", "I7")                 \
+  X(259, OvertakenLeftOut, "a fed message does not follow a newer one", "I4")                     \
   X(421, ClientsLeased, "a node without a lease serves no client", "I1")                          \
   X(424, UnleasedPinged, "a node without a lease answers pings", "P8")                            \
   X(422, UnleasedRefuses, "a node without a lease soon closes new clients", "liveness")           \

@@ -125,8 +125,9 @@ def pings(_):
 
 def retained(_):
     with Disks() as cluster:
-        row("of 1,000 subscribers, those whose values do not go up one by one",
-            len(scenes.subscribe_while_values_count_up(cluster, 1000)), 0)
+        wrong = scenes.subscribe_while_values_count_up(cluster, 1000)
+        row("of 1,000 subscribers, those whose values do not go up one by one", len(wrong), 0)
+        print(*wrong[:10], sep="\n", end="\n" * bool(wrong))
 
 
 class Residents:

@@ -1,5 +1,6 @@
 dispatch_test = executable('dispatch_test',
   files(
+    'back_pressure_test.cc',
     'cache_test.cc',
     'core.cc',
     'dispatch_test.cc',

@@ -35,7 +35,7 @@ void PersistentSessions::deliver(const inbox::Deliver& delivery) {
   if (session == nullptr || !session->persistent()) return;
   auto* connection = &Connection::of(*session);
   mqtt::PublicationView publication = mqtt::PublicationView::of(delivery.publication);
-  const bool is_superseded = !feeds_.takes_live(*session, publication);
+  const bool is_superseded = !feeds_.takes_stored(*session, publication, delivery.retain);
   if (delivery.seq == 0) {
     const bool comes_again =
         !delivery.is_fed && loop_.dispatch.comes_again(publication.info, *session, loop_.now_ms);
@@ -79,13 +79,13 @@ void PersistentSessions::on_fetched(Connection& connection, const MessagesFetche
     if (message.seq == stuck.seq && stuck.is_proven() && set_aside(connection, message)) continue;
     mqtt::PublicationView publication = mqtt::PublicationView::of(message.publication);
     forms_.reset(publication, loop_.now_ms);
-    const session::Stored stored =
-        session->deliver_fetched(forms_,
-                                 {.granted = message.qos,
-                                  .retain = message.retain,
-                                  .subscription_ids = message.subscription_ids,
-                                  .is_superseded = !feeds_.takes_live(*session, publication)},
-                                 message.seq);
+    const session::Stored stored = session->deliver_fetched(
+        forms_,
+        {.granted = message.qos,
+         .retain = message.retain,
+         .subscription_ids = message.subscription_ids,
+         .is_superseded = !feeds_.takes_stored(*session, publication, message.retain)},
+        message.seq);
     if (stored == session::Stored::no_room) break;
   }
   session->fetch_done(fetched.failed ? 0 : fetched.next, fetched.at_tail);

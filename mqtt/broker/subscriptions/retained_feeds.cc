@@ -72,6 +72,15 @@ bool RetainedFeeds::judge(const Session& session, const mqtt::PublicationView& l
   return verdict.is_taken;
 }
 
+/// A will that the retain range had no room for has no number either.
+bool RetainedFeeds::is_overtaken(const Session& session, const mqtt::PublicationView& fed) const {
+  const bool may_be_live =
+      inbox::may_be_will(fed.info) &&
+      std::ranges::any_of(Connection::of(session).durable->subscriptions,
+                          [](const auto& one) { return one.second.options.retain_as_published; });
+  return !may_be_live && order_.is_overtaken(session.number, fed.topic);
+}
+
 /// It may have been unsubscribed, or wanted otherwise, while its route was awaited.
 bool RetainedFeeds::is_wanted(const Session& session, const std::string& filter) const {
   if (session.persistent()) {
@@ -295,6 +304,7 @@ bool RetainedFeeds::feed_changed(Session& session, const mqtt::PublicationRef& m
   }
   if (info.stamp_ms + kChangedMs > loop_.now_ms) return false;
   if (session.persistent() && std::min(wanted.qos, info.qos) != codec::QoS::at_most_once) {
+    order_.feed_anew(session.number, message->topic());
     queue(Connection::of(session), message, wanted, 0);
   } else {
     give(session, message, wanted);

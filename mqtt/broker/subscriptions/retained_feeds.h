@@ -37,6 +37,13 @@ class RetainedFeeds {
   bool takes_live(const session::Session& session, const mqtt::PublicationView& live) {
     return live.info.retain_number == 0 || !order_.watches(session.number) || judge(session, live);
   }
+  /// The same for what an inbox delivers, with this RETAIN flag. That may be fed, too.
+  bool takes_stored(const session::Session& session, const mqtt::PublicationView& message,
+                    bool retain) {
+    const mqtt::PublicationInfo& info = message.info;
+    const bool is_fed = retain && info.retain_number == 0 && info.retain;
+    return is_fed ? !is_overtaken(session, message) : takes_live(session, message);
+  }
   /// The retained messages of a subscription whose SUBACK is about to be written.
   void start(session::Session& session, const retain::Feed::Wanted& wanted);
   /// A session that comes back before its feeds were over. Messages published since it subscribed
@@ -61,6 +68,7 @@ class RetainedFeeds {
   std::size_t size() const { return owed_.size(); }
 
  private:
+  bool is_overtaken(const session::Session& session, const mqtt::PublicationView& fed) const;
   struct Owed {
     retain::Feed feed;
     bool ready = false;  // in ready_

@@ -60,6 +60,7 @@ RetainedOrder::Verdict RetainedOrder::judge(std::uint64_t session,
     topics_ += is_new ? 1 : 0;
     had->second.publisher = info.publisher;
     had->second.sequence = info.sequence;
+    had->second.overtakes_feed = info.retain_number > one->fed_up_to;
     // Numbers follow the clock. Much older ones wait in the queue, in front of the feed.
     const bool is_late = one->fed_up_to != kNotYet && info.retain_number < one->fed_up_to &&
                          one->fed_up_to - info.retain_number < kWindowMs * 1000;
@@ -68,6 +69,28 @@ RetainedOrder::Verdict RetainedOrder::judge(std::uint64_t session,
     }
   }
   return verdict;
+}
+
+bool RetainedOrder::is_overtaken(std::uint64_t session, std::string_view topic) const {
+  const auto found = sessions_.find(session);
+  if (found == sessions_.end()) return false;
+  bool is_overtaken = false;
+  for (const Subscription& one : found->second.subscriptions) {
+    if (!topic::matches(one.wanted.filter, topic)) continue;
+    const auto had = one.live.find(std::string(topic));
+    if (had == one.live.end() || !had->second.overtakes_feed) return false;
+    is_overtaken = true;
+  }
+  return is_overtaken && SKALD_GUARD(Guard::kOvertakenLeftOut);
+}
+
+void RetainedOrder::feed_anew(std::uint64_t session, std::string_view topic) {
+  const auto found = sessions_.find(session);
+  if (found == sessions_.end()) return;
+  for (Subscription& one : found->second.subscriptions) {
+    const auto had = one.live.find(std::string(topic));
+    if (had != one.live.end()) had->second.overtakes_feed = false;
+  }
 }
 
 bool RetainedOrder::has_had(std::uint64_t session, std::string_view filter,

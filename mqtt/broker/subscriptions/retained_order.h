@@ -8,6 +8,9 @@
 // A subscription that replaces another must miss nothing [MQTT-3.8.4-4], nor must an older one that
 // matches, too. They get such a publish, and its topic is to be fed again.
 //
+// What is fed through the queue of a persistent session may be overtaken by a publish of another
+// node. It is left out when it comes out of the queue.
+//
 // Owned by the loop's RetainedFeeds. It forgets a session kWindowMs after its last feed. Bounds:
 // one entry for each subscription, and kTopicsMax topics; further ones may be fed again needlessly.
 #pragma once
@@ -47,6 +50,10 @@ class RetainedOrder {
   /// About a publish with a number. `matching`: how many of all subscriptions of the session match
   /// it. Requires: watches(session).
   Verdict judge(std::uint64_t session, const mqtt::PublicationView& live, std::size_t matching);
+  /// Each subscription that may be fed this topic has had a live message above its snapshot.
+  bool is_overtaken(std::uint64_t session, std::string_view topic) const;
+  /// The topic is fed from a newer snapshot.
+  void feed_anew(std::uint64_t session, std::string_view topic);
   /// The last live message of the topic since the subscription was this one, or a later one of its
   /// publisher.
   bool has_had(std::uint64_t session, std::string_view filter,
@@ -62,6 +69,7 @@ class RetainedOrder {
     mqtt::Publisher publisher;
     std::uint64_t sequence = 0;
     bool is_fed_again = false;
+    bool overtakes_feed = false;
   };
   struct Subscription {
     retain::Feed::Wanted wanted;

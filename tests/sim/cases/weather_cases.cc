@@ -152,6 +152,31 @@ Violation retained_values_never_go_backwards() {
   return {};
 }
 
+/// 259: the reader's node cannot reach its inbox for a moment, at any step of a SUBSCRIBE.
+Violation a_fed_message_is_not_queued_behind_a_newer_one() {
+  broker::World world(kThree);
+  const auto leader = static_cast<Machine>(world.node.leader_of_retain().value);
+  const Machine home = leader % 3 + 1, inbox = home % 3 + 1;
+  MqttConnection& writer = world.connect_to(inbox, world.stage.session("w", 0));
+  std::string name;
+  for (Micros delay = 0; delay < 30 * kMillisecond; delay += kMillisecond) {
+    for (name += "r"; world.node.leader_of(name).value != inbox;) name += "r";
+    MqttConnection& reader = world.connect_to(home, world.stage.session(name, kHour));
+    count_up(world, writer, 1);
+    world.pass(50 * kMillisecond);
+    reader.subscribe("a", {.qos = QoS::at_least_once});
+    world.pass(delay);
+    world.cut(home, inbox, true);
+    count_up(world, writer, 1);
+    world.pass(100 * kMillisecond);
+    world.cut(home, inbox, false);
+    world.pass(1500 * kMillisecond);
+    if (!std::ranges::is_sorted(world.messages(reader))) return {"I4", "a value goes backwards"};
+    reader.disconnect(codec::ReasonCode::success, 0);
+  }
+  return {};
+}
+
 /// 254: the older of two values is held up on its way, and comes behind the feed.
 Violation a_subscription_that_replaces_another_ends_with_the_newest_value() {
   for (const Machine slow : {1U, 2U, 3U}) {

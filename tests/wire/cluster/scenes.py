@@ -102,8 +102,8 @@ def pings_without_a_majority(cluster):
 
 
 def subscribe_while_values_count_up(cluster, tries):
-    """A client of the first node publishes retained 1, 2, 3 ... Returns what those subscribers saw
-    whose values did not go up one by one."""
+    """A client of the first node publishes retained 1, 2, 3 ... Returns the subscribers whose
+    values did not go up one by one, with what they saw."""
     writer, sent, wrong = cluster.nodes[0].client(), [0], []
 
     def count_up():
@@ -127,7 +127,7 @@ def subscribe_while_values_count_up(cluster, tries):
             node.clients.remove(reader)
             reader.close()
             if seen != list(range(seen[0], seen[0] + 40)):
-                wrong.append(seen)
+                wrong.append((number, seen))
     return wrong
 
 
