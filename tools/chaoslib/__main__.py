@@ -13,6 +13,7 @@ had to wait for longer than --max-silence, or a node without a quorum kept clien
 """
 
 import asyncio
+import itertools
 import os
 import random
 import re
@@ -51,6 +52,8 @@ def prepare(args, folder, rng):
     nodes, peers = skald.prepare(args, folder) if args.is_skald else (
         brokers.prepare(args, folder), [])
     links = RemoteLinks(peers) if args.has_links else None
+    if args.round_trip:
+        links.set(itertools.permutations(range(args.nodes), 2), "delay_s", args.round_trip / 2000)
     has_one_interface = args.nodes == 1 and not args.minutes  # rounds of kills only
     return (nodes[0] if has_one_interface else Cluster(nodes, rng, links),
             [node.address for node in nodes])

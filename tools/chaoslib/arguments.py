@@ -8,7 +8,8 @@ from . import brokers, faults, growth
 
 MIX = ("kills", "kills/brief", "standstills", "powerlosses", "restarts", "partitions/isolated",
        "partitions", "partitions/slow", "partitions/lossy", "outages", "transfers", "descriptors",
-       "memory", "splits", "slowreaders", "overloads", "replacements/rolling")
+       "memory", "splits", "slowreaders", "slowdisks", "overloads",
+       "replacements/rolling")
 WORKLOADS = "W1,W2,W3,W4,W5,W6,W8"
 
 
@@ -65,6 +66,8 @@ def parser_of(doc):
     add = rest.add_argument
     add("--plant", help="switches checks of Skald off in a test build, to prove that this tool "
         "notices; 'list' shows them")
+    add("--round-trip", type=int, default=0, metavar="MS", help="between any two nodes, always")
+    add("--time-scale", type=int, default=1, help="of the nodes: cluster.time_scale")
     add("--login", help="tenant/user:password of another tenant, for W7")
     add("--sessions", choices=["all", "transient"], default="all",
         help="transient: no session outlives its connection")
@@ -129,7 +132,7 @@ def parse(doc):
         parser.error("--plant is for Skald")
     args.not_promised = {name: "as the command line says"
                          for name in args.not_promised.split(",") if name}
-    args.has_links = any(name.startswith("partitions") for name in args.faults)
+    args.has_links = args.round_trip or any(name.startswith("partitions") for name in args.faults)
     if args.endpoints:
         args.ports = [int(port) for _, _, port in args.endpoints]
     elif args.command and args.port is None:

@@ -193,7 +193,6 @@ async def spoil_disk(scene, node, shape):
     milliseconds = scene.random.choice([50, 200, 1000, 3000])
     point, what = {
         "": ("sync_ms %d" % milliseconds, "each sync takes %d ms longer" % milliseconds),
-        "lasting": ("sync_ms 300", "each sync takes 300 ms longer, for a long time"),
         "full": ("write_error %d" % errno.ENOSPC, "the disk is full"),
         "failing": ("sync_error %d" % errno.EIO, "each sync fails"),
         "apply": ("apply_ms 50", "each step of applying takes 50 ms longer")}[shape]
@@ -205,7 +204,7 @@ async def spoil_disk(scene, node, shape):
         if loses_lease:
             scene.history.log("still" + broker.name)
         async with broker.failing(point):
-            await asyncio.sleep(scene.random.uniform(2, 8) + (20 if shape == "lasting" else 0))
+            await asyncio.sleep(scene.random.uniform(2, 8))
         if loses_lease:
             await broker.serves(time.monotonic(), 30)
             scene.history.log("awake" + broker.name)
@@ -235,6 +234,18 @@ async def read_slowly(scene, _node, _shape):
     with scene.record.fault("slow readers", scene.everybody(), "%d clients read nothing for %.1f s"
                             % (len(readers), seconds)):
         await asyncio.gather(*[one.read_nothing(seconds) for one in readers])
+
+
+async def tire_disk(scene, node, _shape):
+    """The node's disk is slow for so long that its ranges get other leaders."""
+    milliseconds = scene.random.choice([100, 300])
+    scene.probes.down(node, clock(), False)
+    with scene.record.fault("disk", {node}, "node %d: each sync takes %d ms longer, for 15 s" % (
+            node + 1, milliseconds)):
+        scene.cluster.nodes[node].slow_down(milliseconds)
+        await asyncio.sleep(15)
+        scene.cluster.nodes[node].slow_down(0)
+    scene.probes.up(clock())
 
 
 async def overload(scene, _node, _shape):
@@ -292,8 +303,9 @@ FAULTS = {
     "transfers": Fault(move_leaders, "ctl"), "descriptors": Fault(limit_files),
     "replacements": Fault(replace, "ctl", ("rolling",)), "splits": Fault(split_range, "ctl"),
     "slowreaders": Fault(read_slowly, "ctl"), "overloads": Fault(overload, "ctl"),
+    "slowdisks": Fault(tire_disk, "ctl"),
     "memory": Fault(limit_memory, "ctl"),
-    "disks": Fault(spoil_disk, "fail points", ("lasting", "full", "failing", "apply")),
+    "disks": Fault(spoil_disk, "fail points", ("full", "failing", "apply")),
     "clocks": Fault(step_clock, "fail points", ("ahead", "skewed"))}
 
 

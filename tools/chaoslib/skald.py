@@ -38,6 +38,14 @@ def build(has_fail_points=False):
     return (os.path.join(ROOT, folder, "skald"), os.path.join(ROOT, "build/tests/chaos/checker"))
 
 
+def slow_disk_beside(checker):
+    for folder in (os.path.dirname(checker), os.path.join(ROOT, "build", "tests", "chaos")):
+        library = os.path.abspath(os.path.join(folder, "..", "wire", "slow_disk.so"))
+        if os.path.exists(library):
+            return library
+    raise RunFailed("the fault slowdisks needs %s: ./dev chaos-build" % library)
+
+
 def silences(folder):
     """Options of the checker: when nodes lost each other, as their logs say. On a busy machine that
     happens without any fault of ours, and then a second member may get a message of a group."""
@@ -59,9 +67,19 @@ class SkaldNode(Broker):
         super().__init__(None, address, os.path.join(config.folder, config.name + ".log"))
         self.config, self.data, self.program = config, config.data, program
         self.programs = itertools.cycle([release or program, program])
+        self.slow_disk = None  # the library that slow_down() needs
+
+    def slow_down(self, milliseconds):
+        """Each sync takes so much longer from now on."""
+        with open(self.data + ".sync_ms", "w", encoding="ascii") as file:
+            file.write(str(milliseconds))
 
     def launch(self, **options):
         self.program = next(self.programs)
+        if self.slow_disk:
+            options["environment"].update(
+                LD_PRELOAD=self.slow_disk, SLOW_DISK_FILE=self.data + ".sync_ms",
+                ASAN_OPTIONS=os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0")
         return Node(arguments=("--config", self.config.path, "--port", str(self.address[1])),
                     program=self.program, as_configured=True, wait=False, **options)
 
@@ -128,5 +146,10 @@ def prepare(args, folder):
                             bind=args.host, seeds=seeds if args.nodes > 1 else None,
                             preamble="[mqtt]\nallow_anonymous = true\n%s\n" % account)
         config.write()
+        if args.time_scale != 1:
+            with open(config.path, "a", encoding="ascii") as file:
+                file.write("time_scale = %d\n" % args.time_scale)
         nodes.append(SkaldNode(args.skald, config, (args.host, port), args.release))
+        if "slowdisks" in args.faults:
+            nodes[-1].slow_disk = slow_disk_beside(args.checker)
     return nodes, peers
