@@ -92,7 +92,7 @@ class Watch:
             known = await node.ask("nodes") if ranges else None
             if not known:
                 continue
-            index = {one["id"]: int(one["name"][4:]) - 1 for one in known
+            index = {one["id"]: int(one["name"][4]) - 1 for one in known
                      if one["name"].startswith("node")}
             for one in ranges:
                 self.names.setdefault(one["id"], "%s %d" % (one["store"], len(self.names)))
