@@ -32,8 +32,7 @@ std::string why_not_removed(range::StoreId store, const std::vector<StoreSeen>& 
   const auto stuck = std::ranges::count_if(
       ranges, [&stores](const auto& one) { return !has_live_quorum(one.second, stores); });
   if (stuck == 0 || !SKALD_GUARD(Guard::kRemovalNeedsQuorum)) return {};
-  return std::to_string(stuck) +
-         " ranges have lost most of their voters, and cannot change their members; start more of "
+  return "ranges have lost most of their voters, and cannot change their members; start more of "
          "the dead nodes first, or `recover` if they are lost for good";
 }
 

@@ -59,7 +59,7 @@ BootstrapPlan found_later(const BootstrapView& view) {
 
 BootstrapPlan found_with_seeds(const BootstrapView& view) {
   const Introduction& self = view.self;
-  std::size_t answers = 1;
+  auto answers = std::ranges::count(self.seeds, self.endpoint);
   std::vector<std::string> missing;
   BootstrapPlan plan;
   for (const std::string& seed : self.seeds) {

@@ -95,7 +95,8 @@ bool restore(const std::string& file, const skald::config::Options& options) {
     std::fputs(
         "--restore founds a cluster, so it is for one node only: the first of "
         "cluster.seed_endpoints, or the one with cluster.bootstrap = true. Start the others "
-        "without it, and they get their copies\n",
+        "without it, and they get their copies. If this node is the first seed under another name "
+        "than its cluster.host, set cluster.bootstrap = true for this start\n",
         stderr);
     return false;
   }

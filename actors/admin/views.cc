@@ -46,6 +46,15 @@ bool is_number(const std::string& text) {
   return !text.empty() && std::ranges::all_of(text, [](char c) { return c >= '0' && c <= '9'; });
 }
 
+std::string may_fail_text(const Picture& picture, bool all_are_led) {
+  if (picture.may_fail > 0) {
+    return std::to_string(picture.may_fail) +
+           (picture.may_fail == 1 ? " more node" : " more nodes");
+  }
+  if (!all_are_led) return "no node: ranges are without a leader already";
+  return "no node: start or add one, or `remove` those that are gone for good";
+}
+
 }  // namespace
 
 std::string or_dash(const std::string& text) { return text.empty() ? "-" : config::escaped(text); }
@@ -161,9 +170,7 @@ std::string status_text(const Picture& picture) {
   line("ranges", std::to_string(picture.ranges.size()) + ", " + std::to_string(led) +
                      " with a leader, " + std::to_string(led_here) + " led here");
   if (picture.cluster) {
-    line("may fail", picture.may_fail == 0
-                         ? "no more node: the next one stops some or all service"
-                         : std::to_string(picture.may_fail) + " more of the nodes");
+    line("may fail", may_fail_text(picture, led == std::ssize(picture.ranges)));
   }
   line("clients", picture.waits.empty() ? "served" : "not served, or not fully:");
   for (const std::string& what : picture.waits) line("", config::escaped(what));

@@ -294,7 +294,8 @@ void StoreActor::tell_of_epochs(stores::Ready& ready) {
   }
   for (const LivenessEpoch epoch : ready.silent) {
     spdlog::warn(
-        "node {:x} has not been heard for {} s: its liveness epoch ends, its sessions are detached",
+        "node {:016x} has not been heard for {} s: its liveness epoch ends, its sessions are "
+        "detached",
         epoch.node.value, timing::kLivenessUs * Clock::time_scale() / 1'000'000);
   }
   for (const LivenessEpoch epoch : ready.over) {

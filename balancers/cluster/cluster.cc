@@ -282,6 +282,11 @@ Result<std::string> Cluster::may_stop(NodeId node) const {
   const std::string name = node == self_.node ? self_.name : peers_.find(node).name;
   if (name.empty()) return Error{"there is no such node in this cluster"};
   const std::int64_t left = margin(node);
+  if (margin() < 0) {
+    return Error{
+        "a range has no quorum already. Start the nodes that are down; if they are lost for good, "
+        "see `recover`"};
+  }
   if (left >= 0) {
     return name + " may stop; nodes that may fail besides it: " + std::to_string(left);
   }
@@ -460,8 +465,10 @@ bool Cluster::has_refuge_from(NodeId node) const {
 
 Result<std::string> Cluster::remove(NodeId node) {
   if (std::string why = why_not_removed(node); !why.empty()) return Error{std::move(why)};
+  const std::string name = node == self_.node ? self_.name : peers_.find(node).name;
   learn_removals({peers_.find(node)});
-  return "its ranges move to the other nodes; `skald ctl nodes` lists it until then. " +
+  return "the ranges of " + name +
+         " move to the other nodes; `skald ctl nodes` lists it until then. " +
          balancers::describe_rest(stores_heard(StoreKind::dist),
                                   {options_.inbox_store.voter_count, 0});
 }
@@ -492,7 +499,7 @@ void Cluster::learn_removals(const std::vector<KnownNode>& nodes) {
            "an operator removes this node: its ranges move to the other nodes, then it closes its "
            "clients. To use it again, empty " +
                options_.node.data_dir);
-    } else {
+    } else if (serves_) {  // a node that joins hears of all earlier ones
       note(Level::warning, title_of(node) + " is being removed: its ranges move to other nodes");
     }
   }

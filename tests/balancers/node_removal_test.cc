@@ -29,7 +29,7 @@ BOOST_AUTO_TEST_CASE(a_node_may_go_while_others_can_take_over) {
   BOOST_TEST(why_not_removed(StoreId{3}, all, three) == "");
   BOOST_TEST(why_not_removed(StoreId{3}, two, three) == "");
   BOOST_TEST(why_not_removed(StoreId{2}, two, three) == "");
-  BOOST_TEST(why_not_removed(StoreId{3}, one, three).starts_with("1 ranges have lost most"));
+  BOOST_TEST(why_not_removed(StoreId{3}, one, three).starts_with("ranges have lost most"));
   BOOST_TEST(why_not_removed(StoreId{1}, one, three).starts_with("no other node is alive"));
   BOOST_TEST(why_not_removed(StoreId{1}, {{StoreId{1}, 0}}, one_range({1})) != "");
   // The other one is about to go, too.

@@ -63,9 +63,10 @@ BOOST_AUTO_TEST_CASE(other_nodes_answer_to_many_qos_0_messages_at_once) {
     }
     return counters.sent - before;
   };
+  sent_for(QoS::at_most_once);  // the nodes have just started, and have much to tell
   // Both with what nodes say to each other anyway, which is the same within a few.
   BOOST_TEST(sent_for(QoS::at_most_once) + 70 < sent_for(QoS::at_least_once));
-  BOOST_TEST(world.delivered(reader) == 200);
+  BOOST_TEST(world.delivered(reader) == 300);
 }
 
 /// The node of the publisher stands still until its liveness epoch is over, at any moment of the

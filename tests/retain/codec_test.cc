@@ -96,7 +96,7 @@ BOOST_AUTO_TEST_CASE(replies) {
   using enum StoreResult;
   Reply big;
   big.results.assign(kMaxPublications, done);
-  BOOST_CHECK_LE(encode_reply(big).size(), 5U);
+  BOOST_CHECK_LE(encode_reply(big).size(), 7U);
   for (const Reply& reply : {Reply{}, Reply{{done, done}, true},
                              Reply{{quota, done, wrong_range, invalid}, false}, big}) {
     range::testing::check_round_trip(reply, decode_reply);
@@ -128,7 +128,8 @@ BOOST_AUTO_TEST_CASE(a_machine_behind_bytes) {
   auto applied = machine.apply(context, encode_command(store));
   BOOST_REQUIRE(applied.ok());
   using enum StoreResult;
-  BOOST_CHECK(*decode_reply(applied->reply) == (Reply{{done, done, quota, done}, false}));
+  BOOST_CHECK(*decode_reply(applied->reply) ==
+              (Reply{{done, done, quota, done}, false, context.stamp_us + 1}));
   BOOST_CHECK(machine.machine().snapshot().find("t", "a") != nullptr);
   context.stamp_us = 5000;
   applied = machine.apply(context, encode_command(Expire{}));

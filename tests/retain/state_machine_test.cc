@@ -113,6 +113,7 @@ class Model {
 
   std::map<Name, mqtt::PublicationRef> messages;
   range::Boundary boundary;
+  std::uint64_t number = 0;  // of the newest publish
 
  private:
   Limits limits_;
@@ -200,8 +201,10 @@ struct Script {
     }
     const RetainSnapshot before = machine.snapshot();
     const auto old_messages = model.messages;
-    Reply wanted;
-    std::map<std::string, int> touched;
+    model.number = std::max(model.number, now_ms * 1000);
+    Reply wanted{.results = {}, .first_number = model.number + 1};
+    model.number += command.publications.size();
+    std::map<std::string, int> touched{{number_key(), 0}};
     for (const mqtt::PublicationRef& one : command.publications) {
       wanted.results.push_back(model.store(one));
       if (wanted.results.back() == StoreResult::done) {
@@ -258,10 +261,15 @@ struct Script {
         move_boundary();
       }
       check_equal(machine, model);
-      BOOST_REQUIRE(records == model.records());
+      Records messages = records;
+      messages.erase(number_key());
+      BOOST_REQUIRE(messages == model.records());
       if (!random.one_in(10)) continue;
       check_equal(rebuilt(model.boundary, records, random.between(1, 7)), model);
-      if (random.one_in(2)) machine = rebuilt(model.boundary, records, 3);
+      if (random.one_in(2)) continue;
+      machine = rebuilt(model.boundary, records, 3);
+      // Only the range that has its key stores the number.
+      model.number = records.contains(number_key()) ? *decode_number(records[number_key()]) : 0;
     }
   }
 };
@@ -379,9 +387,10 @@ BOOST_AUTO_TEST_CASE(the_last_one_of_a_batch_wins) {
       at(1), Store{{make({.payload = "1"}), make({.payload = "2"}), make({.topic = "b"}),
                     make({.topic = "b", .payload = ""}), make({.payload = "3", .sequence = 4})}});
   BOOST_CHECK(applied.reply.results == std::vector<StoreResult>(5, StoreResult::done));
-  BOOST_REQUIRE_EQUAL(applied.writes.size(), 2U);
+  BOOST_REQUIRE_EQUAL(applied.writes.size(), 3U);
   Records records;
   replay(applied.writes, records);
+  BOOST_REQUIRE_EQUAL(records.erase(number_key()), 1U);
   BOOST_REQUIRE_EQUAL(records.size(), 1U);
   BOOST_CHECK_EQUAL(records.begin()->second, record_value(*make({.payload = "3", .sequence = 4})));
 }

@@ -47,7 +47,8 @@ bool may_match(const std::shared_ptr<const retain::RetainSnapshot>& retained,
 template <class Subscriptions>
 std::size_t count_matching(const Subscriptions& subscriptions, std::string_view topic) {
   return static_cast<std::size_t>(std::ranges::count_if(subscriptions, [topic](const auto& one) {
-    return topic::matches(topic::parse_filter(one.first).filter, topic);
+    const topic::Filter parsed = topic::parse_filter(one.first);
+    return !parsed.shared() && topic::matches(parsed.filter, topic);
   }));
 }
 

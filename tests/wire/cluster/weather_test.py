@@ -65,7 +65,7 @@ def test_five_nodes_less_two_tell_that_no_other_may_stop():
         cluster.kill(4)
         until(lambda: ("skald_nodes_may_fail", "0") in metrics(cluster, 0), "none may fail")
         check("no quorum" in ctl(cluster.data(0), "may-stop", "node2", fails=True), "the answer")
-        check(re.search(r"may fail\s+no more", ctl(cluster.data(0), "status")), "the status")
+        check(re.search(r"may fail\s+no node", ctl(cluster.data(0), "status")), "the status")
 
 
 @OWN
