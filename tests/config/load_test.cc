@@ -73,6 +73,10 @@ void check_value(const Key& key, const std::string& value, bool accepted) {
       text.append(list ? "\"]" : "\"");
       by_variable.environment.emplace_back("SKALD_BRIDGE__" + upper(name), needed);
     }
+    if (key.name == "time_scale") {
+      text.append("\nport = 7880");
+      by_variable.environment.emplace_back("SKALD_CLUSTER__PORT", "7880");
+    }
     const std::string file = outcome(from_file(text));
     const std::string variable_text = outcome(by_variable);
     if (accepted) {

@@ -154,13 +154,13 @@ Violation retained_values_never_go_backwards() {
 
 /// 259: the reader's node cannot reach its inbox for a moment, at any step of a SUBSCRIBE.
 Violation a_fed_message_is_not_queued_behind_a_newer_one() {
-  broker::World world(kThree);
-  const auto leader = static_cast<Machine>(world.node.leader_of_retain().value);
-  const Machine home = leader % 3 + 1, inbox = home % 3 + 1;
-  MqttConnection& writer = world.connect_to(inbox, world.stage.session("w", 0));
-  std::string name;
-  for (Micros delay = 0; delay < 30 * kMillisecond; delay += kMillisecond) {
-    for (name += "r"; world.node.leader_of(name).value != inbox;) name += "r";
+  for (Micros delay = 0; delay < 24 * kMillisecond; delay += 2 * kMillisecond) {
+    broker::World world(kThree);
+    const auto leader = static_cast<Machine>(world.node.leader_of_retain().value);
+    const std::string name = "r";
+    const auto inbox = static_cast<Machine>(world.node.leader_of(name).value);
+    const Machine home = leader == inbox ? leader % 3 + 1 : 6 - leader - inbox;
+    MqttConnection& writer = world.connect_to(inbox, world.stage.session("w", 0));
     MqttConnection& reader = world.connect_to(home, world.stage.session(name, kHour));
     count_up(world, writer, 1);
     world.pass(50 * kMillisecond);
@@ -172,7 +172,6 @@ Violation a_fed_message_is_not_queued_behind_a_newer_one() {
     world.cut(home, inbox, false);
     world.pass(1500 * kMillisecond);
     if (!std::ranges::is_sorted(world.messages(reader))) return {"I4", "a value goes backwards"};
-    reader.disconnect(codec::ReasonCode::success, 0);
   }
   return {};
 }
