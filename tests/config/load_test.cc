@@ -74,7 +74,8 @@ void check_value(const Key& key, const std::string& value, bool accepted) {
       by_variable.environment.emplace_back("SKALD_BRIDGE__" + upper(name), needed);
     }
     if (key.name == "time_scale") {
-      text.append("\nport = 7880");
+      text.append("\nport = 7880\n[node]\ndata_dir = \"data\"");
+      by_variable.environment.emplace_back("SKALD_NODE__DATA_DIR", "data");
       by_variable.environment.emplace_back("SKALD_CLUSTER__PORT", "7880");
     }
     const std::string file = outcome(from_file(text));

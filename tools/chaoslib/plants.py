@@ -29,7 +29,7 @@ PLANTS = {
     "ack-before-sync": Plant(
         "changes are acknowledged before they are on disk, and all nodes lose power",
         # A fast disk would leave hardly anything to be lost.
-        ["power 1", "sync_ms 200", "guard 8", "guard 9", "guard 10", "guard 28"],
+        ["power 1", "sync_ms 200", "guard 8", "guard 9", "guard 10"],
         ("I1", "I7", "I4"), "outages"),
     "ack-before-quorum": Plant(
         # Otherwise the others have it a millisecond later.
