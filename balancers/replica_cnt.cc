@@ -110,7 +110,8 @@ bool are_enough(std::ptrdiff_t stores, const ReplicaCount& wanted) {
   return stores >= std::max<std::ptrdiff_t>(3, wanted.voters);
 }
 
-/// A voter that declines keeps its seat until enough others are alive to take over.
+/// A voter that declines keeps its seat until enough others are alive to take over. A node that
+/// starts takes one for the same reason: it is not to be ready while no other node may fail.
 void spare_those_that_decline(Picture& picture, const std::vector<StoreSeen>& stores,
                               const ReplicaCount& wanted) {
   const auto willing = std::ranges::count_if(stores, is_willing);
@@ -118,7 +119,7 @@ void spare_those_that_decline(Picture& picture, const std::vector<StoreSeen>& st
       stores, [](const StoreSeen& seen) { return is_willing(seen) && seen.silent_us == 0; });
   for (const StoreSeen& seen : stores) {
     const bool votes = picture.now.voters.contains(seen.store);
-    if (seen.declines && are_enough(votes ? alive : willing, wanted))
+    if (seen.declines && are_enough(votes || seen.starts ? alive : willing, wanted))
       picture.leaving.insert(seen.store);
   }
 }

@@ -21,6 +21,21 @@ constexpr std::uint64_t kDrainRateMax = 100'000;
 /// Of the registry's entry that says whether a node holds replicas of that store: "yes" or "no".
 std::string holds_key(StoreKind store) { return std::string("holds.") + store_name(store); }
 
+std::int64_t margin_with(const gossip::Nodes& nodes, const Landscapes& landscapes) {
+  std::set<range::StoreId> able;
+  for (const NodeId node : nodes) able.insert(store_of(node));
+  std::int64_t least = std::ssize(able);
+  for (const StoreKind store : kStoreKinds) {
+    least = std::min(least, margin_of(landscapes.ranges(store), able));
+  }
+  return least;
+}
+
+bool hears_quorums(NodeId self, gossip::Nodes heard, const Landscapes& landscapes) {
+  heard.insert(self);
+  return margin_with(heard, landscapes) >= 0;
+}
+
 /// Of the entry that says whether a node has its seats: "yes" or "no".
 constexpr std::string_view kSeatedKey = "seated";
 
@@ -75,7 +90,7 @@ void Cluster::tick() {
   if (serves_ && !status_.has_its_seats) {
     const std::string lacks = lacks_for_seats();
     status_.has_its_seats = lacks.empty();
-    wait_for(lacks.empty() ? "this node is ready" : lacks);
+    wait_for(lacks);
     if (lacks.empty()) gossip_.set(kSeatedKey, "yes");
   }
   status_.inboxes_have_leaders = inboxes_have_leaders();
@@ -104,7 +119,7 @@ void Cluster::note(Level level, std::string text) {
 
 void Cluster::wait_for(std::string what) {
   if (std::exchange(waits_for_, what) == what) return;
-  note(Level::info, what);
+  note(Level::info, what.empty() ? "this node is ready" : what);
   ready_.waits_for = std::move(what);
 }
 
@@ -151,6 +166,7 @@ void Cluster::introduce() {
 
 void Cluster::on_peer(NodeId node, bool connected) {
   peers_.set_connected(node, connected);
+  connected ? void(connected_us_[node] = environment_.now_us()) : void(connected_us_.erase(node));
   has_news_ |= connected;
   ready_.registry_changed |= !connected;
   if (!connected && removals_.has(node)) part_from_removed();  // before it calls again
@@ -243,7 +259,8 @@ std::string Cluster::lacks_for_seats() const {
     return "this node serves; it is ready when its copies have caught up";
   }
   // Without a quorum there is no plan, and so no seat in it.
-  return margin() < 0 ? "this node serves; it is ready when it hears a quorum of each range" : "";
+  if (hears_quorums(self_.node, peers_.members_heard(), landscapes_)) return {};
+  return "this node serves; it is ready when it hears a quorum of each range";
 }
 
 bool Cluster::inboxes_have_leaders() const {
@@ -262,27 +279,24 @@ bool Cluster::starts(NodeId node) const {
 }
 
 std::int64_t Cluster::margin(NodeId without) const {
-  gossip::Nodes heard = peers_.members_heard();
-  heard.insert(self_.node);
-  std::set<range::StoreId> able;
-  for (const NodeId node : heard) {
-    // Others are behind only for a moment, as after a split.
-    const bool may_stay_behind = starts(node) || landscapes_.has_slow_disk(node);
-    const bool is_behind = may_stay_behind && !landscapes_.has_caught_up(node);
-    if (node != without && !is_behind) able.insert(store_of(node));
-  }
-  std::int64_t least = std::ssize(able);
-  for (const StoreKind store : kStoreKinds) {
-    least = std::min(least, margin_of(landscapes_.ranges(store), able));
-  }
-  return least;
+  gossip::Nodes able = peers_.members_heard();
+  able.insert(self_.node);
+  std::erase_if(able, [&](NodeId node) {
+    const bool cannot_write = landscapes_.has_slow_disk(node) && !landscapes_.has_caught_up(node);
+    // What is known of it may still be of its last process.
+    const bool has_just_come =
+        node != self_.node &&
+        environment_.now_us() - connected_us_.at(node) < 2 * timing::kGossipRoundUs;
+    return node == without || starts(node) || cannot_write || has_just_come;
+  });
+  return margin_with(able, landscapes_);
 }
 
 Result<std::string> Cluster::may_stop(NodeId node) const {
   const std::string name = node == self_.node ? self_.name : peers_.find(node).name;
   if (name.empty()) return Error{"there is no such node in this cluster"};
   const std::int64_t left = margin(node);
-  if (margin() < 0) {
+  if (!hears_quorums(self_.node, peers_.members_heard(), landscapes_)) {
     return Error{
         "a range has no quorum already. Start the nodes that are down; if they are lost for good, "
         "see `recover`"};

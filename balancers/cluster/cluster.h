@@ -67,7 +67,7 @@ class Cluster {
   /// `rate`: clients a second; nothing ends the drain.
   Result<std::string> drain(NodeId node, std::optional<std::uint64_t> rate);
   /// How many more nodes may fail, besides `without`, before a range loses its quorum; below 0: one
-  /// has. A node counts when it is heard, and its copies have caught up.
+  /// has. A node counts when it is heard, is ready, and can write.
   std::int64_t margin(NodeId without = {}) const;
   /// An Error: the cluster would not survive it now.
   Result<std::string> may_stop(NodeId node) const;
@@ -119,6 +119,7 @@ class Cluster {
   std::string waits_for_;
   std::set<std::string> conflicts_;  // that were logged
   bool is_settled_ = false;
+  std::map<NodeId, std::uint64_t> connected_us_;  // of nodes that are connected: since when
   bool serves_ = false;
   bool has_slow_disk_ = false;  // as logged
   bool is_spared_ = true;       // by ReplicaCnt, if it declines inbox replicas

@@ -154,7 +154,16 @@ bool Range::try_voters() {
 void Range::tick_change() {
   if (!change_ || change_->phase == Change::Phase::kVoters) return;
   const bool failed_trial = change_->trial != 0 && ++change_->trial_ticks >= options_.trial_ticks;
-  if (++change_->ticks >= options_.catch_up_ticks || failed_trial) {
+  // A learner that has died would hold up the change that replaces it.
+  const auto has_died = [this](ReplicaId voter) {
+    const auto follower = followers_.find(voter);
+    const std::uint64_t silent =
+        follower == followers_.end() ? ticks_ : ticks_ - follower->second.heard;
+    return !caught_up(voter) &&
+           std::min<std::uint64_t>(silent, change_->ticks) * timing::kTickUs >= timing::kDeadUs;
+  };
+  if (++change_->ticks >= options_.catch_up_ticks || failed_trial ||
+      std::ranges::any_of(change_->voters, has_died)) {
     end_change(Reply{Outcome::kTimedOut, {}, 0, {}, {}});
     return;
   }

@@ -250,7 +250,7 @@ BOOST_AUTO_TEST_CASE(a_removal_waits_while_the_only_other_node_is_suspect) {
   BOOST_TEST(replica_cnt(range, stores, kAll)->voters.size() == 3U);
 }
 
-/// Stores 1 to 3 vote. In `stores`: + alive, x dead for an hour, d declines.
+/// Stores 1 to 3 vote. In `stores`: + alive, x dead for an hour, d declines, s too, and starts.
 std::string voters_with(std::string_view stores, const ReplicaCount& wanted = kInbox) {
   range::Descriptor range;
   std::vector<StoreSeen> seen;
@@ -259,7 +259,8 @@ std::string voters_with(std::string_view stores, const ReplicaCount& wanted = kI
     if (store <= 3) range.replicas.push_back({StoreId{store}, ReplicaId{store}, Role::kVoter});
     seen.push_back({.store = StoreId{store},
                     .silent_us = state == 'x' ? 3600 * kSecond : 0,
-                    .declines = state == 'd'});
+                    .declines = state == 'd' || state == 's',
+                    .starts = state == 's'});
   }
   const auto change = replica_cnt(range, seen, wanted);
   std::string voters;
@@ -274,6 +275,8 @@ BOOST_AUTO_TEST_CASE(a_node_that_declines_is_spared_if_that_is_safe) {
   BOOST_TEST(voters_with("d+++") == "234");
   BOOST_TEST(voters_with("ddd+++") == "456");
   BOOST_TEST(voters_with("++xd") == "123");
+  BOOST_TEST(voters_with("++xs") == "124");
+  BOOST_TEST(voters_with("+++s") == "123");
   BOOST_TEST(voters_with("++d") == "123");
   BOOST_TEST(voters_with("++dx") == "123");
   BOOST_TEST(voters_with("+++dd", {5, 0}) == "12345");

@@ -139,6 +139,7 @@ Violation a_node_turns_unready_when_no_client_can_connect();
 Violation wills_outlast_the_epoch_of_their_leader();
 Violation a_route_that_comes_after_its_removal_is_refused();
 Violation a_fed_message_is_not_queued_behind_a_newer_one();
+Violation a_node_that_dies_during_its_copy_does_not_hold_up_the_next();
 Violation a_storm_of_clients_that_give_up_leaves_no_work();
 
 // failing_cases.cc

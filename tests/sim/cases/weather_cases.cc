@@ -255,11 +255,14 @@ Violation a_node_is_ready_when_its_copies_have_caught_up() {
   site.pass(timing::kHoldLogTicks * timing::kTickUs);
   fill(site, 2000);
   site[3].chunk_delay = 1000 * kSecond;
+  site[3].disk().stall(3 * kSecond);
   site.by.start(site[3]);
-  site.pass(15 * kSecond);
-  if (site[3].is_ready()) return {"readiness", "a node that is behind is ready"};
-  if (site[1].command([&](auto& cluster) { return cluster.may_stop(site[2].id()); })) {
-    return {"readiness", "another node may stop"};
+  for (int i = 0; i < 150; ++i) {
+    site.pass(100 * kMillisecond);
+    if (site[3].is_ready()) return {"readiness", "a node that is behind is ready"};
+    if (site[1].command([&](auto& cluster) { return cluster.may_stop(site[2].id()); })) {
+      return {"readiness", "another node may stop after " + std::to_string(i) + " ticks"};
+    }
   }
   site[3].chunk_delay = 0;
   return site.in_balance();
@@ -277,6 +280,16 @@ Violation a_busy_range_is_copied_though_that_takes_long() {
     site.pass(5 * kMillisecond);
   }
   return fresh.is_ready() ? Violation{} : Violation{"liveness", "the copy does not end"};
+}
+
+Violation a_node_that_dies_during_its_copy_does_not_hold_up_the_next() {
+  Site site(3);
+  MqttNode& first = site.by.replace(site[3], false);
+  first.chunk_delay = 1000 * kSecond;
+  site.pass(10 * kSecond);
+  MqttNode& second = site.by.replace(first, false);
+  site.pass(25 * kSecond);
+  return second.is_ready() ? Violation{} : Violation{"liveness", "the second one is not ready"};
 }
 
 /// 446
