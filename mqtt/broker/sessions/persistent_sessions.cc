@@ -35,7 +35,10 @@ void PersistentSessions::deliver(const inbox::Deliver& delivery) {
   if (session == nullptr || !session->persistent()) return;
   auto* connection = &Connection::of(*session);
   mqtt::PublicationView publication = mqtt::PublicationView::of(delivery.publication);
-  const bool is_superseded = !feeds_.takes_stored(*session, publication, delivery.retain);
+  // No feed makes up for the copy of a group. What is really fed has no number.
+  const bool is_of_group = delivery.is_fed && publication.info.retain_number != 0;
+  const bool is_superseded =
+      !is_of_group && !feeds_.takes_stored(*session, publication, delivery.retain);
   if (delivery.seq == 0) {
     const bool comes_again =
         !delivery.is_fed && loop_.dispatch.comes_again(publication.info, *session, loop_.now_ms);
@@ -84,7 +87,8 @@ void PersistentSessions::on_fetched(Connection& connection, const MessagesFetche
         {.granted = message.qos,
          .retain = message.retain,
          .subscription_ids = message.subscription_ids,
-         .is_superseded = !feeds_.takes_stored(*session, publication, message.retain)},
+         .is_superseded = message.shared_group.empty() &&
+                          !feeds_.takes_stored(*session, publication, message.retain)},
         message.seq);
     if (stored == session::Stored::no_room) break;
   }

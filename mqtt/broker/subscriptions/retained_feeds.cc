@@ -45,11 +45,10 @@ bool may_match(const std::shared_ptr<const retain::RetainSnapshot>& retained,
 }
 
 template <class Subscriptions>
-std::size_t count_matching(const Subscriptions& subscriptions, std::string_view topic,
-                           bool with_groups) {
+std::size_t count_matching(const Subscriptions& subscriptions, std::string_view topic) {
   return static_cast<std::size_t>(std::ranges::count_if(subscriptions, [&](const auto& one) {
     const topic::Filter parsed = topic::parse_filter(one.first);
-    return (with_groups || !parsed.shared()) && topic::matches(parsed.filter, topic);
+    return !parsed.shared() && topic::matches(parsed.filter, topic);
   }));
 }
 
@@ -61,13 +60,11 @@ RetainedFeeds::RetainedFeeds(LoopState& loop, InboxCalls& inbox) : loop_(loop), 
 }
 
 bool RetainedFeeds::judge(const Session& session, const mqtt::PublicationView& live) {
-  // What comes out of an inbox may be the copy for a group, which no feed makes up for.
   const std::size_t matching =
       session.persistent()
-          ? count_matching(Connection::of(session).durable->subscriptions, live.topic, true)
-      : session.subscriptions() != nullptr
-          ? count_matching(*session.subscriptions(), live.topic, false)
-          : 0;
+          ? count_matching(Connection::of(session).durable->subscriptions, live.topic)
+      : session.subscriptions() != nullptr ? count_matching(*session.subscriptions(), live.topic)
+                                           : 0;
   RetainedOrder::Verdict verdict = order_.judge(session.number, live, matching);
   for (retain::Feed::Changed& one : verdict.to_feed_again) {
     if (changed_.size() >= kChangedMax || !SKALD_GUARD(Guard::kLateFedAgain)) break;
