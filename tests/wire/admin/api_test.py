@@ -158,7 +158,8 @@ def test_each_operation_wants_a_token_of_its_role():
                 continue  # a stream: see below
             for lower in (broker.reader_token, broker.watcher_token):
                 status, answer = broker.call(method, name, lower, **parameters)
-                equal(status, 200 if method == "GET" else 403, f"{name}, a lower role: {answer}")
+                read = 409 if name == "may-stop" else 200  # a node alone may not
+                equal(status, read if method == "GET" else 403, f"{name}, a lower role: {answer}")
             status, answer = broker.call(method, name, broker.token, **parameters)
             check(status in (200, 409), f"{name} with the role operate: {status} {answer}")
             if status == 409:  # the node understands, and says why it does not do it

@@ -309,6 +309,8 @@ def reference(metrics):
             labels = [["peer"] if whole else ["peer", "channel"]]
         if not labels and name == "skald_range_voters":  # nor ranges with voters elsewhere
             labels = [["store", "range"]]
+        if not labels and name == "skald_nodes_may_fail":
+            labels = [[]]
         check(labels, f"{name} has no value")
         shown = " ".join(f"`{label}`" for label in labels[0] if label != "le")
         rows.append(f"| `{name}` | {kind} | {shown} | {text} |")

@@ -62,7 +62,8 @@ class Api:
         if body:
             parameters = {"body": body(**parameters)}
         answer = operation.sync_detailed(client=self.client, **parameters)
-        kind = self.models.Done if body else getattr(self.models, name.title())
+        is_done = body or name == "may_stop"
+        kind = self.models.Done if is_done else getattr(self.models, name.title())
         if answer.status_code != 200:
             kind = self.models.Error
         check(isinstance(answer.parsed, kind), f"{name}: {answer}")
@@ -141,6 +142,7 @@ def steer(api, cluster):
     api.command("split", **about(led("inbox")))
     until(lambda: len(api.call("status").ranges) == count + 1, "one range more", READY)
     drained = next(one.id for one in api.call("status").nodes if one.name == "node3")
+    api.call("may_stop", node=drained)
     api.command("drain", node=drained, rate=10)
     check(any(one.drains for one in api.call("status").nodes), "a node is drained")
     api.command("drain", node=drained, on=False)

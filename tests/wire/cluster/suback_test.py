@@ -98,7 +98,8 @@ def rounds(disturb):
 @memory(400)
 def test_one_node_hears_late():
     def delayed(nodes, index, act):
-        nodes.links.delay(index, 0.2)
+        # SUBACK needs serve leases, which hold up to a round trip of 250 ms.
+        nodes.links.delay(index, 0.1)
         act()
         nodes.links.delay(index, 0)
     rounds(delayed)
