@@ -126,8 +126,8 @@ def test_a_replaced_node_loses_its_seats_also_after_restarts():
         shutil.rmtree(cluster.data(2))
         cluster.start_all()
         wait_for_inbox_voters(cluster, (0, 1, 2))
-        equal([node["name"] for node in ask(cluster.data(0), "nodes")],
-              ["node1", "node2", "node3", "node3"], "the old one has its name")
+        until(lambda: len(ask(cluster.data(0), "nodes")) == 3,
+              "the old one is known by its name and address, and so is removed", READY)
 
 
 @OWN
