@@ -120,11 +120,13 @@ void Broker::tick_lease() {
 
 /// Their persistent sessions go on elsewhere, and their wills wait for them as when the node stops.
 void Broker::send_away(std::size_t count, const char* why) {
+  const ReasonCode reason = lease_.sends_clients_away() ? ReasonCode::server_shutting_down
+                                                        : ReasonCode::use_another_server;
   for (std::size_t left = connections_.size(); left > 0 && count > 0;) {
     Connection& client = connections_.at(--left);
     const bool is_connected = client.session().state() == Session::State::connected;
     if (client.peer().own || !is_connected || client.has_left()) continue;
-    client.close(ReasonCode::use_another_server, End::shutting_down, why);
+    client.close(reason, End::shutting_down, why);
     --count;
   }
 }

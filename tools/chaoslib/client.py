@@ -67,6 +67,7 @@ class Store:
         self.login = login  # None or (tenant, user, password)
         self.outgoing = {}  # packet id -> Outgoing, in the order of sending
         self.unreleased = set()  # packet ids of QoS 2 received
+        self.paused = None  # its connection that reads nothing for now
         self._packet_id = 0
 
     def packet_id(self):
@@ -116,6 +117,8 @@ class Connection(asyncio.Protocol):
     def connection_made(self, transport):
         self._transport = transport
         s = self.store
+        if s.paused:  # a client that has given a connection up does not read the rest of it later
+            s.paused.abort()
         # In 3.1.1 a clean session ends with its connection.
         expiry = 0 if self.clean and s.version < 5 else s.expiry
         text = "connect c=%d id=%s v=%d clean=%d exp=%d rm=%d" % (
@@ -161,9 +164,11 @@ class Connection(asyncio.Protocol):
 
     async def read_nothing(self, seconds):
         if self.open:
+            self.store.paused = self
             self._transport.pause_reading()
             await asyncio.sleep(seconds)
             self._transport.resume_reading()
+            self.store.paused = None
 
     def _flush(self):
         if self._out and self._transport and not self._transport.is_closing():

@@ -227,13 +227,19 @@ async def step_clock(scene, node, shape):
 
 
 async def read_slowly(scene, _node, _shape):
-    """A third of the clients read nothing for some seconds, but not so long that they count as
-    slow receivers, whose messages may be dropped."""
+    """Some clients read nothing for some seconds, but not so long that they count as slow
+    receivers, whose messages may be dropped."""
     seconds = scene.random.uniform(1, 4)
-    readers = [one for one in scene.world.connections if scene.random.random() < 1 / 3]
+    world = scene.world
+    readers = [one for one in world.connections
+               if one.store.client[:2] in ("w1", "w3", "w4") and scene.random.random() < 1 / 3]
+    # An expiry counts down until the broker sends, not while a socket holds the message.
+    world.has_expiries = False
+    await asyncio.sleep(2)
     with scene.record.fault("slow readers", scene.everybody(), "%d clients read nothing for %.1f s"
                             % (len(readers), seconds)):
         await asyncio.gather(*[one.read_nothing(seconds) for one in readers])
+    world.has_expiries = True
 
 
 async def tire_disk(scene, node, _shape):

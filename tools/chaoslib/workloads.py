@@ -26,6 +26,7 @@ class World:
         self.rate = rate  # publishes a second, of all publishers of W1
         self.patience = max(1.0, FULL_RATE / rate)  # how much longer the other clients pause
         self.paused = False
+        self.has_expiries = True  # False: no message is published with one
         self.stopping = False
         self.connections = set()  # all that are open
         self.tasks = []
@@ -186,7 +187,8 @@ class Publisher:
         rng = self.world.random
         for _ in range(n):
             expiry = 3600 if rng.random() < 0.05 else None
-            c.publish(topic or rng.choice(self.topics), rng.choice(self.qos), expiry=expiry)
+            c.publish(topic or rng.choice(self.topics), rng.choice(self.qos),
+                      expiry=expiry if self.world.has_expiries else None)
         if n > 0:
             c.flush()
             self.world.count("publishes", n)
@@ -330,7 +332,8 @@ class Retained:
                 # there before the next write hides it.
                 hot = world.random.random() < 0.9
                 topic = world.random.choice(topics[:4] if hot else topics[4:])
-                connection.publish(topic, world.random.choice([1, 2]), True, kind < 0.3, expiry)
+                connection.publish(topic, world.random.choice([1, 2]), True, kind < 0.3,
+                                   expiry if world.has_expiries else None)
                 connection.flush()
                 world.count("retained writes")
 
