@@ -52,7 +52,7 @@ int main() {
   for (std::uint64_t number = 1; number <= kVersions; ++number) {
     skald::mqtt::PublicationInfo info;
     info.sequence = number;
-    messages->change([&](skald::retain::Messages::Tries& tries) {
+    messages->change(0, [&](skald::retain::Messages::Tries& tries) {
       tries.change("t", "a/b") = Publication::make(info, "t", "a/b", {}, "x");
       tries.change("t", "c/" + std::to_string(number)) = tries.change("t", "a/b");
     });
