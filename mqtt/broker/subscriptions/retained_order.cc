@@ -13,31 +13,29 @@ void RetainedOrder::subscribed(std::uint64_t session, const retain::Feed::Wanted
   if (is_new) looks_.emplace_back(now_ms + kWindowMs, session);
   found->second.is_active = !is_new;
   cancel(session, wanted.filter);
-  found->second.subscriptions.push_back({wanted});
+  found->second.subscriptions.emplace(wanted.filter, Subscription{wanted});
 }
 
 void RetainedOrder::begin(std::uint64_t session, std::string_view filter, std::uint64_t number) {
   const auto found = sessions_.find(session);
   if (found == sessions_.end()) return;
-  for (Subscription& one : found->second.subscriptions) {
-    if (one.wanted.filter == filter) one.fed_up_to = number;
-  }
+  const auto one = found->second.subscriptions.find(filter);
+  if (one != found->second.subscriptions.end()) one->second.fed_up_to = number;
 }
 
 void RetainedOrder::cancel(std::uint64_t session, std::string_view filter) {
   const auto found = sessions_.find(session);
   if (found == sessions_.end()) return;
-  std::erase_if(found->second.subscriptions, [&](const Subscription& one) {
-    if (one.wanted.filter != filter) return false;
-    topics_ -= one.live.size();
-    return true;
-  });
+  const auto one = found->second.subscriptions.find(filter);
+  if (one == found->second.subscriptions.end()) return;
+  topics_ -= one->second.live.size();
+  found->second.subscriptions.erase(one);
 }
 
 void RetainedOrder::drop(std::uint64_t session) {
   const auto gone = sessions_.extract(session);
   if (gone.empty()) return;
-  for (const Subscription& one : gone.mapped().subscriptions) topics_ -= one.live.size();
+  for (const auto& [filter, one] : gone.mapped().subscriptions) topics_ -= one.live.size();
 }
 
 RetainedOrder::Verdict RetainedOrder::judge(std::uint64_t session,
@@ -46,8 +44,8 @@ RetainedOrder::Verdict RetainedOrder::judge(std::uint64_t session,
   const mqtt::PublicationInfo& info = live.info;
   std::vector<Subscription*> recent;
   std::size_t leave_out = 0;
-  for (Subscription& one : sessions_.at(session).subscriptions) {
-    if (!topic::matches(one.wanted.filter, live.topic)) continue;
+  for (auto& [filter, one] : sessions_.at(session).subscriptions) {
+    if (!topic::matches(filter, live.topic)) continue;
     recent.push_back(&one);
     leave_out += !one.wanted.replaces && info.retain_number <= one.fed_up_to ? 1 : 0;
   }
@@ -75,8 +73,8 @@ bool RetainedOrder::is_overtaken(std::uint64_t session, std::string_view topic) 
   const auto found = sessions_.find(session);
   if (found == sessions_.end()) return false;
   bool is_overtaken = false;
-  for (const Subscription& one : found->second.subscriptions) {
-    if (!topic::matches(one.wanted.filter, topic)) continue;
+  for (const auto& [filter, one] : found->second.subscriptions) {
+    if (!topic::matches(filter, topic)) continue;
     const auto had = one.live.find(std::string(topic));
     if (had == one.live.end() || !had->second.overtakes_feed) return false;
     is_overtaken = true;
@@ -87,7 +85,7 @@ bool RetainedOrder::is_overtaken(std::uint64_t session, std::string_view topic) 
 void RetainedOrder::feed_anew(std::uint64_t session, std::string_view topic) {
   const auto found = sessions_.find(session);
   if (found == sessions_.end()) return;
-  for (Subscription& one : found->second.subscriptions) {
+  for (auto& [filter, one] : found->second.subscriptions) {
     const auto had = one.live.find(std::string(topic));
     if (had != one.live.end()) had->second.overtakes_feed = false;
   }
@@ -97,12 +95,11 @@ bool RetainedOrder::has_had(std::uint64_t session, std::string_view filter,
                             const mqtt::Publication& message) const {
   const auto found = sessions_.find(session);
   if (found == sessions_.end()) return false;
-  return std::ranges::any_of(found->second.subscriptions, [&](const Subscription& one) {
-    const auto had = one.live.find(std::string(message.topic()));
-    return one.wanted.filter == filter && had != one.live.end() &&
-           had->second.publisher == message.info().publisher &&
-           had->second.sequence >= message.info().sequence;
-  });
+  const auto one = found->second.subscriptions.find(filter);
+  if (one == found->second.subscriptions.end()) return false;
+  const auto had = one->second.live.find(std::string(message.topic()));
+  return had != one->second.live.end() && had->second.publisher == message.info().publisher &&
+         had->second.sequence >= message.info().sequence;
 }
 
 void RetainedOrder::tick(mqtt::TimeMs now_ms, absl::FunctionRef<bool(std::uint64_t)> is_fed) {
@@ -111,8 +108,9 @@ void RetainedOrder::tick(mqtt::TimeMs now_ms, absl::FunctionRef<bool(std::uint64
     const auto found = sessions_.find(session);
     if (found == sessions_.end()) continue;
     const bool is_active =
-        is_fed(session) ||
-        std::ranges::count(found->second.subscriptions, kNotYet, &Subscription::fed_up_to) > 0;
+        is_fed(session) || std::ranges::any_of(found->second.subscriptions, [](const auto& one) {
+          return one.second.fed_up_to == kNotYet;
+        });
     if (std::exchange(found->second.is_active, is_active) || is_active) {
       looks_.emplace_back(now_ms + kWindowMs, session);
     } else {

@@ -8,8 +8,8 @@
 // A subscription that replaces another must miss nothing [MQTT-3.8.4-4], nor must an older one that
 // matches, too. They get such a publish, and its topic is to be fed again.
 //
-// What is fed through the queue of a persistent session may be overtaken by a publish of another
-// node. It is left out when it comes out of the queue.
+// A persistent session is fed through its queue. Another node may insert a newer publish of the
+// topic first. Then the session leaves the fed message out.
 //
 // Owned by the loop's RetainedFeeds. It forgets a session kWindowMs after its last feed. Bounds:
 // one entry for each subscription, and kTopicsMax topics; further ones may be fed again needlessly.
@@ -20,6 +20,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -77,8 +78,8 @@ class RetainedOrder {
     absl::flat_hash_map<std::string, Live> live{};  // by topic
   };
   struct Watched {
-    std::vector<Subscription> subscriptions;
-    bool is_active = false;  // since the last look
+    std::map<std::string, Subscription, std::less<>> subscriptions;  // by filter
+    bool is_active = false;                                          // since the last look
   };
 
   absl::flat_hash_map<std::uint64_t, Watched> sessions_;

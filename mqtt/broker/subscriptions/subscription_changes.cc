@@ -237,7 +237,6 @@ bool Subscriptions::begin_removal(const PendingAck& pending, const std::string& 
                  .receiver = route_of(pending, parsed, subscription),
                  .leaves_tombstone = subscription.incarnation < pending.incarnation &&
                                      SKALD_GUARD(Guard::kRouteTombstone)});
-  if (!parsed.shared()) parts_.feeds.cancel(pending.session, parsed.filter);
   return true;
 }
 
