@@ -20,7 +20,7 @@ void Tombstones::add(const std::string& key, std::uint64_t number,
   if (outdates(key, number) || !boundary.contains(key)) return;
   set(key, number);
   changed_.insert(key);
-  if (highest_.size() > kMax) {
+  while (highest_.size() > kMax || bytes_ > kBytesMax) {
     const std::string oldest = by_number_.begin()->second;
     forget(oldest);
     changed_.insert(oldest);
@@ -44,12 +44,14 @@ void Tombstones::take_writes(std::vector<range::Write>& writes) {
 void Tombstones::set(const std::string& key, std::uint64_t number) {
   forget(key);
   highest_.emplace(key, number);
+  bytes_ += key.size();
   by_number_.emplace(number, key);
 }
 
 void Tombstones::forget(const std::string& key) {
   const auto found = highest_.find(key);
   if (found == highest_.end()) return;
+  bytes_ -= key.size();
   by_number_.erase({found->second, key});
   highest_.erase(found);
 }

@@ -1,13 +1,13 @@
-// What a state machine remembers, so that a command that comes late or again undoes nothing: for
-// each key, the highest number up to which commands are outdated.
+// Tombstones keep a late or repeated command from undoing a newer one. Each key has a number, and
+// commands up to that number are outdated.
 //
 // A part of a state machine. Each key is a record of its own. Value: u8 version (1) | varint
 // number. Numbers are incarnations and sequences, which grow with time. No clock ends a tombstone:
 // a command is late for seconds at most, because ranges take none of a liveness epoch that has
 // ended.
 //
-// Bound: kMax keys. Beyond that the one with the lowest number is forgotten, and a command that it
-// had outdated would take effect.
+// Bound: kMax keys, of kBytesMax together. Beyond that the one with the lowest number is forgotten,
+// and a command that it had outdated would take effect.
 #pragma once
 
 #include <cstdint>
@@ -26,9 +26,10 @@ namespace skald::mqtt {
 class Tombstones {
  public:
   static constexpr std::size_t kMax = 100'000;
+  static constexpr std::size_t kBytesMax = 16 << 20;
 
   bool outdates(std::string_view key, std::uint64_t number) const;
-  /// What that changes is written by take_writes().
+  /// take_writes() returns the records to put and erase.
   void add(const std::string& key, std::uint64_t number, const range::Boundary& boundary);
   void take_writes(std::vector<range::Write>& writes);
 
@@ -43,6 +44,7 @@ class Tombstones {
 
   std::map<std::string, std::uint64_t, std::less<>> highest_;
   std::set<std::pair<std::uint64_t, std::string>> by_number_;
+  std::size_t bytes_ = 0;          // of the keys
   std::set<std::string> changed_;  // keys, since take_writes()
 };
 

@@ -59,6 +59,14 @@ BOOST_AUTO_TEST_CASE(a_tombstone_refuses_a_late_add_also_after_a_restart) {
   BOOST_CHECK(add(machine, inbox(6)) == RouteResult::done);
 }
 
+BOOST_AUTO_TEST_CASE(tombstones_with_long_keys_are_bounded_in_bytes) {
+  const auto key = [](char c) { return std::string(mqtt::Tombstones::kBytesMax / 2, c); };
+  mqtt::Tombstones tombstones;
+  for (const char c : {'a', 'b', 'c'}) tombstones.add(key(c), static_cast<std::uint64_t>(c), {});
+  BOOST_TEST(!tombstones.outdates(key('a'), 1));
+  BOOST_TEST((tombstones.outdates(key('b'), 1) && tombstones.outdates(key('c'), 1)));
+}
+
 BOOST_AUTO_TEST_CASE(node_routes) {
   StateMachine machine;
   const Route route{"t", "a/+", NodeReceiver{epoch(1)}};
