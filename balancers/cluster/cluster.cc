@@ -21,21 +21,6 @@ constexpr std::uint64_t kDrainRateMax = 100'000;
 /// Of the registry's entry that says whether a node holds replicas of that store: "yes" or "no".
 std::string holds_key(StoreKind store) { return std::string("holds.") + store_name(store); }
 
-std::int64_t margin_with(const gossip::Nodes& nodes, const Landscapes& landscapes) {
-  std::set<range::StoreId> able;
-  for (const NodeId node : nodes) able.insert(store_of(node));
-  std::int64_t least = std::ssize(able);
-  for (const StoreKind store : kStoreKinds) {
-    least = std::min(least, margin_of(landscapes.ranges(store), able));
-  }
-  return least;
-}
-
-bool hears_quorums(NodeId self, gossip::Nodes heard, const Landscapes& landscapes) {
-  heard.insert(self);
-  return margin_with(heard, landscapes) >= 0;
-}
-
 /// Of the entry that says whether a node has its seats: "yes" or "no".
 constexpr std::string_view kSeatedKey = "seated";
 
@@ -259,7 +244,7 @@ std::string Cluster::lacks_for_seats() const {
     return "this node serves; it is ready when its copies have caught up";
   }
   // Without a quorum there is no plan, and so no seat in it.
-  if (hears_quorums(self_.node, peers_.members_heard(), landscapes_)) return {};
+  if (hears_quorums()) return {};
   return "this node serves; it is ready when it hears a quorum of each range";
 }
 
@@ -273,6 +258,12 @@ bool Cluster::inboxes_have_leaders() const {
   return 2 * led >= std::ssize(view.ranges());
 }
 
+bool Cluster::hears_quorums() const {
+  gossip::Nodes heard = peers_.members_heard();
+  heard.insert(self_.node);
+  return margin_of(landscapes_, heard) >= 0;
+}
+
 bool Cluster::starts(NodeId node) const {
   const gossip::Entry* seated = gossip_.registry().find(node, kSeatedKey);
   return seated != nullptr && seated->value == "no";
@@ -283,20 +274,20 @@ std::int64_t Cluster::margin(NodeId without) const {
   able.insert(self_.node);
   std::erase_if(able, [&](NodeId node) {
     const bool cannot_write = landscapes_.has_slow_disk(node) && !landscapes_.has_caught_up(node);
-    // What is known of it may still be of its last process.
+    // Gossip may still have the entries of the node's previous process.
     const bool has_just_come =
         node != self_.node &&
         environment_.now_us() - connected_us_.at(node) < 2 * timing::kGossipRoundUs;
     return node == without || starts(node) || cannot_write || has_just_come;
   });
-  return margin_with(able, landscapes_);
+  return margin_of(landscapes_, able);
 }
 
 Result<std::string> Cluster::may_stop(NodeId node) const {
   const std::string name = node == self_.node ? self_.name : peers_.find(node).name;
   if (name.empty()) return Error{"there is no such node in this cluster"};
   const std::int64_t left = margin(node);
-  if (!hears_quorums(self_.node, peers_.members_heard(), landscapes_)) {
+  if (!hears_quorums()) {
     return Error{
         "a range has no quorum already. Start the nodes that are down; if they are lost for good, "
         "see `recover`"};

@@ -88,6 +88,7 @@ class Cluster {
   bool ranges_have_voters() const;
   std::string lacks_for_seats() const;
   bool inboxes_have_leaders() const;
+  bool hears_quorums() const;
   bool starts(NodeId node) const;
 
   void balance();

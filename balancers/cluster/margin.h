@@ -4,12 +4,12 @@
 #include <cstdint>
 #include <set>
 
-#include "balancers/node_removal.h"
+#include "balancers/cluster/landscapes.h"
 
 namespace skald::cluster {
 
-/// Of the worst range, when only `able` can vote. Below 0: it has no quorum now. While members
-/// change, both majorities count (Raft 6).
-std::int64_t margin_of(const balancers::Ranges& ranges, const std::set<range::StoreId>& able);
+/// Of the worst range, when only the nodes `able` can vote. Below 0: that range has no quorum now,
+/// or no range of a store is known. While members change, both majorities count (Raft 6).
+std::int64_t margin_of(const Landscapes& landscapes, const std::set<NodeId>& able);
 
 }  // namespace skald::cluster

@@ -213,7 +213,6 @@ class Range {
   ReplicaId id() const { return key_.replica; }
   bool is_installing() const { return installing_.has_value() || staged_.has_value(); }
   const raft::MemoryLog& durable_log() const { return view_.memory(); }
-  std::uint64_t held_bytes() const { return view_.held_bytes(); }
   bool initialised() const { return applier_ != nullptr; }
   /// Requires: initialised().
   const Descriptor& descriptor() const { return applier_->descriptor(); }

@@ -7,8 +7,8 @@
 
 namespace skald::range {
 
-/// What the data has of each replica. Entries far before that are held for followers, and may be
-/// more than fit into memory: read_log() leaves them out.
+/// The applied index of each replica. A leader may have held more older entries for its followers
+/// than fit into memory: read_log() leaves them out.
 using AppliedIndexes = std::map<std::pair<RangeId, ReplicaId>, raft::Index>;
 AppliedIndexes applied_indexes(const store::DataStore& data);
 

@@ -37,7 +37,6 @@ class Admission {
   std::optional<std::uint64_t> next(mqtt::TimeMs now_ms);
 
   bool is_full() const { return bytes_ > kWaitingBytes; }
-  std::size_t waiting() const { return waiting_; }
 
  private:
   struct Waiting {

@@ -48,7 +48,7 @@ struct AcceptWait {
 };
 /// A publish, of a session or a will.
 struct InsertWait {
-  /// What a publication takes of its publisher's credit: its commands and waits count, too.
+  /// A publication costs its publisher's credit its bytes, and 256 for its command and its wait.
   static constexpr std::size_t credit_for(std::size_t bytes) { return bytes + 256; }
 
   std::uint64_t session = 0;
