@@ -35,7 +35,8 @@ namespace skald::range {
     "liveness")                                                                                    \
   X(134, ReadApplied, "a read is answered when its index is applied", "linearizable")              \
   X(135, SnapshotMoves, "only a snapshot that gets further is kept alive", "liveness")             \
-  X(136, LogHeld, "the log is held while a snapshot is under way", "liveness")
+  X(136, LogHeld, "the log is held while a snapshot is under way", "liveness")                     \
+  X(137, DeadLearnerGivenUp, "a change of members does not wait for a dead learner", "liveness")
 
 SKALD_MAKE_GUARDS(SKALD_RANGE_GUARDS)
 

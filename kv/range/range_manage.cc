@@ -159,7 +159,7 @@ void Range::tick_change() {
     const auto follower = followers_.find(voter);
     const std::uint64_t silent =
         follower == followers_.end() ? ticks_ : ticks_ - follower->second.heard;
-    return !caught_up(voter) &&
+    return !caught_up(voter) && SKALD_GUARD(Guard::kDeadLearnerGivenUp) &&
            std::min<std::uint64_t>(silent, change_->ticks) * timing::kTickUs >= timing::kDeadUs;
   };
   if (++change_->ticks >= options_.catch_up_ticks || failed_trial ||

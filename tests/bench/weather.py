@@ -154,7 +154,7 @@ class Residents:
 
     def wills(self):
         self.watcher.send(PINGREQ)
-        return len(list(iter(lambda: self.watcher.receive() or PINGRESP, PINGRESP)))
+        return len(list(iter(lambda: self.watcher.next().data, PINGRESP)))
 
     def close(self):
         for client in (self.watcher, *self.clients):
@@ -204,7 +204,7 @@ def overload(options, load, sync_ms):
         row("  residents closed", len(residents.closed), 0)
         row("  false wills", residents.wills(), 0)
         row("  liveness epochs that ended",
-            sum(len(node.logged("begins anew|are sent away")) for node in cluster.nodes), 0)
+            sum(len(node.logged("to begin anew")) for node in cluster.nodes), 0)
         row("  peak memory of a node, MB",
             max(node.status("VmHWM") for node in cluster.nodes) / MB, 500)
 

@@ -119,7 +119,7 @@ constexpr ScriptedCase kWithClients[] = {
     SKALD_CASE(a_storm_of_clients_that_give_up_leaves_no_work, 257),
     SKALD_CASE(a_route_that_comes_after_its_removal_is_refused, 258),
     SKALD_CASE(a_fed_message_is_not_queued_behind_a_newer_one, 259),
-    SKALD_CASE(a_node_that_dies_during_its_copy_does_not_hold_up_the_next, 0),
+    SKALD_CASE(a_node_that_dies_during_its_copy_does_not_hold_up_the_next, 137),
     SKALD_CASE(a_store_whose_data_fails_reopens_it_and_loses_nothing, 0),
 };
 

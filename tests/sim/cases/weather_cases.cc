@@ -282,6 +282,7 @@ Violation a_busy_range_is_copied_though_that_takes_long() {
   return fresh.is_ready() ? Violation{} : Violation{"liveness", "the copy does not end"};
 }
 
+/// 137
 Violation a_node_that_dies_during_its_copy_does_not_hold_up_the_next() {
   Site site(3);
   MqttNode& first = site.by.replace(site[3], false);

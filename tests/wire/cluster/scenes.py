@@ -148,6 +148,7 @@ class Ledger:
 
     def write(self):
         self.sent += 1
+        self.longest_s = max(self.longest_s, time.monotonic() - self.served_at)
         node = self.cluster.nodes[self.sent % len(self.cluster.nodes)]
         if not node or not node.port:
             return
