@@ -65,7 +65,9 @@ def test_one_command_from_the_shell():
               [one["id"] for one in json.loads(ctl(data, "--json", "ranges"))], "as skald ctl")
         key = os.path.join(data, "console.pem")
         equal(stat.S_IMODE(os.stat(key).st_mode), 0o600, "mode of the certificate")
-        check("monitor" in console(data, "top"), "top, once")
+        busiest = console(data, "top")  # which actors are among them depends on the node's age
+        check(re.search(r"^THREAD +ACTOR +HANDLED +WAITING +STATE\n\S+ +\D+ [1-9]\d* ", busiest,
+                        re.MULTILINE), f"top, once: {busiest}")
         check("no node nobody" in console(data, "actors", "nobody", fails=True).replace('"', ""),
               "a complaint")
         equal(broker.stop(), 0, "exit code")
