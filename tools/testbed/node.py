@@ -110,7 +110,7 @@ class Node(Server):
         if found:
             self.ports[found.group(3)] = int(found.group(2) or 0)
             self.port = int(found.group(2) or 0) or self.port
-        if found or line is None:
+        if (found and self.port) or line is None:  # a Unix socket may be named first
             self.listening.set()
 
     def wait_until_it_serves(self, patience=PATIENCE * 2):
