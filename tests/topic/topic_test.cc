@@ -2,8 +2,11 @@
 #include "mqtt/topic/topic.h"
 
 #include <boost/test/unit_test.hpp>
+#include <map>
 #include <string>
 #include <vector>
+
+#include "mqtt/topic/sorted_filters.h"
 
 namespace skald::topic {
 
@@ -154,6 +157,29 @@ BOOST_AUTO_TEST_CASE(plain_matcher) {
     BOOST_TEST_CONTEXT(c.filter << " on " << c.name) {
       BOOST_CHECK_EQUAL(matches(c.filter, c.name), c.want);
     }
+  }
+}
+
+BOOST_AUTO_TEST_CASE(a_walk_of_sorted_filters_finds_each_match_once) {
+  const std::vector<std::string> levels{"", "a", "a!", "$a", "+", "#"};
+  std::vector<std::string> texts = levels;
+  for (std::size_t i = 0; texts.size() < 1500; ++i) {
+    for (const std::string& level : levels) texts.push_back(texts[i] + "/" + level);
+  }
+  for (const std::size_t stride : {1U, 7U, 23U, 101U}) {
+    std::map<std::string, int> visits;
+    for (std::size_t i = 0; i < texts.size(); i += stride) {
+      if (check_plain_filter(texts[i]) == Refusal::none) visits[texts[i]] = 0;
+    }
+    for (const std::string& name : texts) {
+      if (check_name(name) != Refusal::none) continue;
+      for_each_matching(visits, name, [](auto& entry) { ++entry.second; });
+      for (auto& [filter, count] : visits) {
+        if (count != (matches(filter, name) ? 1 : 0)) BOOST_FAIL(filter + " and " + name);
+        count = 0;
+      }
+    }
+    BOOST_TEST(!visits.empty());
   }
 }
 

@@ -4,6 +4,7 @@
 
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/guards.h"
+#include "mqtt/topic/sorted_filters.h"
 #include "mqtt/topic/topic.h"
 
 namespace skald::broker {
@@ -46,10 +47,11 @@ bool may_match(const std::shared_ptr<const retain::RetainSnapshot>& retained,
 
 template <class Subscriptions>
 std::size_t count_matching(const Subscriptions& subscriptions, std::string_view topic) {
-  return static_cast<std::size_t>(std::ranges::count_if(subscriptions, [&](const auto& one) {
-    const topic::Filter parsed = topic::parse_filter(one.first);
-    return !parsed.shared() && topic::matches(parsed.filter, topic);
-  }));
+  std::size_t count = 0;
+  topic::for_each_matching(subscriptions, topic, [&](const auto& one) {
+    count += topic::parse_filter(one.first).shared() ? 0U : 1U;
+  });
+  return count;
 }
 
 }  // namespace
@@ -75,11 +77,12 @@ bool RetainedFeeds::judge(const Session& session, const mqtt::PublicationView& l
 
 /// A will that the retain range had no room for has no number either.
 bool RetainedFeeds::is_overtaken(const Session& session, const mqtt::PublicationView& fed) const {
+  if (!order_.is_overtaken(session.number, fed.topic)) return false;
   const bool may_be_live =
       inbox::may_be_will(fed.info) &&
       std::ranges::any_of(Connection::of(session).durable->subscriptions,
                           [](const auto& one) { return one.second.options.retain_as_published; });
-  return !may_be_live && order_.is_overtaken(session.number, fed.topic);
+  return !may_be_live;
 }
 
 /// It may have been unsubscribed, or wanted otherwise, while its route was awaited.

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "mqtt/broker/guards.h"
-#include "mqtt/topic/topic.h"
+#include "mqtt/topic/sorted_filters.h"
 
 namespace skald::broker {
 
@@ -44,11 +44,11 @@ RetainedOrder::Verdict RetainedOrder::judge(std::uint64_t session,
   const mqtt::PublicationInfo& info = live.info;
   std::vector<Subscription*> recent;
   std::size_t leave_out = 0;
-  for (auto& [filter, one] : sessions_.at(session).subscriptions) {
-    if (!topic::matches(filter, live.topic)) continue;
+  topic::for_each_matching(sessions_.at(session).subscriptions, live.topic, [&](auto& entry) {
+    Subscription& one = entry.second;
     recent.push_back(&one);
     leave_out += !one.wanted.replaces && info.retain_number <= one.fed_up_to ? 1 : 0;
-  }
+  });
   if (leave_out > 0 && leave_out == matching && SKALD_GUARD(Guard::kFedNotLive)) return {false};
   Verdict verdict;
   const std::string topic(live.topic);
@@ -72,23 +72,22 @@ RetainedOrder::Verdict RetainedOrder::judge(std::uint64_t session,
 bool RetainedOrder::is_overtaken(std::uint64_t session, std::string_view topic) const {
   const auto found = sessions_.find(session);
   if (found == sessions_.end()) return false;
-  bool is_overtaken = false;
-  for (const auto& [filter, one] : found->second.subscriptions) {
-    if (!topic::matches(filter, topic)) continue;
-    const auto had = one.live.find(std::string(topic));
-    if (had == one.live.end() || !had->second.overtakes_feed) return false;
-    is_overtaken = true;
-  }
-  return is_overtaken && SKALD_GUARD(Guard::kOvertakenLeftOut);
+  std::size_t matching = 0, overtaken = 0;
+  topic::for_each_matching(found->second.subscriptions, topic, [&](const auto& entry) {
+    const auto had = entry.second.live.find(std::string(topic));
+    ++matching;
+    overtaken += had != entry.second.live.end() && had->second.overtakes_feed ? 1U : 0U;
+  });
+  return matching > 0 && overtaken == matching && SKALD_GUARD(Guard::kOvertakenLeftOut);
 }
 
 void RetainedOrder::feed_anew(std::uint64_t session, std::string_view topic) {
   const auto found = sessions_.find(session);
   if (found == sessions_.end()) return;
-  for (auto& [filter, one] : found->second.subscriptions) {
-    const auto had = one.live.find(std::string(topic));
-    if (had != one.live.end()) had->second.overtakes_feed = false;
-  }
+  topic::for_each_matching(found->second.subscriptions, topic, [&](auto& entry) {
+    const auto had = entry.second.live.find(std::string(topic));
+    if (had != entry.second.live.end()) had->second.overtakes_feed = false;
+  });
 }
 
 bool RetainedOrder::has_had(std::uint64_t session, std::string_view filter,

@@ -332,6 +332,22 @@ def test_a_feed_that_was_cut_begins_again():
 
 @OWN
 @memory(64)
+def test_many_new_subscriptions_do_not_make_retained_publishes_expensive():
+    def cpu_seconds(filters):
+        with Node(1) as broker:
+            reader = broker.subscriber(*filters)
+            before = broker.cpu_seconds()
+            retain_many(broker.client(), "state", MANY)
+            for _ in range(MANY):
+                reader.next()
+            return broker.cpu_seconds() - before
+    one, many = cpu_seconds(["state/+"]), cpu_seconds([f"state/{i}" for i in range(MANY)])
+    print(f"CPU with one subscription {one:.2f} s, with {MANY} {many:.2f} s")
+    check(many < 5 * one + 0.5, "each publish costs a pass over the subscriptions")
+
+
+@OWN
+@memory(64)
 def test_many_expire_at_once():
     with Node(1) as broker:
         publisher = broker.client("p", 5)
