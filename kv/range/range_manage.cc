@@ -7,6 +7,20 @@
 #include "kv/range/range.h"
 
 namespace skald::range {
+namespace {
+
+/// The lowest index from `low` on whose entries up to `last` are in memory and fit into `bytes`.
+raft::Index first_within(const raft::MemoryLog& log, raft::Index low, raft::Index last,
+                         std::size_t bytes) {
+  for (; last >= std::max(low, log.first_index()); --last) {
+    const std::size_t size = log.entries(last, last + 1, ~0ULL).entries.front().bytes();
+    if (size > bytes) break;
+    bytes -= size;
+  }
+  return last + 1;
+}
+
+}  // namespace
 
 void Range::manage(const ManageRequest& request, std::uint64_t wall_us) {
   if (!initialised() || halted_) return reply(request.id, Outcome::kNoRange);
@@ -210,15 +224,20 @@ void Range::flushed(const store::Applied& applied, bool may_hold) {
 void Range::maybe_truncate(const store::Applied& applied) {
   raft::Index to = applied.index;
   if (!SKALD_GUARD(Guard::kTruncateFlushed)) to = applier_->applied().index;
-  if (to <= options_.keep_entries || raft_.log().installing()) return;
-  to = std::min(to - options_.keep_entries, raft_.stable());
+  if (raft_.log().installing()) return;
+  const raft::Index flushed = std::min(to, raft_.stable());
+  to = std::min(to - std::min(to, options_.keep_entries), raft_.stable());
   if (raft_.leads()) {
     for (const auto& [peer, progress] : raft_.progress()) {
       const bool near = progress.match + options_.hold_entries >= raft_.last_index();
       if (progress.recently_active && near && progress.match > 0) to = std::min(to, progress.match);
     }
   }
-  if (to > view_.last_index()) return;
+  // Entries may be large. Memory keeps one window of a follower at most, and the disk the rest.
+  if (options_.hold_bytes > 0 && flushed <= view_.last_index()) {
+    to = first_within(view_.memory(), to + 1, flushed, options_.raft.inflight_bytes_max) - 1;
+  }
+  if (to == 0 || to > view_.last_index()) return;
   view_.move_to_disk(to);
   cut_held();
 }
@@ -230,7 +249,8 @@ void Range::cut_held() {
     return !raft_.progress().contains(one.first) ||
            ticks_ - one.second.heard > timing::kHoldLogTicks;
   });
-  raft::Index needed_after = view_.last_index();
+  raft::Index needed_after =
+      view_.last_index() - std::min(view_.last_index(), options_.keep_entries);
   for (const auto& [replica, follower] : followers_) {
     const raft::Index has = std::max(raft_.progress().at(replica).match, follower.copied_from);
     if (has + 1 >= view_.first_index()) needed_after = std::min(needed_after, has);

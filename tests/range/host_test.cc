@@ -196,6 +196,25 @@ BOOST_AUTO_TEST_CASE(the_log_is_truncated_behind_what_is_flushed) {
   BOOST_CHECK_EQUAL(c.node(1).kv(kFirst).values().at("a"), "1 101");
 }
 
+BOOST_AUTO_TEST_CASE(large_entries_that_are_kept_for_followers_leave_the_memory) {
+  RangeOptions options;
+  options.hold_bytes = 1 << 30;
+  options.raft.append_bytes_max = options.raft.inflight_bytes_max = 10'000;
+  Cluster c(1, options);
+  c.genesis(1);
+  for (std::uint64_t op = 1; op <= 100; ++op) c.write(kFirst, std::string(1000, 'a'), op);
+  c.node(1).flush();
+  c.settle();
+  const auto first_in_memory = [&c] {
+    return c.node(1).host().find(kFirst)->durable_log().first_index();
+  };
+  BOOST_CHECK_GT(first_in_memory(), 90U);
+  c.write(kFirst, "a", 101);
+  c.node(1).crash();
+  c.node(1).start();
+  BOOST_CHECK_EQUAL(first_in_memory(), 2U);  // the disk has kept them
+}
+
 BOOST_AUTO_TEST_CASE(a_new_member_gets_a_snapshot_and_one_that_was_removed_comes_back_as_another) {
   RangeOptions options;
   options.keep_entries = 0;
