@@ -220,20 +220,25 @@ bool Cluster::ranges_have_voters() const {
   });
 }
 
-/// Empty: nothing. It plans as the leaders of the ranges do, but takes every node that it does not
-/// hear for dead: the leaders will soon.
+/// Empty: nothing. It plans as the leaders of the ranges do. A node that is neither heard nor dead
+/// may soon be either, so it plans for both.
 std::string Cluster::lacks_for_seats() const {
   for (const StoreKind store : kStoreKinds) {
     if (!SKALD_GUARD(Guard::kSeatsAwaited)) break;
-    std::vector<StoreSeen> stores = stores_heard(store);
-    for (StoreSeen& seen : stores) seen.is_suspect = false;
+    std::vector<StoreSeen> outcomes[] = {stores_heard(store), stores_seen(store)};
+    for (std::vector<StoreSeen>& stores : outcomes) {
+      for (StoreSeen& seen : stores) seen.is_suspect = false;
+    }
     const balancers::ReplicaCount wanted{controls_.options(store).voter_count, 0};
     const bool is_on = controls_.is_on(std::string(store_name(store)) + ".replica_cnt");
     for (const auto& [id, range] : landscapes_.ranges(store)) {
       const balancers::Standing now = balancers::standing_of(range);
-      const auto plan = is_on ? balancers::replica_cnt(range, stores, wanted) : std::nullopt;
       const range::StoreId self = store_of(self_.node);
-      if (now.is_changing || (plan && plan->voters.contains(self) && !now.voters.contains(self))) {
+      const auto gives_seat = [&, &range = range](const std::vector<StoreSeen>& stores) {
+        const auto plan = balancers::replica_cnt(range, stores, wanted);
+        return plan && plan->voters.contains(self) && !now.voters.contains(self);
+      };
+      if (now.is_changing || (is_on && std::ranges::any_of(outcomes, gives_seat))) {
         return std::string("this node serves; it is ready when it has its seats as a voter of ") +
                store_name(store) + " ranges";
       }

@@ -28,9 +28,9 @@ class CatchUp {
       have_all = false;
       const range::Range* here = host.find(id);
       const bool can_ask = here != nullptr && here->id() == named->id && here->raft().leader();
-      if (!can_ask || std::exchange(replicas_[id].is_asked, true)) continue;
+      if (!can_ask || std::exchange(replicas_[id].asked, named->id) == named->id) continue;
       read(id, [&one = replicas_[id], replica = named->id](const range::Reply& reply) {
-        one.is_asked = false;
+        if (one.asked == replica) one.asked = {};
         if (reply.outcome == range::Outcome::kDone) one.caught_up = replica;
       });
     }
@@ -40,7 +40,7 @@ class CatchUp {
  private:
   struct State {
     ReplicaId caught_up;
-    bool is_asked = false;
+    ReplicaId asked;  // a replica that is destroyed never answers
   };
   std::map<RangeId, State> replicas_;
 };
