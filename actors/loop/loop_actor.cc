@@ -1,6 +1,8 @@
 #include "actors/loop/loop_actor.h"
 
+#include <poll.h>
 #include <spdlog/spdlog.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <caf/send.hpp>
@@ -10,6 +12,7 @@
 
 #include "actors/loop/loop_survey.h"
 #include "actors/net/connection_actor.h"
+#include "actors/net/listener.h"
 #include "config/base/assert.h"
 #include "mqtt/stores/ready.h"
 #include "mqtt/wire/loop_codec.h"
@@ -102,6 +105,7 @@ caf::behavior LoopActor::make_behavior() {
           [this](FeedMore) { input([&] { broker_.feed(); }); },
           [this](Stop) {
             stop_asked_by_ = current_sender();
+            handshakes_.clear([this](const Accepted& socket) { drop(socket); });
             input([&] { broker_.stop(); });
           }};
 }
@@ -130,6 +134,7 @@ void LoopActor::on_throttle(evutil_socket_t, short, void* self) noexcept {
 void LoopActor::on_round() noexcept {
   enter();
   new_burst();
+  begin_handshakes();
   broker_.end_round();
   carry_out();
   if (stop_asked_by_ != nullptr) maybe_stopped();
@@ -282,12 +287,35 @@ void LoopActor::hear(const PeerFrames& frames) {
 
 void LoopActor::accept(const AcceptedSockets& accepted) {
   for (const Accepted& socket : accepted.sockets) {
-    const caf::actor made =
-        spawn_pinned<ConnectionActor, caf::hidden + caf::lazy_init>(loop(), *this, socket);
-    auto* session = static_cast<ConnectionActor*>(caf::actor_cast<caf::abstract_actor*>(made));
-    session->start();
-    broker_.add(session->connection());
+    if (!socket.listener->has_tls() || handshakes_.enter(socket, broker_.now_ms())) serve(socket);
   }
+}
+
+void LoopActor::begin_handshakes() {
+  const auto drop_if_gone = [this](const Accepted& socket) {
+    pollfd hang_up{.fd = socket.fd, .events = POLLRDHUP, .revents = 0};
+    if (poll(&hang_up, 1, 0) != 1) return false;
+    drop(socket);
+    return true;
+  };
+  for (const Accepted& socket : handshakes_.end_round(broker_.now_ms(), drop_if_gone)) {
+    serve(socket);
+  }
+  // Another round, after the sockets had their turn.
+  if (!handshakes_.empty()) send(caf::actor_cast<caf::actor>(ctrl()), AcceptedSockets{});
+}
+
+void LoopActor::drop(const Accepted& socket) {
+  close(socket.fd);
+  closed();
+}
+
+void LoopActor::serve(const Accepted& socket) {
+  const caf::actor made =
+      spawn_pinned<ConnectionActor, caf::hidden + caf::lazy_init>(loop(), *this, socket);
+  auto* session = static_cast<ConnectionActor*>(caf::actor_cast<caf::abstract_actor*>(made));
+  session->start();
+  broker_.add(session->connection());
 }
 
 LoopReport LoopActor::report(const ReportWanted& wanted) {

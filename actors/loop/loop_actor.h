@@ -20,6 +20,7 @@
 #include "actors/messages.h"
 #include "actors/node_state.h"
 #include "mqtt/broker/broker.h"
+#include "mqtt/broker/connections/handshake_line.h"
 
 namespace skald::actors {
 
@@ -68,6 +69,9 @@ class LoopActor final : public Pinned, private Loop::Client, private broker::Sha
     carry_out();
   }
   void accept(const AcceptedSockets& accepted);
+  void begin_handshakes();
+  void serve(const Accepted& socket);
+  void drop(const Accepted& socket);
   LoopReport report(const ReportWanted& wanted);
   void maybe_stopped();
 
@@ -81,6 +85,7 @@ class LoopActor final : public Pinned, private Loop::Client, private broker::Sha
   NodeState& node_;
   ConnectionLog log_;
   broker::Broker broker_;
+  broker::HandshakeLine<Accepted> handshakes_;
 
   std::optional<Ticker> ticker_;
   event* throttle_event_ = nullptr;  // pending while an inbox holds something back

@@ -21,6 +21,8 @@ from tools.testbed.packets import (PINGREQ, PINGRESP, connect, disconnect, pubac
                                    subscribe)
 
 MISSED = []
+# With an elliptic key, a handshake costs the generator more than the nodes: only it is overloaded.
+RSA = ("-newkey", "rsa:3072", "-nodes")
 
 
 def row(what, value, most=None, least=None):
@@ -37,7 +39,7 @@ class Disks(Cluster):
     def __init__(self, count=3, has_tls=False, **options):
         super().__init__(count, loops=1, start=False, admin=True)
         self.options, self.tls_ports = options, free_ports(count)
-        certificate, key = Authority(self.folder.name, "authority").sign("node")
+        certificate, key = Authority(self.folder.name, "authority").sign("node", new_key=RSA)
         for index, port in enumerate(self.tls_ports):
             with open(self.config(index), "a", encoding="ascii") as file:
                 file.write(f'[[listener]]\nport = {port}\nprotocol = "tls"\nkey_file = "{key}"\n'
@@ -163,7 +165,7 @@ class Residents:
 
 def devices(cluster, seconds, is_overload, tls=False):
     """How many got through in a second."""
-    clients = (3000 if tls else 15_000) if is_overload else 1000
+    clients = (3000 if tls else 15_000) if is_overload else (100 if tls else 1000)
     ports = ["tls", *cluster.tls_ports] if tls else [cluster.port(index) for index in range(3)]
     out = subprocess.check_output([sys.executable, "-m", "tools.testbed.crowd", str(clients),
                                    str(seconds), *map(str, ports)], cwd=ROOT)

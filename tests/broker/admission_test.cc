@@ -1,6 +1,9 @@
 #include "mqtt/broker/sessions/admission.h"
 
 #include <boost/test/unit_test.hpp>
+#include <set>
+
+#include "mqtt/broker/connections/handshake_line.h"
 
 namespace skald::broker {
 namespace {
@@ -38,6 +41,47 @@ BOOST_AUTO_TEST_CASE(who_gives_up_makes_room) {
   for (const std::uint64_t session : {101U, 104U}) admission.withdraw(kRange, session);
   BOOST_TEST(!admission.is_full());
   BOOST_TEST(next_after_an_answer(0) == 102U);
+}
+
+BOOST_AUTO_TEST_SUITE_END()
+
+/// The sockets 0 to 999 have come in one round.
+struct Storm {
+  static constexpr std::size_t kPerRound = HandshakeLine<std::size_t>::kPerRound;
+
+  Storm() {
+    for (std::size_t i = 0; i < 1000; ++i) BOOST_TEST(line.enter(i, 0) == (i < kPerRound));
+    BOOST_TEST(round(0).empty());
+  }
+  std::vector<std::size_t> round(mqtt::TimeMs now_ms) {
+    return line.end_round(now_ms, [this](std::size_t socket) { return gone.erase(socket) > 0; });
+  }
+  HandshakeLine<std::size_t> line;
+  std::set<std::size_t> gone;  // and not closed yet
+};
+
+BOOST_FIXTURE_TEST_SUITE(handshake_line, Storm)
+
+BOOST_AUTO_TEST_CASE(the_oldest_go_first_unless_they_have_waited_for_long) {
+  BOOST_TEST(round(Admission::kLongMs - 1).front() == kPerRound);
+  BOOST_TEST(round(Admission::kLongMs).front() == 999U);
+}
+
+BOOST_AUTO_TEST_CASE(each_patient_client_gets_one_turn) {
+  std::set<std::size_t> served;
+  for (mqtt::TimeMs now_ms = 0; !line.empty(); now_ms += 10) {
+    const std::vector<std::size_t> turn = round(now_ms);
+    BOOST_REQUIRE_EQUAL(turn.size(), kPerRound);
+    for (const std::size_t socket : turn) BOOST_TEST(served.insert(socket).second);
+  }
+  BOOST_TEST(served.size() == 1000 - kPerRound);
+}
+
+BOOST_AUTO_TEST_CASE(clients_that_hung_up_get_no_turn_and_are_closed_anywhere_in_the_line) {
+  gone = {20, 500, 999};
+  BOOST_TEST(round(Admission::kLongMs).front() == 998U);
+  for (int i = 0; i < 12; ++i) round(Admission::kLongMs);
+  BOOST_TEST(gone.empty());
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -29,13 +29,14 @@ class Authority:
     def run(self, *arguments):
         subprocess.run([have("openssl"), *arguments], check=True, capture_output=True, timeout=60)
 
-    def sign(self, name, alternative="DNS:localhost,IP:127.0.0.1", days=365, file=None):
+    def sign(self, name, alternative="DNS:localhost,IP:127.0.0.1", days=365, file=None,
+             new_key=KEY):
         """(certificate, key) of a subject with this common name."""
         self.serial += 1
         file = file or f"{name}-{self.serial}"
         certificate, key, request, extensions = (self.path(f"{file}.{ending}")
                                                  for ending in ("pem", "key", "csr", "ext"))
-        self.run("req", *KEY, "-subj", f"/CN={name}", "-utf8", "-keyout", key, "-out", request)
+        self.run("req", *new_key, "-subj", f"/CN={name}", "-utf8", "-keyout", key, "-out", request)
         with open(extensions, "w", encoding="utf-8") as text:
             text.write(f"subjectAltName={alternative}\nauthorityKeyIdentifier=keyid\n")
         self.run("x509", "-req", "-in", request, "-CA", self.file, "-CAkey",

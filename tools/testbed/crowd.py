@@ -44,10 +44,12 @@ class Crowd:
 
     def run(self, seconds):
         end, fresh = time.monotonic() + seconds, list(self.devices)
+        # With long rounds, devices would run out of patience by waiting for this program.
+        per_round = 20 if self._tls else 100
         while (now := time.monotonic()) < end:
-            for _ in range(min(len(fresh), 100)):
+            for _ in range(min(len(fresh), per_round)):
                 self._begin(fresh.pop())
-            for _ in range(100):
+            for _ in range(per_round):
                 if not self._tries or self._tries[0][0] > now - PATIENCE_S:
                     break
                 since, device = self._tries.popleft()
