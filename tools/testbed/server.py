@@ -26,6 +26,7 @@ class Server:
                  own_session=False, outlives=False):
         self.port, self.log_file, self._own_session = port, log_file, own_session
         self._title, self._lines, self._reader = os.path.basename(command[0]), [], None
+        self._reading = threading.Lock()  # logged() shows a line only after _on_line() has seen it
         if not outlives and shutil.which("setpriv"):
             command = ["setpriv", "--pdeathsig", "KILL", *command]
         with open(log_file, "ab") if log_file else contextlib.nullcontext() as file:
@@ -42,8 +43,9 @@ class Server:
 
     def _read_log(self):
         for line in self.process.stderr:
-            self._lines.append(line)
-            self._on_line(line)
+            with self._reading:
+                self._lines.append(line)
+                self._on_line(line)
         self._on_line(None)
 
     def _on_line(self, line):
@@ -58,7 +60,9 @@ class Server:
             return file.readlines()
 
     def logged(self, pattern):
-        return [line for line in self.log if re.search(pattern, line)]
+        with self._reading:
+            lines = list(self.log)
+        return [line for line in lines if re.search(pattern, line)]
 
     def wait_for_log(self, pattern, patience=PATIENCE):
         until(lambda: self.logged(pattern), f"a log line with {pattern}", patience)

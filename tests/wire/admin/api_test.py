@@ -227,7 +227,7 @@ def test_questions_and_commands():
         equal(broker.call("POST", "status", broker.token)[0], 405)
         until(lambda: broker.ask("stats")["nodes"][0]["clients"] >= 4, "stats of this second")
         check(broker.ask("stats")["nodes"][0]["memory_bytes"] > MB, "memory")
-        check(broker.logged('api: publish by the token "ops"'), "commands are logged")
+        broker.wait_for_log('api: publish by the token "ops"')
 
 
 class Stream:

@@ -613,7 +613,7 @@ def test_events_of_what_is_done():
                      "WILL_DISTED"):
             name = f'skald_events_total{{kind="{kind}"}}'
             until(lambda name=name: broker.metric(name) == 1, kind)
-            check(broker.logged(f" {kind} tenant="), kind)
+            broker.wait_for_log(f" {kind} tenant=")
         check(broker.logged(r"MSG_RETAINED tenant=\S+ what=kept\\x0a"), "an escaped topic")
 
 

@@ -122,7 +122,7 @@ def test_dialects():
                            (lambda _: closes and closes.pop(), "5")):
         with folder() as place, Scripted(greets) as far, Near(place, far.port) as near:
             near.wait_until_up()
-            check(near.logged(f"connected to .* with MQTT {spoken}"), f"MQTT {spoken}")
+            near.wait_for_log(f"connected to .* with MQTT {spoken}")
 
 
 @OWN

@@ -154,7 +154,7 @@ def test_both_ways_with_mosquitto():
         with folder() as place, Mosquitto(place) as far:
             with Near(place, far.port, more=f'protocol = "{protocol}"') as near:
                 near.wait_until_up()
-                check(near.logged(f"with MQTT {protocol}"), "the version")
+                near.wait_for_log(f"with MQTT {protocol}")
                 passes_both_ways(near, far.port, version)
                 equal(near.state(), b"1", "the state topic")
                 until(lambda: near.metric("skald_bridge_up") == [1], "the metric")

@@ -171,7 +171,7 @@ def test_takeover_tells_the_old_connection(broker):
         other = broker.client("", version)
         other.send(publish("taken/x", version=version), publish("taken/fence", version=version))
         last.expect(publish("taken/fence", version=version))
-    check(broker.logged("Client taken .*session taken over"), "it is in the log")
+    broker.wait_for_log("Client taken .*session taken over")
 
 
 @BOTH
