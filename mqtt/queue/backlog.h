@@ -1,0 +1,60 @@
+// The messages of a queue that are not settled: fresh ones, and those that have come back.
+//
+// A part of the queue. It counts the end of each message, and knows nothing of consumers but which
+// ones have passed a message.
+#pragma once
+
+#include <absl/container/btree_set.h>
+
+#include <map>
+#include <optional>
+
+#include "mqtt/queue/segments.h"
+
+namespace skald::queue {
+
+class Backlog {
+ public:
+  /// `header` outlives it.
+  explicit Backlog(Header& header) : header_(header), segments_(header) {}
+
+  Segments& segments() { return segments_; }
+  const Segments& segments() const { return segments_; }
+  /// Returned messages that no consumer has.
+  const absl::btree_set<Offset>& returned() const { return returned_; }
+  /// Null: the message has never come back.
+  const Returned* history_of(Offset offset) const {
+    const auto found = histories_.find(offset);
+    return found == histories_.end() ? nullptr : &found->second;
+  }
+  std::uint64_t waiting() const { return returned_.size() + segments_.fresh(); }
+  /// Of the messages that wait.
+  std::optional<Offset> oldest() const;
+
+  /// A claimed message waits again. The caller may change its history.
+  Returned& give_back(Offset offset);
+  /// A returned message is claimed.
+  void take(Offset offset) { returned_.erase(offset); }
+  /// The end of a claimed or returned message.
+  void finish(Offset offset, Counter reason);
+  /// Requires: a message waits.
+  void drop_oldest();
+  /// Drops the waiting messages below `end`, which is the end of a segment.
+  void drop_below(Offset end, Counter reason);
+
+  // As in Segments.
+  void write(std::string_view prefix, Writes& writes, std::size_t writes_max);
+  bool load(Offset offset, Returned history);
+  bool load_claimed(Offset offset) {
+    return returned_.erase(offset) == 1 || segments_.keep(offset);
+  }
+
+ private:
+  Header& header_;
+  Segments segments_;
+  std::map<Offset, Returned> histories_;
+  absl::btree_set<Offset> returned_;
+  absl::btree_set<Offset> changed_;  // histories, since write()
+};
+
+}  // namespace skald::queue

@@ -1,0 +1,63 @@
+#include "mqtt/queue/block.h"
+
+#include <algorithm>
+
+#include "mqtt/publication_codec.h"
+#include "mqtt/queue/queue.h"
+
+namespace skald::queue {
+
+void add_message(Append& append, const mqtt::PublicationView& publication) {
+  const std::size_t before = append.block.size();
+  mqtt::put_publication(append.block, publication);
+  // Stable and the same on all nodes.
+  const std::uint64_t hash = mqtt::persistent_epoch({}, publication.topic).node.value;
+  append.heads.push_back({static_cast<std::uint32_t>(append.block.size() - before),
+                          publication.info.qos, static_cast<std::uint8_t>(hash >> 56)});
+}
+
+std::string_view BlockReader::message(const Queue& queue, Offset offset) {
+  const auto look_up = [&]() -> std::string_view {
+    const auto at = blocks_.lower_bound(offset);
+    if (at == blocks_.end() || offset - at->first >= at->second.messages.size()) return {};
+    return at->second.messages[offset - at->first];
+  };
+  if (const std::string_view kept = look_up(); queue_ == &queue && !kept.empty()) return kept;
+  if (std::exchange(queue_, &queue) != &queue || bytes_ > kKeptBytes) {
+    blocks_.clear();
+    bytes_ = 0;
+  }
+  const Offset first = queue.backlog().segments().block_of(offset);
+  std::optional<std::string> bytes = get_(key_of(queue.prefix(), Tag::block, first));
+  if (!bytes) return {};
+  Block& block = blocks_[first] = {std::move(*bytes), {}};
+  bytes_ += block.bytes.size();
+  mqtt::PublicationView publication;
+  for (Reader reader(block.bytes); !reader.rest().empty();) {
+    const std::string_view rest = reader.rest();
+    if (!mqtt::read_publication(reader, publication)) break;
+    block.messages.push_back(rest.substr(0, rest.size() - reader.rest().size()));
+  }
+  return look_up();
+}
+
+Claims BlockReader::claims(const Queue& queue, const ConsumerId& id, std::uint64_t from) {
+  const Consumer& consumer = queue.consumers().at(id);
+  const std::vector<Claim>& open = consumer.claims;
+  Claims claims{.consumer = id,
+                .from = from,
+                .lowest = open.empty() ? consumer.last + 1 : open.front().number,
+                .last = consumer.last,
+                .ordered = queue.header().settings.ordered};
+  auto next = std::ranges::lower_bound(open, from, {}, &Claim::number);
+  for (; next != open.end() && claims.messages.size() < kClaimsBytes; ++next) {
+    const std::string_view bytes = message(queue, next->offset);
+    if (bytes.empty()) break;
+    claims.numbers.push_back(next->number);
+    claims.messages.append(bytes);
+  }
+  claims.to = next == open.end() ? consumer.last + 1 : next->number;
+  return claims;
+}
+
+}  // namespace skald::queue

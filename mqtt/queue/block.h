@@ -1,0 +1,56 @@
+// Blocks: how loops write messages for a queue, and how its leader reads them for consumers.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "mqtt/publication.h"
+#include "mqtt/queue/types.h"
+
+namespace skald::queue {
+
+class Queue;
+
+/// A block is closed at this size: a consumer with little credit reads a whole one for a message.
+inline constexpr std::size_t kBlockBytes = 64 << 10;
+/// One Claims has so many bytes of messages, and one message more.
+inline constexpr std::size_t kClaimsBytes = 256 << 10;
+
+/// Requires: !is_full(append).
+void add_message(Append& append, const mqtt::PublicationView& publication);
+inline bool is_full(const Append& append) {
+  return append.heads.size() >= kMaxBlockMessages || append.block.size() >= kBlockBytes;
+}
+
+/// Lives for the effects of one command, whose consumers mostly share a few blocks.
+class BlockReader {
+ public:
+  /// Returns the stored value of a key; absent: it cannot be read now.
+  using Get = std::function<std::optional<std::string>(const std::string& key)>;
+
+  explicit BlockReader(Get get) : get_(std::move(get)) {}
+
+  /// The encoded publication, valid until the next call; empty: it cannot be read now. Requires:
+  /// the message is present.
+  std::string_view message(const Queue& queue, Offset offset);
+  /// The first open claims from `from` on. Requires: the queue has the consumer.
+  Claims claims(const Queue& queue, const ConsumerId& consumer, std::uint64_t from);
+
+ private:
+  static constexpr std::size_t kKeptBytes = 4 << 20;
+
+  struct Block {
+    std::string bytes;
+    std::vector<std::string_view> messages;
+  };
+
+  const Get get_;
+  const Queue* queue_ = nullptr;                    // of blocks_
+  std::map<Offset, Block, std::greater<>> blocks_;  // by first offset
+  std::size_t bytes_ = 0;
+};
+
+}  // namespace skald::queue

@@ -1,0 +1,76 @@
+// The claims of one consumer on their way from the queue's leader to the client: in order, each
+// once, however Claims are lost or repeated.
+//
+// Owned by the consumer's loop, which limits bytes().
+#pragma once
+
+#include <algorithm>
+#include <list>
+
+#include "mqtt/publication_codec.h"
+#include "mqtt/queue/types.h"
+
+namespace skald::queue {
+
+class ClaimBuffer {
+ public:
+  /// Notes that the claims exist.
+  void hear(const Claims& claims) {
+    last_ = std::max(last_, claims.last);
+    lowest_ = std::max(lowest_, claims.lowest);
+  }
+  /// False: they bring nothing new, or some are missing before them.
+  bool wants(const Claims& claims) const { return claims.from <= wanted_ && claims.to > wanted_; }
+  /// Requires: wants(claims).
+  void add(const Claims& claims) {
+    wanted_ = claims.to;
+    bytes_ += claims.messages.size();
+    chunks_.push_back(claims);
+  }
+
+  /// Calls take(number, mqtt::PublicationView&) for each claim, until that returns false: then the
+  /// claim stays.
+  template <class Take>
+  void take_while(Take&& take) {
+    for (; !chunks_.empty(); chunks_.pop_front()) {
+      const Claims& chunk = chunks_.front();
+      Reader reader(std::string_view(chunk.messages).substr(at_));
+      for (; index_ < chunk.numbers.size(); ++index_) {
+        const std::uint64_t number = chunk.numbers[index_];
+        mqtt::PublicationView publication;
+        if (mqtt::read_publication(reader, publication) && number > taken_) {
+          if (!take(number, publication)) return;
+          taken_ = number;
+        }
+        at_ = chunk.messages.size() - reader.rest().size();
+      }
+      bytes_ -= chunk.messages.size();
+      index_ = at_ = 0;
+    }
+  }
+  void clear() {
+    chunks_.clear();
+    bytes_ = index_ = at_ = 0;
+  }
+
+  bool empty() const { return chunks_.empty(); }
+  std::size_t bytes() const { return bytes_; }
+  /// There are claims from wanted() on that have not come.
+  bool has_gap() const { return wanted_ <= last_; }
+  std::uint64_t wanted() const { return wanted_; }
+  std::uint64_t taken_up_to() const { return taken_; }
+  /// As in Claims.
+  std::uint64_t lowest() const { return lowest_; }
+
+ private:
+  std::list<Claims> chunks_;
+  std::size_t index_ = 0;  // in the first chunk: of the next number, and of its first byte
+  std::size_t at_ = 0;
+  std::size_t bytes_ = 0;
+  std::uint64_t wanted_ = 1;
+  std::uint64_t taken_ = 0;
+  std::uint64_t last_ = 0;
+  std::uint64_t lowest_ = 0;
+};
+
+}  // namespace skald::queue

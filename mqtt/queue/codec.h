@@ -1,0 +1,34 @@
+// Operations, answers and records of queues as bytes: a u8 version (1), then their fields as
+// varints and length-prefixed strings (config/base/coding.h). Decoding never trusts the bytes.
+//
+// T: Operation, Answer, Claims, a record of records.h, or std::uint64_t.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "config/base/coding.h"
+
+namespace skald::queue {
+
+template <class T>
+void encode(std::string& out, const T& value);
+/// The reader fails if the bytes are no T.
+template <class T>
+void decode(Reader& reader, T& value);
+
+template <class T>
+std::string encoded(const T& value) {
+  std::string out;
+  encode(out, value);
+  return out;
+}
+/// False if the bytes are not exactly one T.
+template <class T>
+bool decode(std::string_view bytes, T& value) {
+  Reader reader(bytes);
+  decode(reader, value);
+  return reader.done();
+}
+
+}  // namespace skald::queue

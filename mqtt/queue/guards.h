@@ -1,0 +1,29 @@
+// The checks of queues that a sabotage build can switch off; see kv/raft/guards.h. Queues own 321
+// to 349.
+#pragma once
+
+#include "kv/raft/guards.h"
+
+namespace skald::queue {
+
+#define SKALD_QUEUE_GUARDS(X)                                                                   \
+  X(321, SentReturn, "QoS 1 that a member has not acknowledged returns", "I9")                  \
+  X(322, UnsentReturn, "QoS 2 that was never sent returns", "I9")                               \
+  X(323, SentStays, "QoS 2 that may have been sent is not given again", "I2")                   \
+  X(324, EpochEndsConsumers, "consumers end with their liveness epoch", "I9")                   \
+  X(325, AppendOnce, "a publish that comes again is not appended again", "I2")                  \
+  X(326, HandOverGoesOn, "QoS 2 claims of a persistent member reach its inbox", "I9")           \
+  X(327, HandOverOnce, "a claim that is handed over again is known", "I2")                      \
+  X(328, WithinCredit, "a consumer has no more claims than its credit", "I9")                   \
+  X(329, OneHolder, "a topic of an ordered queue is open at one consumer", "I3")                \
+  X(330, PassedStays, "a message does not return to a consumer that has passed it", "liveness") \
+  X(331, SuspectAlone, "a message that ends its consumers is claimed alone", "I9")              \
+  X(332, ResignedStays, "a Join that comes after its Resign is refused", "liveness")            \
+  X(333, ClaimsTold, "a consumer hears of claims whose delivery was lost", "I9")                \
+  X(334, AppendAwaited, "a publish is acked when its queues have it", "I9")                     \
+  X(335, Admitted, "publishers wait for a group that is behind", "P8")                          \
+  X(336, ClaimsLeased, "a node without a lease sends no claims", "I3")
+
+SKALD_MAKE_GUARDS(SKALD_QUEUE_GUARDS)
+
+}  // namespace skald::queue

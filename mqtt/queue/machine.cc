@@ -1,0 +1,146 @@
+#include "mqtt/queue/machine.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "mqtt/queue/names.h"
+
+namespace skald::queue {
+namespace {
+
+constexpr std::size_t kQueuesPerTick = 256;
+
+}  // namespace
+
+Machine::Entry::Entry(const Address& address, RecentNumbers& recent)
+    : tenant(address.tenant),
+      queue(std::string(address.prefix), id_of_inbox(address.inbox), recent) {}
+
+/// Made if there is none; null: no queue can have this name.
+Machine::Entry* Machine::entry_of(const Address& address) {
+  if (const auto found = queues_.find(address.prefix); found != queues_.end())
+    return found->second.get();
+  if (!is_queue(address.inbox) || !is_valid_id(id_of_inbox(address.inbox))) return nullptr;
+  auto entry = std::make_unique<Entry>(address, recent_);
+  const std::string_view prefix = entry->queue.prefix();
+  return queues_.emplace(prefix, std::move(entry)).first->second.get();
+}
+
+const Queue* Machine::find(std::string_view prefix) const {
+  const auto found = queues_.find(prefix);
+  return found == queues_.end() || !found->second->queue.is_alive() ? nullptr
+                                                                    : &found->second->queue;
+}
+
+void Machine::touch(Entry& entry) {
+  if (!std::exchange(entry.is_touched, true)) touched_.push_back(&entry);
+}
+
+Answer Machine::apply(Step& step, const Address& address, const Operation& operation) {
+  Entry* entry = entry_of(address);
+  if (entry == nullptr) return {.result = Answer::Result::invalid};
+  touch(*entry);
+  return entry->queue.apply(step, operation);
+}
+
+void Machine::end_epoch(LivenessEpoch epoch) {
+  for (const auto& [prefix, entry] : queues_) {
+    if (entry->queue.end_epoch(epoch)) touch(*entry);
+  }
+}
+
+void Machine::tick(std::uint64_t now_ms) {
+  ticked_ = true;
+  std::size_t left = kQueuesPerTick;
+  for (const auto& [due_ms, prefix] : due_) {
+    if (due_ms > now_ms || left-- == 0) return;
+    touch(*queues_.at(prefix));
+  }
+}
+
+void Machine::end_command(Step& step) {
+  for (Entry* entry : touched_) {
+    entry->is_touched = false;
+    entry->queue.end_command(step);
+    unindex(*entry);
+    if (entry->queue.is_erased()) {
+      queues_.erase(queues_.find(entry->queue.prefix()));
+    } else {
+      index(*entry);
+    }
+  }
+  touched_.clear();
+  ticked_ = false;
+  recent_.write(step.writes, Step::kWritesMax, step.now_ms);
+}
+
+void Machine::index(Entry& entry) {
+  const Queue& queue = entry.queue;
+  const Segments& segments = queue.backlog().segments();
+  entry.counted = {queue.is_alive() ? 1U : 0U, segments.present(), segments.bytes(),
+                   queue.header().counters};
+  Usage& usage = usages_[entry.tenant];
+  changed_.insert(entry.tenant);
+  usage.queues += entry.counted.queues;
+  usage.messages += entry.counted.messages;
+  usage.bytes += entry.counted.bytes;
+  entry.due_ms = queue.next_due_ms();
+  if (entry.due_ms) due_.emplace(*entry.due_ms, queue.prefix());
+  if (std::ranges::any_of(queue.consumers(),
+                          [](const auto& one) { return is_transfer(one.second.stage); })) {
+    transferring_.insert(queue.prefix());
+  }
+}
+
+/// Takes back index(), and gives the tenant what the queue has counted since.
+void Machine::unindex(Entry& entry) {
+  Usage& usage = usages_[entry.tenant];
+  changed_.insert(entry.tenant);
+  usage.queues -= entry.counted.queues;
+  usage.messages -= entry.counted.messages;
+  usage.bytes -= entry.counted.bytes;
+  for (const Counter counter : kCounters) {
+    usage.counters.*counter +=
+        entry.queue.header().counters.*counter - entry.counted.counters.*counter;
+  }
+  if (entry.due_ms) due_.erase({*entry.due_ms, entry.queue.prefix()});
+  transferring_.erase(entry.queue.prefix());
+}
+
+std::optional<std::uint64_t> Machine::next_due_ms() const {
+  const std::optional<std::uint64_t> recent_ms = recent_.next_due_ms();
+  if (due_.empty()) return recent_ms;
+  return std::min(due_.begin()->first, recent_ms.value_or(UINT64_MAX));
+}
+
+void Machine::clear() {
+  std::set<std::string> changed = take_changed();
+  for (const auto& [tenant, usage] : usages_) changed.insert(tenant);
+  *this = {};
+  changed_ = std::move(changed);
+}
+
+bool Machine::load(const Address& address, const range::Record& record) {
+  const std::string_view rest = record.key.substr(address.prefix.size());
+  const auto tag = static_cast<Tag>(rest.front());
+  if (tag == Tag::recent) return recent_.load(record);
+  if (tag != Tag::header && !queues_.contains(address.prefix)) return false;
+  Entry* entry = entry_of(address);
+  return entry != nullptr &&
+         (tag == Tag::block || entry->queue.load(tag, rest.substr(1), record.value));
+}
+
+void Machine::loaded() {
+  for (const auto& [prefix, entry] : queues_) index(*entry);
+}
+
+void Machine::boundary_changed(const range::Boundary& boundary) {
+  recent_.boundary_changed(boundary);
+  std::erase_if(queues_, [&](const auto& one) {
+    if (boundary.contains(one.first)) return false;
+    unindex(*one.second);
+    return true;
+  });
+}
+
+}  // namespace skald::queue

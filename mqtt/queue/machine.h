@@ -1,0 +1,100 @@
+// All queues of one inbox range: the part of its state machine (mqtt/inbox/state_machine.h) that
+// applies their operations, and knows when time brings work for them.
+//
+// A queue is a kind of inbox, so it has the range's command channels, splits, outbox and backup. It
+// goes by the prefix of its keys.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "mqtt/queue/queue.h"
+
+namespace skald::queue {
+
+/// Of one tenant in one range. Gauges follow the state; counters begin at zero with the machine.
+struct Usage {
+  std::uint64_t queues = 0;
+  std::uint64_t messages = 0;  ///< waiting or claimed
+  std::uint64_t bytes = 0;     ///< of those
+  Counters counters{};
+};
+
+class Machine {
+ public:
+  struct Address {
+    std::string_view prefix;
+    std::string_view tenant;
+    std::string_view inbox;  ///< see names.h
+  };
+
+  // One command: any of these, then end_command().
+  Answer apply(Step& step, const Address& address, const Operation& operation);
+  void end_epoch(LivenessEpoch epoch);
+  void tick(std::uint64_t now_ms);
+  /// False: end_command() would do nothing.
+  bool is_touched() const { return !touched_.empty() || ticked_; }
+  void end_command(Step& step);
+
+  /// When the leader must propose a Tick.
+  std::optional<std::uint64_t> next_due_ms() const;
+
+  // A rebuild, in the order of keys. Blocks may be left out. False: the record makes no sense.
+  void clear();
+  bool load(const Address& address, const range::Record& record);
+  void loaded();
+  void boundary_changed(const range::Boundary& boundary);
+
+  /// Null: there is none. Valid until the next command.
+  const Queue* find(std::string_view prefix) const;
+  /// Calls visit(tenant, const Queue&) for each queue behind the prefix `after`, until that returns
+  /// false.
+  template <class Visit>
+  void visit(std::string_view after, Visit&& visit) const {
+    for (auto at = queues_.upper_bound(after); at != queues_.end(); ++at) {
+      if (at->second->queue.is_alive() &&
+          !visit(at->second->tenant, std::as_const(at->second->queue)))
+        return;
+    }
+  }
+  /// The prefixes of queues that have claims for a Transfer.
+  const std::set<std::string_view>& transferring() const { return transferring_; }
+  /// A tenant that was once here stays.
+  const std::map<std::string, Usage, std::less<>>& usages() const { return usages_; }
+  /// Tenants whose usage may have changed since the last call.
+  std::set<std::string> take_changed() { return std::exchange(changed_, {}); }
+  const RecentNumbers& recent() const { return recent_; }
+
+ private:
+  struct Entry {
+    Entry(const Address& address, RecentNumbers& recent);
+
+    const std::string tenant;
+    Queue queue;
+    Usage counted;                        // its part of usages_
+    std::optional<std::uint64_t> due_ms;  // its place in due_
+    bool is_touched = false;
+  };
+
+  Entry* entry_of(const Address& address);
+  void touch(Entry& entry);
+  void index(Entry& entry);
+  void unindex(Entry& entry);
+
+  RecentNumbers recent_;
+  // All views are of Queue::prefix().
+  std::map<std::string_view, std::unique_ptr<Entry>> queues_;
+  std::set<std::pair<std::uint64_t, std::string_view>> due_;
+  std::set<std::string_view> transferring_;
+  std::map<std::string, Usage, std::less<>> usages_;
+  std::set<std::string> changed_;
+  std::vector<Entry*> touched_;
+  bool ticked_ = false;
+};
+
+}  // namespace skald::queue

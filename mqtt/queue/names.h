@@ -1,0 +1,51 @@
+// The names of a queue.
+//
+// Its *id* within its tenant is `$share/NAME/FILTER` or `$oshare/NAME/FILTER`, however it is
+// subscribed. Among inboxes it is named like a session, with a first byte that UTF-8 never has.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "mqtt/queue/types.h"
+#include "mqtt/topic/topic.h"
+
+namespace skald::queue {
+
+inline std::string id_of(std::string_view name, std::string_view filter) {
+  return std::string(topic::kShare).append(name).append("/").append(filter);
+}
+/// Requires: `subscribed` is a valid shared filter.
+inline std::string id_of(std::string_view subscribed) {
+  if (!subscribed.starts_with(topic::kQueue)) return std::string(subscribed);
+  return std::string(topic::kShare).append(subscribed.substr(topic::kQueue.size()));
+}
+/// The reverse.
+inline std::string subscription_of(std::string_view id, const Member& member) {
+  if (!member.by_name) return std::string(id);
+  return std::string(topic::kQueue).append(id.substr(topic::kShare.size()));
+}
+inline Member member_of(std::string client_id, std::string_view subscribed,
+                        std::uint64_t incarnation) {
+  return {std::move(client_id), subscribed.starts_with(topic::kQueue), incarnation};
+}
+
+inline bool is_valid_id(std::string_view id) {
+  const topic::Filter parsed = topic::parse_filter(id);
+  return parsed.ok() && parsed.shared() && !id.starts_with(topic::kQueue);
+}
+
+/// The filter under which dist has a second route of a declared queue, by which loops find it.
+inline std::string alias_of(std::string_view name) {
+  return std::string(topic::kQueue).append(name);
+}
+
+inline std::string inbox_of(std::string_view id) {
+  return std::string("\xff").append(id.substr(1));
+}
+inline bool is_queue(std::string_view inbox) { return inbox.starts_with('\xff'); }
+inline std::string id_of_inbox(std::string_view inbox) {
+  return std::string("$").append(inbox.substr(1));
+}
+
+}  // namespace skald::queue

@@ -1,0 +1,101 @@
+// One queue: its members and consumers, and the operations on it (types.h).
+//
+// Owned by the machine (machine.h). Operations change the memory; end_command() then assigns claims
+// and writes each changed record once.
+#pragma once
+
+#include <absl/functional/function_ref.h>
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "mqtt/queue/assignment.h"
+#include "mqtt/queue/backlog.h"
+#include "mqtt/queue/recent_numbers.h"
+
+namespace skald::queue {
+
+/// One command of the inbox range while it is applied.
+struct Step {
+  /// Work that can wait for a Tick does so once the command has this many writes.
+  static constexpr std::size_t kWritesMax = 4096;
+
+  std::uint64_t now_ms = 0;
+  Writes& writes;
+  /// Gives an incarnation; 0: the command has none left.
+  absl::FunctionRef<std::uint64_t()> next_number;
+  std::vector<Claimed> claimed{};
+  std::vector<Reroute> reroutes{};
+};
+
+class Queue {
+ public:
+  /// With Append::Room::passing, a queue takes so many bytes.
+  static constexpr std::uint64_t kPassingBytes = 1 << 20;
+
+  /// `recent` outlives it.
+  Queue(std::string prefix, std::string id, RecentNumbers& recent)
+      : prefix_(std::move(prefix)), id_(std::move(id)), recent_(recent) {}
+  Queue(const Queue&) = delete;
+  Queue& operator=(const Queue&) = delete;
+
+  Answer apply(Step& step, const Operation& operation);
+  /// The epoch has ended, and all earlier ones of its node. True if it had consumers here.
+  bool end_epoch(LivenessEpoch epoch);
+  /// Also does what next_due_ms() has asked for.
+  void end_command(Step& step);
+  /// When end_command() is to be called without an operation; 0: at once.
+  std::optional<std::uint64_t> next_due_ms() const;
+  /// A rebuild, in the order of keys. False: the record cannot be understood.
+  bool load(Tag tag, std::string_view rest, std::string_view value);
+
+  bool is_alive() const { return header_.birth != 0; }
+  /// It has ended, and none of its records is left.
+  bool is_erased() const { return !is_alive() && backlog_.segments().empty(); }
+  const std::string& prefix() const { return prefix_; }
+  const std::string& id() const { return id_; }
+  const Header& header() const { return header_; }
+  const Backlog& backlog() const { return backlog_; }
+  const Consumers& consumers() const { return consumers_; }
+  /// Persistent ones: incarnations by rest_of(Member).
+  const std::map<std::string, std::uint64_t>& members() const { return members_; }
+
+ private:
+  Answer run(Step& step, const Append& append);
+  Answer run(Step& step, const Join& join);
+  Answer run(Step& step, const Settle& settle);
+  Answer run(Step& step, const Leave& leave);
+  Answer run(Step& step, const Resign& resign);
+  Answer run(Step& step, const Declare& declare);
+  Answer run(Step& step, const Undeclare& undeclare);
+  Answer run(Step& step, const Purge& purge);
+  Answer run(Step& step, const MoveBack& move_back);
+
+  Settings group_settings() const;
+  bool has_active() const;
+  bool is_wanted() const { return header_.route.declared || !members_.empty() || has_active(); }
+  std::size_t count_members() const;
+  std::string tombstone_of(const Member& member) const;
+  std::uint64_t room_for(const Append& append) const;
+  void store(Step& step, const Append& append, const std::vector<bool>& taken);
+  std::uint64_t admit(const Step& step, std::uint32_t patience_ms);
+  void settle_one(const ConsumerId& id, const Consumer& consumer, Offset offset, Outcome outcome);
+  void try_again(Offset offset, bool is_suspect);
+  void end_consumer(Consumer& consumer, std::uint64_t sent_up_to, bool keeps_sent);
+  void end_own_consumer(Stage stage);
+  bool reroute(Step& step, Reroute::Change change);
+  void end();
+  void write_consumers(Step& step);
+
+  const std::string prefix_;
+  const std::string id_;
+  RecentNumbers& recent_;
+  Header header_;
+  Backlog backlog_{header_};
+  Consumers consumers_;
+  std::map<std::string, std::uint64_t> members_;
+};
+
+}  // namespace skald::queue

@@ -1,0 +1,56 @@
+// The numbers that the queues of a range have seen lately: sequences of publishers that may repeat
+// a publish, and incarnations of members that have resigned.
+//
+// A part of the machine. Each key is a record (records.h), which lasts kKeepMs from its last
+// change.
+//
+// Bounds: kMaxKeys keys of kMaxBytes together, and kMaxRuns runs for each. Beyond that the oldest
+// is forgotten and counted, and a publish may be appended twice.
+#pragma once
+
+#include <absl/container/btree_set.h>
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "mqtt/queue/records.h"
+
+namespace skald::queue {
+
+class RecentNumbers {
+ public:
+  static constexpr std::uint64_t kKeepMs = 10 * 60 * 1000;
+  static constexpr std::size_t kMaxKeys = 1'000'000;
+  static constexpr std::size_t kMaxBytes = 128 << 20;
+  static constexpr std::size_t kMaxRuns = 1024;
+
+  bool has(const std::string& key, std::uint64_t number) const;
+  /// Adds `number`, and all numbers below `all_below`.
+  void add(const std::string& key, std::uint64_t number, std::uint64_t all_below,
+           std::uint64_t now_ms);
+  /// Writes what has changed, and erases expired keys until there are `writes_max` writes.
+  void write(Writes& writes, std::size_t writes_max, std::uint64_t now_ms);
+  std::optional<std::uint64_t> next_due_ms() const;
+
+  bool load(const range::Record& record);
+  void boundary_changed(const range::Boundary& boundary);
+  std::size_t size() const { return keys_.size(); }
+  /// Before their time, since the start.
+  std::uint64_t forgotten() const { return forgotten_; }
+
+ private:
+  using Keys = std::map<std::string, Recent, std::less<>>;
+
+  Keys::iterator forget(Keys::iterator at);
+
+  Keys keys_;
+  // Views of keys_.
+  absl::btree_set<std::pair<std::uint64_t, std::string_view>> by_time_;
+  std::set<std::string_view> changed_;
+  std::size_t bytes_ = 0;
+  std::uint64_t forgotten_ = 0;
+};
+
+}  // namespace skald::queue

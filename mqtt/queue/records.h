@@ -1,0 +1,125 @@
+// The stored records of a queue. They lie in an inbox range, under the prefix of the queue's name
+// (mqtt/inbox/keys.h); values are written by codec.h.
+//
+// Key: prefix | u8 tag | rest
+//   header    nothing
+//   member    u8 by_name | client id                  its incarnation
+//   segment   be64 first offset
+//   returned  be64 offset
+//   consumer  be64 node | be64 epoch | be64 number
+//   recent    0 | member, or 1 | publisher            may outlive the queue
+//   block     be64 first offset                       the messages as they are, without a version
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "config/base/coding.h"
+#include "kv/range/state_machine.h"
+#include "mqtt/queue/types.h"
+
+namespace skald::queue {
+
+/// Above those of sessions. Blocks come last, so that a rebuild can seek past them.
+enum class Tag : std::uint8_t { header = 16, member, segment, returned, consumer, recent, block };
+
+inline std::string key_of(std::string_view prefix, Tag tag, std::string_view rest = {}) {
+  std::string key;
+  key.reserve(prefix.size() + 1 + rest.size() + 24);
+  key.append(prefix).push_back(static_cast<char>(tag));
+  key.append(rest);
+  return key;
+}
+inline std::string key_of(std::string_view prefix, Tag tag, Offset offset) {
+  std::string key = key_of(prefix, tag);
+  put_be64(key, offset);
+  return key;
+}
+inline std::string rest_of(LivenessEpoch epoch, std::uint64_t number) {
+  std::string rest;
+  for (const std::uint64_t one : {epoch.node.value, epoch.number.value, number})
+    put_be64(rest, one);
+  return rest;
+}
+inline std::string rest_of(const Member& member) {
+  return static_cast<char>(member.by_name) + member.client_id;
+}
+
+using Writes = std::vector<range::Write>;
+inline void put(Writes& writes, std::string key, std::string value) {
+  writes.push_back({range::Write::Kind::put, std::move(key), std::move(value)});
+}
+inline void erase(Writes& writes, std::string key) {
+  writes.push_back({range::Write::Kind::erase, std::move(key), {}});
+}
+
+/// Back-pressure of a group: above half of its limit it admits as many bytes as it settles.
+struct Admission {
+  std::uint64_t mark = 0;         ///< publishers wait while the queue has more bytes
+  std::uint64_t progress_ms = 0;  ///< the last Settle or Join, or Append below the mark
+};
+
+struct Header {
+  std::uint64_t birth = 0;  ///< its first incarnation; 0: it has ended, and is being erased
+  Route route;
+  Settings settings;  ///< of a group: `ordered` by its id, `max_bytes` by its last Append
+  Offset head = 0;    ///< the first offset that was never claimed or dropped
+  Offset next = 0;
+  std::uint64_t turns = 0;  ///< see Consumer::turn
+  Admission admission;
+  Counters counters;
+};
+
+struct Segment {
+  std::uint64_t bytes = 0;  ///< of all its blocks
+  std::uint64_t first_ms = 0;
+  std::uint64_t last_ms = 0;
+  std::string marks;  ///< two bytes for each message: see segments.cc
+
+  // Not stored.
+  std::uint16_t fresh = 0;    ///< messages that were never claimed or dropped
+  std::uint16_t present = 0;  ///< those, and the claimed and returned ones
+};
+
+/// A message that has come back from a consumer. The record stays while it is claimed again.
+struct Returned {
+  std::uint32_t tries = 0;
+  bool is_suspect = false;  ///< its last try ended with its consumer
+  std::vector<ConsumerId> passed_by;
+};
+
+struct Claim {
+  std::uint64_t number = 0;
+  Offset offset = 0;
+  std::uint8_t hash = 0;  ///< not stored: the segment has it
+};
+
+struct Consumer {
+  Stage stage = Stage::active;
+  Member member{};
+  codec::QoS qos = codec::QoS::exactly_once;
+  std::uint32_t credit = 1;
+  std::uint64_t last = 0;       ///< the number of its newest claim
+  std::uint64_t turn = 0;       ///< of that claim among all of the queue: equals take turns
+  Offset until = 0;             ///< Stage::moves_back takes the offsets below it
+  std::vector<Claim> claims{};  ///< the open ones, by number
+
+  // Not stored: of the command that is being applied.
+  bool changed = false;
+  std::uint32_t new_claims = 0;
+};
+
+/// Numbers that are remembered for a while.
+struct Recent {
+  struct Run {
+    std::uint64_t from = 0;
+    std::uint64_t to = 0;  ///< exclusive
+  };
+
+  std::uint64_t until_ms = 0;
+  std::vector<Run> runs;  ///< rising, with gaps between them
+};
+
+}  // namespace skald::queue

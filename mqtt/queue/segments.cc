@@ -1,0 +1,214 @@
+#include "mqtt/queue/segments.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "config/base/assert.h"
+#include "mqtt/queue/codec.h"
+
+namespace skald::queue {
+namespace {
+
+// A message's first byte in Segment::marks; the second is its hash byte.
+constexpr unsigned kQosBits = 3;
+constexpr unsigned kFresh = 4;  // means nothing below Header::head: a purge writes no segments
+constexpr unsigned kBeginsBlock = 8;
+
+/// So that the limits of bytes and of age are kept to this part of them.
+constexpr std::uint64_t kPartsOfLimit = 16;
+
+std::size_t count_of(const Segment& segment) { return segment.marks.size() / 2; }
+
+unsigned flags_at(const Segment& segment, std::size_t i) {
+  return static_cast<unsigned char>(segment.marks[2 * i]);
+}
+
+std::uint8_t hash_at(const Segment& segment, std::size_t i) {
+  return static_cast<std::uint8_t>(segment.marks[2 * i + 1]);
+}
+
+std::uint64_t present_bytes(const Segment& segment) {
+  return segment.present == 0 ? 0 : segment.bytes * segment.present / count_of(segment);
+}
+
+}  // namespace
+
+bool Segments::fits_in_last(std::size_t count, std::uint64_t bytes, std::uint64_t now_ms) const {
+  if (segments_.empty()) return false;
+  const auto& [first, last] = *segments_.rbegin();
+  const Settings& settings = header_.settings;
+  const std::uint64_t age_ms = std::uint64_t{1000} * settings.max_age_s;
+  const std::uint64_t span_ms = age_ms == 0 ? kSpanMs : std::min(kSpanMs, age_ms / kPartsOfLimit);
+  return last.present > 0 && first + count_of(last) == header_.next &&
+         count_of(last) + count <= kMessages && now_ms <= last.first_ms + span_ms &&
+         last.bytes + bytes <= std::min(kBytes, settings.max_bytes / kPartsOfLimit);
+}
+
+void Segments::append(std::span<const Append::Head> heads, std::uint64_t now_ms) {
+  SKALD_ASSERT(!heads.empty() && heads.size() <= kMessages);
+  std::uint64_t bytes = 0;
+  for (const Append::Head& head : heads) bytes += head.bytes;
+  if (!fits_in_last(heads.size(), bytes, now_ms)) {
+    if (!segments_.empty()) segments_.rbegin()->second.marks.shrink_to_fit();
+    segments_[header_.next].first_ms = now_ms;
+  }
+  const auto at = std::prev(segments_.end());
+  Segment& segment = at->second;
+  bytes_ -= present_bytes(segment);
+  unsigned flags = kFresh | kBeginsBlock;
+  for (const Append::Head& head : heads) {
+    segment.marks.push_back(static_cast<char>(flags | static_cast<unsigned>(head.qos)));
+    segment.marks.push_back(static_cast<char>(head.hash));
+    flags = kFresh;
+    ++segment.fresh;
+    ++segment.present;
+  }
+  segment.bytes += bytes;
+  segment.last_ms = now_ms;
+  bytes_ += present_bytes(segment);
+  fresh_ += heads.size();
+  present_ += heads.size();
+  header_.next += heads.size();
+  changed_.insert(at->first);
+}
+
+void Segments::offer(absl::FunctionRef<Choice(Offset, std::uint8_t)> choose,
+                     std::size_t look_ahead) {
+  if (fresh_ == 0) return;
+  std::size_t passed = 0;  // from the first skipped message on
+  Choice choice = Choice::take;
+  for (auto at = find(header_.head); at != segments_.end() && choice != Choice::stop; ++at) {
+    auto& [first, segment] = *at;
+    const std::uint16_t before = segment.fresh;
+    for (std::size_t i = std::max(header_.head, first) - first;
+         i < count_of(segment) && segment.fresh > 0 && choice != Choice::stop; ++i) {
+      const bool is_fresh = (flags_at(segment, i) & kFresh) != 0;
+      if (is_fresh) choice = choose(first + i, hash_at(segment, i));
+      if (is_fresh && choice == Choice::take) {
+        segment.marks[2 * i] = static_cast<char>(flags_at(segment, i) & ~kFresh);
+        --segment.fresh;
+      } else if ((is_fresh || passed > 0) && ++passed > look_ahead) {
+        choice = Choice::stop;
+      }
+    }
+    if (segment.fresh != before) changed_.insert(first);
+    fresh_ -= before - segment.fresh;
+  }
+  advance_head();
+}
+
+void Segments::advance_head() {
+  header_.head = fresh_ == 0 ? header_.next : first_fresh(1).front();
+}
+
+std::vector<Offset> Segments::first_fresh(std::size_t count) const {
+  std::vector<Offset> found;
+  if (fresh_ == 0) return found;
+  for (auto at = find(header_.head); at != segments_.end() && found.size() < count; ++at) {
+    const auto& [first, segment] = *at;
+    for (std::size_t i = std::max(header_.head, first) - first;
+         i < count_of(segment) && segment.fresh > 0 && found.size() < count; ++i) {
+      if ((flags_at(segment, i) & kFresh) != 0) found.push_back(first + i);
+    }
+  }
+  return found;
+}
+
+void Segments::set_present(Map::iterator at, std::size_t present) {
+  Segment& segment = at->second;
+  if (segment.present == 0) garbage_.erase(at->first);
+  if (present == 0) garbage_.insert(at->first);
+  bytes_ -= present_bytes(segment);
+  present_ += present - segment.present;
+  segment.present = static_cast<std::uint16_t>(present);
+  bytes_ += present_bytes(segment);
+}
+
+void Segments::release(Offset offset) {
+  const auto at = find(offset);
+  SKALD_ASSERT(at->second.present > at->second.fresh);
+  set_present(at, at->second.present - 1U);
+}
+
+std::uint64_t Segments::drop_fresh(Offset end) {
+  if (fresh_ == 0) return 0;
+  const std::uint64_t before = fresh_;
+  for (auto at = find(header_.head); at != segments_.end() && at->first < end; ++at) {
+    const std::size_t fresh = std::exchange(at->second.fresh, 0);
+    fresh_ -= fresh;
+    set_present(at, at->second.present - fresh);
+  }
+  advance_head();
+  return before - fresh_;
+}
+
+codec::QoS Segments::qos_of(Offset offset) const {
+  const auto at = find(offset);
+  return static_cast<codec::QoS>(flags_at(at->second, offset - at->first) & kQosBits);
+}
+
+std::uint8_t Segments::hash_of(Offset offset) const {
+  const auto at = find(offset);
+  return hash_at(at->second, offset - at->first);
+}
+
+Offset Segments::block_of(Offset offset) const {
+  const auto& [first, segment] = *find(offset);
+  while (offset > first && (flags_at(segment, offset - first) & kBeginsBlock) == 0) --offset;
+  return offset;
+}
+
+std::uint64_t Segments::appended_ms(Offset offset) const {
+  const auto& [first, segment] = *find(offset);
+  const std::size_t steps = std::max<std::size_t>(count_of(segment) - 1, 1);
+  return segment.first_ms + (segment.last_ms - segment.first_ms) * (offset - first) / steps;
+}
+
+Offset Segments::end_at(std::uint64_t until_ms) const {
+  for (const auto& [first, segment] : segments_) {
+    if (segment.last_ms > until_ms) return first;
+  }
+  return header_.next;
+}
+
+void Segments::write(std::string_view prefix, Writes& writes, std::size_t writes_max) {
+  while (!garbage_.empty() && writes.size() < writes_max) {
+    const auto at = segments_.find(*garbage_.begin());
+    const auto& [first, segment] = *at;
+    for (std::size_t i = 0; i < count_of(segment); ++i) {
+      if ((flags_at(segment, i) & kBeginsBlock) == 0) continue;
+      erase(writes, key_of(prefix, Tag::block, first + i));
+    }
+    erase(writes, key_of(prefix, Tag::segment, first));
+    changed_.erase(first);
+    garbage_.erase(garbage_.begin());
+    segments_.erase(at);
+  }
+  for (const Offset first : changed_) {
+    put(writes, key_of(prefix, Tag::segment, first), encoded(segments_.at(first)));
+  }
+  changed_.clear();
+}
+
+bool Segments::load(Offset first, Segment segment) {
+  const std::size_t count = count_of(segment);
+  if (count == 0 || count > kMessages || first + count > header_.next) return false;
+  for (std::size_t i = std::max(header_.head, first) - first; i < count; ++i) {
+    if ((flags_at(segment, i) & kFresh) != 0) ++segment.fresh;
+  }
+  const auto at = segments_.emplace_hint(segments_.end(), first, std::move(segment));
+  fresh_ += at->second.fresh;
+  set_present(at, at->second.fresh);
+  return fresh_ == 0 || segments_.begin()->first <= header_.head;
+}
+
+bool Segments::keep(Offset offset) {
+  if (segments_.empty() || offset < segments_.begin()->first) return false;
+  const auto at = find(offset);
+  const std::size_t count = count_of(at->second);
+  if (offset - at->first >= count || at->second.present == count) return false;
+  set_present(at, at->second.present + 1U);
+  return true;
+}
+
+}  // namespace skald::queue

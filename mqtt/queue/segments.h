@@ -1,0 +1,85 @@
+// The index of a queue's messages: which offsets are present, and in which blocks they lie.
+//
+// A part of the queue. A message takes two bytes of memory; its size is known only as the mean of
+// its segment. A message is *fresh* until it is first claimed, and *present* until it is settled or
+// dropped. A segment without present messages is erased together with its blocks.
+#pragma once
+
+#include <absl/container/btree_map.h>
+#include <absl/container/btree_set.h>
+#include <absl/functional/function_ref.h>
+
+#include <span>
+#include <string_view>
+
+#include "mqtt/queue/records.h"
+
+namespace skald::queue {
+
+class Segments {
+ public:
+  /// Each Append and each claim writes its segment again, so segments are small.
+  static constexpr std::size_t kMessages = kMaxBlockMessages;
+  static constexpr std::uint64_t kBytes = 1 << 20;
+  static constexpr std::uint64_t kSpanMs = 10'000;
+
+  /// Keeps `head` and `next` of the header, which outlives it.
+  explicit Segments(Header& header) : header_(header) {}
+
+  /// Adds the messages of a block at Header::next. Requires: 1 to kMessages heads.
+  void append(std::span<const Append::Head> heads, std::uint64_t now_ms);
+  enum class Choice : std::uint8_t { take, skip, stop };
+  /// Offers fresh messages in their order, with their hash bytes; those that are taken are fresh no
+  /// longer. It passes over `look_ahead` offsets at most.
+  void offer(absl::FunctionRef<Choice(Offset, std::uint8_t)> choose, std::size_t look_ahead = 0);
+  /// The message is settled or dropped. Requires: it is present and not fresh.
+  void release(Offset offset);
+  /// Drops the fresh messages of all segments that begin below `end`; returns how many.
+  std::uint64_t drop_fresh(Offset end);
+
+  // Each of these requires a message that is present.
+  codec::QoS qos_of(Offset offset) const;
+  std::uint8_t hash_of(Offset offset) const;
+  /// The first offset of its block.
+  Offset block_of(Offset offset) const;
+  /// About when it was appended.
+  std::uint64_t appended_ms(Offset offset) const;
+  /// When the last message of its segment was appended.
+  std::uint64_t closed_ms(Offset offset) const { return find(offset)->second.last_ms; }
+  /// The end of the segments that were closed by `until_ms`.
+  Offset end_at(std::uint64_t until_ms) const;
+  /// The first `count` fresh offsets.
+  std::vector<Offset> first_fresh(std::size_t count) const;
+
+  std::uint64_t fresh() const { return fresh_; }
+  std::uint64_t present() const { return present_; }
+  std::uint64_t bytes() const { return bytes_; }  ///< of the present messages
+  bool empty() const { return segments_.empty(); }
+  bool has_garbage() const { return !garbage_.empty(); }
+
+  /// Writes what has changed, and erases garbage until there are `writes_max` writes.
+  void write(std::string_view prefix, Writes& writes, std::size_t writes_max);
+  // A rebuild: load() each segment, then keep() each message that is claimed or returned. False:
+  // the records do not fit together.
+  bool load(Offset first, Segment segment);
+  bool keep(Offset offset);
+
+ private:
+  using Map = absl::btree_map<Offset, Segment>;
+
+  Map::iterator find(Offset offset) { return std::prev(segments_.upper_bound(offset)); }
+  Map::const_iterator find(Offset offset) const { return std::prev(segments_.upper_bound(offset)); }
+  bool fits_in_last(std::size_t count, std::uint64_t bytes, std::uint64_t now_ms) const;
+  void set_present(Map::iterator at, std::size_t present);
+  void advance_head();
+
+  Header& header_;
+  Map segments_;                     // by first offset
+  absl::btree_set<Offset> garbage_;  // segments without present messages
+  absl::btree_set<Offset> changed_;  // since write()
+  std::uint64_t fresh_ = 0;
+  std::uint64_t present_ = 0;
+  std::uint64_t bytes_ = 0;
+};
+
+}  // namespace skald::queue
