@@ -203,12 +203,12 @@ struct RangesSeen {
   std::vector<LivenessEpoch> epochs;  // that the dist range knows
 };
 
-/// Admin -> cluster, store: a command of an operator. Answered by Commanded.
+/// Admin -> cluster, store, first loop: a command of an operator. Answered by Commanded.
 struct OperatorCommand {
   std::uint64_t asker = 0;
   admin::Question command;
 };
-/// Cluster, store -> admin: the answer to a command of `skald ctl`.
+/// Cluster, store, first loop -> admin: the answer to a command of `skald ctl`.
 struct Commanded {
   std::uint64_t asker = 0;
   admin::Answer answer;

@@ -93,9 +93,12 @@ class TenantUsage final : public tenant::Totals {
 
  private:
   static bool limits_stored(const config::TenantOptions& tenant) {
-    constexpr Total kStored[] = {
-        Total::total_persistent_sessions, Total::total_persistent_session_space_bytes,
-        Total::total_persistent_subscriptions, Total::total_shared_subscriptions};
+    constexpr Total kStored[] = {Total::total_persistent_sessions,
+                                 Total::total_persistent_session_space_bytes,
+                                 Total::total_persistent_subscriptions,
+                                 Total::total_shared_subscriptions,
+                                 Total::total_queues,
+                                 Total::total_queue_bytes};
     return std::any_of(std::begin(kStored), std::end(kStored),
                        [&tenant](Total total) { return tenant.settings.is_set(total); });
   }

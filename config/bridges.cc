@@ -6,33 +6,16 @@
 #include "config/accounts.h"
 #include "config/base/text.h"
 #include "config/endpoint.h"
+#include "config/filters.h"
 #include "config/secret.h"
 
 namespace skald::config {
 namespace {
 
-constexpr std::size_t kMaxFilterBytes = 65'535;
-
 bool is_direction(std::string_view word) { return word == "out" || word == "in" || word == "both"; }
 
 std::string text_of(std::string_view word) {
   return word == "\"\"" ? std::string() : std::string(word);
-}
-
-/// Empty: it is a topic filter.
-std::string filter_problem(const std::string& filter) {
-  if (filter.empty()) return "names no topic";
-  if (filter.size() > kMaxFilterBytes) return "is too long";
-  if (filter.starts_with("$share/")) return "cannot be a shared subscription";
-  for (std::size_t begin = 0; begin <= filter.size();) {
-    const std::size_t end = std::min(filter.find('/', begin), filter.size());
-    const std::string_view level = std::string_view(filter).substr(begin, end - begin);
-    const bool wild = level.find_first_of("+#") != std::string_view::npos;
-    if (wild && level.size() > 1) return "has + or # beside other characters in a level";
-    if (level == "#" && end != filter.size()) return "has # before its end";
-    begin = end + 1;
-  }
-  return {};
 }
 
 bool has_wildcard(const std::string& prefix) {

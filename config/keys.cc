@@ -6,6 +6,7 @@
 #include "config/accounts.h"
 #include "config/base/utf8.h"
 #include "config/limits.h"
+#include "config/queues.h"
 
 namespace skald::config {
 namespace {
@@ -37,6 +38,13 @@ Field in_bridge(Options& options, std::size_t bridge) {
   return field_of(options.bridges[bridge].*kField);
 }
 
+/// Likewise.
+template <auto kField>
+Field in_queue(Options& options, std::size_t queue) {
+  if (options.queues.size() <= queue) options.queues.resize(queue + 1);
+  return field_of(options.queues[queue].*kField);
+}
+
 using N = NodeOptions;
 using M = MqttOptions;
 using A = AuthOptions;
@@ -44,6 +52,7 @@ using D = AdminOptions;
 using C = ClusterOptions;
 using S = StoreOptions;
 using B = BridgeOptions;
+using Q = QueueOptions;
 using G = LogOptions;
 constexpr auto kNode = &Options::node;
 constexpr auto kMqtt = &Options::mqtt;
@@ -170,6 +179,9 @@ constexpr Key kKeys[] = {
    {}, kReload},
   {"mqtt", "max_queued_bytes", in<kMqtt, &M::max_queued_bytes>, 1024, 64 * kGiB, "bytes",
    "bytes that may wait for one session; further messages are dropped and counted", {}, kReload},
+  {"mqtt", "max_group_bytes", in<kMqtt, &M::max_group_bytes>, 1024, 8 * kGiB, "bytes",
+   "bytes that may wait for one shared group; further messages are dropped and counted", {},
+   kReload},
   {"mqtt", "v3_session_expiry_s", in<kMqtt, &M::v3_session_expiry_s>, 0, 4'294'967'295, "s",
    "how long the session of an MQTT 3 client, which cannot say it, outlives its last "
    "connection; 0 = for ever",
@@ -206,7 +218,7 @@ constexpr Key kKeys[] = {
    "",
    "allow `+` and `#` in subscriptions", {}, kReload},
   {"mqtt", "shared_subscription_available", in<kMqtt, &M::shared_subscription_available>, 0, 1, "",
-   "allow shared subscriptions (`$share/...`)", {}, kReload},
+   "allow shared subscriptions (`$share/`, `$oshare/`, `$queue/`)", {}, kReload},
 
   {"auth", "password_file", in<kAuth, &A::password_file>, 0, kMaxPath, "",
    "file with users in Mosquitto's format, in addition to the [[user]] tables; empty = none",
@@ -433,6 +445,28 @@ constexpr Key kKeys[] = {
    "`$SYS/broker/connection/NAME/state`, at the other broker with the client id as NAME",
    {}, kReload},
 
+  {"queue", "name", in_queue<&Q::name>, 0, kMaxQueueNameBytes, "",
+   "letters, digits, `_`, `-` and `.`; workers subscribe to `$queue/NAME`", {}, kReload},
+  {"queue", "tenant", in_queue<&Q::tenant>, 0, 64, "",
+   "tenant of its publishers and workers; empty = the default tenant", {}, kReload},
+  {"queue", "filter", in_queue<&Q::filter>, 0, kMaxQueueFilterBytes, "",
+   "topic filter of the messages that it takes, which cannot be changed; empty = it only takes "
+   "the dead letters of other queues", {}, kReload},
+  {"queue", "ordered", in_queue<&Q::ordered>, 0, 1, "",
+   "messages of one topic leave in order, and are never at two workers at once", {}, kReload},
+  {"queue", "max_bytes", in_queue<&Q::max_bytes>, kMinQueueBytes, kMaxQueueBytes, "bytes",
+   "size at which it is full", {}, kReload},
+  {"queue", "max_age_s", in_queue<&Q::max_age_s>, 0, 4'294'967'295, "s",
+   "a message that has waited so long is dropped and counted, up to 10 s later; 0 = no limit", {},
+   kReload},
+  {"queue", "when_full", in_queue<&Q::when_full>, 0, 0, "",
+   "refuse the publish (0x97), or acknowledge it and drop a message", kWhenFull, kReload},
+  {"queue", "max_deliveries", in_queue<&Q::max_deliveries>, 0, 4'294'967'295, "",
+   "a message that has come back from workers so often is given up; 0 = no limit", {}, kReload},
+  {"queue", "dead_letters", in_queue<&Q::dead_letters>, 0, kMaxQueueNameBytes, "",
+   "name of the `[[queue]]` of the same tenant that gets such messages; empty = they are dropped "
+   "and counted", {}, kReload},
+
   {"log", "level", in<kLog, &G::level>, 0, 0, "",
    "least important level that is written", kLevels, kReload},
   {"log", "format", in<kLog, &G::format>, 0, 0, "",
@@ -478,11 +512,12 @@ bool is_section(std::string_view section) {
 }
 
 bool is_repeated(std::string_view section) {
-  return section == kListenerSection || section == kBridgeSection;
+  return section == kListenerSection || section == kBridgeSection || section == kQueueSection;
 }
 
 std::size_t count_of(const Options& options, std::string_view section) {
   if (section == kListenerSection) return options.listeners.size();
+  if (section == kQueueSection) return options.queues.size();
   return section == kBridgeSection ? options.bridges.size() : 1;
 }
 

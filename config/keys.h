@@ -36,7 +36,7 @@ enum class Needs : std::uint8_t {
 struct Key {
   std::string_view section;
   std::string_view name;
-  /// `listener` is an index, for keys of `[[listener]]` and `[[bridge]]`; other keys ignore it.
+  /// `listener` is an index, for keys of repeated sections; other keys ignore it.
   Field (*field)(Options& options, std::size_t listener);
   std::int64_t min = 0;
   std::int64_t max = 0;
@@ -49,6 +49,7 @@ struct Key {
 
 inline constexpr std::string_view kListenerSection = "listener";
 inline constexpr std::string_view kBridgeSection = "bridge";
+inline constexpr std::string_view kQueueSection = "queue";
 /// Holds the sections "store.dist", "store.inbox" and "store.retain".
 inline constexpr std::string_view kStoreSection = "store";
 /// A listener's address that stands for 127.0.0.1 and, if it exists, ::1. Clients may find either
@@ -64,7 +65,7 @@ std::span<const Key> keys();
 /// Null when there is none.
 const Key* find_key(std::string_view section, std::string_view name);
 bool is_section(std::string_view section);
-/// True for `[[listener]]` and `[[bridge]]`, which may appear more than once.
+/// True for `[[listener]]`, `[[bridge]]` and `[[queue]]`, which may appear more than once.
 bool is_repeated(std::string_view section);
 /// How many of them there are; 1 for other sections.
 std::size_t count_of(const Options& options, std::string_view section);

@@ -15,6 +15,7 @@
 #include "config/limits.h"
 #include "config/listeners.h"
 #include "config/nearest.h"
+#include "config/queues.h"
 #include "config/setting.h"
 
 namespace skald::config {
@@ -156,6 +157,9 @@ class Loader {
     for (const std::string& place : settings.bridges) {
       loaded_.options.bridges.emplace_back().place.text = place;
     }
+    for (const std::string& place : settings.queues) {
+      loaded_.options.queues.emplace_back().place.text = place;
+    }
     AccountTables accounts(settings, errors_);
     loaded_.options.users = std::move(accounts.users);
     loaded_.options.tenants = std::move(accounts.tenants);
@@ -230,6 +234,7 @@ class Loader {
     // Rules between keys are checked only when each key is valid by itself.
     if (errors_.empty()) check_listeners();
     if (errors_.empty()) check_bridges();
+    if (errors_.empty()) check_queues();
     if (errors_.empty()) check_admin();
     if (errors_.empty()) check_buffers();
     if (errors_.empty()) check_auth(loaded_, errors_);
@@ -315,13 +320,26 @@ class Loader {
     }
   }
 
+  /// A key that is missing has the place of its `table`.
+  void add_fault(std::string_view section, std::size_t index, const Place& table,
+                 std::string_view key, const std::string& what) {
+    std::string place = origin_of(section, key, index);
+    if (place == "default" && !table.text.empty()) place = table.text;
+    errors_.push_back(place + ": " + title_of(section) + " " + std::string(key) + ": " + what);
+  }
+
   void check_bridges() {
-    for (const BridgeFault& fault : faults_of_bridges(loaded_.options)) {
-      std::string place = origin_of(kBridgeSection, fault.key, fault.bridge);
-      // A key that is missing: the place of its table.
-      const std::string& table = loaded_.options.bridges[fault.bridge].place.text;
-      if (place == "default" && !table.empty()) place = table;
-      errors_.push_back(place + ": [[bridge]] " + std::string(fault.key) + ": " + fault.what);
+    for (const auto& [index, key, what] : faults_of_bridges(loaded_.options)) {
+      add_fault(kBridgeSection, index, loaded_.options.bridges[index].place, key, what);
+    }
+  }
+
+  void check_queues() {
+    const Options& options = loaded_.options;
+    for (std::size_t i = 0; i < options.queues.size(); ++i) {
+      if (const auto fault = fault_in_file(options, i)) {
+        add_fault(kQueueSection, i, options.queues[i].place, fault->key, fault->what);
+      }
     }
   }
 

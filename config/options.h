@@ -87,6 +87,7 @@ struct MqttOptions {
   std::uint16_t topic_alias_maximum_out = 10;
   std::uint32_t max_queued_messages = 0;
   std::uint64_t max_queued_bytes = 64 << 20;
+  std::uint64_t max_group_bytes = 256 << 20;
   std::uint32_t v3_session_expiry_s = 60 * 86'400;
   std::uint32_t set_aside_after = 0;
   std::uint32_t max_filters_per_subscribe = 10'000;
@@ -199,6 +200,25 @@ struct BridgeOptions {
   bool operator==(const BridgeOptions&) const = default;
 };
 
+/// The answer of a full queue to one more message.
+enum class WhenFull : std::uint8_t { refuse, drop_newest, drop_oldest };
+
+/// One `[[queue]]`, or the same from `skald ctl declare`.
+struct QueueOptions {
+  Place place{};
+  std::string name{};
+  std::string tenant{};  // empty: the default tenant
+  std::string filter{};  // empty: it only gets dead letters
+  bool ordered = false;
+  std::uint64_t max_bytes = 1 << 30;
+  std::uint32_t max_age_s = 0;
+  WhenFull when_full = WhenFull::refuse;
+  std::uint32_t max_deliveries = 0;
+  std::string dead_letters{};
+
+  bool operator==(const QueueOptions&) const = default;
+};
+
 enum class LogLevel : std::uint8_t { error, warning, notice, info, debug };
 enum class LogFormat : std::uint8_t { text, json };
 
@@ -274,6 +294,7 @@ struct Options {
   StoreOptions retain_store;
   LogOptions log;
   std::vector<BridgeOptions> bridges;
+  std::vector<QueueOptions> queues;
   std::vector<UserOptions> users;
   std::vector<TenantOptions> tenants;  // by name
 

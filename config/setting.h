@@ -27,7 +27,7 @@ struct Setting {
   std::string origin;  // "node.toml:12"
   std::string section;
   std::string name;
-  /// Index of the `[[listener]]`, `[[bridge]]`, `[[user]]` or `[tenant.<name>]`.
+  /// Index of the `[[listener]]`, `[[bridge]]`, `[[queue]]`, `[[user]]` or `[tenant.<name>]`.
   std::size_t listener = 0;
   SettingValue value;
   std::uint32_t line = 0;  // line in a file; errors are reported in this order
@@ -38,6 +38,7 @@ struct Settings {
   /// Number of `[[listener]]` tables; 0 if the source does not mention listeners.
   std::size_t listeners = 0;
   std::vector<std::string> bridges;  // the place of each `[[bridge]]`
+  std::vector<std::string> queues;   // the place of each `[[queue]]`
   std::vector<std::string> users;    // the place of each `[[user]]`
   std::vector<std::string> tenants;  // names, by their place in the file
   std::vector<std::string> errors;

@@ -28,7 +28,8 @@ constexpr TenantRow kRows[kTenantKeys] = {
   {"WildcardSubscriptionEnabled", true, 0, 1, {1, 1, 1}, kYes, "allow `+` and `#`; otherwise 0xA2"},
   {"SubscriptionIdentifierEnabled", true, 0, 1, {1, 1, 1}, kYes,
    "allow subscription identifiers; otherwise 0xA1"},
-  {"SharedSubscriptionEnabled", true, 0, 1, {1, 1, 1}, kYes, "allow `$share/...`; otherwise 0x9E"},
+  {"SharedSubscriptionEnabled", true, 0, 1, {1, 1, 1}, kYes,
+   "allow `$share/`, `$oshare/` and `$queue/`; otherwise 0x9E"},
   {"MaximumQoS", false, 0, 2, {2, 2, 2}, kYes,
    "highest QoS; a publish above it gets 0x9B, a subscription is granted this QoS"},
   {"MaxTopicLevelLength", false, 1, 65535, {65535, 1024, 40}, kYes, "bytes of one topic level"},
@@ -60,12 +61,13 @@ constexpr TenantRow kRows[kTenantKeys] = {
   {"MaxTopicFiltersPerSub", false, 1, 65535, {65535, 500, 10}, kYes,
    "filters in one SUBSCRIBE; further ones get 0x97"},
   {"MaxGroupFanout", false, 0, kMost32, {0, 0, 100}, kYes,
-   "shared groups that get one message, the first by name; it is lost to the others; 0 = no limit"},
+   "shared groups that get one message: declared queues, then the first by name; it is lost to "
+   "the others; 0 = no limit"},
   {"MaxPersistentFanout", false, 0, kMost, {kMost32, kMost32, kMost32}, kYes,
    "persistent sessions that get one message; it is dropped for the others and counted"},
   {"MaxPersistentFanoutBytes", false, 0, kMost, {kMost, kMost, kMost}, kYes,
-   "bytes stored for one message in persistent sessions; beyond it, the message is dropped and "
-   "counted"},
+   "bytes stored for one message in persistent sessions, and as many in groups and queues; beyond "
+   "it, the message is dropped and counted"},
   {"MaxSessionExpirySeconds", false, 0, 4'294'967'295, {4'294'967'295, 604'800, 86'400}, kYes,
    "longest session expiry"},
   {"MinSessionExpirySeconds", false, 0, 4'294'967'295, {0, 0, 60}, kYes,
@@ -86,7 +88,8 @@ constexpr TenantRow kRows[kTenantKeys] = {
   {"TotalPersistentSessions", false, 0, kMost, {}, kYes,
    "persistent sessions; a CONNECT that would begin one more gets 0x97"},
   {"TotalPersistentSessionSpaceBytes", false, 0, kMost, {}, kYes,
-   "bytes in the queues of persistent sessions; further messages are dropped and counted"},
+   "bytes that wait for persistent sessions, in shared groups and in declared queues together; "
+   "further messages are dropped and counted"},
   {"TotalSharedSubscriptions", false, 0, kMost, {}, kYes,
    "shared subscriptions of all sessions; further ones get 0x97"},
   {"TotalTransientSubscriptions", false, 0, kMost, {}, kYes,
@@ -108,9 +111,11 @@ constexpr TenantRow kRows[kTenantKeys] = {
   {"TotalTransientUnsubscribePerSecond", false, 0, kMost, {}, kNo, "UNSUBSCRIBE is never refused"},
   {"TotalPersistentUnsubscribePerSecond", false, 0, kMost, {}, kNo, "UNSUBSCRIBE is never refused"},
   {"TotalTransientFanOutBytesPerSeconds", false, 0, kMost, {}, kYes,
-   "bytes per second handed to transient sessions; further messages are dropped and counted"},
+   "bytes per second handed to transient sessions, groups and queues; further messages are "
+   "dropped and counted"},
   {"TotalPersistentFanOutBytesPerSeconds", false, 0, kMost, {}, kYes,
-   "bytes per second stored for persistent sessions; further messages are dropped and counted"},
+   "bytes per second stored for persistent sessions, groups and queues; further messages are "
+   "dropped and counted"},
   {"TotalRetainedMessagesPerSeconds", false, 0, kMost, {}, kYes,
    "retained messages stored per second; further ones get 0x97"},
   {"TotalRetainedBytesPerSecond", false, 0, kMost, {}, kYes,
@@ -119,6 +124,11 @@ constexpr TenantRow kRows[kTenantKeys] = {
    "subscriptions per second that get retained messages; further ones get none"},
   {"TotalRetainMatchBytesPerSecond", false, 0, kMost, {}, kYes,
    "bytes of retained messages per second for new subscriptions; further ones arrive later"},
+  {"TotalQueues", false, 0, kMost, {}, kYes,
+   "shared groups and declared queues; a subscription that would make one more gets 0x97"},
+  {"TotalQueueBytes", false, 0, kMost, {}, kYes,
+   "bytes in shared groups and declared queues; further messages are refused or dropped, as by a "
+   "full queue"},
 };
 // clang-format on
 

@@ -76,8 +76,11 @@ enum class TenantKey : std::uint8_t {
   total_retained_bytes_per_second,
   total_retain_match_per_seconds,
   total_retain_match_bytes_per_second,
+  // Amounts that BifroMQ does not have.
+  total_queues,
+  total_queue_bytes,
 };
-inline constexpr std::size_t kTenantKeys = 59;
+inline constexpr std::size_t kTenantKeys = 61;
 inline constexpr std::size_t kTenantSettings = 38;
 inline constexpr std::size_t kTenantTotals = kTenantKeys - kTenantSettings;
 

@@ -15,6 +15,7 @@
 #include "config/bifromq_names.h"
 #include "config/keys.h"
 #include "config/limits.h"
+#include "config/queues.h"
 #include "config/setting.h"
 #include "config/toml_scan.h"
 #include "config/toml_syntax.h"
@@ -68,7 +69,9 @@ class Collector {
       if (section == kListenerSection) {
         listeners(node);
       } else if (section == kBridgeSection) {
-        bridges(node);
+        settings_.bridges = repeated(section, node, "other broker", kMaxBridges);
+      } else if (section == kQueueSection) {
+        settings_.queues = repeated(section, node, "queue", kMaxQueueTables);
       } else if (section == kUserSection) {
         users(node);
       } else if (section == kTenantSection) {
@@ -79,7 +82,8 @@ class Collector {
         section_of(section, *table, 0);
       } else if (node.is_array_of_tables()) {
         fail(node, "[[" + section +
-                       "]]: only [[listener]], [[bridge]] and [[user]] may appear more than once");
+                       "]]: only [[listener]], [[bridge]], [[queue]] and [[user]] may appear "
+                       "more than once");
       } else if (find_bifromq_name("", section) != nullptr) {
         add(name.source(), "", section, 0, value_of(node));
       } else {
@@ -111,21 +115,25 @@ class Collector {
     settings_.listeners = array->size();
   }
 
-  void bridges(const toml::node& node) {
+  /// Returns the place of each table.
+  std::vector<std::string> repeated(const std::string& section, const toml::node& node,
+                                    const char* each, std::size_t most) {
     const toml::array* array = node.as_array();
     if (array == nullptr || !node.is_array_of_tables()) {
-      fail(node, "bridge: write [[bridge]], once for each other broker");
-      return;
+      fail(node, section + ": write [[" + section + "]], once for each " + each);
+      return {};
     }
-    if (array->size() > kMaxBridges) {
-      fail(node, "bridge: at most " + std::to_string(kMaxBridges) + " are possible");
-      return;
+    if (array->size() > most) {
+      fail(node, section + ": at most " + std::to_string(most) + " are possible");
+      return {};
     }
+    std::vector<std::string> places;
     for (std::size_t i = 0; i < array->size(); ++i) {
       const toml::table& table = *array->get_as<toml::table>(i);
-      settings_.bridges.push_back(place(file_, table.source()));
-      section_of(std::string(kBridgeSection), table, i);
+      places.push_back(place(file_, table.source()));
+      section_of(section, table, i);
     }
+    return places;
   }
 
   void stores(const toml::table& tables) {

@@ -81,6 +81,9 @@ inline constexpr std::uint64_t kFormerLeaderMs = 200;
 inline constexpr std::uint64_t kPassedOnMs = 10'000;
 /// An inbox leader repeats an eviction that was not answered.
 inline constexpr std::uint64_t kEvictAgainUs = 1'000'000;
+/// A consumer asks its queue again for claims that have not come, each time twice as late.
+inline constexpr std::uint64_t kFetchClaimsAgainMs = 200;
+inline constexpr std::uint64_t kFetchClaimsAgainMaxMs = 1600;
 /// Before a stop, a store waits so long for others to lead its ranges; the node for its stores.
 inline constexpr std::uint64_t kHandOverMs = 2000;
 inline constexpr std::uint64_t kAwaitHandOverUs = 5'000'000;

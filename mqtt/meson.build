@@ -10,6 +10,7 @@ publication_lib = static_library('skald_publication',
   override_options: units)
 publication = declare_dependency(link_with: publication_lib, dependencies: [codec])
 
+subdir('queue')
 subdir('dist')
 subdir('inbox')
 subdir('retain')

@@ -41,6 +41,14 @@ void put_publication(std::string& out, const Publication& publication) {
   put_bytes(out, publication.payload());
 }
 
+void put_publication(std::string& out, const PublicationView& publication) {
+  put_info(out, publication.info);
+  for (const std::string_view text :
+       {publication.tenant, publication.topic, publication.properties, publication.payload}) {
+    put_bytes(out, text);
+  }
+}
+
 bool read_publication(Reader& reader, PublicationView& publication) {
   const unsigned flags = reader.u8();
   PublicationInfo& info = publication.info;

@@ -13,6 +13,7 @@
 namespace skald::mqtt {
 
 void put_publication(std::string& out, const Publication& publication);
+void put_publication(std::string& out, const PublicationView& publication);
 
 /// Returns null, and the reader has failed, if this is not what put_publication wrote. Does not
 /// check tenant and topic; callers must.

@@ -5,6 +5,7 @@
 #include <csignal>
 #include <cstdio>
 #include <map>
+#include <optional>
 #include <thread>
 #include <utility>
 #include <vector>
@@ -48,6 +49,8 @@ class Backup {
     range::BackupRange head;
   };
 
+  using Marks = std::map<RangeId, std::uint64_t>;
+
   Result<admin::RangeCopy> ask(const admin::CopyRange& question) const {
     return admin::expect<admin::RangeCopy>(ask_(question));
   }
@@ -60,26 +63,61 @@ class Backup {
       const Result<admin::Answer> answer = ask_(admin::Look{});
       if (!answer) return answer.error();
       const auto* picture = std::get_if<admin::Picture>(&*answer);
-      bool open = picture != nullptr && !picture->ranges.empty();
-      for (const admin::RangeSeen& range : open ? picture->ranges : no_ranges_) {
-        if (range.store == "dist" || copies_.contains(range.id)) continue;
-        if (Status s = open_copy(range); !s) {
-          why = s.error();
-          open = false;
-        }
-      }
-      if (open && is_whole()) return {};
-      if (open) {
-        // The copy of a range from before its split overlaps that of the new half.
-        for (auto& [id, copy] : copies_) close(copy);
-        copies_.clear();
-        number_ = actors::random_u64();
-        why = Error{"ranges are being split"};
+      if (picture != nullptr && !picture->ranges.empty()) {
+        const Status opened = open_more(picture->ranges);
+        if (opened) return {};
+        why = opened.error();
       }
       if (Steady::now() > give_up) return Error{"not all ranges can be copied: " + why.message};
       std::this_thread::sleep_for(kAgain);
     }
     return Error{"interrupted"};
+  }
+
+  /// An Error: not all are open yet.
+  Status open_more(const std::vector<admin::RangeSeen>& ranges) {
+    if (!marks_) {
+      Result<Marks> before = take_marks(ranges);
+      if (!before) return before.error();
+      marks_ = std::move(*before);
+    }
+    Status opened;
+    for (const admin::RangeSeen& range : ranges) {
+      if (range.store == "dist" || copies_.contains(range.id)) continue;
+      if (Status s = open_copy(range); !s) opened = s;
+    }
+    if (!opened) return opened;
+    const Result<Marks> after = take_marks(ranges);
+    if (!after) return after.error();
+    // The copy of a range from before its split overlaps that of the new half.
+    const bool whole = is_whole();
+    if (whole && *after == *marks_) return {};
+    for (auto& [id, copy] : copies_) close(copy);
+    copies_.clear();
+    marks_.reset();
+    number_ = actors::random_u64();
+    return Error{whole ? "leaders change, or messages of queues keep moving between ranges"
+                       : "ranges are being split"};
+  }
+
+  /// See mqtt/stores/backup_pause.h.
+  Result<Marks> take_marks(const std::vector<admin::RangeSeen>& ranges) const {
+    if (std::ranges::any_of(ranges,
+                            [](const auto& one) { return one.store != "dist" && !one.leader; })) {
+      return Error{"some ranges have no leader"};
+    }
+    Marks marks;
+    for (const admin::RangeSeen& range : ranges) {
+      if (range.store != "inbox") continue;
+      const Result<admin::RangeCopy> answer = ask({.node = range.leader,
+                                                   .store = range.store,
+                                                   .range = range.id,
+                                                   .from = {},
+                                                   .marks = true});
+      if (!answer) return answer.error();
+      marks[range.id] = answer->mark;
+    }
+    return marks;
   }
 
   /// If this fails, the copy ends by itself a little later.
@@ -174,7 +212,7 @@ class Backup {
   NewFile& file_;
   const std::uint64_t bytes_per_second_;
   std::uint64_t number_ = actors::random_u64();
-  const std::vector<admin::RangeSeen> no_ranges_;
+  std::optional<Marks> marks_;  // from before the first of copies_ was asked for
   std::map<RangeId, Copy> copies_;
   range::BackupWriter writer_;
 };

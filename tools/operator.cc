@@ -3,14 +3,17 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <chrono>
 #include <cstdio>
 #include <cstdlib>
 #include <memory>
 #include <string_view>
+#include <thread>
 #include <utility>
 #include <vector>
 
 #include "actors/admin/json.h"
+#include "actors/admin/queue_questions.h"
 #include "actors/admin/recovery.h"
 #include "actors/admin/views.h"
 #include "config/keys.h"
@@ -49,6 +52,7 @@ struct Command {
   admin::RangeSeen range{};  // that `range_word` names
   bool yes = false;
   bool reset = false;
+  bool rates = false;
   std::string subject{};  // of a trace
   std::uint64_t seconds = 60;
 };
@@ -225,6 +229,67 @@ int perform(const Command& command, admin::SkipEntry&, const Invocation& call) {
 
 void add_words(Command& command, admin::ListClients&) {
   command.line.get_option("--after-tenant")->needs("--after");
+}
+
+void add_words(Command& command, admin::ListQueues&) {
+  command.line.add_flag("--rates", command.rates, "watch for a second, and show what has moved");
+}
+
+int perform(const Command& command, admin::ListQueues& list, const Invocation& call) {
+  if (!command.rates) return call.show(list);
+  if (call.json) return call.fail("--rates has no JSON; subtract the counts of two answers");
+  const auto start = std::chrono::steady_clock::now();
+  const auto before = admin::expect<admin::Queues>(call.ask(list));
+  if (!before) return call.fail(before.error().message);
+  std::this_thread::sleep_for(std::chrono::seconds(1));
+  const std::chrono::duration<double> passed = std::chrono::steady_clock::now() - start;
+  const auto now = admin::expect<admin::Queues>(call.ask(list));
+  if (!now) return call.fail(now.error().message);
+  return print(admin::rates_text(*before, *now, passed.count(), call.picture));
+}
+
+/// The node replaces all settings, so those that the operator has not named are sent as they are.
+int perform(const Command& command, admin::DeclareQueue& declare, const Invocation& call) {
+  const auto found = admin::expect<admin::QueueDetail>(
+      call.ask(admin::PeekQueue{declare.tenant, declare.name, 1}));
+  if (!found) return call.fail(found.error().message);
+  if (found->queue.empty()) {
+    const bool is_sure =
+        found->scope.silent.empty() &&
+        std::ranges::count(call.picture.ranges, NodeId{}, &admin::RangeSeen::leader) == 0;
+    return is_sure
+               ? call.show(declare)
+               : call.fail(
+                     "some nodes do not answer, so the present settings are not known; try again");
+  }
+  const admin::QueueSeen& now = found->queue.front();
+  const auto keep = [&](const char* option, auto& wanted, const auto& present) {
+    if (command.line.count(option) == 0) wanted = present;
+  };
+  keep("--ordered", declare.ordered, now.ordered);
+  keep("--max-bytes", declare.max_bytes, now.max_bytes);
+  keep("--max-age-s", declare.max_age_s, now.max_age_s);
+  keep("--when-full", declare.when_full, now.when_full);
+  keep("--max-deliveries", declare.max_deliveries, now.max_deliveries);
+  keep("--dead-letters", declare.dead_letters, now.dead_letters);
+  return call.show(declare);
+}
+
+template <class Question>
+concept DropsMessages =
+    std::is_same_v<Question, admin::PurgeQueue> || std::is_same_v<Question, admin::UndeclareQueue>;
+
+template <DropsMessages Question>
+void add_words(Command& command, Question&) {
+  command.line.add_flag("--yes", command.yes, "do not ask");
+}
+
+template <DropsMessages Question>
+int perform(const Command& command, Question& question, const Invocation& call) {
+  if (command.yes) return call.show(question);
+  const Status sure = confirm(
+      command, "The messages that wait in " + config::escaped(question.name) + " will be lost.\n");
+  return sure ? call.show(question) : call.fail(sure.error().message);
 }
 
 void add_words(Command& command, admin::ReadTrace& trace) {

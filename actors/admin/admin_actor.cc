@@ -241,6 +241,8 @@ void AdminActor::carry_out(std::uint64_t asker, Result<admin::Question> question
       if (stores.empty()) return refuse("there is no store of that name");
       return send(stores.front(), OperatorCommand{asker, std::move(*question)});
     }
+    case Handler::first_loop:
+      return send(node_.loop_actors.front(), OperatorCommand{asker, std::move(*question)});
     case Handler::parts:
       return gather(asker, *question);
     case Handler::stream:

@@ -58,16 +58,6 @@ bool join_clients(std::vector<ClientSeen>& to, std::vector<ClientSeen>& from, st
   return more;
 }
 
-/// below(), for answers to which the ranges of the inbox add.
-std::string below_sessions(const Scope& scope, const Picture& picture, bool more) {
-  const bool all_led = std::ranges::none_of(picture.ranges, [](const RangeSeen& range) {
-    return range.store == "inbox" && range.leader == NodeId{};
-  });
-  const char* const missing =
-      "Some ranges have no leader (see status): what their sessions have is missing.\n";
-  return below(scope, picture, more) + (all_led ? "" : missing);
-}
-
 std::string full_name(const ClientName& name) {
   return name.tenant == auth::kDefaultTenant ? config::escaped(name.id)
                                              : config::escaped(name.tenant + "/" + name.id);
@@ -146,11 +136,7 @@ void add_message(const Row& one, std::vector<std::string>& row) {
 std::string queue_text(const Queue& answer, const Picture& picture) {
   if (!answer.found)
     return "There is no such client.\n" + below_sessions(answer.scope, picture, false);
-  Rows rows = {{"NUMBER", "TOPIC", "QOS", "SIZE", "RECEIVED (UTC)", "EXPIRES", "PAYLOAD"}};
-  for (const QueuedMessage& one : answer.messages) {
-    add_message(one, rows.emplace_back(1, std::to_string(one.seq)));
-  }
-  return table(rows) + below(answer.scope, picture, answer.more);
+  return messages_table(answer.messages) + below(answer.scope, picture, answer.more);
 }
 
 std::string retained_text(const Retained& answer, const Picture& picture) {
@@ -168,7 +154,7 @@ std::string route_text(const Route& answer, const Picture& picture) {
   for (const ReceiverSeen& one : answer.receivers) {
     has_groups |= !one.group.empty();
     const std::string but = one.no_local ? ", not its own messages" : "";
-    rows.push_back({config::escaped(one.client), config::escaped(one.filter), or_dash(one.group),
+    rows.push_back({or_dash(one.client), config::escaped(one.filter), or_dash(one.group),
                     std::to_string(one.qos), one.way + but, name_of(picture, one.node)});
   }
   return table(rows) + (has_groups ? "One member of each group gets a message.\n" : "") +
@@ -176,6 +162,23 @@ std::string route_text(const Route& answer, const Picture& picture) {
 }
 
 }  // namespace
+
+std::string below_sessions(const Scope& scope, const Picture& picture, bool more) {
+  const bool all_led = std::ranges::none_of(picture.ranges, [](const RangeSeen& range) {
+    return range.store == "inbox" && range.leader == NodeId{};
+  });
+  const char* const missing =
+      "Some ranges have no leader (see status): what their sessions have is missing.\n";
+  return below(scope, picture, more) + (all_led ? "" : missing);
+}
+
+std::string messages_table(const std::vector<QueuedMessage>& messages) {
+  Rows rows = {{"NUMBER", "TOPIC", "QOS", "SIZE", "RECEIVED (UTC)", "EXPIRES", "PAYLOAD"}};
+  for (const QueuedMessage& one : messages) {
+    add_message(one, rows.emplace_back(1, std::to_string(one.seq)));
+  }
+  return table(rows);
+}
 
 // clang-format off
 const std::vector<Descriptor> kClientQuestions = {
@@ -229,7 +232,7 @@ const std::vector<Descriptor> kClientQuestions = {
   DescriptorOf<ShowRoute, Route>{
     .name = "route", .help = "who gets a message on a topic, and by which way",
     .role = config::Role::read,
-    .handler = {Handler::parts, Handler::loops | Handler::own, Handler::all},
+    .handler = {Handler::parts, Handler::loops | Handler::inbox | Handler::own, Handler::all},
     .parameters = [](ShowRoute& q) -> Parameters { return {
       tenant_parameter(q.tenant), topic_parameter(q.topic), limit_parameter(q.limit)}; },
     .check = [](ShowRoute& q) {
@@ -257,17 +260,16 @@ const std::vector<Descriptor> kClientQuestions = {
   DescriptorOf<FollowTopic, Retained>{
     .name = "messages", .help = "messages on topics that a filter matches, as they are published",
     .details = "Server-sent events, each with a message as in `retained`. An event `left_out` has "
-               "the number of messages that were too many. No `$share/` filters, and only tenants "
+               "the number of messages that were too many. No shared filters, and only tenants "
                "that the node knows.",
     .role = config::Role::watch, .handler = {Handler::stream},
     .parameters = [](FollowTopic& q) -> Parameters { return {
       tenant_parameter(q.tenant), {"filter", &q.filter, {}, "topic filter", kRequired}}; },
     .check = [](FollowTopic& q) -> Status {
-      const topic::Filter filter = topic::parse_filter(q.filter);
-      if (!filter.ok()) return Error{"this is no topic filter"};
-      if (!filter.shared()) return {};
+      if (q.filter.empty()) return Error{"this is no topic filter"};
+      if (!topic::is_shared(q.filter)) return check_filter(q.filter);
       return Error{"a stream would take messages away from the members of the group; leave out "
-                   "$share/GROUP/"}; }},
+                   "$share/GROUP/, $oshare/GROUP/ or $queue/NAME/"}; }},
 
   DescriptorOf<ReadTrace, Trace>{
     .name = "trace", .help = "follow a client or a topic live, on all nodes",

@@ -135,7 +135,7 @@ const std::vector<Descriptor> kClusterQuestions = {
     .name = "copy_range", .handler = kStoreOfNode,
     .parameters = [](CopyRange& q) { return range_parameters(q, {
       {"node", &q.node}, {"copy", &q.copy}, {"from", &q.from}, {"max_bytes", &q.max_bytes},
-      {"closes", &q.closes}}); }},
+      {"closes", &q.closes}, {"marks", &q.marks}}); }},
 };
 // clang-format on
 

@@ -18,6 +18,7 @@ const std::vector<Descriptor>& descriptors() {
   static const std::vector<Descriptor> kAll = [] {
     std::vector<Descriptor> all = kClusterQuestions;
     all.insert(all.end(), kClientQuestions.begin(), kClientQuestions.end());
+    all.insert(all.end(), kQueueQuestions.begin(), kQueueQuestions.end());
     all.insert(all.end(), kNodeQuestions.begin(), kNodeQuestions.end());
     return all;
   }();

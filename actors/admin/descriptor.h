@@ -44,11 +44,12 @@ Parameter limit_parameter(std::uint64_t& limit);
 /// The actors that answer a question.
 struct Handler {
   enum Way : std::uint8_t {
-    admin,    ///< AdminActor::handle()
-    cluster,  ///< the cluster actor, by an OperatorCommand
-    store,    ///< the store that the question's `store` names, likewise
-    parts,    ///< `actors` of `nodes`, each with a part of the answer (gathering.h)
-    stream,   ///< the monitor, for as long as an HTTP client listens
+    admin,       ///< AdminActor::handle()
+    cluster,     ///< the cluster actor, by an OperatorCommand
+    store,       ///< the store that the question's `store` names, likewise
+    first_loop,  ///< LoopSurvey::obey(), likewise
+    parts,       ///< `actors` of `nodes`, each with a part of the answer (gathering.h)
+    stream,      ///< the monitor, for as long as an HTTP client listens
   };
   /// Bits. Of the stores, only that which the question's `store` names, if it has one.
   enum Actor : unsigned {
@@ -123,7 +124,8 @@ struct Descriptor : DescriptorOf<Question, Answer> {
 };
 
 /// Together they have one descriptor for each alternative of Question.
-extern const std::vector<Descriptor> kClusterQuestions, kClientQuestions, kNodeQuestions;
+extern const std::vector<Descriptor> kClusterQuestions, kClientQuestions, kQueueQuestions,
+    kNodeQuestions;
 const std::vector<Descriptor>& descriptors();
 const Descriptor& descriptor_of(const Question& question);
 /// Null: there is none.

@@ -52,8 +52,7 @@ admin::Part OwnParts::part(std::uint64_t number, const admin::ListRetained& ques
   return {std::move(found), walk->second.done() ? "" : "go on"};
 }
 
-/// Persistent sessions, and members of shared groups that are: every node has their routes. Loops
-/// know the others.
+/// Persistent sessions: every node has their routes. Loops and queues know the others.
 template <>
 admin::Part OwnParts::part(std::uint64_t, const admin::ShowRoute& question) {
   admin::Route found;
@@ -79,17 +78,6 @@ admin::Part OwnParts::part(std::uint64_t, const admin::ShowRoute& question) {
                                  {},
                                  static_cast<std::uint64_t>(one->value.qos),
                                  one->value.no_local});
-    }
-    topic::PersistentMap<dist::Group>::Walk groups(routes.groups);
-    for (const auto* group = groups.next(); group != nullptr; group = groups.next()) {
-      for (const auto& entry : group->value.members) {
-        const auto* member = std::get_if<dist::InboxMember>(&entry->member);
-        if (member == nullptr) continue;
-        if (!has_room()) return;
-        found.receivers.push_back({member->inbox.inbox, filter, std::string(group->key()), kStored,
-                                   member->owner.node,
-                                   static_cast<std::uint64_t>(member->inbox.qos), false});
-      }
     }
   });
   return {std::move(found), {}};

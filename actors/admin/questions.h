@@ -104,6 +104,44 @@ struct OpenClient {
   std::uint64_t subscription_id = 0;  ///< which they get there; 0: none
 };
 
+// -- about declared queues and shared groups: queue_questions.cc ----------------------------------
+
+struct ListQueues {
+  std::string tenant;
+  std::string prefix;
+  std::string after_tenant;
+  std::string after;
+  std::uint64_t limit = kRowsUsual;
+};
+struct PeekQueue {
+  std::string tenant{};
+  std::string name{};
+  std::uint64_t limit = 10;
+};
+struct DeclareQueue {
+  std::string tenant;
+  std::string name;
+  std::string filter;
+  bool ordered = false;
+  std::uint64_t max_bytes = 1 << 30;
+  std::uint64_t max_age_s = 0;
+  std::string when_full;
+  std::uint64_t max_deliveries = 0;
+  std::string dead_letters;
+};
+struct PurgeQueue {
+  std::string tenant;
+  std::string name;
+};
+struct Requeue {
+  std::string tenant;
+  std::string name;
+};
+struct UndeclareQueue {
+  std::string tenant;
+  std::string name;
+};
+
 // -- about nodes, ranges and balancers: cluster_questions.cc --------------------------------------
 
 struct Look {};
@@ -167,6 +205,7 @@ struct CopyRange {
   std::string from;             ///< RangeCopy::next of the page before
   std::uint64_t max_bytes = 0;  ///< 0: only open the copy
   bool closes = false;
+  bool marks = false;  ///< of an inbox range: only asks for RangeCopy::mark
 };
 
 // -- about the work and the settings of nodes: node_questions.cc ----------------------------------
@@ -208,7 +247,8 @@ using Question =
                  ListClients, ShowClient, ShowQueue, ShowRoute, ListRetained, FollowTopic,
                  ReadTrace, Disconnect, EndSession, Publish, OpenClient, ListActors, ListStats,
                  ListWaits, ListLimits, SetLimit, SetLogLevel, SetFailPoints, OpenConsole,
-                 ListListeners, ListSessions, MayStop>;
+                 ListListeners, ListSessions, MayStop, ListQueues, PeekQueue, DeclareQueue,
+                 PurgeQueue, Requeue, UndeclareQueue>;
 
 // -- answers --------------------------------------------------------------------------------------
 
@@ -295,7 +335,7 @@ struct Clients {
 };
 
 struct SubscriptionSeen {
-  std::string filter;  ///< as subscribed, with $share/GROUP/
+  std::string filter;  ///< as subscribed, with $share/GROUP/ or the like
   std::uint64_t qos = 0;
   std::uint64_t id = 0;  ///< subscription identifier; 0: none
   bool no_local = false;
@@ -328,8 +368,79 @@ struct Queue {
   SKALD_RECORD(scope, found, messages, more)
 };
 
+/// Messages that a queue has dropped, by reason (docs/queues.md).
+struct QueueDrops {
+  std::uint64_t full = 0;
+  std::uint64_t oldest = 0;
+  std::uint64_t expired = 0;
+  std::uint64_t unreadable = 0;
+  std::uint64_t in_doubt = 0;
+  std::uint64_t max_deliveries = 0;
+  std::uint64_t purged = 0;
+  std::uint64_t ended = 0;
+  SKALD_RECORD(full, oldest, expired, unreadable, in_doubt, max_deliveries, purged, ended)
+};
+/// Messages since a queue was made.
+struct QueueCounts {
+  std::uint64_t appended = 0;
+  std::uint64_t settled = 0;   ///< workers have finished them
+  std::uint64_t returned = 0;  ///< were sent, and came back
+  std::uint64_t refused = 0;   ///< found no room, and their publishers were told
+  std::uint64_t repeated = 0;  ///< came again from their publishers, and were recognised
+  std::uint64_t dead_letters = 0;
+  SKALD_RECORD(appended, settled, returned, refused, repeated, dead_letters)
+};
+/// A declared queue, or the queue of a shared group.
+struct QueueSeen {
+  std::string tenant;
+  std::string name;  ///< of a group: `$share/GROUP/FILTER` or `$oshare/GROUP/FILTER`
+  std::string filter;
+  NodeId node;  ///< leads its range
+  bool declared = false;
+  bool ordered = false;
+  std::uint64_t max_bytes = 0;  ///< 0: a group before its first message
+  std::uint64_t max_age_s = 0;
+  std::string when_full;
+  std::uint64_t max_deliveries = 0;
+  std::string dead_letters;
+  std::uint64_t waiting = 0;       ///< messages that no consumer holds
+  std::uint64_t claimed = 0;       ///< the others
+  std::uint64_t bytes = 0;         ///< of both
+  std::uint64_t oldest_age_s = 0;  ///< of both
+  std::uint64_t consumers = 0;     ///< that take messages now
+  QueueCounts counts;
+  QueueDrops dropped;
+  SKALD_RECORD(tenant, name, filter, node, declared, ordered, max_bytes, max_age_s, when_full,
+               max_deliveries, dead_letters, waiting, claimed, bytes, oldest_age_s, consumers,
+               counts, dropped)
+};
+struct Queues {
+  Scope scope;
+  std::vector<QueueSeen> queues;
+  bool more = false;
+  SKALD_RECORD(scope, queues, more)
+};
+
+struct ConsumerSeen {
+  std::string client;  ///< its id; empty: the queue itself moves dead letters
+  std::string state;   ///< "connected", "away", or other words
+  NodeId node{};       ///< of the connection
+  std::uint64_t qos = 0;
+  std::uint64_t claims = 0;  ///< messages that it holds
+  std::uint64_t credit = 0;  ///< messages that it may hold
+  SKALD_RECORD(client, state, node, qos, claims, credit)
+};
+struct QueueDetail {
+  Scope scope;
+  std::vector<QueueSeen> queue;         ///< one; none: there is no such queue
+  std::vector<ConsumerSeen> consumers;  ///< the kRowsMax with most claims
+  std::vector<QueuedMessage> messages;  ///< that wait, in the order in which they will leave
+  bool more = false;                    ///< messages
+  SKALD_RECORD(scope, queue, consumers, messages, more)
+};
+
 struct ReceiverSeen {
-  std::string client;  ///< its id
+  std::string client;  ///< its id; empty: the queue of the group
   std::string filter;  ///< that matches
   std::string group;   ///< of a shared subscription: one member of each group gets the message
   std::string way;     ///< "connected", "through its queue", or why it does not get it
@@ -466,8 +577,9 @@ struct RangeCopy {
   bool bounded = false;
   std::string end;  ///< if `bounded`
   std::string records;
-  std::string next;  ///< ask for more with this; empty: that was all
-  SKALD_RECORD(open, stamp_us, level, start, bounded, end, records, next)
+  std::string next;        ///< ask for more with this; empty: that was all
+  std::uint64_t mark = 0;  ///< see mqtt/stores/backup_pause.h
+  SKALD_RECORD(open, stamp_us, level, start, bounded, end, records, next, mark)
 };
 
 /// A node's copy of a range.
@@ -542,8 +654,8 @@ struct Done {
   SKALD_RECORD(text)
 };
 
-using Answer =
-    std::variant<Refused, Picture, Done, Clients, ClientDetail, Queue, Route, Retained, Actors,
-                 Balancers, Waits, ConsoleOpen, Stats, RangeCopy, Copies, Trace, Limits, Listeners>;
+using Answer = std::variant<Refused, Picture, Done, Clients, ClientDetail, Queue, Route, Retained,
+                            Actors, Balancers, Waits, ConsoleOpen, Stats, RangeCopy, Copies, Trace,
+                            Limits, Listeners, Queues, QueueDetail>;
 
 }  // namespace skald::admin

@@ -22,6 +22,10 @@ std::string or_dash(const std::string& text);
 std::string table(const Rows& rows);
 /// The lines below a table that tell what it lacks.
 std::string below(const Scope& scope, const Picture& picture, bool more);
+// In client_questions.cc.
+/// below(), for answers to which the ranges of the inbox add.
+std::string below_sessions(const Scope& scope, const Picture& picture, bool more);
+std::string messages_table(const std::vector<QueuedMessage>& messages);
 
 /// The node that an operator means: by its name, its address, or the beginning of its id.
 Result<NodeId> find_node(const Picture& picture, std::string_view word);

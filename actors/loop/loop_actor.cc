@@ -10,6 +10,7 @@
 #include <utility>
 #include <variant>
 
+#include "actors/logging.h"
 #include "actors/loop/loop_survey.h"
 #include "actors/net/connection_actor.h"
 #include "actors/net/listener.h"
@@ -101,6 +102,7 @@ caf::behavior LoopActor::make_behavior() {
             });
             return seen;
           },
+          [this](const OperatorCommand& command) { input([&] { obey(command); }); },
           [this](const SysUpdate& update) { input([&] { broker_.on_sys(update); }); },
           [this](FeedMore) { input([&] { broker_.feed(); }); },
           [this](Stop) {
@@ -199,6 +201,7 @@ void LoopActor::send_all(broker::Ready ready) {
                                 : node_.stores[static_cast<std::size_t>(StoreKind::inbox)];
     caf::anon_send(to, std::move(evicted));
   }
+  for (const Notice& notice : ready.notices) log_notice(notice);
   if (ready.feed) send(caf::actor_cast<caf::actor>(ctrl()), FeedMore{});
   if (ready.watch_throttle && !evtimer_pending(throttle_event_, nullptr)) {
     const timeval period{0, inbox::InsertThrottle::kTickUs};
@@ -269,7 +272,6 @@ void LoopActor::send_to_nodes(const broker::Ready& ready) {
   };
   send_back(ready.held_lists);
   send_back(ready.delivery_acks);
-  send_back(ready.open_lists);
 }
 
 void LoopActor::hear(const PeerFrames& frames) {
@@ -318,10 +320,19 @@ void LoopActor::serve(const Accepted& socket) {
   broker_.add(session->connection());
 }
 
+void LoopActor::obey(const OperatorCommand& command) {
+  const auto from = caf::actor_cast<caf::actor>(current_sender());
+  LoopSurvey(broker_, node_, loop().index())
+      .obey(command.command, [from, asker = command.asker](admin::Answer answer) {
+        caf::anon_send(from, Commanded{asker, std::move(answer)});
+      });
+}
+
 LoopReport LoopActor::report(const ReportWanted& wanted) {
   log_.events().tell_left_out(node_.clock.now_ms());
   LoopReport report = broker_.report();
   report.round = wanted.round;
+  report.load.handshakes = handshakes_.size();
   report.events = log_.events().counts();
   return report;
 }

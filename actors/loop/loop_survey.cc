@@ -5,6 +5,8 @@
 #include <type_traits>
 #include <utility>
 
+#include "actors/admin/known_tenants.h"
+#include "actors/admin/queue_questions.h"
 #include "actors/admin/trace_marks.h"
 #include "config/keys.h"
 #include "mqtt/broker/connections/connection.h"
@@ -211,11 +213,11 @@ admin::Part LoopSurvey::part(const admin::ShowRoute& question, const std::string
     }
     if (receivers.routes() == nullptr) return;
     (*receivers.routes())->groups.for_each([&](const auto& group) {
-      for (const auto& entry : group.value.members) {
-        const auto* member = std::get_if<dist::SessionMember>(&entry->member);
-        if (member == nullptr || member->epoch != node_.epoch || member->loop != loop_) continue;
-        const Session* session = broker_.dispatch().find(member->session);
-        if (session != nullptr) add(*session, filter, std::string(group.key()), member->qos, false);
+      const std::string name(topic::parse_filter(group.key()).group);
+      for (const dist::SessionMember& member : group.value.members) {
+        if (member.epoch != node_.epoch || member.loop != loop_) continue;
+        const Session* session = broker_.dispatch().find(member.session);
+        if (session != nullptr) add(*session, filter, name, member.qos, false);
       }
     });
   });
@@ -288,6 +290,25 @@ admin::Part LoopSurvey::part(const admin::ReadTrace& question, const std::string
                            .reason = std::move(line.reason)});
   }
   return {std::move(found), {}};
+}
+
+void LoopSurvey::obey(const admin::Question& command, std::function<void(admin::Answer)> done) {
+  const auto told = [done = std::move(done)](const Result<std::string>& result) {
+    result ? done(admin::Done{*result}) : done(admin::Refused{result.error().message});
+  };
+  broker::DeclaredQueues& queues = broker_.declared_queues();
+  if (const auto* purge = std::get_if<admin::PurgeQueue>(&command)) {
+    return queues.command(purge->tenant, purge->name, queue::Purge{}, told);
+  }
+  if (const auto* requeue = std::get_if<admin::Requeue>(&command)) {
+    return queues.command(requeue->tenant, requeue->name, queue::MoveBack{}, told);
+  }
+  if (const auto* undeclare = std::get_if<admin::UndeclareQueue>(&command)) {
+    return queues.command(undeclare->tenant, undeclare->name, queue::Undeclare{}, told);
+  }
+  const auto& declare = std::get<admin::DeclareQueue>(command);
+  const Status known = check_tenant_may_exist(declare.tenant, node_);
+  known ? queues.declare(admin::options_of(declare), told) : told(known.error());
 }
 
 admin::Part LoopSurvey::look(const admin::Question& question, const std::string& resume) {

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <string>
 
 #include "actors/admin/gathering.h"
@@ -23,6 +24,8 @@ class LoopSurvey {
 
   /// `resume`: empty, or as the answer before said.
   admin::Part look(const admin::Question& question, const std::string& resume);
+  /// A command of admin::Handler::first_loop. `done` is called at once or later.
+  void obey(const admin::Question& command, std::function<void(admin::Answer)> done);
 
  private:
   /// Calls visit(broker::Connection&) for some connections; returns where to go on.

@@ -127,6 +127,12 @@ constexpr TenantMetric kTenantMetrics[] = {
    [](const T& t) { return t.inboxes.messages; }},
   {"skald_queued_bytes", "bytes in the queues of persistent sessions", false,
    [](const T& t) { return t.inboxes.bytes; }},
+  {"skald_queues", "declared queues and shared groups with a replica on this node", false,
+   [](const T& t) { return t.queues.queues; }},
+  {"skald_queues_messages", "messages in those queues and groups", false,
+   [](const T& t) { return t.queues.messages; }},
+  {"skald_queues_bytes", "bytes in those queues and groups", false,
+   [](const T& t) { return t.queues.bytes; }},
   {"skald_wills_published_total", "wills published", true,
    [](const T& t) { return t.inboxes.wills; }},
 };
@@ -135,6 +141,7 @@ constexpr TenantMetric kDrops[] = {
   {"queue_full", "", true, [](const T& t) { return t.stats.traffic.dropped_queue_full; }},
   {"set_aside", "", true, [](const T& t) { return t.stats.dropped_set_aside; }},
   {"inbox_full", "", true, [](const T& t) { return t.stats.dropped_inbox_full; }},
+  {"group_full", "", true, [](const T& t) { return t.stats.dropped_group_full; }},
   {"fan_out", "", true, [](const T& t) { return t.stats.dropped_fan_out; }},
   {"qos0_slow", "", true, [](const T& t) { return t.stats.traffic.dropped_qos0_slow; }},
   {"too_large", "", true, [](const T& t) { return t.stats.traffic.dropped_too_large; }},
@@ -142,10 +149,59 @@ constexpr TenantMetric kDrops[] = {
    [](const T& t) { return t.stats.traffic.dropped_expired + t.inboxes.dropped_expired; }},
   {"not_authorized", "", true,
    [](const T& t) { return t.stats.traffic.dropped_not_authorized; }},
-  {"oldest", "", true, [](const T& t) { return t.inboxes.dropped_oldest; }},
+  {"oldest", "", true,
+   [](const T& t) { return t.inboxes.dropped_oldest + t.queues.counters.dropped_oldest; }},
   {"by_client", "", true, [](const T& t) { return t.stats.traffic.dropped_by_client; }},
 };
 // clang-format on
+
+/// One value for each field of `record`, with the field's name as the last label.
+void add_fields(auto record, Labels labels, const char* label, Families& out) {
+  labels.push_back({label, ""});
+  record.each_field([&](std::string_view field, std::uint64_t count) {
+    labels.back().value = field;
+    out.value(labels, count);
+  });
+}
+
+void add_queues(const QueuesReport& queues, Families& out) {
+  using admin::QueueSeen;
+  const auto labels = [](const QueueSeen& one) {
+    return Labels{{"tenant", one.tenant}, {"queue", one.name}};
+  };
+  const auto gauge = [&](const char* name, const char* help, std::uint64_t QueueSeen::*field) {
+    out.begin(name, help, false);
+    for (const QueueSeen& one : queues.listed) out.value(labels(one), one.*field);
+  };
+  gauge("skald_queue_waiting",
+        "messages that wait in a declared queue or shared group that this node leads",
+        &QueueSeen::waiting);
+  gauge("skald_queue_claimed", "messages of the queue that consumers hold", &QueueSeen::claimed);
+  gauge("skald_queue_bytes", "bytes of the queue's waiting and claimed messages",
+        &QueueSeen::bytes);
+  gauge("skald_queue_limit_bytes",
+        "size at which the queue is full; 0 for a group before its first message",
+        &QueueSeen::max_bytes);
+  gauge("skald_queue_oldest_age_seconds", "age of the queue's oldest message, waiting or claimed",
+        &QueueSeen::oldest_age_s);
+  gauge("skald_queue_consumers", "connected consumers of the queue", &QueueSeen::consumers);
+  out.begin("skald_queue_handled_total",
+            "messages since the queue was made: appended, settled, returned, refused, repeated, "
+            "dead_letters",
+            true);
+  for (const QueueSeen& one : queues.listed) add_fields(one.counts, labels(one), "kind", out);
+  out.begin("skald_queue_dropped_total", "messages that the queue has dropped", true);
+  for (const QueueSeen& one : queues.listed) add_fields(one.dropped, labels(one), "reason", out);
+  out.gauge("skald_queues_not_listed",
+            "queues and groups led by this node that have no metrics of their own",
+            queues.not_listed);
+  out.gauge("skald_queues_remembered",
+            "publishers and former members that queues remember, to recognise repeated requests",
+            queues.remembered);
+  out.counter("skald_queues_forgotten_total",
+              "of those, forgotten early for lack of room: a QoS 2 publish could be queued twice",
+              queues.forgotten);
+}
 
 void add_tenants(const NodeSummary& summary, Families& out) {
   const auto each = [&summary](const auto& visit) {
@@ -167,6 +223,17 @@ void add_tenants(const NodeSummary& summary, Families& out) {
       out.value({{"tenant", name}, {"reason", drop.name}}, drop.of(tenant));
     });
   }
+  out.begin("skald_queues_handled_total",
+            "skald_queue_handled_total of all queues and groups with a replica on this node, ended "
+            "ones too",
+            true);
+  each([&](const std::string& name, const T& tenant) {
+    add_fields(counts_of(tenant.queues.counters), {{"tenant", name}}, "kind", out);
+  });
+  out.begin("skald_queues_dropped_total", "skald_queue_dropped_total, likewise", true);
+  each([&](const std::string& name, const T& tenant) {
+    add_fields(drops_of(tenant.queues.counters), {{"tenant", name}}, "reason", out);
+  });
   const std::size_t listed = std::min(summary.tenants.size(), kMetricTenants);
   out.gauge("skald_tenants_not_listed", "tenants that are left out of these metrics",
             summary.tenants.size() - listed);
@@ -180,6 +247,8 @@ struct LoadMetric {
 };
 constexpr LoadMetric kLoads[] = {
     {"skald_match_cache_bytes", "memory of the match caches", false, &LoopLoad::match_cache_bytes},
+    {"skald_handshakes_waiting", "sockets that wait for their TLS handshake to begin", false,
+     &LoopLoad::handshakes},
     {"skald_clients_attaching", "clients between CONNECT and CONNACK", false, &LoopLoad::attaching},
     {"skald_acks_waiting", "SUBACKs and UNSUBACKs that wait for routes to change", false,
      &LoopLoad::acks_waiting},
@@ -221,9 +290,6 @@ constexpr LoadMetric kLoads[] = {
      false, &LoopLoad::clients_held},
     {"skald_lease_held_wills", "due wills that wait because this node has no serve lease", false,
      &LoopLoad::wills_held},
-    {"skald_lease_held_shared",
-     "messages for shared groups that wait because this node has no serve lease", false,
-     &LoopLoad::shared_held},
 };
 
 struct StoreMetric {
@@ -518,11 +584,8 @@ std::string metrics_text(const NodeSummary& summary, const NodeFacts& facts) {
               summary.dispatch.to_other_loops);
   out.counter("skald_dispatched_to_inboxes_total", "publishes for persistent sessions",
               summary.dispatch.to_inboxes);
-  out.counter("skald_shared_redispatched_total",
-              "messages of shared groups that were passed on to another member",
-              summary.dispatch.redispatched);
   out.counter("skald_shared_undeliverable_total",
-              "messages of shared groups that no member could take",
+              "QoS 0 messages for shared groups that found no connected member",
               summary.dispatch.shared_undeliverable);
   out.counter("skald_stale_routes_total", "matches that led to sessions that had already ended",
               summary.stale_routes);
@@ -548,6 +611,7 @@ std::string metrics_text(const NodeSummary& summary, const NodeFacts& facts) {
   }
   add_process(facts, out);
   add_tenants(summary, out);
+  add_queues(summary.queues, out);
   add_limited(summary, facts, out);
   return out.text();
 }

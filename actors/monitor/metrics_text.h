@@ -1,7 +1,7 @@
 // The stats of a node in the text format of Prometheus. Pure.
 //
-// The labels are `tenant`, `kind`, `loop`, `store`, `range`, `reason`, `peer`, `channel`, `bridge`
-// and `direction`, and once the node's name; never a topic or a client id. Only the first
+// The labels are `tenant`, `kind`, `loop`, `store`, `range`, `reason`, `peer`, `channel`, `bridge`,
+// `queue` and `direction`, and once the node's name; never a topic or a client id. Only the first
 // kMetricTenants tenants by name are listed; a metric counts the others.
 #pragma once
 

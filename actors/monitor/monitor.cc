@@ -1,6 +1,7 @@
 #include "actors/monitor/monitor.h"
 
 #include <dirent.h>
+#include <spdlog/fmt/fmt.h>
 #include <sys/resource.h>
 
 #include <caf/send.hpp>
@@ -205,6 +206,10 @@ void Monitor::note_drops(const std::string& name, const TenantSummary& before,
        client);
   note(EventKind::overflowed, "inbox_full", before.stats.dropped_inbox_full,
        now.stats.dropped_inbox_full, client);
+  note(EventKind::overflowed, "group_full", before.stats.dropped_group_full,
+       now.stats.dropped_group_full, client);
+  note(EventKind::overflowed, "oldest", before.queues.counters.dropped_oldest,
+       now.queues.counters.dropped_oldest);
   note(EventKind::overflowed, "fan_out", before.stats.dropped_fan_out, now.stats.dropped_fan_out);
   note(EventKind::qos0_dropped, "slow", old.dropped_qos0_slow, traffic.dropped_qos0_slow);
   note(EventKind::oversize_packet_dropped, "too_large", old.dropped_too_large,

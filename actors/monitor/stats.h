@@ -10,10 +10,12 @@
 #include <string_view>
 #include <vector>
 
+#include "actors/admin/questions.h"
 #include "actors/monitor/events.h"
 #include "mqtt/broker/monitoring/stats.h"
 #include "mqtt/dispatch/dispatch.h"
 #include "mqtt/inbox/session.h"
+#include "mqtt/queue/machine.h"
 #include "mqtt/retain/state_machine.h"
 #include "mqtt/session/session.h"
 
@@ -43,6 +45,19 @@ struct StoreLoad {
   std::uint64_t copies = 0;         // of ranges, for backups
   std::uint64_t tick_delay_us = 0;  // the longest
 };
+/// The declared queues and shared groups of the inbox store.
+struct QueuesReport {
+  static constexpr std::size_t kListedMax = 500;
+
+  /// Of the ranges that this node leads: declared queues first, then the largest groups. Their
+  /// names are labels of metrics.
+  std::vector<admin::QueueSeen> listed;
+  std::uint64_t not_listed = 0;
+  // Of all replicas.
+  std::map<std::string, queue::Usage, std::less<>> tenants;
+  std::uint64_t remembered = 0;  // see queue::RecentNumbers
+  std::uint64_t forgotten = 0;
+};
 /// Store -> monitor.
 struct StoreReport {
   std::uint64_t round = 0;
@@ -54,12 +69,14 @@ struct StoreReport {
   std::map<std::string, retain::StateMachine::Usage, std::less<>> retained;
   /// Of the ranges that this node leads: all nodes together have each session once.
   inbox::Usage led;
+  QueuesReport queues;
 };
 
 /// Stats of one tenant on this node, from all reports.
 struct TenantSummary {
   TenantStats stats;
   inbox::Usage inboxes;
+  queue::Usage queues;
   retain::StateMachine::Usage retained;
 
   std::uint64_t dropped() const;
@@ -78,10 +95,15 @@ struct NodeSummary {
   std::uint64_t refused_disk_full = 0;
   std::uint64_t stale_routes = 0;
   std::vector<std::uint64_t> connections_by_loop;
+  QueuesReport queues;
 };
 
 void add(session::Counters& to, const session::Counters& more);
 void add(inbox::Usage& to, const inbox::Usage& more);
+void add(queue::Usage& to, const queue::Usage& more);
+/// The counters of queues, under the names that operators see.
+admin::QueueCounts counts_of(const queue::Counters& counters);
+admin::QueueDrops drops_of(const queue::Counters& counters);
 /// The stats of the whole node, as if it were one tenant; includes traffic that belongs to no
 /// tenant.
 TenantSummary whole_of(const NodeSummary& summary);

@@ -7,6 +7,8 @@
 #include "kv/range/command.h"
 #include "mqtt/inbox/keys.h"
 #include "mqtt/inbox/record.h"
+#include "mqtt/queue/codec.h"
+#include "mqtt/queue/records.h"
 
 namespace skald::actors {
 
@@ -15,7 +17,11 @@ namespace {
 bool is_kept(StoreKind kind, std::string_view key, std::string_view value) {
   if (kind == StoreKind::retain) return true;
   const auto parsed = inbox::parse_key(key);
-  if (!parsed.ok() || parsed->is_ended_epoch || parsed->tag != inbox::Tag::session) return false;
+  if (!parsed.ok() || parsed->is_ended_epoch) return false;
+  if (queue::Header header; static_cast<queue::Tag>(parsed->tag) == queue::Tag::header) {
+    return !queue::decode(value, header) || header.route.declared;
+  }
+  if (parsed->tag != inbox::Tag::session) return false;
   const auto session = inbox::read_session(value);
   return !session || session->quota.has_value();
 }

@@ -6,7 +6,7 @@
 
 namespace skald::actors {
 
-/// False: neither a session that outlives its connection nor a retained message. Looks at the
+/// False: no persistent session, no declared queue and no retained message. Looks at the
 /// databases and closes them again. State that a kill kept from being flushed counts as something,
 /// if a client had to do with it.
 Result<bool> keeps_something(store::DataDirectory& directory);

@@ -118,12 +118,15 @@ class Restoring {
       range.local_space = stores_[range.kind]->allocate_space();
       range.descriptor.replicas = {
           {range::StoreId{directory.node().value}, ReplicaId{1}, range::Replica::Role::kVoter}};
-      if (range.kind == StoreKind::inbox) range.sessions.emplace(stamp_us_);
+      if (range.kind != StoreKind::inbox) continue;
+      range.sessions.emplace(stamp_us_, queues_);
+      inbox_spaces_[range.descriptor.boundary.start] = range.space;
     }
     Status written = backup_.each([this](const range::BackupBlock& block) -> Status {
       const auto* records = std::get_if<range::BackupRecords>(&block);
       return records == nullptr ? Status{} : write_records(*records);
     });
+    if (written) written = write_restored(queues_.finish(stamp_us_));
     if (written) written = write_replicas(**log);
     stores_.clear();  // before the directory
     return written;
@@ -138,7 +141,7 @@ class Restoring {
   }
 
  private:
-  /// The file has no routes: they follow from the subscriptions.
+  /// The file has no routes: they follow from the subscriptions and the queues.
   static constexpr std::uint64_t kDist = ~std::uint64_t{0};
 
   Status add(std::uint64_t number, StoreKind kind, const range::Boundary& boundary,
@@ -157,7 +160,8 @@ class Restoring {
     const Fresh& range = ranges_.at(block.range);
     const auto records = range::read_records(block.records);
     if (!records) return records.error();
-    broker::RestoredSessions& sessions = checked_.try_emplace(block.range, 0).first->second;
+    broker::RestoredSessions& sessions =
+        checked_.try_emplace(block.range, 0, checked_queues_).first->second;
     broker::RestoredSessions::Out out;
     for (const range::Record& record : *records) {
       if (!range.descriptor.boundary.contains(record.key)) return Error{"a record is misplaced"};
@@ -178,8 +182,8 @@ class Restoring {
     Fresh& range = ranges_.at(block.range);
     const auto records = range::read_records(block.records);
     if (!records) return records.error();
-    store::DataBatch batch;
     if (range.kind == StoreKind::retain) {
+      store::DataBatch batch;
       for (const range::Record& record : *records) {
         batch.put(range.space, std::string(record.key), std::string(record.value));
         retained_ += retain::is_message_key(record.key) ? 1 : 0;
@@ -190,9 +194,15 @@ class Restoring {
     for (const range::Record& record : *records) {
       if (Status s = range.sessions->take(record, out); !s) return s;
     }
+    return write_restored(std::move(out));
+  }
+
+  Status write_restored(broker::RestoredRecords out) {
+    store::DataBatch batch;
     store::DataBatch routes;
     for (range::Write& one : out.inbox) {
-      batch.put(range.space, std::move(one.key), std::move(one.value));
+      const store::Space space = std::prev(inbox_spaces_.upper_bound(one.key))->second;
+      batch.put(space, std::move(one.key), std::move(one.value));
     }
     for (range::Write& one : out.dist) {
       routes.put(ranges_.at(kDist).space, std::move(one.key), std::move(one.value));
@@ -225,7 +235,10 @@ class Restoring {
   BackupFile& backup_;
   std::uint64_t stamp_us_ = 0;
   std::uint64_t retained_ = 0;
-  std::map<std::uint64_t, Fresh> ranges_;  // by their number in the file
+  broker::RestoredQueues checked_queues_;
+  broker::RestoredQueues queues_;
+  std::map<std::string, store::Space> inbox_spaces_;  // by the first key of their range
+  std::map<std::uint64_t, Fresh> ranges_;             // by their number in the file
   std::map<std::uint64_t, broker::RestoredSessions> checked_;
   std::map<StoreKind, std::unique_ptr<store::DataStore>> stores_;
 };

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "actors/clock.h"
+#include "mqtt/stores/inbox_replica.h"
 
 namespace skald::actors {
 
@@ -33,9 +34,19 @@ admin::Part StoreBackups::answer(const admin::CopyRange& question) {
     copies_.close(key);
     return {admin::Done{"closed"}, {}};
   }
+  auto* const replica = dynamic_cast<stores::InboxReplica*>(store_.replica(question.range));
+  if (question.marks) {
+    if (replica == nullptr || !replica->range().leads_up_to_date()) {
+      return {admin::Refused{"that node does not lead the range"}, {}};
+    }
+    admin::RangeCopy copy;
+    copy.mark = replica->pause_for_backup();
+    return {std::move(copy), {}};
+  }
   if (const range::BackupRange* head = copies_.find(key)) {
     admin::RangeCopy copy = describe_copy(*head);
     if (question.max_bytes == 0) return {std::move(copy), {}};
+    if (replica != nullptr && question.from.empty()) replica->end_pause();
     const std::uint64_t most = std::min(question.max_bytes, kPageBytes);
     auto page = copies_.read(key, question.from, most, Clock::monotonic_us());
     if (!page) return {admin::Refused{page.error().message}, {}};

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "actors/loop/loop_survey.h"
+#include "actors/store/queue_survey.h"
 #include "actors/store/store_admin.h"
 #include "config/base/hex.h"
 #include "mqtt/inbox/keys.h"
@@ -203,6 +204,7 @@ StoreReport report_of(stores::Service& service) {
     report.load.ranges += replica->range().initialised() ? 1 : 0;
     if (replica->has_machine()) add_stats(service.kind(), replica->range(), report);
   }
+  if (service.kind() == StoreKind::inbox) report.queues = report_queues(store);
   return report;
 }
 

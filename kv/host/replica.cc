@@ -3,6 +3,8 @@
 #include <utility>
 #include <variant>
 
+#include "config/base/coding.h"
+
 namespace skald::host {
 
 namespace {
@@ -71,7 +73,8 @@ Status Replica::read_some(std::size_t records) {
     const range::Record one{at.key(), at.value()};
     if (Status taken = range_->rebuild_chunk({&one, 1}); !taken) return taken;
     bytes += one.value.size();
-    at.next();
+    const std::string_view bulk = bulk_prefix(one.key);
+    bulk.empty() ? at.next() : at.seek(prefix_end(bulk));
   }
   return at.status();
 }

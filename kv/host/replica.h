@@ -56,6 +56,10 @@ class Replica {
   virtual std::optional<std::uint64_t> next_due_ms() { return std::nullopt; }
   /// The reply to Store::propose().
   virtual void proposed(const range::Reply&) {}
+  /// Not empty: all keys with this prefix of `key` are *bulk*: large records that the machine never
+  /// reads, and erases roughly in the order of their keys. A rebuild seeks past them, and Upkeep
+  /// frees their space by bytes.
+  virtual std::string_view bulk_prefix(std::string_view /*key*/) const { return {}; }
 
  protected:
   /// Only with a machine; after the other inputs of the round.

@@ -76,6 +76,11 @@ Result<bool> Replicas::apply(store::DataStore& data) {
     if (options_.in_memory && !options_.reads_data) batch.writes.clear();
     if (const Status written = data.write(batch); !written) return written.error();
     Replica& replica = *find(id);
+    for (const store::DataWrite& write : batch.writes) {
+      if (write.value || options_.in_memory) continue;
+      if (const auto bulk = replica.bulk_prefix(write.key); !bulk.empty())
+        upkeep_.erased_bulk(write, bulk);
+    }
     if (const auto& halted = replica.range().halted()) {
       // In a cluster its other replicas go on.
       tell(options_.alone ? Notice::Level::fatal : Notice::Level::critical, id,

@@ -18,6 +18,10 @@ constexpr std::uint64_t kCompactQuietErased = 100;
 constexpr std::uint64_t kCompactRewrites = 4;
 /// Under load, compactions take at most one part in this many of the time.
 constexpr std::uint64_t kCompactShare = 10;
+/// Erased bulk is compacted when it takes as much disk as the log of so many flushes.
+constexpr std::uint64_t kBulkFlushes = 2;
+/// A further prefix is noted with one of its next erasures.
+constexpr std::size_t kBulkPrefixes = 256;
 constexpr std::uint64_t kGarbageAtOnce = 1000;
 /// Log that was freed, after which memory goes back to the system: in a quiet moment, under load.
 constexpr std::size_t kTrimQuietBytes = 1 << 20;
@@ -41,6 +45,7 @@ Result<std::optional<store::Garbage>> tidy(store::DataStore& data, const Tidy& p
 void Upkeep::begin(const range::StoreHost& host, std::uint64_t now_ms) {
   logged_ms_ = flushed_ms_ = now_ms;
   to_compact_.clear();
+  bulk_.clear();
   unflushed_bytes_ = 0;
   for (const auto& [id, range] : host.ranges()) {
     if (!range->initialised()) continue;
@@ -66,6 +71,33 @@ void Upkeep::logged(const store::WriteSet& set, std::uint64_t now_ms) {
 
 void Upkeep::applied(const store::DataBatch& batch) {
   for (const store::DataWrite& write : batch.writes) erased_ += write.value ? 0 : 1;
+}
+
+/// The interval begins with the prefix, so that it includes the leftovers of an earlier process.
+void Upkeep::erased_bulk(const store::DataWrite& write, std::string_view prefix) {
+  if (const auto found = bulk_.find(prefix); found != bulk_.end()) {
+    found->second.space = write.space;
+    if (found->second.interval.end < write.key) found->second.interval.end = write.key;
+  } else if (bulk_.size() < kBulkPrefixes) {
+    bulk_.emplace(prefix, store::Garbage{write.space, {std::string(prefix), write.key}});
+  }
+}
+
+bool Upkeep::is_large(const store::Garbage& erased) {
+  return data_.approximate_bytes({{erased.interval, erased.space}}) >= kBulkFlushes * flush_bytes_;
+}
+
+/// LevelDB never frees the head of one busy queue by itself, and its few keys do not add up to
+/// kCompactAfterErased before the disk is full.
+std::optional<store::Garbage> Upkeep::next_bulk(std::uint64_t now_ms) {
+  while (now_ms >= bulk_not_before_ms_ && !bulk_.empty()) {
+    // In turn: a prefix that is always large must not keep those behind it waiting.
+    const auto next = bulk_.upper_bound(bulk_measured_);
+    auto one = bulk_.extract(next == bulk_.end() ? bulk_.begin() : next);
+    bulk_measured_ = std::move(one.key());
+    if (is_large(one.mapped())) return std::move(one.mapped());
+  }
+  return std::nullopt;
 }
 
 bool Upkeep::is_quiet(std::uint64_t now_ms) const {
@@ -124,7 +156,10 @@ void Upkeep::tidy_more(std::uint64_t now_ms, bool disk_is_full) {
       }
     }
   }
-  if (!to_compact_.empty()) {
+  bulk_under_way_ = next_bulk(now_ms);
+  if (bulk_under_way_) {
+    ready_.tidy = Tidy{bulk_under_way_};
+  } else if (!to_compact_.empty()) {
     ready_.tidy = Tidy{std::move(to_compact_.back())};
     to_compact_.pop_back();
   } else if (is_quiet(now_ms) && data_.counters().garbage_intervals > 0) {
@@ -138,6 +173,12 @@ void Upkeep::tidy_more(std::uint64_t now_ms, bool disk_is_full) {
 
 void Upkeep::tidied(std::optional<store::Garbage> worth, std::uint64_t now_ms) {
   is_tidying_ = false;
+  if (bulk_under_way_) {
+    // It was in vain if a backup still reads the erased records, or if many between them are alive.
+    const std::uint64_t pauses = is_large(*bulk_under_way_) ? kCompactShare : 1;
+    bulk_not_before_ms_ = now_ms + pauses * (now_ms - piece_began_ms_);
+    return;
+  }
   compact_ms_ += now_ms - piece_began_ms_;
   compact_not_before_ms_ = std::max(compact_not_before_ms_, now_ms + kCompactShare * compact_ms_);
   if (worth) to_compact_.push_back(std::move(*worth));

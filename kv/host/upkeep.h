@@ -5,7 +5,10 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
+#include <string>
+#include <string_view>
 #include <vector>
 
 #include "kv/host/ready.h"
@@ -28,6 +31,8 @@ class Upkeep {
   void begin(const range::StoreHost& host, std::uint64_t now_ms);
   void logged(const store::WriteSet& set, std::uint64_t now_ms);
   void applied(const store::DataBatch& batch);
+  /// `prefix`: see Replica::bulk_prefix().
+  void erased_bulk(const store::DataWrite& write, std::string_view prefix);
   void tick(std::uint64_t now_ms, bool disk_is_full);
   /// In place of tick(), for data in memory. True: flush it now, which costs nothing.
   bool tick_in_memory(std::uint64_t now_ms);
@@ -46,6 +51,8 @@ class Upkeep {
   bool is_quiet(std::uint64_t now_ms) const;
   void maybe_trim(std::uint64_t now_ms);
   bool is_worth_compacting(std::uint64_t now_ms, bool disk_is_full);
+  bool is_large(const store::Garbage& erased);
+  std::optional<store::Garbage> next_bulk(std::uint64_t now_ms);
 
   store::DataStore& data_;
   Ready& ready_;
@@ -63,6 +70,11 @@ class Upkeep {
   std::uint64_t compact_ms_ = 0;  // spent on it since it began
   std::uint64_t compact_not_before_ms_ = 0;
   std::uint64_t piece_began_ms_ = 0;
+  // By prefix, up to the last erased key: the intervals that have grown since they were measured.
+  std::map<std::string, store::Garbage, std::less<>> bulk_;
+  std::string bulk_measured_;  // the last prefix
+  std::optional<store::Garbage> bulk_under_way_;
+  std::uint64_t bulk_not_before_ms_ = 0;
 };
 
 }  // namespace skald::host

@@ -9,7 +9,7 @@ namespace {
 /// A sum that halves every kHalfLifeUs levels out at this many seconds of a steady rate.
 constexpr double kSecondsOfSum = static_cast<double>(kHalfLifeUs) / 1e6 / 0.6931471805599453;
 
-/// A split by size gives each half at least one part in so many. Otherwise a single large queue
+/// A split gives each half at least one part in so many. Otherwise a single large or busy queue
 /// would have its range split again and again.
 constexpr std::uint64_t kSmallestShare = 8;
 
@@ -59,7 +59,7 @@ LoadReport LoadMeter::report(const Boundary& boundary, std::uint64_t now_us) {
   std::vector<std::string> sorted = samples_;
   std::sort(sorted.begin(), sorted.end());
   const std::string& middle = sorted[sorted.size() / 2];
-  if (middle > sorted.front()) report.median = middle;
+  if (middle > sorted[sorted.size() / kSmallestShare]) report.median = middle;
   return report;
 }
 

@@ -75,16 +75,11 @@ Decision Judge::decide_slowly(Access& access, Action action, std::string_view cl
 Decision Judge::decide(const Identity& identity, Action action, std::string_view client_id,
                        std::string_view topic) {
   if (!knows_absent_clients()) return Decision::unknown;
-  return files_allow(identity, action, client_id, topic) ? Decision::allowed : Decision::denied;
+  return compile(identity, client_id)->allows(action, topic) ? Decision::allowed : Decision::denied;
 }
 
 bool Judge::knows_absent_clients() const {
   return !directory_ || (!directory_->has_vouchers() && !directory_->has_rights_service());
-}
-
-bool Judge::files_allow(const Identity& identity, Action action, std::string_view client_id,
-                        std::string_view topic) {
-  return compile(identity, client_id)->allows(action, topic);
 }
 
 }  // namespace skald::auth

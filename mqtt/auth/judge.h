@@ -55,9 +55,11 @@ class Judge {
                   std::string_view topic);
   /// False if decide() would always answer `unknown` for sessions without a connection.
   bool knows_absent_clients() const;
-  /// Decides by the rules of the files alone, without tokens and services.
-  bool files_allow(const Identity& identity, Action action, std::string_view client_id,
-                   std::string_view topic);
+  /// Whether the client may receive every topic of a filter that it may subscribe to. An HTTP
+  /// service has said so by allowing the subscription.
+  bool receives_all(Access& access, std::string_view client_id, std::string_view filter) {
+    return access.service || rights_of(access, client_id).receives_all(filter);
+  }
   /// False if decide() would allow the client everything, and need not be called.
   bool restricts(Access& access, std::string_view client_id) {
     return access.service || !rights_of(access, client_id).everything();

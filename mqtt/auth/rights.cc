@@ -79,7 +79,8 @@ std::string widened(std::string_view filter, const Placeholders& marks, std::siz
 }  // namespace
 
 std::string_view rule_problem(std::string_view filter) {
-  if (filter.starts_with("$share/")) return "rules are about topics: leave $share/<group>/ out";
+  if (topic::is_shared(filter))
+    return "rules are about topics: leave $share/<group>/ out, also $oshare/ and $queue/";
   const topic::Refusal refusal = topic::check_plain_filter(filter);
   return refusal == topic::Refusal::none ? std::string_view{} : topic::to_string(refusal);
 }
@@ -167,6 +168,17 @@ bool Rights::may_subscribe(std::string_view filter) const {
     if (std::ranges::any_of(rules.deny_exactly, equals)) return false;
     if (std::ranges::any_of(rules.allow, allows)) return true;
     if (std::ranges::any_of(rules.allow_exactly, equals)) return true;
+  }
+  return false;
+}
+
+bool Rights::receives_all(std::string_view filter) const {
+  const auto denies = [filter](const std::string& one) { return overlaps(one, filter); };
+  const auto allows = [filter](const std::string& one) { return covers(one, filter); };
+  if (everything_) return true;
+  for (const Stage& stage : stages_) {
+    if (std::ranges::any_of(stage.receive.deny, denies)) return false;
+    if (std::ranges::any_of(stage.receive.allow, allows)) return true;
   }
   return false;
 }

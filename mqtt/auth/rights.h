@@ -77,6 +77,8 @@ class Rights {
 
   /// `topic`: a topic name, or for Action::subscribe a filter without $share/.
   bool allows(Action action, std::string_view topic) const;
+  /// Whether the client may receive every topic that matches the filter.
+  bool receives_all(std::string_view filter) const;
 
  private:
   struct Filters {

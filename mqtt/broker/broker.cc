@@ -42,32 +42,29 @@ Broker::Broker(const Node& node, std::uint16_t loop, mqtt::TimeMs now_ms)
       departures_(loop_, inbox_),
       attachments_(loop_, inbox_, departures_),
       sessions_(loop_, inbox_, feeds_),
-      nodes_(loop_),
-      publishes_(loop_, {.limits = tenant_limits_,
-                         .stored_limits = stored_limits_,
-                         .inbox = inbox_,
-                         .departures = departures_,
-                         .sessions = sessions_,
-                         .nodes = nodes_}),
       held_(loop_, {.stored_limits = stored_limits_,
                     .inbox = inbox_,
-                    .departures = departures_,
+                    .open = open_,
                     .publishes = publishes_}),
       subscriptions_(loop_, {.limits = tenant_limits_,
                              .inbox = inbox_,
                              .departures = departures_,
                              .feeds = feeds_,
-                             .sys = sys_}),
+                             .sys = sys_,
+                             .queues = queues_,
+                             .consumers = consumers_}),
       drain_(node.loops),
       read_buffer_(new char[Connection::kCarryMax + Connection::kReadSize]),
       last_tick_ms_(loop_.now_ms) {
   take_options(node.options);
-  loop_.dispatch.on_unplaced([this](const auto& message) { return lease_.hold(message); });
+  lease_.set_lacks_routes(old_members_.convert() || declared_.holds_clients());
 }
 
 void Broker::take_options(const config::Options& options) {
   tenant_limits_.set(options);
   stored_limits_.set(options);
+  appends_.set(options);
+  declared_.set(options);
   loop_.rights.set_bridges(options.bridges);
   attachments_.set_foreign_session(options.auth.foreign_session);
   const bool restricts = loop_.authority.directory().restricts();
@@ -85,37 +82,31 @@ void Broker::tick(std::uint64_t now_us) {
   loop_.dispatch.back_pressure().tick(loop_.now_ms);
   loop_.tick_traces();
   loop_.rights.tick();
-  for (const session::SharedMessage& message : std::exchange(loop_.workspace.denied_shared, {})) {
-    loop_.dispatch.redispatch(message, loop_.now_ms);
-    publishes_.insert_unawaited();
-  }
   subscriptions_.tick();
   inbox_.tick(now_us);
   held_.tick(now_us);
   sessions_.tick();
   connections_.wake_rested();
   feeds_.tick();
-  publishes_.tick();
+  inserts_.tick();
+  appends_.tick();
+  consumers_.tick();
   attachments_.tick();
   stalled_.tick();
   overdue_.tick();
   nodes_.tick(now_us);
   remote_holds_.tick(now_us);
-  publishes_.pass_on(nodes_.take_orphans());
-  settle_nodes();
   send_away(drain_.due(loop_.now_ms), "an operator drains the node");
   if (lease_.sends_clients_away())
     send_away(SIZE_MAX, "this node reaches no majority of its cluster");
 }
 
 void Broker::tick_lease() {
+  declared_.tick();
+  lease_.set_lacks_routes(old_members_.convert() || declared_.holds_clients());
   for (const wire::LoopFrame& frame : lease_.take_frames()) hear(frame);
   for (const auto& [key, will] : lease_.take_wills()) held_.publish_will(key.second, will);
   lease_.tick();
-  for (const session::SharedMessage& message : lease_.take_shared()) {
-    loop_.dispatch.redispatch(message, loop_.now_ms);
-    publishes_.insert_unawaited();
-  }
 }
 
 /// Their persistent sessions go on elsewhere, and their wills wait for them as when the node stops.
@@ -197,7 +188,7 @@ void Broker::accept_session(Connection& connection, const inbox::SessionState* s
   loop_.dispatch.add(session, connection.session_id);
   loop_.node.journal.accepted(loop_.now_ms, connection, connection.identity()->user, clean);
   if (state == nullptr) return;
-  subscriptions_.announce(connection, true);
+  consumers_.resume(connection);
   sys_.resume(connection);
   feeds_.resume(connection);
   sessions_.collect(connection);
@@ -213,19 +204,16 @@ void Broker::session_over(Connection& connection) {
     --stats.clients;
     if (connection.visits) --stats.in_memory_sessions;
     sys_.leave(connection);
+    consumers_.drop(connection);
     subscriptions_.drop_all(session);
     loop_.dispatch.remove(session);
     feeds_.drop(connection.session_id);
     held_.drop(connection.session_id);
-    for (const session::SharedMessage& message : session.take_unfinished_shared()) {
-      if (!SKALD_GUARD(Guard::kUnfinishedGoOn)) break;
-      loop_.dispatch.redispatch(message, loop_.now_ms);
-    }
-    publishes_.insert_unawaited();
+    session.drop_queued();
+    publishes_.send_rest();
   }
   if (connection.attached && session.persistent()) {  // its inbox hears all before it is detached
     sessions_.leave(connection);
-    subscriptions_.announce(connection, false);
   }
   const bool sent_away = session.end() == End::shutting_down;
   attachments_.detach(connection, sent_away);
@@ -243,30 +231,27 @@ void Broker::publish(Connection& from) {
   if (right != auth::Decision::allowed) {
     if (right == auth::Decision::unknown) return from.close_without_rights();
     loop_.stats.refused(EventKind::pub_action_disallow, session.tenant(), from, publication.topic);
-    publishes_.refuse(from, ReasonCode::not_authorized, "the client has no right to publish it");
+    open_.refuse(session, ReasonCode::not_authorized, "the client has no right to publish it");
     return;
   }
   if (session.limits().metered && !tenant_limits_.within_rates(publication)) [[unlikely]] {
     loop_.stats.refused(EventKind::out_of_tenant_resource, session.tenant(), from, "publish rate");
-    publishes_.refuse(from, ReasonCode::quota_exceeded, "a rate of the tenant is used up");
+    open_.refuse(session, ReasonCode::quota_exceeded, "a rate of the tenant is used up");
     return;
   }
-  if (publishes_.is_refused_by_disk(session)) return publishes_.refuse_by_disk(from);
+  if (publishes_.is_refused_by_disk(session)) return publishes_.refuse_by_disk(session);
   if (held_.must_hold(session)) {
     held_.hold(from);
     return;
   }
-  if (session.persistent() && session.accepted_before()) return publishes_.hand_out_again(from);
+  if (session.persistent() && session.accepted_before()) return publishes_.hand_out_again(session);
   const dispatch::PublishResult result =
       from.peer().queue ? loop_.dispatch.put_into(from.peer().queue, publication)
                         : loop_.dispatch.publish(publication, &session, loop_.now_ms);
-  const bool awaited = result.pending || (result.awaits_nodes && SKALD_GUARD(Guard::kNodesAwaited));
-  if (!awaited || !SKALD_GUARD(Guard::kAckStored)) {
+  if (!result.pending && !result.awaits_nodes) {
     session.acknowledge(result.matched ? ReasonCode::success : ReasonCode::no_matching_subscribers);
   } else {
-    InsertWait wait{.session = from.session_id};
-    if (publication.info.qos != codec::QoS::at_most_once) wait.ticket = session.defer_acknowledge();
-    publishes_.insert(publication, &from, std::move(wait));
+    publishes_.send(session, result);
   }
   if (publication.shared) publication.shared = {};
   loop_.settle_pressed(session);
@@ -275,6 +260,7 @@ void Broker::publish(Connection& from) {
 /// Packets of a client take effect in the order in which it sent them: a subscription does not
 /// overtake publishes that have to be stored first.
 void Broker::subscribe(Connection& from) {
+  appends_.send_rest();
   const bool waits = SKALD_GUARD(Guard::kSubscribeBehindHeld) && held_.put_behind(from);
   if (!waits) subscriptions_.change(from);
 }
@@ -282,7 +268,8 @@ void Broker::subscribe(Connection& from) {
 void Broker::burst_done(Connection& from) {
   Session& session = from.session();
   if (loop_.dispatch.has_batches()) loop_.send_batches(&session);
-  if (loop_.dispatch.has_to_nodes()) nodes_.send(false);
+  if (loop_.dispatch.has_to_nodes()) nodes_.send_rest();
+  publishes_.burst_done();
   if (!loop_.node.is_alone()) nodes_.burst_done(from);
   if (session.persistent()) sessions_.collect(from);
   if (!session.output().empty()) loop_.dispatch.mark_dirty(session);
@@ -293,6 +280,7 @@ void Broker::progressed(Connection& session) {
   if (loop_.dispatch.back_pressure().receivers_behind() > 0 || session.session().slow()) {
     loop_.dispatch.back_pressure().progressed(session.session());
   }
+  if (session.consumes) consumers_.progressed(session.session());
   if (feeds_.size() > 0) feeds_.ready(session.session_id);
   if (session.session().persistent()) sessions_.collect(session);
 }
@@ -302,7 +290,7 @@ void Broker::progressed(Connection& session) {
 void Broker::on_inbox_replies(const Replies& replies) {
   inbox_.on_replies(replies);
   send_requests();
-  settle_nodes();  // another member of a group has got a message instead of a node
+  nodes_.settle();
 }
 
 void Broker::on_inbox_batch(const InboxBatch& inbox_batch) {
@@ -311,14 +299,13 @@ void Broker::on_inbox_batch(const InboxBatch& inbox_batch) {
   for (const inbox::Waiting& one : inbox_batch.waiting) sessions_.heard_of(one);
   for (const inbox::Evict& one : inbox_batch.evictions) attachments_.evict(one);
   for (const inbox::Settled& one : inbox_batch.settled) attachments_.settled(one.owner.session);
+  for (const queue::Claims& claims : inbox_batch.claims) consumers_.hear(claims);
+  for (const queue::Transfer& one : inbox_batch.transfers) intents_.transfer(one);
+  for (const auto& [range, one] : inbox_batch.reroutes) intents_.reroute(range, one);
+  for (const auto& [range, one] : inbox_batch.resignations) intents_.resign(range, one);
   for (const auto& [range, will] : inbox_batch.wills) {
     if (!lease_.hold(range, will)) held_.publish_will(range, will);
   }
-}
-
-void Broker::on_batch(const dispatch::LoopBatch& batch) {
-  loop_.receive(batch);
-  publishes_.insert_unawaited();
 }
 
 void Broker::on_credit(const dispatch::Credit& credit) {
@@ -332,21 +319,10 @@ void Broker::on_frame(const wire::LoopFrame& frame) {
 void Broker::hear(const wire::LoopFrame& frame) {
   if (const auto* batch = std::get_if<wire::DeliveryBatch>(&frame)) {
     nodes_.on_batch(*batch);
-    publishes_.insert_unawaited();
   } else if (const auto* ack = std::get_if<wire::DeliveryAck>(&frame)) {
     nodes_.on_ack(*ack);
-    settle_nodes();
-  } else if (const auto* held = std::get_if<wire::HeldList>(&frame)) {
-    remote_holds_.on_list(*held);
   } else {
-    nodes_.on_open(std::get<wire::OpenList>(frame));
-  }
-}
-
-/// Publishes that waited for other nodes only.
-void Broker::settle_nodes() {
-  for (const NodeDeliveries::Settled& one : nodes_.take_settled()) {
-    publishes_.settle(one.wait, one.reason);
+    remote_holds_.on_list(std::get<wire::HeldList>(frame));
   }
 }
 
@@ -368,6 +344,7 @@ void Broker::on_fetched(const MessagesFetched& fetched) {
 /// Answers may lead to new requests.
 void Broker::send_requests() {
   for (;;) {
+    appends_.send_rest();
     const std::vector<inbox::Completion> answered = inbox_.send();
     if (answered.empty()) return;
     for (const inbox::Completion& completion : answered) {
@@ -393,8 +370,9 @@ void Broker::end_round() {
     connections_.end_buried();
   } while (connections_.has_buried() || !loop_.dispatch.dirty().empty());
   if (loop_.dispatch.has_batches()) loop_.send_batches(nullptr);  // what ended sessions left
-  publishes_.insert_unawaited();
+  consumers_.end_round();
   held_.round();
+  publishes_.send_rest();
   attachments_.admit(subscriptions_.size() + held_.size() > kBusyAcks);
   send_requests();
   if (loop_.dispatch.has_batches()) loop_.send_batches(nullptr);
@@ -447,8 +425,8 @@ LoopLoad Broker::load() {
           .feeds = feeds_.size(),
           .fed_lately = feeds_.order().size(),
           .handed_out = loop_.dispatch.handed_out(),
-          .receivers_behind =
-              loop_.dispatch.back_pressure().receivers_behind() + inbox_.throttle().watched(),
+          .receivers_behind = loop_.dispatch.back_pressure().receivers_behind() +
+                              inbox_.throttle().watched() + appends_.behind(),
           .publishers_held = loop_.dispatch.back_pressure().publishers_held(),
           .slow_receivers_total = loop_.dispatch.back_pressure().slow_receivers_total() +
                                   inbox_.throttle().slow_total(),
@@ -458,13 +436,11 @@ LoopLoad Broker::load() {
           .delivery_channel_dropped_total = nodes_.dropped(),
           .frames_held = lease_.frames(),
           .clients_held = connections_.unleased(),
-          .wills_held = lease_.wills(),
-          .shared_held = lease_.shared()};
+          .wills_held = lease_.wills()};
 }
 
 void Broker::stop() {
   stopping_ = true;
-  loop_.dispatch.stop();
   for (Connection* session : connections_.all()) {
     if (session->has_left()) {  // the node does not send this client away: its will is due
       session->lost();

@@ -23,10 +23,14 @@
 #include "mqtt/broker/connections/stalled_clients.h"
 #include "mqtt/broker/loop_state.h"
 #include "mqtt/broker/publishing/held_publishes.h"
-#include "mqtt/broker/publishing/inbox_publishes.h"
+#include "mqtt/broker/publishing/inbox_inserts.h"
 #include "mqtt/broker/publishing/lease_barrier.h"
 #include "mqtt/broker/publishing/node_deliveries.h"
 #include "mqtt/broker/publishing/remote_holds.h"
+#include "mqtt/broker/queues/consumers.h"
+#include "mqtt/broker/queues/declared_queues.h"
+#include "mqtt/broker/queues/old_members.h"
+#include "mqtt/broker/queues/queue_intents.h"
 #include "mqtt/broker/sessions/attachments.h"
 #include "mqtt/broker/sessions/departures.h"
 #include "mqtt/broker/sessions/inbox_calls.h"
@@ -113,8 +117,11 @@ class Broker {
   void on_lapsed(std::vector<LivenessEpoch> epochs) { attachments_.lapsed(std::move(epochs)); }
   void on_state(const SessionStateFound& found) { attachments_.on_state(found); }
   void on_fetched(const MessagesFetched& fetched);
-  void on_routes(const RouteAnswers& answers) { subscriptions_.on_answers(answers); }
-  void on_batch(const dispatch::LoopBatch& batch);
+  void on_routes(const RouteAnswers& answers) {
+    subscriptions_.on_answers(answers);
+    queues_.on_answers(answers);
+  }
+  void on_batch(const dispatch::LoopBatch& batch) { loop_.receive(batch); }
   /// From loops of other nodes.
   void on_frame(const wire::LoopFrame& frame);
   /// A connection to the node stands again.
@@ -131,7 +138,10 @@ class Broker {
   /// Every TimingWheel::kTickMs. `now_us`: of a clock that never steps.
   void tick(std::uint64_t now_us);
   /// See Ready.
-  void tick_throttle(std::uint64_t now_us) { inbox_.tick_throttle(now_us); }
+  void tick_throttle(std::uint64_t now_us) {
+    inbox_.tick_throttle(now_us);
+    appends_.watch();
+  }
   void feed() { feeds_.round(); }
 
   /// The end of a round, in which there may have been several inputs: flushes the sessions that
@@ -150,6 +160,8 @@ class Broker {
 
   /// For questions of operators.
   Connections& connections() { return connections_; }
+  QueueCalls& queues() { return queues_; }
+  DeclaredQueues& declared_queues() { return declared_; }
   trace::Tracer::Answer read_trace(const trace::Subject& subject, std::uint64_t after) {
     return loop_.read_trace(subject, after);
   }
@@ -165,7 +177,6 @@ class Broker {
   void take_options(const config::Options& options);
   LoopLoad load();
   void send_requests();
-  void settle_nodes();
 
   // The part that has asked an inbox, by the kind of its wait.
   Attachments& asker(const AttachWait&) { return attachments_; }
@@ -173,7 +184,8 @@ class Broker {
   Subscriptions& asker(const SubscribeWait&) { return subscriptions_; }
   Subscriptions& asker(const UnsubscribeWait&) { return subscriptions_; }
   HeldPublishes& asker(const AcceptWait&) { return held_; }
-  InboxPublishes& asker(const InsertWait&) { return publishes_; }
+  InboxInserts& asker(const InsertWait&) { return inserts_; }
+  QueueCalls& asker(const QueueWait&) { return queues_; }
   PersistentSessions& asker(const ReceivedWait&) { return sessions_; }
   PersistentSessions& asker(const ReleaseWait&) { return sessions_; }
   RetainedFeeds& asker(const FeedWait&) { return feeds_; }
@@ -192,9 +204,17 @@ class Broker {
   Departures departures_;
   Attachments attachments_;
   PersistentSessions sessions_;
-  NodeDeliveries nodes_;
+  OpenPublishes open_{loop_, departures_, sessions_};
+  NodeDeliveries nodes_{loop_, open_};
   RemoteHolds remote_holds_{loop_};
-  InboxPublishes publishes_;
+  InboxInserts inserts_{loop_, {tenant_limits_, stored_limits_, inbox_, open_}};
+  QueueCalls queues_{loop_, inbox_};
+  QueueAppends appends_{loop_, queues_, open_, stored_limits_};
+  QueueIntents intents_{loop_, queues_, appends_};
+  OldMembers old_members_{loop_, queues_};
+  DeclaredQueues declared_{loop_, queues_};
+  Consumers consumers_{loop_, queues_, departures_};
+  Publishes publishes_{loop_, open_, {&nodes_, &inserts_, &appends_}};
   HeldPublishes held_;
   Subscriptions subscriptions_;
 

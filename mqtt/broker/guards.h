@@ -21,8 +21,6 @@ namespace skald::broker {
   X(211, SubscribeBehindHeld, "SUBSCRIBE waits behind publishes that are being stored", "I4")     \
   X(212, FedNotLive, "what a new subscription is fed does not come live", "I4")                   \
   X(213, FeedGoesOn, "a session that comes back gets the rest of its retained messages", "I4")    \
-  X(214, UnfinishedGoOn, "another member gets what a shared subscriber has not finished", "I9")   \
-  X(215, RefusedGoOn, "another member gets what an inbox of the group has refused", "I9")         \
   X(216, ChangesInOrder, "changes of one filter are carried out one after the other", "I7")       \
   X(218, EndedRoutesGo, "the routes of an ended session are removed", "liveness")                 \
   X(219, CleanHasNoWill, "DISCONNECT takes the will away", "I8")                                  \
@@ -44,7 +42,6 @@ namespace skald::broker {
   X(237, SweptWhole, "the end of a liveness epoch is repeated until no route of it is left",      \
     "ended liveness epochs")                                                                      \
   X(238, EndedStops, "a node whose liveness epoch was ended acts for nobody", "I6")               \
-  X(239, LostOrphans, "another member gets what a node that ended had for a group", "I9")         \
   X(240, QueuesTold, "a session hears of messages whose delivery was lost", "I1")                 \
   X(241, EvictedAgain, "an eviction that was lost is repeated", "I6")                             \
   X(242, EndedUnheard, "what comes late from an ended liveness epoch is not handed out", "I2")    \
@@ -55,7 +52,6 @@ namespace skald::broker {
     "I4")                                                                                         \
   X(247, FramesLeased, "after a standstill, takeovers come before messages of other nodes", "I6") \
   X(248, EndedReadsNothing, "a liveness epoch that may have ended reads no queue", "I2")          \
-  X(249, SharedLeased, "a group is not taken for empty by stale routes", "I9")                    \
   X(250, StateAgain, "the state of a session is asked of the next leader, too", "liveness")       \
   X(251, StopAwaitsChannels, "a stop waits for publishes to other nodes", "I1")                   \
   X(252, HeldAcrossNodes, "a receiver that is behind holds publishers of other nodes", "P8")      \

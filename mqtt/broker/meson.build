@@ -3,26 +3,29 @@ broker_dependencies = [config, store, range, route, landscape, liveness, auth, b
 broker_sources = files('sessions/attachments.cc', 'broker.cc', 'connections/connection.cc',
   'connections/connection_login.cc', 'connections/connections.cc', 'connections/stalled_clients.cc',
   'sessions/admission.cc', 'sessions/departures.cc', 'monitoring/events.cc',
-  'publishing/held_publishes.cc', 'sessions/inbox_calls.cc', 'publishing/inbox_publishes.cc',
+  'publishing/held_publishes.cc', 'sessions/inbox_calls.cc', 'publishing/inbox_inserts.cc',
   'publishing/lease_barrier.cc', 'access/loop_authority.cc', 'monitoring/loop_stats.cc',
   'access/loop_rights.cc', 'loop_state.cc', 'publishing/node_deliveries.cc',
-  'publishing/remote_holds.cc',
+  'publishing/remote_holds.cc', 'publishing/open_publishes.cc', 'publishing/publishes.cc',
+  'queues/consumer.cc', 'queues/consumers.cc', 'queues/old_members.cc', 'queues/queue_appends.cc',
+  'queues/queue_calls.cc', 'queues/queue_intents.cc', 'queues/declared_queues.cc',
   'sessions/persistent_sessions.cc', 'sessions/restored_sessions.cc',
   'subscriptions/retained_feeds.cc', 'subscriptions/retained_order.cc',
   'subscriptions/route_keeper.cc', 'access/stored_limits.cc',
   'connections/overdue_answers.cc', 'subscriptions/subscription_changes.cc',
-  'subscriptions/subscriptions.cc', 'subscriptions/sys_feed.cc', 'access/tenant_limits.cc')
+  'subscriptions/subscriptions.cc', 'subscriptions/sys_feed.cc', 'access/tenant_limits.cc',
+  'queues/restored_queues.cc')
 # In a few large units: most of what each file compiles is the same headers.
 broker_lib = static_library('skald_broker', broker_sources,
   include_directories: root, implicit_include_directories: false,
   cpp_pch: 'pch/broker_pch.h', dependencies: broker_dependencies, cpp_args: unit_args,
-  override_options: ['unity=on', 'unity_size=7'])
+  override_options: ['unity=on', 'unity_size=8'])
 broker = declare_dependency(link_with: broker_lib, dependencies: broker_dependencies)
 # The same with guards that a test can switch off (config/base/guard.h).
 broker_sabotage_lib = static_library('skald_broker_sabotage', broker_sources,
   include_directories: root, implicit_include_directories: false,
   cpp_pch: 'pch/broker_pch.h', dependencies: broker_dependencies,
   cpp_args: ['-DSKALD_SABOTAGE', unit_args],
-  override_options: ['unity=on', 'unity_size=7'], build_by_default: false)
+  override_options: ['unity=on', 'unity_size=8'], build_by_default: false)
 broker_sabotage = declare_dependency(link_with: broker_sabotage_lib,
   dependencies: broker_dependencies)

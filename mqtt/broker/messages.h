@@ -34,17 +34,15 @@ struct RouteRequest {
   enum class Kind : std::uint8_t {
     subscribe,    // this loop wants the filter
     unsubscribe,  // it no longer does
-    add,          // `receiver`: of a shared group, or an inbox
+    add,          // `receiver`: an inbox, a queue, or a member of a group
     remove,
-    attend,  // see dist::RouteChange
   };
   Kind kind = Kind::subscribe;
   std::string_view tenant;  // interned
   std::string filter;       // without $share/<group>/
   std::uint64_t token = 0;  // of all but unsubscribe: comes back in RouteAnswers; 0: nobody waits
   dist::Receiver receiver;  // of add and remove
-  std::uint32_t max_members = 0;  // of add: see dist::RouteChange
-  bool leaves_tombstone = false;  // of remove, likewise
+  bool leaves_tombstone = false;  // of remove: see dist::RouteChange
 };
 struct RouteRequests {
   std::uint16_t loop = 0;
@@ -74,10 +72,16 @@ struct InboxBatch {
   std::vector<inbox::Settled> settled;
   std::vector<inbox::Waiting> waiting;
   std::vector<std::pair<RangeId, inbox::PublishWill>> wills;
+  std::vector<queue::Claims> claims;
+  // For QueueIntents.
+  std::vector<queue::Transfer> transfers;
+  std::vector<std::pair<RangeId, queue::Reroute>> reroutes;
+  std::vector<std::pair<RangeId, inbox::RemoveRoutes>> resignations;
 
   bool empty() const {
     return deliveries.empty() && evictions.empty() && settled.empty() && waiting.empty() &&
-           wills.empty() && ranges.empty();
+           wills.empty() && ranges.empty() && claims.empty() && transfers.empty() &&
+           reroutes.empty() && resignations.empty();
   }
 };
 /// Broker or route keeper -> inbox store: intents that have been carried out.
@@ -98,7 +102,8 @@ struct SessionStateFound {
   std::optional<inbox::SessionState> state;
 };
 /// Broker -> inbox store: messages of the session's queue from `from` on. Answered by
-/// MessagesFetched.
+/// MessagesFetched. With the name of a queue: claims of the consumer with the number `session`,
+/// which come in an InboxBatch, or not at all.
 struct FetchMessages {
   inbox::Name name;
   std::uint64_t session = 0;

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "config/base/notice.h"
 #include "mqtt/auth/login_queue.h"
 #include "mqtt/broker/messages.h"
 #include "mqtt/dispatch/back_pressure.h"
@@ -37,7 +38,6 @@ struct Ready {
   /// repeated later.
   std::vector<wire::DeliveryBatch> delivery_batches;
   std::vector<wire::DeliveryAck> delivery_acks;
-  std::vector<wire::OpenList> open_lists;
   std::vector<wire::HeldList> held_lists;
 
   /// To the route keeper.
@@ -53,6 +53,9 @@ struct Ready {
   /// gone, and what it has published has left.
   std::vector<Evicted> gone_for;
 
+  /// To the log.
+  std::vector<Notice> notices;
+
   /// Broker::feed() is to be called after the messages that wait now.
   bool feed = false;
   /// Broker::tick_throttle() is to be called in inbox::InsertThrottle::kTickUs, once.
@@ -63,7 +66,7 @@ struct Ready {
            credits.empty() && evictions.empty() && gone_for.empty() && !feed && !watch_throttle &&
            logins.empty() && tokens.empty() && questions.empty() && left.empty() &&
            failed_logins == 0 && delivery_batches.empty() && delivery_acks.empty() &&
-           open_lists.empty() && held_lists.empty();
+           held_lists.empty() && notices.empty();
   }
 };
 

@@ -3,6 +3,7 @@
 //
 // mqtt/topic checks the syntax of topic filters; here they are only strings that are not empty.
 #include "mqtt/codec/decode_parts.h"
+#include "mqtt/topic/topic.h"
 
 namespace skald::codec {
 namespace {
@@ -41,7 +42,7 @@ bool read_options(Reader& in, Version version, SubscriptionOptions& out, DecodeE
 bool read_entry(Reader& in, Version version, Subscribe::Entry& entry, DecodeError& error) {
   if (!read_filter(in, entry.filter, error)) return false;
   if (!read_options(in, version, entry.options, error)) return false;
-  if (entry.options.no_local && entry.filter.starts_with("$share/")) {
+  if (entry.options.no_local && topic::is_shared(entry.filter)) {
     return protocol_error(error, "shared subscription with no local [MQTT-3.8.3-4]");
   }
   return true;

@@ -177,10 +177,7 @@ void Dispatch::fill(MatchEntry& entry, std::string_view tenant, std::string_view
   find_receivers(entry, tenant, topic);
   merge_local(entry);
   for (const dist::Matches::SharedGroup& group : entry.routes.groups) {
-    entry.groups.push_back({.key = std::make_shared<const session::GroupKey>(
-                                session::GroupKey{std::string(group.name), group.group->filter}),
-                            .group = group.group});
-    if (inbox_rights_ != nullptr) bar_members(entry.groups.back(), tenant, topic);
+    entry.groups.push_back({group.id, group.group, share::hash_of(tenant, group.id)});
   }
   limit_groups(entry);
 }
@@ -207,14 +204,14 @@ void Dispatch::find_receivers(MatchEntry& entry, std::string_view tenant, std::s
   routes.finish(tenant);
 }
 
-/// The same groups for every publication, on every loop: the first by name.
+/// The same groups for every publication, on every loop: the first by name. Declared queues come
+/// before all others, so that no client can push them out with groups of its own.
 void Dispatch::limit_groups(MatchEntry& entry) const {
   const std::size_t most = last_tenant_.fan_out.max_groups;
   if (most == 0 || entry.groups.size() <= most) return;
-  std::sort(entry.groups.begin(), entry.groups.end(),
-            [](const SharedTarget& a, const SharedTarget& b) {
-              return std::tie(a.key->group, a.key->filter) < std::tie(b.key->group, b.key->filter);
-            });
+  std::ranges::sort(entry.groups, {}, [](const SharedTarget& one) {
+    return std::pair(!(one.group->queue && one.group->queue->declared), one.id);
+  });
   entry.groups_left_out = static_cast<std::uint32_t>(entry.groups.size() - most);
   entry.groups.resize(most);
 }
@@ -249,7 +246,7 @@ void Dispatch::merge_local(MatchEntry& entry) {
 }
 
 PublishResult Dispatch::publish(mqtt::PublicationView& publication, Session* publisher,
-                                mqtt::TimeMs now_ms, std::span<const session::GroupKey> served) {
+                                mqtt::TimeMs now_ms) {
   ++counters_.publications;
   MatchEntry& entry = match(publication.tenant, publication.topic);
   if (workspace_.tracer != nullptr) [[unlikely]]
@@ -263,29 +260,22 @@ PublishResult Dispatch::publish(mqtt::PublicationView& publication, Session* pub
   forms_.reset(publication, now_ms);
   deliver_local(entry, publication, publisher);
   for (LoopMask left = entry.other_loops; left != 0; left &= left - 1) {
-    batch(static_cast<std::uint16_t>(std::countr_zero(left)),
-          {.publication = publication.share(), .group = {}});
+    batch(static_cast<std::uint16_t>(std::countr_zero(left)), {.publication = publication.share()});
   }
-  const std::size_t to_nodes_before = to_nodes_.deliveries.size();
   if (elsewhere) hand_to_nodes(entry.routes.nodes, publication, publisher);
-  const auto awaits_nodes = [&] {
-    return to_nodes_.deliveries.size() != to_nodes_before &&
-           publication.info.qos != QoS::at_most_once;
-  };
-  if (!inboxes_or_groups) return {.matched = true, .awaits_nodes = elsewhere && awaits_nodes()};
-  begin_inboxes();
+  const bool awaits_nodes = elsewhere && publication.info.qos != QoS::at_most_once;
+  if (!inboxes_or_groups) return {.matched = true, .awaits_nodes = awaits_nodes};
   if (entry.routes.inboxes) deliver_to_inboxes(entry.routes.inboxes, publication);
-  for (const SharedTarget& target : entry.groups) {
-    if (!served.empty() && std::ranges::find(served, *target.key) != served.end()) continue;
-    if (!deliver_shared(target, publication, 0, {})) no_member_for(publication, *target.key);
-  }
+  for (const SharedTarget& target : entry.groups) deliver_shared(target, publication, publisher);
   if (entry.groups_left_out != 0) [[unlikely]] {
     fan_out_->left_out(publication.tenant, entry.groups_left_out);
     tell_tracer(publication, trace::What::dropped, {}, "for groups beyond MaxGroupFanout");
   }
   return {.matched = true,
-          .pending = inserts_.size() != inserts_before_,
-          .awaits_nodes = awaits_nodes()};
+          .pending = !inserts_.empty() || !queues_.empty(),
+          .awaits_nodes = awaits_nodes,
+          .only_queues = entry.receivers.empty() && entry.other_loops == 0 && !elsewhere &&
+                         !entry.routes.inboxes};
 }
 
 void Dispatch::deliver_local(const MatchEntry& entry, mqtt::PublicationView& publication,
@@ -339,15 +329,14 @@ void Dispatch::deliver_to_no_local(mqtt::PublicationView& publication, Session& 
   }
 }
 
-bool Dispatch::deliver_to(Session& session, const session::Delivery& delivery) {
-  const Session::Outcome outcome = session.deliver(forms_, delivery);
+void Dispatch::deliver_to(Session& session, const session::Delivery& delivery) {
+  session.deliver(forms_, delivery);
   mark_dirty(session);
   if (!session.pressed &&
       (session.output().size() > options_.flush_from_bytes || session.behind())) {
     session.pressed = true;
     pressed_.push_back(&session);
   }
-  return outcome != Session::Outcome::dropped;
 }
 
 std::vector<Session*> Dispatch::take_pressed() {
@@ -392,14 +381,8 @@ std::vector<std::pair<std::uint16_t, LoopBatch>> Dispatch::take_batches(Session*
 void Dispatch::receive(const LoopItem& item, mqtt::TimeMs now_ms) {
   mqtt::PublicationView publication = mqtt::PublicationView::of(item.publication);
   forms_.reset(publication, now_ms);
-  if (item.member == 0) {
-    deliver_local(match(publication.tenant, publication.topic), publication, nullptr);
-    return;
-  }
-  Session* member = find(item.member);
-  const bool delivered = member != nullptr && hand_to_member(*member, item.group, item.member_qos,
-                                                             item.redispatches, true);
-  if (!delivered) pass_on(item, now_ms);
+  if (item.member.session != 0) return hand_to_member(item.member);
+  deliver_local(match(publication.tenant, publication.topic), publication, nullptr);
 }
 
 void Dispatch::hand_to_nodes(const std::vector<LivenessEpoch>& nodes,
@@ -420,17 +403,14 @@ void Dispatch::take_to_nodes(ToNodes& taken) {
 }
 
 void Dispatch::receive(wire::DeliveryItemView& item, const RemotePublisher& publisher,
-                       session::GroupKeyRef group, mqtt::TimeMs now_ms) {
+                       mqtt::TimeMs now_ms) {
   mqtt::PublicationView& publication = item.publication;
-  if (item.member != 0) {
-    const LoopItem own{.publication = publication.share(),
-                       .member = item.member,
-                       .group = std::move(group),
-                       .redispatches = item.redispatches,
-                       .member_qos = item.member_qos};
-    const std::uint16_t loop = item.member_loop;
-    if (loop != options_.loop && loop < options_.loops) return batch(loop, own);
-    return receive(own, now_ms);
+  if (item.member.session != 0) {
+    const std::uint16_t loop = item.member.loop;
+    if (loop != options_.loop && loop < options_.loops)
+      return batch(loop, {publication.share(), item.member, publisher});
+    forms_.reset(publication, now_ms);
+    return hand_to_member(item.member);
   }
   const MatchEntry& entry = match(publication.tenant, publication.topic);
   // Delivering may change the cache.
@@ -439,7 +419,7 @@ void Dispatch::receive(wire::DeliveryItemView& item, const RemotePublisher& publ
   deliver_local(entry, publication, nullptr);
   for (LoopMask left = other_loops; left != 0; left &= left - 1) {
     batch(static_cast<std::uint16_t>(std::countr_zero(left)),
-          {.publication = publication.share(), .group = {}, .remote = publisher});
+          {.publication = publication.share(), .remote = publisher});
   }
 }
 

@@ -45,10 +45,7 @@ inline constexpr const char* kNoLocal = "its own message, and its subscription h
 /// One publication for another loop of this node.
 struct LoopItem {
   mqtt::PublicationRef publication;
-  std::uint64_t member = 0;    // session of a shared group's member; 0: all subscribers there
-  session::GroupKeyRef group;  // with `member`
-  std::uint32_t redispatches = 0;
-  codec::QoS member_qos = codec::QoS::at_most_once;
+  wire::Member member{};
   RemotePublisher remote{};  // of a publication of another node
 };
 
@@ -63,8 +60,6 @@ struct NodeDelivery {
   LivenessEpoch to;
   std::size_t begin = 0;  // its bytes (wire/delivery_item.h), in ToNodes::bytes
   std::size_t end = 0;
-  // the same, if it is for a member of a shared group
-  std::unique_ptr<wire::DeliveryItem> member{};
 };
 struct ToNodes {
   std::string bytes;
@@ -78,10 +73,12 @@ struct ToNodes {
 /// What became of a publication.
 struct PublishResult {
   bool matched = false;  // somebody has a matching subscription
-  /// Inboxes are to get it: it is the last of inserts(). Its ack waits until they have it.
+  /// Inboxes or queues are to get it: see inserts() and queues(). Its ack waits until they have it.
   bool pending = false;
   /// Other nodes are to get it, at QoS 1 or 2: it is among to_nodes().
   bool awaits_nodes = false;
+  /// Queues are its only receivers. They may have ended while their routes are still there.
+  bool only_queues = false;
 };
 
 class Dispatch {
@@ -112,7 +109,7 @@ class Dispatch {
 
   // -- sessions of this loop ----------------------------------------------------------------------
 
-  /// The session is connected: it may receive as a member of shared groups. `number`: its name on
+  /// The session is connected. `number`: its name on
   /// this loop (Session::number); 0: that of its publisher.
   void add(session::Session& session, std::uint64_t number = 0);
   /// The session is over. The caller has unsubscribed it.
@@ -127,72 +124,56 @@ class Dispatch {
   /// True when it was the loop's last.
   bool unsubscribe(session::Session& session, std::string_view filter);
 
+  /// How a member of a `$share` group takes messages of QoS 0.
+  struct Member {
+    session::Session* session = nullptr;
+    session::Session::Subscription subscription;
+    std::string group;  // its name
+  };
+  /// `group`: share::hash_of. The member is to be removed before its session.
+  void add_member(std::uint64_t group, const Member& member) {
+    members_[{member.session->number, group}] = member;
+  }
+  void remove_member(std::uint64_t group, const session::Session& session) {
+    members_.erase({session.number, group});
+  }
+
+  /// The routes of exactly this filter; null: none. Valid until the next match.
+  const dist::RouteSet* routes_of(std::string_view tenant, std::string_view filter);
+  /// The declared queue of this name; null: none. Valid until the next match.
+  const dist::QueueReceiver* declared(std::string_view tenant, std::string_view name);
+
   // -- publications -------------------------------------------------------------------------------
 
   /// Hands `publication` to everyone. `publisher` is null for wills and for publications of the
-  /// broker itself. `served`: groups that have had it, for a publication that comes again.
+  /// broker itself.
   PublishResult publish(mqtt::PublicationView& publication, session::Session* publisher,
-                        mqtt::TimeMs now_ms, std::span<const session::GroupKey> served = {});
+                        mqtt::TimeMs now_ms);
   /// Into one queue, whatever its client has subscribed to. `inbox`: InboxMatches::named().
   PublishResult put_into(const std::shared_ptr<const dist::InboxMatches>& inbox,
                          mqtt::PublicationView& publication);
-  /// Whether persistent sessions are among its receivers.
+  /// Whether persistent sessions or groups are among its receivers.
   bool reaches_inboxes(std::string_view tenant, std::string_view topic);
-  /// Calls visit(const session::GroupKey&, client id) for each persistent member of its groups.
-  template <class F>
-  void for_each_group_inbox(std::string_view tenant, std::string_view topic, F&& visit) {
-    for (const SharedTarget& target : match(tenant, topic).groups) {
-      for (const auto& entry : target.group->members) {
-        const auto* member = std::get_if<dist::InboxMember>(&entry->member);
-        if (member != nullptr) visit(*target.key, std::string_view(member->inbox.inbox));
-      }
-    }
-  }
   /// From another loop.
   void receive(const LoopItem& item, mqtt::TimeMs now_ms);
-  /// A message that a group member could not finish goes to another one; not matched: there is
-  /// none. Nobody waits for it any more.
-  PublishResult redispatch(const session::SharedMessage& message, mqtt::TimeMs now_ms) {
-    return redispatch(message, {}, now_ms);
-  }
-  /// The same for a member whose inbox has refused an insert (no_inbox, full): with `pending`, who
-  /// waited for that one now waits for the new one. `standing`: that of the member from now on, for
-  /// this message. It decides which members come before another try of this one.
-  PublishResult redispatch(const mqtt::PublicationRef& publication, const SharedInbox& refused,
-                           share::Standing standing, mqtt::TimeMs now_ms);
-  /// The node closes all its clients: none of them is chosen as a member any more.
-  void stop() { stopping_ = true; }
 
   // -- other nodes --------------------------------------------------------------------------------
 
-  /// Messages of publish() and redispatch() for other nodes, in order.
+  /// Messages of publish() for other nodes, in order.
   bool has_to_nodes() const { return !to_nodes_.deliveries.empty(); }
-  /// Some of them are for members of shared groups.
-  bool has_to_members() const {
-    return std::ranges::any_of(to_nodes_.deliveries,
-                               [](const NodeDelivery& one) { return one.member != nullptr; });
-  }
   /// Into `taken`, whose memory is used for the next ones.
   void take_to_nodes(ToNodes& taken);
-  /// A message of another node for clients of this one. `group`: of an item for one member, which
-  /// holds it until it has finished the publication.
-  void receive(wire::DeliveryItemView& item, const RemotePublisher& publisher,
-               session::GroupKeyRef group, mqtt::TimeMs now_ms);
-  /// Nodes that say nothing: members of shared groups there come after all that are connected.
-  void set_silent(std::vector<NodeId> nodes) {
-    silent_nodes_ = std::move(nodes);
-    refusing_.clear();
-  }
-  /// The delivery channel to this liveness epoch takes nothing. Until the next set_silent(),
-  /// members of shared groups there are passed over: their routes may stay for a while after the
-  /// epoch.
-  void refused_by(LivenessEpoch epoch) { refusing_.push_back(epoch); }
+  /// A message of another node for clients of this one.
+  void receive(wire::DeliveryItemView& item, const RemotePublisher& publisher, mqtt::TimeMs now_ms);
+  /// Nodes that say nothing: members of shared groups there come last.
+  void set_silent(std::vector<NodeId> nodes) { silent_nodes_ = std::move(nodes); }
 
-  // -- what persistent sessions get: to be taken after publish, receive, redispatch ---------------
+  // -- what is stored: to be taken after each publish ---------------------------------------------
 
-  /// QoS 1 and 2, in order.
+  /// The queues that get the last publication; to be cleared. Valid until the next match.
+  std::vector<const dist::QueueReceiver*>& queues() { return queues_; }
+  /// QoS 1 and 2; to be cleared.
   std::vector<InboxDelivery>& inserts() { return inserts_; }
-  std::vector<InboxDelivery> take_inserts() { return std::exchange(inserts_, {}); }
   /// QoS 0.
   bool has_unlogged() const { return !unlogged_.empty(); }
   std::vector<InboxDelivery> take_unlogged() { return std::exchange(unlogged_, {}); }
@@ -200,11 +181,6 @@ class Dispatch {
   /// `takes` is asked before a session gets a publish with a retain_number.
   void on_retained(std::function<bool(session::Session&, const mqtt::PublicationView&)> takes) {
     takes_retained_ = std::move(takes);
-  }
-  /// `keep` is offered each message that redispatch() finds no member for, or that would go on
-  /// searching for one. True: the routes may be stale, and it will be tried again.
-  void on_unplaced(std::function<bool(const session::SharedMessage&)> keep) {
-    keep_unplaced_ = std::move(keep);
   }
   std::size_t handed_out() const { return publishes_out_.size() + wills_out_.size(); }
   /// For a delivery at QoS 0 to a persistent session, which no queue deduplicates: whether the
@@ -252,9 +228,8 @@ class Dispatch {
     std::uint64_t matches_made = 0;  // cache misses and entries gone stale
     std::uint64_t no_subscribers = 0;
     std::uint64_t to_other_loops = 0;
-    std::uint64_t to_inboxes = 0;  // publications, and of those to shared groups one a member
-    std::uint64_t redispatched = 0;
-    std::uint64_t shared_undeliverable = 0;  // a group whose members were all gone or full
+    std::uint64_t to_inboxes = 0;            // publications
+    std::uint64_t shared_undeliverable = 0;  // of QoS 0, for a group without a connected member
   };
   const Counters& counters() const { return counters_; }
 
@@ -285,7 +260,6 @@ class Dispatch {
   void find_receivers(MatchEntry& entry, std::string_view tenant, std::string_view topic);
   bool may_receive(std::string_view tenant, std::string_view topic, std::string_view client_id,
                    std::string_view user);
-  void bar_members(SharedTarget& target, std::string_view tenant, std::string_view topic);
   void limit_groups(MatchEntry& entry) const;
   void merge_local(MatchEntry& entry);
   void deliver_local(const MatchEntry& entry, mqtt::PublicationView& publication,
@@ -302,41 +276,22 @@ class Dispatch {
     return info.qos == codec::QoS::exactly_once ? publishes_out_ : wills_out_;
   }
   void deliver_to_no_local(mqtt::PublicationView& publication, session::Session& publisher);
-  bool deliver_to(session::Session& session, const session::Delivery& delivery);
-  /// The members that are not to get a shared message again.
-  struct Excluded {
-    std::uint64_t session = 0;  // of this node
-    Tried tried{};
-  };
-  bool was_searched(const dist::GroupMember& member, std::uint64_t turn) const;
-  void pass_on(const LoopItem& item, mqtt::TimeMs now_ms);
-  bool deliver_shared(const SharedTarget& target, mqtt::PublicationView& publication,
-                      std::uint32_t redispatches, const Excluded& excluded);
-  bool hand_to_member(session::Session& member, const session::GroupKeyRef& group, codec::QoS qos,
-                      std::uint32_t redispatches, bool on_its_way);
-  bool deliver_to_member(const dist::SessionMember& member, const SharedTarget& target,
-                         mqtt::PublicationView& publication, std::uint32_t redispatches);
-  share::Standing standing(const dist::GroupMember& member, codec::QoS qos,
-                           const SharedTarget& target, const std::vector<std::uint64_t>& refused,
-                           const Tried& tried) const;
-  PublishResult redispatch(const session::SharedMessage& message, const Excluded& excluded,
-                           mqtt::TimeMs now_ms);
-  void begin_inboxes();
-  InboxDelivery& delivery_of(mqtt::PublicationView& publication, bool logged);
+  void deliver_to(session::Session& session, const session::Delivery& delivery);
+  void deliver_shared(const SharedTarget& target, mqtt::PublicationView& publication,
+                      const session::Session* publisher);
+  bool is_ready(const dist::SessionMember& member, std::uint64_t group) const;
+  void hand_to_member(const wire::Member& member);
   void deliver_to_inboxes(const std::shared_ptr<const dist::InboxMatches>& matches,
                           mqtt::PublicationView& publication);
-  void deliver_to_member_inbox(const topic::Ref<const dist::GroupMemberEntry>& member,
-                               const SharedTarget& target, mqtt::PublicationView& publication,
-                               std::uint32_t redispatches, const Tried& tried);
   void batch(std::uint16_t loop, LoopItem item);
   void hand_to_nodes(const std::vector<LivenessEpoch>& nodes,
                      const mqtt::PublicationView& publication, const session::Session* publisher);
-  void no_member_for(const mqtt::PublicationView& publication, const session::GroupKey& group);
+  void no_member_for(const mqtt::PublicationView& publication, std::string_view why);
 
   // For those who follow a topic live: traced.cc.
   void trace_match(const MatchEntry& entry, const mqtt::PublicationView& publication,
                    const session::Session* publisher);
-  bool trace_barred(const MatchEntry& entry, const mqtt::PublicationView& publication);
+  bool trace_barred(const mqtt::PublicationView& publication);
   void tell_tracer(const mqtt::PublicationView& publication, trace::What what,
                    std::string_view client, std::string_view reason) const;
 
@@ -367,16 +322,13 @@ class Dispatch {
   LoopMask batched_ = 0;            // loops with something in batches_
   ToNodes to_nodes_;
   std::vector<NodeId> silent_nodes_;
-  std::vector<LivenessEpoch> refusing_;
-  bool stopping_ = false;
+  absl::flat_hash_map<std::pair<std::uint64_t, std::uint64_t>, Member> members_;  // session, group
+  std::vector<const dist::QueueReceiver*> queues_;
   std::vector<InboxDelivery> inserts_;
   std::vector<InboxDelivery> unlogged_;
-  std::size_t inserts_before_ = 0;  // how many there were before the publication at hand
-  std::size_t unlogged_before_ = 0;
   std::function<bool(session::Session&, const mqtt::PublicationView&)> takes_retained_;
   HandedOut publishes_out_;
   HandedOut wills_out_;
-  std::function<bool(const session::SharedMessage&)> keep_unplaced_;
   Counters counters_;
 };
 

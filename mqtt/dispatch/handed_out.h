@@ -33,10 +33,6 @@ class HandedOut {
     const Key key = key_of(info, group);
     return older_.contains(key) || !recent_.insert(key).second;
   }
-  bool has(const mqtt::PublicationInfo& info, std::uint64_t group) const {
-    const Key key = key_of(info, group);
-    return older_.contains(key) || recent_.contains(key);
-  }
   std::size_t size() const { return recent_.size() + older_.size(); }
 
  private:

@@ -20,43 +20,9 @@ bool Dispatch::may_receive(std::string_view tenant, std::string_view topic,
   return ++judged_ > kJudgedMax || inbox_rights_->may_receive(tenant, user, client_id, topic);
 }
 
-/// A message that one member may not read goes to another.
-void Dispatch::bar_members(SharedTarget& target, std::string_view tenant, std::string_view topic) {
-  for (std::size_t i = 0; i < target.group->size(); ++i) {
-    const auto* member = std::get_if<dist::InboxMember>(&(*target.group)[i]);
-    if (member == nullptr || !member->inbox.user) continue;
-    const dist::InboxReceiver& inbox = member->inbox;
-    if (!inbox_rights_->may_take(tenant, *inbox.user, inbox.inbox, topic)) {
-      target.barred.push_back(inbox.inbox);
-    }
-  }
-}
-
-/// The delivery of this kind that the publication has, made now if it is the first.
-InboxDelivery& Dispatch::delivery_of(mqtt::PublicationView& publication, bool logged) {
-  std::vector<InboxDelivery>& deliveries = logged ? inserts_ : unlogged_;
-  const std::size_t before = logged ? inserts_before_ : unlogged_before_;
-  if (deliveries.size() == before) {
-    deliveries.push_back(InboxDelivery(publication.share(), logged));
-  }
-  return deliveries.back();
-}
-
 bool Dispatch::reaches_inboxes(std::string_view tenant, std::string_view topic) {
   const MatchEntry& entry = match(tenant, topic);
-  const auto is_inbox = [](const auto& member) {
-    return std::holds_alternative<dist::InboxMember>(member->member);
-  };
-  return entry.routes.inboxes != nullptr ||
-         std::any_of(entry.groups.begin(), entry.groups.end(), [&](const SharedTarget& target) {
-           const auto& members = target.group->members;
-           return std::any_of(members.begin(), members.end(), is_inbox);
-         });
-}
-
-void Dispatch::begin_inboxes() {
-  inserts_before_ = inserts_.size();
-  unlogged_before_ = unlogged_.size();
+  return entry.routes.inboxes != nullptr || !entry.groups.empty();
 }
 
 /// The inboxes of the publication's own subscriptions.
@@ -79,9 +45,8 @@ void Dispatch::deliver_to_inboxes(const std::shared_ptr<const dist::InboxMatches
                             : matches->reaches(QoS::at_most_once, own) ||
                                   (!to_log && matches->reaches(QoS::at_least_once, own));
     if (!any) continue;
-    InboxDelivery& delivery = delivery_of(publication, logged);
-    delivery.matches_ = matches;
-    delivery.own_ = own;
+    (logged ? inserts_ : unlogged_)
+        .push_back(InboxDelivery(publication.share(), matches, own, logged));
     ++counters_.to_inboxes;
   }
 }
@@ -89,20 +54,8 @@ void Dispatch::deliver_to_inboxes(const std::shared_ptr<const dist::InboxMatches
 PublishResult Dispatch::put_into(const std::shared_ptr<const dist::InboxMatches>& inbox,
                                  mqtt::PublicationView& publication) {
   ++counters_.publications;
-  begin_inboxes();
   deliver_to_inboxes(inbox, publication);
-  return {.matched = true, .pending = inserts_.size() != inserts_before_};
-}
-
-/// The persistent member of a group that was chosen. Its inbox answers later.
-void Dispatch::deliver_to_member_inbox(const topic::Ref<const dist::GroupMemberEntry>& member,
-                                       const SharedTarget& target,
-                                       mqtt::PublicationView& publication,
-                                       std::uint32_t redispatches, const Tried& tried) {
-  const dist::InboxReceiver& inbox = std::get<dist::InboxMember>(member->member).inbox;
-  const bool logged = std::min(inbox.qos, publication.info.qos) != QoS::at_most_once;
-  delivery_of(publication, logged).shared_.push_back({member, target.key, redispatches, tried});
-  ++counters_.to_inboxes;
+  return {.matched = true, .pending = !inserts_.empty()};
 }
 
 }  // namespace skald::dispatch

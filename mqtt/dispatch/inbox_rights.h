@@ -1,7 +1,7 @@
 // Whether persistent sessions may have a topic, connected or not.
 //
 // The dispatch core asks when it matches a topic, so that a message that a session may not read
-// takes no place in its queue, and a shared group gives its messages to members that may have them.
+// takes no place in its queue.
 // Asked again at delivery: rights may go meanwhile. Implemented by broker::LoopRights.
 #pragma once
 
@@ -15,12 +15,6 @@ class InboxRights {
   /// `user`: the owner of the session; empty: anonymous. False only if that is certain.
   virtual bool may_receive(std::string_view tenant, std::string_view user,
                            std::string_view client_id, std::string_view topic) = 0;
-  /// The same for a member of a group. It may err to false, because another member takes the
-  /// message.
-  virtual bool may_take(std::string_view tenant, std::string_view user, std::string_view client_id,
-                        std::string_view topic) {
-    return may_receive(tenant, user, client_id, topic);
-  }
 };
 
 }  // namespace skald::dispatch

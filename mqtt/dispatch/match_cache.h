@@ -32,9 +32,10 @@ struct LocalReceiver {
 };
 
 struct SharedTarget {
-  session::GroupKeyRef key;
-  const dist::Group* group = nullptr;      // kept alive by MatchEntry::routes
-  std::vector<std::string_view> barred{};  // inboxes of members that may not have the topic
+  // Both are kept alive by MatchEntry::routes.
+  std::string_view id;  // of its queue
+  const dist::Group* group = nullptr;
+  std::uint64_t hash = 0;  // share::hash_of
 };
 
 struct MatchVersions {
@@ -109,7 +110,7 @@ class MatchCache {
     bytes_ -= entry.weight;
     entry.weight = entry.receivers.capacity() * sizeof(LocalReceiver) +
                    entry.ids.capacity() * sizeof(std::uint32_t) +
-                   entry.groups.capacity() * (sizeof(SharedTarget) + sizeof(session::GroupKey)) +
+                   entry.groups.capacity() * sizeof(SharedTarget) +
                    entry.routes.nodes.capacity() * sizeof(LivenessEpoch) +
                    (entry.routes.inboxes ? entry.routes.inboxes->size_bytes() : 0);
     bytes_ += entry.weight;

@@ -23,7 +23,7 @@ void Dispatch::trace_match(const MatchEntry& entry, const mqtt::PublicationView&
                            const session::Session* publisher) {
   const std::string_view from =
       publisher == nullptr ? "" : std::string_view(publisher->client_id());
-  const bool barred = inbox_rights_ != nullptr && trace_barred(entry, publication);
+  const bool barred = inbox_rights_ != nullptr && trace_barred(publication);
   const std::size_t nodes = entry.routes.nodes.size();
   if (nodes > 0) {
     tell_tracer(publication, What::passed_on, from,
@@ -39,7 +39,7 @@ void Dispatch::trace_match(const MatchEntry& entry, const mqtt::PublicationView&
 
 /// Persistent sessions without the right to the topic are no part of the match, so it is made once
 /// more. True when there are some.
-bool Dispatch::trace_barred(const MatchEntry& entry, const mqtt::PublicationView& publication) {
+bool Dispatch::trace_barred(const mqtt::PublicationView& publication) {
   bool any = false;
   const auto tell = [&](std::string_view client_id) {
     any = true;
@@ -56,9 +56,6 @@ bool Dispatch::trace_barred(const MatchEntry& entry, const mqtt::PublicationView
       }
     });
   });
-  for (const SharedTarget& target : entry.groups) {
-    for (const std::string_view member : target.barred) tell(member);
-  }
   return any;
 }
 

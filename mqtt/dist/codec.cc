@@ -18,28 +18,25 @@ constexpr std::uint8_t kChange = 1;
 constexpr std::uint8_t kEndEpoch = 2;
 constexpr std::uint8_t kAdd = 1;
 constexpr std::uint8_t kRemove = 2;
-constexpr std::uint8_t kAddWithin = 3;  // with RouteChange::max_members in front
-constexpr std::uint8_t kAttend = 4;
+constexpr std::uint8_t kAddWithin = 3;  // of old logs: an add with a number in front
+constexpr std::uint8_t kAttend = 4;     // of old logs: changes nothing that is read now
 constexpr std::uint8_t kRemoveWithTombstone = 5;
 
 RouteChange::Kind kind_of(std::uint8_t kind) {
   if (kind == kRemove || kind == kRemoveWithTombstone) return RouteChange::Kind::remove;
-  return kind == kAttend ? RouteChange::Kind::attend : RouteChange::Kind::add;
+  return RouteChange::Kind::add;
 }
 
 /// Estimates the size of the route in a command; never too low.
 std::size_t weight(const Route& route) {
   constexpr std::size_t kNumbers = 100;
   std::size_t bytes = kNumbers + route.tenant.size() + route.filter.size();
-  const auto weight_of = [](const InboxReceiver& inbox) {
-    return inbox.inbox.size() + (inbox.user ? inbox.user->size() : 0);
-  };
   if (const auto* inbox = std::get_if<InboxReceiver>(&route.receiver)) {
-    bytes += weight_of(*inbox);
+    bytes += inbox->inbox.size() + (inbox->user ? inbox->user->size() : 0);
   } else if (const auto* group = std::get_if<GroupReceiver>(&route.receiver)) {
     bytes += group->group.size();
-    const auto* member = std::get_if<InboxMember>(&group->member);
-    if (member != nullptr) bytes += weight_of(member->inbox);
+  } else if (const auto* queue = std::get_if<QueueReceiver>(&route.receiver)) {
+    bytes += queue->queue.size();
   }
   return bytes;
 }
@@ -50,18 +47,16 @@ ChangeRoutes read_changes(Reader& reader) {
   if (count > kMaxChanges) reader.fail();
   for (std::uint64_t i = 0; i < count && reader.ok(); ++i) {
     const std::uint8_t kind = reader.u8();
-    const std::uint64_t max_members = kind == kAddWithin ? reader.varint() : 0;
+    if (kind == kAddWithin) reader.varint();
     const std::string_view key = reader.bytes();
     Result<Route> route = decode_route(key, reader.bytes());
-    const bool sound = kind == kAdd || kind_of(kind) != RouteChange::Kind::add ||
-                       (kind == kAddWithin && max_members != 0 && max_members <= UINT32_MAX);
-    if (!sound || !route.ok()) {
+    if (kind < kAdd || kind > kRemoveWithTombstone || !route.ok()) {
       reader.fail();
       break;
     }
+    if (kind == kAttend) continue;
     command.changes.push_back({.kind = kind_of(kind),
                                .route = std::move(*route),
-                               .max_members = static_cast<std::uint32_t>(max_members),
                                .leaves_tombstone = kind == kRemoveWithTombstone});
   }
   return command;
@@ -105,15 +100,10 @@ std::string encode_command(const Command& command) {
   put_u8(out, kChange);
   put_varint(out, changes.size());
   for (const RouteChange& change : changes) {
-    if (change.kind == RouteChange::Kind::attend) {
-      put_u8(out, kAttend);
-    } else if (change.kind == RouteChange::Kind::remove) {
+    if (change.kind == RouteChange::Kind::remove) {
       put_u8(out, change.leaves_tombstone ? kRemoveWithTombstone : kRemove);
-    } else if (change.max_members == 0) {
-      put_u8(out, kAdd);
     } else {
-      put_u8(out, kAddWithin);
-      put_varint(out, change.max_members);
+      put_u8(out, kAdd);
     }
     put_bytes(out, route_key(change.route));
     put_bytes(out, route_value(change.route));

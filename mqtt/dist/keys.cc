@@ -13,6 +13,7 @@ constexpr std::uint8_t kRecordVersion = 1;
 constexpr std::uint8_t kNode = 1;
 constexpr std::uint8_t kInbox = 2;
 constexpr std::uint8_t kMember = 3;
+constexpr std::uint8_t kQueue = 4;
 constexpr std::uint8_t kSession = 1;  // kind of a group member; the other kind is kInbox
 
 constexpr unsigned kRetainAsPublished = 1U << 2;  // beside the QoS
@@ -40,7 +41,10 @@ struct PutIdentity {
     put_u8(out, kInbox);
     put_ordered(out, inbox.inbox);
   }
-  void operator()(const InboxMember& member) const { (*this)(member.inbox); }
+  void operator()(const QueueReceiver& queue) const {
+    put_u8(out, kQueue);
+    put_ordered(out, queue.queue);
+  }
   void operator()(const SessionMember& session) const {
     put_u8(out, kSession);
     put_liveness_epoch(out, session.epoch);
@@ -49,7 +53,7 @@ struct PutIdentity {
   void operator()(const GroupReceiver& group) const {
     put_u8(out, kMember);
     put_ordered(out, group.group);
-    std::visit(*this, group.member);
+    (*this)(group.member);
   }
 };
 
@@ -66,18 +70,16 @@ struct PutRest {
     put_varint(out, inbox.subscription_id);
     if (inbox.user) put_bytes(out, *inbox.user);
   }
-  void operator()(const InboxMember& member) const {
-    (*this)(member.inbox);
-    put_varint(out, member.attached);
-    put_u8(out, member.online() ? 1 : 0);
-    if (member.online()) put_liveness_epoch(out, member.owner);
+  void operator()(const QueueReceiver& queue) const {
+    put_varint(out, queue.incarnation);
+    put_u8(out, queue.declared ? 1 : 0);
   }
   void operator()(const SessionMember& session) const {
     put_varint(out, session.incarnation);
     put_u8(out, static_cast<std::uint8_t>(session.qos));
     put_be16(out, session.loop);
   }
-  void operator()(const GroupReceiver& group) const { std::visit(*this, group.member); }
+  void operator()(const GroupReceiver& group) const { (*this)(group.member); }
 };
 
 codec::QoS qos_of(unsigned qos, Reader& reader) {
@@ -100,21 +102,18 @@ struct ReadRest {
     if (id > UINT32_MAX) reader.fail();
     if ((options & kHasUser) != 0) inbox.user = reader.bytes();
   }
-  void operator()(InboxMember& member) const {
-    (*this)(member.inbox);
-    member.attached = reader.varint();
-    const std::uint8_t online = reader.u8();
-    if (online > 1) reader.fail();
-    if (online == 0) return;
-    member.owner = read_liveness_epoch(reader);
-    if (!member.online()) reader.fail();
+  void operator()(QueueReceiver& queue) const {
+    queue.incarnation = reader.varint();
+    const std::uint8_t declared = reader.u8();
+    if (declared > 1) reader.fail();
+    queue.declared = declared == 1;
   }
   void operator()(SessionMember& session) const {
     session.incarnation = reader.varint();
     session.qos = qos_of(reader.u8(), reader);
     session.loop = reader.be16();
   }
-  void operator()(GroupReceiver& group) const { std::visit(*this, group.member); }
+  void operator()(GroupReceiver& group) const { (*this)(group.member); }
 };
 
 InboxReceiver read_inbox(Reader& reader) {
@@ -123,10 +122,8 @@ InboxReceiver read_inbox(Reader& reader) {
   return inbox;
 }
 
-GroupMember read_member(Reader& reader) {
-  const std::uint8_t kind = reader.u8();
-  if (kind == kInbox) return InboxMember{.inbox = read_inbox(reader), .owner = {}};
-  if (kind != kSession) reader.fail();
+SessionMember read_member(Reader& reader) {
+  if (reader.u8() != kSession) reader.fail();
   SessionMember session;
   session.epoch = read_liveness_epoch(reader);
   session.session = reader.be64();
@@ -140,6 +137,7 @@ Receiver read_receiver(Reader& reader) {
     std::string group = reader.ordered();
     return GroupReceiver{.group = std::move(group), .member = read_member(reader)};
   }
+  if (kind == kQueue) return QueueReceiver{.queue = reader.ordered()};
   if (kind != kNode) reader.fail();
   return NodeReceiver{.epoch = read_liveness_epoch(reader)};
 }
@@ -147,6 +145,7 @@ Receiver read_receiver(Reader& reader) {
 }  // namespace
 
 std::string route_key(const Route& route) {
+  if (route.tenant == OldMember::kTenant) return std::get<InboxReceiver>(route.receiver).inbox;
   std::string key;
   key.reserve(route.tenant.size() + route.filter.size() + 32);
   put_ordered(key, route.tenant);
@@ -159,6 +158,7 @@ std::string route_value(const Route& route) {
   std::string value;
   put_u8(value, kRecordVersion);
   std::visit(PutRest{value}, route.receiver);
+  if (route.tenant == OldMember::kTenant) value.append(2, '\0');  // never attached, not online
   return value;
 }
 
@@ -168,8 +168,22 @@ Result<Route> decode_route_key(std::string_view key) {
   route.tenant = reader.ordered();
   route.filter = reader.ordered();
   route.receiver = read_receiver(reader);
-  if (!reader.done()) return Error{"dist: a route's key cannot be read"};
-  return route;
+  if (reader.done() && route.tenant != OldMember::kTenant) return route;
+  if (!decode_old_member(key)) return Error{"dist: a route's key cannot be read"};
+  return Route{std::string(OldMember::kTenant), std::string(OldMember::kFilter),
+               InboxReceiver{std::string(key)}};
+}
+
+std::optional<OldMember> decode_old_member(std::string_view key) {
+  Reader reader(key);
+  OldMember member;
+  member.tenant = reader.ordered();
+  member.filter = reader.ordered();
+  if (reader.u8() != kMember) return std::nullopt;
+  member.group = reader.ordered();
+  if (reader.u8() != kInbox) return std::nullopt;
+  member.client_id = reader.ordered();
+  return reader.done() ? std::optional(std::move(member)) : std::nullopt;
 }
 
 const std::string& tombstone_prefix() {
@@ -188,6 +202,10 @@ Result<Route> decode_route(std::string_view key, std::string_view value) {
   Reader reader(value);
   reader.version(kRecordVersion);
   std::visit(ReadRest{reader}, route->receiver);
+  if (route->tenant == OldMember::kTenant) {
+    reader.varint();
+    if (reader.u8() != 0) read_liveness_epoch(reader);
+  }
   if (!reader.done()) return unreadable(reader, "value of a route");
   return route;
 }

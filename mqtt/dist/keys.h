@@ -5,12 +5,14 @@
 //   kind 1  node     be64 node | be64 epoch
 //   kind 2  inbox    ordered client id
 //   kind 3  member   ordered group | u8 1 | be64 node | be64 epoch | be64 session
-//                    ordered group | u8 2 | ordered client id
+//                    ordered group | u8 2 | ordered client id    see OldMember
+//   kind 4  queue    ordered id
 // Value: u8 version (1), then
 //   node             nothing
 //   inbox            varint incarnation | u8 options | varint subscription id
 //   session member   varint incarnation | u8 qos | be16 loop
-//   inbox member     as inbox | varint attached | u8 online | be64 node | be64 epoch (when online)
+//   queue            varint incarnation | u8 declared
+//   old member       as inbox | varint attached | u8 online | be64 node | be64 epoch (when online)
 // Options: qos | retain as published << 2 | no local << 3.
 // All receivers of a filter, and all members of a group, are neighbours.
 #pragma once
@@ -34,6 +36,21 @@ Result<Route> decode_route_key(std::string_view key);
 
 /// The reverse of route_key and route_value.
 Result<Route> decode_route(std::string_view key, std::string_view value);
+
+/// Before there were queues, each persistent member of a group had a route. Such records and log
+/// entries are read as routes of this tenant and filter, to an inbox whose name is their key. Loops
+/// find them there and make members of queues out of them (mqtt/broker/queues/old_members.h).
+struct OldMember {
+  static constexpr std::string_view kTenant = "\xff";
+  static constexpr std::string_view kFilter = "members";
+
+  std::string tenant;
+  std::string filter;
+  std::string group;
+  std::string client_id;
+};
+/// Absent: the key is that of another kind of route.
+std::optional<OldMember> decode_old_member(std::string_view key);
 
 /// In front of the key of a route, it makes that of its tombstone (mqtt/tombstones.h): an empty
 /// tenant and an empty filter, which no route has.

@@ -99,7 +99,7 @@ void Collector::add(const topic::Ref<RouteSet>& set) {
   if (set->groups.empty()) return;
   out_.keep_.push_back(topic::Ref<const RouteSet>::share(set.get()));
   set->groups.for_each([this](const topic::MapEntry<Group>& entry) {
-    out_.groups.push_back({entry.key(), &entry.value});
+    if (!entry.value.is_alias) out_.groups.push_back({entry.key(), &entry.value});
   });
 }
 

@@ -23,20 +23,13 @@
 
 namespace skald::dist {
 
-/// A member that versions of a group share: a change copies the group, not its members.
-struct GroupMemberEntry : topic::Counted {
-  explicit GroupMemberEntry(GroupMember initial) : member(std::move(initial)) {}
-
-  const GroupMember member;
-};
-
-/// The members of one (tenant, filter, group): never empty, sorted by identity.
+/// The routes of one shared group under one filter.
 struct Group {
-  std::string filter;  // without `$share/<group>/`
-  std::vector<topic::Ref<const GroupMemberEntry>> members;
+  std::vector<SessionMember> members;  // sorted by identity
+  std::optional<QueueReceiver> queue;
+  bool is_alias = false;  // see QueueReceiver
 
-  std::size_t size() const { return members.size(); }
-  const GroupMember& operator[](std::size_t i) const { return members[i]->member; }
+  bool empty() const { return members.empty() && !queue; }
 };
 
 /// The stored part of an inbox's subscription; the inbox's name is the key.
@@ -53,7 +46,7 @@ struct InboxSubscription {
 struct RouteSet : topic::Counted {
   std::vector<LivenessEpoch> nodes;                 // sorted
   topic::PersistentMap<InboxSubscription> inboxes;  // by client id
-  topic::PersistentMap<Group> groups;               // by group name
+  topic::PersistentMap<Group> groups;               // by the id of their queue
 
   bool empty() const { return nodes.empty() && inboxes.empty() && groups.empty(); }
 };
@@ -117,7 +110,7 @@ class InboxMatches {
 class Matches {
  public:
   struct SharedGroup {
-    std::string_view name;
+    std::string_view id;  // of its queue
     const Group* group = nullptr;
   };
 
@@ -141,8 +134,7 @@ using MayReceive = absl::FunctionRef<bool(std::string_view client_id, std::strin
 /// Gathers the receivers of one topic, filter by filter.
 class Collector {
  public:
-  /// Replaces `out`. `may_receive` is asked about the inboxes; those of groups are the caller's to
-  /// judge.
+  /// Replaces `out`. `may_receive` is asked about the inboxes.
   Collector(Matches& out, MayReceive may_receive) : out_(out), may_receive_(may_receive) {
     out.clear();
   }

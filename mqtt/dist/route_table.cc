@@ -6,39 +6,29 @@
 
 #include "config/base/assert.h"
 #include "mqtt/dist/keys.h"
+#include "mqtt/queue/names.h"
 
 namespace skald::dist {
 namespace {
 
-using Members = std::vector<topic::Ref<const GroupMemberEntry>>;
+using Members = std::vector<SessionMember>;
 
-/// Order of members by identity: sessions by (liveness epoch, session), then inboxes by name.
-bool comes_before(const GroupMember& a, const GroupMember& b) {
-  if (a.index() != b.index()) return a.index() < b.index();
-  if (const auto* session = std::get_if<SessionMember>(&a)) {
-    const auto& other = std::get<SessionMember>(b);
-    return std::pair(session->epoch, session->session) < std::pair(other.epoch, other.session);
-  }
-  return std::get<InboxMember>(a).inbox.inbox < std::get<InboxMember>(b).inbox.inbox;
-}
+auto identity_of(const SessionMember& member) { return std::pair(member.epoch, member.session); }
 
-Members::const_iterator lower_bound(const Members& members, const GroupMember& member) {
-  return std::lower_bound(members.begin(), members.end(), member,
-                          [](const auto& entry, const GroupMember& wanted) {
-                            return comes_before(entry->member, wanted);
-                          });
+Members::const_iterator lower_bound(const Members& members, const SessionMember& member) {
+  return std::ranges::lower_bound(members, identity_of(member), {}, identity_of);
 }
 
 /// Returns end() if there is no member of this identity.
-Members::const_iterator find_member(const Members& members, const GroupMember& member) {
+Members::const_iterator find_member(const Members& members, const SessionMember& member) {
   const auto at = lower_bound(members, member);
-  return at != members.end() && !comes_before(member, (*at)->member) ? at : members.end();
+  return at != members.end() && identity_of(*at) == identity_of(member) ? at : members.end();
 }
 
-std::optional<LivenessEpoch> liveness_epoch_of(const GroupMember& member) {
-  if (const auto* session = std::get_if<SessionMember>(&member)) return session->epoch;
-  const auto& inbox = std::get<InboxMember>(member);
-  return inbox.online() ? std::optional(inbox.owner) : std::nullopt;
+/// The key in RouteSet::groups. Requires: the route of a queue or of a member.
+std::string group_of(const Route& route) {
+  if (const auto* queue = std::get_if<QueueReceiver>(&route.receiver)) return queue->queue;
+  return queue::id_of(std::get<GroupReceiver>(route.receiver).group, route.filter);
 }
 
 InboxSubscription subscription_of(const InboxReceiver& inbox) {
@@ -65,7 +55,7 @@ InboxReceiver receiver_of(std::string_view name, const InboxSubscription& subscr
 std::optional<LivenessEpoch> liveness_epoch_of(const Receiver& receiver) {
   if (const auto* node = std::get_if<NodeReceiver>(&receiver)) return node->epoch;
   const auto* group = std::get_if<GroupReceiver>(&receiver);
-  return group == nullptr ? std::nullopt : liveness_epoch_of(group->member);
+  return group == nullptr ? std::nullopt : std::optional(group->member.epoch);
 }
 
 std::optional<Route> RouteTable::find(const Route& route) const {
@@ -89,20 +79,26 @@ std::optional<Route> RouteTable::find(const Route& route) const {
     found.receiver = receiver_of(inbox->inbox, *present);
     return found;
   }
-  const auto& receiver = std::get<GroupReceiver>(route.receiver);
-  const Group* group = (*set)->groups.find(hashed(receiver.group));
+  const Group* group = (*set)->groups.find(hashed(group_of(route)));
   if (group == nullptr) return std::nullopt;
+  if (std::holds_alternative<QueueReceiver>(route.receiver)) {
+    if (!group->queue) return std::nullopt;
+    found.receiver = *group->queue;
+    return found;
+  }
+  const auto& receiver = std::get<GroupReceiver>(route.receiver);
   const auto member = find_member(group->members, receiver.member);
   if (member == group->members.end()) return std::nullopt;
-  found.receiver = GroupReceiver{receiver.group, (*member)->member};
+  found.receiver = GroupReceiver{receiver.group, *member};
   return found;
 }
 
 std::size_t RouteTable::group_size(std::string_view tenant, std::string_view filter,
                                    std::string_view group) const {
   const topic::Ref<RouteSet>* set = find_set(tenant, filter);
-  const Group* found = set == nullptr ? nullptr : (*set)->groups.find(hashed(group));
-  return found == nullptr ? 0 : found->size();
+  const Group* found =
+      set == nullptr ? nullptr : (*set)->groups.find(hashed(queue::id_of(group, filter)));
+  return found == nullptr ? 0 : found->members.size();
 }
 
 /// The route set of the route's filter, copied first if a snapshot shares it.
@@ -150,19 +146,18 @@ void RouteTable::put(const Route& route) {
   } else if (const auto* inbox = std::get_if<InboxReceiver>(&route.receiver)) {
     added = set.inboxes.find(hashed(inbox->inbox)) == nullptr;
     set.inboxes.at_or_insert(hashed(inbox->inbox), hash_) = subscription_of(*inbox);
+  } else if (const auto* queue = std::get_if<QueueReceiver>(&route.receiver)) {
+    Group& group = set.groups.at_or_insert(hashed(queue->queue), hash_);
+    added = !group.queue;
+    group.queue = *queue;
+    group.is_alias = topic::parse_filter(queue->queue).filter != route.filter;
   } else {
-    const auto& receiver = std::get<GroupReceiver>(route.receiver);
-    Group& group = set.groups.at_or_insert(hashed(receiver.group), hash_);
-    group.filter = route.filter;
-    auto entry = topic::Ref<const GroupMemberEntry>::adopt(new GroupMemberEntry(receiver.member));
-    const auto at = find_member(group.members, receiver.member);
-    added = at == group.members.end();
-    if (added) {
-      group.members.insert(lower_bound(group.members, receiver.member), std::move(entry));
-    } else {
-      before = liveness_epoch_of((*at)->member);
-      group.members[static_cast<std::size_t>(at - group.members.begin())] = std::move(entry);
-    }
+    const SessionMember& member = std::get<GroupReceiver>(route.receiver).member;
+    Members& members = set.groups.at_or_insert(hashed(group_of(route)), hash_).members;
+    added = find_member(members, member) == members.end();
+    if (!added) before = member.epoch;
+    const auto at = lower_bound(members, member);
+    members.insert(added ? at : members.erase(at), member);
   }
   if (added) ++size_;
   index(route, before, liveness_epoch_of(route.receiver));
@@ -183,14 +178,18 @@ void RouteTable::remove(const Route& route) {
   } else if (const auto* inbox = std::get_if<InboxReceiver>(&route.receiver)) {
     SKALD_ASSERT(set.inboxes.erase(hashed(inbox->inbox)));
   } else {
-    const auto& receiver = std::get<GroupReceiver>(route.receiver);
-    Group* group = set.groups.find_mutable(hashed(receiver.group));
+    const std::string id = group_of(route);
+    Group* group = set.groups.find_mutable(hashed(id));
     SKALD_ASSERT(group != nullptr);
-    const auto at = find_member(group->members, receiver.member);
-    SKALD_ASSERT(at != group->members.end());
-    before = liveness_epoch_of((*at)->member);
-    group->members.erase(at);
-    if (group->members.empty()) set.groups.erase(hashed(receiver.group));
+    if (const auto* receiver = std::get_if<GroupReceiver>(&route.receiver)) {
+      const auto at = find_member(group->members, receiver->member);
+      SKALD_ASSERT(at != group->members.end());
+      before = at->epoch;
+      group->members.erase(at);
+    } else {
+      group->queue.reset();
+    }
+    if (group->empty()) set.groups.erase(hashed(id));
   }
   if (set.empty()) tries_.erase(route.tenant, route.filter);
   --size_;
@@ -228,8 +227,9 @@ std::vector<Route> RouteTable::routes() const {
       }
       for (const auto* entry : set->groups.sorted_entries()) {
         for (const auto& member : entry->value.members) {
-          add(GroupReceiver{std::string(entry->key()), member->member});
+          add(GroupReceiver{std::string(topic::parse_filter(entry->key()).group), member});
         }
+        if (entry->value.queue) add(*entry->value.queue);
       }
     });
   });

@@ -7,6 +7,7 @@
 #include "config/base/assert.h"
 #include "config/base/coding.h"
 #include "mqtt/dist/keys.h"
+#include "mqtt/queue/names.h"
 #include "mqtt/topic/topic.h"
 
 namespace skald::dist {
@@ -21,59 +22,26 @@ bool is_valid(const LivenessEpoch& epoch) { return epoch.node && epoch.number; }
 bool is_valid(const GroupReceiver& group) {
   if (!is_valid_name(group.group)) return false;
   if (group.group.find_first_of("/+#") != std::string::npos) return false;
-  if (const auto* session = std::get_if<SessionMember>(&group.member)) {
-    return is_valid(session->epoch);
-  }
-  const auto& member = std::get<InboxMember>(group.member);
-  return is_valid(member.inbox) && !member.inbox.no_local &&
-         (member.owner == LivenessEpoch{} || is_valid(member.owner));
+  return is_valid(group.member.epoch);
 }
+
+bool is_valid(const QueueReceiver& queue) { return queue::is_valid_id(queue.queue); }
 
 bool is_valid(const NodeReceiver& node) { return is_valid(node.epoch); }
 
 bool is_valid(const Route& route) {
+  if (route.tenant == OldMember::kTenant) return true;
   return route.tenant.size() <= kMaxTenantBytes &&
          topic::check_plain_filter(route.filter) == topic::Refusal::none &&
          std::visit([](const auto& receiver) { return is_valid(receiver); }, route.receiver);
 }
 
-/// Age of a route: first by subscription, then by attach. Smaller is older.
-struct Age {
-  std::uint64_t incarnation = 0;
-  std::uint64_t attached = 0;
-
-  auto operator<=>(const Age&) const = default;
-  std::uint64_t newest() const { return std::max(incarnation, attached); }
-};
-
-/// Zero for routes of nodes, which have no age: they end with their node's liveness epoch.
-Age age_of(const Receiver& receiver) {
-  if (const auto* inbox = std::get_if<InboxReceiver>(&receiver)) return {inbox->incarnation, 0};
+/// Zero for routes of nodes, which have none: they end with their node's liveness epoch.
+std::uint64_t incarnation_of(const Receiver& receiver) {
+  if (const auto* inbox = std::get_if<InboxReceiver>(&receiver)) return inbox->incarnation;
+  if (const auto* queue = std::get_if<QueueReceiver>(&receiver)) return queue->incarnation;
   const auto* group = std::get_if<GroupReceiver>(&receiver);
-  if (group == nullptr) return {};
-  if (const auto* session = std::get_if<SessionMember>(&group->member)) {
-    return {session->incarnation, 0};
-  }
-  const auto& member = std::get<InboxMember>(group->member);
-  return {member.inbox.incarnation, member.attached};
-}
-
-InboxMember* persistent_member(Receiver& receiver) {
-  auto* group = std::get_if<GroupReceiver>(&receiver);
-  return group == nullptr ? nullptr : std::get_if<InboxMember>(&group->member);
-}
-
-/// True if the present route is newer. Removals count whichever connection is attached now.
-bool is_newer(const Receiver& present, const RouteChange& change) {
-  const Age age = age_of(present);
-  const Age wanted = age_of(change.route.receiver);
-  if (change.kind == RouteChange::Kind::remove) return age.incarnation > wanted.incarnation;
-  return age > wanted;
-}
-
-std::size_t most_members(const RouteChange& change) {
-  if (change.max_members == 0) return kMaxGroupMembers;
-  return std::min(kMaxGroupMembers, std::size_t{change.max_members});
+  return group == nullptr ? 0 : group->member.incarnation;
 }
 
 }  // namespace
@@ -129,8 +97,8 @@ RouteResult StateMachine::change_route(const range::ApplyContext& context,
   if (!boundary_.contains(key)) return RouteResult::wrong_range;
 
   const std::optional<Route> present = table_.find(route);
-  if (present && is_newer(present->receiver, change)) return RouteResult::newer_present;
-  const std::uint64_t number = age_of(route.receiver).newest();
+  const std::uint64_t number = incarnation_of(route.receiver);
+  if (present && incarnation_of(present->receiver) > number) return RouteResult::newer_present;
   if (change.kind == RouteChange::Kind::remove) {
     if (change.leaves_tombstone) tombstones_.add(tombstone_prefix() + key, number, boundary_);
     if (!present) return RouteResult::unchanged;
@@ -141,12 +109,10 @@ RouteResult StateMachine::change_route(const range::ApplyContext& context,
   if (!tombstones_.empty() && tombstones_.outdates(tombstone_prefix() + key, number)) {
     return RouteResult::newer_present;
   }
-  const bool attends = change.kind == RouteChange::Kind::attend;
-  if (attends && !present) return RouteResult::unchanged;  // its session has ended meanwhile
   if (present && present->receiver == route.receiver) return RouteResult::unchanged;
   const auto* group = std::get_if<GroupReceiver>(&route.receiver);
   if (!present && group != nullptr &&
-      table_.group_size(route.tenant, route.filter, group->group) >= most_members(change)) {
+      table_.group_size(route.tenant, route.filter, group->group) >= kMaxGroupMembers) {
     return RouteResult::full;
   }
   table_.put(route);
@@ -160,16 +126,8 @@ StateMachine::Applied StateMachine::end_epoch(const EndEpoch& command) {
   for (std::string& key : table_.keys_of(command.epoch, limit)) {
     const Result<Route> named = decode_route_key(key);
     SKALD_ASSERT(named.ok());
-    std::optional<Route> route = table_.find(*named);
-    SKALD_ASSERT(route);
-    if (InboxMember* member = persistent_member(route->receiver)) {
-      member->owner = {};
-      table_.put(*route);
-      applied.writes.push_back({range::Write::Kind::put, std::move(key), route_value(*route)});
-    } else {
-      table_.remove(*route);
-      applied.writes.push_back({range::Write::Kind::erase, std::move(key), {}});
-    }
+    table_.remove(*named);
+    applied.writes.push_back({range::Write::Kind::erase, std::move(key), {}});
   }
   applied.reply.more = table_.has_routes(command.epoch);
   return applied;

@@ -4,8 +4,9 @@
 //   NodeReceiver   a node with transient, unshared subscribers; which loops and sessions want the
 //                  filter is that node's own business (mqtt/dispatch/node_routes.h)
 //   InboxReceiver  a persistent session, wherever it is, if it is
-//   GroupReceiver  one member of `$share/<group>/<filter>`: a session on a node, or an inbox
-// A route of the last two kinds carries the incarnation of its subscription: an add never
+//   GroupReceiver  a connected member of `$share/<group>/<filter>`, for messages of QoS 0
+//   QueueReceiver  the queue of a shared group (mqtt/queue/types.h), for all other messages
+// A route of the last three kinds carries an incarnation: an add never
 // replaces a newer one, a removal never takes a newer one away, so that late retries do no
 // harm.
 //
@@ -36,7 +37,7 @@ struct InboxReceiver {
   std::uint64_t incarnation = 0;
   codec::QoS qos = codec::QoS::at_most_once;  // granted
   bool retain_as_published = false;
-  bool no_local = false;              // never for a group's member [MQTT-3.8.3-4]
+  bool no_local = false;              // [MQTT-3.8.3-3]
   std::uint32_t subscription_id = 0;  // 0: none
   /// The user of the session, so that permissions are checked before a message takes a place in its
   /// queue. Empty: anonymous. Absent: written by an earlier release; checked only at delivery.
@@ -45,40 +46,35 @@ struct InboxReceiver {
   auto operator<=>(const InboxReceiver&) const = default;
 };
 
-/// A connected, transient session. Identity: (liveness epoch, session).
+/// A connected session. Identity: (liveness epoch, session).
 struct SessionMember {
   LivenessEpoch epoch;
   std::uint64_t session = 0;  // unique within the epoch
   std::uint64_t incarnation = 0;
   std::uint16_t loop = 0;
-  codec::QoS qos = codec::QoS::at_most_once;
+  codec::QoS qos = codec::QoS::at_most_once;  // granted; for operators
 
   auto operator<=>(const SessionMember&) const = default;
 };
 
-/// A persistent session as a member of a group, and the owner of its connection, because online
-/// members come first. The owner's node reports attach and detach; the end of the owner's epoch
-/// makes the member offline. Identity: the inbox.
-struct InboxMember {
-  InboxReceiver inbox;
-  LivenessEpoch owner;         // all zero: offline. An epoch may only name itself
-  std::uint64_t attached = 0;  // of the attach that says so: with an equal incarnation, newer wins
-
-  bool online() const { return static_cast<bool>(owner.node); }
-
-  auto operator<=>(const InboxMember&) const = default;
-};
-
-using GroupMember = std::variant<SessionMember, InboxMember>;
-
 struct GroupReceiver {
   std::string group;
-  GroupMember member;
+  SessionMember member;
 
   auto operator<=>(const GroupReceiver&) const = default;
 };
 
-using Receiver = std::variant<NodeReceiver, InboxReceiver, GroupReceiver>;
+/// Under the queue's filter. A declared queue has a second one under queue::alias_of() its name,
+/// which takes no messages.
+struct QueueReceiver {
+  std::string queue;  // its id (mqtt/queue/names.h)
+  std::uint64_t incarnation = 0;
+  bool declared = false;
+
+  auto operator<=>(const QueueReceiver&) const = default;
+};
+
+using Receiver = std::variant<NodeReceiver, InboxReceiver, GroupReceiver, QueueReceiver>;
 
 /// `filter` is without `$share/<group>/`.
 struct Route {
@@ -90,18 +86,10 @@ struct Route {
 };
 
 struct RouteChange {
-  enum class Kind : std::uint8_t {
-    add,
-    remove,
-    attend,  // of an InboxMember that is there: which epoch has it online. It adds none
-  };
+  enum class Kind : std::uint8_t { add, remove };
 
   Kind kind = Kind::add;
   Route route;
-  /// For an add to a group: refuse it if the group would have more members than this. The limit is
-  /// part of the command, so that replicas agree whatever their configuration is. 0: only
-  /// dist::kMaxGroupMembers, which always applies.
-  std::uint32_t max_members = 0;
   /// For a removal: an earlier connection has made the subscription, and its add may still be under
   /// way, from a node that is cut off. That one will be refused.
   bool leaves_tombstone = false;
@@ -116,10 +104,9 @@ struct ChangeRoutes {
   bool operator==(const ChangeRoutes&) const = default;
 };
 
-/// This epoch and all earlier ones of its node have ended. Removes their routes and group members,
-/// and marks persistent members that they had online as offline; at most `limit` in one command.
-/// The proposer repeats the command until the reply says that none is left. If the range was split
-/// meanwhile, its children must be asked, too.
+/// This epoch and all earlier ones of its node have ended. Removes their routes and group members;
+/// at most `limit` in one command. The proposer repeats the command until the reply says that none
+/// is left. If the range was split meanwhile, its children must be asked, too.
 struct EndEpoch {
   LivenessEpoch epoch;
   std::uint32_t limit = 10'000;

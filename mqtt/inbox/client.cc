@@ -16,8 +16,23 @@ constexpr std::size_t kNumberBytes = 10;     // at most
 std::size_t weight_of(const Name& name) { return name.tenant.size() + name.client_id.size(); }
 
 std::size_t weight_of(const Insert::Target& target) {
-  return kOperationBytes + weight_of(target.name) + target.shared_group.size() +
-         target.shared_filter.size() + kNumberBytes * target.subscription_ids.size();
+  return kOperationBytes + weight_of(target.name) + kNumberBytes * target.subscription_ids.size();
+}
+
+std::size_t weight_of(const queue::Operation& operation) {
+  return std::visit(
+      [](const auto& one) {
+        std::size_t bytes = kOperationBytes;
+        if constexpr (requires { one.member; }) bytes += one.member.client_id.size();
+        if constexpr (requires { one.settings; }) bytes += one.settings.dead_letters.size();
+        if constexpr (requires { one.runs; }) bytes += 2 * kNumberBytes * one.runs.size();
+        if constexpr (requires { one.block; }) {
+          bytes += one.block.size() + kNumberBytes * one.heads.size() +
+                   kOperationBytes * one.once.size();
+        }
+        return bytes;
+      },
+      operation);
 }
 
 std::size_t weight_of(const Operation& operation) {
@@ -27,6 +42,8 @@ std::size_t weight_of(const Operation& operation) {
         if constexpr (requires { one.name; }) bytes += weight_of(one.name);
         if constexpr (requires { one.filter; }) bytes += one.filter.size();
         if constexpr (requires { one.seqs; }) bytes += kNumberBytes * one.seqs.size();
+        if constexpr (requires { one.operation; }) bytes += weight_of(one.operation);
+        if constexpr (requires { one.message; }) bytes += one.message->size_bytes();
         if constexpr (requires { one.will; }) {
           bytes += one.user.size() + (one.will ? one.will->publication->size_bytes() : 0);
         }
@@ -56,10 +73,7 @@ Reply refusal(const Command& command, range::Outcome outcome) {
   return reply;
 }
 
-bool is_throttled(const Insert& insert, const Insert::Target& target, bool holds_groups) {
-  return insert.has_room && !insert.retained_feed && !insert.asks &&
-         (holds_groups || target.shared_group.empty());
-}
+bool is_throttled(const Insert& insert) { return insert.has_room && !insert.retained_feed; }
 
 }  // namespace
 
@@ -134,8 +148,8 @@ void Client::settle_moved() {
     for (auto& [place, one] : returned) submit_again(std::move(one));
     for (Batch& batch : waiting) {
       waiting_bytes_ -= batch.weight.bytes;
-      for (std::size_t i = 0; i < batch.waiters.size(); ++i) {
-        Returned one{std::move(batch.command.operations[i]), {}, batch.waiters[i]};
+      for (std::size_t i = 0; i < batch.tokens.size(); ++i) {
+        Returned one{std::move(batch.command.operations[i]), {}, batch.tokens[i]};
         if (const auto* insert = std::get_if<Insert>(&one.operation)) {
           one.publication = batch.command.publications[insert->publication];
         }
@@ -146,7 +160,7 @@ void Client::settle_moved() {
 }
 
 void Client::submit_again(Returned one) {
-  const std::uint64_t token = one.waiter.token;
+  const std::uint64_t token = one.token;
   auto* insert = std::get_if<Insert>(&one.operation);
   if (insert == nullptr) {
     SKALD_ASSERT(name_of(one.operation) != nullptr);
@@ -154,7 +168,7 @@ void Client::submit_again(Returned one) {
     return submit(name, std::move(one.operation), token);
   }
   std::vector<Insert::Target> targets = std::exchange(insert->targets, {});
-  route(one.publication, *insert, std::move(targets), one.waiter);
+  route(one.publication, *insert, std::move(targets), one.token);
   if (token != 0) --spread_[token].parts;  // it was one before
 }
 
@@ -177,7 +191,7 @@ Client::Batch& Client::batch_for(RangeId range, const Weight& weight) {
 void Client::submit(const Name& name, Operation operation, std::uint64_t token) {
   Batch& batch = batch_for(range_of(inbox_prefix(name)), {.bytes = weight_of(operation)});
   batch.command.operations.push_back(std::move(operation));
-  batch.waiters.push_back({token});
+  batch.tokens.push_back(token);
 }
 
 /// QoS 0 messages that wait behind earlier inserts go in front of this one.
@@ -202,10 +216,9 @@ void Client::insert(const mqtt::PublicationRef& publication, Manner manner,
   head.retained_feed = manner.retained_feed;
   head.has_room = manner.has_room;
   head.only_passing = manner.only_passing;
-  head.asks = manner.asks;
   std::vector<Insert::Target> without_room;
   std::erase_if(targets, [&](Insert::Target& target) {
-    if (!is_throttled(head, target, manner.holds_groups)) return false;
+    if (!is_throttled(head)) return false;
     const InsertThrottle::Key throttle_key = InsertThrottle::key_of(target.name);
     if (throttle_.enter(throttle_key, manner.queue, publication->size_bytes())) return false;
     InsertThrottle::Item item{publication, head, token};
@@ -217,24 +230,23 @@ void Client::insert(const mqtt::PublicationRef& publication, Manner manner,
     }
     return true;
   });
-  const Waiter waiter{token, manner.holds_groups};
-  if (!targets.empty()) route(publication, head, std::move(targets), waiter);
+  if (!targets.empty()) route(publication, head, std::move(targets), token);
   head.has_room = false;  // dropped, counted and told like any other
-  if (!without_room.empty()) route(publication, head, std::move(without_room), waiter);
+  if (!without_room.empty()) route(publication, head, std::move(without_room), token);
 }
 
 /// The usual case: all in one range. Otherwise a part for each range.
 void Client::route(const mqtt::PublicationRef& publication, const Insert& manner,
-                   std::vector<Insert::Target> targets, Waiter waiter) {
+                   std::vector<Insert::Target> targets, std::uint64_t token) {
   std::map<RangeId, std::vector<Insert::Target>> parts;
   for (Insert::Target& target : targets) {
     parts[range_of(inbox_prefix(target.name))].push_back(std::move(target));
   }
   std::size_t count = 0;
   for (auto& [range, part] : parts) {
-    count += insert_part(range, publication, manner, std::move(part), waiter);
+    count += insert_part(range, publication, manner, std::move(part), token);
   }
-  if (waiter.token != 0) spread_[waiter.token].parts += count;
+  if (token != 0) spread_[token].parts += count;
 }
 
 /// Each has one target, and was counted as a part when it was held back.
@@ -242,8 +254,7 @@ void Client::send_held() {
   for (auto& [throttle_key, item] : throttle_.take_ready()) {
     const std::string key = inbox_prefix(item.insert.targets.front().name);
     std::vector<Insert::Target> targets = std::exchange(item.insert.targets, {});
-    insert_part(range_of(key), item.publication, item.insert, std::move(targets),
-                {item.token, true});
+    insert_part(range_of(key), item.publication, item.insert, std::move(targets), item.token);
   }
 }
 
@@ -270,7 +281,7 @@ std::size_t Client::fit_in_operation(std::size_t message, std::span<const Insert
 /// returns how many.
 std::size_t Client::insert_part(RangeId range, const mqtt::PublicationRef& publication,
                                 const Insert& manner, std::vector<Insert::Target> targets,
-                                Waiter waiter) {
+                                std::uint64_t token) {
   std::size_t operations = 0;
   for (std::span<Insert::Target> rest(targets); !rest.empty(); ++operations) {
     Weight weight;
@@ -279,7 +290,7 @@ std::size_t Client::insert_part(RangeId range, const mqtt::PublicationRef& publi
     Insert& insert = std::get<Insert>(batch.command.operations.emplace_back(manner));
     insert.publication = static_cast<std::uint32_t>(batch.command.publications.size());
     batch.command.publications.push_back(publication);
-    batch.waiters.push_back(waiter);
+    batch.tokens.push_back(token);
     if (count == targets.size()) {  // the usual case
       insert.targets = std::move(targets);
       return 1;
@@ -354,12 +365,12 @@ void Client::on_result(const route::Router::Result& result) {
 void Client::finish(Sent& sent, std::uint32_t operation, std::span<const OperationResult> results) {
   Operation& done = sent.batch.command.operations[operation];
   if (std::holds_alternative<Insert>(done)) return finish_insert(sent, operation, results);
-  const Waiter waiter = sent.batch.waiters[operation];
+  const std::uint64_t token = sent.batch.tokens[operation];
   if (!results.empty() && results.front().result == Result::wrong_range) {
-    return keep_returned(sent, operation, {std::move(done), {}, waiter});
+    return keep_returned(sent, operation, {std::move(done), {}, token});
   }
-  if (waiter.token == 0) return;
-  Completion completion{.token = waiter.token, .result = {}, .failures = {}};
+  if (token == 0) return;
+  Completion completion{.token = token, .result = {}, .failures = {}};
   if (!results.empty()) completion.result = results.front();
   completions_.push_back(std::move(completion));
 }
@@ -372,7 +383,7 @@ void Client::keep_returned(const Sent& sent, std::uint32_t operation, Returned o
 
 /// `results` are in the order of targets; targets that are not listed are plainly done.
 void Client::tell_throttle(const Insert& insert, const mqtt::Publication& publication,
-                           std::span<const OperationResult> results, bool holds_groups) {
+                           std::span<const OperationResult> results) {
   for (std::uint32_t i = 0; i < insert.targets.size(); ++i) {
     OperationResult result;
     if (!results.empty() && results.front().target == i) {
@@ -382,7 +393,7 @@ void Client::tell_throttle(const Insert& insert, const mqtt::Publication& public
     const Insert::Target& target = insert.targets[i];
     if (result.result == Result::wrong_range) continue;
     order_.end(QosOrder::link_of(target.name, publication.info().publisher));
-    if (!is_throttled(insert, target, holds_groups)) continue;
+    if (!is_throttled(insert)) continue;
     const bool full = result.result == Result::full && result.session_present;
     const bool pressed = result.result == Result::pressed || full;
     throttle_.answered(InsertThrottle::key_of(target.name),
@@ -395,15 +406,15 @@ void Client::finish_insert(Sent& sent, std::uint32_t operation,
                            std::span<const OperationResult> results) {
   Batch& batch = sent.batch;
   Insert& insert = std::get<Insert>(batch.command.operations[operation]);
-  const Waiter waiter = batch.waiters[operation];
+  const std::uint64_t token = batch.tokens[operation];
   std::vector<Insert::Target> elsewhere;
   std::vector<Completion::Failure> failures;
   const bool ended = !results.empty() && results.front().result == Result::fenced;
   tell_throttle(insert, *batch.command.publications[insert.publication],
-                ended ? std::span<const OperationResult>{} : results, waiter.holds_groups);
+                ended ? std::span<const OperationResult>{} : results);
   if (ended) {
     for (Insert::Target& target : insert.targets) {
-      failures.push_back({std::move(target), Result::fenced, false});
+      failures.push_back({std::move(target), Result::fenced});
     }
     results = {};
   }
@@ -412,15 +423,14 @@ void Client::finish_insert(Sent& sent, std::uint32_t operation,
     if (result.result == Result::wrong_range) {
       elsewhere.push_back(std::move(target));
     } else if (result.result != Result::pressed) {
-      failures.push_back({std::move(target), result.result, result.session_present});
+      failures.push_back({std::move(target), result.result});
     }
   }
-  const std::uint64_t token = waiter.token;
   if (!elsewhere.empty()) {
     if (token != 0) ++spread_[token].parts;
     const mqtt::PublicationRef publication = batch.command.publications[insert.publication];
     insert.targets = std::move(elsewhere);
-    keep_returned(sent, operation, {std::move(insert), publication, waiter});
+    keep_returned(sent, operation, {std::move(insert), publication, token});
   }
   if (token == 0) return;
   Spread& spread = spread_[token];

@@ -12,8 +12,8 @@
 // is answered, and then everything that is left goes to the ranges that have its inboxes, in order.
 //
 // Messages for a connected session that cannot take them as fast are held back (insert_throttle.h),
-// but for retained feeds, which have a flow of their own. Members of shared groups are only asked
-// to wait when another one had no room. QoS 0 keeps its place among them (qos_order.h).
+// but for retained feeds, which have a flow of their own. QoS 0 keeps its place among them
+// (qos_order.h).
 //
 // Bounds: waiting_bytes() counts unanswered operations; its caller stops reading publishers past a
 // limit, and those of whom something is held back.
@@ -52,7 +52,6 @@ struct Completion {
   struct Failure {
     Insert::Target target;
     Result result = Result::done;
-    bool online = false;  // full, and the session is connected
   };
 
   std::uint64_t token = 0;
@@ -74,9 +73,7 @@ class Client {
     bool retained_feed = false;
     bool has_room = true;
     bool only_passing = false;
-    bool asks = false;
     InsertThrottle::Quota queue{};  // what a queue takes
-    bool holds_groups = false;      // members of shared groups are held back too
   };
 
   explicit Client(range::CommandChannelId channel, const InsertThrottle::Options& throttle = {})
@@ -116,24 +113,20 @@ class Client {
   const InsertThrottle& throttle() const { return throttle_; }
 
  private:
-  struct Waiter {
-    std::uint64_t token = 0;
-    bool holds_groups = false;
-  };
   struct Weight {
     std::size_t bytes = 0;   // of the command
     std::size_t copies = 0;  // of messages, that applying it writes
   };
   struct Batch {
     Command command;
-    std::vector<Waiter> waiters;  // for the operations
+    std::vector<std::uint64_t> tokens;  // for the operations
     Weight weight;
   };
   /// An operation that its range has refused, because it has not had the inbox since a split.
   struct Returned {
     Operation operation;
     mqtt::PublicationRef publication;  // of an insert
-    Waiter waiter;
+    std::uint64_t token = 0;
   };
   /// The operations for one range. Those on one inbox that are not finished are all in one line.
   struct Line {
@@ -167,16 +160,17 @@ class Client {
   void submit_again(Returned one);
   void send_held();
   void route(const mqtt::PublicationRef& publication, const Insert& manner,
-             std::vector<Insert::Target> targets, Waiter waiter);
+             std::vector<Insert::Target> targets, std::uint64_t token);
   void keep_order(const mqtt::PublicationRef& publication, const InsertThrottle::Quota& queue,
                   const std::vector<Insert::Target>& targets);
   void tell_throttle(const Insert& insert, const mqtt::Publication& publication,
-                     std::span<const OperationResult> results, bool holds_groups);
+                     std::span<const OperationResult> results);
   Batch& batch_for(RangeId range, const Weight& weight);
   static std::size_t fit_in_operation(std::size_t message, std::span<const Insert::Target> targets,
                                       Weight& weight);
   std::size_t insert_part(RangeId range, const mqtt::PublicationRef& publication,
-                          const Insert& manner, std::vector<Insert::Target> targets, Waiter waiter);
+                          const Insert& manner, std::vector<Insert::Target> targets,
+                          std::uint64_t token);
   void pump(RangeId range, Line& line);
   void on_result(const route::Router::Result& result);
   void finish(Sent& sent, std::uint32_t operation, std::span<const OperationResult> results);

@@ -3,16 +3,18 @@
 #include <utility>
 #include <variant>
 
+#include "config/base/alternative.h"
 #include "config/base/coding.h"
 #include "config/base/finished.h"
 #include "mqtt/inbox/pieces.h"
+#include "mqtt/queue/codec.h"
 
 namespace skald::inbox {
 namespace {
 
 // 1: without what a tenant has room for; 2: without sessions that nobody can come back to, and
-// connections in the place of others; 3: without attaches that yield and inserts that ask.
-constexpr std::uint8_t kVersion = 4;
+// connections in the place of others; 3: without attaches that yield; 4: without queues.
+constexpr std::uint8_t kVersion = 5;
 
 // The kind byte of an operation is its index in the variant, which is only ever appended to.
 
@@ -66,6 +68,7 @@ struct Put {
   void operator()(const Unsubscribe& unsubscribe) const {
     put_who(unsubscribe);
     put_bytes(out, unsubscribe.filter);
+    put_bool(out, unsubscribe.resigns);
   }
   void operator()(const Accept& accept) const {
     put_who(accept);
@@ -87,7 +90,6 @@ struct Put {
     put_varint(out, insert.done_below);
     put_bool(out, insert.retained_feed);
     put_u8(out, !insert.has_room ? 0 : insert.only_passing ? 2 : 1);
-    put_bool(out, insert.asks);
     put_varint(out, insert.targets.size());
     for (const Insert::Target& target : insert.targets) put_target(out, target);
   }
@@ -110,6 +112,19 @@ struct Put {
     put_who(fed);
     put_bytes(out, fed.filter);
     put_varint(out, fed.route);
+  }
+  void operator()(const QueueCall& call) const {
+    put_name(out, call.name);
+    queue::encode(out, call.operation);
+  }
+  void operator()(const HandOver& hand_over) const {
+    put_name(out, hand_over.name);
+    put_bytes(out, hand_over.filter);
+    put_varint(out, hand_over.route);
+    put_owner(out, {hand_over.consumer.epoch, hand_over.consumer.number});
+    put_varint(out, hand_over.claim);
+    put_varint(out, hand_over.done_below);
+    mqtt::put_publication(out, *hand_over.message);
   }
 };
 
@@ -158,6 +173,7 @@ struct Read {
   void operator()(Unsubscribe& unsubscribe) const {
     read_who(reader, unsubscribe);
     unsubscribe.filter = reader.bytes();
+    unsubscribe.resigns = version > 4 && read_bool(reader);
   }
   void operator()(Accept& accept) const {
     read_who(reader, accept);
@@ -184,11 +200,12 @@ struct Read {
       insert.has_room = room != 0;
       insert.only_passing = room == 2;
     }
-    if (version > 3) insert.asks = read_bool(reader);
+    const bool changes_nothing = version == 4 && read_bool(reader);  // it only asked
     // Grown as they come: a target in memory is many times the byte that it may claim to be.
     for (std::size_t left = read_count(reader); left > 0 && reader.ok(); --left) {
       insert.targets.push_back(read_target(reader));
     }
+    if (changes_nothing) insert.targets.clear();
   }
   void operator()(Finish& finish) const {
     read_who(reader, finish);
@@ -210,24 +227,27 @@ struct Read {
     fed.filter = reader.bytes();
     fed.route = reader.varint();
   }
-};
-
-template <std::size_t kind = 0>
-Operation make_operation(std::size_t wanted, Reader& reader) {
-  if constexpr (kind == std::variant_size_v<Operation>) {
-    reader.fail();
-    return Tick{};
-  } else {
-    if (kind == wanted) return Operation(std::in_place_index<kind>);
-    return make_operation<kind + 1>(wanted, reader);
+  void operator()(QueueCall& call) const {
+    call.name = read_name(reader);
+    queue::decode(reader, call.operation);
   }
-}
+  void operator()(HandOver& hand_over) const {
+    hand_over.name = read_name(reader);
+    hand_over.filter = reader.bytes();
+    hand_over.route = reader.varint();
+    hand_over.consumer = {read_liveness_epoch(reader), reader.varint()};
+    hand_over.claim = reader.varint();
+    hand_over.done_below = reader.varint();
+    hand_over.message = mqtt::read_publication(reader);
+  }
+};
 
 constexpr std::uint8_t kPresent = 0x01;
 constexpr std::uint8_t kReplaced = 0x02;
 constexpr std::uint8_t kPrevious = 0x04;
 constexpr std::uint8_t kUser = 0x08;
 constexpr std::uint8_t kUnsettled = 0x10;
+constexpr std::uint8_t kAnswer = 0x20;
 
 void put_result(std::string& out, const OperationResult& result) {
   put_varint(out, result.operation);
@@ -239,11 +259,13 @@ void put_result(std::string& out, const OperationResult& result) {
   if (result.previous) flags |= kPrevious;
   if (!result.user.empty()) flags |= kUser;
   if (result.unsettled) flags |= kUnsettled;
+  if (!result.answer.empty()) flags |= kAnswer;
   put_u8(out, static_cast<std::uint8_t>(flags));
   put_varint(out, result.incarnation);
   put_varint(out, result.birth);
   if (result.previous) put_owner(out, *result.previous);
   if (!result.user.empty()) put_bytes(out, result.user);
+  if (!result.answer.empty()) put_bytes(out, result.answer);
 }
 
 OperationResult read_result(Reader& reader) {
@@ -254,7 +276,7 @@ OperationResult read_result(Reader& reader) {
   if (what > static_cast<std::uint8_t>(Result::occupied)) reader.fail();
   result.result = static_cast<Result>(what);
   const std::uint8_t flags = reader.u8();
-  if (flags > (kPresent | kReplaced | kPrevious | kUser | kUnsettled)) reader.fail();
+  if (flags > (kPresent | kReplaced | kPrevious | kUser | kUnsettled | kAnswer)) reader.fail();
   result.session_present = (flags & kPresent) != 0;
   result.replaced = (flags & kReplaced) != 0;
   result.unsettled = (flags & kUnsettled) != 0;
@@ -262,6 +284,7 @@ OperationResult read_result(Reader& reader) {
   result.birth = reader.varint();
   if ((flags & kPrevious) != 0) result.previous = read_owner(reader);
   if ((flags & kUser) != 0) result.user = reader.bytes();
+  if ((flags & kAnswer) != 0) result.answer = reader.bytes();
   return result;
 }
 
@@ -290,7 +313,7 @@ skald::Result<Command> decode_command(std::string_view bytes) {
     command.publications.push_back(mqtt::read_publication(reader));
   }
   for (std::size_t left = read_count(reader); left > 0 && reader.ok(); --left) {
-    command.operations.push_back(make_operation(reader.u8(), reader));
+    command.operations.push_back(alternative<Operation>(reader.u8(), reader));
     std::visit(Read{reader, version}, command.operations.back());
   }
   return finished(reader, std::move(command), "inbox command");

@@ -99,7 +99,7 @@ std::size_t StateMachine::end_inbox(Work& work, Session& session) {
       remove.routes.push_back({.filter = filter, .incarnation = subscription.incarnation});
     }
     const std::uint64_t id = remove.intent;
-    add_intent(work, session, id, std::move(remove));
+    add_intent(work, prefix, id, std::move(remove));
   }
   inbox.usage.dropped_with_end += inbox.messages.size();
   forget_inbox(session);
@@ -118,6 +118,7 @@ std::size_t StateMachine::end_session(Work& work, Session& session) {
 }
 
 void StateMachine::run(Work& work, const Tick& tick) {
+  queues_.tick(work.context.stamp_us / 1000);
   std::size_t left = std::clamp<std::size_t>(tick.limit, 1, kMaxTick);
   left -= std::min(left, sweep_ended_epochs(work, left));
   while (left > 0 && has_numbers(work) && outbox_.size() < kMaxOutbox) {
@@ -128,6 +129,7 @@ void StateMachine::run(Work& work, const Tick& tick) {
 }
 
 void StateMachine::run(Work& work, const EndEpoch& end) {
+  queues_.end_epoch(end.epoch);
   const LivenessEpoch first{end.epoch.node, EpochNumber{0}};
   for (auto at = table_.epochs().lower_bound(first);
        at != table_.epochs().end() && at->first <= end.epoch; ++at) {

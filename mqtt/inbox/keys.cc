@@ -2,6 +2,7 @@
 
 #include "config/base/assert.h"
 #include "config/base/coding.h"
+#include "mqtt/queue/records.h"
 
 namespace skald::inbox {
 namespace {
@@ -128,8 +129,11 @@ skald::Result<ParsedKey> parse_key(std::string_view key) {
   parsed.hash = name_hash(tenant, client_id);
   const std::uint8_t tag = reader.u8();
   parsed.rest = reader.rest();
-  const bool known = tag >= static_cast<std::uint8_t>(Tag::session) &&
-                     tag <= static_cast<std::uint8_t>(Tag::intent);
+  const auto is_within = [tag](auto first, auto last) {
+    return tag >= static_cast<std::uint8_t>(first) && tag <= static_cast<std::uint8_t>(last);
+  };
+  const bool known =
+      is_within(Tag::session, Tag::intent) || is_within(queue::Tag::header, queue::Tag::block);
   if (!reader.ok() || !known || hash_byte(parsed.hash) != first) return damaged;
   parsed.tag = static_cast<Tag>(tag);
   return parsed;

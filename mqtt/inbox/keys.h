@@ -10,6 +10,7 @@
 //   tag 6  received     be64 seq
 //   tag 7  publisher    be64 node | be64 epoch | be64 session
 //   tag 8  intent       be64 id: of the outbox; may outlive its session
+//   from 16 on          of a queue: see mqtt/queue/records.h
 // and, before all sessions of a hash byte (no ordered string begins with 00 00):
 //   u8 hash | 00 00 | be64 node | be64 epoch   an ended epoch with sessions in this byte
 //
@@ -73,6 +74,8 @@ struct ParsedKey {
   std::string_view prefix;
   Tag tag = Tag::session;
   std::string_view rest;
+
+  bool is_of_queue() const { return tag > Tag::intent; }
 };
 
 /// Views point into `key`.

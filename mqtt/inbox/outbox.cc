@@ -5,10 +5,11 @@
 
 namespace skald::inbox {
 
-void StateMachine::add_intent(Work& work, const Session& session, std::uint64_t id, Effect effect) {
-  work.put(intent_key(session.key(), id), intent_value(effect));
+void StateMachine::add_intent(Work& work, std::string_view prefix, std::uint64_t id,
+                              Effect effect) {
+  work.put(intent_key(prefix, id), intent_value(effect));
   work.applied.effects.emplace_back(range::EffectScope::outbox, effect);
-  keep_intent(id, session.key(), std::move(effect));
+  keep_intent(id, prefix, std::move(effect));
 }
 
 void StateMachine::keep_intent(std::uint64_t id, std::string_view prefix, Effect effect) {
@@ -39,7 +40,7 @@ void StateMachine::publish_will(Work& work, Session& session) {
   if (info.expiry_ms != 0) info.expiry_ms += info.stamp_ms;
   ++usage_of(name.tenant).wills;
   add_intent(
-      work, session, id,
+      work, session.key(), id,
       PublishWill{.intent = id,
                   .name = std::move(name),
                   .user = std::string(session.user()),

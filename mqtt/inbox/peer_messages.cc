@@ -2,8 +2,10 @@
 
 #include <utility>
 
+#include "config/base/alternative.h"
 #include "config/base/finished.h"
 #include "mqtt/inbox/pieces.h"
+#include "mqtt/queue/codec.h"
 
 namespace skald::inbox {
 namespace {
@@ -140,6 +142,12 @@ struct PutMessage {
       put_varint(out, waiting.incarnation);
       put_varint(out, waiting.last);
     });
+    put_all(out, one.claims, [this](const queue::Claims& claims) { queue::encode(out, claims); });
+  }
+  void operator()(const ClaimsQuestion& one) const {
+    put_name(out, one.name);
+    put_owner(out, {one.consumer.epoch, one.consumer.number});
+    put_varint(out, one.from);
   }
   void operator()(const PreviousGone& one) const {
     put_owner(out, one.owner);
@@ -215,6 +223,12 @@ struct ReadMessage {
       waiting.incarnation = reader.varint();
       waiting.last = reader.varint();
     });
+    read_all(reader, one.claims, [this](queue::Claims& claims) { queue::decode(reader, claims); });
+  }
+  void operator()(ClaimsQuestion& one) const {
+    one.name = read_name(reader);
+    one.consumer = {read_liveness_epoch(reader), reader.varint()};
+    one.from = reader.varint();
   }
   void operator()(PreviousGone& one) const {
     one.owner = read_owner(reader);
@@ -224,17 +238,6 @@ struct ReadMessage {
     one.takeovers = static_cast<std::uint16_t>(takeovers);
   }
 };
-
-template <std::size_t kind = 0>
-PeerMessage make(std::size_t wanted, Reader& reader) {
-  if constexpr (kind == std::variant_size_v<PeerMessage>) {
-    reader.fail();
-    return StateQuestion{};
-  } else {
-    if (kind == wanted) return PeerMessage(std::in_place_index<kind>);
-    return make<kind + 1>(wanted, reader);
-  }
-}
 
 }  // namespace
 
@@ -249,7 +252,7 @@ std::string encode_peer_message(const PeerMessage& message) {
 skald::Result<PeerMessage> decode_peer_message(std::string_view bytes) {
   Reader reader(bytes);
   reader.version(kPeerVersion);
-  PeerMessage message = make(reader.u8(), reader);
+  PeerMessage message = alternative<PeerMessage>(reader.u8(), reader);
   std::visit(ReadMessage{reader}, message);
   return finished(reader, std::move(message), "message of another node's inbox store");
 }

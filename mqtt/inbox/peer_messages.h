@@ -62,6 +62,7 @@ struct PeerBatch {
   std::vector<Evict> evictions;
   std::vector<Settled> settled;
   std::vector<Waiting> waiting;
+  std::vector<queue::Claims> claims{};
 };
 
 /// The connection that had to go for `owner`, which is of the receiving node, is closed.
@@ -71,8 +72,15 @@ struct PreviousGone {
   std::uint16_t takeovers = 0;
 };
 
+/// A consumer has missed claims from `from` on. They come in a PeerBatch; otherwise it asks again.
+struct ClaimsQuestion {
+  Name name;  // of the queue
+  queue::ConsumerId consumer;
+  std::uint64_t from = 0;
+};
+
 using PeerMessage = std::variant<StateQuestion, StateAnswer, FetchQuestion, FetchAnswer, PassOnQos0,
-                                 CarriedOut, PeerBatch, PreviousGone>;
+                                 CarriedOut, PeerBatch, PreviousGone, ClaimsQuestion>;
 
 /// Requires: no publication is null.
 std::string encode_peer_message(const PeerMessage& message);

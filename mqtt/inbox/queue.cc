@@ -9,6 +9,8 @@
 #include "config/base/assert.h"
 #include "mqtt/inbox/state_machine.h"
 #include "mqtt/publication_codec.h"
+#include "mqtt/queue/guards.h"
+#include "mqtt/topic/topic.h"
 
 namespace skald::inbox {
 namespace {
@@ -22,8 +24,8 @@ bool is_expired(mqtt::TimeMs expiry_ms, const range::ApplyContext& context) {
 constexpr std::uint64_t kNumbersOfInserts =
     (std::uint64_t{1} << kIncarnationBits) - 3 * (kMaxLifecycleOperations + 2);
 
-/// The publisher by which the inbox deduplicates. A message through a shared group is a copy of its
-/// own: the group counts as part of the publisher's name.
+/// The publisher by which the inbox deduplicates. Logs from before there were queues have inserts
+/// for members of groups: there the group counts as part of the publisher's name.
 mqtt::Publisher repeater(const mqtt::PublicationInfo& info, const Insert::Target& target) {
   mqtt::Publisher publisher = info.publisher;
   if (!target.shared_group.empty()) {
@@ -77,10 +79,9 @@ Result StateMachine::insert_one(Work& work, const Insert& insert, const Insert::
   const mqtt::PublicationInfo& info = publication.info();
   const mqtt::Publisher publisher = repeater(info, target);
   if (insert.once && was_seen(inbox, publisher, info.sequence)) {
-    if (!insert.asks) ++inbox.usage.repeated;
+    ++inbox.usage.repeated;
     return Result::done;
   }
-  if (insert.asks) return Result::absent;
   if (is_expired(info.expiry_ms, work.context)) {
     ++inbox.usage.dropped_expired;
     return Result::done;
@@ -100,10 +101,60 @@ Result StateMachine::insert_one(Work& work, const Insert& insert, const Insert::
     return Result::full;
   }
   if (encoded.empty()) mqtt::put_publication(encoded, publication);
+  const Seq seq = enqueue(work, session, publication,
+                          message_value(target, insert.retained_feed, encoded), counts);
+  if (insert.once) remember(work, session, publisher, info.sequence, insert.done_below);
+  return deliver(work, session, seq, shared, target, insert.retained_feed);
+}
+
+void StateMachine::run(Work& work, const HandOver& hand_over) {
+  Found found = find(hand_over.name);
+  if (found.result != Result::done) return refuse(work, found.result);
+  const mqtt::Publication& publication = *hand_over.message;
+  if (publication.tenant() != hand_over.name.tenant) return refuse(work, Result::invalid);
+  if (has_numbers(work)) catch_up(work, found);
+  Session* session = found.session;
+  if (session == nullptr || session->inbox == nullptr || hand_over.route < session->birth) {
+    return refuse(work, Result::no_inbox);
+  }
+  Inbox& inbox = *session->inbox;
+  const mqtt::Publisher consumer{hand_over.consumer.epoch, hand_over.consumer.number};
+  if (was_seen(inbox, consumer, hand_over.claim) && SKALD_GUARD(queue::Guard::kHandOverOnce)) {
+    ++inbox.usage.repeated;
+    return;
+  }
+  const auto present = inbox.subscriptions.find(hand_over.filter);
+  if (present == inbox.subscriptions.end() || present->second.incarnation != hand_over.route) {
+    return refuse(work, Result::absent);
+  }
+  const Subscription& subscription = present->second;
+  const topic::Filter parsed = topic::parse_filter(hand_over.filter);
+  Insert::Target target{
+      .name = {},
+      .qos = codec::QoS::exactly_once,
+      .retain = subscription.options.retain_as_published && publication.info().retain,
+      .subscription_ids = {},
+      .shared_group = std::string(parsed.group),
+      .shared_filter = std::string(parsed.filter)};
+  if (subscription.id != 0) target.subscription_ids.push_back(subscription.id);
+  std::string encoded;
+  mqtt::put_publication(encoded, publication);
+  // The consumer's credit limits these messages, so they take no room from the session's own.
+  const Seq seq = enqueue(work, *session, publication, message_value(target, true, encoded), false);
+  remember(work, *session, consumer, hand_over.claim, hand_over.done_below);
+  deliver(work, *session, seq, hand_over.message, target, false);
+  work.list(Result::done).incarnation = seq;
+}
+
+/// `value`: its record. `counts`: against the quota.
+Seq StateMachine::enqueue(Work& work, Session& session, const mqtt::Publication& publication,
+                          std::string value, bool counts) {
+  Inbox& inbox = *session.inbox;
+  const std::uint32_t bytes = message_bytes(publication);
   const Seq seq = ++inbox.last;
   inbox.messages.emplace_hint(
       inbox.messages.end(), seq,
-      Queued{.expiry_ms = info.expiry_ms, .bytes = bytes, .counts = counts});
+      Queued{.expiry_ms = publication.info().expiry_ms, .bytes = bytes, .counts = counts});
   if (counts) {
     ++inbox.counted_messages;
     inbox.counted_bytes += bytes;
@@ -112,9 +163,8 @@ Result StateMachine::insert_one(Work& work, const Insert& insert, const Insert::
   ++inbox.usage.messages;
   inbox.usage.bytes += bytes;
   touch(session);
-  work.put(message_key(found.key, seq), message_value(target, insert.retained_feed, encoded));
-  if (insert.once) remember(work, session, publisher, info.sequence, insert.done_below);
-  return deliver(work, session, seq, shared, target, insert.retained_feed);
+  work.put(message_key(session.key(), seq), std::move(value));
+  return seq;
 }
 
 /// To the client, if it is connected.

@@ -7,12 +7,14 @@
 #include "config/base/assert.h"
 #include "config/base/coding.h"
 #include "mqtt/inbox/state_machine.h"
+#include "mqtt/topic/topic.h"
 
 namespace skald::inbox {
 
 void StateMachine::rebuild_start() {
   rebuilding_ = true;
   table_.clear();
+  queues_.clear();
   usages_.clear();
   touched_.clear();
   ended_.clear();
@@ -32,6 +34,7 @@ Status StateMachine::rebuild_chunk(std::span<const range::Record> records) {
 void StateMachine::rebuild_finish() {
   SKALD_ASSERT(rebuilding_);
   rebuilding_ = false;
+  queues_.loaded();
 }
 
 Status StateMachine::rebuild_record(const range::Record& record) {
@@ -49,7 +52,10 @@ Status StateMachine::rebuild_record(const range::Record& record) {
     return {};
   }
   bool is_good = false;
-  if (key->tag == Tag::session) {
+  if (key->is_of_queue()) {
+    const Name name = name_of(key->prefix);
+    is_good = queues_.load({key->prefix, name.tenant, name.client_id}, record);
+  } else if (key->tag == Tag::session) {
     is_good = rebuild_session(*key, record.value);
   } else if (key->tag == Tag::intent) {
     Reader reader(key->rest);
@@ -107,7 +113,7 @@ bool StateMachine::rebuild_part(const ParsedKey& key, Session& session, std::str
       const auto subscription = read_subscription(value);
       if (!subscription) return false;
       ++inbox.usage.subscriptions;
-      if (is_shared(key.rest)) ++inbox.usage.shared;
+      if (topic::is_shared(key.rest)) ++inbox.usage.shared;
       return inbox.subscriptions.emplace(key.rest, *subscription).second;
     }
     case Tag::message: {
@@ -156,7 +162,7 @@ void StateMachine::forget_inbox(Session& session) {
   --inbox.usage.persistent;
   inbox.usage.subscriptions -= inbox.subscriptions.size();
   for (const auto& [filter, subscription] : inbox.subscriptions) {
-    if (is_shared(filter)) --inbox.usage.shared;
+    if (topic::is_shared(filter)) --inbox.usage.shared;
   }
   inbox.usage.messages -= inbox.messages.size();
   for (const auto& [seq, queued] : inbox.messages) inbox.usage.bytes -= queued.bytes;
@@ -166,6 +172,7 @@ void StateMachine::forget_inbox(Session& session) {
 
 void StateMachine::boundary_changed(const range::Boundary& boundary) {
   boundary_ = boundary;
+  queues_.boundary_changed(boundary);
   std::vector<Session*> outside;
   for (const SessionEntry& entry : table_.sessions()) {
     if (!boundary_.contains(entry.session->key())) outside.push_back(entry.session);

@@ -26,6 +26,7 @@ constexpr unsigned kCountsNot = 4;
 constexpr std::uint8_t kPublishWill = 1;
 constexpr std::uint8_t kRemoveRoutes = 2;
 constexpr std::uint8_t kEvict = 3;
+constexpr std::uint8_t kReroute = 4;
 
 constexpr std::size_t kMessageOverhead = 64;  // what a queued message costs beside its bytes
 
@@ -280,6 +281,11 @@ std::string intent_value(const Effect& intent) {
     }
     return value;
   }
+  if (const auto* reroute = std::get_if<queue::Reroute>(&intent)) {
+    put_u8(value, kReroute);
+    put_u8(value, static_cast<std::uint8_t>(reroute->change));
+    return value;
+  }
   const auto* remove = std::get_if<RemoveRoutes>(&intent);
   SKALD_ASSERT(remove != nullptr);
   put_u8(value, kRemoveRoutes);
@@ -309,6 +315,11 @@ std::optional<Effect> read_intent(std::uint64_t id, std::string_view prefix,
       owner->session = reader.varint();
     }
     return when_done(reader, Effect(evict));
+  }
+  if (kind == kReroute) {
+    const auto change = static_cast<queue::Reroute::Change>(reader.u8());
+    if (change > queue::Reroute::Change::ended) reader.fail();
+    return when_done(reader, Effect(queue::Reroute{id, std::string(prefix), change}));
   }
   if (kind != kRemoveRoutes) return std::nullopt;
   RemoveRoutes remove{.intent = id, .name = name_of(prefix), .routes = {}};

@@ -14,6 +14,7 @@
 //   ended epoch   varint stamp_us
 //   intent        u8 kind | PublishWill: bytes user | publication
 //                         | RemoveRoutes: count | (bytes filter | varint incarnation)...
+//                         | queue::Reroute: u8 change
 #pragma once
 
 #include <cstdint>

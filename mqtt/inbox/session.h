@@ -48,9 +48,6 @@ struct Expired {
   std::uint64_t messages = 0;  // that went with it
 };
 
-/// A filter as subscribed to: of a group?
-inline bool is_shared(std::string_view filter) { return filter.starts_with("$share/"); }
-
 /// A queued message, without its bytes.
 struct Queued {
   mqtt::TimeMs expiry_ms = 0;

@@ -18,9 +18,10 @@ void StateMachine::Work::erase(std::string key) {
   applied.writes.push_back({range::Write::Kind::erase, std::move(key), {}});
 }
 
-void StateMachine::Work::list(Result result, std::uint32_t target) {
+OperationResult& StateMachine::Work::list(Result result, std::uint32_t target) {
   applied.reply.results.push_back(
       {.operation = operation, .target = target, .result = result, .previous = {}});
+  return applied.reply.results.back();
 }
 
 StateMachine::Applied StateMachine::apply(const range::ApplyContext& context,
@@ -31,6 +32,8 @@ StateMachine::Applied StateMachine::apply(const range::ApplyContext& context,
     std::visit([this, &work](const auto& one) { run(work, one); }, operation);
     ++work.operation;
   }
+  if (queues_.is_touched())
+    step_queues(work, [this](queue::Step& step) { queues_.end_command(step); });
   return std::move(work.applied);
 }
 
@@ -129,7 +132,9 @@ void StateMachine::put_session(Work& work, const Session& session) const {
 std::optional<std::uint64_t> StateMachine::next_due_us() const {
   if (outbox_.size() >= kMaxOutbox) return std::nullopt;
   if (!ended_.empty()) return 0;
-  return table_.next_due_us();
+  const std::optional<std::uint64_t> queues_ms = queues_.next_due_ms();
+  if (!queues_ms) return table_.next_due_us();
+  return std::min(*queues_ms * 1000, table_.next_due_us().value_or(UINT64_MAX));
 }
 
 std::optional<Owner> StateMachine::owner(const Name& name, Incarnation route) const {

@@ -5,7 +5,8 @@
 // directory of sessions: attach.cc says who has one and from when on the others are fenced;
 // subscriptions.cc and queue.cc what a persistent one holds; deadlines.cc when wills
 // are published and sessions end; outbox.cc what is carried out in other ranges; rebuild.cc how all
-// of that comes back from the records.
+// of that comes back from the records. The queues of shared groups are a part of their own
+// (mqtt/queue/machine.h), which queue_calls.cc calls.
 //
 // Queued messages are not in memory but for what decides (bytes, expiry); who delivers them reads
 // the store from message_key(name, seq) to messages_end(name). The last seq is stored apart only
@@ -35,6 +36,7 @@
 #include "mqtt/inbox/record.h"
 #include "mqtt/inbox/session_table.h"
 #include "mqtt/inbox/types.h"
+#include "mqtt/queue/machine.h"
 
 namespace skald::inbox {
 
@@ -88,11 +90,14 @@ class StateMachine {
     while (next != all.end() && visit(static_cast<const Session&>(*next->session))) ++next;
   }
 
+  const queue::Machine& queues() const { return queues_; }
+
   /// By tenant; a tenant that was once here stays.
   const std::map<std::string, Usage, std::less<>>& usages() const { return usages_; }
   /// Tenants whose persistent sessions, their subscriptions or bytes have changed since the last
   /// call, each once.
   std::vector<std::string> take_touched();
+  std::set<std::string> take_queue_tenants() { return queues_.take_changed(); }
   /// Sessions that have expired since the last call, 1000 at most; Usage::expired counts all.
   std::vector<Expired> take_expired() { return std::exchange(expired_, {}); }
   /// inbox_prefix() of names of which nothing is left since the last call: no session, no intent.
@@ -131,7 +136,7 @@ class StateMachine {
 
     void put(std::string key, std::string value);
     void erase(std::string key);
-    void list(Result result, std::uint32_t target = 0);
+    OperationResult& list(Result result, std::uint32_t target = 0);
   };
   struct Found {
     std::uint64_t hash = 0;
@@ -158,6 +163,8 @@ class StateMachine {
   void run(Work& work, const EndEpoch& end);
   void run(Work& work, const OutboxDone& done);
   void run(Work& work, const Fed& fed);
+  void run(Work& work, const QueueCall& call);
+  void run(Work& work, const HandOver& hand_over);
 
   // state_machine.cc
   static bool has_numbers(const Work& work);
@@ -205,7 +212,7 @@ class StateMachine {
 
   // outbox.cc
   void publish_will(Work& work, Session& session);
-  void add_intent(Work& work, const Session& session, std::uint64_t id, Effect effect);
+  void add_intent(Work& work, std::string_view prefix, std::uint64_t id, Effect effect);
   void evict(Work& work, const Session& session, const Evict& evict);
   void keep_intent(std::uint64_t id, std::string_view prefix, Effect effect);
   /// The prefix of the last open intent of a session; otherwise none.
@@ -214,6 +221,8 @@ class StateMachine {
   // queue.cc
   Result insert_one(Work& work, const Insert& insert, const Insert::Target& target,
                     const mqtt::Publication& publication, std::string& encoded);
+  Seq enqueue(Work& work, Session& session, const mqtt::Publication& publication, std::string value,
+              bool counts);
   Result deliver(Work& work, const Session& session, Seq seq,
                  const mqtt::PublicationRef& publication, const Insert::Target& target,
                  bool is_fed) const;
@@ -225,6 +234,9 @@ class StateMachine {
   static void remember(Work& work, Session& session, const mqtt::Publisher& publisher,
                        std::uint64_t sequence, std::uint64_t done_below);
 
+  // queue_calls.cc
+  void step_queues(Work& work, absl::FunctionRef<void(queue::Step&)> take);
+
   // rebuild.cc
   Status rebuild_record(const range::Record& record);
   bool rebuild_session(const ParsedKey& key, std::string_view value);
@@ -232,6 +244,7 @@ class StateMachine {
   void forget_inbox(Session& session);
 
   SessionTable table_;
+  queue::Machine queues_;
   std::map<std::string, Usage, std::less<>> usages_;  // inboxes point into it
   std::vector<std::string> touched_;                  // those with Usage::touched
   std::vector<Expired> expired_;                      // see take_expired

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "mqtt/inbox/state_machine.h"
+#include "mqtt/topic/topic.h"
 
 namespace skald::inbox {
 
@@ -11,7 +12,7 @@ namespace {
 /// Whether a subscription is to be fed [MQTT-3.3.1-9] to [MQTT-3.3.1-11]. One that replaces another
 /// takes over its pending feed.
 bool owes_feed(const Subscribe& subscribe, const Subscription* replaced) {
-  if (is_shared(subscribe.filter)) return false;
+  if (topic::is_shared(subscribe.filter)) return false;
   if (replaced != nullptr && replaced->feed_owed) return true;
   const auto handling = subscribe.options.retain_handling;
   return handling == codec::RetainHandling::send ||
@@ -42,7 +43,7 @@ void StateMachine::run(Work& work, const Subscribe& subscribe) {
   if (is_new) {
     inbox.subscriptions.emplace(subscribe.filter, subscription);
     ++inbox.usage.subscriptions;
-    if (is_shared(subscribe.filter)) ++inbox.usage.shared;
+    if (topic::is_shared(subscribe.filter)) ++inbox.usage.shared;
     touch(*found.session);
   } else {
     present->second = subscription;
@@ -58,9 +59,19 @@ void StateMachine::run(Work& work, const Unsubscribe& unsubscribe) {
   const Found found = find_filter(unsubscribe.name, unsubscribe.incarnation, unsubscribe.filter);
   if (found.result != Result::done) return refuse(work, found.result);
   Inbox& inbox = *found.session->inbox;
-  if (inbox.subscriptions.erase(unsubscribe.filter) == 0) return refuse(work, Result::absent);
+  const auto present = inbox.subscriptions.find(unsubscribe.filter);
+  if (present == inbox.subscriptions.end()) return refuse(work, Result::absent);
+  if (unsubscribe.resigns && topic::is_shared(unsubscribe.filter)) {
+    if (!has_numbers(work)) return refuse(work, Result::invalid);
+    const Incarnation incarnation = present->second.incarnation;
+    const std::uint64_t id = next_number(work);
+    add_intent(work, found.key, id,
+               RemoveRoutes{id, unsubscribe.name, {{unsubscribe.filter, incarnation}}});
+    work.list(Result::done).incarnation = incarnation;
+  }
+  inbox.subscriptions.erase(present);
   --inbox.usage.subscriptions;
-  if (is_shared(unsubscribe.filter)) --inbox.usage.shared;
+  if (topic::is_shared(unsubscribe.filter)) --inbox.usage.shared;
   touch(*found.session);
   work.erase(subscription_key(found.key, unsubscribe.filter));
 }

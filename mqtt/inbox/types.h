@@ -22,6 +22,7 @@
 #include "mqtt/codec/packets.h"
 #include "mqtt/codec/types.h"
 #include "mqtt/publication.h"
+#include "mqtt/queue/types.h"
 
 namespace skald::inbox {
 
@@ -134,6 +135,9 @@ struct Unsubscribe {
   Name name;
   Incarnation incarnation = 0;
   std::string filter;
+  /// Of a shared subscription: RemoveRoutes follows, and the result has its incarnation. False in
+  /// logs from before there were queues.
+  bool resigns = true;
 };
 
 /// A QoS 2 PUBLISH of the session came in: before it is handed to anyone.
@@ -170,7 +174,7 @@ struct Insert {
     codec::QoS qos = codec::QoS::at_least_once;
     bool retain = false;  // the RETAIN flag to send
     std::vector<std::uint32_t> subscription_ids;
-    std::string shared_group;  // not empty: as a member of this group, of shared_filter
+    std::string shared_group;  // of a HandOver: as a member of this group, of shared_filter
     std::string shared_filter;
   };
 
@@ -182,7 +186,6 @@ struct Insert {
   bool retained_feed = false;  // does not count against the quota
   bool has_room = true;        // false: the tenant's queues are full, whoever's they are
   bool only_passing = false;   // all queues are full: only for connected sessions with a short one
-  bool asks = false;           // only whether the inbox has had it; otherwise `absent`
   std::vector<Target> targets;
 };
 
@@ -234,8 +237,28 @@ struct Fed {
   Incarnation route = 0;  // the subscription's: a later one of the filter is owed its own
 };
 
-using Operation = std::variant<Attach, Detach, Subscribe, Unsubscribe, Accept, HandedOut, Release,
-                               Insert, Finish, Received, Tick, EndEpoch, OutboxDone, Fed>;
+/// An operation on the queue that has this name (mqtt/queue/names.h). Always has a result.
+struct QueueCall {
+  Name name;
+  queue::Operation operation;
+};
+
+/// A QoS 2 claim of a persistent member goes into its inbox: once, and never refused for room. The
+/// result has its Seq as `incarnation`; 0: it was there already. `absent`: the subscription has
+/// ended or was replaced, and no try has landed or ever will.
+struct HandOver {
+  Name name;
+  std::string filter;     // as subscribed
+  Incarnation route = 0;  // of that subscription
+  queue::ConsumerId consumer;
+  std::uint64_t claim = 0;
+  std::uint64_t done_below = 0;  // queue::Claims::lowest
+  mqtt::PublicationRef message;
+};
+
+using Operation =
+    std::variant<Attach, Detach, Subscribe, Unsubscribe, Accept, HandedOut, Release, Insert, Finish,
+                 Received, Tick, EndEpoch, OutboxDone, Fed, QueueCall, HandOver>;
 
 /// Operations in order, each on its own: one that is refused does not stop the others.
 struct Command {
@@ -251,7 +274,7 @@ enum class Result : std::uint8_t {
   no_inbox,     // Insert: no such session, or the route is of an earlier one: remove it
   fenced,       // the incarnation has been taken over, or the session has ended
   foreign,      // Attach: the session belongs to another user
-  absent,       // Unsubscribe: there was no such subscription; Insert that asks: it never had it
+  absent,       // Unsubscribe: there was no such subscription; HandOver: likewise
   wrong_range,  // outside this range's boundary; ask the range that has it
   invalid,      // makes no sense: counted, never applied
   over_total,   // Attach, Subscribe: new, and the command said that there is no room
@@ -275,6 +298,7 @@ struct OperationResult {
   /// Attach: wills or routes that earlier connections have left are still being carried out.
   /// Settled follows.
   bool unsettled = false;
+  std::string answer{};  // QueueCall: an encoded queue::Answer
 
   bool operator==(const OperationResult&) const = default;
 };
@@ -331,7 +355,7 @@ struct PublishWill {
   mqtt::PublicationRef publication;
 };
 
-/// Outbox: the session has ended, so have its routes.
+/// Outbox: these subscriptions have ended. Their routes go; of shared ones the members resign.
 struct RemoveRoutes {
   struct Route {
     std::string filter;  // as subscribed
@@ -342,7 +366,8 @@ struct RemoveRoutes {
   std::vector<Route> routes;
 };
 
-using Effect = std::variant<Deliver, Evict, PublishWill, RemoveRoutes, Settled>;
+using Effect = std::variant<Deliver, Evict, PublishWill, RemoveRoutes, Settled, queue::Claimed,
+                            queue::Reroute>;
 
 // -- what a session is told when it comes back ----------------------------------------------------
 

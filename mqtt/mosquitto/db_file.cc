@@ -88,7 +88,8 @@ std::optional<Properties> read_properties(std::string_view topic, std::string_vi
 std::optional<codec::Subscribe> read_subscription(std::string filter, unsigned options,
                                                   std::uint32_t id) {
   const unsigned qos = options & 0x03U;
-  if (qos > 2 || !topic::parse_filter(filter, {}).ok()) return std::nullopt;
+  // For Mosquitto `$queue/` is plain text. The node refuses such a filter; the file is not damaged.
+  if (qos > 2 || topic::check_plain_filter(filter) != topic::Refusal::none) return std::nullopt;
   codec::Subscribe subscribe;
   subscribe.subscription_id = id;
   subscribe.entries.push_back({std::move(filter),

@@ -15,20 +15,10 @@
 
 namespace skald::session {
 
-/// Names a shared group, so that a message its member could not finish goes to another member.
-struct GroupKey {
-  std::string group;   // the ShareName
-  std::string filter;  // without $share/<group>/
-
-  bool operator==(const GroupKey&) const = default;
-};
-using GroupKeyRef = std::shared_ptr<const GroupKey>;
-
-/// A message that went to a member of a shared group and is not finished.
-struct SharedMessage {
-  mqtt::PublicationRef publication;
-  GroupKeyRef group;
-  std::uint32_t redispatches = 0;  // how often it has moved from one member to another
+/// Names a message that a queue has given to this client (mqtt/queue/types.h).
+struct Claim {
+  std::uint64_t consumer = 0;  // its number; 0: none
+  std::uint64_t number = 0;
 };
 
 /// How a subscription wants a publication, overlapping subscriptions already merged.
@@ -37,9 +27,7 @@ struct Delivery {
   bool retain = false;                                // the RETAIN flag to send
   bool dup = false;                                   // set by the session, never by its users
   std::span<const std::uint32_t> subscription_ids{};  // every matching one, in order of filters
-  const GroupKeyRef* group = nullptr;                 // set for a shared subscription
-  std::uint32_t redispatches = 0;                     // of a shared subscription
-  bool on_its_way = false;     // chosen by another loop, which does not see this session's queue
+  const std::string* group = nullptr;                 // the name of a shared group, for traces
   bool owed = false;           // by a feed: gets its place in the queue of a slow client, too
   bool is_superseded = false;  // of an inbox: a feed has this message, or a later one
 };

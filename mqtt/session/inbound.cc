@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "config/base/assert.h"
+#include "config/queues.h"
 #include "mqtt/codec/encoder.h"
 #include "mqtt/codec/reasons.h"
 #include "mqtt/codec/utf8.h"
@@ -26,7 +27,7 @@ constexpr std::uint64_t kRateHeldUs = 10'000'000;  // longer than a slow receive
 bool reserved_topic(std::string_view topic) {
   return topic.front() == '$' && !topic.starts_with(topic::kBridgeStates) &&
          (topic.starts_with("$SYS") || topic.starts_with("$share") ||
-          topic.starts_with("$CONTROL"));
+          topic.starts_with("$CONTROL") || topic.starts_with(config::kDeadLetters));
 }
 
 }  // namespace
@@ -310,18 +311,21 @@ void Session::on_puback(std::uint16_t packet_id, ReasonCode reason, mqtt::TimeMs
     ++counters_->unknown_packet_ids;
     return;
   }
-  if (codec::is_error(reason)) ++counters_->dropped_by_client;
+  const bool is_claim = acknowledge_claim(window_.take_claim(packet_id), reason);
+  if (codec::is_error(reason) && !is_claim) ++counters_->dropped_by_client;
   window_.release(packet_id);
-  if (queue_) pump(now_ms);
+  if (queue_ && !claims_wait_) pump(now_ms);
 }
 
 void Session::on_pubrec(std::uint16_t packet_id, ReasonCode reason, mqtt::TimeMs now_ms) {
   const SendWindow::Stage stage = window_.stage(packet_id);
+  const bool is_claim = stage == SendWindow::Stage::awaits_pubrec &&
+                        acknowledge_claim(window_.take_claim(packet_id), reason);
   if (codec::is_error(reason)) {  // the client will not have it [MQTT-4.3.3-4]
     if (stage == SendWindow::Stage::awaits_pubrec) {
-      ++counters_->dropped_by_client;
+      if (!is_claim) ++counters_->dropped_by_client;
       window_.release(packet_id);
-      if (queue_) pump(now_ms);
+      if (queue_ && !claims_wait_) pump(now_ms);
     }
     return;
   }
@@ -351,7 +355,7 @@ void Session::on_pubcomp(std::uint16_t packet_id, mqtt::TimeMs now_ms) {
     return;
   }
   window_.release(packet_id);
-  if (queue_) pump(now_ms);
+  if (queue_ && !claims_wait_) pump(now_ms);
 }
 
 }  // namespace skald::session

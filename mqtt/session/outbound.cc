@@ -8,7 +8,6 @@
 #include "mqtt/codec/encoder.h"
 #include "mqtt/session/persistent.h"
 #include "mqtt/session/session.h"
-#include "mqtt/share/redispatch.h"
 #include "mqtt/trace/event.h"
 
 namespace skald::session {
@@ -31,7 +30,6 @@ char first_byte(QoS qos, const Delivery& delivery) {
 /// what waits here is in memory.
 constexpr std::uint32_t kBehindMessages = 500;
 constexpr std::size_t kBehindBytes = 8 * 1024 * 1024;
-constexpr mqtt::TimeMs kDeniedMovesMs = 60'000;
 
 }  // namespace
 
@@ -89,9 +87,6 @@ Session::Outcome Session::deliver(WireForms& forms, const Delivery& delivery) {
   if (!send(forms, delivery, qos, packet_id)) {
     window_.release(packet_id);
     return Outcome::dropped;
-  }
-  if (delivery.group != nullptr && qos == QoS::at_least_once) {
-    window_.keep(packet_id, {forms.publication().share(), *delivery.group, delivery.redispatches});
   }
   return Outcome::sent;
 }
@@ -185,14 +180,13 @@ void Session::use_alias(codec::PublishHead& head, std::size_t payload) {
 }
 
 /// While the publishers of a connected session wait for it, what was on its way already is taken:
-/// the limit of messages is for who is slow. A group has other members, if they can be seen.
+/// the limit of messages is for who is slow.
 Session::Outcome Session::enqueue(WireForms& forms, const Delivery& delivery, QoS qos) {
   mqtt::PublicationView& publication = forms.publication();
   const Limits& limits = *limits_;
   SKALD_ASSERT(!persistent_ || qos == QoS::at_most_once);
   if (!queue_) queue_ = std::make_unique<Queue>();
-  const bool limited =
-      !delivery.owed && (slow_ || (delivery.group != nullptr && !delivery.on_its_way));
+  const bool limited = !delivery.owed && slow_;
   const std::size_t bytes = publication.size_bytes() + sizeof(Queued);
   // A broadcast may wait for the rights of all its receivers at once. They share one copy.
   const mqtt::PublicationRef& shared = publication.share();
@@ -211,9 +205,7 @@ Session::Outcome Session::enqueue(WireForms& forms, const Delivery& delivery, Qo
   workspace_->queued_bytes += charged;
   queue_->messages.push_back(
       {.publication = shared,
-       .group = delivery.group != nullptr ? *delivery.group : GroupKeyRef{},
        .subscription_ids = {delivery.subscription_ids.begin(), delivery.subscription_ids.end()},
-       .redispatches = delivery.redispatches,
        .charged = static_cast<std::uint32_t>(charged),
        .qos = qos,
        .retain = delivery.retain});
@@ -241,27 +233,16 @@ void Session::pump(mqtt::TimeMs now_ms) {
                right != auth::Decision::allowed) {  // rights may have gone since
       if (right == auth::Decision::unknown) return;
       lose(kNotAuthorized, *next.publication);
-      if (next.group) {
-        // Many members may have lost their right, so this is not counted as a move, until the
-        // message is so old that it might go round for ever.
-        const bool counts = next.redispatches == 0 || now_ms >= info.stamp_ms + kDeniedMovesMs;
-        workspace_->denied_shared.push_back(
-            {next.publication, next.group, next.redispatches + (counts ? 1 : 0)});
-      }
     } else {
       const bool has_id = next.qos != QoS::at_most_once;
       const std::uint16_t packet_id = has_id ? window_.take(next.qos) : 0;
       if (has_id && packet_id == 0) return;
       mqtt::PublicationView publication = mqtt::PublicationView::of(next.publication);
       workspace_->queue_forms.reset(publication, now_ms);
-      const Delivery delivery{.granted = next.qos,
-                              .retain = next.retain,
-                              .subscription_ids = next.subscription_ids,
-                              .group = next.group ? &next.group : nullptr};
+      const Delivery delivery{
+          .granted = next.qos, .retain = next.retain, .subscription_ids = next.subscription_ids};
       if (!send(workspace_->queue_forms, delivery, next.qos, packet_id)) {
         if (has_id) window_.release(packet_id);
-      } else if (next.group && next.qos == QoS::at_least_once) {
-        window_.keep(packet_id, {next.publication, next.group, next.redispatches});
       }
     }
     if (next.qos == QoS::at_most_once) --queue_->at_most_once;
@@ -286,30 +267,11 @@ const mqtt::PublicationRef& Session::first_waiting() const {
   return queue_->messages.front().publication;
 }
 
-std::vector<SharedMessage> Session::take_unfinished_shared() {
+void Session::drop_queued() {
   SKALD_ASSERT(state_ == State::closed);
-  std::vector<SharedMessage> unfinished;
-  const auto judge = [&unfinished](SharedMessage message, QoS qos, share::Stage stage) {
-    if (share::fate_of(qos, stage, share::Setback::session_ended) != share::Fate::redispatch)
-      return;
-    ++message.redispatches;
-    unfinished.push_back(std::move(message));
-  };
-  window_.drain_kept([&](SharedMessage message, SendWindow::Stage stage) {
-    if (stage == SendWindow::Stage::awaits_puback) {
-      judge(std::move(message), QoS::at_least_once, share::Stage::sent);
-    }
-  });
-  if (queue_) {
-    for (Queued& queued : queue_->messages) {
-      workspace_->queued_bytes -= queued.charged;
-      if (!queued.group) continue;
-      judge({std::move(queued.publication), queued.group, queued.redispatches}, queued.qos,
-            share::Stage::unsent);
-    }
-    queue_.reset();
-  }
-  return unfinished;
+  if (!queue_) return;
+  for (const Queued& queued : queue_->messages) workspace_->queued_bytes -= queued.charged;
+  queue_.reset();
 }
 
 }  // namespace skald::session

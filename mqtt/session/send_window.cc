@@ -45,21 +45,22 @@ std::uint16_t SendWindow::take(codec::QoS qos) {
 
 void SendWindow::enlarge() {
   auto larger = std::make_unique<Ring>((ring_->mask + 1) * 4);
-  if (ring_->kept) larger->kept = std::make_unique<SharedMessage[]>(larger->mask + 1);
+  if (ring_->kept) larger->kept = std::make_unique<Claim[]>(larger->mask + 1);
   for (std::uint32_t i = 0; i <= ring_->mask; ++i) {
     if (ring_->stages[i] == Stage::free) continue;
     const std::uint32_t at = ring_->ids[i] & larger->mask;
     larger->stages[at] = ring_->stages[i];
     larger->ids[at] = ring_->ids[i];
-    if (ring_->kept) larger->kept[at] = std::move(ring_->kept[i]);
+    if (ring_->kept) larger->kept[at] = ring_->kept[i];
   }
   ring_ = std::move(larger);
 }
 
-void SendWindow::keep(std::uint16_t packet_id, SharedMessage message) {
+void SendWindow::keep(std::uint16_t packet_id, Claim claim) {
   SKALD_ASSERT(stage(packet_id) != Stage::free);
-  if (!ring_->kept) ring_->kept = std::make_unique<SharedMessage[]>(ring_->mask + 1);
-  ring_->kept[packet_id & ring_->mask] = std::move(message);
+  if (!ring_->kept) ring_->kept = std::make_unique<Claim[]>(ring_->mask + 1);
+  ring_->kept[packet_id & ring_->mask] = claim;
+  ++claims_;
 }
 
 SendWindow::Stage SendWindow::stage(std::uint16_t packet_id) const {
@@ -72,14 +73,12 @@ void SendWindow::received(std::uint16_t packet_id) {
   SKALD_ASSERT(stage(packet_id) == Stage::awaits_pubrec);
   const std::uint32_t at = packet_id & ring_->mask;
   ring_->stages[at] = Stage::awaits_pubcomp;
-  if (ring_->kept) ring_->kept[at] = {};
 }
 
 void SendWindow::release(std::uint16_t packet_id) {
   SKALD_ASSERT(stage(packet_id) != Stage::free);
   const std::uint32_t at = packet_id & ring_->mask;
   ring_->stages[at] = Stage::free;
-  if (ring_->kept) ring_->kept[at] = {};
   --open_;
 }
 

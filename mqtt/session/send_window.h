@@ -27,18 +27,22 @@ class SendWindow {
 
   /// A packet id for a new publish, or 0 when the window is shut. `qos` is 1 or 2.
   std::uint16_t take(codec::QoS qos);
-  /// Remembers a message that may have to go to another member of its group.
-  void keep(std::uint16_t packet_id, SharedMessage message);
+  /// The open publish is a claim of a queue.
+  void keep(std::uint16_t packet_id, Claim claim);
+  /// That claim, once; none if the publish is no claim. Requires: stage is not free.
+  Claim take_claim(std::uint16_t packet_id) {
+    if (claims_ == 0) return {};
+    const Claim claim = std::exchange(ring_->kept[packet_id & ring_->mask], {});
+    if (claim.consumer != 0) --claims_;
+    return claim;
+  }
+  std::uint16_t claims() const { return claims_; }
 
   Stage stage(std::uint16_t packet_id) const;
   /// PUBREC came: the id now awaits PUBCOMP. Requires: stage awaits_pubrec.
   void received(std::uint16_t packet_id);
   /// The flow is over. Requires: stage is not free.
   void release(std::uint16_t packet_id);
-
-  /// The kept messages whose flow is not over, oldest first, with their stages; empties the window.
-  template <class F>
-  void drain_kept(F&& take_message);
 
   /// Gives the table back when nothing is open.
   void shrink() {
@@ -51,7 +55,7 @@ class SendWindow {
     std::uint32_t mask;
     std::unique_ptr<Stage[]> stages;
     std::unique_ptr<std::uint16_t[]> ids;
-    std::unique_ptr<SharedMessage[]> kept;  // only when a shared message went through
+    std::unique_ptr<Claim[]> kept;  // only when a claim went through
   };
 
   void enlarge();
@@ -60,20 +64,7 @@ class SendWindow {
   std::uint16_t size_ = 1;
   std::uint16_t open_ = 0;
   std::uint16_t last_id_ = 0;
+  std::uint16_t claims_ = 0;
 };
-
-template <class F>
-void SendWindow::drain_kept(F&& take_message) {
-  if (ring_ && ring_->kept) {
-    for (std::uint32_t i = 0; i <= ring_->mask; ++i) {
-      const std::uint32_t at = (last_id_ + 1U + i) & ring_->mask;  // oldest first
-      if (ring_->stages[at] != Stage::free && ring_->kept[at].publication) {
-        take_message(std::move(ring_->kept[at]), ring_->stages[at]);
-      }
-    }
-  }
-  ring_.reset();
-  open_ = 0;
-}
 
 }  // namespace skald::session

@@ -164,6 +164,8 @@ Session::Topics Session::topics_of(std::string_view in) const {
     const codec::Subscribe::Entry& entry = subscribe->entries[i];
     const topic::Filter parsed = topic::parse_filter(entry.filter);
     if (parsed.ok()) topics.names.emplace_back(parsed.filter);
+    if (parsed.refusal == topic::Refusal::queue_without_filter)
+      topics.names.push_back(entry.filter);
   }
   return topics;
 }
@@ -411,8 +413,6 @@ void Session::unsubscribed(std::uint16_t packet_id, std::vector<ReasonCode> reas
 bool Session::add_subscription(const std::string& filter, const Subscription& subscription,
                                bool& replaced) {
   if (!subscriptions_) subscriptions_ = std::make_unique<Subscriptions>();
-  const bool special = subscription.id != 0 || subscription.options.retain_as_published;
-  if (special && filter.starts_with("$share/")) has_special_share_ = true;
   const auto found = subscriptions_->find(filter);
   replaced = found != subscriptions_->end();
   if (replaced) {
@@ -428,12 +428,6 @@ bool Session::remove_subscription(const std::string& filter) {
   if (!subscriptions_ || subscriptions_->erase(filter) == 0) return false;
   if (subscriptions_->empty()) subscriptions_.reset();
   return true;
-}
-
-const Session::Subscription* Session::special_share(const GroupKey& group) const {
-  if (!has_special_share_ || !subscriptions_) return nullptr;
-  const auto found = subscriptions_->find("$share/" + group.group + "/" + group.filter);
-  return found == subscriptions_->end() ? nullptr : &found->second;
 }
 
 void Session::shrink() {

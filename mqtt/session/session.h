@@ -102,7 +102,8 @@ class Session {
   Event receive_past_block(std::string& buffered, std::size_t& scan, mqtt::TimeMs now_ms,
                            bool only_pings = false);
   /// The topics that the packet at the head of `in` publishes to, or subscribes to (as filters,
-  /// without $share/...). Empty for other packets, unfinished ones, and wrong ones.
+  /// without $share/...; `$queue/NAME` stays as it is). Empty for other packets, unfinished ones,
+  /// and wrong ones.
   struct Topics {
     bool published = false;
     std::vector<std::string> names;
@@ -157,6 +158,10 @@ class Session {
   void acknowledge(codec::ReasonCode reason);
   /// The result of the last Event::publish will come later, through acknowledge_later's ticket.
   std::uint32_t defer_acknowledge();
+  /// The ticket that defer_acknowledge() would return. Requires: a ticket is open.
+  std::uint32_t next_ticket() const {
+    return pending_acks_base_ + static_cast<std::uint32_t>(pending_acks_->size());
+  }
   void acknowledge_deferred(std::uint32_t ticket, codec::ReasonCode reason);
   /// The ticket that all later acks wait behind; absent: none is open.
   std::optional<std::uint32_t> first_deferred() const;
@@ -200,9 +205,8 @@ class Session {
     pump(now_ms);
     return output_.size() != before;
   }
-  /// Messages for shared groups that this session will not finish: not yet sent, or QoS 1 sent and
-  /// not acked [MQTT-4.8.2-4..6]. To be called once, after the end.
-  std::vector<SharedMessage> take_unfinished_shared();
+  /// Drops the messages that wait. To be called after the end.
+  void drop_queued();
   /// Messages wait and the send window is full: a number that changes with whatever is sent.
   std::optional<std::uint32_t> stalled_at() const;
   /// Requires: stalled_at() has a value, and the session is not persistent.
@@ -221,6 +225,28 @@ class Session {
   std::size_t in_flight() const { return window_.open(); }
   /// Gives back tables that an idle session does not need.
   void shrink();
+
+  // -- messages of shared groups ------------------------------------------------------------------
+
+  enum class Offer : std::uint8_t {
+    taken,
+    later,     // no room, or its right is unknown for now
+    expired,   // counted
+    unwanted,  // the client may not read it, or it is too large for it
+  };
+  /// Whether the client may have a claimed message, if there is room.
+  Offer judge_claim(const mqtt::PublicationView& publication, const Delivery& delivery,
+                    mqtt::TimeMs now_ms);
+  /// Sends it at once with the QoS `delivery`.granted, or not at all: the queue keeps it. Its ack
+  /// comes into Workspace::acknowledged. Requires: not QoS 2 to a persistent session.
+  Offer send_claim(WireForms& forms, const Delivery& delivery, Claim claim);
+  /// While set, an ack does not let the session's own queue go on, so that claims get their half of
+  /// the window. Call drained() after offering them.
+  void set_claims_wait(bool wait) { claims_wait_ = wait; }
+  /// How many messages of QoS 1 and 2 may be open at the client.
+  std::uint16_t window() const;
+  /// The client has received this stored message of QoS 2, or is never to get it.
+  bool has_received(inbox::Seq seq) const;
 
   // -- sessions in an inbox: outbound -------------------------------------------------------------
 
@@ -353,9 +379,6 @@ class Session {
   bool add_subscription(const std::string& filter, const Subscription& subscription,
                         bool& replaced);
   bool remove_subscription(const std::string& filter);
-  /// The subscription of a member of `group` when it has an identifier or retain as published;
-  /// null when there is nothing of the kind to heed.
-  const Subscription* special_share(const GroupKey& group) const;
 
   // The shell's and dispatch's own marks.
   void* shell = nullptr;     // the connection this session belongs to
@@ -372,9 +395,7 @@ class Session {
   };
   struct Queued {
     mqtt::PublicationRef publication;
-    GroupKeyRef group;
     std::vector<std::uint32_t> subscription_ids;
-    std::uint32_t redispatches;
     std::uint32_t charged;  // bytes in Workspace::queued_bytes
     codec::QoS qos;
     bool retain;
@@ -451,6 +472,10 @@ class Session {
                       codec::QoS qos, std::uint16_t packet_id);
   void lose(const Loss& why, const trace::Message& message);
   Outcome enqueue(WireForms& forms, const Delivery& delivery, codec::QoS qos);
+  bool acknowledge_claim(Claim claim, codec::ReasonCode reason) {
+    if (claim.consumer != 0) workspace_->acknowledged.emplace_back(claim, codec::is_error(reason));
+    return claim.consumer != 0;
+  }
   void pump(mqtt::TimeMs now_ms);
 
   // Ordered by use on the hot path: a QoS 0 message to a hundred clients reads, for each of them,
@@ -464,7 +489,7 @@ class Session {
   bool restricted_ = false;
   bool awaits_rights_ = false;  // a message waits, because its right is unknown
   bool bridge_ = false;
-  bool has_special_share_ = false;  // see special_share; stays set
+  bool claims_wait_ = false;
   bool clean_start_ : 1 = true;
   bool expiry_was_zero_ : 1 = true;  // of CONNECT, whatever CONNACK said
   bool request_problem_information_ : 1 = true;

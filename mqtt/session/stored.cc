@@ -203,6 +203,9 @@ void Session::received_committed(Seq seq) {
 void Session::on_stored_ack(PacketType type, std::uint16_t packet_id, ReasonCode reason) {
   if (type == PacketType::pubrel) return on_stored_pubrel(packet_id);
   if (type == PacketType::pubrec) return on_stored_pubrec(packet_id, reason);
+  if (type == PacketType::puback &&
+      acknowledge_claim(persistent_->out.give_back(packet_id), reason))
+    return;
   const Stage wanted = type == PacketType::puback ? Stage::awaits_puback : Stage::awaits_pubcomp;
   const std::optional<StoredFlow::Open> open = persistent_->out.find(packet_id);
   if (!open || open->stage != wanted) {

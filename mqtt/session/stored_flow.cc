@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "config/base/assert.h"
+#include "config/base/random.h"
 
 namespace skald::session {
 
@@ -11,6 +12,9 @@ using inbox::Seq;
 void StoredFlow::resume(const Resume& resume, std::uint16_t size) {
   SKALD_ASSERT(size > 0);
   size_ = size;
+  // A client may still acknowledge a claim of its last connection, which must not be taken for a
+  // new one.
+  borrow_at_ = static_cast<std::uint16_t>(Random(resume.first_sequence).next());
   for (const Seq seq : resume.received) open_.emplace(seq, Stage::awaits_pubcomp);
   skip_to(resume.head);
   heard_of(resume.last);
@@ -23,7 +27,7 @@ void StoredFlow::resume(const Resume& resume, std::uint16_t size) {
 }
 
 bool StoredFlow::has_room(Seq seq) const {
-  if (open_.size() >= size()) return false;
+  if (open() >= size() || borrowed_.contains(packet_id(seq))) return false;
   if (open_.empty() || seq - open_.begin()->first < kIds) return true;
   return !find(packet_id(seq));
 }
@@ -42,6 +46,26 @@ void StoredFlow::sent(Seq seq, codec::QoS qos, mqtt::TimeMs now_ms) {
   next_ = seq + 1;
   sent_up_to_ = std::max(sent_up_to_, seq);
   last_sent_ms_ = now_ms;
+  borrowed_last_ = false;
+}
+
+std::uint16_t StoredFlow::borrow(Claim claim) {
+  constexpr std::uint64_t kSpan = 32'768;
+  const std::size_t half = (size() + (borrowed_last_ ? 0U : 1U)) / 2;
+  if (free() == 0 || (behind() && borrowed_.size() >= half) || open() >= kSpan) return 0;
+  borrowed_last_ = true;
+  for (;;) {
+    const std::uint16_t id = packet_id(next_ + kSpan / 2 + borrow_at_++ % kSpan);
+    if (!find(id) && borrowed_.try_emplace(id, claim).second) return id;
+  }
+}
+
+Claim StoredFlow::give_back(std::uint16_t id) {
+  const auto found = borrowed_.find(id);
+  if (found == borrowed_.end()) return {};
+  const Claim claim = found->second;
+  borrowed_.erase(found);
+  return claim;
 }
 
 Seq StoredFlow::first_unacknowledged() const {

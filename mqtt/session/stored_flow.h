@@ -6,6 +6,10 @@
 // connection keep their place in the window: MQTT would let them go uncounted (5.0, 4.9), but then
 // a client that never completes would make its inbox grow with each connection.
 //
+// A claim of QoS 1 (mqtt/queue/types.h) shares the window, and *borrows* an id for as long as the
+// connection lasts: about half the id space away from the head of the queue. A stored message whose
+// id is borrowed waits for it.
+//
 // Invariants: at most `size` messages are sent at once; seqs are sent in rising order, each at most
 // once on a connection; no two open messages have the same id.
 #pragma once
@@ -17,6 +21,7 @@
 
 #include "mqtt/codec/types.h"
 #include "mqtt/publication.h"
+#include "mqtt/session/delivery.h"
 #include "mqtt/session/stored.h"
 
 namespace skald::session {
@@ -60,7 +65,7 @@ class StoredFlow {
   /// is so slow that waiting would cost it time.
   bool worth_reading(mqtt::TimeMs now_ms) const;
   std::uint32_t free() const {
-    return open_.size() < size() ? size() - static_cast<std::uint32_t>(open_.size()) : 0;
+    return open() < size() ? size() - static_cast<std::uint32_t>(open()) : 0;
   }
 
   /// At most one read at a time.
@@ -98,7 +103,16 @@ class StoredFlow {
   std::optional<Stage> stage(inbox::Seq seq) const;
   void set_stage(inbox::Seq seq, Stage stage);
   void release(inbox::Seq seq) { open_.erase(seq); }
-  std::size_t open() const { return open_.size(); }
+  std::size_t open() const { return open_.size() + borrowed_.size(); }
+
+  // -- claims -------------------------------------------------------------------------------------
+
+  std::uint16_t window() const { return size_; }
+  /// An id for the claim; 0: there is no room. While stored messages wait, claims get half of the
+  /// window, and its odd place every other time: it may be the only one.
+  std::uint16_t borrow(Claim claim);
+  /// The claim that had this id; none if the id was not borrowed.
+  Claim give_back(std::uint16_t packet_id);
 
  private:
   std::uint16_t size() const { return next_ <= careful_up_to_ ? 1 : size_; }
@@ -108,6 +122,7 @@ class StoredFlow {
   static constexpr mqtt::TimeMs kPatienceMs = 20;
 
   absl::btree_map<inbox::Seq, Stage> open_;
+  absl::btree_map<std::uint16_t, Claim> borrowed_;
   inbox::Seq next_ = 1;
   inbox::Seq known_ = 0;  // the highest seq that we have heard of
   inbox::Seq dup_up_to_ = 0;
@@ -115,9 +130,11 @@ class StoredFlow {
   inbox::Seq careful_up_to_ = 0;  // Resume::suspect
   mqtt::TimeMs last_sent_ms_ = 0;
   std::uint16_t size_ = 1;
+  std::uint16_t borrow_at_ = 0;
   bool unsure_ = false;  // whether there are messages above known_
   bool reading_ = false;
   bool cut_ = false;
+  bool borrowed_last_ = false;  // no stored message was sent since
 };
 
 }  // namespace skald::session

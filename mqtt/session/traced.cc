@@ -113,7 +113,7 @@ void Session::trace_delivery(const mqtt::PublicationView& publication, const Del
   trace::Message message = publication;
   message.qos = qos;
   std::string words = delivery.dup ? "repeated" : "";
-  if (delivery.group != nullptr) words = "as a member of the group " + (*delivery.group)->group;
+  if (delivery.group != nullptr) words = "as a member of the group " + *delivery.group;
   tell_tracer({.what = What::sent,
                .packet = codec::PacketType::publish,
                .packet_id = packet_id,

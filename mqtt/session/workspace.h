@@ -84,9 +84,8 @@ struct Workspace {
   std::size_t queued_bytes = 0;       // in the queues of sessions that end with their connection
   std::size_t queued_bytes_max = SIZE_MAX;
   const mqtt::Publication* last_held = nullptr;  // see Session::enqueue(); only compared
-  /// Messages of groups that were queued for a member that may not have them. The broker's tick
-  /// gives them to other members.
-  std::vector<SharedMessage> denied_shared;
+  /// Claims that clients have acknowledged, and whether negatively. The broker takes them.
+  std::vector<std::pair<Claim, bool>> acknowledged;
   WireForms queue_forms;  // for what leaves a session's queue
   std::string properties_scratch;
   std::string encode_scratch;

@@ -2,17 +2,11 @@
 
 #include <utility>
 
-#include "mqtt/topic/persistent_map.h"
-
 namespace skald::share {
 
 void Chooser::age() { older_ = std::exchange(recent_, {}); }
 
-std::uint64_t& Chooser::turn_of(std::string_view tenant, std::string_view group,
-                                std::string_view filter) {
-  std::uint64_t key = topic::hash_text(tenant, hash_seed_);
-  key = topic::hash_text(group, key);
-  key = topic::hash_text(filter, key);
+std::uint64_t& Chooser::turn_of(std::uint64_t key) {
   if (const auto at = recent_.find(key); at != recent_.end()) return at->second;
   if (recent_.size() >= groups_max_) age();
   const auto known = older_.find(key);

@@ -5,6 +5,7 @@
 
 #include "mqtt/broker/guards.h"
 #include "mqtt/inbox/keys.h"
+#include "mqtt/queue/names.h"
 
 namespace skald::stores {
 
@@ -28,6 +29,11 @@ void InboxPeers::ask(const broker::SessionStateWanted& wanted) {
 void InboxPeers::ask(const broker::FetchMessages& wanted) {
   const std::string key = inbox::inbox_prefix(wanted.name);
   const NodeId at = placement_.leader_elsewhere(key);
+  if (queue::is_queue(wanted.name.client_id)) {
+    const inbox::ClaimsQuestion question{
+        wanted.name, {service_.epoch(), wanted.session}, wanted.from};
+    return at ? send(at, question) : hear_one(at, question);
+  }
   if (!at) {
     ready_.fetched.push_back(fetch_messages(wanted, placement_.led_here(key), store_.data()));
     return;
@@ -179,6 +185,20 @@ void InboxPeers::hear_one(NodeId, inbox::PeerBatch& batch) {
     pass(batch.evictions, &broker::InboxBatch::evictions);
   pass(batch.settled, &broker::InboxBatch::settled);
   pass(batch.waiting, &broker::InboxBatch::waiting);
+  for (queue::Claims& claims : batch.claims) {
+    const std::size_t loop = loop_of(claims.consumer.number);
+    if (claims.consumer.epoch != service_.epoch() || loop >= out_.batches.size()) continue;
+    out_.batches[loop].claims.push_back(std::move(claims));
+  }
+}
+
+void InboxPeers::hear_one(NodeId, const inbox::ClaimsQuestion& question) {
+  const std::string prefix = inbox::inbox_prefix(question.name);
+  const range::Range* range = placement_.led_here(prefix);
+  if (range == nullptr) return;
+  auto& replica = static_cast<InboxReplica&>(*store_.replica(range->descriptor().id));
+  queue::BlockReader blocks = replica.blocks();
+  replica.tell({prefix, question.consumer, question.from}, blocks);
 }
 
 void InboxPeers::hear_one(NodeId, inbox::PreviousGone& gone) {

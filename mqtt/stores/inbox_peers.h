@@ -71,6 +71,7 @@ class InboxPeers {
   void hear_one(NodeId from, inbox::CarriedOut& done);
   void hear_one(NodeId from, inbox::PeerBatch& batch);
   void hear_one(NodeId from, inbox::PreviousGone& gone);
+  void hear_one(NodeId from, const inbox::ClaimsQuestion& question);
 
   Service& service_;
   host::Store& store_;

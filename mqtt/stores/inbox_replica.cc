@@ -9,6 +9,8 @@
 #include "mqtt/inbox/codec.h"
 #include "mqtt/inbox/keys.h"
 #include "mqtt/inbox/record.h"
+#include "mqtt/queue/guards.h"
+#include "mqtt/topic/topic.h"
 
 namespace skald::stores {
 
@@ -28,9 +30,22 @@ void InboxReplica::applied() {
   usage_.tell_tenants(machine, range().leads_up_to_date());
 }
 
+/// The blocks of one queue. Most other keys are told by one byte, without parsing them.
+std::string_view InboxReplica::bulk_prefix(std::string_view key) const {
+  const std::string_view prefix = key.substr(0, key.size() - sizeof(queue::Offset));
+  if (!prefix.ends_with(static_cast<char>(queue::Tag::block))) return {};
+  const auto parsed = inbox::parse_key(key);
+  return parsed && static_cast<queue::Tag>(parsed->tag) == queue::Tag::block ? prefix
+                                                                             : std::string_view();
+}
+
 void InboxReplica::requested(std::string_view command) {
-  if (service_.store().options().alone) return;  // no balancer asks for the load
   const std::uint64_t now_us = service_.node().now_us();
+  if (pause_.is_on(now_us) && has_machine()) {
+    if (const auto read = inbox::decode_command(command))
+      pause_.requested(*read, inbox_of(range()).queues());
+  }
+  if (service_.store().options().alone) return;  // no balancer asks for the load
   if (!load_.on_command(command.size(), now_us)) return;
   const Result<inbox::Command> read = inbox::decode_command(command);
   if (!read) return;
@@ -58,7 +73,8 @@ void InboxReplica::tick() {
 }
 
 bool InboxReplica::is_busy() {
-  return !done_.empty() || usage_.is_behind() || !inbox_of(range()).evictions().empty();
+  return !done_.empty() || usage_.is_behind() || !inbox_of(range()).evictions().empty() ||
+         !inbox_of(range()).queues().transferring().empty();
 }
 
 /// Proposes one command at a time: due events, and intents that have been carried out.
@@ -100,9 +116,11 @@ void InboxReplica::repeat() {
       out_.address(waiting.owner, epoch, [&](auto& to) { to.waiting.push_back(waiting); });
     });
   }
+  if (begins || !lost_.empty()) repeat_claims(begins);
   lost_.clear();
   if (now_us - evicted_us_ < timing::kEvictAgainUs) return;
   evicted_us_ = now_us;
+  repeat_transfers();
   std::vector<std::uint64_t> over;
   for (inbox::Evict evict : machine.evictions()) {
     evict.range = id().value;
@@ -115,7 +133,66 @@ void InboxReplica::repeat() {
   done_.insert(done_.end(), over.begin(), over.end());  // proposed with the next tick
 }
 
+queue::BlockReader InboxReplica::blocks() {
+  return queue::BlockReader([this](const std::string& key) -> std::optional<std::string> {
+    const auto space = store::find_space(range().applier().record().extents, key);
+    if (!space) return std::nullopt;
+    auto value = service_.store().data().get(*space, key);
+    return value ? std::move(*value) : std::nullopt;
+  });
+}
+
+void InboxReplica::tell(const queue::Claimed& claimed, queue::BlockReader& blocks) {
+  const queue::Queue* queue = inbox_of(range()).queues().find(claimed.prefix);
+  if (queue == nullptr) return;
+  const auto found = queue->consumers().find(claimed.consumer);
+  if (found == queue->consumers().end()) return;
+  const queue::Consumer& consumer = found->second;
+  if (consumer.stage == queue::Stage::active) {
+    out_.address({claimed.consumer.epoch, claimed.consumer.number}, service_.epoch(),
+                 [&](auto& to) {
+                   to.claims.push_back(blocks.claims(*queue, claimed.consumer, claimed.from));
+                 });
+  } else if (queue::is_transfer(consumer.stage) && service_.epoch().number &&
+             !pause_.is_on(service_.node().now_us())) {
+    out_.batches[0].transfers.push_back(
+        {inbox::name_of(claimed.prefix).tenant, queue->id(), consumer.stage, consumer.member,
+         queue->header().settings.dead_letters, blocks.claims(*queue, claimed.consumer, 0)});
+  }
+}
+
+/// Only the number of the last claim: a consumer that has missed some asks for them.
+void InboxReplica::repeat_claims(bool to_all) {
+  if (!SKALD_GUARD(queue::Guard::kClaimsTold)) return;
+  queue::BlockReader reader = blocks();
+  inbox_of(range()).queues().visit({}, [&](const std::string&, const queue::Queue& queue) {
+    for (const auto& [id, consumer] : queue.consumers()) {
+      if (consumer.claims.empty() || !(to_all || lost_.contains(id.epoch.node))) continue;
+      tell({queue.prefix(), id, consumer.last + 1}, reader);
+    }
+    return true;
+  });
+}
+
+void InboxReplica::repeat_transfers() {
+  const queue::Machine& queues = inbox_of(range()).queues();
+  queue::BlockReader reader = blocks();
+  for (const std::string_view prefix : queues.transferring()) {
+    for (const auto& [id, consumer] : queues.find(prefix)->consumers()) {
+      if (queue::is_transfer(consumer.stage)) tell({std::string(prefix), id, 0}, reader);
+    }
+  }
+}
+
+/// Only loops have command channels to queues.
+void InboxReplica::remove_routes(inbox::RemoveRoutes remove) {
+  const bool resigns = std::ranges::any_of(
+      remove.routes, [](const auto& one) { return topic::is_shared(one.filter); });
+  (resigns ? out_.batches[0].resignations : out_.removals).emplace_back(id(), std::move(remove));
+}
+
 void InboxReplica::effect(std::string_view ticket) {
+  queue::BlockReader reader = blocks();
   const LivenessEpoch epoch = service_.epoch();
   for (inbox::Effect& effect : static_cast<inbox::Machine&>(range().machine()).take(ticket)) {
     if (auto* deliver = std::get_if<inbox::Deliver>(&effect)) {
@@ -129,8 +206,12 @@ void InboxReplica::effect(std::string_view ticket) {
       out_.address(settled->owner, epoch, [&](auto& to) { to.settled.push_back(*settled); });
     } else if (auto* will = std::get_if<inbox::PublishWill>(&effect)) {
       out_.batches[0].wills.emplace_back(id(), std::move(*will));
+    } else if (const auto* claimed = std::get_if<queue::Claimed>(&effect)) {
+      tell(*claimed, reader);
+    } else if (auto* reroute = std::get_if<queue::Reroute>(&effect)) {
+      out_.batches[0].reroutes.emplace_back(id(), std::move(*reroute));
     } else {
-      out_.removals.emplace_back(id(), std::move(std::get<inbox::RemoveRoutes>(effect)));
+      remove_routes(std::move(std::get<inbox::RemoveRoutes>(effect)));
     }
   }
 }
@@ -179,8 +260,7 @@ void pass_on(const inbox::Unlogged& item, range::Range* range, LivenessEpoch epo
                              .publication = item.publication,
                              .qos = codec::QoS::at_most_once,
                              .retain = item.target.retain,
-                             .subscription_ids = item.target.subscription_ids,
-                             .is_fed = !item.target.shared_group.empty()});
+                             .subscription_ids = item.target.subscription_ids});
   });
 }
 

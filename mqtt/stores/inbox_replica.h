@@ -18,6 +18,8 @@
 #include "mqtt/broker/messages.h"
 #include "mqtt/inbox/machine.h"
 #include "mqtt/inbox/peer_messages.h"
+#include "mqtt/queue/block.h"
+#include "mqtt/stores/backup_pause.h"
 #include "mqtt/stores/service.h"
 #include "mqtt/stores/stored_usage.h"
 
@@ -59,6 +61,15 @@ class InboxReplica final : public host::Replica {
   void intents_done(const std::vector<std::uint64_t>& intents);
   /// Messages to the node were lost, or may have been.
   void lost(NodeId node) { lost_.insert(node); }
+  /// Reads the messages of the range's queues.
+  queue::BlockReader blocks();
+  /// Sends the claims with their messages to the consumer, if there still is one.
+  void tell(const queue::Claimed& claimed, queue::BlockReader& blocks);
+  /// See BackupPause. Requires: it leads.
+  std::uint64_t pause_for_backup() {
+    return pause_.mark(range().raft().term(), service_.node().now_us());
+  }
+  void end_pause() { pause_.end(); }
   range::LoadReport load() {
     return load_.report(range().descriptor().boundary, service_.node().now_us());
   }
@@ -71,19 +82,24 @@ class InboxReplica final : public host::Replica {
   void requested(std::string_view command) override;
   void proposed(const range::Reply& reply) override;
   void effect(std::string_view ticket) override;
+  std::string_view bulk_prefix(std::string_view key) const override;
   void gone() override { usage_.take_back(); }
 
   void propose_some(bool due);
   void repeat();
+  void repeat_claims(bool to_all);
+  void repeat_transfers();
+  void remove_routes(inbox::RemoveRoutes remove);
 
   Service& service_;
   Out& out_;
   StoredUsage usage_;
+  BackupPause pause_;
   range::LoadMeter load_{Random(id().value)};
   bool proposing_ = false;
   bool leads_ = false;            // at the last repeat()
   std::set<NodeId> lost_;         // whose sessions may not know of messages in their queues
-  std::uint64_t evicted_us_ = 0;  // when open evictions were told last
+  std::uint64_t evicted_us_ = 0;  // when evictions and transfers were told last
   /// Carried out and not yet proposed; proposed and not yet known to be committed.
   std::vector<std::uint64_t> done_, done_proposed_;
 };

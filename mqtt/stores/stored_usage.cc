@@ -15,6 +15,9 @@ void StoredUsage::each_difference(const Held& before, const Held& now, Each each
   compare(config::TenantKey::total_persistent_session_space_bytes, &Held::bytes);
   compare(config::TenantKey::total_persistent_subscriptions, &Held::subscriptions);
   compare(config::TenantKey::total_shared_subscriptions, &Held::shared);
+  compare(config::TenantKey::total_queues, &Held::queues);
+  compare(config::TenantKey::total_queue_bytes, &Held::queue_bytes);
+  compare(config::TenantKey::total_persistent_session_space_bytes, &Held::queue_bytes);
 }
 
 void StoredUsage::tell_tenants(inbox::StateMachine& machine, bool leads) {
@@ -23,10 +26,20 @@ void StoredUsage::tell_tenants(inbox::StateMachine& machine, bool leads) {
   set_leads(leads);
   for (const std::string& tenant : machine.take_touched()) {
     const inbox::Usage& usage = machine.usages().find(tenant)->second;
-    tell(tenant, {.sessions = usage.persistent,
-                  .bytes = usage.bytes,
-                  .subscriptions = usage.subscriptions - usage.shared,
-                  .shared = usage.shared});
+    Held now = tenants_[tenant];
+    now.sessions = usage.persistent;
+    now.bytes = usage.bytes;
+    now.subscriptions = usage.subscriptions - usage.shared;
+    now.shared = usage.shared;
+    tell(tenant, now);
+  }
+  const auto& usages = machine.queues().usages();
+  for (const std::string& tenant : machine.take_queue_tenants()) {
+    const auto found = usages.find(tenant);
+    Held now = tenants_[tenant];
+    now.queues = found == usages.end() ? 0 : found->second.queues;
+    now.queue_bytes = found == usages.end() ? 0 : found->second.bytes;
+    tell(tenant, now);
   }
 }
 
@@ -57,6 +70,10 @@ void StoredUsage::tell_memory(const inbox::StateMachine& machine, bool in_memory
   std::uint64_t bytes = 0;
   for (const auto& [tenant, usage] : machine.usages()) {
     bytes += in_memory ? usage.messages * kInMemory + usage.bytes : usage.messages * kIndexed;
+  }
+  constexpr std::uint64_t kInSegment = 3;
+  for (const auto& [tenant, usage] : machine.queues().usages()) {
+    bytes += in_memory ? usage.messages * kInMemory / 2 + usage.bytes : usage.messages * kInSegment;
   }
   node_.add_queue_memory(bytes - std::exchange(memory_, bytes));
 }

@@ -31,6 +31,8 @@ class StoredUsage {
     std::uint64_t bytes = 0;
     std::uint64_t subscriptions = 0;  // not shared
     std::uint64_t shared = 0;
+    std::uint64_t queues = 0;
+    std::uint64_t queue_bytes = 0;
   };
 
   template <class Each>

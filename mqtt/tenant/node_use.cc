@@ -20,6 +20,7 @@ constexpr std::uint8_t number_of(TenantKey total) {
 static_assert(number_of(TenantKey::total_connections) == 0);
 static_assert(number_of(TenantKey::total_retain_topics) == 8);
 static_assert(number_of(TenantKey::total_retain_match_bytes_per_second) == 20);
+static_assert(number_of(TenantKey::total_queue_bytes) == 22);
 
 std::vector<TotalUse> read_totals(Reader& reader) {
   std::vector<TotalUse> totals;

@@ -13,6 +13,8 @@ namespace {
 constexpr std::uint64_t kMaxRate = std::uint64_t{1} << 36;
 constexpr std::size_t kFirstRate =
     static_cast<std::size_t>(config::TenantKey::total_connect_per_second) - config::kTenantSettings;
+constexpr std::size_t kEndOfRates =
+    static_cast<std::size_t>(config::TenantKey::total_queues) - config::kTenantSettings;
 constexpr std::uint64_t kMeasureMs = 1000;
 /// Others are told of a rate in such parts of its limit: a tenant that uses little is no news.
 constexpr std::uint64_t kRateSteps = 64;
@@ -169,7 +171,7 @@ void Usage::measure_rates(std::uint64_t now_ms) {
   measured_ms_ = now_ms;
   rates_asked_ = false;
   for (auto& [name, meters] : limited_) {
-    for (std::size_t i = kFirstRate; i < meters->size(); ++i) {
+    for (std::size_t i = kFirstRate; i < kEndOfRates; ++i) {
       Meter& one = (*meters)[i];
       if (one.limit == 0) continue;
       const std::uint64_t step = std::max<std::uint64_t>(1, one.limit / kRateSteps);
@@ -229,7 +231,7 @@ void Usage::count_others(std::string_view tenant) {
       asked[at].push_back(total.used);
     }
   }
-  for (std::size_t i = kFirstRate; i < meters.size(); ++i) {
+  for (std::size_t i = kFirstRate; i < kEndOfRates; ++i) {
     meters[i].part = part_of(meters[i].limit, std::move(asked[i]));
   }
 }
@@ -244,7 +246,7 @@ std::vector<Usage::Limited> Usage::limited(std::size_t tenants_max) const {
       const Meter& one = (*meters)[i];
       if (one.limit == 0) continue;
       const auto total = static_cast<Total>(i + config::kTenantSettings);
-      const std::uint64_t here = i >= kFirstRate ? 0 : one.used + one.stored;
+      const std::uint64_t here = i >= kFirstRate && i < kEndOfRates ? 0 : one.used + one.stored;
       all.push_back({std::string(name), total, one.limit, here, used_by_all(one), one.refused});
     }
   }

@@ -5,9 +5,6 @@
 namespace skald::topic {
 namespace {
 
-constexpr std::string_view kShare = "$share/";
-constexpr std::string_view kOrderedShare = "$oshare/";
-
 /// Checks the rules that topic names and filters share.
 Refusal check_text(std::string_view text, const Limits& limits) {
   if (text.empty()) return Refusal::empty;
@@ -60,8 +57,8 @@ const char* to_string(Refusal refusal) {
       return "the group of $share/ may not hold + or #";
     case Refusal::share_without_filter:
       return "$share/<group>/ needs a filter";
-    case Refusal::ordered_share:
-      return "$oshare/ is not supported";
+    case Refusal::queue_without_filter:
+      return "$queue/<name> names no declared queue";
   }
   return "unknown";
 }
@@ -88,12 +85,9 @@ Filter parse_filter(std::string_view text, const Limits& limits) {
   if (const Refusal refusal = check_text(text, limits); refusal != Refusal::none) {
     return {.refusal = refusal, .group = {}, .filter = {}};
   }
-  if (text.starts_with(kOrderedShare)) {
-    return {.refusal = Refusal::ordered_share, .group = {}, .filter = {}};
-  }
   Filter result{.refusal = Refusal::none, .group = {}, .filter = text};
-  if (text.starts_with(kShare)) {
-    const std::string_view rest = text.substr(kShare.size());
+  if (is_shared(text)) {
+    const std::string_view rest = text.substr(text.find('/') + 1);
     const std::size_t slash = rest.find('/');
     result.group = rest.substr(0, slash);
     result.filter = slash == std::string_view::npos ? std::string_view() : rest.substr(slash + 1);
@@ -101,6 +95,8 @@ Filter parse_filter(std::string_view text, const Limits& limits) {
       result.refusal = Refusal::share_without_group;
     } else if (result.group.find_first_of("+#") != std::string_view::npos) {
       result.refusal = Refusal::share_group_wildcard;
+    } else if (slash == std::string_view::npos && text.starts_with(kQueue)) {
+      result.refusal = Refusal::queue_without_filter;
     } else if (result.filter.empty()) {
       result.refusal = Refusal::share_without_filter;
     }

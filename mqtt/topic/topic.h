@@ -25,6 +25,18 @@ struct Limits {
 /// those that the broker itself publishes under $SYS.
 inline constexpr std::string_view kBridgeStates = "$SYS/broker/connection/";
 
+/// Each begins a shared subscription, with `<group>/<filter>` behind it (docs/queues.md).
+inline constexpr std::string_view kShare = "$share/";
+inline constexpr std::string_view kOrderedShare = "$oshare/";
+inline constexpr std::string_view kQueue = "$queue/";
+inline constexpr std::string_view kSharedPrefixes[] = {kShare, kOrderedShare, kQueue};
+
+/// `filter`: as subscribed.
+constexpr bool is_shared(std::string_view filter) {
+  return filter.starts_with(kShare) || filter.starts_with(kOrderedShare) ||
+         filter.starts_with(kQueue);
+}
+
 /// Reasons to reject a name or a filter.
 enum class Refusal : std::uint8_t {
   none,
@@ -39,7 +51,7 @@ enum class Refusal : std::uint8_t {
   share_without_group,   // [MQTT-4.8.2-1]
   share_group_wildcard,  // [MQTT-4.8.2-2]
   share_without_filter,  // [MQTT-4.8.2-2]
-  ordered_share,         // `$oshare/`: an extension of other brokers, not supported
+  queue_without_filter,  // `$queue/<name>`: the declared queue knows the filter
 };
 
 /// For logs and reason strings; never null.

@@ -7,16 +7,8 @@
 
 namespace skald::wire {
 
-namespace {
-
-codec::QoS qos_of(const DeliveryItem& item) {
-  return std::min(item.member_qos, item.publication->info().qos);
-}
-
-}  // namespace
-
 bool DeliverySender::add(LivenessEpoch to, std::string_view items, std::uint32_t count,
-                         std::uint64_t waiter, Member& member) {
+                         std::uint64_t waiter) {
   DeliveryChannel& channel = channels_[to.node];
   if (channel.to.number < to.number) {  // the first one, or the node has begun a new liveness epoch
     if (channel.to.node) end(channel.to);
@@ -27,7 +19,6 @@ bool DeliverySender::add(LivenessEpoch to, std::string_view items, std::uint32_t
   if (channel.to != to || channel.ended || channel.bytes + items.size() > options_.bytes_max)
     return false;
   Frame& frame = open_frame(channel);
-  const std::size_t begin = frame.items->size();
   frame.items->append(items);
   frame.count += count;
   if (channel.bytes == 0) channel.moved_us = now_us_;
@@ -35,13 +26,7 @@ bool DeliverySender::add(LivenessEpoch to, std::string_view items, std::uint32_t
   bytes_ += items.size();
   if (frame.items->size() >= options_.batch_bytes) has_full_batch_ = true;
   if (channel.bytes > options_.crowded_bytes && holds_up(channel)) added_to_crowded_ = true;
-  if (waiter != 0 && (channel.silent || !member)) {
-    (channel.silent ? done_ : frame.waiters).push_back(waiter);
-    waiter = 0;
-  }
-  if (member) {
-    frame.members.push_back({channel.next, begin, frame.items->size(), waiter, std::move(member)});
-  }
+  if (waiter != 0) (channel.silent ? done_ : frame.waiters).push_back(waiter);
   channel.next += count;
   return true;
 }
@@ -71,46 +56,11 @@ std::shared_ptr<std::string> DeliverySender::fresh_buffer() {
   return buffer;
 }
 
-/// The other node has the publication; its member may not have finished it.
-void DeliverySender::keep_open(DeliveryChannel& channel, std::uint64_t number, Member member) {
-  if (qos_of(*member) != codec::QoS::at_least_once || !SKALD_GUARD(Guard::kOpenKept)) return;
-  // A third node that it came from need not keep it any more.
-  member->group = std::make_shared<const session::GroupKey>(*member->group);
-  channel.open_bytes += member->publication->size_bytes();
-  channel.open.emplace(number, std::move(member));
-  while (channel.open_bytes > kOpenBytesMax || channel.open.size() > kOpenMax) {
-    forget_open(channel, channel.open.begin());
-  }
-}
-
-void DeliverySender::forget_open(DeliveryChannel& channel,
-                                 std::map<std::uint64_t, Member>::iterator item) {
-  channel.open_bytes -= item->second->publication->size_bytes();
-  channel.open.erase(item);
-}
-
-void DeliverySender::on_open(const OpenList& list) {
-  const auto found = channels_.find(list.to.node);
-  if (found == channels_.end() || found->second.to != list.to || list.from != self_) return;
-  DeliveryChannel& channel = found->second;
-  auto still = list.open.begin();
-  for (auto item = channel.open.begin();
-       item != channel.open.end() && item->first <= list.through;) {
-    while (still != list.open.end() && *still < item->first) ++still;
-    const auto next = std::next(item);
-    if (still == list.open.end() || *still != item->first) forget_open(channel, item);
-    item = next;
-  }
-}
-
 /// The oldest publications are done with.
 void DeliverySender::take_front(DeliveryChannel& channel) {
   constexpr std::size_t kSpareBuffers = 16;
   Frame& front = channel.kept.front();
   done_.insert(done_.end(), front.waiters.begin(), front.waiters.end());
-  for (const ForMember& one : front.members) {
-    if (one.waiter != 0) done_.push_back(one.waiter);
-  }
   channel.bytes -= front.items->size();
   bytes_ -= front.items->size();
   if (channel.sent > 0) {
@@ -133,9 +83,6 @@ void DeliverySender::on_ack(const DeliveryAck& ack) {
   if (channel.to != ack.to || ack.through >= channel.next) return;  // never sent: no honest answer
   bool news = false;
   for (; !channel.kept.empty() && channel.kept.front().last() <= ack.through; news = true) {
-    for (ForMember& one : channel.kept.front().members) {
-      keep_open(channel, one.number, std::move(one.item));
-    }
     take_front(channel);
   }
   if (news) {
@@ -171,15 +118,7 @@ void DeliverySender::end(LivenessEpoch epoch) {
 
 void DeliverySender::end(DeliveryChannel& channel) {
   channel.ended = true;
-  for (auto& [number, item] : std::exchange(channel.open, {})) {
-    orphans_.push_back({std::move(*item), 0});
-  }
-  channel.open_bytes = 0;
-  for (; !channel.kept.empty(); take_front(channel)) {
-    for (ForMember& one : std::exchange(channel.kept.front().members, {})) {
-      orphans_.push_back({std::move(*one.item), one.waiter});
-    }
-  }
+  while (!channel.kept.empty()) take_front(channel);
 }
 
 std::vector<LivenessEpoch> DeliverySender::epochs() const {
@@ -193,46 +132,10 @@ std::vector<LivenessEpoch> DeliverySender::epochs() const {
 /// Publishers wait no longer for a node that says nothing at all.
 void DeliverySender::let_go(DeliveryChannel& channel) {
   if (!SKALD_GUARD(Guard::kSilentLetGo)) return;
-  for (std::size_t i = 0; i < channel.kept.size(); ++i) {
-    if (SKALD_GUARD(Guard::kWithdrawn)) withdraw(channel, i);
-    Frame& frame = channel.kept[i];
+  for (Frame& frame : channel.kept) {
     done_.insert(done_.end(), frame.waiters.begin(), frame.waiters.end());
     frame.waiters.clear();
-    for (ForMember& one : frame.members) {
-      if (one.waiter != 0) done_.push_back(std::exchange(one.waiter, 0));
-    }
   }
-}
-
-/// The frame keeps its numbers.
-void DeliverySender::withdraw(DeliveryChannel& channel, std::size_t at) {
-  Frame& frame = channel.kept[at];
-  const auto goes = [](const ForMember& one) {
-    return qos_of(*one.item) == codec::QoS::at_least_once;
-  };
-  if (std::ranges::none_of(frame.members, goes)) return;
-  auto items = std::make_shared<std::string>();
-  std::size_t copied = 0;
-  std::vector<ForMember> stay;
-  for (ForMember& one : frame.members) {
-    items->append(*frame.items, copied, one.begin - copied);
-    const std::size_t begin = items->size();
-    if (goes(one)) {
-      put_withdrawn(*items);
-      orphans_.push_back({std::move(*one.item), one.waiter});
-    } else {
-      items->append(*frame.items, one.begin, one.end - one.begin);
-      stay.push_back({one.number, begin, items->size(), one.waiter, std::move(one.item)});
-    }
-    copied = one.end;
-  }
-  items->append(*frame.items, copied);
-  const std::size_t less = frame.items->size() - items->size();
-  channel.bytes -= less;
-  bytes_ -= less;
-  if (at < channel.sent) channel.window -= less;
-  frame.items = std::move(items);
-  frame.members = std::move(stay);
 }
 
 void DeliverySender::tick_channel(DeliveryChannel& channel, std::uint64_t silent_us) {

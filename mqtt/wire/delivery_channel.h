@@ -16,19 +16,13 @@
 // node for kSilentUs: a stopped node must not hold up everybody's acknowledgements (design.md
 // section 5, PUBLISH). Its publications are repeated all the same.
 //
-// That exception is not for members of shared groups, because others of the group can be reached.
-// When their node is silent, the channel withdraws their unacknowledged publications, and other
-// members get these before the publisher is acknowledged. The silent node may have handed one out
-// already: then two members get it [MQTT-4.8.2-4]. So a publication that is delivered with QoS 2
-// stays with its member.
-//
 // A sender that keeps more than DeliveryChannelOptions::crowded_bytes for one node is crowded: its
 // loop reads no further publishes for that node until the node has caught up. So what is on its way
 // stays in the fast caches, and waits for milliseconds. A node that takes nothing holds up nobody
 // for long.
 //
 // Bounds: DeliveryChannelOptions::bytes_max for each node. A publication beyond that is refused,
-// and its caller counts it or chooses another member of the shared group.
+// and its caller counts it.
 #pragma once
 
 #include <cstdint>
@@ -44,7 +38,6 @@
 #include "config/base/ids.h"
 #include "kv/timing.h"
 #include "mqtt/wire/delivery_item.h"
-#include "mqtt/wire/open_items.h"
 
 namespace skald::wire {
 
@@ -81,13 +74,7 @@ struct HeldList {
 };
 
 /// Everything that loops of two nodes send each other.
-using LoopFrame = std::variant<DeliveryBatch, DeliveryAck, OpenList, HeldList>;
-
-/// A publication for a member of a shared group that its node cannot get: another member gets it.
-struct Orphan {
-  DeliveryItem item;
-  std::uint64_t waiter = 0;  ///< as in DeliverySender::add; not done before another member has it
-};
+using LoopFrame = std::variant<DeliveryBatch, DeliveryAck, HeldList>;
 
 struct DeliveryChannelOptions {
   std::uint64_t bytes_max = 64 << 20;  ///< kept for one node
@@ -117,24 +104,20 @@ class DeliverySender {
       : self_(self), channel_(channel), options_(options) {}
 
   /// `items`: as put_item() wrote them, `count` one after the other. `waiter`: the caller's name
-  /// for whoever waits; 0: nobody. `member`: the same item, if it is for a member of a shared
-  /// group. False: the channel is full, or the epoch has ended; nothing was taken.
-  bool add(LivenessEpoch to, std::string_view items, std::uint32_t count, std::uint64_t waiter,
-           std::unique_ptr<DeliveryItem>& member);
+  /// for whoever waits; 0: nobody. False: the channel is full, or the epoch has ended; nothing was
+  /// taken.
+  bool add(LivenessEpoch to, std::string_view items, std::uint32_t count, std::uint64_t waiter);
   /// Whether something was added to a crowded channel since the last call: its publisher is to
   /// wait.
   bool take_crowded() { return std::exchange(added_to_crowded_, false); }
   /// How many bytes may come before a channel is crowded; 0: one is.
   std::uint64_t room() const;
   void on_ack(const DeliveryAck& ack);
-  void on_open(const OpenList& list);
   /// A connection to the node stands again: what was under way may be lost.
   void connected(NodeId node);
   /// The epoch has ended, and perhaps others before it: nobody waits for it any more, its
-  /// publications go. Those for members of shared groups, also what its clients had not finished,
-  /// are take_orphans()'s.
+  /// publications go.
   void end(LivenessEpoch epoch);
-  std::vector<Orphan> take_orphans() { return std::exchange(orphans_, {}); }
   /// `silent_us(node)`: how long nothing has come from it; ~0: not connected.
   template <class SilentUs>
   void tick(std::uint64_t now_us, SilentUs silent_us) {
@@ -161,23 +144,13 @@ class DeliverySender {
   std::uint64_t repeats() const { return repeats_; }
 
  private:
-  using Member = std::unique_ptr<DeliveryItem>;
-  /// A publication for a member of a shared group.
-  struct ForMember {
-    std::uint64_t number = 0;
-    std::size_t begin = 0;  ///< its bytes in the frame
-    std::size_t end = 0;
-    std::uint64_t waiter = 0;
-    Member item;
-  };
   /// Publications that are sent together, each time they are.
   struct Frame {
     std::uint64_t first = 1;
     std::uint32_t count = 0;
     bool closed = false;  ///< it was sent: nothing is added
     std::shared_ptr<std::string> items;
-    std::vector<std::uint64_t> waiters;  ///< but for those of members
-    std::vector<ForMember> members;      ///< by number
+    std::vector<std::uint64_t> waiters;
 
     std::uint64_t last() const { return first + count - 1; }
   };
@@ -194,8 +167,6 @@ class DeliverySender {
     bool silent = false;
     bool ended = false;
     std::deque<Frame> kept;
-    std::map<std::uint64_t, Member> open;  ///< see open_items.h
-    std::uint64_t open_bytes = 0;
   };
 
   /// A node that says nothing, or takes nothing, holds up nobody.
@@ -207,10 +178,7 @@ class DeliverySender {
   void tick_channel(DeliveryChannel& channel, std::uint64_t silent_us);
   void rewind(DeliveryChannel& channel);
   void take_front(DeliveryChannel& channel);
-  static void keep_open(DeliveryChannel& channel, std::uint64_t number, Member member);
-  static void forget_open(DeliveryChannel& channel, std::map<std::uint64_t, Member>::iterator item);
   void let_go(DeliveryChannel& channel);
-  void withdraw(DeliveryChannel& channel, std::size_t frame);
   void end(DeliveryChannel& channel);
   void fill(DeliveryChannel& channel, bool only_full, std::vector<DeliveryBatch>& batches);
 
@@ -219,7 +187,6 @@ class DeliverySender {
   const DeliveryChannelOptions options_;
   std::map<NodeId, DeliveryChannel> channels_;
   std::vector<std::uint64_t> done_;
-  std::vector<Orphan> orphans_;
   std::vector<std::shared_ptr<std::string>> spare_;  ///< buffers of frames that are done with
   bool has_full_batch_ = false;
   bool added_to_crowded_ = false;

@@ -3,14 +3,11 @@
 #include <bit>
 #include <cstring>
 
-#include "mqtt/publication_codec.h"
-
 namespace skald::wire {
 namespace {
 
 constexpr std::uint8_t kForAll = 1;
 constexpr std::uint8_t kForMember = 2;
-constexpr std::uint8_t kWithdrawn = 3;
 
 /// In front of the strings of an item for all. Numbers of fixed width, as they are in memory: most
 /// messages between nodes are such items, and varints took a tenth of their time.
@@ -104,17 +101,11 @@ void read_for_all(Reader& reader, DeliveryItemView& item) {
   publication.payload = reader.raw(head.payload);
 }
 
-void read_member(Reader& reader, DeliveryItemView& item) {
-  item.member = reader.varint();
+Member read_member(Reader& reader) {
+  const std::uint64_t session = reader.varint();
   const std::uint64_t loop = reader.varint();
-  const std::uint8_t qos = reader.u8();
-  const std::uint64_t redispatches = reader.varint();
-  if (item.member == 0 || loop > 0xFFFF || qos > 2 || redispatches > 0xFFFF) reader.fail();
-  item.member_loop = static_cast<std::uint16_t>(loop);
-  item.member_qos = static_cast<codec::QoS>(qos);
-  item.redispatches = static_cast<std::uint32_t>(redispatches);
-  item.group = reader.bytes();
-  item.filter = reader.bytes();
+  if (session == 0 || loop > 0xFFFF) reader.fail();
+  return {session, reader.varint(), static_cast<std::uint16_t>(loop)};
 }
 
 }  // namespace
@@ -163,34 +154,26 @@ void put_item(std::string& out, const mqtt::PublicationView& for_all, std::uint6
   }
 }
 
-void put_item(std::string& out, const DeliveryItem& item) {
+void put_member(std::string& out, const Member& member) {
   put_u8(out, kForMember);
-  put_varint(out, item.member);
-  put_varint(out, item.member_loop);
-  put_u8(out, static_cast<std::uint8_t>(item.member_qos));
-  put_varint(out, item.redispatches);
-  put_bytes(out, item.group->group);
-  put_bytes(out, item.group->filter);
-  mqtt::put_publication(out, *item.publication);
+  put_varint(out, member.session);
+  put_varint(out, member.loop);
+  put_varint(out, member.group);
 }
-
-void put_withdrawn(std::string& out) { put_u8(out, kWithdrawn); }
 
 bool next_item(Reader& reader, DeliveryItemView& item) {
   if (!reader.ok() || reader.done()) return false;
-  const std::uint8_t kind = reader.u8();
-  item.withdrawn = kind == kWithdrawn;
-  if (item.withdrawn) return true;
-  item.member = item.sender = 0;
+  std::uint8_t kind = reader.u8();
+  item.member.session = 0;
   item.publication.shared = {};
   item.publication.frame = {};
-  if (kind == kForAll) {
-    read_for_all(reader, item);
-    return reader.ok();
+  if (kind == kForMember) {
+    item.member = read_member(reader);
+    kind = reader.u8();
   }
-  if (kind != kForMember) reader.fail();
-  read_member(reader, item);
-  return mqtt::read_publication(reader, item.publication);
+  if (kind != kForAll) reader.fail();
+  read_for_all(reader, item);
+  return reader.ok();
 }
 
 }  // namespace skald::wire

@@ -14,9 +14,7 @@ namespace skald::wire {
   X(304, NewEpochNewChannel,                                                            \
     "a delivery channel begins anew with the liveness epoch of its sender", "I1")       \
   X(305, AckedBySessions, "only what was handed out is acknowledged", "I1")             \
-  X(306, SilentLetGo, "nobody waits long for a node that says nothing", "liveness")     \
-  X(307, OpenKept, "what a member has not finished is kept for another one", "I9")      \
-  X(308, Withdrawn, "another member gets what a silent node has not acknowledged", "I9")
+  X(306, SilentLetGo, "nobody waits long for a node that says nothing", "liveness")
 
 SKALD_MAKE_GUARDS(SKALD_DELIVERY_GUARDS)
 

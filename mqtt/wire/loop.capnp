@@ -10,8 +10,7 @@ struct LoopFrame {
   union {
     batch @0 :DeliveryBatch;
     ack @1 :DeliveryAck;
-    open @2 :OpenList;
-    held @3 :HeldList;
+    held @2 :HeldList;
   }
 }
 
@@ -28,12 +27,6 @@ struct DeliveryBatch @0xb0921259b0117e18 {
   first @1 :UInt64;
   items @2 :Data;  # one after the other: see delivery_item.h. A struct each would double their cost
   count @3 :UInt32;
-}
-
-struct OpenList {
-  id @0 :DeliveryChannelId;
-  through @1 :UInt64;
-  open @2 :List(UInt64);
 }
 
 struct HeldList {

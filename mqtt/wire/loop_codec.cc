@@ -33,19 +33,6 @@ Result<LoopFrame> read_ack(schema::DeliveryAck::Reader from) {
   return LoopFrame(ack);
 }
 
-Result<LoopFrame> read_open(schema::OpenList::Reader from) {
-  OpenList list;
-  read_id(from.getId(), list);
-  list.through = from.getThrough();
-  for (const std::uint64_t number : from.getOpen()) {
-    if (!list.open.empty() && number <= list.open.back()) {
-      return Error{"a list of open publications that is not in order"};
-    }
-    list.open.push_back(number);
-  }
-  return LoopFrame(std::move(list));
-}
-
 Result<LoopFrame> read_held(schema::HeldList::Reader from) {
   HeldList list;
   read_id(from.getId(), list);
@@ -89,16 +76,6 @@ std::string encode(const DeliveryAck& ack) {
   });
 }
 
-std::string encode(const OpenList& list) {
-  capnp::MallocMessageBuilder message(static_cast<unsigned>(list.open.size() + 32));
-  auto to = message.initRoot<schema::LoopFrame>().initOpen();
-  put_id(to.initId(), list.from, list.to, list.channel);
-  to.setThrough(list.through);
-  auto open = to.initOpen(static_cast<unsigned>(list.open.size()));
-  for (unsigned i = 0; i < open.size(); ++i) open.set(i, list.open[i]);
-  return to_bytes(message);
-}
-
 std::string encode(const HeldList& list) {
   capnp::MallocMessageBuilder message(static_cast<unsigned>(list.sessions.size() + 32));
   auto to = message.initRoot<schema::LoopFrame>().initHeld();
@@ -113,7 +90,6 @@ Result<LoopFrame> decode_loop_frame(std::string_view bytes) {
   const auto read = [](schema::LoopFrame::Reader from) -> Result<LoopFrame> {
     if (from.isBatch()) return read_batch(from.getBatch());
     if (from.isAck()) return read_ack(from.getAck());
-    if (from.isOpen()) return read_open(from.getOpen());
     if (from.isHeld()) return read_held(from.getHeld());
     return Error{"a frame of a loop of an unknown kind"};
   };

@@ -14,7 +14,6 @@ namespace skald::wire {
 
 std::string encode(const DeliveryBatch& batch);
 std::string encode(const DeliveryAck& ack);
-std::string encode(const OpenList& list);
 std::string encode(const HeldList& list);
 Result<LoopFrame> decode_loop_frame(std::string_view bytes);
 

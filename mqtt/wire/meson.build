@@ -3,7 +3,7 @@ loop_schema = custom_target('loop_schema', input: 'loop.capnp',
 loop_schema_lib = static_library('skald_loop_schema', loop_schema, dependencies: capnp_dep,
   override_options: ['werror=false', 'warning_level=0'], cpp_args: '-w')
 mqtt_wire_lib = static_library('skald_mqtt_wire', 'delivery_channel.cc', 'delivery_item.cc',
-  'loop_codec.cc', 'open_items.cc', loop_schema[0],
+  'loop_codec.cc', loop_schema[0],
   include_directories: root, dependencies: [publication, capnp_dep])
 mqtt_wire = declare_dependency(link_with: [mqtt_wire_lib, loop_schema_lib],
   sources: loop_schema[0], dependencies: [publication, capnp_dep])

@@ -4,6 +4,9 @@
 #include <boost/test/unit_test.hpp>
 #include <set>
 
+#include "actors/admin/queue_questions.h"
+#include "actors/admin/views.h"
+
 namespace skald::admin {
 namespace {
 
@@ -17,18 +20,23 @@ BOOST_AUTO_TEST_CASE(each_question_has_one_under_a_name_of_its_own) {
   }
 }
 
-/// A field that is no parameter would not reach the node. Each field takes whole words.
+/// A field that is no parameter would not reach the node. Parameters cover each word.
 BOOST_AUTO_TEST_CASE(all_fields_of_a_question_are_parameters) {
   for (const Descriptor& one : descriptors()) {
     Question question = one.question;
     std::set<std::string_view> names;
-    std::size_t words = 0;
+    std::set<std::uintptr_t> words;
     for (const Parameter& parameter : one.parameters(question)) {
       BOOST_TEST(names.insert(parameter.name).second, one.name << " " << parameter.name);
       BOOST_TEST((one.help.empty() || *parameter.help != 0), one.name << " " << parameter.name);
-      words += std::visit([](auto* value) { return (sizeof *value + 7) / 8; }, parameter.value);
+      const auto cover = [&words](auto* value) {
+        for (std::size_t i = 0; i < sizeof *value; ++i)
+          words.insert((reinterpret_cast<std::uintptr_t>(value) + i) / 8);
+      };
+      std::visit(cover, parameter.value);
     }
-    BOOST_TEST(words == std::visit([](auto& all) { return sizeof all / 8; }, question), one.name);
+    BOOST_TEST(words.size() == std::visit([](auto& all) { return sizeof all / 8; }, question),
+               one.name);
   }
 }
 
@@ -49,6 +57,20 @@ BOOST_AUTO_TEST_CASE(the_node_completes_and_checks_a_question) {
   BOOST_TEST(std::get<ListClients>(clients).after.tenant == "red");
   Question route = ShowRoute{{}, "a/#"};
   BOOST_TEST(prepare(route).error().message == "this is no topic name");
+}
+
+BOOST_AUTO_TEST_CASE(rates_of_queues_are_differences_of_their_counts) {
+  Queues before;
+  QueueSeen& jobs = before.queues.emplace_back();
+  jobs.tenant = "red";
+  jobs.name = "jobs";
+  jobs.counts = {.appended = 10, .settled = 4, .returned = 9};
+  Queues now = before;
+  now.queues.front().counts = {.appended = 30, .settled = 10, .refused = 2};
+  now.queues.emplace_back().name = "new";
+  const Rows rows = {{"QUEUE", "WAITING", "IN/S", "OUT/S", "RETURNED/S", "REFUSED/S"},
+                     {"red/jobs", "0", "10", "3", "0", "1"}};
+  BOOST_TEST(rates_text(before, now, 2, {}) == table(rows));
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -128,12 +128,15 @@ BOOST_AUTO_TEST_CASE(only_answers_that_are_redacted_have_payloads) {
   for (std::size_t at = 0; (at = document.find("\"payload\": {", at)) != std::string::npos; ++at) {
     ++payloads;
   }
-  BOOST_TEST(payloads == 4U);  // queue, retained, messages; and the parameter of publish
+  BOOST_TEST(payloads == 5U);  // queue, peek, retained, messages; and the parameter of publish
   admin::Queue queue;
   queue.messages.emplace_back().payload = "secret";
   admin::Retained retained;
   retained.messages.emplace_back().payload = "secret";
-  for (const admin::Answer& answer : {admin::Answer(queue), admin::Answer(retained)}) {
+  admin::QueueDetail peeked;
+  peeked.messages = queue.messages;
+  for (const admin::Answer& answer :
+       {admin::Answer(queue), admin::Answer(retained), admin::Answer(peeked)}) {
     BOOST_TEST(response_to(answer, config::Role::read).text->find("secret") == std::string::npos);
     BOOST_TEST(response_to(answer, config::Role::watch).text->find("secret") != std::string::npos);
   }

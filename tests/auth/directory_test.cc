@@ -291,8 +291,9 @@ BOOST_AUTO_TEST_CASE(whose_rules_count) {
   const auto may = [&judge](const Identity& who, std::string_view topic) {
     Access access{.identity = std::make_shared<const Identity>(who), .rights = nullptr};
     const bool once = allows(judge, access, Action::publish, "c1", topic);
-    BOOST_TEST(allows(judge, access, Action::publish, "c1", topic) == once);   // from the cache
-    BOOST_TEST(judge.files_allow(who, Action::publish, "c1", topic) == once);  // not connected
+    BOOST_TEST(allows(judge, access, Action::publish, "c1", topic) == once);  // from the cache
+    const Decision away = judge.decide(who, Action::publish, "c1", topic);
+    BOOST_TEST((away == Decision::allowed) == once);
     return once;
   };
   const Identity bob{.tenant = "default", .user = "bob"};

@@ -47,6 +47,14 @@ BOOST_AUTO_TEST_CASE(filters_that_cover_or_overlap) {
   }
 }
 
+BOOST_AUTO_TEST_CASE(the_right_to_a_whole_filter) {
+  const Rights rights = compiled({.receive = {{"a/#"}, {"b/+"}, {"a/secret", true}}});
+  for (const char* filter : {"a/open/#", "b/+", "b/c"})
+    BOOST_TEST(rights.receives_all(filter), filter);
+  for (const char* filter : {"a/#", "a/+", "b/#", "c"})
+    BOOST_TEST(!rights.receives_all(filter), filter);
+}
+
 /// Against the plain definition: topics over a small alphabet, all of them.
 BOOST_AUTO_TEST_CASE(filters_relate_as_the_topics_they_match) {
   const std::string_view words[] = {"a", "b", "$s", "", "+", "#"};
@@ -263,8 +271,8 @@ BOOST_AUTO_TEST_CASE(bad_files_are_refused_whole_with_their_lines) {
   const Result<AccessList> acl = parse_acl_file(
       "acl", "user a\n  topic loud x\ntopic\n\npattern read a#\nnonsense x\nuser\ntopic read ok\n");
   BOOST_REQUIRE(!acl.ok());
-  for (const std::string_view part : {"acl:2: access", "acl:3: missing", "acl:5: topic",
-                                      "acl:6: must begin", "acl:7: missing"}) {
+  for (const std::string_view part :
+       {"acl:2: access", "acl:3: missing", "acl:5: topic", "acl:6: must begin", "acl:7: missing"}) {
     BOOST_TEST(acl.error().message.find(part) != std::string::npos);
   }
   BOOST_TEST(acl.error().message.find("acl:8") == std::string::npos);

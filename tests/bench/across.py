@@ -42,15 +42,16 @@ def until_idle(nodes):
         elapse(0.1)
 
 
-def measure(nodes, publishers, subscribers, arguments, options):
-    """Publisher i at one node, subscriber i at the other."""
+def measure(nodes, publishers, subscribers, arguments, options, members=None):
+    """Publisher i at one node; subscriber i, or a group of so many `members`, at the other."""
     with tempfile.TemporaryDirectory(prefix="skald-bench-") as folder:
         sent, got = os.path.join(folder, "sent"), os.path.join(folder, "got")
-        count = str(options.pairs)
+        count, readers = str(options.pairs), str(members or options.pairs)
         receiver = generate("sub", subscribers.port, [
-            "--subscribers", count, "--duration", str(options.seconds + 4), "--warmup", "0",
+            "--subscribers", readers, "--duration", str(options.seconds + 4), "--warmup", "0",
+            *(("--filter", "$share/bench/pair/#") if members else ()),
             *[word for word in arguments if word not in ("--rate", "10000")]], got)
-        ready = f"ready {count}/{count} "
+        ready = f"ready {readers}/{readers} "
         if not any(ready in line for line in receiver.stderr):
             raise RuntimeError("the subscribers were not served")
         before = sum(node.cpu_seconds() for node in nodes)

@@ -1,222 +1,230 @@
-"""Queues of offline sessions: filled, drained in order with none lost, and the disk's space back.
+"""`./dev bench queues [SCENE...]`: the queues of groups. Exits with 1 if a figure misses its gate.
 
-    python3 -m tests.bench.queues build/skald [--sessions 100] [--messages 10000] [--bytes 100]
+  qos1, qos2, ordered  200,000 jobs for ten workers on three nodes; workers and nodes are killed
+  backlog              2 GB in a declared queue: memory, a restart, and one consumer that drains it
+  passing              300 MB wait while 3 GB pass: the disk, and a bystander's latency
+  speed, cluster       CPU of a group beside one-to-one with persistent sessions, on 1 and 3 nodes
+  cost                 CPU of a clean group, now and with the old binary
 
-Prints the fill rate, the drain rate by tenths of each queue (the last within 20 % of the first, or
-it fails), what the data directory takes before, full and a minute after, and how long a start with
-full queues takes. The clients are Python: rates are theirs when the node is faster.
+Small payloads of `skald bench` compress to a sixth on disk; those of `--size 30000` do not.
 """
 import argparse
+import concurrent.futures
+import contextlib
 import json
-import multiprocessing
 import os
-import signal
-import struct
+import statistics
+import subprocess
 import sys
 import tempfile
 import time
 
-from tools.testbed import Client, Node, check, equal
-from tools.testbed.packets import (PINGREQ, PINGRESP, PUBACK, Packet, connect, disconnect, puback,
-                                   publish, suback, subscribe)
+from tests.bench import across, workers
+from tests.bench.inboxes import used_mb
+from tools.testbed import ROOT, Cluster, Node, check, elapse, equal, until
+from tools.testbed.node import NodeConfig
+from tools.testbed.packets import PUBLISH, puback, publish
 
-PATIENCE_S = 600  # for a start or a stop, with millions of messages
-
-
-class Timed:
-    """A node that is started again and again on one data directory."""
-
-    def __init__(self, program, folder, settings):
-        self.program, self.settings = program, {**settings, "node.data_dir": folder}
-        self.node = self.port = None
-
-    def start(self):
-        """Seconds until it listens."""
-        begun = time.monotonic()
-        self.node = Node(loops=None, env=self.settings, program=self.program, wait=False)
-        self.node.wait_until_it_serves(PATIENCE_S)
-        self.port = self.node.port
-        return time.monotonic() - begun
-
-    def end(self, how=signal.SIGTERM):
-        """Seconds until it has ended. Prints its log, but for the lines about connections."""
-        begun = time.monotonic()
-        self.node.process.send_signal(how)
-        code = self.node.ended(PATIENCE_S)
-        took = time.monotonic() - begun
-        for line in self.node.log:
-            if " info New " not in line and " info Client " not in line:
-                print("  | " + line, end="", flush=True)
-        check(how != signal.SIGTERM or code == 0, f"exit code {code}")
-        return took
-
-    def memory_mb(self):
-        return self.node.memory() / (1 << 20)
-
-    def cpu(self):
-        return self.node.cpu_seconds()
+QUEUE = f'[[queue]]\nname = "jobs"\nfilter = "job/#"\nmax_bytes = {8 << 30}\n'
+CONSUMED = "$queue/jobs"
+ROUNDS = 30  # of `passing`
 
 
-def used_mb(folder):
-    total, parts = 0, {}
-    for place, _, names in os.walk(folder):
-        for name in names:
-            try:
-                size = os.stat(os.path.join(place, name)).st_blocks * 512
-            except OSError:
-                continue
-            total += size
-            part = os.path.relpath(place, folder)
-            parts[part] = parts.get(part, 0) + size
-    return total / 1e6, {k: round(v / 1e6, 1) for k, v in parts.items() if v > 1e5}
+def bench(node, *arguments):
+    """The stats of one run of `skald bench`."""
+    ran = subprocess.run([Node.program, "bench", *map(str, arguments), "--port", str(node.port),
+                          "--broker-pid", str(node.pid), "--quiet", "--json", "-"],
+                         capture_output=True, text=True, check=False)
+    check(ran.stdout, f"skald bench: {ran.stderr}")
+    return json.loads(ran.stdout)
 
 
-def dial(port, name, clean):
-    """A client of MQTT 3.1.1 that was let in; its CONNACK is in `connack`."""
-    client = Client(port, 4)
-    client.connack = client.ask(connect(name, 4, clean))
-    equal(client.connack.reason, 0, "CONNACK")
-    return client
+def fill(node, count, options):
+    """One publisher, so that the order of publishing is known."""
+    stats = bench(node, "pub", "-n", 1, "-t", "job/%i", "-q", 1, "-V", 5, "-w", 2000, "-c", count,
+                  "-s", options.size, "--run-id", 1, "--drain", 30_000)
+    equal((stats["failures"], stats["total_sent"]), ([], count), "the publisher")
+    return stats
 
 
-def leave(client):
-    client.send(disconnect(4))
-    client.close()
+def drain(node, count, options):
+    return bench(node, "sub", "-m", 1, "-f", CONSUMED, "-q", 1, "-V", 5, "-c", count,
+                 "-s", options.size, "--drain", 30_000)
 
 
-def publish_all(port, name, topics, window, acked, retain=False):
-    """`topics`: (topic, payload) in order, QoS 1; acked.value counts."""
-    client = dial(port, name, True)
-    sent = got = 0
-    while got < len(topics):
-        more = topics[sent:got + window]
-        client.send(*(publish(topic, payload, 1, number % 65535 + 1, 4, retain)
-                      for number, (topic, payload) in enumerate(more, sent)))
-        sent += len(more)
-        acks = client.receive_all(PATIENCE_S)
-        check(all(ack[0] >> 4 == PUBACK for ack in acks), "PUBACK")
-        got += len(acks)
-        acked.value += len(acks)
-    client.close()
+@contextlib.contextmanager
+def declared():
+    """Yields the configuration of a node with the queue."""
+    with tempfile.TemporaryDirectory(prefix="skald-bench-") as folder:
+        config = NodeConfig(folder, 1)
+        config.write(preamble=QUEUE)
+        yield config
 
 
-def filler(arguments, port, worker, workers, acked):
-    topics = [(f"q/{i}", struct.pack(">I", m).ljust(arguments.bytes, b"x"))
-              for m in range(arguments.messages)
-              for i in range(worker, arguments.sessions, workers)]
-    publish_all(port, f"fill{worker}", topics, 500, acked)
-
-
-def take_queue(port, name, messages):
-    """Connects and takes `messages`: when each tenth was there, in seconds since CONNECT."""
+def start(config):
+    """The node, and the seconds until it has let a client in."""
     begun = time.monotonic()
-    client = dial(port, name, False)
-    check(client.connack.present, f"{name}: the session is gone")
-    tenths, wanted = [], 0
-    while wanted < messages:
-        acks = []
-        for data in client.receive_all(PATIENCE_S):
-            packet = Packet(data, 4)
-            if data[0] & 0xF6 != 0x32 or struct.unpack_from(">I", packet.payload)[0] != wanted:
-                sys.exit(f"{name}: {data[:32].hex()} is not message {wanted}")
-            wanted += 1
-            if wanted * 10 % messages == 0:
-                tenths.append(time.monotonic() - begun)
-            acks.append(puback(packet.packet_id))
-        client.send(*acks)
-    client.exchange(PINGREQ, PINGRESP)  # answered behind the acks; nothing more was sent
-    leave(client)
-    return tenths
+    node = Node(arguments=("--config", config.path))
+    node.client().close()
+    return node, time.monotonic() - begun
 
 
-def drainer(arguments, port, worker, workers, results):
-    sums = [0.0] * 10
-    for i in range(worker, arguments.sessions, workers):
-        before = 0.0
-        for tenth, at in enumerate(take_queue(port, f"sub{i}", arguments.messages)):
-            sums[tenth] += at - before
-            before = at
-    results.put(sums)
+def backlog(options):
+    count = int(2e9 * options.scale / options.size)
+    with declared() as config:
+        equal(start(config)[0].stop(), 0, "exit code")
+        node, empty_s = start(config)
+        with node:
+            before = node.memory()
+            rate = fill(node, count, options)["acked_per_s"]
+            elapse(8)  # a quiet node flushes its log, and gives the memory back
+            yield (f"{count:,} messages at {rate:,.0f}/s; disk {used_mb(config.data)[0]:.0f} MB",
+                   None)
+            grown, peak = ((node.status(one) - before) / 1e6 for one in ("VmRSS", "VmHWM"))
+            yield f"memory +{grown:.0f} MB (below 100); +{peak:.0f} MB while it filled", grown < 100
+        node, full_s = start(config)
+        with node:
+            yield (f"a start takes {full_s - empty_s:.2f} s more (below 3); then memory "
+                   f"{(node.memory() - before) / 1e6:+.0f} MB"), full_s - empty_s < 3
+            got = drain(node, count, options)
+    yield (f"{got['unique']:,} drained, {got['disordered']} out of order, "
+           f"{got['duplicates']} twice",
+           got["unique"] == count and not got["failures"] and not got["duplicates"])
+    rate = got["delivered_per_s"]
+    yield f"one consumer drains {rate:,.0f}/s (at least 200,000)", rate >= 200_000
 
 
-def in_parallel(target, arguments, port, extra):
-    workers = [multiprocessing.Process(target=target,
-                                       args=(arguments, port, w, arguments.workers, extra[w]))
-               for w in range(arguments.workers)]
-    for worker in workers:
-        worker.start()
-    return workers
+def pass_through(node, count, options):
+    """In rounds, because a consumer at full speed would empty the queue. Each round publishes what
+    the one before has consumed, and the first is published ahead."""
+    step = owed = count // ROUNDS
+    fill(node, step, options)
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        for _ in range(ROUNDS):
+            filled = pool.submit(fill, node, owed, options)
+            got = drain(node, step, options)
+            owed = got["unique"] + got["duplicates"]  # each publisher counts from 0
+            check(owed >= step, f"the consumer got {owed} of {step}")
+            filled.result()
 
 
-def joined(workers):
-    for worker in workers:
-        worker.join()
-        if worker.exitcode:
-            sys.exit("a client failed")
+def bystand(client, work):
+    """Milliseconds of a QoS 1 message to itself, sorted. It sends one every 10 ms, also while
+    earlier ones are late."""
+    took, sent, due = [], 0, time.monotonic()
+    while not work.done() or len(took) < sent:
+        if work.done() or client.data or client.readable(max(0, due - time.monotonic())):
+            if (packet := client.next()).type == PUBLISH:
+                took.append((time.monotonic() - float(packet.payload)) * 1e3)
+                client.send(puback(packet.packet_id))
+        else:
+            client.send(publish(client.name, str(time.monotonic()), 1, sent % 65535 + 1, 4))
+            sent, due = sent + 1, due + 0.01
+    return sorted(took)
+
+
+def passing(options):
+    count = int(3e9 * options.scale / options.size)
+    with (declared() as config, start(config)[0] as node,
+          concurrent.futures.ThreadPoolExecutor() as pool):
+        fill(node, count // 10, options)
+        clients = [node.subscriber((name, 1), version=4, name=name, clean=name == "transient")
+                   for name in ("transient", "persistent")]
+        begun, most = time.monotonic(), used_mb(config.data)
+        work = pool.submit(pass_through, node, count, options)
+        bystanders = {client.name: pool.submit(bystand, client, work) for client in clients}
+        while not work.done():
+            most = max(most, used_mb(config.data), key=lambda used: used[0])
+            elapse(0.2)
+        work.result()
+        yield (f"{count:,} messages passed in {time.monotonic() - begun:.0f} s; disk at most "
+               f"{most[0]:.0f} MB (below 1,500) {most[1]}"), most[0] < 1500
+        for name, bystander in bystanders.items():
+            took = bystander.result()
+            p99 = took[len(took) * 99 // 100]
+            yield (f"{name} bystander: p99 {p99:.0f} ms (below 100), at most {took[-1]:.0f} ms",
+                   p99 < 100)
+
+
+@contextlib.contextmanager
+def nodes_of(program, count, disk=True):
+    if count == 1:
+        with (tempfile.TemporaryDirectory(prefix="skald-bench-") as folder,
+              Node(program=program, env={"node.data_dir": folder if disk else None}) as node):
+            yield [node]
+        return
+    with Cluster(count, start=False) as cluster:
+        cluster.start_all(program=program)
+        until(lambda: cluster.has_voters(3), "three voters", 60)
+        yield cluster.nodes
+
+
+def speed(options, count):
+    """QoS 1, 64 B, 20 publishers with 100 in flight each."""
+    load = argparse.Namespace(pairs=20, seconds=max(1, 3 * options.scale))
+    cpu = {None: [], 8: []}  # by the members of the group
+    for _ in range(options.runs):
+        for members, runs in cpu.items():
+            with nodes_of(options.skald if members else options.against, count) as nodes:
+                got = across.measure(nodes, nodes[0], nodes[-1], ("--qos", "1", *across.PERSISTENT),
+                                     load, members)
+            runs.append(got["cpu_s"] * 1e6 / max(1, got["delivered"]))
+            yield (f"{'group' if members else 'one-to-one'}: {runs[-1]:.2f} us each, "
+                   f"{got['rate']:,.0f}/s, {got['lost']} not delivered"), not got["lost"]
+    old, new = map(statistics.median, cpu.values())
+    yield f"{new:.2f} us over {old:.2f} us: {new / old:.2f} (must 0.6, aim 0.3)", new <= 0.6 * old
+
+
+def cost(options):
+    load = ("shared", "-m", 4, "-n", 20, "-d", max(0.5, 2 * options.scale), "--warmup", 0.5)
+    for qos, rate, disk in ((1, 0, False), (1, 0, True), (1, 2000, False), (1, 2000, True),
+                            (0, 0, False)):
+        runs = ([], [])
+        for _ in range(options.runs):
+            for program, found in zip((options.against, options.skald), runs):
+                with nodes_of(program, 1, disk) as (node,):
+                    found.append(bench(node, *load, "-q", qos, "-r", rate))
+        old, new = (statistics.median(10 * run["broker_cpu_s_per_100k"] for run in found)
+                    for found in runs)
+        failures = [failure for run in runs[1] for failure in run["failures"]]
+        yield (f"QoS {qos}, {f'{rate:,}/s' if rate else 'full speed'}, "
+               f"{'on disk' if disk else 'in memory'}: {new:.2f} us each, before {old:.2f}: "
+               f"{new / old:.2f}{'' if qos else ' (at most 1.05)'} {', '.join(failures)}",
+               not failures and (qos == 1 or new <= 1.05 * old))
+
+
+SCENES = {
+    "qos1": lambda options: workers.scene(int(200_000 * options.scale), 1, "$share"),
+    "qos2": lambda options: workers.scene(int(200_000 * options.scale), 2, "$share"),
+    "ordered": lambda options: workers.scene(int(200_000 * options.scale), 1, "$oshare"),
+    "backlog": backlog,
+    "passing": passing,
+    "speed": lambda options: speed(options, 1),
+    "cluster": lambda options: speed(options, 3),
+    "cost": cost,
+}
 
 
 def main():
-    parser = argparse.ArgumentParser()
-    parser.add_argument("program")
-    parser.add_argument("--sessions", type=int, default=100)
-    parser.add_argument("--messages", type=int, default=10000)
-    parser.add_argument("--bytes", type=int, default=100)
-    parser.add_argument("--workers", type=int, default=2)
-    parser.add_argument("--folder", default=None)
-    arguments = parser.parse_args()
-    with tempfile.TemporaryDirectory(dir=arguments.folder, prefix="skald-queues-") as folder:
-        node = Timed(arguments.program, folder + "/data",
-                     {"mqtt.max_queued_messages": arguments.messages,
-                      "mqtt.max_queued_bytes": 1 << 30})
-        print(f"start, empty: {node.start():.2f} s, {node.memory_mb():.0f} MB")
-        for i in range(arguments.sessions):
-            client = dial(node.port, f"sub{i}", False)
-            client.exchange(subscribe(1, (f"q/{i}", 1), version=4), suback(1, 1, version=4))
-            leave(client)
-        before, _ = used_mb(folder)
-        total = arguments.sessions * arguments.messages
-        counts = [multiprocessing.Value("q", 0) for _ in range(arguments.workers)]
-        begun, cpu, tenths = time.monotonic(), node.cpu(), []
-        peak = 0.0
-        workers = in_parallel(filler, arguments, node.port, counts)
-        while any(w.is_alive() for w in workers):
-            time.sleep(0.02)
-            if sum(c.value for c in counts) >= total * (len(tenths) + 1) / 10:
-                tenths.append(time.monotonic() - begun)
-                peak = max(peak, used_mb(folder)[0])
-        joined(workers)
-        took = time.monotonic() - begun
-        rates = [total / 10 / (b - a) for a, b in zip([0] + tenths, tenths)]
-        full, parts = used_mb(folder)
-        print(f"fill: {total / took:.0f}/s, tenths {[round(r) for r in rates]}, "
-              f"{(node.cpu() - cpu) / total * 1e6:.1f} us CPU a message, "
-              f"{node.memory_mb():.0f} MB resident, disk {before:.0f} -> {full:.0f} MB "
-              f"(at most {peak:.0f}) {json.dumps(parts)}")
-        print(f"stop: {node.end():.2f} s; start, full: {node.start():.2f} s, "
-              f"{node.memory_mb():.0f} MB")
-        results = multiprocessing.Queue()
-        begun, cpu = time.monotonic(), node.cpu()
-        workers = in_parallel(drainer, arguments, node.port, [results] * arguments.workers)
-        sums = [0.0] * 10
-        for _ in workers:
-            sums = [a + b for a, b in zip(sums, results.get())]
-        joined(workers)
-        took = time.monotonic() - begun
-        rates = [total / 10 / one * arguments.workers for one in sums]
-        print(f"drain: {total / took:.0f}/s, tenths of a queue {[round(r) for r in rates]}, "
-              f"{(node.cpu() - cpu) / total * 1e6:.1f} us CPU a message, "
-              f"{node.memory_mb():.0f} MB, disk {used_mb(folder)[0]:.0f} MB")
-        for seconds in (10, 20, 30, 60):
-            time.sleep(seconds - (time.monotonic() - begun - took))
-            print(f"  after {seconds} s: disk {used_mb(folder)[0]:.1f} MB {used_mb(folder)[1]}")
-            if used_mb(folder)[0] < before + 10:
-                break
-        print(f"stop: {node.end():.2f} s; start, drained: {node.start():.2f} s, "
-              f"{node.memory_mb():.0f} MB")
-        node.end()
-        bad = rates[9] < 0.8 * rates[0] or used_mb(folder)[0] > before + 20
-        print("FAILED" if bad else "passed")
-        return 1 if bad else 0
+    parser = argparse.ArgumentParser(prog="./dev bench queues", description=__doc__,
+                                     formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("scenes", nargs="*", metavar="SCENE", help="all, if none is named")
+    parser.add_argument("--skald", default=os.path.join(ROOT, "build", "skald"))
+    parser.add_argument("--against", metavar="OLD_BINARY", help="this build itself, if absent")
+    parser.add_argument("--scale", type=float, default=1, help="of the work; gates stay")
+    parser.add_argument("--size", type=int, default=200, help="bytes, in backlog and passing")
+    parser.add_argument("--runs", type=int, default=3, help="of speed, cluster and cost")
+    options = parser.parse_args()
+    if unknown := set(options.scenes) - set(SCENES):
+        parser.error(f"no such scene: {', '.join(unknown)}")
+    Node.program = options.skald = os.path.abspath(options.skald)
+    missed = False
+    for name in options.scenes or SCENES:
+        for figure, holds in SCENES[name](options):
+            word = {None: "", True: "ok", False: "MISSED"}[holds]
+            print(f"{name:<8} {word:<7} {figure}", flush=True)
+            missed |= holds is False
+    return int(missed)
 
 
 if __name__ == "__main__":

@@ -11,7 +11,7 @@ import sys
 import tempfile
 import time
 
-from tests.bench.queues import Timed, dial, leave, publish_all, used_mb
+from tests.bench.inboxes import Timed, dial, leave, publish_all, used_mb
 from tools.testbed.packets import suback, subscribe
 
 PER_SESSION, PER_SUBSCRIBE = 10_000, 500

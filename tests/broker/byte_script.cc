@@ -198,11 +198,12 @@ class Script {
 
   std::string filter() {
     static constexpr const char* kFilters[] = {"/0", "/1", "/+", "/#"};
-    return secret_ + kFilters[bytes_.next() % 4];
+    return secret_ + kFilters[bytes_.next() % std::size(kFilters)];
   }
   std::string hostile_filter() {
-    static constexpr const char* kFilters[] = {"#", "+/+", "hostile/#", "$share/g/hostile/#"};
-    return kFilters[bytes_.next() % 4];
+    static constexpr const char* kFilters[] = {
+        "#", "+/+", "hostile/#", "$share/g/hostile/#", "$oshare/g/hostile/#", "$queue/g"};
+    return kFilters[bytes_.next() % std::size(kFilters)];
   }
 
   void hostile_packet() {

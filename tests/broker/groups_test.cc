@@ -1,5 +1,6 @@
 // Shared groups: what one member cannot finish goes to another one.
 #include <boost/test/unit_test.hpp>
+#include <numeric>
 #include <set>
 
 #include "tests/broker/world.h"
@@ -46,7 +47,7 @@ BOOST_AUTO_TEST_CASE(they_reach_a_persistent_member_that_is_away) {
   BOOST_TEST(world.delivered(world.connect(away)) == 1U);
 }
 
-BOOST_AUTO_TEST_CASE(a_member_with_a_full_queue_leaves_messages_to_others) {
+BOOST_AUTO_TEST_CASE(the_first_member_that_returns_gets_all_that_has_waited) {
   sim::MqttNodeOptions options;
   options.config.mqtt.max_queued_messages = 3;
   World world(options);
@@ -59,10 +60,9 @@ BOOST_AUTO_TEST_CASE(a_member_with_a_full_queue_leaves_messages_to_others) {
   MqttConnection& writer = world.connect("w");
   for (int i = 0; i < 7; ++i) writer.publish("a", QoS::at_least_once);
   world.pass(kSecond);
-  BOOST_TEST(world.count("puback") == 7);  // the last one was dropped, and counted
-  for (MqttSession* member : members) {
-    BOOST_TEST(world.delivered(world.connect(*member)) == 3U);
-  }
+  BOOST_TEST(world.count("puback") == 7);
+  BOOST_TEST(world.delivered(world.connect(*members[0])) == 7U);
+  BOOST_TEST(world.delivered(world.connect(*members[1])) == 0U);
 }
 
 /// Each node numbers its sessions by itself: these three have the same number.
@@ -88,7 +88,7 @@ BOOST_AUTO_TEST_CASE(a_message_for_a_member_that_has_just_left_reaches_another_n
   BOOST_TEST(got.size() == 30U);
 }
 
-/// The member's node has passed it on to another member of its own, and dies.
+/// It has gone on to another member of the same node, which dies.
 BOOST_AUTO_TEST_CASE(a_message_that_has_moved_survives_the_node_that_has_it) {
   World world({.nodes = 3, .voters = 3});
   MqttConnection& writer = world.connect_to(1, world.stage.session("w", 0));
@@ -131,26 +131,28 @@ BOOST_AUTO_TEST_CASE(the_last_member_gets_all_when_many_have_just_left) {
   BOOST_TEST(world.delivered(last) == kMessages);
 }
 
+constexpr std::uint16_t kWindow = 3;
+
+MqttSession& narrow_session(World& world, const std::string& client, std::uint32_t expiry_s) {
+  MqttSession& session = world.stage.session(client, expiry_s);
+  session.receive_maximum = kWindow;
+  return session;
+}
+
 /// Persistent members that are connected, and take nothing.
 void add_full_members(World& world, std::size_t count, QoS qos) {
   for (std::size_t i = 0; i < count; ++i) {
-    MqttSession& session = world.stage.session("full" + std::to_string(i), kHour);
+    MqttSession& session = narrow_session(world, "full" + std::to_string(i), kHour);
     MqttConnection& member = world.connect_to(2, session);
     world.subscribe(member, "$share/g/a", qos);
     member.set_reading(false);
   }
 }
 
-sim::MqttNodeOptions short_queues(std::uint32_t messages) {
-  sim::MqttNodeOptions options = kThree;
-  options.config.mqtt.max_queued_messages = messages;
-  return options;
-}
-
 BOOST_AUTO_TEST_CASE(a_message_passes_many_full_members_to_the_one_with_room) {
-  constexpr std::size_t kFull = 20, kQueue = 3, kMessages = 100;
+  constexpr std::size_t kFull = 20, kMessages = 100;
   for (const std::uint32_t expiry : {0U, kHour}) {
-    World world(short_queues(kQueue));
+    World world(kThree);
     add_full_members(world, kFull, QoS::at_least_once);
     MqttConnection& healthy = world.connect_to(3, world.stage.session("healthy", expiry));
     world.subscribe(healthy, "$share/g/a", QoS::at_least_once);
@@ -162,12 +164,12 @@ BOOST_AUTO_TEST_CASE(a_message_passes_many_full_members_to_the_one_with_room) {
       }
     }
     world.pass(kSecond);
-    BOOST_TEST(world.delivered(healthy) == kMessages - kFull * kQueue);
+    BOOST_TEST(world.delivered(healthy) == kMessages - kFull);  // it has the fewest open claims
   }
 }
 
-BOOST_AUTO_TEST_CASE(a_member_that_is_away_keeps_what_the_connected_ones_never_take) {
-  World world(short_queues(3));
+BOOST_AUTO_TEST_CASE(a_member_that_is_away_gets_what_the_connected_ones_never_take) {
+  World world(kThree);
   add_full_members(world, 2, QoS::at_least_once);
   MqttSession& away = world.stage.session("away", kHour);
   MqttConnection& before = world.connect_to(3, away);
@@ -182,11 +184,12 @@ BOOST_AUTO_TEST_CASE(a_member_that_is_away_keeps_what_the_connected_ones_never_t
 
 /// One takes its messages in fits and starts; the others have taken none for long.
 BOOST_AUTO_TEST_CASE(a_message_waits_for_the_one_member_that_moves) {
-  constexpr std::size_t kFull = 8, kQueue = 8, kBurst = 40, kBursts = 6;
-  World world(short_queues(kQueue));
+  constexpr std::size_t kFull = 8, kBurst = 40, kBursts = 6;
+  World world(kThree);
   add_full_members(world, kFull, QoS::at_least_once);
   MqttConnection& writer = world.connect_to(1, world.stage.session("w", 0));
-  for (std::size_t i = 0; i < kFull * kQueue + kBurst; ++i) writer.publish("a", QoS::at_least_once);
+  for (std::size_t i = 0; i < kFull * kWindow + kBurst; ++i)
+    writer.publish("a", QoS::at_least_once);
   world.pass(10 * kSecond);
   MqttConnection& moves = world.connect_to(3, world.stage.session("moves", kHour));
   world.subscribe(moves, "$share/g/a", QoS::at_least_once);
@@ -197,7 +200,7 @@ BOOST_AUTO_TEST_CASE(a_message_waits_for_the_one_member_that_moves) {
     moves.set_reading(true);
     world.pass(3 * kSecond);
   }
-  BOOST_TEST(world.delivered(moves) == kBurst * kBursts);
+  BOOST_TEST(world.delivered(moves) == kBurst * (kBursts + 1));
 }
 
 /// Members of node 2 that have not finished their messages, and one of node 3 that takes all.
@@ -242,10 +245,9 @@ BOOST_FIXTURE_TEST_CASE(a_member_that_is_away_gets_nothing_while_one_is_connecte
   BOOST_TEST(world.delivered(*last) == kMessages);
 }
 
-/// The inbox of the first choice refuses it, that of the second one has to remember it.
 BOOST_AUTO_TEST_CASE(a_qos_2_publish_comes_once_though_a_member_is_full_and_its_node_dies) {
   for (sim::Micros moment = 0; moment < 40 * kMillisecond; moment += 2 * kMillisecond) {
-    World world(short_queues(3));
+    World world(kThree);
     add_full_members(world, 3, QoS::exactly_once);
     MqttSession& writer = world.stage.session("w", kHour);
     MqttConnection& connection = world.connect_to(1, writer);
@@ -285,6 +287,118 @@ BOOST_AUTO_TEST_CASE(a_qos_2_publish_comes_once_to_a_group_though_its_node_dies)
     std::size_t count = 0;
     for (const MqttConnection* member : members) count += world.delivered(*member);
     BOOST_TEST_CONTEXT("crashed after " << moment << " us") { BOOST_TEST(count == 1U); }
+  }
+}
+
+/// A member that does not read has its window full of one topic's messages, and more of them wait.
+struct Stalled {
+  static constexpr std::size_t kMessages = 20;
+
+  Stalled(const std::string& filter, std::uint32_t expiry_s, QoS qos)
+      : member(world.connect(narrow_session(world, "member", expiry_s))) {
+    world.subscribe(member, filter, qos);
+    member.set_reading(false);
+    MqttConnection& writer = world.connect("w");
+    for (std::size_t i = 0; i < kMessages; ++i) writer.publish("a", qos);
+    world.pass(kSecond);
+  }
+  /// Whether the client has got the last `count` messages, each once and in order, and no others.
+  bool has_last(const MqttConnection& client, std::size_t count) const {
+    std::vector<std::uint64_t> last(count);
+    std::iota(last.begin(), last.end(), kMessages - count + 1);
+    return world.messages(client) == last;
+  }
+
+  World world;
+  MqttConnection& member;
+};
+
+constexpr std::pair<std::uint32_t, QoS> kKindsOfMembers[] = {{0, QoS::at_least_once},
+                                                             {0, QoS::exactly_once},
+                                                             {kHour, QoS::at_least_once},
+                                                             {kHour, QoS::exactly_once}};
+
+BOOST_AUTO_TEST_CASE(a_connection_that_holds_up_an_ordered_queue_is_closed_after_60_s) {
+  for (const bool ordered : {true, false}) {
+    const std::string filter = ordered ? "$oshare/g/a" : "$share/g/a";
+    Stalled scene(filter, 0, QoS::at_least_once);
+    MqttConnection& other = scene.world.connect("other");
+    scene.world.subscribe(other, filter, QoS::at_least_once);
+    scene.world.pass(55 * kSecond);
+    BOOST_TEST(scene.has_last(other, ordered ? 0 : Stalled::kMessages - kWindow));
+    scene.world.pass(10 * kSecond);
+    BOOST_TEST(scene.has_last(other, Stalled::kMessages - (ordered ? 0 : kWindow)));
+    scene.member.set_reading(true);
+    scene.world.pass(kSecond);
+    BOOST_TEST(scene.member.is_closed() == ordered);
+    BOOST_TEST(other.is_open());
+  }
+}
+
+/// [MQTT-3.8.4-4]. The second time, the consumer has claims that it could not send.
+BOOST_AUTO_TEST_CASE(subscribing_again_during_a_backlog_keeps_the_order) {
+  for (const char* filter : {"$share/g/a", "$oshare/g/a"}) {
+    for (const auto& [expiry_s, qos] : kKindsOfMembers) {
+      Stalled scene(filter, expiry_s, qos);
+      for (int i = 0; i < 4; ++i) {
+        scene.member.set_reading(i >= 2);
+        scene.member.subscribe(filter, {.qos = qos});
+        scene.world.pass(i < 2 ? 100 * kMillisecond : 5 * kMillisecond);
+      }
+      scene.world.pass(2 * kSecond);
+      BOOST_TEST_CONTEXT(filter << ", expiry " << expiry_s << ", QoS " << static_cast<int>(qos)) {
+        BOOST_TEST(scene.has_last(scene.member, Stalled::kMessages));
+        BOOST_TEST(scene.world.node.unrest() == "");
+      }
+    }
+  }
+}
+
+/// [MQTT-3.10.4-3]
+BOOST_AUTO_TEST_CASE(after_unsubscribe_a_member_keeps_what_was_sent_while_it_is_connected) {
+  for (const bool finishes : {true, false}) {
+    for (const auto& [expiry_s, qos] : kKindsOfMembers) {
+      Stalled scene("$oshare/g/a", expiry_s, qos);
+      MqttConnection& other = scene.world.connect("other");
+      scene.world.subscribe(other, "$oshare/g/a", qos);
+      scene.member.unsubscribe("$oshare/g/a");
+      scene.world.pass(kSecond);
+      BOOST_TEST_CONTEXT(finishes << ", expiry " << expiry_s << ", QoS " << static_cast<int>(qos)) {
+        BOOST_TEST(scene.world.delivered(other) == 0U);
+        finishes ? scene.member.set_reading(true) : scene.member.abort();
+        scene.world.pass(2 * kSecond);
+        const bool they_return = !finishes && qos == QoS::at_least_once;
+        BOOST_TEST(scene.has_last(other, Stalled::kMessages - (they_return ? 0 : kWindow)));
+        BOOST_TEST(scene.world.delivered(scene.member) == (finishes ? kWindow : 0U));
+      }
+    }
+  }
+}
+
+BOOST_AUTO_TEST_CASE(backlogs_of_groups_and_of_the_session_share_a_window_of_one) {
+  constexpr std::size_t kEach = 30;
+  for (const std::uint32_t expiry_s : {0U, kHour}) {
+    World world;
+    MqttSession& session = world.stage.session("member", expiry_s);
+    session.receive_maximum = 1;
+    MqttConnection& member = world.connect(session);
+    for (const char* filter : {"$share/g/a", "$share/g/b", "c"})
+      world.subscribe(member, filter, QoS::at_least_once);
+    member.set_reading(false);
+    MqttConnection& writer = world.connect("w");
+    for (const char* topic : {"a", "b", "c"}) world.publish_all(writer, topic, kEach);
+    // The client is slower than the queues, so one of their claims always waits.
+    for (std::size_t got = 0; got < kEach; ++got) {
+      member.set_reading(true);
+      for (int i = 0; i < 1000 && world.delivered(member) <= got; ++i) world.pass(10);
+      member.set_reading(false);
+      world.pass(100 * kMillisecond);
+    }
+    std::size_t shares[3] = {};
+    for (const std::uint64_t message : world.messages(member)) ++shares[(message - 1) / kEach];
+    BOOST_TEST_CONTEXT("expiry " << expiry_s) {
+      for (const std::size_t share : shares) BOOST_TEST(share >= kEach / 6);
+    }
   }
 }
 

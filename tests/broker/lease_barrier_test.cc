@@ -62,21 +62,15 @@ BOOST_AUTO_TEST_CASE(wills_wait_for_the_lease_each_once_and_in_order) {
   BOOST_TEST(!barrier.hold(RangeId{7}, due_will(4)));
 }
 
-BOOST_AUTO_TEST_CASE(messages_for_groups_wait_up_to_a_limit) {
+BOOST_AUTO_TEST_CASE(wills_wait_for_the_routes_of_groups) {
   Leased node;
-  LeaseBarrier barrier(node);
-  const std::string payload(LeaseBarrier::kSharedBytes / 2, 'x');
-  const session::SharedMessage half{mqtt::Publication::make({}, "t", "a", "", payload), {}, 0};
-  BOOST_TEST((barrier.hold(half) && barrier.hold(half)));
-  BOOST_TEST(!barrier.hold(half));
-  barrier.tick();
-  BOOST_TEST(barrier.take_shared().empty());
   node.has_lease = true;
-  barrier.tick();
-  BOOST_TEST(barrier.take_shared().size() == 2U);
-  BOOST_TEST(!barrier.hold(half));  // the group is empty indeed
-  node.has_lease = false;
-  BOOST_TEST(barrier.hold(half));  // there is room again
+  LeaseBarrier barrier(node);
+  barrier.set_lacks_routes(true);
+  BOOST_TEST(barrier.hold(RangeId{7}, due_will(1)));
+  BOOST_TEST(barrier.take_wills().empty());
+  barrier.set_lacks_routes(false);
+  BOOST_TEST(barrier.take_wills().size() == 1U);
 }
 
 }  // namespace

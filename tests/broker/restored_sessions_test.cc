@@ -4,6 +4,9 @@
 #include <boost/test/unit_test.hpp>
 
 #include "mqtt/dist/state_machine.h"
+#include "mqtt/queue/codec.h"
+#include "mqtt/queue/names.h"
+#include "mqtt/stores/backup_pause.h"
 #include "tests/inbox/harness.h"
 
 namespace skald::broker {
@@ -12,15 +15,30 @@ namespace {
 using inbox::kName;
 using inbox::kSecond;
 
+const std::string kId = "$share/g/b/#";
+const inbox::Name kGroup{"t", queue::inbox_of(kId)};
+const queue::ConsumerId kConsumer{inbox::epoch(1), 256};
+
 /// The machines of a new cluster.
 struct Restored {
-  explicit Restored(const inbox::Range& old) : stamp_us(old.stamp_us + kSecond) {
-    RestoredSessions sessions(stamp_us);
+  explicit Restored(const inbox::Range& old) : Restored(old, old.records) {}
+  /// The sessions were copied at another moment than the queues of `old`.
+  Restored(const inbox::Range& old, const inbox::Records& of_sessions)
+      : stamp_us(old.stamp_us + kSecond) {
+    RestoredQueues queues;
+    RestoredSessions sessions(stamp_us, queues);
     RestoredSessions::Out out;
-    for (const auto& [key, value] : old.records) {
-      BOOST_REQUIRE(sessions.take({key, value}, out).ok());
+    for (const bool of_queues : {false, true}) {
+      for (const auto& [key, value] : of_queues ? old.records : of_sessions) {
+        if (queue::is_queue(inbox::name_of(inbox::parse_key(key)->prefix).client_id) != of_queues)
+          continue;
+        BOOST_REQUIRE(sessions.take({key, value}, out).ok());
+      }
     }
     persistent = sessions.persistent();
+    const RestoredRecords derived = queues.finish(stamp_us);
+    inbox::store(range.records, derived.inbox);
+    inbox::store(route_records, derived.dist);
     inbox::store(range.records, out.inbox);
     BOOST_REQUIRE(inbox::rebuild(range.machine, {}, range.records).ok());
     range.stamp_us = stamp_us;
@@ -34,6 +52,17 @@ struct Restored {
     routes.rebuild_finish();
   }
 
+  const queue::Queue* group() const {
+    return range.machine.queues().find(inbox::inbox_prefix(kGroup));
+  }
+  /// To the group, as its header describes it.
+  bool has_route(const std::string& filter) const {
+    const queue::Route route = group()->header().route;
+    const dist::Route wanted{"t", filter,
+                             dist::QueueReceiver{kId, route.incarnation, route.declared}};
+    return routes.table().find(wanted) == wanted;
+  }
+
   const std::uint64_t stamp_us;
   std::uint64_t persistent = 0;
   inbox::Range range;
@@ -45,9 +74,27 @@ inbox::OperationResult subscribe(inbox::Range& range, inbox::Incarnation incarna
                                  const std::string& filter) {
   inbox::Subscribe one{.name = kName, .incarnation = incarnation, .filter = filter, .options = {}};
   one.options.qos = codec::QoS::at_least_once;
-  one.options.no_local = !inbox::is_shared(filter);
+  one.options.no_local = !topic::is_shared(filter);
   one.id = 7;
   return range(one);
+}
+
+queue::Answer call(inbox::Range& range, const queue::Operation& operation) {
+  queue::Answer answer;
+  BOOST_REQUIRE(queue::decode(range(inbox::QueueCall{kGroup, operation}).answer, answer));
+  return answer;
+}
+
+/// A connected, persistent member with one claim of QoS 1 and one of QoS 2.
+queue::Member join_with_claims(inbox::Range& range) {
+  const inbox::Incarnation session = range(inbox::attach(60)).incarnation;
+  queue::Member member{"c", false, subscribe(range, session, kId).incarnation};
+  const auto joined = call(range, queue::Join{kConsumer, member, codec::QoS::exactly_once, 2});
+  call(range, queue::Append{.route = joined.route.incarnation,
+                            .group_bytes = 1000,
+                            .heads = {{1}, {1, codec::QoS::exactly_once}},
+                            .block = "ab"});
+  return member;
 }
 
 BOOST_AUTO_TEST_SUITE(restored_sessions)
@@ -107,12 +154,86 @@ BOOST_AUTO_TEST_CASE(subscriptions_have_their_routes) {
   const auto route = now.routes.table().find({"t", "a/+", receiver});
   BOOST_REQUIRE(route.has_value());
   BOOST_CHECK(route->receiver == dist::Receiver(receiver));
-  receiver.incarnation = shared;
-  receiver.no_local = false;
-  const dist::InboxMember member{.inbox = receiver, .owner = {}, .attached = incarnation};
-  const auto in_group = now.routes.table().find({"t", "b/#", dist::GroupReceiver{"g", member}});
-  BOOST_REQUIRE(in_group.has_value());
-  BOOST_CHECK(in_group->receiver == dist::Receiver(dist::GroupReceiver{"g", member}));
+  // As in a backup from before there were queues, the group had none.
+  now.range.tick();
+  BOOST_REQUIRE(now.group() != nullptr);
+  BOOST_TEST(now.group()->members().at(queue::rest_of({"c"})) == shared);
+  BOOST_TEST(now.has_route("b/#"));
+}
+
+BOOST_AUTO_TEST_CASE(filters_that_were_plain_before_there_were_queues_keep_their_routes) {
+  inbox::Range old;
+  const inbox::Incarnation incarnation = old(inbox::attach(60)).incarnation;
+  for (const char* filter : {"$queue/#", "$queue/a", "$queue/+/a", "$queue/"})
+    subscribe(old, incarnation, filter);
+  const Restored now(old);
+  BOOST_TEST(now.persistent == 1U);
+  BOOST_TEST(now.routes.table().size() == 4U);
+}
+
+BOOST_AUTO_TEST_CASE(claims_of_qos_1_return_and_those_of_qos_2_are_handed_over) {
+  inbox::Range old;
+  join_with_claims(old);
+  Restored now(old);
+  now.range.tick();
+  BOOST_REQUIRE(now.group() != nullptr);
+  BOOST_TEST(now.group()->backlog().waiting() == 1U);
+  const queue::Consumer& consumer = now.group()->consumers().at(kConsumer);
+  BOOST_CHECK(consumer.stage == queue::Stage::hands_over);
+  BOOST_TEST(consumer.claims.size() == 1U);
+}
+
+BOOST_AUTO_TEST_CASE(a_member_without_a_session_resigns) {
+  inbox::Range old;
+  join_with_claims(old);
+  Restored now(old, {});
+  now.range.tick();
+  BOOST_TEST(now.group() == nullptr);
+  BOOST_TEST(now.range.effects<queue::Reroute>().size() == 1U);
+}
+
+BOOST_AUTO_TEST_CASE(a_subscription_outweighs_its_later_resignation) {
+  inbox::Range old;
+  const queue::Member member = join_with_claims(old);
+  const inbox::Records sessions = old.records;
+  call(old, queue::Leave{kConsumer});
+  call(old, queue::Resign{member});
+  Restored now(old, sessions);
+  now.range.tick();
+  BOOST_REQUIRE(now.group() != nullptr);
+  BOOST_TEST(now.has_route("b/#"));
+  BOOST_TEST(now.range.machine.leader_started(1, 1).empty());  // nothing removes the route
+  BOOST_CHECK(call(now.range, queue::Join{kConsumer, member}).result ==
+              queue::Answer::Result::done);
+}
+
+BOOST_AUTO_TEST_CASE(a_declared_queue_needs_no_member_and_is_found_by_its_name) {
+  inbox::Range old;
+  call(old, queue::Declare{{.max_deliveries = 3}});
+  Restored now(old);
+  now.range.tick();
+  BOOST_REQUIRE(now.group() != nullptr);
+  BOOST_TEST(now.group()->header().settings.max_deliveries == 3U);
+  BOOST_TEST(now.has_route("b/#"));
+  BOOST_TEST(now.has_route("$queue/g"));
+}
+
+BOOST_AUTO_TEST_CASE(a_backup_notices_each_message_that_may_have_moved) {
+  inbox::Range old;
+  join_with_claims(old);
+  stores::BackupPause pause;
+  const auto is_noticed = [&](const queue::Operation& operation) {
+    const std::uint64_t before = pause.mark(1, 0);
+    pause.requested({{}, {inbox::QueueCall{kGroup, operation}}}, old.machine.queues());
+    call(old, operation);
+    return pause.mark(1, 0) != before;
+  };
+  BOOST_TEST(!is_noticed(queue::Settle{kConsumer, {{1}}}));
+  BOOST_TEST(is_noticed(queue::Leave{kConsumer, 2}));
+  BOOST_TEST(is_noticed(queue::Settle{kConsumer, {{2}}}));
+  const std::uint64_t before = pause.mark(1, 0);
+  BOOST_TEST(pause.mark(2, 0) != before);
+  BOOST_TEST(pause.mark(1, stores::BackupPause::kLongestUs) != before);
 }
 
 /// The client has finished it since, and uses the packet id for another message.
@@ -129,7 +250,8 @@ BOOST_AUTO_TEST_CASE(records_that_cannot_be_read_are_refused) {
   inbox::Range old;
   subscribe(old, old(inbox::attach(60)).incarnation, "a");
   for (const auto& [key, value] : old.records) {
-    RestoredSessions sessions(1);
+    RestoredQueues queues;
+    RestoredSessions sessions(1, queues);
     RestoredSessions::Out out;
     if (inbox::parse_key(key)->tag == inbox::Tag::queue) continue;  // is copied as it is
     BOOST_TEST(!sessions.take({key, value + "x"}, out).ok());

@@ -39,5 +39,7 @@ const std::vector<Case>& good_cases();
 const std::vector<Case>& silence_cases();
 /// Both, about sessions whose end the client did not see.
 const std::vector<Case>& session_cases();
+/// Both, about shared groups.
+const std::vector<Case>& group_cases();
 
 }  // namespace skald::checker

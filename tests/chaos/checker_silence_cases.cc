@@ -1,5 +1,5 @@
 // Histories with a silence of nodes (Options::silences), which excuses them. Beside each stands the
-// same history without the silence: a fault of the broker.
+// same history without the silence: a fault of the broker. Groups have no such excuse.
 #include <deque>
 #include <string>
 
@@ -329,7 +329,7 @@ const std::vector<Case> kSilenceCases = {
      setup(left_behind("40 still n=1", "7990 awake n=1").c_str())},
     {"the same without a standstill", "I2 I6", setup(left_behind("", "").c_str())},
     {"nobody reads the DISCONNECT", "", setup(kUnread)},
-    {"links were cut, and two members", "",
+    {"links were cut, and two members", "I9",
      setup((std::string("90 apart") + kTwoMembers + "800 joined\n").c_str())},
     {"the receiver's node was silent", "", setup(kOtherWay), {.silences = {{50'000, 900'000}}}},
     {"no silence, and another order", "I3", setup(kOtherWay)},
@@ -342,12 +342,12 @@ const std::vector<Case> kSilenceCases = {
      setup(kOtherWay),
      {.silences = {{901'000, 2'000'000}}}},
     {"a member left, and its node died with a message for it",
-     "",
+     "I9",
      setup(kLeftBefore),
      {.eps_us = 5000, .weak_transients = true}},
     {"the same where no node may lose messages", "I9", setup(kLeftBefore), {.eps_us = 5000}},
     {"a member left, and its node died after it had passed a message on",
-     "",
+     "I9",
      setup(kPassedOn),
      {.weak_transients = true}},
     {"the same with one node, which knows what it has passed on", "I9", setup(kPassedOn)},
@@ -380,11 +380,11 @@ const std::vector<Case> kSilenceCases = {
      setup(expired_elsewhere("50").c_str()),
      {.kill_grace_us = 1'000'000}},
     {"the first member's node was silent",
-     "",
+     "I9",
      setup(kTwoMembers),
      {.silences = {{101'000, 2'000'000}}}},
     {"two members while a node stops",
-     "",
+     "I9",
      setup(two_members_and("90 stop n=7\n900 up n=7\n").c_str()),
      {.eps_us = 1000, .weak_transients = true}},
     {"two members after a node has started again",
@@ -428,7 +428,7 @@ const std::vector<Case> kSilenceCases = {
      setup(kLostWithNode),
      {.weak_transients = true, .silences = {{605'000, 800'000}}}},
     {"the only member's node was silent, and the only copy died",
-     "",
+     "I9",
      setup(only_member_and_kill("1").c_str()),
      {.weak_transients = true, .silences = {{100'000, 800'000}}}},
     {"the only member's node was silent, and a third node died",

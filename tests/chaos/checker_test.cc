@@ -53,6 +53,8 @@ void expect_verdicts(const std::vector<Case>& cases) {
   }
 }
 
+BOOST_AUTO_TEST_CASE(groups_have_few_excuses) { expect_verdicts(group_cases()); }
+
 BOOST_AUTO_TEST_CASE(bad_histories_are_found) {
   std::set<std::string> names;
   std::map<std::string, int> ways;

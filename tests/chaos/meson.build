@@ -11,7 +11,7 @@ checker_exe = executable('checker', 'checker/main.cc', dependencies: [history_ch
 
 test('chaos', executable('chaos_test',
   'checker_bad_cases.cc', 'checker_good_cases.cc', 'checker_session_cases.cc',
-  'checker_silence_cases.cc', 'checker_test.cc',
+  'checker_group_cases.cc', 'checker_silence_cases.cc', 'checker_test.cc',
   dependencies: [history_checker, boost_test]))
 
 test('chaos_driver', python, env: python_env, args: files('driver_test.py'))

@@ -35,6 +35,7 @@ constexpr std::pair<std::string_view, std::string_view> kOfBridges[] = {
     {"name", "b"}, {"addresses", "far"}, {"topics", "x"}};
 
 bool is_needed(const Key& key) {
+  if (key.section == kQueueSection) return key.name == "name" || key.name == "filter";
   return key.section == kBridgeSection &&
          std::any_of(std::begin(kOfBridges), std::end(kOfBridges),
                      [&key](const auto& one) { return one.first == key.name; });
@@ -72,6 +73,11 @@ void check_value(const Key& key, const std::string& value, bool accepted) {
       text.append("\n").append(name).append(list ? " = [\"" : " = \"").append(needed);
       text.append(list ? "\"]" : "\"");
       by_variable.environment.emplace_back("SKALD_BRIDGE__" + upper(name), needed);
+    }
+    if (key.section == kQueueSection) {
+      text.append("\nname = 'q'\nfilter = 'x'");
+      by_variable.environment.emplace_back("SKALD_QUEUE__NAME", "q");
+      by_variable.environment.emplace_back("SKALD_QUEUE__FILTER", "x");
     }
     if (key.name == "time_scale") {
       text.append("\nport = 7880\n[node]\ndata_dir = \"data\"");
@@ -176,10 +182,11 @@ const Case kBadFiles[] = {
      "node.toml:3: unknown section [mqqt] (for max_inflight); did you mean [mqtt]?"},
     {"empty unknown section", "[elsewhere]",
      "node.toml:1: unknown section [elsewhere]; sections are node, listener, mqtt, auth, admin, "
-     "cluster, store.dist, store.inbox, store.retain, bridge, log, user, tenant"},
+     "cluster, store.dist, store.inbox, store.retain, bridge, queue, log, user, tenant"},
     {"key outside of sections", "port = 1", "node.toml:1: port: a key must be inside a [section]"},
     {"a section twice as array", "[[mqtt]]\n",
-     "node.toml:1: [[mqtt]]: only [[listener]], [[bridge]] and [[user]] may appear more than once"},
+     "node.toml:1: [[mqtt]]: only [[listener]], [[bridge]], [[queue]] and [[user]] may appear "
+     "more than once"},
     {"one listener as table", "[listener]\nport = 1",
      "node.toml:1: listener: write [[listener]], once for each address"},
     {"no listener", "listener = []",
@@ -244,7 +251,7 @@ const Case kBadFiles[] = {
      "node.toml:4: [node] loops = -1: must be an integer from 0 to 1024\n"
      "node.toml:6: [log] format = \"xml\": must be one of \"text\" \"json\"\n"
      "node.toml:8: unknown section [x] (for y); sections are node, listener, mqtt, auth, admin, "
-     "cluster, store.dist, store.inbox, store.retain, bridge, log, user, tenant"},
+     "cluster, store.dist, store.inbox, store.retain, bridge, queue, log, user, tenant"},
 };
 
 BOOST_AUTO_TEST_CASE(bad_files_are_refused_with_the_reason) {
@@ -537,7 +544,7 @@ BOOST_AUTO_TEST_CASE(bad_users_and_tenants) {
 }
 
 BOOST_AUTO_TEST_CASE(the_table_of_tenant_settings) {
-  BOOST_TEST(tenant_rows().size() == 59U);
+  BOOST_TEST(tenant_rows().size() == 61U);
   for (const TenantRow& row : tenant_rows()) {
     BOOST_TEST_CONTEXT(row.name) {
       BOOST_TEST(!row.name.empty());
@@ -551,6 +558,7 @@ BOOST_AUTO_TEST_CASE(the_table_of_tenant_settings) {
   // The first and the last of each part stand where their keys say.
   BOOST_TEST(tenant_rows()[0].name == "MQTT3Enabled");
   const auto name = [](TenantKey key) { return tenant_rows()[static_cast<std::size_t>(key)].name; };
+  BOOST_TEST(name(TenantKey::total_queue_bytes) == "TotalQueueBytes");
   BOOST_TEST(name(TenantKey::retain_message_match_limit) == "RetainMessageMatchLimit");
   BOOST_TEST(name(TenantKey::total_connections) == "TotalConnections");
   BOOST_TEST(name(TenantKey::total_retain_match_bytes_per_second) ==

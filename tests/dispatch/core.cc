@@ -55,6 +55,9 @@ void Core::subscribe(Receiver& client, const std::string& filter,
   bool replaced = false;
   BOOST_REQUIRE(client.session.add_subscription(filter, subscription, replaced));
   if (parsed.shared()) {
+    dispatch(client.loop)
+        .add_member(share::hash_of("t", filter),
+                    {&client.session, subscription, std::string(parsed.group)});
     change_route(dist::RouteChange::Kind::add, member_route(client, parsed, options.qos));
   } else {
     dispatch(client.loop).subscribe(client.session, parsed.filter, subscription, replaced);
@@ -64,6 +67,7 @@ void Core::subscribe(Receiver& client, const std::string& filter,
 void Core::unsubscribe(Receiver& client, const std::string& filter) {
   const topic::Filter parsed = topic::parse_filter(filter);
   if (parsed.shared()) {
+    dispatch(client.loop).remove_member(share::hash_of("t", filter), client.session);
     change_route(dist::RouteChange::Kind::remove,
                  member_route(client, parsed, codec::QoS::at_most_once));
   } else {

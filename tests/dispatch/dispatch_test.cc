@@ -152,7 +152,7 @@ BOOST_AUTO_TEST_CASE(limits_of_fan_out) {
   }
   using Counts = std::vector<std::size_t>;
   const auto publish_counts = [&] {
-    core.publish(source, "t", kQoS2);
+    core.publish(source, "t");
     Counts counts;
     for (Receiver* client : clients) counts.push_back(client->received().size());
     return counts;

@@ -19,15 +19,12 @@ constexpr LivenessEpoch kLivenessEpoch{NodeId{3}, EpochNumber{77}};
 Command changes() {
   const InboxReceiver inbox{"client", 1ULL << 60, codec::QoS::exactly_once, true, true, 9, "eve"};
   const SessionMember session{kLivenessEpoch, ~0ULL, 5, 63, codec::QoS::at_least_once};
-  const InboxMember member{{"client", 8, codec::QoS::at_least_once}, kLivenessEpoch, 4};
   using enum RouteChange::Kind;
   return ChangeRoutes{{{add, {"t", "a/+/#", NodeReceiver{kLivenessEpoch}}},
                        {remove, {"", "#", inbox}},
                        {add, {"t", "$SYS/x", GroupReceiver{"group", session}}},
-                       {add, {"t", "b", GroupReceiver{"group", session}}, 200},
-                       {add, {"t", "c", GroupReceiver{"group", session}}, UINT32_MAX},
-                       {remove, {"t", "a", GroupReceiver{"g", member}}},
-                       {attend, {"t", "a", GroupReceiver{"g", member}}}}};
+                       {add, {"t", "b", QueueReceiver{"$share/g/b", 8, true}}},
+                       {remove, {"t", "a", QueueReceiver{"$oshare/g/a", 9}}, true}}};
 }
 
 BOOST_AUTO_TEST_SUITE(dist_codec)
@@ -87,12 +84,6 @@ BOOST_AUTO_TEST_CASE(bytes_that_lie) {
   put_varint(many, std::uint64_t{1} << 60);
   BOOST_CHECK(!decode_command(many).ok());
   BOOST_CHECK(!decode_command("\1\3").ok());
-  const Command within =
-      ChangeRoutes{{{RouteChange::Kind::add, {"t", "a", NodeReceiver{kLivenessEpoch}}, 1}}};
-  std::string unlimited = encode_command(within);
-  BOOST_CHECK(decode_command(unlimited).ok());
-  unlimited[4] = 0;  // an add with a limit that says none is written otherwise
-  BOOST_CHECK(!decode_command(unlimited).ok());
   // Anything may come; nothing but an answer may happen.
   Random random(1);
   const std::string command = encode_command(changes());
@@ -143,6 +134,28 @@ BOOST_AUTO_TEST_CASE(a_machine_behind_bytes) {
     BOOST_CHECK(result == RouteResult::foreign_epoch);
   }
   BOOST_CHECK(!machine.apply(context, "\1").ok());
+}
+
+/// Before there were queues, a persistent member had a route, which told where it was connected.
+BOOST_AUTO_TEST_CASE(log_entries_from_before_queues_are_applied) {
+  using namespace std::string_literals;
+  const std::string key = "t\0\1a\0\1\3g\0\1\2c\0\1"s;
+  Machine machine(std::uint64_t{5});
+  machine.boundary_changed({});
+  const auto writes_of = [&](const std::string& kind) {
+    std::string command = "\1\1\1" + kind;
+    put_bytes(command, key);
+    put_bytes(command, "\1\5\1\0\7\0"s);
+    const auto applied = machine.apply({}, command);
+    BOOST_REQUIRE(applied.ok());
+    return applied->writes;
+  };
+  const std::string add_within_9 = "\3\x09", attend = "\4", remove = "\2";
+  BOOST_TEST(writes_of(attend).empty());
+  BOOST_TEST(writes_of(add_within_9).at(0).key == key);
+  BOOST_TEST(machine.machine().table().size() == 1U);
+  BOOST_TEST(writes_of(remove).at(0).key == key);
+  BOOST_TEST(machine.machine().table().size() == 0U);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -5,6 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "config/base/coding.h"
+
 namespace skald::dist {
 namespace {
 
@@ -22,8 +24,8 @@ std::vector<Route> examples() {
       {"t", "#", inbox},
       {"t", "$SYS/x", GroupReceiver{"group", session}},
       {"t", "a", marked},
-      {"t", "\x01\xff", GroupReceiver{"g", InboxMember{inbox, {}, 0}}},
-      {"t", "a", GroupReceiver{"g", InboxMember{marked, kLivenessEpoch, 1ULL << 61}}},
+      {"t", "\x01\xff", GroupReceiver{"g", session}},
+      {"t", "a", QueueReceiver{"$share/g/a", 1ULL << 61, true}},
   };
 }
 
@@ -60,10 +62,10 @@ BOOST_AUTO_TEST_CASE(unknown_kinds_and_values_are_refused) {
     BOOST_CHECK(!decode_route(route_key(inbox), value).ok());
   }
   BOOST_CHECK(!decode_route(route_key(inbox), "\1\1\1\x80\x80\x80\x80\x10"s).ok());  // 2^32
-  const Route member{"t", "a", GroupReceiver{"g", InboxMember{{"c", 1, {}}, kLivenessEpoch, 1}}};
-  std::string value = route_value(member);
-  value[5] = 2;  // online
-  BOOST_CHECK(!decode_route(route_key(member), value).ok());
+  const Route queue{"t", "a", QueueReceiver{"$share/g/a", 1}};
+  std::string value = route_value(queue);
+  value.back() = 2;  // declared
+  BOOST_CHECK(!decode_route(route_key(queue), value).ok());
   std::string key = route_key(inbox);
   key["t\0\1a\0\1"s.size()] = 9;
   BOOST_CHECK(!decode_route(key, route_value(inbox)).ok());
@@ -77,8 +79,8 @@ BOOST_AUTO_TEST_CASE(neighbours) {
       {"t", "a", InboxReceiver{"c", 1, {}}},
       {"t", "a", GroupReceiver{"g", SessionMember{kLivenessEpoch, 1, 1, 0, {}}}},
       {"t", "a", GroupReceiver{"g", SessionMember{kLivenessEpoch, 2, 1, 0, {}}}},
-      {"t", "a", GroupReceiver{"g", InboxMember{{"c", 1, {}}, {}, 0}}},
       {"t", "a", GroupReceiver{"g2", SessionMember{kLivenessEpoch, 1, 1, 0, {}}}},
+      {"t", "a", QueueReceiver{"$share/g/a", 1}},
       {"t", "a/b", NodeReceiver{kLivenessEpoch}},
       {"t", "ab", NodeReceiver{kLivenessEpoch}},
       {"t2", "a", NodeReceiver{kLivenessEpoch}},
@@ -89,7 +91,7 @@ BOOST_AUTO_TEST_CASE(neighbours) {
 }
 
 BOOST_AUTO_TEST_CASE(inside_a_group) {
-  const Route member{"t", "a", GroupReceiver{"g", InboxMember{{"c", 1, {}}, {}, 0}}};
+  const Route member{"t", "a", GroupReceiver{"g", SessionMember{kLivenessEpoch, 1}}};
   const std::string key = route_key(member);
   const std::string prefix = "t\0\1a\0\1\3g\0\1"s;
   BOOST_REQUIRE(key.starts_with(prefix));
@@ -100,6 +102,29 @@ BOOST_AUTO_TEST_CASE(inside_a_group) {
   }
   BOOST_CHECK(!group_prefix(route_key({"t", "a", NodeReceiver{kLivenessEpoch}})));
   BOOST_CHECK(!group_prefix(route_key({"t", "a", InboxReceiver{"c", 1, {}}})));
+}
+
+BOOST_AUTO_TEST_CASE(the_record_of_a_persistent_member_from_before_queues) {
+  const std::string key = "t\0\1a/#\0\1\3g\0\1\2c\0\1"s;
+  const OldMember member = decode_old_member(key).value();
+  BOOST_TEST((member.tenant == "t" && member.filter == "a/#" && member.group == "g" &&
+              member.client_id == "c"));
+  const std::string away = "\1\5\1\0\7\0"s;
+  std::string online = "\1\5\1\0\7\1"s;
+  put_be64(online, 3);
+  put_be64(online, 77);
+  for (const std::string& value : {away, online}) {
+    const Result<Route> route = decode_route(key, value);
+    BOOST_REQUIRE(route.ok());
+    BOOST_TEST(route->tenant == OldMember::kTenant);
+    BOOST_TEST(std::get<InboxReceiver>(route->receiver).incarnation == 5U);
+    BOOST_TEST(route_key(*route) == key);
+    BOOST_CHECK(*decode_route(key, route_value(*route)) == *route);
+    for (std::size_t cut = 0; cut < value.size(); ++cut) {
+      BOOST_CHECK(!decode_route(key, value.substr(0, cut)).ok());
+    }
+  }
+  for (const Route& route : examples()) BOOST_CHECK(!decode_old_member(route_key(route)));
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -82,14 +82,12 @@ class Model {
   static std::string receiver_text(const std::string& filter, const Receiver& receiver) {
     if (const auto* node = std::get_if<NodeReceiver>(&receiver))
       return liveness_epoch_text(node->epoch);
+    if (const auto* queue = std::get_if<QueueReceiver>(&receiver))
+      return queue->queue + (queue->declared ? " declared " : " ") +
+             std::to_string(queue->incarnation);
     const auto& group = std::get<GroupReceiver>(receiver);
     const std::string text = group.group + " of " + filter + ": ";
-    if (const auto* member = std::get_if<InboxMember>(&group.member)) {
-      const InboxReceiver& inbox = member->inbox;
-      return text + inbox.inbox + " " + std::to_string(inbox.incarnation) + " " +
-             std::to_string(member->attached) + " " + liveness_epoch_text(member->owner);
-    }
-    const auto& session = std::get<SessionMember>(group.member);
+    const SessionMember& session = group.member;
     return text + liveness_epoch_text(session.epoch) + " session " +
            std::to_string(session.session) + " " + std::to_string(session.incarnation);
   }
@@ -109,11 +107,15 @@ std::set<std::string> match(const RouteSnapshot& snapshot, const std::string& te
     BOOST_REQUIRE(found.insert("inbox " + inbox).second);
   }
   for (const auto& shared : matches.groups) {
-    BOOST_REQUIRE_GT(shared.group->size(), 0U);
-    for (std::size_t i = 0; i < shared.group->size(); ++i) {
-      const Receiver receiver = GroupReceiver{std::string(shared.name), (*shared.group)[i]};
-      BOOST_REQUIRE(found.insert(Model::receiver_text(shared.group->filter, receiver)).second);
-    }
+    BOOST_REQUIRE(!shared.group->empty());
+    const topic::Filter parsed = topic::parse_filter(shared.id);
+    const auto add = [&](const Receiver& receiver) {
+      BOOST_REQUIRE(
+          found.insert(Model::receiver_text(std::string(parsed.filter), receiver)).second);
+    };
+    for (const SessionMember& member : shared.group->members)
+      add(GroupReceiver{std::string(parsed.group), member});
+    if (shared.group->queue) add(*shared.group->queue);
   }
   return found;
 }
@@ -140,13 +142,14 @@ Route random_route(Random& random, LivenessEpoch proposer) {
   }
   if (random.one_in(3)) {
     const SessionMember session{proposer, random.below(3), random.between(1, 5), 0, kQos1};
-    const bool online = random.one_in(2);
-    GroupMember member =
-        InboxMember{inbox, online ? proposer : LivenessEpoch{}, random.between(1, 3)};
-    if (random.one_in(2)) member = session;
-    receiver = GroupReceiver{random.one_in(2) ? "g" : "h", member};
+    receiver = GroupReceiver{random.one_in(2) ? "g" : "h", session};
   }
-  return {pick(random, kTenants), pick(random, kFilters), receiver};
+  const std::string& filter = pick(random, kFilters);
+  if (random.one_in(5)) {
+    receiver = QueueReceiver{(random.one_in(2) ? "$share/g/" : "$oshare/g/") + filter,
+                             random.between(1, 5), random.one_in(3)};
+  }
+  return {pick(random, kTenants), filter, receiver};
 }
 
 /// Rebuilds a machine from the model's records, in chunks of random size.
@@ -181,7 +184,7 @@ void step(StateMachine& machine, Model& model, Random& random) {
     ChangeRoutes changes;
     for (std::uint64_t i = random.between(1, 4); i > 0; --i) {
       using enum RouteChange::Kind;
-      constexpr RouteChange::Kind kKinds[] = {add, add, add, add, remove, remove, attend};
+      constexpr RouteChange::Kind kKinds[] = {add, add, add, add, remove, remove};
       const RouteChange::Kind kind = kKinds[random.below(std::size(kKinds))];
       changes.changes.push_back({kind, random_route(random, proposer)});
     }

@@ -33,7 +33,7 @@ Route route_of(int kind, std::size_t i) {
     case 2:
       return {"tenant", "devices/all", inbox};
     default:
-      return {"tenant", filter, GroupReceiver{"group", InboxMember{inbox, kLivenessEpoch, 1}}};
+      return {"tenant", filter, GroupReceiver{"group", SessionMember{kLivenessEpoch, 1, 1}}};
   }
 }
 

@@ -39,8 +39,8 @@ Route inbox(std::uint64_t incarnation, codec::QoS qos = kQos1) {
 Route session_member(std::uint64_t session, std::uint64_t incarnation) {
   return {"t", "a", GroupReceiver{"g", SessionMember{epoch(1), session, incarnation, 2, kQos1}}};
 }
-Route inbox_member(const std::string& name, std::uint64_t incarnation) {
-  return {"t", "a", GroupReceiver{"g", InboxMember{{name, incarnation, kQos1}, {}, 0}}};
+Route queue_route(std::uint64_t incarnation) {
+  return {"t", "a", QueueReceiver{"$share/g/a", incarnation}};
 }
 
 BOOST_AUTO_TEST_SUITE(state_machine)
@@ -88,7 +88,7 @@ BOOST_AUTO_TEST_CASE(incarnations) {
   using Make = Route (*)(std::uint64_t);
   for (const Make make : {Make{[](std::uint64_t i) { return inbox(i); }},
                           Make{[](std::uint64_t i) { return session_member(7, i); }},
-                          Make{[](std::uint64_t i) { return inbox_member("c", i); }}}) {
+                          Make{[](std::uint64_t i) { return queue_route(i); }}}) {
     StateMachine machine;
     BOOST_CHECK(remove(machine, make(9)) == RouteResult::unchanged);
     BOOST_CHECK(add(machine, make(5)) == RouteResult::done);
@@ -145,33 +145,12 @@ BOOST_AUTO_TEST_CASE(inboxes_are_judged) {
   BOOST_TEST(matches.inboxes->inboxes.size() == 4U);
 }
 
-BOOST_AUTO_TEST_CASE(members_online) {
+BOOST_AUTO_TEST_CASE(the_route_of_a_queue_outlives_the_epoch_that_has_added_it) {
   StateMachine machine;
-  const auto member = [](std::uint64_t incarnation, LivenessEpoch owner, std::uint64_t attached) {
-    return Route{"t", "a", GroupReceiver{"g", InboxMember{{"c", incarnation}, owner, attached}}};
-  };
-  BOOST_CHECK(add(machine, member(5, epoch(1), 5)) == RouteResult::done);
-  BOOST_CHECK(add(machine, member(5, epoch(1), 5)) == RouteResult::unchanged);
-  BOOST_CHECK(add(machine, member(5, epoch(2), 6)) == RouteResult::foreign_epoch);
-  BOOST_CHECK(add(machine, member(5, {}, 5)) == RouteResult::done);           // detached
-  BOOST_CHECK(add(machine, member(5, epoch(1), 8)) == RouteResult::done);     // attached again
-  BOOST_CHECK(add(machine, member(5, {}, 5)) == RouteResult::newer_present);  // late
-  BOOST_CHECK(add(machine, member(4, {}, 9)) == RouteResult::newer_present);
-  BOOST_CHECK(add(machine, member(6, epoch(1), 8)) == RouteResult::done);  // subscribed again
-  BOOST_CHECK(remove(machine, member(5, {}, 9)) == RouteResult::newer_present);
-  // The end of the owner's epoch makes it offline; it stays a member.
-  BOOST_CHECK(machine.table().has_routes(epoch(1)));
-  const auto applied = machine.apply(context_of(epoch(9)), Command{EndEpoch{epoch(1)}});
-  BOOST_CHECK(!applied.reply.more);
-  BOOST_REQUIRE_EQUAL(applied.writes.size(), 1U);
-  BOOST_CHECK(*decode_route(applied.writes[0].key, applied.writes[0].value) == member(6, {}, 8));
-  BOOST_CHECK(machine.table().find(member(0, {}, 0)) == member(6, {}, 8));
-  BOOST_CHECK(remove(machine, member(6, {}, 0)) == RouteResult::done);  // whoever is attached
-  // No Local on a shared subscription is a protocol error [MQTT-3.8.3-4].
-  Route wrong = member(7, {}, 0);
-  std::get<InboxMember>(std::get<GroupReceiver>(wrong.receiver).member).inbox.no_local = true;
-  BOOST_CHECK(add(machine, wrong) == RouteResult::invalid);
-  BOOST_CHECK(add(machine, member(7, {NodeId{1}, EpochNumber{0}}, 0)) == RouteResult::invalid);
+  add(machine, session_member(7, 1));
+  add(machine, queue_route(5));
+  machine.apply(context_of(epoch(9)), Command{EndEpoch{epoch(1)}});
+  BOOST_CHECK(machine.table().routes() == std::vector{queue_route(5)});
 }
 
 BOOST_AUTO_TEST_CASE(overlapping_subscriptions_of_an_inbox) {
@@ -213,30 +192,16 @@ BOOST_AUTO_TEST_CASE(refusals) {
   BOOST_CHECK(result_of({"t", "a", NodeReceiver{}}) == RouteResult::invalid);
   BOOST_CHECK(result_of({"t", "a", InboxReceiver{"", 1, {}}}) == RouteResult::invalid);
   for (const char* group : {"", "a/b", "+", "#"}) {
-    BOOST_CHECK(result_of({"t", "a", GroupReceiver{group, InboxMember{{"c", 1, {}}, {}, 0}}}) ==
+    BOOST_CHECK(result_of({"t", "a", GroupReceiver{group, SessionMember{epoch(1), 1}}}) ==
                 RouteResult::invalid);
+  }
+  for (const char* id : {"", "a", "$share/g", "$queue/g/a"}) {
+    BOOST_CHECK(result_of({"t", "a", QueueReceiver{id, 1}}) == RouteResult::invalid);
   }
   machine.boundary_changed({"", route_key({"t", "b", NodeReceiver{epoch(1)}})});
   BOOST_CHECK(result_of({"t", "b", NodeReceiver{epoch(1)}}) == RouteResult::wrong_range);
   BOOST_CHECK(result_of({"t", "a", NodeReceiver{epoch(1)}}) == RouteResult::done);
   BOOST_CHECK_EQUAL(machine.table().size(), 1U);
-}
-
-/// The end of a connection is told after its session may have ended: no member comes back by it.
-BOOST_AUTO_TEST_CASE(attending_a_member_that_has_gone) {
-  StateMachine machine;
-  const auto attended = [](const LivenessEpoch& by, std::uint64_t attach) {
-    return Route{"t", "a", GroupReceiver{"g", InboxMember{{"c", 5, kQos1}, by, attach}}};
-  };
-  constexpr auto attend = RouteChange::Kind::attend;
-  BOOST_CHECK(change(machine, attend, attended({}, 1)) == RouteResult::unchanged);
-  BOOST_CHECK_EQUAL(machine.table().size(), 0U);
-  BOOST_CHECK(add(machine, attended(epoch(1), 2)) == RouteResult::done);
-  BOOST_CHECK(change(machine, attend, attended({}, 1)) == RouteResult::newer_present);
-  BOOST_CHECK(change(machine, attend, attended({}, 2)) == RouteResult::done);
-  BOOST_CHECK(machine.table().find(attended({}, 0)) == attended({}, 2));
-  BOOST_CHECK(remove(machine, attended({}, 0)) == RouteResult::done);
-  BOOST_CHECK(change(machine, attend, attended({}, 4)) == RouteResult::unchanged);
 }
 
 BOOST_AUTO_TEST_CASE(a_group_has_a_limit) {
@@ -250,23 +215,6 @@ BOOST_AUTO_TEST_CASE(a_group_has_a_limit) {
   BOOST_CHECK(add(machine, session_member(kMaxGroupMembers, 1)) == RouteResult::done);
 }
 
-BOOST_AUTO_TEST_CASE(an_add_may_ask_for_a_smaller_group) {
-  StateMachine machine;
-  const auto add_within = [&machine](std::uint32_t most, const Route& route) {
-    const RouteChange change{RouteChange::Kind::add, route, most};
-    const auto applied = machine.apply(context_of(epoch(1)), Command{ChangeRoutes{{change}}});
-    return applied.reply.results[0];
-  };
-  BOOST_CHECK(add_within(2, session_member(0, 1)) == RouteResult::done);
-  BOOST_CHECK(add_within(2, session_member(1, 1)) == RouteResult::done);
-  BOOST_CHECK(add_within(2, session_member(2, 1)) == RouteResult::full);
-  BOOST_CHECK(add_within(2, session_member(1, 2)) == RouteResult::done);  // it is in already
-  BOOST_CHECK(add_within(2, {"t", "b", NodeReceiver{epoch(1)}}) == RouteResult::done);
-  BOOST_CHECK(add_within(3, session_member(2, 1)) == RouteResult::done);
-  BOOST_CHECK(add_within(2, session_member(3, 1)) == RouteResult::full);
-  BOOST_CHECK(add_within(UINT32_MAX, session_member(3, 1)) == RouteResult::done);
-}
-
 BOOST_AUTO_TEST_CASE(overlapping_filters_give_each_receiver_once) {
   StateMachine machine;
   for (const char* filter : {"a/b", "a/+", "#"}) {
@@ -278,8 +226,8 @@ BOOST_AUTO_TEST_CASE(overlapping_filters_give_each_receiver_once) {
   // The same two the other way round, whatever order the filters match in.
   add(machine, {"t", "#", InboxReceiver{"d", 5, codec::QoS::at_most_once}});
   add(machine, {"t", "a/b", InboxReceiver{"d", 3, codec::QoS::exactly_once}});
-  add(machine, {"t", "#", GroupReceiver{"g", InboxMember{{"x", 1, kQos1}, {}, 0}}});
-  add(machine, {"t", "a/+", GroupReceiver{"g", InboxMember{{"y", 1, kQos1}, {}, 0}}});
+  add(machine, {"t", "#", GroupReceiver{"g", SessionMember{epoch(1), 1}}});
+  add(machine, {"t", "a/+", GroupReceiver{"g", SessionMember{epoch(1), 1}}});
   Matches matches;
   machine.snapshot().match("t", "a/b", matches);
   BOOST_CHECK(matches.nodes == std::vector<LivenessEpoch>{epoch(1)});
@@ -287,28 +235,28 @@ BOOST_AUTO_TEST_CASE(overlapping_filters_give_each_receiver_once) {
   BOOST_TEST(texts(matches.inboxes.get()) == want);
   // The same name with two filters is two groups [MQTT-4.8.2].
   BOOST_REQUIRE_EQUAL(matches.groups.size(), 2U);
-  BOOST_CHECK(matches.groups[0].group->filter != matches.groups[1].group->filter);
+  BOOST_CHECK(matches.groups[0].id != matches.groups[1].id);
 }
 
 BOOST_AUTO_TEST_CASE(matches_outlive_the_snapshot) {
   Matches matches;
   {
     StateMachine machine;
-    add(machine, inbox_member("some client with a long name", 1));
+    add(machine, queue_route(1));
     add(machine, inbox(1));
     machine.snapshot().match("t", "a", matches);
-    remove(machine, inbox_member("some client with a long name", 1));
+    remove(machine, queue_route(1));
     remove(machine, inbox(1));
   }
   BOOST_CHECK_EQUAL(matches.inboxes->inboxes.at(0).inbox, "c");
   const Group& group = *matches.groups.at(0).group;
-  BOOST_CHECK_EQUAL(std::get<InboxMember>(group[0]).inbox.inbox, "some client with a long name");
+  BOOST_CHECK_EQUAL(group.queue.value().queue, "$share/g/a");
 }
 
 BOOST_AUTO_TEST_CASE(splits_fall_beside_groups) {
   StateMachine machine;
   const std::string node = route_key({"t", "a", NodeReceiver{epoch(1)}});
-  const std::string member = route_key(inbox_member("c", 1));
+  const std::string member = route_key(session_member(7, 1));
   const std::string group = *group_prefix(member);
   BOOST_CHECK(machine.split_key(node) == node);
   BOOST_CHECK(machine.split_key(member) == group);
@@ -317,9 +265,8 @@ BOOST_AUTO_TEST_CASE(splits_fall_beside_groups) {
   machine.boundary_changed({group, std::nullopt});
   const auto behind = machine.split_key(member);
   BOOST_REQUIRE(behind);
-  BOOST_CHECK_GT(*behind, route_key(inbox_member("\xf4\x8f\xbf\xbf", 1)));
-  BOOST_CHECK_LT(*behind,
-                 route_key({"t", "a", GroupReceiver{"h", InboxMember{{"c", 1, {}}, {}, 0}}}));
+  BOOST_CHECK_GT(*behind, route_key(session_member(UINT64_MAX, 1)));
+  BOOST_CHECK_LT(*behind, route_key({"t", "a", GroupReceiver{"h", SessionMember{epoch(1), 1}}}));
   machine.boundary_changed({group, *behind});
   BOOST_CHECK(!machine.split_key(member));
   BOOST_CHECK(!machine.split_key(node));

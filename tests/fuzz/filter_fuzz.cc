@@ -41,12 +41,21 @@ bool is_filter(std::string_view text) {
   return slashes < kMaxLevels;
 }
 
+/// Where the name of the group begins; 0: the filter is not shared.
+std::size_t group_at(std::string_view text) {
+  for (const std::string_view prefix : {"$share/", "$oshare/", "$queue/"}) {
+    if (text.starts_with(prefix)) return prefix.size();
+  }
+  return 0;
+}
+
 bool is_subscribable(std::string_view text) {
-  if (text.starts_with("$oshare/") || text.size() > 65535) return false;
-  if (!text.starts_with("$share/")) return is_filter(text);
-  const std::size_t slash = text.find('/', 7);
-  if (slash == std::string_view::npos || slash == 7) return false;
-  const std::string_view group = text.substr(7, slash - 7);
+  if (text.size() > 65535) return false;
+  const std::size_t at = group_at(text);
+  if (at == 0) return is_filter(text);
+  const std::size_t slash = text.find('/', at);
+  if (slash == std::string_view::npos || slash == at) return false;
+  const std::string_view group = text.substr(at, slash - at);
   for (const char c : group) {
     if (c == '+' || c == '#' || c == '\0') return false;
   }
@@ -91,7 +100,7 @@ class Script {
     const Filter parsed = parse_filter(text);
     if (parsed.ok() != is_subscribable(text)) fuzz::fault("validity of " + std::string(text));
     if (!parsed.ok()) return;
-    if (parsed.shared() != text.starts_with("$share/")) fuzz::fault("shared or not");
+    if (parsed.shared() != (group_at(text) != 0)) fuzz::fault("shared or not");
     const std::string filter(parsed.filter);
     if (!add) {
       if (trie_.erase(filter) != (model_.erase(filter) == 1)) fuzz::fault("erase of " + filter);

@@ -6,6 +6,7 @@ if get_option('fuzz')
     'decoder': files('decoder_fuzz.cc'),
     'filter': files('filter_fuzz.cc'),
     'proxy': files('proxy_fuzz.cc'),
+    'queue': files('queue_fuzz.cc'),
     'rights': files('rights_fuzz.cc'),
     'session': files('session_fuzz.cc'),
     'stored': files('stored_fuzz.cc'),
@@ -17,6 +18,7 @@ if get_option('fuzz')
     'decoder': [codec_testing],
     'filter': [topic],
     'proxy': [net],
+    'queue': [dist, inbox],
     'rights': [auth],
     'session': [broker_testing],
     'stored': [session_testing],
@@ -30,7 +32,7 @@ if get_option('fuzz')
       link_args: '-fsanitize=fuzzer')
   endforeach
   seeds = executable('fuzz_seeds', files('seeds.cc'), include_directories: root,
-    implicit_include_directories: false, dependencies: [codec_testing])
+    implicit_include_directories: false, dependencies: [codec_testing, dist, inbox])
   fuzz_targets += custom_target('seeds', output: 'seeds', command: [seeds, '@OUTPUT@'])
   alias_target('fuzz', fuzz_targets)
 endif

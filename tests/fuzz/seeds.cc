@@ -4,7 +4,12 @@
 #include <fstream>
 #include <string>
 
+#include "mqtt/dist/codec.h"
+#include "mqtt/inbox/codec.h"
+#include "mqtt/inbox/peer_messages.h"
+#include "mqtt/queue/dead_letter.h"
 #include "tests/codec/golden.h"
+#include "tests/queue/examples.h"
 
 namespace skald::fuzz {
 namespace {
@@ -50,8 +55,39 @@ void write_decoder_and_utf8(const std::filesystem::path& root) {
 void write_filter(const std::filesystem::path& root) {
   Corpus filter(root, "filter");
   filter.add("+a/+\n+a/b\n+#\n!\na/b\n-a/+\na/b\n$SYS/x\n-#\na");
-  filter.add("+$share/g/a/#\n+$share//a\n+$share/g\n+$oshare/g/a\na\na/b/c");
+  filter.add("+$share/g/a/#\n+$share//a\n+$share/g\n+$oshare/g/a\n+$queue/g\na\na/b/c");
   filter.add("++/+\n+/+\n+//\n+$SYS/#\n/a\n//\n$SYS/a\n+a#\n+a/#/b\n+b+");
+}
+
+void write_queue(const std::filesystem::path& root) {
+  using namespace std::string_literals;
+  Corpus corpus(root, "queue");
+  const auto add_bytes = [&corpus](const std::string& bytes) { corpus.add('\1' + bytes); };
+  const inbox::Name name{"t", "c"};
+  std::string script(1, '\0');
+  queue::Replica replica;
+  for (const queue::Operation& operation : queue::every_operation()) {
+    corpus.add(script += queue::encoded(operation));
+    add_bytes(inbox::encode_command({{}, {inbox::QueueCall{name, operation}}}));
+    replica.command([&](queue::Step& step) {
+      add_bytes(queue::encoded(replica.apply(step, "$share/g/a", operation)));
+    });
+    for (const range::Write& write : replica.writes) add_bytes(write.value);
+    for (const auto& [prefix, consumer, from] : replica.claimed) {
+      inbox::PeerBatch batch;
+      batch.claims = {replica.blocks().claims(*replica.machine.find(prefix), consumer, from)};
+      add_bytes(queue::encoded(batch.claims[0]));
+      add_bytes(inbox::encode_peer_message(batch));
+    }
+  }
+  const auto message = mqtt::Publication::make({}, "t", "a", "", "x");
+  add_bytes(
+      inbox::encode_command({{}, {inbox::HandOver{name, "$share/g/a", 1, {}, 2, 1, message}}}));
+  add_bytes(inbox::encode_peer_message(inbox::ClaimsQuestion{name, {}, 1}));
+  add_bytes(queue::as_dead_letter("\1\1", "jobs"));
+  add_bytes(dist::encode_command(
+      dist::ChangeRoutes{{{.route = {"t", "a", dist::QueueReceiver{"$share/g/a"}}}}}));
+  add_bytes("\1\1\1\1\16t\0\1a\0\1\3g\0\1\2c\0\1\6\1\5\1\0\7\0"s);  // adds a dist::OldMember
 }
 
 void write_rights(const std::filesystem::path& root) {
@@ -107,6 +143,7 @@ int main(int argc, char** argv) {
   }
   skald::fuzz::write_decoder_and_utf8(argv[1]);
   skald::fuzz::write_filter(argv[1]);
+  skald::fuzz::write_queue(argv[1]);
   skald::fuzz::write_rights(argv[1]);
   skald::fuzz::write_proxy(argv[1]);
   skald::fuzz::write_websocket(argv[1]);

@@ -102,5 +102,35 @@ BOOST_AUTO_TEST_CASE(data_is_flushed_when_much_is_logged_or_all_is_quiet_but_nev
   BOOST_TEST(flushes_at(timing::kQuietMs + 2));
 }
 
+/// The memory twin frees erased records at once, so here they stay until the "compaction".
+BOOST_AUTO_TEST_CASE(erased_bulk_is_compacted_by_its_bytes_and_seldom_in_vain) {
+  const auto data = std::move(*store::DataStore::open(std::make_unique<store::MemoryEngine>()));
+  const store::Space space = data->allocate_space();
+  store::DataBatch batch;
+  for (char n = '1'; n <= '9'; ++n) batch.put(space, {'q', n}, std::string(1000, 'x'));
+  BOOST_REQUIRE(data->write(batch).ok());
+  Ready ready;
+  Upkeep upkeep(*data, ready, 1000);
+  const auto compacts = [&](const char* erased, std::uint64_t now_ms) {
+    ready.clear();
+    upkeep.erased_bulk({space, erased, std::nullopt}, "q");
+    upkeep.tick(now_ms, false);
+    return ready.tidy.has_value();
+  };
+  BOOST_TEST(!compacts("q2", 0));
+  BOOST_REQUIRE(compacts("q3", 0));
+  BOOST_CHECK((ready.tidy->compact == store::Garbage{space, {"q", "q3"}}));
+  upkeep.tidied({}, 10);  // it has freed nothing
+  BOOST_TEST(!compacts("q4", 109));
+  BOOST_REQUIRE(compacts("q1", 110));
+  BOOST_CHECK(ready.tidy->compact->interval.end == "q4");
+  batch = {};
+  for (const char* key : {"q1", "q2", "q3"}) batch.erase(space, key);
+  BOOST_REQUIRE(data->write(batch).ok());
+  upkeep.tidied({}, 120);
+  BOOST_TEST(!compacts("q8", 129));
+  BOOST_TEST(compacts("q9", 130));
+}
+
 }  // namespace
 }  // namespace skald::host

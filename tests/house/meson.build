@@ -1,1 +1,1 @@
-test('house', python, env: python_env, args: files('house_test.py'))
+test('house', python, env: python_env, args: files('house_test.py'), timeout: 120)

@@ -56,6 +56,8 @@ Command every_operation() {
       EndEpoch{epoch(1, 2)},
       OutboxDone{{1, 2, 3}},
       Fed{name, 7, "a/+", 1ULL << 60},
+      QueueCall{name, queue::Leave{{epoch(1), 2}, 3, true}},
+      HandOver{name, "$share/g/a", 7, {epoch(1), 2}, 4, 3, publication("h")},
   };
   return command;
 }
@@ -192,7 +194,8 @@ BOOST_AUTO_TEST_CASE(replies_come_back) {
                       .birth = 5,
                       .previous = owner(3, 4)},
                      {.operation = 1, .result = Result::full, .previous = {}},
-                     {.operation = 2, .result = Result::foreign, .previous = {}, .user = "eve"}}};
+                     {.operation = 2, .result = Result::foreign, .previous = {}, .user = "eve"},
+                     {.operation = 4, .previous = {}, .answer = "of a queue"}}};
   const std::string encoded = encode_reply(reply);
   const auto decoded = decode_reply(encoded);
   BOOST_REQUIRE(decoded.ok());
@@ -210,7 +213,7 @@ BOOST_AUTO_TEST_CASE(no_beginning_of_a_command_is_a_command) {
   }
   BOOST_TEST(!decode_command(encoded + std::string(1, '\0')).ok());
   std::string newer = encoded;
-  newer[0] = 5;
+  newer[0] = 6;
   const auto refused = decode_command(newer);
   BOOST_REQUIRE(!refused.ok());
   BOOST_TEST(refused.error().message.find("newer release") != std::string::npos);
@@ -255,7 +258,7 @@ BOOST_AUTO_TEST_CASE(damaged_commands_have_one_encoding_or_none) {
       damaged[random.below(damaged.size())] = static_cast<char>(random.below(256));
     }
     const auto decoded = decode_command(damaged);
-    if (damaged[0] == 1 || damaged[0] == 2) continue;  // older forms
+    if (damaged[0] >= 1 && damaged[0] <= 4) continue;  // older forms
     if (decoded.ok()) BOOST_REQUIRE(encode_command(*decoded) == damaged);
   }
 }

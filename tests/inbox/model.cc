@@ -402,7 +402,6 @@ Result Model::insert_into(const Insert& insert, const Insert::Target& target) {
       return Result::done;
     }
   }
-  if (insert.asks) return Result::absent;
   if (info.expiry_ms != 0 && info.expiry_ms <= now_us_ / 1000) return Result::done;
   if (target.qos == codec::QoS::at_most_once) {
     if (!one.owner) return Result::done;

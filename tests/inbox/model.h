@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "config/base/assert.h"
 #include "tests/inbox/harness.h"
 
 namespace skald::inbox {
@@ -73,6 +74,9 @@ class Model {
   void run(const Tick& tick);
   void run(const EndEpoch& end);
   void run(const OutboxDone& done);
+  // Queues have a model of their own, in tests/queue.
+  void run(const QueueCall&) { SKALD_ASSERT(false); }
+  void run(const HandOver&) { SKALD_ASSERT(false); }
 
   void list(Result result, std::uint32_t target = 0);
   One* since(const Name& name, Incarnation incarnation);

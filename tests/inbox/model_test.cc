@@ -121,7 +121,6 @@ class Source {
     one.publication = static_cast<std::uint32_t>(command.publications.size());
     one.once = random_.one_in(2);
     one.retained_feed = random_.one_in(8);
-    one.asks = random_.one_in(10);
     mqtt::PublicationInfo info;
     info.publisher = {epoch(random_.between(1, 3), 0), random_.between(1, 2)};
     info.sequence = random_.below(20) + made_ / 10;

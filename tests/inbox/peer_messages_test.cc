@@ -33,6 +33,7 @@ std::vector<PeerMessage> every_message() {
       {owner(1, 2), 3, 4, publication("d"), codec::QoS::exactly_once, true, {5}, true}};
   batch.settled = {{owner(3, 4)}};
   batch.evictions = {{owner(5, 6), owner(7, 8)}};
+  batch.claims = {{{epoch(1), 2}, 3, 6, 1, 9, true, {3, 5}, "messages"}};
   return {StateQuestion{1, kName, 2},
           StateAnswer{3, state},
           StateAnswer{4, {}},
@@ -41,7 +42,8 @@ std::vector<PeerMessage> every_message() {
           PassOnQos0{{{publication("q"), target}}},
           CarriedOut{10, {11, 1ULL << 60}},
           batch,
-          PreviousGone{owner(12, 13), "::1:5", 2}};
+          PreviousGone{owner(12, 13), "::1:5", 2},
+          ClaimsQuestion{kName, {epoch(14), 15}, 16}};
 }
 
 BOOST_AUTO_TEST_SUITE(peer_messages)

@@ -135,35 +135,7 @@ BOOST_AUTO_TEST_CASE(what_is_due_happens_before_the_client_is_back) {
   BOOST_TEST(!range(attach(60, 4)).session_present);
   range(detach(range(attach(60, 5)).incarnation));
   range.stamp_us += 61 * kSecond;
-  BOOST_TEST((range.insert(kName, "for another member of its group") == Result::no_inbox));
-}
-
-/// A QoS 2 publish for a group comes again after a crash: the member that has it says so.
-BOOST_AUTO_TEST_CASE(an_inbox_is_asked_whether_it_has_had_a_message) {
-  Range range;
-  const Incarnation me = range(attach(60, 1)).incarnation;
-  mqtt::PublicationInfo info;
-  info.publisher = mqtt::persistent_publisher("t", "publisher", 1);
-  info.sequence = 7;
-  Insert insert;
-  insert.once = true;
-  insert.targets.push_back(
-      {.name = kName, .subscription_ids = {}, .shared_group = "g", .shared_filter = "a"});
-  const auto ask = [&](const char* group) {
-    Insert question = insert;
-    question.asks = true;
-    question.targets[0].shared_group = group;
-    range.apply(Command{.publications = {publication("m", "t", info)}, .operations = {question}});
-    BOOST_TEST(range.last.writes.empty());
-    const auto& results = range.last.reply.results;
-    return results.empty() ? Result::done : results.front().result;
-  };
-  BOOST_TEST((ask("g") == Result::absent));
-  range.apply(Command{.publications = {publication("m", "t", info)}, .operations = {insert}});
-  BOOST_TEST((ask("g") == Result::done));
-  BOOST_TEST((ask("of another") == Result::absent));
-  range(Finish{kName, me, {1}});
-  BOOST_TEST((ask("g") == Result::done));
+  BOOST_TEST((range.insert(kName, "too late") == Result::no_inbox));
 }
 
 BOOST_AUTO_TEST_SUITE_END()

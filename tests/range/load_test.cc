@@ -35,6 +35,10 @@ BOOST_AUTO_TEST_CASE(one_hot_key_cannot_be_split) {
   LoadMeter meter(Random(1));
   for (int i = 0; i < 1000; ++i) meter.sample("hot");
   BOOST_CHECK(!meter.report({}, 1000).median);
+  for (int i = 0; i < 1000; ++i) meter.sample(i % 50 == 0 ? "cold" : "hot");
+  BOOST_CHECK(!meter.report({}, 1000).median);
+  for (int i = 0; i < 1000; ++i) meter.sample(i % 3 == 0 ? "cold" : "hot");
+  BOOST_CHECK(meter.report({}, 1000).median == "hot");
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -117,34 +117,21 @@ BOOST_AUTO_TEST_CASE(random_against_set) {
   }
 }
 
-/// Elements come back oldest first, also when the ids wrapped and the ring grew.
-BOOST_AUTO_TEST_CASE(kept_messages) {
-  const GroupKeyRef group = std::make_shared<const GroupKey>(GroupKey{"g", "f"});
+BOOST_AUTO_TEST_CASE(claims_stay_with_their_ids_when_those_wrap_and_the_ring_grows) {
   SendWindow window;
   window.set_size(200);
   for (std::uint32_t i = 0; i < 65500; ++i) window.release(window.take(QoS::at_least_once));
-  std::vector<std::uint64_t> expected;
-  for (std::uint64_t i = 1; i <= 100; ++i) {
-    const std::uint16_t id = window.take(QoS::at_least_once);
-    BOOST_REQUIRE(id != 0);
-    if (i % 3 == 0) continue;
-    mqtt::PublicationInfo info;
-    info.sequence = i;
-    window.keep(id, {mqtt::Publication::make(info, "t", "f", {}, {}), group, 0});
-    if (i % 5 == 0) {
-      window.release(id);
-    } else {
-      expected.push_back(i);
-    }
+  std::vector<std::uint16_t> ids;
+  for (std::uint64_t i = 0; i < 99; ++i) {
+    ids.push_back(window.take(QoS::at_least_once));
+    if (i % 3 != 0) window.keep(ids.back(), {7, i});
   }
-  std::vector<std::uint64_t> found;
-  window.drain_kept([&](SharedMessage message, Stage stage) {
-    BOOST_CHECK(stage == Stage::awaits_puback);
-    BOOST_CHECK(message.group == group);
-    found.push_back(message.publication->info().sequence);
-  });
-  BOOST_TEST(found == expected);
-  BOOST_CHECK_EQUAL(window.open(), 0);
+  BOOST_CHECK_EQUAL(window.claims(), 66);
+  for (std::uint64_t i = 0; i < ids.size(); ++i) {
+    BOOST_TEST(window.take_claim(ids[i]).number == (i % 3 != 0 ? i : 0));
+    BOOST_TEST(window.take_claim(ids[i]).consumer == 0U);
+  }
+  BOOST_CHECK_EQUAL(window.claims(), 0);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -387,9 +387,6 @@ BOOST_AUTO_TEST_CASE(qos0_is_delivered_directly) {
   BOOST_TEST(client.peer.received() == (Lines{"PUBLISH q0 t=0", "PUBLISH q1 #5 t=x"}));
   BOOST_TEST(client.peer.session.has_room(kQoS1));  // for the next piece of a feed
   BOOST_TEST(client.peer.session.has_room(kQoS0));
-  client.peer.session.shrink();
-  client.peer.session.connection_lost();
-  BOOST_TEST(client.peer.session.take_unfinished_shared().empty());
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -1,4 +1,4 @@
-// Publishes to the client that have to wait: window, queue, slow sockets, shared messages.
+// Publishes to the client that have to wait: window, queue, slow sockets.
 #include <boost/test/unit_test.hpp>
 
 #include "config/base/random.h"
@@ -10,8 +10,6 @@ namespace skald::session {
 namespace {
 
 using Outcome = Session::Outcome;
-
-const GroupKeyRef kGroup = std::make_shared<const GroupKey>(GroupKey{"g", "f"});
 
 Publish numbered(std::uint64_t number, QoS qos = kQoS1) {
   return {.payload = std::to_string(number), .qos = qos};
@@ -93,15 +91,13 @@ BOOST_AUTO_TEST_CASE(queue_limits) {
   for (std::uint16_t id = 1; id <= 4; ++id) peer.send_ack(PacketType::puback, id);
   BOOST_TEST(peer.received().back() == "PUBLISH q1 #5 t=5");
   BOOST_TEST(!peer.session.behind());
-  // While publishers wait for it, what was on its way is taken; by a group only up to the limit.
+  // While publishers wait for it, what was on its way is taken.
   Peer waited_for(workspace, Version::v311);
   waited_for.connect();
   for (std::uint64_t i = 1; i <= 7; ++i) {
     const Outcome outcome = waited_for.deliver(numbered(i), {.granted = kQoS1});
     BOOST_TEST((outcome == (i == 1 ? Outcome::sent : Outcome::queued)));
   }
-  BOOST_TEST(
-      (waited_for.deliver(numbered(8), {.granted = kQoS1, .group = &kGroup}) == Outcome::dropped));
   // By bytes.
   workspace.limits.max_queued_messages = 1000;
   workspace.limits.max_queued_bytes = 1000;
@@ -238,43 +234,16 @@ BOOST_AUTO_TEST_CASE(queue_moves_when_the_socket_does) {
   BOOST_TEST((peer.deliver(numbered(4), {.granted = kQoS1}) == Outcome::sent));
 }
 
-std::vector<std::uint64_t> numbers_of(const std::vector<SharedMessage>& messages) {
-  std::vector<std::uint64_t> numbers;
-  for (const SharedMessage& message : messages) {
-    numbers.push_back(std::stoull(std::string(message.publication->payload())));
-    BOOST_TEST((*message.group == *kGroup));
-  }
-  return numbers;
-}
-
-/// [MQTT-4.8.2-4..6]: what another member of the group gets when this one is gone.
-BOOST_AUTO_TEST_CASE(shared_messages_unfinished) {
+BOOST_AUTO_TEST_CASE(the_end_gives_back_the_bytes_of_the_queue) {
   Workspace workspace;
-  workspace.limits.max_inflight = 5;
+  workspace.limits.max_inflight = 1;
   Peer peer(workspace, Version::v5);
   peer.connect();
-  const auto deliver = [&](std::uint64_t number, QoS qos, bool shared = true) {
-    peer.deliver(numbered(number, qos),
-                 {.granted = kQoS2, .group = shared ? &kGroup : nullptr, .redispatches = 3});
-  };
-  deliver(1, kQoS1);         // acked below
-  deliver(2, kQoS1);         // refused below: discarded
-  deliver(3, kQoS1);         // sent, not acked: goes on
-  deliver(4, kQoS2);         // sent: belongs to this client
-  deliver(5, kQoS1, false);  // not shared
-  deliver(6, kQoS1);         // queued
-  deliver(7, kQoS2);         // queued
-  deliver(8, kQoS1, false);
-  deliver(9, kQoS0);   // sent
-  deliver(10, kQoS2);  // queued
-  deliver(11, kQoS1);
-  peer.send_ack(PacketType::puback, 1);                                 // lets 6 go
-  peer.send_ack(PacketType::puback, 2, ReasonCode::unspecified_error);  // lets 7 go
+  for (std::uint64_t i = 1; i <= 3; ++i) peer.deliver(numbered(i), {.granted = kQoS1});
+  BOOST_TEST(workspace.queued_bytes > 0U);
   peer.session.connection_lost();
-  const std::vector<SharedMessage> unfinished = peer.session.take_unfinished_shared();
-  BOOST_TEST(numbers_of(unfinished) == (std::vector<std::uint64_t>{3, 6, 10, 11}));
-  for (const SharedMessage& message : unfinished) BOOST_TEST(message.redispatches == 4U);
-  BOOST_TEST(peer.session.take_unfinished_shared().empty());
+  peer.session.drop_queued();
+  BOOST_TEST(workspace.queued_bytes == 0U);
 }
 
 /// Receive Maximum is never exceeded, whatever the client acks, and all comes in order.

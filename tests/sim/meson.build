@@ -9,11 +9,12 @@ sim_sources = files('../range/cluster.cc', 'cases/case.cc', 'engine/disk.cc',
   'stores/store_node.cc', 'stores/store_quiescence.cc', 'stores/store_world.cc')
 sim_mqtt_sources = files('nodes/mqtt_client.cc', 'nodes/mqtt_links.cc', 'nodes/mqtt_loops.cc',
   'nodes/mqtt_node.cc', 'nodes/mqtt_scripts.cc', 'nodes/mqtt_socket.cc', 'nodes/mqtt_world.cc',
-  'nodes/store_shell.cc', 'nodes/changes.cc', 'nodes/node_control.cc', 'nodes/operator.cc')
+  'nodes/store_shell.cc', 'nodes/changes.cc', 'nodes/node_control.cc', 'nodes/operator.cc',
+  'nodes/queue_checks.cc')
 case_sources = files('cases/broker_cases.cc', 'cases/cases.cc', 'cases/cluster_cases.cc',
   'cases/install_cases.cc', 'cases/host_cases.cc', 'cases/delivery_channel_cases.cc',
   'cases/lease_cases.cc', 'cases/members_cases.cc', 'cases/scripted_stores.cc',
-  'cases/failing_cases.cc', 'cases/operator_cases.cc', 'cases/split_cases.cc',
+  'cases/queue_cases.cc', 'cases/operator_cases.cc', 'cases/split_cases.cc',
   'cases/lease_loss_cases.cc', 'cases/weather_cases.cc')
 sim_dependencies = [range, route, landscape, kv_wire, broker, services, balancers, lifecycle,
   session_testing, history_checker, linearizable]
@@ -28,7 +29,7 @@ test('sim cases', executable('sim_cases', files('cases/cases_test.cc'), case_sou
   dependencies: [sim_dependencies, boost_test]), timeout: 120)
 # The same with guards that can be switched off: ./dev sabotage
 sabotage = executable('sabotage', files('sabotage.cc', '../../mqtt/wire/delivery_channel.cc'),
-  sim_sources,
+  queue_sources, inbox_sources, sim_sources,
   sim_mqtt_sources, case_sources, route_sources, raft_script_sources, balancers_sources,
   gossip_sources, lifecycle_sources,
   include_directories: root,
@@ -45,5 +46,7 @@ test('sim splits', sim, args: ['--world', 'splits', '--nodes', '3', '--seeds', '
 test('sim kills', sim, args: ['--world', 'kills', '--nodes', '3', '--seeds', '20', '--jobs', '2'],
   timeout: 300)
 test('sim members', sim, args: ['--world', 'members', '--seeds', '30', '--jobs', '2'], timeout: 300)
-test('sim regressions', sim, args: ['--regressions', files('regression_seeds.txt')])
+test('sim groups', sim, timeout: 300,
+  args: ['--world', 'mqtt', '--nodes', '3', '--first', '20000001', '--seeds', '20', '--jobs', '2'])
+test('sim regressions', sim, args: ['--regressions', files('regression_seeds.txt')], timeout: 300)
 test('sim deaths', sim, args: ['--deaths', '200'], timeout: 120)

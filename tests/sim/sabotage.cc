@@ -19,6 +19,7 @@
 #include "kv/range/guards.h"
 #include "mqtt/broker/guards.h"
 #include "mqtt/node/guards.h"
+#include "mqtt/queue/guards.h"
 #include "mqtt/wire/guards.h"
 #include "tests/raft/script.h"
 #include "tests/sim/cases/cases.h"
@@ -166,8 +167,8 @@ int run(const Arguments& arguments) {
   }
   std::vector<GuardInfo> guards;
   for (const auto table : std::initializer_list<std::span<const GuardInfo>>{
-           raft::kGuards, range::kGuards, broker::kGuards, wire::kGuards, host::kGuards,
-           balancers::kGuards, gossip::kGuards, node::kGuards}) {
+           raft::kGuards, range::kGuards, broker::kGuards, wire::kGuards, queue::kGuards,
+           host::kGuards, balancers::kGuards, gossip::kGuards, node::kGuards}) {
     guards.insert(guards.end(), table.begin(), table.end());
   }
   std::string table = kTableHead;

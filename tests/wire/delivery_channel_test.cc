@@ -3,7 +3,6 @@
 
 #include <boost/test/unit_test.hpp>
 #include <deque>
-#include <map>
 #include <set>
 
 #include "config/base/random.h"
@@ -24,33 +23,17 @@ const LivenessEpoch kReceiver{NodeId{2}, EpochNumber{20}};
 constexpr auto kHeard = [](NodeId) { return std::uint64_t{0}; };
 constexpr auto kSilent = [](NodeId) { return timing::kSilentUs; };
 
-wire::DeliveryItem item(std::uint64_t number, std::size_t bytes = 0) {
+std::string item(std::uint64_t number, std::size_t bytes = 0) {
   mqtt::PublicationInfo info;
   info.sequence = number;
-  return {.publication = mqtt::Publication::make(info, "t", "a", {}, std::string(bytes, 'x'))};
+  const auto publication = mqtt::Publication::make(info, "t", "a", {}, std::string(bytes, 'x'));
+  std::string encoded;
+  wire::put_item(encoded, mqtt::PublicationView::of(publication));
+  return encoded;
 }
 
-wire::DeliveryItem for_member(std::uint64_t number, codec::QoS qos) {
-  mqtt::PublicationInfo info;
-  info.sequence = number;
-  info.qos = qos;
-  return {.publication = mqtt::Publication::make(info, "t", "a", {}, "x"),
-          .member = 5,
-          .member_qos = codec::QoS::exactly_once,
-          .group = std::make_shared<const session::GroupKey>(session::GroupKey{"g", "a/#"})};
-}
-
-bool add(DeliverySender& sender, LivenessEpoch to, const wire::DeliveryItem& item,
-         std::uint64_t waiter) {
-  std::string bytes;
-  std::unique_ptr<wire::DeliveryItem> member;
-  if (item.member != 0) {
-    wire::put_item(bytes, item);
-    member = std::make_unique<wire::DeliveryItem>(item);
-  } else {
-    wire::put_item(bytes, mqtt::PublicationView::of(item.publication));
-  }
-  return sender.add(to, bytes, 1, waiter, member);
+bool add(DeliverySender& sender, LivenessEpoch to, const std::string& item, std::uint64_t waiter) {
+  return sender.add(to, item, 1, waiter);
 }
 
 /// Hands a batch to the receiver; appends the numbers that are new.
@@ -60,7 +43,7 @@ DeliveryAck hand(DeliveryReceiver& receiver, const DeliveryBatch& batch,
   Reader reader(batch.items);
   wire::DeliveryItemView item;
   for (std::size_t i = 0; wire::next_item(reader, item); ++i) {
-    if (i >= skip && !item.withdrawn) got.push_back(item.publication.info.sequence);
+    if (i >= skip) got.push_back(item.publication.info.sequence);
   }
   BOOST_TEST(reader.ok());
   DeliveryAck ack;
@@ -179,15 +162,10 @@ BOOST_AUTO_TEST_CASE(the_first_tick_takes_no_batch_for_lost_and_no_node_for_stuc
 BOOST_AUTO_TEST_CASE(the_end_of_an_epoch_ends_its_waits) {
   DeliverySender sender(kSender, 0);
   add(sender, kReceiver, item(1), 7);
-  add(sender, kReceiver, for_member(2, codec::QoS::at_least_once), 9);
   sender.end({kReceiver.node, EpochNumber{19}});
   BOOST_TEST(!sender.has_done());
   sender.end(kReceiver);
   BOOST_TEST(sender.take_done() == std::vector<std::uint64_t>{7});
-  const auto orphans = sender.take_orphans();
-  BOOST_REQUIRE(orphans.size() == 1U);
-  BOOST_TEST(orphans[0].item.member == 5U);
-  BOOST_TEST(orphans[0].waiter == 9U);              // until another member has it
   BOOST_TEST(!add(sender, kReceiver, item(2), 8));  // its routes may be there for a while yet
   const LivenessEpoch next{kReceiver.node, EpochNumber{21}};
   BOOST_TEST(add(sender, next, item(3), 9));
@@ -196,66 +174,6 @@ BOOST_AUTO_TEST_CASE(the_end_of_an_epoch_ends_its_waits) {
   BOOST_TEST(batches[0].first == 1U);
   DeliveryReceiver old_epoch(kReceiver);
   BOOST_TEST(old_epoch.accept(batches[0]) == 1U);  // not for it
-}
-
-BOOST_AUTO_TEST_CASE(what_a_member_has_not_finished_is_kept_until_its_node_says_so) {
-  DeliverySender sender(kSender, 0);
-  DeliveryReceiver receiver(kReceiver);
-  wire::OpenItems open(kReceiver);
-  std::map<std::uint64_t, std::shared_ptr<int>> held;
-  for (std::uint64_t number = 1; number <= 4; ++number) {
-    const auto qos = number == 4 ? codec::QoS::exactly_once : codec::QoS::at_least_once;
-    add(sender, kReceiver, for_member(number, qos), 0);
-    held[number] = std::make_shared<int>();
-    open.add(kSender, 0, number, held[number]);
-  }
-  std::vector<std::uint64_t> got;
-  sender.on_ack(hand(receiver, sender.take_batches().at(0), got));
-  BOOST_TEST(sender.waiting_bytes() == 0U);
-  held.erase(2);  // acknowledged
-  const std::vector<wire::OpenList> lists = open.tick();
-  BOOST_REQUIRE(lists.size() == 1U);
-  const auto list = wire::decode_loop_frame(wire::encode(lists[0]));
-  BOOST_REQUIRE(list.ok());
-  sender.on_open(std::get<wire::OpenList>(*list));
-  BOOST_TEST(open.tick().empty());
-  open.connected(kSender.node);
-  BOOST_TEST(open.tick().size() == 1U);
-  sender.end(kReceiver);
-  std::vector<std::uint64_t> orphans;
-  for (const wire::Orphan& one : sender.take_orphans()) {
-    orphans.push_back(one.item.publication->info().sequence);
-  }
-  // A message of QoS 2 that was sent belongs to its client [MQTT-4.8.2-5].
-  BOOST_TEST(orphans == (std::vector<std::uint64_t>{1, 3}));
-}
-
-BOOST_AUTO_TEST_CASE(what_a_silent_node_has_not_acknowledged_goes_to_another_member) {
-  DeliverySender sender(kSender, 0);
-  DeliveryReceiver receiver(kReceiver);
-  sender.tick(0, kHeard);
-  add(sender, kReceiver, item(1), 1);
-  add(sender, kReceiver, for_member(2, codec::QoS::at_least_once), 2);
-  add(sender, kReceiver, item(3), 3);
-  add(sender, kReceiver, for_member(4, codec::QoS::exactly_once), 4);  // perhaps it is there
-  static_cast<void>(sender.take_batches());                            // lost
-  const std::uint64_t before = sender.waiting_bytes();
-  sender.tick(600'000, kSilent);
-  BOOST_TEST(sender.take_done() == (std::vector<std::uint64_t>{1, 3, 4}));
-  const auto orphans = sender.take_orphans();
-  BOOST_REQUIRE(orphans.size() == 1U);
-  BOOST_TEST(orphans[0].item.publication->info().sequence == 2U);
-  BOOST_TEST(orphans[0].waiter == 2U);
-  BOOST_TEST(sender.waiting_bytes() < before);
-  sender.connected(kReceiver.node);
-  sender.tick(700'000, kHeard);
-  const DeliveryBatch batch = sender.take_batches().at(0);
-  BOOST_TEST(batch.count == 4U);
-  std::vector<std::uint64_t> got;
-  sender.on_ack(hand(receiver, batch, got));
-  BOOST_TEST(got == (std::vector<std::uint64_t>{1, 3, 4}));
-  BOOST_TEST(sender.waiting_bytes() == 0U);
-  BOOST_TEST(sender.take_done().empty());
 }
 
 BOOST_AUTO_TEST_CASE(a_sender_learns_of_a_new_epoch_from_its_answer) {
@@ -338,12 +256,11 @@ BOOST_AUTO_TEST_CASE(each_publication_arrives_once_and_in_order_over_any_network
 }
 
 BOOST_AUTO_TEST_CASE(batches_and_answers_come_back_from_bytes) {
-  wire::DeliveryItem member = for_member(2, codec::QoS::at_most_once);
-  member.member_loop = 1;
-  member.redispatches = 2;
+  std::string member;
+  wire::put_member(member, {.session = 5, .group = UINT64_MAX, .loop = 1});
   DeliverySender sender(kSender, 3);
-  add(sender, kReceiver, item(1, 100), 0);
-  add(sender, kReceiver, member, 0);
+  add(sender, kReceiver, member + item(1, 100), 0);
+  add(sender, kReceiver, item(2), 0);
   const DeliveryBatch batch = sender.take_batches().at(0);
   const std::string bytes = wire::encode(batch);
   const auto decoded = wire::decode_loop_frame(bytes);
@@ -357,9 +274,10 @@ BOOST_AUTO_TEST_CASE(batches_and_answers_come_back_from_bytes) {
   wire::DeliveryItemView read;
   BOOST_REQUIRE(wire::next_item(reader, read));
   BOOST_TEST(read.publication.payload == std::string(100, 'x'));
+  BOOST_TEST(
+      (read.member.session == 5 && read.member.group == UINT64_MAX && read.member.loop == 1));
   BOOST_REQUIRE(wire::next_item(reader, read));
-  BOOST_TEST((read.member == 5 && read.member_loop == 1 && read.redispatches == 2));
-  BOOST_TEST((read.group == "g" && read.filter == "a/#"));
+  BOOST_TEST(read.member.session == 0U);
   BOOST_TEST((!wire::next_item(reader, read) && reader.ok()));
   const auto ack =
       wire::decode_loop_frame(wire::encode(DeliveryAck{kSender, kReceiver, 3, 7, true}));

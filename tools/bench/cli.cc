@@ -109,8 +109,9 @@ void add_run_options(CLI::App& app, Options& options) {
   app.add_option("--warmup", options.warmup_s, "seconds")
       ->check(CLI::NonNegativeNumber)
       ->capture_default_str();
-  app.add_option("-c,--count", options.messages,
-                 "messages of each publisher, in place of a duration and a warm-up");
+  app.add_option(
+      "-c,--count", options.messages,
+      "messages of each publisher (sub: to receive in all), in place of a duration and a warm-up");
   app.add_option("--drain", options.drain_ms, "gives up after so many ms without a message")
       ->capture_default_str();
   app.add_option("--linger", options.linger_ms, "listens so many ms longer for what is too much")
@@ -182,8 +183,8 @@ void warn_of_unused_options(const CLI::App& app, const Options& options) {
       {"--burst", publishes, in_mode},
       {"--duration", timed, "with --count"},
       {"--warmup", timed, "with --count"},
-      {"--count", publishes, in_mode},
-      {"--drain", publishes, in_mode},
+      {"--count", !conn, in_mode},
+      {"--drain", publishes || (!conn && !timed), in_mode},
       {"--linger", publishes, in_mode},
       {"--run-id", !conn, in_mode},
   };

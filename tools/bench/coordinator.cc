@@ -162,6 +162,7 @@ class Run {
 
   bool all_arrived() const {
     const Totals totals = control_.totals();
+    if (options_.mode == Mode::sub) return totals[kDelivered] >= options_.messages;
     const bool all_sent =
         options_.messages == 0 || totals[kSent] == options_.messages * options_.publishers;
     return all_sent && totals[kDone] >= totals[kSent] &&
@@ -193,7 +194,7 @@ class Run {
     // A run of a fixed number ends when its last message arrived, not when that was noticed.
     std::int64_t until = to.at_ns;
     if (options_.messages != 0 && to.totals[kLastInNs] != 0) {
-      until = static_cast<std::int64_t>(to.totals[kLastInNs]);
+      until = std::max(from.at_ns, static_cast<std::int64_t>(to.totals[kLastInNs]));
     }
     outcome_.window_s = static_cast<double>(until - from.at_ns) * 1e-9;
     outcome_.sent = to.totals[kSent] - from.totals[kSent];

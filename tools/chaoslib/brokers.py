@@ -32,7 +32,7 @@ def mosquitto(args, folder):
                    "max_inflight_messages 0\n" % (args.ports[0], args.host, getpass.getuser(),
                                                   folder))
     args.avoid += ",receive-maximum,clean-start-wills,takeover-wills,will-delays"
-    args.checker_option += ["--promise-at-pubcomp", "--weak-wills"]
+    args.checker_option += ["--promise-at-pubcomp", "--weak-wills", "--weak-groups"]
     if {"kills", "outages"} & set(args.faults):
         for invariant in ("I1", "I2", "I3", "I4", "I5", "I7", "I8", "I13"):
             args.not_promised.setdefault(invariant, SNAPSHOTS)

@@ -50,7 +50,7 @@ PLANTS = {
     "dead-member": Plant(
         "a member of a shared group that dies keeps the messages it has not finished",
         # Messages between loops take longer, so that a node dies with some that are not finished.
-        ["guard 239", "guard 307", "guard 308", "guard 214", "delay 16 150", "delay 17 150"],
+        ["guard 321", "delay 16 150", "delay 17 150"],
         ("I9", "I1"), "kills,standstills"),
     "retained-back": Plant(
         "old retained messages come back, from nodes that are behind or clients that repeat them",

@@ -57,6 +57,20 @@ groups:
         annotations:
           summary: "The queues of {{ $labels.instance }} have {{ $value | humanizePercentage }} of their memory"
           description: "Above the limit, messages for clients that are away are dropped."
+      - alert: SkaldQueueNearlyFull
+        expr: skald_queue_bytes / (skald_queue_limit_bytes > 0) > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The queue {{ $labels.queue }} of {{ $labels.tenant }} is {{ $value | humanizePercentage }} full"
+          description: "A full queue refuses or drops messages. Add workers, or raise its limit."
+      - alert: SkaldQueueStands
+        expr: max by (tenant, queue) (skald_queue_oldest_age_seconds) > 900
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A message has waited for {{ $value | humanizeDuration }} in the queue {{ $labels.queue }} of {{ $labels.tenant }}"
+          description: "Workers are missing, slow or stuck, or it is a dead letter. `skald ctl queues` and `peek` show which."
       - alert: SkaldConnectionsNearLimit
         expr: sum by (instance) (skald_connections) / sum by (instance) (skald_connections_limit) > 0.9
         for: 5m

@@ -3,10 +3,11 @@ import {token} from "./api.js";
 import {el, notice} from "./dom.js";
 import * as clients from "./clients.js";
 import * as overview from "./overview.js";
+import * as queues from "./queues.js";
 import * as ranges from "./ranges.js";
 import * as topics from "./topics.js";
 
-const views = {"": overview, clients, client: clients, ranges, topics};
+const views = {"": overview, clients, client: clients, queues, ranges, topics};
 const content = document.getElementById("content");
 const bar = document.getElementById("bar");
 let leave = () => {};  // ends what the present view has begun

@@ -12,7 +12,8 @@ function receivers(answer, status, tenant) {
   if (!answer.receivers.length) return empty("Nobody has subscribed to this topic.");
   const groups = answer.receivers.some((one) => one.group);
   return el("div", table([
-    ["Client", (one) => el("a", {href: to("client", {tenant, id: one.client})}, clientName({tenant, id: one.client}))],
+    ["Client", (one) => (!one.client ? "–" :
+      el("a", {href: to("client", {tenant, id: one.client})}, clientName({tenant, id: one.client})))],
     ["Because of", (one) => el("code", one.filter)],
     ["Gets it", (one) => (one.way === "connected" ? "at once" : one.way) +
       (one.no_local ? ", not its own messages" : "")],

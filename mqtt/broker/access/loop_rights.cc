@@ -48,13 +48,16 @@ void visit_plain_matches(const Subscriptions& sorted, std::string_view name, Fil
 /// See auth::ServiceRights::Subscriptions.
 void visit_subscriptions(const Connection& client, std::string_view name, FilterVisitor visit) {
   const auto visit_all = [&](const auto& sorted) {
-    const std::string first = name.empty() ? "" : "$share/";
-    for (auto at = sorted.lower_bound(first); at != sorted.end() && at->first.starts_with(first);
-         ++at) {
-      const std::string_view filter = topic::parse_filter(at->first, {}).filter;
-      if (name.empty() || topic::matches(filter, name)) visit(filter);
-    }
-    if (!name.empty()) visit_plain_matches(sorted, name, visit);
+    const auto visit_under = [&](std::string_view first) {
+      for (auto at = sorted.lower_bound(std::string(first));
+           at != sorted.end() && at->first.starts_with(first); ++at) {
+        const std::string_view filter = topic::parse_filter(at->first, {}).filter;
+        if (name.empty() || topic::matches(filter, name)) visit(filter);
+      }
+    };
+    if (name.empty()) return visit_under("");
+    for (const std::string_view prefix : topic::kSharedPrefixes) visit_under(prefix);
+    visit_plain_matches(sorted, name, visit);
   };
   if (client.durable) visit_all(client.durable->subscriptions);
   if (const auto* transient = client.session().subscriptions()) visit_all(*transient);
@@ -144,15 +147,6 @@ bool LoopRights::may_receive(std::string_view tenant, std::string_view user,
                              std::string_view client_id, std::string_view topic) {
   return judge_.decide(auth::stored_identity(tenant, user), Action::receive, client_id, topic) !=
          Decision::denied;
-}
-
-bool LoopRights::may_take(std::string_view tenant, std::string_view user,
-                          std::string_view client_id, std::string_view topic) {
-  const auth::Directory& users = *judge_.directory();
-  if (users.has_rights_service() || (users.has_vouchers() && !users.by_user(tenant, user))) {
-    return true;
-  }
-  return judge_.files_allow(auth::stored_identity(tenant, user), Action::receive, client_id, topic);
 }
 
 // -- questions

@@ -54,6 +54,10 @@ class LoopRights final : public session::ReceiveRights, public dispatch::InboxRi
     }
     return judge_.decide(access, action, client_id, topic, now_ms_);
   }
+  /// See auth::Judge.
+  bool receives_all(auth::Access& access, std::string_view client_id, std::string_view filter) {
+    return judge_.receives_all(access, client_id, filter);
+  }
   /// Asks the service about the topics of the client's next packet. After `goes_on`,
   /// Connection::rights_known() is called when it is worth trying again. Requires: Access::service.
   Wait await(Connection& client, std::span<const auth::TopicUse> uses);
@@ -70,8 +74,6 @@ class LoopRights final : public session::ReceiveRights, public dispatch::InboxRi
                         std::string_view topic);
   bool may_receive(std::string_view tenant, std::string_view user, std::string_view client_id,
                    std::string_view topic) override;
-  bool may_take(std::string_view tenant, std::string_view user, std::string_view client_id,
-                std::string_view topic) override;
 
   void on_told(const RightsTold& told);
   /// Asks again after failures of the service.

@@ -24,7 +24,9 @@ void StoredLimits::set(const config::Options& options) {
         .queued_bytes = limit(TenantKey::total_persistent_session_space_bytes),
         .fan_out = limit(TenantKey::max_persistent_fanout),
         .fan_out_bytes = limit(TenantKey::max_persistent_fanout_bytes),
-        .fan_out_rate = limit(TenantKey::total_persistent_fan_out_bytes_per_seconds)};
+        .fan_out_rate = limit(TenantKey::total_persistent_fan_out_bytes_per_seconds),
+        .group_bytes = limit(TenantKey::total_queue_bytes),
+        .transient_rate = limit(TenantKey::total_transient_fan_out_bytes_per_seconds)};
     if (limits != unlimited) tenants_[one.name] = limits;
   }
 }
@@ -87,6 +89,39 @@ void StoredLimits::release(std::uint64_t token) {
   loop_.node.usage.release(found->second.tenant, TenantKey::total_persistent_session_space_bytes,
                            found->second.bytes);
   reserved_.erase(found);
+}
+
+/// Either kind of session may take the message later, so it counts against the rates of both.
+std::optional<std::uint64_t> StoredLimits::room_in_queue(std::string_view tenant,
+                                                         std::uint64_t bytes, std::size_t earlier) {
+  const auto found = tenants_.find(tenant);
+  if (found == tenants_.end()) return 0;
+  const Limits& limits = found->second;
+  auto& usage = loop_.node.usage;
+  const auto spend = [&](std::uint64_t limit, TenantKey rate) {
+    return limit == 0 || usage.spend(tenant, rate, bytes, loop_.now_ms);
+  };
+  if ((earlier + 1) * bytes > limits.fan_out_bytes ||
+      !spend(limits.fan_out_rate, TenantKey::total_persistent_fan_out_bytes_per_seconds) ||
+      !spend(limits.transient_rate, TenantKey::total_transient_fan_out_bytes_per_seconds)) {
+    return std::nullopt;
+  }
+  if (limits.queued_bytes == 0 && limits.group_bytes == 0) return 0;
+  const auto take = [&](TenantKey total) {
+    if (usage.reserve(tenant, total, bytes)) return true;
+    usage.exhausted(tenant, total, bytes);  // counts it
+    return false;
+  };
+  if (!take(TenantKey::total_queue_bytes)) return std::nullopt;
+  if (take(TenantKey::total_persistent_session_space_bytes)) return bytes;
+  usage.release(tenant, TenantKey::total_queue_bytes, bytes);
+  return std::nullopt;
+}
+
+void StoredLimits::release_in_queues(std::string_view tenant, std::uint64_t bytes) {
+  if (bytes == 0) return;
+  loop_.node.usage.release(tenant, TenantKey::total_queue_bytes, bytes);
+  loop_.node.usage.release(tenant, TenantKey::total_persistent_session_space_bytes, bytes);
 }
 
 }  // namespace skald::broker

@@ -1,5 +1,5 @@
 // Limits of tenants on stored data: retained messages, and space in the queues of their persistent
-// sessions.
+// sessions and shared groups.
 //
 // A part of the loop's broker. The retain range holds a tenant to its limits by itself; space in
 // queues is reserved here from an insert until its answer, so that nobody slips past (TenantUsage).
@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -37,6 +38,12 @@ class StoredLimits {
                               std::uint64_t token);
   void release(std::uint64_t token);
 
+  /// Whether a message of `bytes` may go into one more queue of a group, after `earlier` ones.
+  /// Absent: no. Otherwise the bytes that are reserved until release_in_queues().
+  std::optional<std::uint64_t> room_in_queue(std::string_view tenant, std::uint64_t bytes,
+                                             std::size_t earlier);
+  void release_in_queues(std::string_view tenant, std::uint64_t bytes);
+
  private:
   /// 0: no limit.
   struct Limits {
@@ -47,6 +54,9 @@ class StoredLimits {
     std::uint64_t fan_out = 0;
     std::uint64_t fan_out_bytes = 0;
     std::uint64_t fan_out_rate = 0;
+    // For shared groups only.
+    std::uint64_t group_bytes = 0;
+    std::uint64_t transient_rate = 0;
 
     bool operator==(const Limits&) const = default;
   };

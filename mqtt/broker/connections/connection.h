@@ -140,6 +140,7 @@ class Connection {
   bool counted = false;           // among the connections of its tenant
   bool lazy = false;              // in the list of those with something to tell their inbox
   bool behind = false;            // in the list of those with a queue to read
+  bool consumes = false;          // it has had a shared subscription: see Consumers
   bool read_failed = false;       // not to be read before the next tick
   bool resting = false;           // in the list of those that wait for bandwidth or the lease
   bool tried_again = false;       // it has been kept out before, and that was told

@@ -9,6 +9,7 @@
 #include "mqtt/broker/connections/answer_time.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/codec/reasons.h"
+#include "mqtt/topic/topic.h"
 
 namespace skald::broker {
 
@@ -196,7 +197,15 @@ bool Connection::has_rights_for(std::string_view in) {
   if (session_.publish_blocked()) return false;  // asked when it may go on
   std::vector<auth::TopicUse> uses;
   const auth::Action action = topics.published ? auth::Action::publish : auth::Action::subscribe;
-  for (const std::string& name : topics.names) uses.push_back({action, name});
+  for (const std::string& name : topics.names) {
+    const bool names_queue = !topics.published && name.starts_with(topic::kQueue);
+    const dist::QueueReceiver* queue =
+        names_queue
+            ? broker_.dispatch().declared(session_.tenant(), name.substr(topic::kQueue.size()))
+            : nullptr;
+    uses.push_back(
+        {action, queue == nullptr ? name : std::string(topic::parse_filter(queue->queue).filter)});
+  }
   const LoopRights::Wait wait = broker_.rights().await(*this, uses);
   if (wait == LoopRights::Wait::in_vain) close_without_rights();
   if (wait == LoopRights::Wait::goes_on) {

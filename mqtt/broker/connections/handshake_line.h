@@ -57,6 +57,7 @@ class HandshakeLine {
     for (const Waiting& one : std::exchange(waiting_, {})) drop(one.socket);
   }
   bool empty() const { return waiting_.empty(); }
+  std::size_t size() const { return waiting_.size(); }
 
  private:
   struct Waiting {

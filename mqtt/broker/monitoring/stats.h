@@ -23,6 +23,7 @@ struct TenantStats {
   std::uint64_t subscriptions = 0;       // of connections; not of persistent sessions
   std::uint64_t shared = 0;              // of those
   std::uint64_t dropped_inbox_full = 0;  // no room in a persistent session's queue
+  std::uint64_t dropped_group_full = 0;  // no room in a shared group or a declared queue
   std::uint64_t dropped_set_aside = 0;   // connections kept ending behind it
   std::uint64_t dropped_fan_out = 0;     // over what one message or one second may reach
   std::uint64_t refused_by_rights = 0;   // publishes and subscriptions
@@ -33,6 +34,7 @@ struct TenantStats {
 /// Gauges of one loop: work that waits, memory that is used. Sums over loops are the node's.
 struct LoopLoad {
   std::uint64_t match_cache_bytes = 0;
+  std::uint64_t handshakes = 0;        // sockets in the HandshakeLine
   std::uint64_t attaching = 0;         // clients between CONNECT and CONNACK
   std::uint64_t acks_waiting = 0;      // SUBACK, UNSUBACK behind routes
   std::uint64_t inbox_operations = 0;  // asked of inboxes, unanswered
@@ -51,7 +53,6 @@ struct LoopLoad {
   std::uint64_t frames_held = 0;   // of other nodes, for want of a serve lease
   std::uint64_t clients_held = 0;  // not read, for the same reason
   std::uint64_t wills_held = 0;    // for the same reason
-  std::uint64_t shared_held = 0;   // likewise: messages for shared groups
 };
 
 /// Broker -> monitor. `round` and `events` are filled in by the shell.

@@ -49,42 +49,19 @@ void HeldPublishes::hold(Connection& from) {
   const mqtt::PublicationRef kept = publication.share();
   publication.shared = {};
   dispatch::RetainHold::Manner manner;
-  if (kept->info().qos != codec::QoS::at_most_once) manner.ticket = session.defer_acknowledge();
-  std::vector<inbox::Insert::Target> asked;
+  manner.ticket = parts_.open.defer(session).ticket;
   if (session.persistent() && kept->info().qos == codec::QoS::exactly_once) {
     manner.packet_id = loop_.workspace.publish.packet_id;
-    if (session.accepted_before()) asked = members_to_ask(*kept);
-    manner.accept = !session.accepted_before() || !asked.empty();
+    manner.accept = !session.accepted_before();
   }
-  loop_.dispatch.back_pressure().lend(session, InsertWait::credit_for(kept->size_bytes()));
-  parts_.departures.hold(from.session_id);
   const std::uint64_t number = hold_.hold(from.session_id, kept, manner);
   if (!manner.accept) return;
-  if (!asked.empty()) {
-    const std::uint64_t token = parts_.inbox.wait_for(AcceptWait{from.session_id, number, asked});
-    parts_.inbox.insert(kept, {.once = true, .asks = true}, std::move(asked), token);
-    return;
-  }
   inbox::Accept accept;
   accept.name = {from.identity()->tenant, session.client_id()};
   accept.incarnation = from.incarnation;
   accept.packet_id = manner.packet_id;
   accept.sequence = kept->info().sequence;
   parts_.inbox.submit(std::move(accept), AcceptWait{from.session_id, number});
-}
-
-/// The persistent members of groups that may have got the publication already.
-std::vector<inbox::Insert::Target> HeldPublishes::members_to_ask(
-    const mqtt::Publication& publication) {
-  std::vector<inbox::Insert::Target> asked;
-  const auto ask = [&](const session::GroupKey& group, std::string_view client_id) {
-    asked.push_back({.name = {std::string(publication.tenant()), std::string(client_id)},
-                     .subscription_ids = {},
-                     .shared_group = group.group,
-                     .shared_filter = group.filter});
-  };
-  loop_.dispatch.for_each_group_inbox(publication.tenant(), publication.topic(), ask);
-  return asked;
 }
 
 bool HeldPublishes::put_behind(const Connection& from) {
@@ -107,12 +84,11 @@ std::vector<std::pair<std::uint64_t, codec::ControlPacket>> HeldPublishes::take_
 }
 
 void HeldPublishes::publish_will(RangeId range, const inbox::PublishWill& will) {
-  const InsertWait wait{
-      .session = kWillSession | ++last_will_, .intent_range = range, .intent = will.intent};
+  const WillPublish publish{range, will.intent};
   const auth::Identity identity = auth::stored_identity(will.publication->tenant(), will.user);
   if (!loop_.rights.may_publish_will(identity, will.name.client_id, will.publication->topic())) {
     loop_.stats.done(EventKind::will_dist_error, identity.tenant, will.publication->topic());
-    parts_.publishes.settle(wait, ReasonCode::not_authorized);
+    parts_.open.settle(publish, ReasonCode::not_authorized);
     return;
   }
   loop_.stats.done(EventKind::will_disted, identity.tenant, will.publication->topic());
@@ -120,12 +96,13 @@ void HeldPublishes::publish_will(RangeId range, const inbox::PublishWill& will) 
     loop_.ready.inbox.emplace_back(IntentsDone{range, {will.intent}});
   }
   if (will.publication->info().retain) {
-    wills_[wait.session] = wait;
-    hold_.hold(wait.session, will.publication, {});
+    const std::uint64_t session = kWillSession | ++last_will_;
+    wills_[session] = publish;
+    hold_.hold(session, will.publication, {});
     return;
   }
   mqtt::PublicationView publication = mqtt::PublicationView::of(will.publication);
-  parts_.publishes.hand_out(publication, nullptr, wait);
+  parts_.publishes.hand_out(publication, nullptr, publish);
   if (loop_.dispatch.has_batches()) loop_.send_batches(nullptr);
 }
 
@@ -166,16 +143,6 @@ void HeldPublishes::on_replies(const Replies& replies) {
 
 void HeldPublishes::completed(const AcceptWait& wait, const inbox::Completion& completion) {
   const bool ok = completion.result.result == inbox::Result::done;
-  std::vector<session::GroupKey> served;
-  for (const inbox::Insert::Target& target : wait.asked) {
-    const bool has_it = std::ranges::none_of(completion.failures, [&](const auto& failure) {
-      return failure.target.name == target.name &&
-             failure.target.shared_group == target.shared_group &&
-             failure.target.shared_filter == target.shared_filter;
-    });
-    if (has_it) served.push_back({target.shared_group, target.shared_filter});
-  }
-  if (!served.empty()) served_.emplace(wait.number, std::move(served));
   release(hold_.accepted(wait.session, wait.number, ok));
 }
 
@@ -194,44 +161,38 @@ void HeldPublishes::count_refused(const mqtt::Publication& publication) {
 }
 
 void HeldPublishes::release_one(const dispatch::RetainHold::Held& held) {
-  std::vector<session::GroupKey> served;
-  if (const auto found = served_.find(held.number); found != served_.end()) {
-    served = std::move(found->second);
-    served_.erase(found);
-  }
   const mqtt::Publication& publication = *held.publication;
-  InsertWait wait{.session = held.session,
-                  .ticket = held.ticket,
-                  .handed_out = held.packet_id,
-                  .sequence = publication.info().sequence,
-                  .lent = InsertWait::credit_for(publication.size_bytes())};
+  Publish publish = ClientPublish{.session = held.session,
+                                  .ticket = held.refused ? std::nullopt : held.ticket,
+                                  .accepted = held.packet_id,
+                                  .sequence = publication.info().sequence,
+                                  .lent = ClientPublish::credit_for(publication.size_bytes())};
   if (const auto will = wills_.find(held.session); will != wills_.end()) {
-    wait = will->second;
+    publish = will->second;
     wills_.erase(will);
   }
   if (held.refused) {  // its session has been taken over
-    wait.ticket.reset();
-    parts_.publishes.settle(wait, ReasonCode::success);
+    parts_.open.settle(publish, ReasonCode::success);
     return;
   }
-  if (epoch_ended_) return parts_.publishes.settle(wait, kEpochEnded);
+  if (epoch_ended_) return parts_.open.settle(publish, kEpochEnded);
   if (retain::is_refused(held.result)) {
     count_refused(publication);
     // Nobody would repeat a will: subscribers get it, though it is not kept [MQTT-3.1.2-8].
-    if (!wait.intent_range) return parts_.publishes.settle(wait, refusal_of(held.result));
+    if (std::holds_alternative<ClientPublish>(publish))
+      return parts_.open.settle(publish, refusal_of(held.result));
   } else if (publication.info().retain) {
     const bool cleared = publication.payload().empty();
     loop_.stats.done(cleared ? EventKind::retain_msg_cleared : EventKind::msg_retained,
                      publication.tenant(), publication.topic());
   }
   Session* session = loop_.dispatch.find(held.session);
-  Connection* connection = session == nullptr ? nullptr : &Connection::of(*session);
   mqtt::PublicationView view = mqtt::PublicationView::of(held.publication);
   if (held.retain_number != 0) {
     view.info.retain_number = held.retain_number;
     view.shared = {};
   }
-  parts_.publishes.hand_out(view, connection, std::move(wait), served);
+  parts_.publishes.hand_out(view, session, publish);
 }
 
 }  // namespace skald::broker

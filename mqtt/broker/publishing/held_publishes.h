@@ -16,8 +16,7 @@
 #include "mqtt/broker/access/stored_limits.h"
 #include "mqtt/broker/guards.h"
 #include "mqtt/broker/loop_state.h"
-#include "mqtt/broker/publishing/inbox_publishes.h"
-#include "mqtt/broker/sessions/departures.h"
+#include "mqtt/broker/publishing/publishes.h"
 #include "mqtt/broker/sessions/inbox_calls.h"
 #include "mqtt/dispatch/retain_hold.h"
 
@@ -31,8 +30,8 @@ class HeldPublishes {
   struct Parts {
     const StoredLimits& stored_limits;
     InboxCalls& inbox;
-    Departures& departures;
-    InboxPublishes& publishes;
+    OpenPublishes& open;
+    Publishes& publishes;
   };
   HeldPublishes(LoopState& loop, const Parts& parts);
 
@@ -42,8 +41,7 @@ class HeldPublishes {
     const mqtt::PublicationInfo& info = loop_.workspace.publication.info;
     return (info.retain && SKALD_GUARD(Guard::kRetainFirst)) ||
            (hold_.holds(from.number) && SKALD_GUARD(Guard::kBehindHeld)) ||
-           (info.qos == codec::QoS::exactly_once && from.persistent() &&
-            (!from.accepted_before() || reaches_group_inboxes()) &&
+           (info.qos == codec::QoS::exactly_once && from.persistent() && !from.accepted_before() &&
             SKALD_GUARD(Guard::kAcceptFirst));
   }
   void hold(Connection& from);
@@ -66,15 +64,6 @@ class HeldPublishes {
   std::size_t size() const { return hold_.retained(); }
 
  private:
-  /// A group does not know which member has got a publish that comes again: its members are asked.
-  bool reaches_group_inboxes() const {
-    const mqtt::PublicationView& publication = loop_.workspace.publication;
-    bool any = false;
-    loop_.dispatch.for_each_group_inbox(publication.tenant, publication.topic,
-                                        [&any](const auto&, std::string_view) { any = true; });
-    return any;
-  }
-  std::vector<inbox::Insert::Target> members_to_ask(const mqtt::Publication& publication);
   void store();
   void release(const std::vector<dispatch::RetainHold::Held>& ready);
   void count_refused(const mqtt::Publication& publication);
@@ -85,11 +74,10 @@ class HeldPublishes {
   dispatch::RetainHold hold_;
   route::Router router_;  // to the retain range
   std::uint64_t last_store_ = 0;
-  bool epoch_ended_ = false;                              // says the retain range
-  absl::flat_hash_map<std::uint64_t, InsertWait> wills_;  // retained ones, by the session they have
+  bool epoch_ended_ = false;  // says the retain range
+  absl::flat_hash_map<std::uint64_t, WillPublish>
+      wills_;  // retained ones, by the session they have
   std::uint64_t last_will_ = 0;
-  /// Groups of which a member has a publish that came again; by its number in hold_.
-  absl::flat_hash_map<std::uint64_t, std::vector<session::GroupKey>> served_;
   absl::flat_hash_map<std::uint64_t, codec::ControlPacket> behind_;  // by session
 };
 

@@ -45,17 +45,10 @@ bool LeaseBarrier::hold(RangeId range, const inbox::PublishWill& will) {
   return true;
 }
 
-bool LeaseBarrier::hold(const session::SharedMessage& unplaced) {
-  // The routes of this burst may be older than a lease that has only just come back.
-  const bool is_stale = lapsed_ms_ > 0 || !may_act();
-  if (!is_stale || !SKALD_GUARD(Guard::kSharedLeased)) return false;
-  if (shared_bytes_ >= kSharedBytes) return false;
-  shared_bytes_ += unplaced.publication->size_bytes();
-  shared_.push_back(unplaced);
-  return true;
+/// Missing routes send no client away, because all nodes lack them.
+void LeaseBarrier::tick() {
+  lapsed_ms_ = node_.leases().may_act() ? 0 : lapsed_ms_ + TimingWheel::kTickMs;
 }
-
-void LeaseBarrier::tick() { lapsed_ms_ = may_act() ? 0 : lapsed_ms_ + TimingWheel::kTickMs; }
 
 std::vector<wire::LoopFrame> LeaseBarrier::take_frames() {
   if (frames_.empty() || frames_wait()) return {};
@@ -65,12 +58,6 @@ std::vector<wire::LoopFrame> LeaseBarrier::take_frames() {
 LeaseBarrier::Wills LeaseBarrier::take_wills() {
   if (wills_.empty() || !may_act()) return {};
   return std::exchange(wills_, {});
-}
-
-std::vector<session::SharedMessage> LeaseBarrier::take_shared() {
-  if (lapsed_ms_ > 0) return {};
-  shared_bytes_ = 0;
-  return std::exchange(shared_, {});
 }
 
 }  // namespace skald::broker

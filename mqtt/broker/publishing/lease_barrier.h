@@ -10,11 +10,6 @@
 // miss subscribers. Wills wait until the lease is back. If the epoch ends instead, their
 // intents are still open, and are repeated. Bound: the outboxes of the ranges.
 //
-// Messages that a member of a shared group has left, when this node knows no other member or would
-// search for one. Newer members may have joined, so these messages wait, too. If the node's
-// liveness epoch ends, the nodes of their publishers pass them on (mqtt/wire/open_items.h). Bound:
-// kSharedBytes, then they are treated as if the routes were current.
-//
 // Frames of other nodes. After a standstill they arrive together with the news that clients have
 // gone on elsewhere. That news comes by way of the store, and has to be first. Frames wait for
 // kHoldFramesMs only, because publishers on all nodes wait, too. Bound: the windows of their
@@ -30,20 +25,20 @@
 #include <vector>
 
 #include "mqtt/broker/node.h"
-#include "mqtt/session/delivery.h"
 #include "mqtt/wire/delivery_channel.h"
 
 namespace skald::broker {
 
 class LeaseBarrier {
  public:
-  static constexpr std::uint64_t kSharedBytes = 16 << 20;
   /// By intent and range, so in the order in which they fell due.
   using Wills = std::map<std::pair<std::uint64_t, RangeId>, inbox::PublishWill>;
 
   explicit LeaseBarrier(const Shared& node, std::uint32_t time_scale = 1)
       : node_(node), time_scale_(time_scale) {}
 
+  /// Clients and wills also wait while routes of queues are made (OldMembers, DeclaredQueues).
+  void set_lacks_routes(bool lacks) { lacks_routes_ = lacks; }
   bool serves_clients() const;
   /// Clients that wait for their CONNACK are to be closed.
   bool refuses_clients() const;
@@ -53,21 +48,18 @@ class LeaseBarrier {
   /// True when the input has to wait: the barrier keeps a copy.
   bool hold(const wire::LoopFrame& frame);
   bool hold(RangeId range, const inbox::PublishWill& will);
-  bool hold(const session::SharedMessage& unplaced);
 
   /// Every TimingWheel::kTickMs.
   void tick();
   /// The held input that need not wait any longer, in order.
   std::vector<wire::LoopFrame> take_frames();
   Wills take_wills();
-  std::vector<session::SharedMessage> take_shared();
 
   std::size_t frames() const { return frames_.size(); }
   std::size_t wills() const { return wills_.size(); }
-  std::size_t shared() const { return shared_.size(); }
 
  private:
-  bool may_act() const { return node_.leases().may_act(); }
+  bool may_act() const { return !lacks_routes_ && node_.leases().may_act(); }
   bool frames_wait() const;
 
   const Shared& node_;
@@ -75,8 +67,7 @@ class LeaseBarrier {
   mqtt::TimeMs lapsed_ms_ = 0;  // without a lease, counted in ticks: a standstill does not count
   std::vector<wire::LoopFrame> frames_;
   Wills wills_;
-  std::vector<session::SharedMessage> shared_;
-  std::uint64_t shared_bytes_ = 0;
+  bool lacks_routes_ = false;
 };
 
 }  // namespace skald::broker

@@ -20,24 +20,23 @@ std::uint64_t crowded_bytes(const LoopState& loop) {
 
 }  // namespace
 
-NodeDeliveries::NodeDeliveries(LoopState& loop)
+NodeDeliveries::NodeDeliveries(LoopState& loop, OpenPublishes& open)
     : loop_(loop),
+      open_(open),
       sender_(loop.node.epoch, loop.index, {.crowded_bytes = crowded_bytes(loop)}),
       receiver_(loop.node.epoch),
-      open_(loop.node.epoch),
       unasked_bytes_(loop.node.loops) {}
 
-std::uint64_t NodeDeliveries::send(bool awaited, std::uint64_t open) {
-  if (Wait* const wait = find(open)) {
-    wait->nodes += put_on_channels(open);
-    return open;
-  }
-  const std::uint64_t name = awaited ? first_wait_ + waits_.size() : 0;
-  const std::uint32_t taken = put_on_channels(name);
-  if (name == 0 || taken == 0) return 0;
-  waits_.push_back({.nodes = taken, .parked = std::nullopt});
-  ++open_waits_;
-  return name;
+void NodeDeliveries::send(const Outgoing& outgoing) {
+  if (!loop_.dispatch.has_to_nodes()) return;
+  if (outgoing.publication.info.qos == codec::QoS::at_most_once ||
+      !SKALD_GUARD(Guard::kNodesAwaited))
+    return send_rest();
+  open_.await(outgoing.publish, put_on_channels(outgoing.publish));
+}
+
+void NodeDeliveries::settle() {
+  for (const std::uint64_t publish : sender_.take_done()) open_.answered(publish);
 }
 
 /// How many publications go together from here on: bytes that follow each other, for one node.
@@ -45,39 +44,28 @@ std::uint32_t NodeDeliveries::run_from(std::size_t first) const {
   constexpr std::size_t kRunBytes = 16 << 10;  // a batch is hardly larger than it should be
   const auto& all = to_send_.deliveries;
   std::size_t next = first + 1;
-  while (next < all.size() && !all[next].member && all[next].to == all[first].to &&
+  while (next < all.size() && all[next].to == all[first].to &&
          all[next].begin == all[next - 1].end && all[next].end - all[first].begin <= kRunBytes) {
     ++next;
   }
   return static_cast<std::uint32_t>(next - first);
 }
 
-/// How many have taken something.
-std::uint32_t NodeDeliveries::put_on_channels(std::uint64_t name) {
+/// Returns how many answers `publish` is to await; 0: nobody waits.
+std::uint32_t NodeDeliveries::put_on_channels(std::uint64_t publish) {
+  if (!loop_.dispatch.has_to_nodes()) return 0;
+  loop_.dispatch.take_to_nodes(to_send_);
   std::uint32_t taken = 0;
-  // Members of shared groups whose delivery channels refuse leave their messages to others, perhaps
-  // elsewhere.
-  while (loop_.dispatch.has_to_nodes()) {
-    loop_.dispatch.take_to_nodes(to_send_);
-    std::vector<std::unique_ptr<wire::DeliveryItem>> refused;
-    std::uint32_t count = 1;
-    for (std::size_t i = 0; i < to_send_.deliveries.size(); i += count) {
-      dispatch::NodeDelivery& delivery = to_send_.deliveries[i];
-      count = name == 0 && !delivery.member ? run_from(i) : 1;
-      const std::string_view items = to_send_.items(delivery, to_send_.deliveries[i + count - 1]);
-      if (sender_.add(delivery.to, items, count, name, delivery.member)) {
-        ++taken;
-      } else if (delivery.member) {
-        loop_.dispatch.refused_by(delivery.to);
-        refused.push_back(std::move(delivery.member));
-      } else {
-        dropped_ += count;
-        if (loop_.is_traced()) trace_dropped(items);
-      }
-    }
-    for (const auto& item : refused) {
-      loop_.dispatch.redispatch({item->publication, item->group, item->redispatches + 1},
-                                loop_.now_ms);
+  std::uint32_t count = 1;
+  for (std::size_t i = 0; i < to_send_.deliveries.size(); i += count) {
+    const dispatch::NodeDelivery& delivery = to_send_.deliveries[i];
+    count = publish == 0 ? run_from(i) : 1;
+    const std::string_view items = to_send_.items(delivery, to_send_.deliveries[i + count - 1]);
+    if (sender_.add(delivery.to, items, count, publish)) {
+      ++taken;
+    } else {
+      dropped_ += count;
+      if (loop_.is_traced()) trace_dropped(items);
     }
   }
   return taken;
@@ -91,56 +79,6 @@ void NodeDeliveries::trace_dropped(std::string_view items) {
     loop_.tell_tracer(trace::What::dropped, item.publication.tenant, item.publication, {},
                       "for another node, which does not answer");
   }
-}
-
-NodeDeliveries::Wait* NodeDeliveries::find(std::uint64_t name) {
-  if (name < first_wait_ || name - first_wait_ >= waits_.size()) return nullptr;
-  Wait& wait = waits_[name - first_wait_];
-  return wait.nodes == 0 ? nullptr : &wait;
-}
-
-bool NodeDeliveries::join(const InsertWait& wait, std::size_t lent) {
-  Wait* const open = find(joinable_);
-  if (open == nullptr || !open->parked) return false;
-  InsertWait& first = open->parked->wait;
-  const bool is_next =
-      first.session == wait.session && *first.ticket + first.joined + 1 == *wait.ticket;
-  if (!is_next) return false;
-  ++first.joined;
-  first.lent += lent;
-  open->nodes += put_on_channels(joinable_);
-  return true;
-}
-
-bool NodeDeliveries::park(const InsertWait& wait, codec::ReasonCode reason) {
-  Wait* const found = find(wait.nodes);
-  if (found == nullptr) return false;
-  found->parked = Settled{wait, reason};
-  found->parked->wait.nodes = 0;
-  return true;
-}
-
-void NodeDeliveries::placed(std::uint64_t name, codec::ReasonCode reason) {
-  Wait* const wait = find(name);
-  if (wait != nullptr && codec::is_error(reason)) wait->reason = reason;
-  placed_.push_back(name);
-}
-
-std::vector<NodeDeliveries::Settled> NodeDeliveries::take_settled() {
-  std::vector<Settled> settled;
-  std::vector<std::uint64_t> done = sender_.take_done();
-  done.insert(done.end(), placed_.begin(), placed_.end());
-  placed_.clear();
-  for (const std::uint64_t name : done) {
-    Wait* const wait = find(name);
-    if (wait == nullptr || --wait->nodes > 0) continue;
-    --open_waits_;
-    if (!wait->parked) continue;
-    if (codec::is_error(wait->reason)) wait->parked->reason = wait->reason;
-    settled.push_back(std::move(*wait->parked));
-  }
-  for (; !waits_.empty() && waits_.front().nodes == 0; ++first_wait_) waits_.pop_front();
-  return settled;
 }
 
 void NodeDeliveries::on_batch(const wire::DeliveryBatch& batch) {
@@ -164,7 +102,7 @@ void NodeDeliveries::send_to_loops() {
   }
 }
 
-/// That loop has handed the batch out, whether or not a member of a group is behind.
+/// That loop has handed the batch out, whether or not a receiver is behind.
 void NodeDeliveries::on_credit(const dispatch::Credit& credit) {
   if (credit.news == dispatch::Credit::News::returned_late) return;
   const bool lagged = loops_lag();
@@ -184,17 +122,10 @@ bool NodeDeliveries::hand_out(const wire::DeliveryBatch& batch) {
   Reader reader(batch.items);
   wire::DeliveryItemView item;
   for (std::size_t i = 0; known < batch.count && wire::next_item(reader, item); ++i) {
-    if (i < known || item.withdrawn) continue;
+    if (i < known) continue;
     is_awaited = is_awaited || item.publication.info.qos != codec::QoS::at_most_once;
-    session::GroupKeyRef group;
-    if (item.member != 0) {
-      // One for each publication: when the last reference has gone, nobody has it open.
-      group = std::make_shared<const session::GroupKey>(
-          session::GroupKey{std::string(item.group), std::string(item.filter)});
-      open_.add(batch.from, batch.channel, batch.first + i, group);
-    }
     const dispatch::RemotePublisher publisher{batch.from, batch.channel, item.sender};
-    loop_.dispatch.receive(item, publisher, std::move(group), loop_.now_ms);
+    loop_.dispatch.receive(item, publisher, loop_.now_ms);
     loop_.settle_pressed(publisher);
   }
   if (!reader.ok()) ++dropped_;  // the rest of what a strange node has sent
@@ -239,12 +170,11 @@ void NodeDeliveries::tick(std::uint64_t now_us) {
     if (loop_.node.shared.ended(epoch.node) >= epoch.number) sender_.end(epoch);
   }
   pay_owed();
-  loop_.ready.open_lists = open_.tick();
   release();
+  settle();
 }
 
 void NodeDeliveries::burst_done(Connection& publisher) {
-  joinable_ = 0;
   if (sender_.has_full_batch()) flush(true);
   if (!sender_.take_crowded()) return;
   if (publisher.session().state() != session::Session::State::connected) return;

@@ -7,11 +7,11 @@
 
 namespace skald::broker {
 
-void Departures::published(const InsertWait& publish) {
+void Departures::published(const ClientPublish& publish) {
   const inbox::Detach* detach = sequencer_.waiting(publish.session);
-  if (detach != nullptr && publish.handed_out != 0) {
+  if (detach != nullptr && publish.accepted != 0) {
     inbox_.submit(
-        inbox::HandedOut{detach->name, detach->incarnation, publish.handed_out, publish.sequence});
+        inbox::HandedOut{detach->name, detach->incarnation, publish.accepted, publish.sequence});
   }
   release(publish.session);
 }

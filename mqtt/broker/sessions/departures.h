@@ -12,6 +12,7 @@
 
 #include "mqtt/broker/guards.h"
 #include "mqtt/broker/loop_state.h"
+#include "mqtt/broker/publishing/publish.h"
 #include "mqtt/broker/sessions/inbox_calls.h"
 #include "mqtt/inbox/detach_sequencer.h"
 
@@ -27,7 +28,7 @@ class Departures {
   }
   void release(std::uint64_t session) { carry_out(session, sequencer_.release(session)); }
   /// The same of a publish that has reached all its receivers.
-  void published(const InsertWait& publish);
+  void published(const ClientPublish& publish);
 
   /// See inbox::DetachSequencer.
   void leave(std::uint64_t session, std::optional<inbox::Detach> detach) {

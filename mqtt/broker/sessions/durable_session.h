@@ -5,11 +5,11 @@
 #pragma once
 
 #include <absl/container/btree_map.h>
-#include <absl/container/flat_hash_map.h>
 
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -41,7 +41,7 @@ struct DurableSession {
   bool asks_why_stalled = false;  // the next answer of the store is for StalledClients
   /// Changes of one filter that wait for the first, which is under way: an inbox and its route do
   /// not change in one step, so two of them at once could leave one without the other.
-  using Changes = absl::flat_hash_map<std::string, std::deque<SubscriptionChange>>;
+  using Changes = std::map<std::string, std::deque<SubscriptionChange>>;
   static constexpr std::size_t kMaxChanges = 1000;  // of one filter
 
   absl::btree_map<std::string, inbox::Subscription> subscriptions;  // by filter as subscribed

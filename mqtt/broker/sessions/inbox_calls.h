@@ -8,6 +8,7 @@
 #include <absl/container/flat_hash_map.h>
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <utility>
@@ -39,33 +40,17 @@ struct UnsubscribeWait {
   AckEntry ack;
   std::string filter;
 };
-/// A QoS 2 publish, held under `number`, that its inbox accepts; or one that it has accepted on an
-/// earlier connection: then persistent members of groups are `asked` whether they have it.
+/// A QoS 2 publish, held under `number`, that its inbox accepts.
 struct AcceptWait {
   std::uint64_t session = 0;
   std::uint64_t number = 0;
-  std::vector<inbox::Insert::Target> asked{};
 };
-/// A publish, of a session or a will.
 struct InsertWait {
-  /// A publication costs its publisher's credit its bytes, and 256 for its command and its wait.
-  static constexpr std::size_t credit_for(std::size_t bytes) { return bytes + 256; }
-
-  std::uint64_t session = 0;
-  std::optional<std::uint32_t> ticket{};
-  std::uint16_t handed_out = 0;  // QoS 2 of a persistent session: its packet id
-  std::uint64_t sequence = 0;    // and its sequence
-  std::size_t lent = 0;
-  mqtt::TimeMs give_up_ms = 0;
-  RangeId intent_range{};
-  std::uint64_t intent = 0;
-  bool held = false;          // its publisher waits
-  std::uint64_t nodes = 0;    // see NodeDeliveries::send
-  std::uint32_t joined = 0;   // publishes behind this one that are settled with it: their tickets
-  std::uint64_t placing = 0;  // of a message for another member of its group: see placed() there
-  // As in inbox::Client::Manner: they also hold for the next member of a group, if one refuses.
-  bool once = false;
-  std::uint64_t done_below = 0;
+  std::uint64_t publish = 0;  // in OpenPublishes; 0: it waits no longer
+};
+/// See QueueCalls.
+struct QueueWait {
+  std::function<void(const inbox::OperationResult&)> answered;
 };
 struct ReceivedWait {
   std::uint64_t session = 0;
@@ -84,7 +69,7 @@ struct FeedWait {
 class InboxCalls {
  public:
   using Wait = std::variant<AttachWait, DetachWait, SubscribeWait, UnsubscribeWait, AcceptWait,
-                            InsertWait, ReceivedWait, ReleaseWait, FeedWait>;
+                            InsertWait, ReceivedWait, ReleaseWait, FeedWait, QueueWait>;
 
   explicit InboxCalls(LoopState& loop);
 
@@ -109,9 +94,6 @@ class InboxCalls {
   /// Something of this insert waits for the inboxes of connected sessions
   /// (mqtt/inbox/insert_throttle.h).
   bool is_held(std::uint64_t token) const { return client_.is_held(token); }
-  bool is_slow(const inbox::Name& name) const {
-    return client_.throttle().is_slow(inbox::InsertThrottle::key_of(name));
-  }
   /// Asks the shell for tick_throttle(), so that inserts that are held back leave in time.
   void watch_throttle() { loop_.ready.watch_throttle = true; }
   void tick_throttle(std::uint64_t now_us);

@@ -40,8 +40,7 @@ void PersistentSessions::deliver(const inbox::Deliver& delivery) {
   const bool is_superseded =
       !is_of_group && !feeds_.takes_stored(*session, publication, delivery.retain);
   if (delivery.seq == 0) {
-    const bool comes_again =
-        !delivery.is_fed && loop_.dispatch.comes_again(publication.info, *session, loop_.now_ms);
+    const bool comes_again = loop_.dispatch.comes_again(publication.info, *session, loop_.now_ms);
     if (!is_superseded && !comes_again) deliver_unlogged(*session, delivery);
     return;
   }
@@ -202,9 +201,9 @@ void PersistentSessions::completed(const ReleaseWait& wait, const inbox::Complet
   loop_.dispatch.mark_dirty(*session);
 }
 
-void PersistentSessions::handed_out(Connection& connection, const InsertWait& publish) {
+void PersistentSessions::handed_out(Connection& connection, const ClientPublish& publish) {
   if (!SKALD_GUARD(Guard::kHandedOutTold)) return;
-  connection.durable->handed_out.push_back({publish.handed_out, publish.sequence});
+  connection.durable->handed_out.push_back({publish.accepted, publish.sequence});
   tell_sometime(connection);
 }
 

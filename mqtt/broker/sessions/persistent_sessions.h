@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "mqtt/broker/loop_state.h"
+#include "mqtt/broker/publishing/publish.h"
 #include "mqtt/broker/sessions/inbox_calls.h"
 #include "mqtt/broker/subscriptions/retained_feeds.h"
 #include "mqtt/session/session.h"
@@ -33,7 +34,7 @@ class PersistentSessions {
   /// the session has room.
   void collect(Connection& connection);
   /// A QoS 2 publish of the client is with all its receivers.
-  void handed_out(Connection& connection, const InsertWait& publish);
+  void handed_out(Connection& connection, const ClientPublish& publish);
   /// One was refused after it was accepted: the inbox forgets it before `ticket` is answered, or
   /// the next message with this id would be taken for it.
   void forget(const session::Session& session, std::uint16_t packet_id,

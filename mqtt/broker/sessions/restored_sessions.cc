@@ -26,6 +26,7 @@ Error unreadable_session() {
 Status RestoredSessions::take(const range::Record& record, Out& out) {
   const auto key = inbox::parse_key(record.key);
   if (!key) return key.error();
+  if (key->is_of_queue()) return queues_.take(*key, record, out);
   if (!key->is_ended_epoch) {
     switch (key->tag) {
       case inbox::Tag::session:
@@ -41,6 +42,8 @@ Status RestoredSessions::take(const range::Record& record, Out& out) {
         if (!intent) return unreadable_session();
         // There is no connection left to close.
         if (std::holds_alternative<inbox::Evict>(*intent)) return {};
+        // The routes of a queue are made from its header.
+        if (std::holds_alternative<queue::Reroute>(*intent)) return {};
         break;
       }
       default:
@@ -58,7 +61,6 @@ Status RestoredSessions::take_session(const range::Record& record, std::uint64_t
   prefix_ = key->prefix;
   name_ = inbox::name_of(prefix_);
   user_ = session->user;
-  incarnation_ = session->incarnation;
   if (session->quota) ++persistent_;
   if (session->owner) {
     out.inbox.push_back({PutWrite::put,
@@ -73,21 +75,22 @@ Status RestoredSessions::take_session(const range::Record& record, std::uint64_t
 Status RestoredSessions::take_subscription(std::string_view filter, std::string_view value,
                                            Out& out) const {
   const std::optional<inbox::Subscription> subscription = inbox::read_subscription(value);
-  const topic::Filter parsed = topic::parse_filter(filter, {});
+  topic::Filter parsed = topic::parse_filter(filter, {});
+  // Before there were queues, `$queue/#` was a plain filter. It stays one.
+  if (!parsed.ok() && filter.starts_with(topic::kQueue)) {
+    parsed = {topic::check_plain_filter(filter), {}, filter};
+  }
   if (!subscription || !parsed.ok()) return unreadable_session();
-  if (is_sys(filter)) return {};
+  if (parsed.shared()) queues_.subscribed(name_, filter, subscription->incarnation);
+  if (is_sys(filter) || parsed.shared()) return {};
   dist::InboxReceiver receiver{.inbox = name_.client_id,
                                .incarnation = subscription->incarnation,
                                .qos = subscription->options.qos,
                                .retain_as_published = subscription->options.retain_as_published,
-                               .no_local = subscription->options.no_local && !parsed.shared(),
+                               .no_local = subscription->options.no_local,
                                .subscription_id = subscription->id,
                                .user = user_};
   dist::Route route{name_.tenant, std::string(parsed.filter), receiver};
-  if (parsed.shared()) {
-    dist::InboxMember member{.inbox = std::move(receiver), .owner = {}, .attached = incarnation_};
-    route.receiver = dist::GroupReceiver{std::string(parsed.group), std::move(member)};
-  }
   out.dist.push_back({PutWrite::put, dist::route_key(route), dist::route_value(route)});
   return {};
 }

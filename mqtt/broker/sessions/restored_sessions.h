@@ -13,24 +13,22 @@
 
 #include <cstdint>
 #include <string>
-#include <vector>
 
 #include "config/base/result.h"
 #include "kv/range/state_machine.h"
-#include "mqtt/dist/types.h"
+#include "mqtt/broker/queues/restored_queues.h"
 #include "mqtt/inbox/types.h"
 
 namespace skald::broker {
 
 class RestoredSessions {
  public:
-  struct Out {
-    std::vector<range::Write> inbox;  ///< records of the inbox range
-    std::vector<range::Write> dist;   ///< records of the dist range
-  };
+  using Out = RestoredRecords;
 
   /// `stamp_us`: the beginning of the new cluster, later than all that is in the backup.
-  explicit RestoredSessions(std::uint64_t stamp_us) : stamp_us_(stamp_us) {}
+  /// `queues` gets the records of queues, and the shared subscriptions.
+  RestoredSessions(std::uint64_t stamp_us, RestoredQueues& queues)
+      : stamp_us_(stamp_us), queues_(queues) {}
 
   /// Takes the next record of the range. An Error: it cannot be understood.
   Status take(const range::Record& record, Out& out);
@@ -41,12 +39,12 @@ class RestoredSessions {
   Status take_subscription(std::string_view filter, std::string_view value, Out& out) const;
 
   const std::uint64_t stamp_us_;
+  RestoredQueues& queues_;
   std::uint64_t persistent_ = 0;
   // The session that the next records belong to.
   std::string prefix_;
   inbox::Name name_;
   std::string user_;
-  inbox::Incarnation incarnation_ = 0;
 };
 
 }  // namespace skald::broker

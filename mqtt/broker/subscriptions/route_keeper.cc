@@ -8,7 +8,6 @@
 #include "mqtt/broker/guards.h"
 #include "mqtt/dist/codec.h"
 #include "mqtt/dist/keys.h"
-#include "mqtt/topic/topic.h"
 
 namespace skald::broker {
 
@@ -28,7 +27,6 @@ SubscribeOutcome outcome_of(dist::RouteResult result) {
 
 dist::RouteChange::Kind kind_of(RouteRequest::Kind kind) {
   if (kind == RouteRequest::Kind::remove) return dist::RouteChange::Kind::remove;
-  if (kind == RouteRequest::Kind::attend) return dist::RouteChange::Kind::attend;
   return dist::RouteChange::Kind::add;
 }
 
@@ -126,7 +124,6 @@ void RouteKeeper::pass_through(std::uint16_t loop, const RouteRequest& request) 
                               .route = {.tenant = std::string(request.tenant),
                                         .filter = request.filter,
                                         .receiver = request.receiver},
-                              .max_members = request.max_members,
                               .leaves_tombstone = request.leaves_tombstone});
   passed_.push_back({loop, request.token});
 }
@@ -142,7 +139,6 @@ void RouteKeeper::on_route_requests(const RouteRequests& route_requests) {
         break;
       case RouteRequest::Kind::add:
       case RouteRequest::Kind::remove:
-      case RouteRequest::Kind::attend:
         pass_through(route_requests.loop, request);
         break;
     }
@@ -155,18 +151,13 @@ void RouteKeeper::on_ended(RangeId range, const inbox::RemoveRoutes& remove) {
     return;
   }
   for (const inbox::RemoveRoutes::Route& route : remove.routes) {
-    const topic::Filter parsed = topic::parse_filter(route.filter, {});
     dist::InboxReceiver inbox;
     inbox.inbox = remove.name.client_id;
     inbox.incarnation = route.incarnation;
-    dist::Receiver receiver = inbox;
-    if (parsed.shared()) {
-      receiver = dist::GroupReceiver{std::string(parsed.group), dist::InboxMember{inbox, {}, 0}};
-    }
-    changes_.changes.push_back({.kind = dist::RouteChange::Kind::remove,
-                                .route = {.tenant = remove.name.tenant,
-                                          .filter = std::string(parsed.filter),
-                                          .receiver = std::move(receiver)}});
+    changes_.changes.push_back(
+        {.kind = dist::RouteChange::Kind::remove,
+         .route = {
+             .tenant = remove.name.tenant, .filter = route.filter, .receiver = std::move(inbox)}});
     passed_.emplace_back();
   }
   passed_.back() = {.intent_range = range, .intent = remove.intent};  // commands apply in order

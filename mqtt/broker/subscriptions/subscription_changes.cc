@@ -6,7 +6,6 @@
 #include "mqtt/broker/guards.h"
 #include "mqtt/broker/subscriptions/subscriptions.h"
 #include "mqtt/broker/subscriptions/sys_topic.h"
-#include "mqtt/inbox/session.h"
 #include "mqtt/topic/topic.h"
 
 namespace skald::broker {
@@ -19,7 +18,7 @@ namespace {
 
 /// Where a persistent session's subscription counts.
 TenantKey total_of(std::string_view filter) {
-  return inbox::is_shared(filter) ? TenantKey::total_shared_subscriptions
+  return topic::is_shared(filter) ? TenantKey::total_shared_subscriptions
                                   : TenantKey::total_persistent_subscriptions;
 }
 
@@ -69,40 +68,6 @@ void Subscriptions::next_change(DurableSession& durable, const std::string& filt
   if (durable.changes->empty()) durable.changes.reset();
 }
 
-// -- a connection that comes or goes
-
-void Subscriptions::announce(Connection& connection, bool online) {
-  for (const auto& [filter, subscription] : connection.durable->subscriptions) {
-    const topic::Filter parsed = parsed_again(filter);
-    if (!parsed.shared()) continue;
-    // An add at the end would follow the removal of a session that ends with its connection.
-    request_route({.kind = online ? RouteRequest::Kind::add : RouteRequest::Kind::attend,
-                   .tenant = connection.session().tenant(),
-                   .filter = std::string(parsed.filter),
-                   .token = 0,
-                   .receiver = member_route(connection.session().client_id(),
-                                            connection.durable->user, connection.incarnation,
-                                            std::string(parsed.group), subscription, online)});
-  }
-}
-
-dist::GroupReceiver Subscriptions::member_route(std::string_view client_id, const std::string& user,
-                                                inbox::Incarnation attached, std::string group,
-                                                const inbox::Subscription& subscription,
-                                                bool online) const {
-  dist::InboxMember member;
-  member.inbox = {.inbox = std::string(client_id),
-                  .incarnation = subscription.incarnation,
-                  .qos = subscription.options.qos,
-                  .retain_as_published = subscription.options.retain_as_published,
-                  .no_local = false,
-                  .subscription_id = subscription.id,
-                  .user = user};
-  if (online) member.owner = loop_.node.epoch;
-  member.attached = attached;
-  return {std::move(group), std::move(member)};
-}
-
 // -- a subscription that comes
 
 ReasonCode Subscriptions::subscribe_kept(Connection& from, const std::string& filter,
@@ -121,16 +86,15 @@ ReasonCode Subscriptions::subscribe_kept(Connection& from, const std::string& fi
   return ReasonCode::success;
 }
 
-dist::Receiver Subscriptions::route_of(const PendingAck& pending, const topic::Filter& parsed,
-                                       const inbox::Subscription& subscription) const {
-  const bool online = loop_.dispatch.find(pending.session) != nullptr;
-  dist::GroupReceiver member =
-      member_route(pending.name.client_id, pending.durable->user, pending.incarnation,
-                   std::string(parsed.group), subscription, online);
-  if (parsed.shared()) return member;
-  dist::InboxReceiver receiver = std::get<dist::InboxMember>(member.member).inbox;
-  receiver.no_local = subscription.options.no_local;
-  return receiver;
+dist::InboxReceiver Subscriptions::route_of(const PendingAck& pending,
+                                            const inbox::Subscription& subscription) {
+  return {.inbox = pending.name.client_id,
+          .incarnation = subscription.incarnation,
+          .qos = subscription.options.qos,
+          .retain_as_published = subscription.options.retain_as_published,
+          .no_local = subscription.options.no_local,
+          .subscription_id = subscription.id,
+          .user = pending.durable->user};
 }
 
 void Subscriptions::submit_subscribe(const PendingAck& pending, SubscribeWait wait) {
@@ -179,9 +143,12 @@ void Subscriptions::completed(const SubscribeWait& wait, const inbox::Completion
   const bool had = pending.durable->subscriptions.contains(wait.filter);
   pending.durable->subscriptions[wait.filter] = subscription;
   const topic::Filter parsed = parsed_again(wait.filter);
-  if (!parsed.shared()) {
-    want_retained(parsed, wait.subscription, result.replaced, wait.ack.entry, pending);
+  if (parsed.shared()) {
+    return parts_.consumers.join(
+        pending.session, pending.name, {wait.filter, wait.subscription, result.incarnation},
+        pending.max_group_members, [this, token](auto outcome) { routed(token, outcome); });
   }
+  want_retained(parsed, wait.subscription, result.replaced, wait.ack.entry, pending);
   if (is_sys(wait.filter)) {
     Session* session = loop_.dispatch.find(pending.session);
     if (session != nullptr) parts_.sys.join(*session, wait.filter, subscription, had);
@@ -192,8 +159,7 @@ void Subscriptions::completed(const SubscribeWait& wait, const inbox::Completion
                  .tenant = loop_.stats.intern(pending.name.tenant),
                  .filter = std::string(parsed.filter),
                  .token = wait_for(token),
-                 .receiver = route_of(pending, parsed, subscription),
-                 .max_members = parsed.shared() ? pending.max_group_members : 0});
+                 .receiver = route_of(pending, subscription)});
 }
 
 // -- a subscription that goes
@@ -222,9 +188,15 @@ bool Subscriptions::begin_removal(const PendingAck& pending, const std::string& 
   const inbox::Subscription subscription = found->second;
   pending.durable->subscriptions.erase(found);
   parts_.feeds.cancel(pending.session, filter);
-  if (is_sys(filter)) {
+  if (topic::is_shared(filter)) {
+    const auto left = [this, token = Token{.ack = ack, .filter = filter, .inbox = true}] {
+      routed(token, dispatch::SubscribeOutcome::done);
+    };
+    if (parts_.consumers.leave(pending.session, filter, left)) return true;
+  }
+  if (is_sys(filter) || topic::is_shared(filter)) {  // there is no route
     Session* session = loop_.dispatch.find(pending.session);
-    if (session != nullptr) loop_.dispatch.unsubscribe(*session, filter);
+    if (session != nullptr && is_sys(filter)) loop_.dispatch.unsubscribe(*session, filter);
     parts_.inbox.submit(inbox::Unsubscribe{pending.name, pending.incarnation, filter},
                         UnsubscribeWait{ack, filter});
     return true;
@@ -234,7 +206,7 @@ bool Subscriptions::begin_removal(const PendingAck& pending, const std::string& 
                  .tenant = loop_.stats.intern(pending.name.tenant),
                  .filter = std::string(parsed.filter),
                  .token = wait_for({.ack = ack, .filter = filter, .inbox = true}),
-                 .receiver = route_of(pending, parsed, subscription),
+                 .receiver = route_of(pending, subscription),
                  .leaves_tombstone = subscription.incarnation < pending.incarnation &&
                                      SKALD_GUARD(Guard::kRouteTombstone)});
   return true;
@@ -259,8 +231,14 @@ void Subscriptions::completed(const UnsubscribeWait& wait, const inbox::Completi
   pending_.at(wait.ack.pending).is_fenced |= completion.result.result == inbox::Result::fenced;
   const bool gone = completion.result.result == inbox::Result::done ||
                     completion.result.result == inbox::Result::absent;
-  answer({.ack = wait.ack, .filter = wait.filter, .inbox = true},
-         gone ? dispatch::SubscribeOutcome::done : dispatch::SubscribeOutcome::failed);
+  const auto done = [this, gone,
+                     token = Token{.ack = wait.ack, .filter = wait.filter, .inbox = true}] {
+    answer(token, gone ? dispatch::SubscribeOutcome::done : dispatch::SubscribeOutcome::failed);
+  };
+  if (completion.result.incarnation == 0) return done();
+  // The inbox has an intent for the same, but UNSUBACK cannot wait for that.
+  parts_.queues.resign(pending_.at(wait.ack.pending).name, wait.filter,
+                       completion.result.incarnation, done);
 }
 
 }  // namespace skald::broker

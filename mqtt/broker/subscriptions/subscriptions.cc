@@ -7,6 +7,7 @@
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/guards.h"
 #include "mqtt/broker/subscriptions/sys_topic.h"
+#include "mqtt/queue/names.h"
 
 namespace skald::broker {
 
@@ -36,6 +37,13 @@ bool has_wildcard(std::string_view filter) {
 ReasonCode refused(dispatch::SubscribeOutcome outcome) {
   return outcome == dispatch::SubscribeOutcome::full ? ReasonCode::quota_exceeded
                                                      : ReasonCode::implementation_specific_error;
+}
+
+/// A session has a subscription to `$queue/NAME` under its full name, with the queue's filter.
+template <class Sorted>
+void add_queue_filter(std::string& filter, const Sorted& subscriptions) {
+  const auto found = subscriptions.lower_bound(filter + '/');
+  if (found != subscriptions.end() && found->first.starts_with(filter + '/')) filter = found->first;
 }
 
 /// One more in the list of a log line.
@@ -198,10 +206,41 @@ ReasonCode Subscriptions::judge(Connection& from, const topic::Filter& parsed,
   return ReasonCode::success;
 }
 
-ReasonCode Subscriptions::subscribe_one(Connection& from, const codec::Subscribe::Entry& entry,
+/// The rules for subscribers of declared queues. Adds the queue's filter to `$queue/NAME`.
+ReasonCode Subscriptions::judge_queue(Connection& from, std::string& filter) {
+  const topic::Filter parsed = topic::parse_filter(filter);
+  const bool is_short = parsed.refusal == topic::Refusal::queue_without_filter;
+  if (!parsed.ok() && !is_short) return ReasonCode::topic_filter_invalid;
+  const Session& session = from.session();
+  // The log escapes white space in a value that begins with the words of a client.
+  const auto refuse = [&](ReasonCode reason, const char* why) {
+    loop_.stats.refused(EventKind::sub_action_disallow, session.tenant(), from, filter + why);
+    return reason;
+  };
+  const dist::QueueReceiver* declared = loop_.dispatch.declared(session.tenant(), parsed.group);
+  if (declared == nullptr || (!is_short && declared->queue != queue::id_of(filter))) {
+    if (!filter.starts_with(topic::kQueue)) return ReasonCode::success;
+    return refuse(ReasonCode::topic_filter_invalid,
+                  declared == nullptr ? ":no_queue_of_this_name_is_declared"
+                                      : ":the_queue_is_declared_with_another_filter");
+  }
+  const std::string_view whole = topic::parse_filter(declared->queue).filter;
+  if (!loop_.rights.receives_all(from.access(), session.client_id(), whole)) {
+    return refuse(ReasonCode::not_authorized,
+                  ":a_declared_queue_needs_the_right_to_its_whole_filter");
+  }
+  if (is_short) filter.append("/").append(whole);
+  return ReasonCode::success;
+}
+
+ReasonCode Subscriptions::subscribe_one(Connection& from, codec::Subscribe::Entry& entry,
                                         std::uint32_t subscription_id, AckEntry ack,
                                         PendingAck& pending) {
   Session& session = from.session();
+  if (topic::is_shared(entry.filter) && session.limits().shared_available) {
+    if (const ReasonCode reason = judge_queue(from, entry.filter); codec::is_error(reason))
+      return reason;
+  }
   const topic::Filter parsed = topic::parse_filter(entry.filter, topic_limits(session.limits()));
   const ReasonCode judged = judge(from, parsed, subscription_id);
   if (judged != ReasonCode::success) return judged;
@@ -232,14 +271,10 @@ ReasonCode Subscriptions::subscribe_here(Session& session, const topic::Filter& 
   }
   if (parsed.shared()) {
     ++pending.waiting;
-    request_route(
-        {.kind = RouteRequest::Kind::add,
-         .tenant = session.tenant(),
-         .filter = std::string(parsed.filter),
-         .token = wait_for({.ack = change.ack, .filter = filter}),
-         .receiver = dist::GroupReceiver{std::string(parsed.group),
-                                         member_of(session, change.subscription.options.qos)},
-         .max_members = session.limits().max_group_members});
+    parts_.consumers.join(
+        session.number, {std::string(session.tenant()), session.client_id()},
+        {filter, change.subscription}, session.limits().max_group_members,
+        [this, token = Token{change.ack, filter}](auto outcome) { routed(token, outcome); });
     return ReasonCode::success;
   }
   want_retained(parsed, change.subscription, replaced, change.ack.entry, pending);
@@ -278,50 +313,42 @@ void Subscriptions::want_retained(const topic::Filter& parsed,
   parts_.feeds.subscribed(pending.session, pending.wants.back().wanted);
 }
 
-dist::SessionMember Subscriptions::member_of(const Session& session, codec::QoS qos) {
-  return {.epoch = loop_.node.epoch,
-          .session = session.number,
-          .incarnation = ++last_incarnation_,
-          .loop = loop_.index,
-          .qos = qos};
-}
-
 // -- a subscription that goes
 
-ReasonCode Subscriptions::unsubscribe_one(Connection& from, const std::string& filter, AckEntry ack,
+ReasonCode Subscriptions::unsubscribe_one(Connection& from, std::string& filter, AckEntry ack,
                                           PendingAck& pending) {
   Session& session = from.session();
+  // Also a filter like `$queue/#`, which was valid before there were queues.
+  if (from.durable && from.durable->subscriptions.contains(filter)) {
+    return unsubscribe_kept(from, filter, ack, pending);
+  }
+  if (topic::parse_filter(filter).refusal == topic::Refusal::queue_without_filter) {
+    const std::size_t size = filter.size();
+    if (from.durable) add_queue_filter(filter, from.durable->subscriptions);
+    if (filter.size() == size && from.durable && from.durable->changes)
+      add_queue_filter(filter, *from.durable->changes);
+    if (session.subscriptions() != nullptr) add_queue_filter(filter, *session.subscriptions());
+    if (filter.size() == size) return ReasonCode::no_subscription_existed;
+  }
   const topic::Filter parsed = topic::parse_filter(filter);  // limits may have changed since
   if (!parsed.ok()) return ReasonCode::topic_filter_invalid;
   if (session.persistent()) return unsubscribe_kept(from, filter, ack, pending);
   if (session.subscriptions() == nullptr || !session.subscriptions()->contains(filter)) {
     return ReasonCode::no_subscription_existed;
   }
-  if (parsed.shared()) {
-    ++pending.waiting;  // nothing may come after UNSUBACK: other loops must know first
-    leave_group(session, parsed, wait_for({.ack = ack, .filter = filter}));
-    if (session.remove_subscription(filter)) parts_.limits.give_back_subscription(session, true);
-  } else {
-    drop(session, filter);
-  }
+  // After UNSUBACK, no message for the group goes to this member.
+  if (parsed.shared() &&
+      parts_.consumers.leave(session.number, filter, [this, ack] { settle(ack.pending); }))
+    ++pending.waiting;
+  drop(session, filter);
   return ReasonCode::success;
-}
-
-void Subscriptions::leave_group(const Session& session, const topic::Filter& parsed,
-                                std::uint64_t token) {
-  request_route({.kind = RouteRequest::Kind::remove,
-                 .tenant = session.tenant(),
-                 .filter = std::string(parsed.filter),
-                 .token = token,
-                 .receiver = dist::GroupReceiver{std::string(parsed.group),
-                                                 member_of(session, codec::QoS::at_most_once)}});
 }
 
 /// The session does without `filter` from now on; nobody waits for what follows from that.
 void Subscriptions::drop(Session& session, const std::string& filter) {
   const topic::Filter parsed = topic::parse_filter(filter);
   if (parsed.shared()) {
-    leave_group(session, parsed, 0);
+    parts_.consumers.leave(session.number, filter, [] {});
   } else {
     const bool last = loop_.dispatch.unsubscribe(session, parsed.filter);
     if (last && !is_sys(parsed.filter) && !loop_.node.is_alone()) {
@@ -364,9 +391,12 @@ void Subscriptions::on_answers(const RouteAnswers& answers) {
       const auto adding = adding_.find(done.adding);
       if (--adding->second == 0) adding_.erase(adding);
     }
-    if (done.inbox && finish_in_inbox(done, route.outcome)) continue;
-    answer(done, route.outcome);
+    routed(done, route.outcome);
   }
+}
+
+void Subscriptions::routed(const Token& done, dispatch::SubscribeOutcome outcome) {
+  if (!done.inbox || !finish_in_inbox(done, outcome)) answer(done, outcome);
 }
 
 /// One filter of a SUBSCRIBE or UNSUBSCRIBE is settled; the last one lets the ack go.

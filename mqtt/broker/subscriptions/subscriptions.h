@@ -18,6 +18,7 @@
 #include "mqtt/broker/access/tenant_limits.h"
 #include "mqtt/broker/loop_state.h"
 #include "mqtt/broker/messages.h"
+#include "mqtt/broker/queues/consumers.h"
 #include "mqtt/broker/sessions/departures.h"
 #include "mqtt/broker/sessions/durable_session.h"
 #include "mqtt/broker/sessions/inbox_calls.h"
@@ -38,14 +39,13 @@ class Subscriptions {
     Departures& departures;
     RetainedFeeds& feeds;
     SysFeed& sys;
+    QueueCalls& queues;
+    Consumers& consumers;
   };
   Subscriptions(LoopState& loop, const Parts& parts) : loop_(loop), parts_(parts) {}
 
   /// SUBSCRIBE or UNSUBSCRIBE: the packet of the workspace.
   void change(Connection& from);
-  /// A persistent session has its connection here from now on, or no longer: members of shared
-  /// groups with one come first.
-  void announce(Connection& connection, bool online);
   /// The connection is over: its own subscriptions go. Those of an inbox stay.
   void drop_all(session::Session& session);
 
@@ -99,7 +99,8 @@ class Subscriptions {
   void acknowledge(session::Session& session, PendingAck pending);
   codec::ReasonCode judge(Connection& from, const topic::Filter& parsed,
                           std::uint32_t subscription_id);
-  codec::ReasonCode subscribe_one(Connection& from, const codec::Subscribe::Entry& entry,
+  codec::ReasonCode judge_queue(Connection& from, std::string& filter);
+  codec::ReasonCode subscribe_one(Connection& from, codec::Subscribe::Entry& entry,
                                   std::uint32_t subscription_id, AckEntry ack, PendingAck& pending);
   codec::ReasonCode subscribe_here(session::Session& session, const topic::Filter& parsed,
                                    const std::string& filter, const SubscriptionChange& change,
@@ -107,19 +108,17 @@ class Subscriptions {
   void want_retained(const topic::Filter& parsed,
                      const session::Session::Subscription& subscription, bool replaced,
                      std::uint32_t entry, PendingAck& pending);
-  codec::ReasonCode unsubscribe_one(Connection& from, const std::string& filter, AckEntry ack,
+  codec::ReasonCode unsubscribe_one(Connection& from, std::string& filter, AckEntry ack,
                                     PendingAck& pending);
   void drop(session::Session& session, const std::string& filter);
-  void leave_group(const session::Session& session, const topic::Filter& parsed,
-                   std::uint64_t token);
   std::uint64_t wait_for(Token token);
+  void routed(const Token& done, dispatch::SubscribeOutcome outcome);
   void answer(const Token& done, dispatch::SubscribeOutcome outcome);
   bool awaits_lease(std::uint64_t key, PendingAck& pending);
   void settle(std::uint64_t key);
   void request_route(RouteRequest request) {
     loop_.ready.route_requests.push_back(std::move(request));
   }
-  dist::SessionMember member_of(const session::Session& session, codec::QoS qos);
 
   // Of persistent sessions:
   codec::ReasonCode subscribe_kept(Connection& from, const std::string& filter,
@@ -135,11 +134,8 @@ class Subscriptions {
   bool try_again(const SubscribeWait& wait);
   bool begin_removal(const PendingAck& pending, const std::string& filter, AckEntry ack);
   bool finish_in_inbox(const Token& done, dispatch::SubscribeOutcome outcome);
-  dist::Receiver route_of(const PendingAck& pending, const topic::Filter& parsed,
-                          const inbox::Subscription& subscription) const;
-  dist::GroupReceiver member_route(std::string_view client_id, const std::string& user,
-                                   inbox::Incarnation attached, std::string group,
-                                   const inbox::Subscription& subscription, bool online) const;
+  static dist::InboxReceiver route_of(const PendingAck& pending,
+                                      const inbox::Subscription& subscription);
 
   LoopState& loop_;
   const Parts parts_;
@@ -149,7 +145,6 @@ class Subscriptions {
   std::vector<std::uint64_t> unleased_;                     // keys of pending_: see awaits_lease()
   std::uint64_t last_pending_ = 0;
   std::uint64_t last_token_ = 0;
-  std::uint64_t last_incarnation_ = 0;
 };
 
 }  // namespace skald::broker

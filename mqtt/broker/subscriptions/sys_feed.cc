@@ -32,7 +32,7 @@ void SysFeed::update(const SysUpdate& update) {
   dispatch::LoopBatch batch;
   for (const mqtt::PublicationRef& value : *update.values) {
     values_[std::string(value->tenant())][std::string(value->topic())] = value;
-    batch.items.push_back({.publication = value, .group = {}});
+    batch.items.push_back({.publication = value});
   }
   for (const dispatch::LoopItem& item : batch.items) loop_.dispatch.receive(item, loop_.now_ms);
   for (Session* receiver : loop_.dispatch.take_pressed()) {

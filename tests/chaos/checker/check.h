@@ -39,6 +39,9 @@ struct Options {
   bool promise_at_pubcomp = false;
   /// Wills of sessions that end with their connection may be lost by a kill (not so in Skald).
   bool weak_wills = false;
+  /// A member of a group whose session ends may take any messages with it (in Skald: only one
+  /// window of QoS 2).
+  bool weak_groups = false;
   /// Also checks Skald's promises beyond MQTT: messages of one publisher on one topic keep their
   /// order also when their QoS differs, and overlapping subscriptions of a session get one copy.
   bool strict = false;
@@ -46,9 +49,9 @@ struct Options {
   /// exception: a message that was acked during a silence may be lost with that node.
   bool weak_transients = false;
   /// An ack does not wait for the node of a transient receiver that is silent (P1). So such a
-  /// receiver may get the message after later ones, which its publisher sent by another node; and
-  /// another member of a shared group may get it, too [MQTT-4.8.2-4]. This excuses only messages
-  /// that were under way during a silence. Those that the history names come in addition.
+  /// receiver may get the message after later ones, which its publisher sent by another node. This
+  /// excuses only messages that were under way during a silence. Those that the history names come
+  /// in addition.
   std::vector<Silence> silences{};
   /// Steps of the linearizability search per topic; beyond it the topic is excused.
   std::uint64_t search_steps = 20'000'000;

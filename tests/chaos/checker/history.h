@@ -44,7 +44,8 @@
 //   still n    the process of that node stands still, so that others may end what it has
 //   awake n    it goes on
 //   apart      from now on nodes may not hear each other      joined  they do, all of them
-//   drop  id m [tn]  the broker reported that it dropped m for the session of client id
+//   drop  id m [tn]  the broker reported that it dropped m for the session of client id, or for
+//              the group whose members subscribe to id
 //   drops n [id] [tn]    it reported n more drops (of that session, or of all)
 #pragma once
 

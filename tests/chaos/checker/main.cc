@@ -23,6 +23,7 @@ constexpr const char* kUsage =
     "  --kill-grace-ms N      (10000) from up to the end of what a kill left\n"
     "  --close-grace-ms N     (5000) from a takeover to the old connection's end\n"
     "  --promise-at-pubcomp   QoS 2 is promised by PUBCOMP, not by PUBREC\n"
+    "  --weak-groups          a member of a group may lose any messages with its session\n"
     "  --weak-wills           a kill may lose wills of sessions with expiry 0\n"
     "  --weak-transients      clients with expiry 0 may suffer when several nodes fail at once\n"
     "  --silence FROM-UNTIL   nodes lost each other, in us of the history; may be repeated\n"
@@ -58,6 +59,8 @@ Result<CommandLine> parse(const std::vector<std::string>& args) {
     const std::string& arg = args[i];
     if (arg == "--promise-at-pubcomp") {
       out.options.promise_at_pubcomp = true;
+    } else if (arg == "--weak-groups") {
+      out.options.weak_groups = true;
     } else if (arg == "--weak-wills") {
       out.options.weak_wills = true;
     } else if (arg == "--weak-transients") {

@@ -30,11 +30,12 @@ inline bool topic_matches(std::string_view filter, std::string_view topic) {
   }
 }
 
+inline constexpr std::string_view kOrderedShare = "$oshare/";
+
 /// The group of a shared subscription, empty when it is none.
 inline std::string_view share_group(std::string_view filter) {
-  constexpr std::string_view kPrefix = "$share/";
-  if (!filter.starts_with(kPrefix)) return {};
-  filter.remove_prefix(kPrefix.size());
+  if (!filter.starts_with("$share/") && !filter.starts_with(kOrderedShare)) return {};
+  filter.remove_prefix(filter.find('/') + 1);
   const std::size_t slash = filter.find('/');
   return slash == std::string_view::npos ? std::string_view() : filter.substr(0, slash);
 }
@@ -42,7 +43,7 @@ inline std::string_view share_group(std::string_view filter) {
 /// The filter that is matched: without the group.
 inline std::string_view share_filter(std::string_view filter) {
   const std::string_view group = share_group(filter);
-  return group.empty() ? filter : filter.substr(7 + group.size() + 1);
+  return group.empty() ? filter : filter.substr(filter.find('/') + group.size() + 2);
 }
 
 }  // namespace skald::checker

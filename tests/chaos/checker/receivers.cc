@@ -1,5 +1,6 @@
 // The honest receiver played again: which deliveries are new to its application, and whether packet
 // ids and the receive maximum are kept (I13).
+#include <algorithm>
 #include <unordered_map>
 
 #include "tests/chaos/checker/model.h"
@@ -83,11 +84,21 @@ class Players {
       r.unreleased.clear();
       return;
     }
+    std::erase_if(r.in_flight, [this](const auto& one) { return has_returned(one.second); });
     // It may be the session that an earlier connect began which got no answer.
     std::erase_if(r.in_flight, [&](const auto& one) {
       return model_.may_have_ended(model_.session_of(e.connection), sent_from(one.second.event),
                                    e.time_us);
     });
+  }
+
+  /// QoS 1 may go back to its group when the connection breaks (MQTT 5, 4.8.2).
+  bool has_returned(const InFlight& open) const {
+    const Event& e = model_.event(open.event);
+    return open.qos == 1 && std::ranges::any_of(model_.filters_for(e.text), [&](std::uint32_t f) {
+             return !model_.filters[f].group.empty() &&
+                    !model_.subscriptions_of(f, model_.session_of(e.connection)).empty();
+           });
   }
 
   /// When the broker sent a delivery at the earliest: after the CONNACK of its connection. The time

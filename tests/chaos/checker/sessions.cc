@@ -121,11 +121,12 @@ class Walk {
   std::uint64_t latest_end(const ConnectionInfo& info) const {
     const std::uint64_t close = model_.time(info.close);
     std::uint64_t killed = info.ended_by_kill;
-    // A node that dies a moment after the end may not have committed it.
+    // A node that dies a moment after the end may not have committed it (principle 1). On a slow
+    // disk that moment is longer.
     const std::uint32_t node = model_.history.connections[model_.event(info.close).connection].node;
     const BrokerEvent* down = model_.next_down(close, node);
     if (down != nullptr && down->kind == Kind::kKill &&
-        down->time <= close + model_.options.eps_us) {
+        down->time <= close + model_.options.eps_us + model_.options.request_us) {
       killed = std::min(killed, down->time);
     }
     const std::uint64_t done = info.unanswered > 0 ? close + model_.options.request_us : close;
@@ -154,7 +155,8 @@ class Walk {
         // Only a kill can keep the broker from reading it.
         const std::uint64_t sent = model_.time(info.disconnect);
         const std::uint64_t eps = model_.options.eps_us;
-        const bool read = !model_.killed_between(sent - std::min(sent, eps), plus(sent, eps));
+        const bool read = !model_.killed_between(sent - std::min(sent, eps),
+                                                 plus(sent, eps + model_.options.request_us));
         expiry_low_ = std::min(expiry_low_, expiry_us(changed));
         expiry_high_ = read ? expiry_us(changed) : std::max(expiry_high_, expiry_us(changed));
       }

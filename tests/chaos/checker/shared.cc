@@ -1,15 +1,19 @@
 // I9: each message goes to one member of a shared group. As far as one history shows: somebody got
-// it once all members are drained, and a second member only after the first one's connection ended,
-// at QoS 2 never [MQTT-4.8.2-4..6].
+// it once all members are drained, and it came again only after a connection that had it ended, at
+// QoS 2 never [MQTT-4.8.2-4..6]. I3: an ordered group as a whole gets each topic in order.
+//
+// While a group has members, only two things explain a loss: a drop that the broker has reported,
+// and the one window of QoS 2 that a member may take with it when its session ends.
 #include <algorithm>
+#include <map>
+#include <set>
+#include <tuple>
 
+#include "tests/chaos/checker/match.h"
 #include "tests/chaos/checker/model.h"
 
 namespace skald::checker {
 namespace {
-
-/// Until the liveness epoch of a node that died is over everywhere.
-constexpr std::uint64_t kRemembered = 10'000'000;
 
 class Shared {
  public:
@@ -19,35 +23,46 @@ class Shared {
     const bool any = std::any_of(model_.filters.begin(), model_.filters.end(),
                                  [](const Filter& f) { return !f.group.empty(); });
     if (!any) return;
-    for (std::uint32_t m = 0; m < model_.messages.size(); ++m) {
-      const Message& message = model_.messages[m];
-      if (message.first == kNone || message.will || message.empty) continue;
-      for (const std::uint32_t f : model_.filters_for(message.topic)) {
-        if (!model_.filters[f].group.empty()) judge(m, message, f);
+    for (const Event& e : model_.history.events) {
+      if (e.kind == Kind::kDrop) drops_.emplace(e.message, model_.history.texts[e.text]);
+    }
+    for (const Event& e : model_.history.events) {
+      if (e.kind != Kind::kPub || e.has(kEmpty)) continue;
+      for (const std::uint32_t f : model_.filters_for(e.text)) {
+        if (!model_.filters[f].group.empty()) judge(e.message, f);
       }
     }
   }
 
  private:
-  void judge(std::uint32_t index, const Message& m, std::uint32_t filter) {
-    std::vector<Delivery> got;
-    bool anybody = false;
+  const std::string& tenant_of(const Message& m) const {
+    return model_.tenant(model_.publisher(m));
+  }
+
+  void judge(std::uint32_t index, std::uint32_t filter) {
+    const Message& m = model_.messages[index];
+    std::vector<std::uint32_t> got;
+    std::uint32_t first = kNone;
     for (const Delivery& d : model_.deliveries_of(index)) {
       if (model_.subscriptions_of(filter, d.session).empty()) continue;
       // With another subscription of the session nobody can tell whose copy it is.
       if (ambiguous(m.topic, filter, d.session)) return;
       // With DUP it may have been sent before, on a connection that broke: somebody has it.
-      anybody = true;
-      if (model_.new_flow[d.event]) got.push_back(d);
+      first = std::min(first, d.event);
+      if (model_.new_flow[d.event]) got.push_back(d.event);
     }
-    if (!anybody) {
-      owed(m, filter);
-      return;
+    const std::string& group = model_.history.texts[model_.filters[filter].text];
+    const bool is_dropped = drops_.contains({index, tenant_of(m) + '/' + group});
+    if (first == kNone)
+      return is_dropped ? report_.judge(Invariant::kVisibleDrops) : owed(m, filter);
+    if (is_dropped && m.sends == 1) {
+      report_.violate(Invariant::kVisibleDrops, "reported as dropped, yet delivered",
+                      {m.first, first});
     }
     report_.judge(Invariant::kShared);
-    std::sort(got.begin(), got.end(),
-              [](const Delivery& a, const Delivery& b) { return a.event < b.event; });
+    std::ranges::sort(got);
     for (std::size_t i = 1; i < got.size(); ++i) twice(m, got[i - 1], got[i]);
+    if (group.starts_with(kOrderedShare) && !is_dropped) follow(m, filter, first);
   }
 
   bool ambiguous(std::uint32_t topic, std::uint32_t filter, std::uint32_t session) const {
@@ -57,112 +72,160 @@ class Shared {
     return false;
   }
 
-  void twice(const Message& m, const Delivery& a, const Delivery& b) {
-    if (a.session == b.session) return;
-    const Event& second = model_.event(b.event);
-    if (second.qos() < 2) {
-      if (m.last_sent != m.first) return;
-      if (model_.was_silent(model_.time(m.first), second.time_us)) return;
-      // Two clients may see the two copies in any order.
-      const std::uint64_t limit = second.time_us + model_.options.eps_us;
-      if (ended_by(a, limit) || ended_by(b, limit)) return;
-      // A third member had it first, and left. Its node passed the message on, and ended before the
-      // publisher's node heard of that.
-      const std::uint64_t first = model_.time(m.first);
-      const bool ends = model_.killed_between(first, limit) || is_stopping(first);
-      if (model_.options.weak_transients && ends) return;
+  // -- second copies
+
+  void twice(const Message& m, std::uint32_t one, std::uint32_t other) {
+    const Event& a = model_.event(one);
+    const Event& b = model_.event(other);
+    if (a.qos() == 2 && b.qos() == 2) {
+      const auto& all = model_.connections;
+      if (all[a.connection].incarnation == all[b.connection].incarnation) return;  // that is I2
+    } else if ((m.sends > 1 && m.qos == 1) || has_returned(a, b.time_us) ||
+               has_returned(b, b.time_us)) {
+      return;  // two clients may see the two copies in any order
     }
-    report_.violate(Invariant::kShared, "two members of a group got it",
-                    {m.first, a.event, b.event});
+    report_.violate(Invariant::kShared, "two members of a group got it", {m.first, one, other});
   }
 
-  /// A node was told to stop, and has not started again: it may still serve.
-  bool is_stopping(std::uint64_t time) const {
-    return std::ranges::any_of(model_.broker, [&](const BrokerEvent& one) {
-      return one.kind == Kind::kStop && one.time <= time && time < model_.next_up(one.time);
-    });
+  bool has_returned(const Event& delivery, std::uint64_t time) const {
+    return delivery.qos() < 2 && ended_by(delivery.connection, time);
   }
 
-  bool ended_by(const Delivery& d, std::uint64_t limit) const {
-    const ConnectionInfo& c = model_.connections[model_.event(d.event).connection];
-    return (c.close != kNone && model_.time(c.close) <= limit) || c.ended_by_kill <= limit;
+  /// For the broker. The client of a node that has been given up hears of that later.
+  bool ended_by(std::uint32_t connection, std::uint64_t time) const {
+    const ConnectionInfo& c = model_.connections[connection];
+    const std::uint64_t limit = time + model_.options.eps_us;
+    if (c.ended_by_kill <= limit) return true;
+    if (c.close == kNone) return false;
+    const std::uint64_t close = model_.time(c.close);
+    return model_.ended_elsewhere(connection, close) <= limit ||
+           (model_.was_silent(time, time) && model_.was_silent(close, close));
+  }
+
+  // -- order
+
+  /// Called in the order of publishing, with the first delivery to any member.
+  void follow(const Message& m, std::uint32_t filter, std::uint32_t delivery) {
+    // Only an ack orders a message before those of its publisher's next connection.
+    const std::uint32_t connection = model_.event(m.first).connection;
+    const std::uint32_t incarnation = model_.connections[connection].incarnation;
+    if (incarnation == kNone || m.outcome == Outcome::kFailed) return;
+    report_.judge(Invariant::kOrder);
+    std::uint32_t& last = latest_[{filter, m.topic, incarnation}];
+    if (delivery > last) {
+      last = delivery;
+      return;
+    }
+    const Message& earlier = model_.messages[model_.event(last).message];
+    const bool is_unordered =
+        earlier.outcome != Outcome::kOk && model_.event(earlier.first).connection != connection;
+    if (is_unordered || was_left_behind(earlier, model_.event(last)) ||
+        !has_members(filter, earlier, model_.time(last))) {
+      return report_.excuse(Invariant::kOrder);
+    }
+    report_.violate(Invariant::kOrder, "an ordered group got it before an earlier one",
+                    {earlier.first, m.first, delivery, last});
+  }
+
+  /// Only QoS 1 may go to another member. Other messages stay with the member whose connection has
+  /// ended, and the group goes on.
+  bool was_left_behind(const Message& m, const Event& delivery) const {
+    if (delivery.qos() == 0) return true;  // it is settled when it is written
+    const std::uint32_t connect = model_.history.connections[delivery.connection].connect;
+    return delivery.qos() == 2 && (ended_by(delivery.connection, delivery.time_us) ||
+                                   noticed(model_.time(connect)) > model_.time(m.first));
+  }
+
+  /// When a queue has heard of the end of a connection at this time, at the latest.
+  std::uint64_t noticed(std::uint64_t time) const {
+    const std::uint64_t grace = model_.options.kill_grace_us;
+    const std::uint64_t soon = time + model_.options.eps_us + model_.options.request_us;
+    const bool is_late =
+        model_.killed_between(time - std::min(time, grace), soon) || model_.was_silent(time, soon);
+    return is_late ? soon + grace : soon;
+  }
+
+  // -- losses
+
+  /// Surely, and without a gap from before the publish until then.
+  bool has_members(std::uint32_t filter, const Message& m, std::uint64_t until) const {
+    const std::vector<std::uint32_t>& all = model_.filters[filter].subscriptions;
+    for (auto at = all.rbegin(); at != all.rend(); ++at) {
+      const Subscription& sub = model_.subscriptions[*at];
+      if (!sub.accepted || sub.sure_until <= until || model_.tenant(sub.session) != tenant_of(m))
+        continue;
+      if (sub.sure_from < model_.time(m.first)) return true;
+      until = std::min(until, sub.sure_from + model_.options.eps_us);
+    }
+    return false;
   }
 
   void owed(const Message& m, std::uint32_t filter) {
-    if (m.outcome != Outcome::kOk || m.qos == 0 || m.expiry_s != kNone) return;
-    const std::uint64_t promised = model_.time(m.ack);
-    const std::string& tenant = model_.tenant(model_.publisher(m));
+    if (m.outcome != Outcome::kOk || m.qos == 0) return;
     const Subscription* witness = nullptr;
     const Drained* until = nullptr;
     for (const std::uint32_t s : model_.filters[filter].subscriptions) {
       const Subscription& sub = model_.subscriptions[s];
-      if (model_.tenant(sub.session) != tenant) continue;
-      const auto& all = model_.sessions[sub.session].drained;
-      const Drained* last = all.empty() || all.back().from < promised ? nullptr : &all.back();
-      if (last == nullptr || model_.sessions[sub.session].reported_drops > 0) {
-        // It may hold the message, unless its session is over for good.
-        if (sub.may_until < model_.time(m.first)) continue;
-        report_.excuse(Invariant::kShared);
-        return;
-      }
-      // A message on its way to a member whose session ended with its connection may be gone: a
-      // broker that dies takes such sessions along, and cannot give their messages to others. The
-      // publisher's node can, if it is another one.
-      if (!is_remembered(m) && sub.may_from < promised && sub.may_until > model_.time(m.first) &&
-          model_.may_have_ended(sub.session, model_.time(m.first), last->time)) {
-        report_.excuse(Invariant::kShared);
-        return;
-      }
-      if (left_before(sub, m)) {
-        report_.excuse(Invariant::kShared);
-        return;
-      }
-      const bool sure = sub.accepted && sub.qos > 0 && sub.sure_from < model_.time(m.first) &&
-                        sub.sure_until > last->time &&
-                        !model_.may_have_ended(sub.session, sub.sure_from, last->time);
-      // The exception in P1: acked during a silence, and the publisher's node has died since.
-      const bool is_weak = has_lost_its_node(m) && model_.is_weak(m, sub.session, last->time);
-      if (sure && !is_weak) {
+      if (model_.tenant(sub.session) != tenant_of(m)) continue;
+      const SessionInfo& session = model_.sessions[sub.session];
+      const auto& all = session.drained;
+      const Drained* last =
+          all.empty() || all.back().from < model_.time(m.ack) ? nullptr : &all.back();
+      // It may still hold the message, or has asked for no promise.
+      const bool is_unknown = last == nullptr || session.reported_drops > 0 || sub.qos == 0;
+      if (is_unknown && sub.may_until >= model_.time(m.first))
+        return report_.excuse(Invariant::kShared);
+      if (!is_unknown && sub.accepted && sub.sure_from < last->from &&
+          sub.sure_until > last->time) {
         witness = &sub;
         until = last;
       }
     }
-    if (witness == nullptr || model_.global_drops > 0) return;
+    if (witness == nullptr || model_.global_drops > 0 || !has_members(filter, m, until->time))
+      return;
+    const bool has_expired = m.expiry_s != kNone && model_.time(m.first) + m.expiry_s * kSecond <=
+                                                        until->time + model_.options.eps_us;
+    if (has_expired || take_with_a_session(m, filter, until->time)) {
+      return report_.excuse(Invariant::kShared);
+    }
     report_.judge(Invariant::kShared);
     report_.violate(Invariant::kShared, "acked, and no member of the group got it",
                     {witness->suback, m.first, m.ack, until->event});
   }
 
-  /// By the nodes that its publisher sent it to, which have heard of every member that was gone.
-  bool is_remembered(const Message& m) const {
-    return is_remembered(m, m.first) && is_remembered(m, m.last_sent);
-  }
-  bool is_remembered(const Message& m, std::uint32_t sent) const {
-    const std::uint32_t sender = model_.event(sent).connection;
-    const std::uint32_t node = model_.history.connections[sender].node;
-    const std::uint64_t first = model_.time(m.first);
-    const std::uint64_t until = model_.time(m.ack) + kRemembered;
-    const BrokerEvent* down = node == kNone ? nullptr : model_.next_down(first, node);
-    return node != kNone && (down == nullptr || down->time > until) &&
-           model_.still_until(sender, first, until) == 0;
-  }
-
-  bool has_lost_its_node(const Message& m) const {
-    const std::uint32_t node = model_.history.connections[model_.event(m.ack).connection].node;
-    const BrokerEvent* down = model_.next_down(model_.time(m.first), node);
-    return down != nullptr && down->time <= model_.time(m.ack) + kRemembered;
-  }
-
-  /// The member had just left when the message came to its node, which had to pass it on, and died.
-  bool left_before(const Subscription& member, const Message& m) const {
-    const std::uint64_t first = model_.time(m.first);
-    const std::uint64_t eps = model_.options.eps_us;
-    return model_.options.weak_transients && member.may_until <= first &&
-           member.may_until + eps > first && model_.killed_between(first, model_.time(m.ack) + eps);
+  /// [MQTT-4.8.2-5]: charges the loss to the first session that may have ended with the message,
+  /// and whose window is not used up. False: there is none.
+  bool take_with_a_session(const Message& m, std::uint32_t filter, std::uint64_t until) {
+    const bool is_weak = model_.options.weak_groups;
+    std::pair<std::uint64_t, std::uint32_t> first{kForever, kNone};  // end and connection
+    for (const std::uint32_t s : model_.filters[filter].subscriptions) {
+      const Subscription& sub = model_.subscriptions[s];
+      if (model_.tenant(sub.session) != tenant_of(m)) continue;
+      if (std::min(sub.qos, m.qos) < 2 && !is_weak) continue;
+      const std::uint32_t incarnation =
+          model_.connections[model_.event(sub.sub).connection].incarnation;
+      for (const std::uint32_t c : model_.sessions[sub.session].connections) {
+        const ConnectionInfo& info = model_.connections[c];
+        if (info.close == kNone || (info.incarnation != incarnation && info.accepted)) continue;
+        const Connection& made = model_.history.connections[c];
+        if (!model_.may_have_ended(sub.session, std::max(sub.may_from, model_.time(made.connect)),
+                                   until))
+          continue;
+        const std::uint64_t end = is_weak ? sub.may_until : noticed(model_.time(info.close));
+        if (end < model_.time(m.first) || (!is_weak && taken_[c] >= made.receive_maximum)) continue;
+        first = std::min(first, {end, c});
+      }
+    }
+    ++taken_[first.second];
+    return first.second != kNone;
   }
 
   const Model& model_;
   Report& report_;
+  std::set<std::pair<std::uint32_t, std::string>> drops_;  // message, "tenant/id"
+  /// The latest first delivery, by filter, topic and publisher.
+  std::map<std::tuple<std::uint32_t, std::uint32_t, std::uint32_t>, std::uint32_t> latest_;
+  std::map<std::uint32_t, std::uint32_t> taken_;  // by connection
 };
 
 }  // namespace

@@ -95,7 +95,7 @@ Violation a_session_that_returns_gets_the_rest_of_its_retained_messages() {
   return {"I4", std::to_string(topics.size()) + " of " + std::to_string(kRetained) + " came"};
 }
 
-/// 214: the member does not read, and leaves.
+/// 321: the member does not read, and leaves.
 Violation what_a_member_has_not_finished_goes_to_another() {
   World world;
   MqttConnection& leaver = world.connect(world.stage.session("leaver", 0));
@@ -113,8 +113,8 @@ Violation what_a_member_has_not_finished_goes_to_another() {
   return count == 10 ? Violation{} : Violation{"I9", std::to_string(count) + " of 10 came"};
 }
 
-/// 215: the inbox of a member that is away is full.
-Violation what_a_full_inbox_refuses_goes_to_another_member() {
+/// The inbox of a member that is away is full.
+Violation a_full_inbox_of_a_member_costs_its_group_nothing() {
   MqttNodeOptions options;
   options.config.mqtt.max_queued_messages = 3;
   World world(options);

@@ -28,8 +28,8 @@ constexpr ScriptedCase kWithClients[] = {
     SKALD_CASE(a_subscribe_waits_for_the_retained_publish_before_it, 211),
     SKALD_CASE(a_new_subscription_gets_a_message_live_or_as_retained, 212),
     SKALD_CASE(a_session_that_returns_gets_the_rest_of_its_retained_messages, 213),
-    SKALD_CASE(what_a_member_has_not_finished_goes_to_another, 214),
-    SKALD_CASE(what_a_full_inbox_refuses_goes_to_another_member, 215),
+    SKALD_CASE(what_a_member_has_not_finished_goes_to_another, 321),
+    SKALD_CASE(a_full_inbox_of_a_member_costs_its_group_nothing, 0),
     SKALD_CASE(no_route_of_an_ended_session_is_left, 218),
     SKALD_CASE(a_read_of_a_queue_that_failed_is_tried_again, 220),
     SKALD_CASE(a_packet_id_is_free_after_pubcomp, 221),
@@ -44,7 +44,7 @@ constexpr ScriptedCase kWithClients[] = {
     SKALD_CASE(an_epoch_ends_in_every_range_though_a_connection_breaks, 236),
     SKALD_CASE(no_route_of_an_ended_epoch_is_left, 237),
     SKALD_CASE(a_node_whose_epoch_was_ended_closes_its_clients, 238),
-    SKALD_CASE(messages_of_a_member_whose_node_dies_go_to_another, 239),
+    SKALD_CASE(messages_of_a_member_whose_node_dies_go_to_another, 324),
     SKALD_CASE(a_new_leader_tells_sessions_of_their_queues, 240),
     SKALD_CASE(a_message_whose_delivery_was_lost_is_read_from_the_queue, 240),
     SKALD_CASE(an_eviction_outlives_the_leader_that_ordered_it, 241),
@@ -57,7 +57,7 @@ constexpr ScriptedCase kWithClients[] = {
     SKALD_CASE(an_ended_epoch_answers_no_retained_publish, 246),
     SKALD_CASE(a_node_that_stood_still_hears_of_takeovers_first, 247),
     SKALD_CASE(an_epoch_that_has_ended_reads_no_queue, 248),
-    SKALD_CASE(a_message_waits_for_members_that_its_node_has_not_heard_of, 249),
+    SKALD_CASE(a_message_waits_for_members_that_its_node_has_not_heard_of, 0),
     SKALD_CASE(a_publish_waits_for_the_lease_of_its_node, 421),
     SKALD_CASE(a_node_without_a_lease_closes_new_clients, 422),
     SKALD_CASE(a_question_to_a_node_that_dies_is_asked_again, 250),
@@ -67,8 +67,7 @@ constexpr ScriptedCase kWithClients[] = {
     SKALD_CASE(publications_of_a_new_epoch_arrive, 304),
     SKALD_CASE(what_a_broken_connection_lost_comes_once, 305),
     SKALD_CASE(a_node_that_says_nothing_delays_an_ack_only_briefly, 306),
-    SKALD_CASE(messages_of_a_member_whose_node_dies_go_to_another, 307),
-    SKALD_CASE(a_message_for_a_silent_node_goes_to_another_member_before_its_ack, 308),
+    SKALD_CASE(a_message_for_a_silent_node_goes_to_another_member, 0),
     SKALD_CASE(a_request_to_idle_stores_does_not_wait_for_their_ticks, 401),
     SKALD_CASE(a_request_to_idle_stores_does_not_wait_for_their_ticks, 402),
     SKALD_CASE(idle_nodes_keep_their_leases, 403),
@@ -121,16 +120,32 @@ constexpr ScriptedCase kWithClients[] = {
     SKALD_CASE(a_fed_message_is_not_queued_behind_a_newer_one, 259),
     SKALD_CASE(a_node_that_dies_during_its_copy_does_not_hold_up_the_next, 137),
     SKALD_CASE(a_store_whose_data_fails_reopens_it_and_loses_nothing, 0),
-};
-
-constexpr ScriptedCase kFailing[] = {
-    SKALD_CASE(messages_of_a_worker_that_hangs_outlive_its_node, 0),
+    SKALD_CASE(a_new_leader_tells_consumers_of_their_claims, 333),
+    SKALD_CASE(a_claim_that_a_broken_link_lost_is_told_again, 333),
+    SKALD_CASE(a_member_whose_node_stands_still_holds_one_window, 323),
+    SKALD_CASE(a_member_whose_node_stands_still_holds_one_window, 336),
+    SKALD_CASE(claims_return_when_sixty_members_leave_at_once, 321),
+    SKALD_CASE(a_qos_2_claim_that_crosses_a_leave_returns, 322),
+    SKALD_CASE(a_publish_that_comes_again_is_appended_once, 325),
+    SKALD_CASE(a_claim_that_two_leaders_hand_over_comes_once, 326),
+    SKALD_CASE(a_claim_that_two_leaders_hand_over_comes_once, 327),
+    SKALD_CASE(a_member_joins_while_the_last_one_leaves, 0),
+    SKALD_CASE(a_late_route_to_an_ended_queue_does_not_stay, 0),
+    SKALD_CASE(a_member_that_never_acknowledges_holds_one_window, 328),
+    SKALD_CASE(only_the_message_that_ends_its_members_is_a_dead_letter, 331),
+    SKALD_CASE(a_message_that_all_members_pass_does_not_go_round, 330),
+    SKALD_CASE(a_topic_of_an_ordered_group_is_open_at_one_member, 329),
+    SKALD_CASE(qos_2_does_not_overtake_qos_1_that_returns_to_an_ordered_group, 0),
+    SKALD_CASE(a_join_after_its_resign_founds_no_queue, 332),
+    SKALD_CASE(an_ack_waits_for_the_queue, 334),
+    SKALD_CASE(a_slow_group_holds_its_publisher, 335),
+    SKALD_CASE(messages_of_a_worker_that_hangs_outlive_its_node, 324),
+    SKALD_CASE(qos_1_of_a_persistent_member_returns_and_is_not_sent_again, 0),
 };
 
 }  // namespace
 
 std::span<const ScriptedCase> scripted_cases() { return kOfStores; }
 std::span<const ScriptedCase> mqtt_cases() { return kWithClients; }
-std::span<const ScriptedCase> failing_cases() { return kFailing; }
 
 }  // namespace skald::sim

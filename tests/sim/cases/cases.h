@@ -20,8 +20,6 @@ struct ScriptedCase {
 std::span<const ScriptedCase> scripted_cases();
 /// With MQTT clients, of one node and of three.
 std::span<const ScriptedCase> mqtt_cases();
-/// Promises that are not kept yet: each of these is expected to fail.
-std::span<const ScriptedCase> failing_cases();
 
 // members_cases.cc
 Violation readded_on_the_same_store();
@@ -51,7 +49,7 @@ Violation a_subscribe_waits_for_the_retained_publish_before_it();
 Violation a_new_subscription_gets_a_message_live_or_as_retained();
 Violation a_session_that_returns_gets_the_rest_of_its_retained_messages();
 Violation what_a_member_has_not_finished_goes_to_another();
-Violation what_a_full_inbox_refuses_goes_to_another_member();
+Violation a_full_inbox_of_a_member_costs_its_group_nothing();
 Violation no_route_of_an_ended_session_is_left();
 Violation a_read_of_a_queue_that_failed_is_tried_again();
 Violation a_packet_id_is_free_after_pubcomp();
@@ -90,7 +88,7 @@ Violation a_node_without_a_lease_closes_new_clients();
 Violation what_a_broken_connection_lost_comes_once();
 Violation publications_of_a_new_epoch_arrive();
 Violation a_node_that_says_nothing_delays_an_ack_only_briefly();
-Violation a_message_for_a_silent_node_goes_to_another_member_before_its_ack();
+Violation a_message_for_a_silent_node_goes_to_another_member();
 Violation a_qos_2_publish_comes_once_though_its_node_dies();
 
 // host_cases.cc
@@ -142,7 +140,25 @@ Violation a_fed_message_is_not_queued_behind_a_newer_one();
 Violation a_node_that_dies_during_its_copy_does_not_hold_up_the_next();
 Violation a_storm_of_clients_that_give_up_leaves_no_work();
 
-// failing_cases.cc
+// queue_cases.cc
+Violation a_new_leader_tells_consumers_of_their_claims();
+Violation a_claim_that_a_broken_link_lost_is_told_again();
+Violation a_member_whose_node_stands_still_holds_one_window();
+Violation claims_return_when_sixty_members_leave_at_once();
+Violation a_qos_2_claim_that_crosses_a_leave_returns();
+Violation a_publish_that_comes_again_is_appended_once();
+Violation a_claim_that_two_leaders_hand_over_comes_once();
+Violation a_member_joins_while_the_last_one_leaves();
+Violation a_late_route_to_an_ended_queue_does_not_stay();
+Violation a_member_that_never_acknowledges_holds_one_window();
+Violation only_the_message_that_ends_its_members_is_a_dead_letter();
+Violation a_message_that_all_members_pass_does_not_go_round();
+Violation a_topic_of_an_ordered_group_is_open_at_one_member();
+Violation qos_2_does_not_overtake_qos_1_that_returns_to_an_ordered_group();
+Violation a_join_after_its_resign_founds_no_queue();
+Violation an_ack_waits_for_the_queue();
+Violation a_slow_group_holds_its_publisher();
 Violation messages_of_a_worker_that_hangs_outlive_its_node();
+Violation qos_1_of_a_persistent_member_returns_and_is_not_sent_again();
 
 }  // namespace skald::sim

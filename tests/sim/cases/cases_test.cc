@@ -8,24 +8,21 @@
 namespace skald::sim {
 namespace {
 
-void add(std::span<const ScriptedCase> cases, bool is_kept) {
+void add(std::span<const ScriptedCase> cases) {
   std::set<std::string> names;  // a case is listed once for each of its guards
   for (const ScriptedCase& one : cases) {
     if (!names.insert(one.name).second) continue;
-    const auto test = [one, is_kept] {
+    const auto test = [one] {
       const Violation found = one.run();
-      BOOST_TEST(found.none() == is_kept,
-                 (is_kept ? found.checker + ": " + found.what : "it is expected to fail"));
-      BOOST_TEST_MESSAGE(one.name << ": " << found.what);
+      BOOST_TEST(found.none(), found.checker << ": " << found.what);
     };
     boost::unit_test::framework::master_test_suite().add(BOOST_TEST_CASE_NAME(test, one.name));
   }
 }
 
 bool add_all() {
-  add(scripted_cases(), true);
-  add(mqtt_cases(), true);
-  add(failing_cases(), false);
+  add(scripted_cases());
+  add(mqtt_cases());
   return true;
 }
 

@@ -172,7 +172,7 @@ Violation a_node_whose_epoch_was_ended_closes_its_clients() {
   return client.is_closed() ? Violation{} : Violation{"I6", "still connected"};
 }
 
-/// 239, 307
+/// 324
 Violation messages_of_a_member_whose_node_dies_go_to_another() {
   Cluster world(kThree);
   MqttConnection& first = world.connect_to(2, world.stage.session("first", 0));

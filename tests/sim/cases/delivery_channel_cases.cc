@@ -85,8 +85,8 @@ Violation a_node_that_says_nothing_delays_an_ack_only_briefly() {
   return world.count("puback") == 1 ? Violation{} : Violation{"liveness", "no ack for a second"};
 }
 
-/// 308: the publisher's node dies as soon as it has acknowledged.
-Violation a_message_for_a_silent_node_goes_to_another_member_before_its_ack() {
+/// The publisher's node dies as soon as it has acknowledged.
+Violation a_message_for_a_silent_node_goes_to_another_member() {
   Cluster world(kThree);
   MqttConnection& writer = world.connect_to(1, world.stage.session("w", 0));
   MqttSession& away = world.stage.session("away", kHour);

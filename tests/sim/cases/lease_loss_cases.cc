@@ -109,7 +109,7 @@ Violation an_epoch_that_has_ended_reads_no_queue() {
   return {};
 }
 
-/// 249: the only member leaves messages unfinished on a node that is cut off. Another member has
+/// The only member leaves messages unfinished on a node that is cut off. Another member has
 /// joined elsewhere.
 Violation a_message_waits_for_members_that_its_node_has_not_heard_of() {
   for (const Machine away : {1U, 2U, 3U}) {

@@ -71,6 +71,7 @@ bool MqttConnection::connect(std::uint16_t loop, bool clean, const std::optional
   if (v5) {
     connect.session_expiry_s = session_.expiry_s;
     connect.receive_maximum = session_.receive_maximum;
+    if (session_.maximum_packet_size) connect.maximum_packet_size = *session_.maximum_packet_size;
   }
   // In 3.1.1 a clean session ends with its connection, and another one never does.
   const std::uint32_t expiry = v5 ? session_.expiry_s : clean ? 0 : kNever;
@@ -130,17 +131,32 @@ void MqttConnection::on_message(const session::testing::Message& message) {
   } else {
     lag_ = history_.age(std::strtoull(message.payload.c_str(), nullptr, 10));
   }
-  if (message.qos == QoS::at_least_once) {
-    log("ack", field("p", message.packet_id));
-    send(codec::ControlPacket(session::testing::ack_of(PacketType::puback, message.packet_id)));
-  } else if (message.qos == QoS::exactly_once) {
+  if (message.topic == session_.dies_of) return abort();
+  if (message.qos == QoS::exactly_once) {
     const bool first = session_.unreleased.insert(message.packet_id).second;
     if (first && !message.retain) {
       session_.newest[message.topic] = std::strtoull(message.payload.c_str(), nullptr, 10);
     }
-    log("rec", field("p", message.packet_id));
-    send(codec::ControlPacket(session::testing::ack_of(PacketType::pubrec, message.packet_id)));
   }
+  if (message.qos != QoS::at_most_once)
+    unacknowledged_.emplace_back(message.qos, message.packet_id);
+  acknowledge();
+}
+
+void MqttConnection::acknowledge() {
+  if (hangs_ || closed_) return;
+  for (const auto& [qos, packet_id] : unacknowledged_) {
+    const bool is_last = qos == QoS::at_least_once;
+    log(is_last ? "ack" : "rec", field("p", packet_id));
+    send(codec::ControlPacket(
+        session::testing::ack_of(is_last ? PacketType::puback : PacketType::pubrec, packet_id)));
+  }
+  unacknowledged_.clear();
+}
+
+void MqttConnection::set_hanging(bool hangs) {
+  hangs_ = hangs;
+  acknowledge();
 }
 
 void MqttConnection::on_packet(const codec::ControlPacket& packet) {

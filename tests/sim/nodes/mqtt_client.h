@@ -66,6 +66,8 @@ struct MqttSession {
   codec::Version version = codec::Version::v5;
   std::uint32_t expiry_s = 0;
   std::uint16_t receive_maximum = 100;
+  std::optional<std::uint32_t> maximum_packet_size{};
+  std::string dies_of{};                 // a message of this topic makes the client crash
   std::deque<Outgoing> outgoing{};       // in the order of sending
   std::set<std::uint16_t> unreleased{};  // packet ids of QoS 2 received
   std::uint16_t last_packet_id = 0;
@@ -119,7 +121,10 @@ class MqttConnection final : public MqttClientEnd {
   /// Ends without a word.
   void abort();
   void set_reading(bool reading) { node_.set_reading(socket_, reading); }
+  /// A client that hangs reads on. Its PUBACKs and PUBRECs leave when it hangs no more.
+  void set_hanging(bool hangs);
 
+  const std::string& client() const { return session_.client; }
   std::uint64_t number() const { return number_; }
   const MqttNode& node() const { return node_; }
   std::vector<std::string> retained_topics;  // of what came with RETAIN
@@ -135,6 +140,7 @@ class MqttConnection final : public MqttClientEnd {
   void on_ack(const codec::Ack& ack);
   void on_answer(const char* name, std::uint16_t packet_id,
                  const std::vector<codec::ReasonCode>& reasons);
+  void acknowledge();
   void resume();
   void release(const MqttSession::Outgoing& out);
   void send(const codec::ControlPacket& packet);
@@ -154,6 +160,8 @@ class MqttConnection final : public MqttClientEnd {
   bool accepted_ = false;
   bool session_present_ = false;
   bool closed_ = false;
+  bool hangs_ = false;
+  std::vector<std::pair<codec::QoS, std::uint16_t>> unacknowledged_;
   std::uint32_t server_reason_ = 0;
   std::size_t window_ = 65535;  // the broker's receive maximum
   Micros last_received_ = 0;

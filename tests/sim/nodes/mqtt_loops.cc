@@ -11,6 +11,16 @@
 #include "tests/sim/nodes/store_shell.h"
 
 namespace skald::sim {
+namespace {
+
+/// Its id; empty: the message was dropped for another reason.
+std::string full_queue_in(const std::string& reason) {
+  const std::size_t begin = reason.find('$');
+  const std::size_t end = reason.find(", which has no room");
+  return end == std::string::npos ? "" : reason.substr(begin, end - begin);
+}
+
+}  // namespace
 
 // -- loops
 
@@ -34,6 +44,10 @@ void MqttNode::send_clients_away() {
   }
 }
 
+void MqttNode::call_queues(std::function<void(broker::QueueCalls&)> what) {
+  tell(0, [what = std::move(what)](broker::Broker& broker) { what(broker.queues()); });
+}
+
 void MqttNode::stop_loops() {
   for (const auto& loop : loops_) {
     tell(loop->index, [&loop = *loop](broker::Broker& broker) {
@@ -54,8 +68,9 @@ void MqttNode::read_trace(Loop& loop) {
     const trace::Tracer::Answer answer = loop.broker->read_trace(
         {std::string(auth::kDefaultTenant), {}, options_.traced}, loop.traced);
     for (const trace::Line& line : answer.lines) {
-      if (line.what != trace::What::dropped || line.client.empty()) continue;
-      on_drop(line.client, line.topic.substr(line.topic.rfind('/') + 1));
+      if (line.what != trace::What::dropped) continue;
+      const std::string loser = line.client.empty() ? full_queue_in(line.reason) : line.client;
+      if (!loser.empty()) on_drop(loser, line.topic.substr(line.topic.rfind('/') + 1));
     }
     loop.traced = answer.last;
     more = answer.more;
@@ -174,7 +189,6 @@ void MqttNode::send_to_nodes(broker::Ready& ready) {
     send(batch.to.node, batch.channel, batch);
   for (const wire::HeldList& list : ready.held_lists) send(list.from.node, list.channel, list);
   for (const wire::DeliveryAck& ack : ready.delivery_acks) send(ack.from.node, ack.channel, ack);
-  for (const wire::OpenList& list : ready.open_lists) send(list.from.node, list.channel, list);
 }
 
 void MqttNode::answer_for_earlier_epoch(const wire::DeliveryBatch& batch) {
@@ -244,8 +258,7 @@ std::string MqttNode::unrest() {
           busy(load.inbox_operations, " operations on inboxes are unanswered"),
           busy(load.inbox_bytes, " bytes for inboxes wait"),
           busy(load.retained_held, " retained publishes are held"),
-          busy(load.frames_held + load.wills_held + load.shared_held,
-               " inputs wait for a serve lease"),
+          busy(load.frames_held + load.wills_held, " inputs wait for a serve lease"),
           busy(load.delivery_channel_bytes, " bytes for other nodes are not acknowledged"),
           busy(load.feeds, " sessions are owed retained messages"),
           busy(load.receivers_behind, " receivers are behind"),

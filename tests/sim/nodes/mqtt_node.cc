@@ -141,6 +141,16 @@ std::vector<std::pair<StoreKind, range::Descriptor>> MqttNode::replicas() const 
   return all;
 }
 
+std::vector<range::Range*> MqttNode::ranges(StoreKind kind) const { return store(kind).ranges(); }
+
+std::vector<std::string> MqttNode::keys(StoreKind kind, const range::Range& range) const {
+  std::vector<std::string> keys;
+  auto at = store(kind).store().data().iterate(range.applier().record().extents);
+  if (!at) return keys;
+  for (at->seek(""); at->valid(); at->next()) keys.emplace_back(at->key());
+  return keys;
+}
+
 void MqttNode::break_data(StoreKind kind, Micros duration) { store(kind).break_data(duration); }
 
 bool MqttNode::split_inbox(std::uint64_t hint, RangeId child) {

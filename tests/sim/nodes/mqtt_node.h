@@ -37,6 +37,9 @@
 namespace skald::cluster {
 class Cluster;
 }
+namespace skald::range {
+class Range;
+}
 namespace skald::stores {
 struct Ready;
 }
@@ -160,6 +163,11 @@ class MqttNode final : private broker::Shared {
   const Directory& directory() const { return directory_; }
   /// Those that have a state here, as they know their ranges.
   std::vector<std::pair<StoreKind, range::Descriptor>> replicas() const;
+  std::vector<range::Range*> ranges(StoreKind kind) const;
+  /// Of all records of one of those.
+  std::vector<std::string> keys(StoreKind kind, const range::Range& range) const;
+  /// In the first loop, as an operator's request does. Requires: it serves.
+  void call_queues(std::function<void(broker::QueueCalls&)> what);
   /// Nothing is under way in brokers and stores.
   std::string unrest();
   /// The newest ended liveness epochs of all nodes, as far as the ranges here know.
@@ -179,7 +187,7 @@ class MqttNode final : private broker::Shared {
   void set_reading(std::uint64_t socket, bool reading);
 
   Disk& disk() { return disk_; }
-  /// The broker has told that it passes a message of the client over.
+  /// The broker has told that it passes a message of the client over, or of the queue with this id.
   std::function<void(const std::string& client, std::string_view payload)> on_drop;
   /// The other nodes end its epoch, whether it knows or not.
   std::function<void()> on_epoch_over;

@@ -33,12 +33,15 @@ struct Reader {
   std::uint32_t expiry_s = 0;
   bool v5 = true;
   bool absences = false;
-  bool slow = false;  // does not read, now and then
+  bool slow = false;   // does not read, now and then
+  bool hangs = false;  // does not acknowledge, now and then; an absence may begin meanwhile
+  std::uint16_t receive_maximum = 100;
 };
 
 /// Keeps a session with its subscriptions online, but for absences.
 Script read(MqttStage& stage, Reader reader) {
   MqttSession& session = stage.session(reader.client, reader.expiry_s, reader.v5);
+  session.receive_maximum = reader.receive_maximum;
   std::set<std::string> subscribed;
   while (!stage.stopping) {
     MqttConnection& connection = stage.connect(session);
@@ -58,6 +61,9 @@ Script read(MqttStage& stage, Reader reader) {
     const Micros leaves = stage.now() + 100 * kMillisecond + stage.random().below(2 * kSecond);
     while (!connection.is_closed()) {
       co_await stage.pass(20 * kMillisecond);
+      if (reader.hangs && (stage.paused || stage.random().one_in(30))) {
+        connection.set_hanging(!stage.paused && stage.random().one_in(2));
+      }
       if (stage.paused) continue;
       if (reader.slow && stage.random().one_in(50)) {
         connection.set_reading(false);
@@ -286,10 +292,9 @@ Script device(MqttStage& stage, std::size_t i) {
 
 /// Sessions that end, by expiry, clean start or a changed expiry, and subscriptions that come and
 /// go.
-Script live(MqttStage& stage, std::size_t i) {
-  static const std::vector<std::string> kFilters = {"w6/0", "w6/1", "w6/2", "w6/3", "w6/+"};
+Script live(MqttStage& stage, std::string client, bool v5, std::vector<std::string> choice) {
   Random& random = stage.random();
-  MqttSession& session = stage.session(numbered("w6-", i), kLasting, i != 0);
+  MqttSession& session = stage.session(client, kLasting, v5);
   std::set<std::string> filters;
   while (!stage.stopping) {
     co_await stage.pass_up_to(100 * kMillisecond);
@@ -301,7 +306,7 @@ Script live(MqttStage& stage, std::size_t i) {
     if (connection.is_closed()) continue;
     if (!connection.session_present()) filters.clear();
     for (std::uint64_t n = 1 + random.below(4); n > 0 && !connection.is_closed(); --n) {
-      const std::string& filter = kFilters[random.below(kFilters.size())];
+      const std::string& filter = choice[random.below(choice.size())];
       const bool leave = filters.contains(filter) && random.below(10) < 6;
       const std::uint32_t operation =
           leave ? connection.unsubscribe(filter)
@@ -371,33 +376,61 @@ void begin_publishes(MqttStage& stage) {
   for (const Reader& reader : readers) stage.run(read(stage, reader));
 }
 
+struct Group {
+  enum class Sessions : std::uint8_t { kPersistent, kTransient, kBoth };
+
+  std::string name;
+  Sessions sessions = Sessions::kBoth;
+  QoS qos = QoS::at_least_once;
+  bool ordered = false;
+};
+
+/// The first member is never absent.
+void begin_group(MqttStage& stage, const Group& group, std::size_t size) {
+  Random& random = stage.random();
+  for (std::size_t i = 0; i < size; ++i) {
+    const bool lasts = group.sessions == Group::Sessions::kBoth
+                           ? i % 2 == 1
+                           : group.sessions == Group::Sessions::kPersistent;
+    stage.run(
+        read(stage, {.client = "w4-" + group.name + numbered("-", i),
+                     .filters = {(group.ordered ? "$oshare/" : "$share/") + group.name + "/w4/+"},
+                     .qos = group.qos,
+                     .expiry_s = lasts ? kLasting : 0,
+                     .v5 = !random.one_in(5),
+                     .absences = i > 0,
+                     .hangs = random.one_in(3),
+                     .receive_maximum = static_cast<std::uint16_t>(1U << random.below(7))}));
+  }
+}
+
+/// Three kinds of groups out of seven; the first one may be large. The queue of a fourth group ends
+/// and begins all the time.
 void begin_groups(MqttStage& stage) {
+  using enum Group::Sessions;
+  std::vector<std::string> topics = {"w4/0", "w4/1", "w4/2"};
+  if (stage.has_small_groups) topics = {"w4/"};
   for (std::size_t i = 0; i < 2; ++i) {
     stage.run(write(stage, {.client = numbered("w4-pub-", i),
-                            .topics = {"w4/0", "w4/1", "w4/2"},
-                            .qos = {1, 2},
-                            .expiry_s = i == 0 ? kLasting : 0}));
+                            .topics = topics,
+                            .qos = {0, 1, 1, 2, 2},
+                            .expiry_s = i == 0 ? kLasting : 0,
+                            .absences = stage.random().one_in(2),
+                            .burst = 4}));
   }
+  std::vector<Group> groups = {{"p", kPersistent},
+                               {"t", kTransient},
+                               {"m", kBoth},
+                               {"p2", kPersistent, QoS::exactly_once},
+                               {"m2", kBoth, QoS::exactly_once},
+                               {"o", kBoth, QoS::at_least_once, true},
+                               {"o2", kPersistent, QoS::exactly_once, true}};
   for (std::size_t i = 0; i < 3; ++i) {
-    const std::uint32_t mixed = i == 0 ? 0 : kLasting;
-    stage.run(read(stage, {.client = numbered("w4-p-", i),
-                           .filters = {"$share/p/w4/+"},
-                           .expiry_s = kLasting,
-                           .absences = i > 0}));
-    stage.run(read(stage, {.client = numbered("w4-t-", i),
-                           .filters = {"$share/t/w4/+"},
-                           .expiry_s = 0,
-                           .absences = i > 0}));
-    stage.run(read(stage, {.client = numbered("w4-m-", i),
-                           .filters = {"$share/m/w4/+"},
-                           .expiry_s = mixed,
-                           .absences = i > 0}));
+    std::swap(groups[i], groups[i + stage.random().below(groups.size() - i)]);
+    begin_group(stage, groups[i], i == 0 ? stage.group_size : 3);
   }
-  for (std::size_t i = 3; i < stage.group_size; ++i) {
-    stage.run(read(stage, {.client = numbered("w4-m-", i),
-                           .filters = {"$share/m/w4/+"},
-                           .expiry_s = i % 2 == 0 ? 0 : kLasting,
-                           .absences = true}));
+  for (std::size_t i = 0; i < 2; ++i) {
+    stage.run(live(stage, numbered("w4-short-", i), true, {"$share/short/w4/+"}));
   }
 }
 
@@ -488,7 +521,10 @@ void begin(MqttStage& stage, MqttLoad load) {
                                 .qos = {1, 2},
                                 .expiry_s = i == 0 ? kLasting : 0}));
       }
-      for (std::size_t i = 0; i < 4; ++i) stage.run(live(stage, i));
+      for (std::size_t i = 0; i < 4; ++i) {
+        stage.run(
+            live(stage, numbered("w6-", i), i != 0, {"w6/0", "w6/1", "w6/2", "w6/3", "w6/+"}));
+      }
       return;
     case MqttLoad::kPresence:
       watch("w7-watch", "w7/#", QoS::exactly_once);

@@ -29,7 +29,9 @@ class MqttStage {
   /// New publishes and absences end; connections are kept, and made again.
   bool paused = false;
   bool stopping = false;
-  std::size_t group_size = 3;  ///< of the shared group with members of both kinds
+  std::size_t group_size = 3;  ///< of one of the shared groups
+  /// Groups drop messages, so their topics are made to be traced: "w4/#".
+  bool has_small_groups = false;
 
   /// How long retained messages may take. In a cluster they wait until the node hears the others.
   Micros feed_time() const { return (cluster_.nodes.size() == 1 ? 1 : 10) * kSecond; }

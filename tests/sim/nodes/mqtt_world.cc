@@ -11,6 +11,7 @@
 #include "tests/chaos/checker/check.h"
 #include "tests/sim/engine/partitions.h"
 #include "tests/sim/engine/trace.h"
+#include "tests/sim/nodes/queue_checks.h"
 
 namespace skald::sim {
 namespace {
@@ -29,9 +30,9 @@ constexpr Micros kLeaderless = 3 * kSecond;
 /// channels have repeated what was lost.
 constexpr Micros kCaughtUp = 6 * kSecond;
 
-/// Off until groups have queues: messages of transient members are lost when their nodes lose
-/// their epochs (failing_cases.cc; with it on, `--world members --seed 562`).
-constexpr bool kLargeGroupsInSilences = false;
+// What is traced while messages may be dropped.
+constexpr std::string_view kOfSmallGroups = "w4/#";
+constexpr std::string_view kOfFullQueues = "w8/#";
 
 class MqttWorld {
  public:
@@ -46,7 +47,9 @@ class MqttWorld {
   Outcome run() {
     start_nodes();
     stage_.group_size = options_.group_size;
-    if (!options_.node.traced.empty()) begin_full_queues(stage_);
+    stage_.has_small_groups = options_.node.traced == kOfSmallGroups;
+    watch_queues();
+    if (options_.node.traced == kOfFullQueues) begin_full_queues(stage_);
     for (std::size_t i = 0; i < kMqttLoads; ++i) {
       if (options_.loads[i]) begin(stage_, static_cast<MqttLoad>(i));
     }
@@ -167,6 +170,11 @@ class MqttWorld {
     });
   }
 
+  void watch_queues() {
+    if (miscount_.empty()) miscount_ = miscount_of_queues(cluster_);
+    scheduler_.after(100 * kMillisecond, [this] { watch_queues(); });
+  }
+
   void silent_for(Micros duration) {
     silences_.push_back({scheduler_.now(), scheduler_.now() + duration + kCaughtUp});
   }
@@ -176,7 +184,8 @@ class MqttWorld {
     stage_.paused = true;
     cluster_.links.calm();
     // A loop remembers for a minute that a queue was long (mqtt/inbox/insert_throttle.h).
-    const Micros end = scheduler_.now() + (options_.node.traced.empty() ? 1 : 2) * kPatience;
+    const Micros end =
+        scheduler_.now() + (options_.node.traced == kOfFullQueues ? 2 : 1) * kPatience;
     std::string why;
     do {
       if (scheduler_.now() >= end + (reads() ? kReading : 0)) return {"liveness", why};
@@ -203,7 +212,7 @@ class MqttWorld {
       if (!connection->is_open())
         return "connection " + std::to_string(connection->number()) + " waits for CONNACK";
     }
-    return reads() ? "messages still come" : "";
+    return reads() ? "messages still come" : left_in_queues(cluster_, stage_.connections());
   }
 
   bool reads() const {
@@ -223,6 +232,7 @@ class MqttWorld {
   }
 
   Violation judge() {
+    if (!miscount_.empty()) return {"queues", miscount_};
     if (std::string fault = stage_.fault(); !fault.empty()) return {"a client's stream", fault};
     if (std::string left = left_of_epochs(); !left.empty()) return {"ended liveness epochs", left};
     if (std::string fault = stage_.offline("w7-watch"); !fault.empty()) return {"presence", fault};
@@ -262,6 +272,7 @@ class MqttWorld {
   MqttStage stage_;
   Operator operator_;
   std::vector<checker::Silence> silences_;
+  std::string miscount_;  // the first one
   Stats stats_;
   std::uint32_t kills_left_ = 0;
 };
@@ -277,6 +288,26 @@ void draw_cluster(Random& random, MqttOptions& options) {
   options.network.delay_spread = options.network.delay_min * random.between(1, 6);
   options.network.slow_per_mille = random.one_in(3) ? 5 : 0;
   options.network.reset_per_mille = 0;
+}
+
+/// From this seed on, groups are the only load.
+constexpr std::uint64_t kFirstSeedOfGroups = 20'000'000;
+
+void draw_groups(MqttOptions& options) {
+  bool& has_groups = options.loads[static_cast<std::size_t>(MqttLoad::kGroups)];
+  if (options.seed >= kFirstSeedOfGroups) {
+    options.loads = {};
+    has_groups = true;
+  }
+  if (!has_groups) return;
+  Random random(mix_seed(options.seed) ^ 0x9e0e);
+  if (random.one_in(2)) options.group_size = random.between(4, 60);
+  if (!random.one_in(3)) return;
+  options.node.traced = kOfSmallGroups;
+  config::MqttOptions& mqtt = options.node.config.mqtt;
+  mqtt.max_group_bytes = std::uint64_t{1} << random.between(10, 13);
+  if (options.seed < kFirstSeedOfGroups) return;  // other loads have readers that are slower
+  mqtt.slow_receiver_timeout_ms = static_cast<std::uint32_t>(random.between(100, 2000));
 }
 
 const char* const kLoadNames[] = {"publishes", "takeovers", "retained", "wills",
@@ -317,6 +348,7 @@ MqttOptions draw_mqtt_options(std::uint64_t seed, std::uint32_t nodes) {
   if (nodes > 1 && seed >= kFirstSkewedSeed && random.one_in(2)) {
     options.node.clock_skew = random.between(1, 500) * kMillisecond;
   }
+  draw_groups(options);
   return options;
 }
 
@@ -344,10 +376,9 @@ void change_members(MqttOptions& options) {
   options.node.work_time = random.one_in(2) ? 0 : random.between(10, 200);
   if (random.one_in(4)) options.slow_sync = random.between(20, 300) * kMillisecond;
   if (random.one_in(2)) options.group_size = random.between(4, 60);
-  if (options.pauses + options.partitions > 0 && !kLargeGroupsInSilences) options.group_size = 3;
-  if (!random.one_in(5)) return;
+  if (!random.one_in(5) || options.seed >= kFirstSeedOfGroups) return;
   options.loads = {};
-  options.node.traced = "w8/#";
+  options.node.traced = kOfFullQueues;
   config.mqtt.max_queued_messages = static_cast<std::uint32_t>(random.between(5, 100));
   config.mqtt.slow_receiver_timeout_ms = static_cast<std::uint32_t>(random.between(100, 2000));
 }

@@ -62,8 +62,7 @@ class Api:
         if body:
             parameters = {"body": body(**parameters)}
         answer = operation.sync_detailed(client=self.client, **parameters)
-        is_done = body or name == "may_stop"
-        kind = self.models.Done if is_done else getattr(self.models, name.title())
+        kind = self.models.Done if body else getattr(self.models, name.title().replace("_", ""))
         if answer.status_code != 200:
             kind = self.models.Error
         check(isinstance(answer.parsed, kind), f"{name}: {answer}")
@@ -119,6 +118,12 @@ def ask(api, node):
 def steer(api, cluster):
     """Each command. Healthy ranges have nothing to skip: the refusal is typed, too."""
     api.command("publish", topic="home/b", payload="more", qos=1)
+    api.command("declare", name="jobs", filter_="jobs", max_bytes=2 << 30)
+    api.command("publish", topic="jobs", payload="one", qos=1)
+    until(lambda: [one.waiting for one in api.call("queues").queues] == [1], "it is listed")
+    until(lambda: api.call("peek", name="jobs").messages, "its message")
+    for name in ("requeue", "purge", "undeclare"):
+        api.command(name, name="jobs")
     api.command("disconnect", id="reader")
     api.command("end", id="pager")
     api.command("log", level="info")

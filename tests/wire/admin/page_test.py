@@ -22,6 +22,7 @@ def fill(broker):
     away.exchange(subscribe(1, ("alarm/#", 1)), suback(1, 1))
     away.close()
     until(lambda: not broker.ask("client", id="pager")["client"][0]["connected"], "it is away")
+    equal(broker.command("declare", name="alarms", filter="alarm/#")[0], 200)
     publisher = broker.client("meter")
     for topic, text, retain in (("home/kitchen/temperature", "21.5 °C", True),
                                 ("home/cellar/temperature", HOSTILE, True),
@@ -71,6 +72,12 @@ def views(page, publisher, name):
     page.run("location.hash = '#/client?tenant=default&id=pager'")
     page.until("document.body.innerText.includes('kitchen: smoke')")
     keep(page, f"{name}-client")
+    page.run("location.hash = '#/queues'")
+    page.until("document.body.innerText.includes('0/s')")
+    keep(page, f"{name}-queues")
+    page.run("document.querySelector('tbody a').click()")
+    page.until("document.body.innerText.includes('kitchen: smoke')")
+    keep(page, f"{name}-queue")
     page.run("location.hash = '#/ranges'")
     page.until("document.querySelector('.keys button')")
     page.run("document.querySelectorAll('.keys button')[3].click()")
@@ -131,6 +138,14 @@ def test_by_keyboard_alone():
         tab_to(page, "(e) => e.textContent === 'Disconnect' && e.closest('dialog')")
         page.press("Enter")
         until(lambda: not broker.ask("client", id="sensor-cellar")["client"], "it is disconnected")
+        page.run("location.hash = '#/queues?name=alarms'")
+        page.until("document.body.innerText.includes('1 waiting')")
+        tab_to(page, "(e) => e.textContent === 'Purge'")
+        page.press("Enter")
+        page.until("document.querySelector('dialog').open")
+        tab_to(page, "(e) => e.textContent === 'Purge' && e.closest('dialog')")
+        page.press("Enter")
+        page.until("document.body.innerText.includes('1 purged')")
 
 
 @OWN

@@ -38,7 +38,7 @@ def test_the_role_read_sees_no_payload():
 @OWN
 def test_a_stream_joins_no_group():
     with Served() as broker:
-        for pattern in ("$share/workers/a", "$oshare/workers/a"):
+        for pattern in ("$share/workers/a", "$oshare/workers/a", "$queue/workers"):
             equal(Stream(broker, pattern, broker.token).status, 400, pattern)
 
 

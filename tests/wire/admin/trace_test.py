@@ -166,11 +166,9 @@ def test_dead_member():
         away(broker, "dead", "$share/workers/jobs")
         writer = broker.client("writer")
         with traced(data, "topic", "jobs") as trace:
-            def waits_for_the_dead():
-                sends(writer, "jobs")
-                return trace.find("queued", "member of the group workers, all of which are away",
-                                  client="dead")
-            until(waits_for_the_dead, "the group has nobody else")
+            sends(writer, "jobs")
+            trace.tells("queued", "for the queue $share/workers/jobs")
+            until(lambda: "while it is away" in ctl(data, "route", "jobs"), "the member is away")
 
 
 @OWN

@@ -302,8 +302,8 @@ def test_13_malformed_filters(broker):
     """0x8F (0x80) for each, and nothing is subscribed; an empty one ends the connection."""
     client, old = broker.client(), broker.client("", 4)
     for name in ("a/#/b", "a+", "+a", "#/", "##", "++", "a/b#", "$share//x", "$share/", "$share/g",
-                 "$share/+/x", "$share/#/x", "$share/g/", "$share/g/a/#/b", "$oshare/g/x",
-                 "$share/g/a+"):
+                 "$share/+/x", "$share/#/x", "$share/g/", "$share/g/a/#/b", "$oshare/g",
+                 "$share/g/a+", "$oshare//x", "$queue/", "$queue/+", "$queue/q/"):
         client.exchange(subscribe(1, name), suback(1, 0x8F))
         old.exchange(subscribe(1, name, version=4), suback(1, 0x80, version=4))
         equal(client.ask(unsubscribe(2, name)).codes, [0x8F], name)

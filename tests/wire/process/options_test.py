@@ -44,8 +44,8 @@ UNUSED = (
     ("pair --count 1 --topic a", "--duration 1", "--warmup 1", "--topics 2"),
     ("pub", "--subscribers 1", "--filter a", "--sub-qos 1"),
     ("sub --filter a", "--publishers 1", "--topic a", "--retain", "--more-filters 1", "--rate 1",
-     "--burst 1", "--count 1", "--drain 1", "--linger 1"),
-    ("conn", "--topics 2", "--qos 1", "--size 64", "--run-id 1"),
+     "--burst 1", "--drain 1", "--linger 1"),
+    ("conn", "--topics 2", "--qos 1", "--size 64", "--run-id 1", "--count 1"),
 )
 # Options that take effect whenever they are given. `console` has those of `ctl`.
 ALWAYS = {
@@ -54,7 +54,8 @@ ALWAYS = {
     "cert": "--dir",
     "token": "--role",
     "import": "--data",
-    "ctl": "--json --tenant --address --seconds --qos --retain --yes",
+    "ctl": "--json --tenant --address --seconds --qos --retain --yes --rates --ordered "
+           "--max-bytes --max-age-s --when-full --max-deliveries --dead-letters",
     "bench": "--host --port --mqtt-version --source --prefix --clean-start --keep-alive --no-delay "
              "--connect-rate --connect-burst --connect-timeout --threads --broker-pid --json "
              "--quiet",

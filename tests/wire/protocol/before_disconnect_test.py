@@ -31,13 +31,14 @@ def drain(client):
         pass
 
 
-def waiting(client):
+def waiting(client, least=0):
     """What comes to a client that takes it, until each PUBREC has its PUBREL and two pings in a
-    row are answered alone."""
+    row are answered alone. `least`: so many are awaited; those of groups come after a commit."""
     payloads, alone, unreleased = [], 0, set()
     deadline = time.monotonic() + PATIENCE
-    while alone < 2 or unreleased:
-        check(time.monotonic() < deadline or alone < 2, f"no PUBREL for {unreleased}")
+    while alone < 2 or unreleased or len(payloads) < least:
+        check(time.monotonic() < deadline or alone < 2,
+              f"{len(payloads)} of {least} have come; no PUBREL for {unreleased}")
         got, alone = client.ask(PINGREQ), alone + 1
         while got.type != 13:
             if got.type == 3:
@@ -87,7 +88,7 @@ def test_subscribe_and_disconnect(broker):
                 send(broker, topic + "/s", 1, "shared")
                 send(broker, topic + "/2", 2, "two")
                 client = durable(broker, "parts", version, present=1)
-                equal(sorted(waiting(client)),
+                equal(sorted(waiting(client, 3 if i % 3 else 2)),
                       ["one", "shared", "two"] if i % 3 else ["one", "shared"], f"{how} {i}")
                 leave(client)
 
@@ -156,7 +157,7 @@ def test_changes_of_one_filter_in_one_write(broker):
                     settle(broker, "chain", version)
                     send(broker, "chain/f", 1, "waits")
                     client = durable(broker, "chain", version, present=1)
-                    equal(waiting(client), ["waits"])
+                    equal(waiting(client, 1), ["waits"])
                 leave(client)
 
 
@@ -210,7 +211,7 @@ def test_last_words_and_kill():
             for topic in ("killed/old", "killed/new", "killed/s"):
                 send(broker, topic, 1, topic)
             client = durable(broker, name, version, present=1)
-            equal(sorted(waiting(client)), ["killed/new", "killed/s"])
+            equal(sorted(waiting(client, 2)), ["killed/new", "killed/s"])
             equal(retained_now(broker, "killed/kept"), {"killed/kept": b"by %d" % version})
             leave(client)
             clear(broker, name)

@@ -309,7 +309,7 @@ def test_suback_grants_what_was_asked(broker):
 
 def test_suback_refuses_invalid_filters(broker):
     filters = ["a/#/b", "a+", "#a", "a/b#", "+a/b", "$share//x", "$share/g", "$share/+/x",
-               "$share/g#/x", "$share/g/", "$oshare/g/x"]
+               "$share/g#/x", "$share/g/", "$oshare/g", "$queue/undeclared"]
     for version in VERSIONS:
         refused = 0x8F if version == 5 else 0x80
         client = broker.client("", version)

@@ -201,9 +201,9 @@ def test_burst_of_large_messages():
 
 @OWN
 def test_burst_at_a_group():
-    """One member, whose queue is full: no other has room, so its publishers wait."""
+    """Far more than the queue of the group holds: its publishers wait."""
     for qos in (1, 2):
-        with Node(2, env=LIMIT) as broker:
+        with Node(2, env={**LIMIT, "mqtt.max_group_bytes": 16_384}) as broker:
             client = broker.client("reader", 5, clean=False,
                                    properties=prop(0x11, 600) + prop(0x21, 50))
             client.exchange(subscribe(1, ("$share/g/burst", qos)), suback(1, qos))

@@ -8,7 +8,7 @@ from tests.wire.protocol.before_disconnect_test import waiting
 from tests.wire.retained.helpers import retained_now
 from tests.wire.sessions.durable_test import clear, durable, leave, send
 from tests.wire.tenants.helpers import Lasting
-from tools.testbed import Client, Node, check, equal
+from tools.testbed import Client, Node, check, equal, until
 from tools.testbed.packets import connect, puback, publish, pubrel, suback, subscribe
 
 BOTH = brokers(1, 4)
@@ -141,7 +141,7 @@ def group_loses_nothing(broker, taken_over):
     payloads = [str(i) for i in range(6)]
     send(broker, "jobs", 1, *payloads)
     keeper = durable(broker, "keeper", present=1)
-    equal(sorted(waiting(keeper)), payloads, f"taken over: {taken_over}")
+    equal(sorted(waiting(keeper, len(payloads))), payloads, f"taken over: {taken_over}")
     keeper.close()
 
 
@@ -184,8 +184,14 @@ def test_group_and_kill(rounds=8, burst=60):
                 else:
                     del jobs[got.packet_id]
             seen = []
-            for i in range(2):
-                member = durable(broker, f"m{i}", 4, present=1)
+            back = [durable(broker, f"m{i}", 4, present=1) for i in range(2)]
+
+            def all_have_come():
+                for member in back:
+                    seen.extend(waiting(member))
+                return len(seen) >= burst
+            until(all_have_come, "all jobs")
+            for member in back:
                 seen += waiting(member)
                 leave(member)
             equal(sorted(seen), sorted(f"{turn}.{k}" for k in range(1, burst + 1)))

@@ -1,4 +1,5 @@
 """`skald ctl backup` of a cluster under load, and `skald node --restore` of what it has written."""
+import contextlib
 import os
 import stat
 import sys
@@ -9,8 +10,10 @@ from tests.wire.cluster.cluster_test import READY, cluster_id, with_defaults
 from tests.wire.cluster.cross_node_delivery_test import acked, finish
 from tests.wire.harness import brokers, folder, main, memory
 from tests.wire.process.node_test import run
-from tools.testbed import Node, check, equal, until
-from tools.testbed.packets import prop, subscribe
+from tests.wire.storage.old_data.groups import take
+from tools.testbed import Node, WireError, check, equal, until
+from tools.testbed.node import NodeConfig
+from tools.testbed.packets import prop, puback, subscribe
 
 OWN = brokers(None)
 EXPIRY = prop(0x11, 3600)
@@ -132,6 +135,67 @@ def test_a_node_alone():
         with Node(arguments=("--port", "0", "--data", copy, "--restore", file)) as broker:
             for client in (session(broker, "away"), broker.subscriber(("a", 1))):
                 equal(len(client.next().payload), 3_000_000, "payload")
+
+
+@OWN
+def test_waiting_and_claimed_messages_of_a_group_are_restored():
+    with folder() as place:
+        data, copy, file = (os.path.join(place, name) for name in ("data", "copy", "backup"))
+        options = {"clean": False, "properties": EXPIRY + prop(0x21, 2)}
+        with Node(arguments=("--port", "0", "--data", data)) as broker:
+            member = broker.client("member", **options)
+            equal(member.ask(subscribe(1, ("$share/group/job", 2))).codes, [2], "SUBACK")
+            for number in range(10):
+                acked(broker.client(), "job", str(number), 1 + number % 2)
+            equal({member.next().qos, member.next().qos}, {1, 2}, "two are claimed")
+            ctl(data, "backup", file)
+        with Node(arguments=("--port", "0", "--data", copy, "--restore", file)) as broker:
+            acked(broker.client(), "job", "10")
+            got = take(broker.client("member", **options), 11)
+            equal(sorted(map(int, got)), list(range(11)), "jobs")
+
+
+QUEUES = """
+[[queue]]
+name = "jobs"
+filter = "load/#"
+max_deliveries = 1
+dead_letters = "dead"
+[[queue]]
+name = "dead"
+filter = "none"
+"""
+
+
+def reject_all(worker):
+    with contextlib.suppress(WireError):  # until the node is killed
+        while True:
+            worker.send(puback(worker.next().packet_id, 0x80))
+
+
+@OWN
+def test_dead_letters_on_their_way_are_restored():
+    with folder() as place:
+        config, file = NodeConfig(place, 1), os.path.join(place, "backup")
+        config.write(preamble=QUEUES)
+        broker = Node(arguments=("--config", config.path))
+        worker = threading.Thread(target=reject_all, args=[broker.subscriber(("$queue/jobs", 1))])
+        worker.start()
+        watcher, load = broker.subscriber(("$queue/dead", 1)), Load([broker])
+        try:
+            watcher.next()  # dead letters have begun to move
+            missing = set(range(load.acked[0]))
+            ctl(config.data, "backup", file)
+        finally:
+            load.stop()
+            broker.kill()
+            worker.join()
+        with Node(arguments=("--port", "0", "--data", place + "/new", "--restore", file)) as broker:
+            client = broker.subscriber(("$queue/jobs", 1), ("$queue/dead", 1))
+            while missing:
+                packet = client.next()
+                finish(client, packet)
+                missing.discard(int(packet.payload))
 
 
 def refused(file, data):

@@ -74,7 +74,7 @@ def test_one_message_of_any_size_that_is_configured():
 
 
 @OWN
-@memory(300)
+@memory(500)  # 10 MB of filters; each record and each route of a group has the filter in its key
 def test_many_long_filters_end_at_once():
     """Their routes are taken away: of a group's member, of a session that ends, of the node."""
     with Node() as broker:

@@ -1,5 +1,6 @@
 """A data directory of the last Skald without clusters opens with all that it holds, and grows to
-three nodes. `old_data/make.py` has filled it; `old_data/contents.json` says with what."""
+three nodes. `old_data/make.py` has filled it; `old_data/contents.json` says with what.
+The groups of a directory or backup from before there were queues go on (`old_data/groups.py`)."""
 import json
 import os
 import sys
@@ -7,8 +8,9 @@ import tarfile
 
 from tests.wire.auth.auth_test import user
 from tests.wire.cluster.cluster_test import READY, with_defaults
-from tests.wire.harness import brokers, main, memory
-from tools.testbed import check, elapse, equal, until
+from tests.wire.harness import brokers, folder, main, memory
+from tests.wire.storage.old_data import groups
+from tools.testbed import Node, check, elapse, equal, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, block, prop, puback, pubcomp, publish, pubrec,
                                    pubrel, read_properties)
 
@@ -138,17 +140,20 @@ def subscriptions_hold(account, clients):
 
 
 def jobs_are_there(account):
-    """Those of a shared group, whichever of its members has them."""
+    """Those of a shared group, whichever of its members has them; and one that comes before any
+    member has returned."""
+    account.client().exchange(publish("job/new", "new", 1, 1), puback(1))
+    jobs = [*account.contents["jobs"], "new"]
     members, got = [account.resumed(name) for name in ("crew 1", "crew 2")], []
     def ready():
         return [one for one in members if one.data or one.readable(0)]
-    while len(got) < len(account.contents["jobs"]):
+    while len(got) < len(jobs):
         until(ready, "the next job")
         client = ready()[0]
         packet = client.next()
         got.append(packet.payload.decode())
         answer(client, packet)
-    equal(sorted(got), sorted(account.contents["jobs"]), "jobs")
+    equal(sorted(got), sorted(jobs), "jobs")
     for client in members:
         quiet(client, "jobs")
         client.close()
@@ -201,6 +206,29 @@ def test_old_data_grows_to_three_nodes():
         until(lambda: all(cluster.readyz(index)[0] == 200 for index in (1, 2)), "ready", READY)
         all_is_there(cluster.nodes[1:])
         cluster.stop()
+
+
+def open_groups(restores):
+    with folder() as place:
+        with tarfile.open(os.path.join(OLD, "groups.tar.xz")) as archive:
+            archive.extractall(place)
+        arguments = ("--port", "0", "--data", os.path.join(place, "new" if restores else "data"))
+        first = ("--restore", os.path.join(place, "backup")) if restores else ()
+        node = Node(arguments=arguments + first)
+        groups.publish_new(node)
+        node.kill()
+        with Node(arguments=arguments) as node:
+            groups.all_is_there(node)
+
+
+@OWN
+def test_groups_from_before_queues_open():
+    open_groups(restores=False)
+
+
+@OWN
+def test_groups_from_before_queues_are_restored():
+    open_groups(restores=True)
 
 
 if __name__ == "__main__":

@@ -266,7 +266,9 @@ def test_names_that_look_alike():
         broker.kill()
         for tenant, client_id, name in each():
             one = broker.resumes(f"{tenant}/u/{tenant}", client_id, 1)
-            equal(got_by(one, 3), [name, name, tenant.encode()], f"{tenant} {client_id!r}")
+            got = got_by(one, 3)  # the group's message has no place in the session's order
+            check(got in ([name, name, tenant.encode()], [name, tenant.encode(), name]),
+                  f"{tenant} {client_id!r}: {got}")
             one.close()
         for tenant in TENANTS:
             late = broker.user(f"{tenant}/u/{tenant}", "late")

@@ -1,0 +1,242 @@
+#include "actors/store/queue_survey.h"
+
+#include <algorithm>
+#include <set>
+#include <tuple>
+
+#include "actors/loop/loop_survey.h"
+#include "config/base/hex.h"
+#include "config/base/utf8.h"
+#include "config/queues.h"
+#include "mqtt/publication_codec.h"
+#include "mqtt/queue/names.h"
+#include "mqtt/share/chooser.h"
+#include "mqtt/stores/inbox_replica.h"
+
+namespace skald::actors {
+
+namespace {
+
+constexpr std::size_t kQueuesAtOnce = 200;
+constexpr std::size_t kPeekBytes = 4 << 20;
+/// By queue::Stage.
+constexpr const char* kStageWords[] = {"connected",
+                                       "has unsubscribed",
+                                       "its node is gone",
+                                       "QoS 2 messages go to its session",
+                                       "dead letters go to their queue",
+                                       "dead letters go back"};
+
+/// Valid until the store's next command.
+struct LedQueue {
+  host::Replica* replica;
+  const std::string* tenant;
+  const queue::Queue* state;
+
+  bool is_declared() const { return state->header().route.declared; }
+  topic::Filter parsed() const { return topic::parse_filter(state->id()); }
+  std::string_view name() const {
+    return is_declared() ? parsed().group : std::string_view(state->id());
+  }
+};
+
+/// Returns the next `resume`: the id of a range, and the prefix of the last queue seen there.
+std::string each_queue(host::Store& store, const std::string& resume,
+                       absl::FunctionRef<void(const LedQueue&)> visit,
+                       std::size_t left = kQueuesAtOnce) {
+  for (const auto& entry : store.replicas()) {
+    host::Replica& replica = *entry.second;
+    const std::string number = hex_id(entry.first.value);
+    const bool goes_on = resume.starts_with(number);
+    if (!goes_on && number < resume) continue;
+    if (!replica.has_machine() || !replica.range().leads_up_to_date()) continue;
+    std::string_view last = goes_on ? std::string_view(resume).substr(number.size()) : "";
+    stores::inbox_of(replica.range())
+        .queues()
+        .visit(last, [&](const std::string& tenant, const queue::Queue& one) {
+          visit({&replica, &tenant, &one});
+          last = one.prefix();
+          return --left > 0;
+        });
+    if (left == 0) return number + std::string(last);
+  }
+  return {};
+}
+
+admin::QueueSeen describe_queue(host::Store& store, const LedQueue& one) {
+  const queue::Settings& settings = one.state->header().settings;
+  const queue::Backlog& backlog = one.state->backlog();
+  admin::QueueSeen seen{
+      .tenant = *one.tenant,
+      .name = std::string(one.name()),
+      .filter = std::string(one.parsed().filter),
+      .node = store.node(),
+      .declared = one.is_declared(),
+      .ordered = settings.ordered,
+      .max_bytes = settings.max_bytes,
+      .max_age_s = settings.max_age_s,
+      .when_full = std::string(config::kWhenFull[static_cast<std::size_t>(settings.when_full)]),
+      .max_deliveries = settings.max_deliveries,
+      .dead_letters = settings.dead_letters,
+      .waiting = backlog.waiting(),
+      .claimed = backlog.segments().present() - backlog.waiting(),
+      .bytes = backlog.segments().bytes(),
+      .counts = counts_of(one.state->header().counters),
+      .dropped = drops_of(one.state->header().counters)};
+  queue::Offset oldest = backlog.oldest().value_or(UINT64_MAX);
+  for (const auto& [id, consumer] : one.state->consumers()) {
+    if (consumer.stage == queue::Stage::active) ++seen.consumers;
+    for (const queue::Claim& claim : consumer.claims) oldest = std::min(oldest, claim.offset);
+  }
+  if (oldest == UINT64_MAX) return seen;
+  const std::uint64_t now_ms = store.wall_ms();
+  seen.oldest_age_s = (now_ms - std::min(now_ms, backlog.segments().appended_ms(oldest))) / 1000;
+  return seen;
+}
+
+/// The client ids of persistent members that take no messages now.
+std::vector<std::string> away_members(const queue::Queue& state) {
+  std::set<std::string> connected;
+  for (const auto& [id, consumer] : state.consumers()) {
+    if (consumer.stage == queue::Stage::active) connected.insert(queue::rest_of(consumer.member));
+  }
+  std::vector<std::string> away;
+  for (const auto& [rest, incarnation] : state.members()) {
+    if (!connected.contains(rest)) away.push_back(rest.substr(1));
+  }
+  return away;
+}
+
+std::vector<admin::ConsumerSeen> consumers_of(const queue::Queue& state) {
+  std::vector<admin::ConsumerSeen> all;
+  for (const auto& [id, one] : state.consumers()) {
+    all.push_back({one.member.client_id, kStageWords[static_cast<std::size_t>(one.stage)],
+                   id.epoch.node, static_cast<std::uint64_t>(one.qos), one.claims.size(),
+                   one.credit});
+  }
+  std::ranges::stable_sort(all, std::greater(), &admin::ConsumerSeen::claims);
+  for (std::string& client : away_members(state)) all.push_back({std::move(client), "away"});
+  if (all.size() > admin::kRowsMax) all.resize(admin::kRowsMax);
+  return all;
+}
+
+std::vector<admin::QueuedMessage> first_messages(const LedQueue& one, std::size_t most) {
+  const queue::Backlog& backlog = one.state->backlog();
+  std::vector<queue::Offset> offsets = backlog.segments().first_fresh(most);
+  offsets.insert(offsets.begin(), backlog.returned().begin(), backlog.returned().end());
+  queue::BlockReader blocks = static_cast<stores::InboxReplica*>(one.replica)->blocks();
+  std::vector<admin::QueuedMessage> rows;
+  std::size_t bytes = 0;
+  for (const queue::Offset offset : offsets) {
+    if (rows.size() == most || bytes >= kPeekBytes) break;
+    Reader reader(blocks.message(*one.state, offset));
+    const mqtt::PublicationRef message = mqtt::read_publication(reader);
+    if (!message) break;
+    bytes += message->size_bytes();
+    admin::QueuedMessage& row = rows.emplace_back();
+    row.seq = offset + 1;
+    row.qos = static_cast<std::uint64_t>(message->info().qos);
+    describe(*message, row);
+  }
+  return rows;
+}
+
+/// Metrics need no token, so they show no topics: a hash stands for the filter of a group.
+std::string label_of(const LedQueue& one) {
+  if (one.is_declared()) return std::string(one.name());
+  const std::string& id = one.state->id();
+  return id.substr(0, id.find('/') + 1)
+      .append(whole_characters(one.parsed().group, config::kMaxQueueNameBytes))
+      .append("/")
+      .append(hex_id(share::hash_of(*one.tenant, id)));
+}
+
+}  // namespace
+
+admin::Part part(host::Store& store, const admin::ListQueues& question, const std::string& resume) {
+  using Key = std::pair<std::string_view, std::string_view>;
+  admin::Queues found;
+  std::string next = each_queue(store, resume, [&](const LedQueue& one) {
+    const bool is_asked = (question.tenant.empty() || *one.tenant == question.tenant) &&
+                          one.name().starts_with(question.prefix) &&
+                          Key(*one.tenant, one.name()) > Key(question.after_tenant, question.after);
+    if (is_asked) found.queues.push_back(describe_queue(store, one));
+  });
+  return {std::move(found), std::move(next)};
+}
+
+admin::Part part(host::Store& store, const admin::PeekQueue& question, const std::string& resume) {
+  admin::QueueDetail found;
+  std::string next = each_queue(store, resume, [&](const LedQueue& one) {
+    if (*one.tenant != question.tenant ||
+        (one.name() != question.name && one.state->id() != queue::id_of(question.name) &&
+         queue::alias_of(one.name()) != question.name))
+      return;
+    found.queue = {describe_queue(store, one)};
+    found.consumers = consumers_of(*one.state);
+    found.messages = first_messages(one, admin::rows_of(question.limit));
+    found.more = found.messages.size() < found.queue.front().waiting;
+  });
+  if (!found.queue.empty()) next.clear();
+  return {std::move(found), std::move(next)};
+}
+
+admin::Part part(host::Store& store, const admin::ShowRoute& question, const std::string& resume) {
+  admin::Route found;
+  std::string next = each_queue(store, resume, [&](const LedQueue& one) {
+    const topic::Filter parsed = one.parsed();
+    if (found.more || *one.tenant != question.tenant ||
+        !topic::matches(parsed.filter, question.topic))
+      return;
+    const auto add_row = [&](const std::string& client, const char* way, NodeId at,
+                             codec::QoS qos) {
+      found.more |= found.receivers.size() == admin::rows_of(question.limit);
+      if (found.more) return;
+      found.receivers.push_back({client, std::string(parsed.filter), std::string(parsed.group), way,
+                                 at, static_cast<std::uint64_t>(qos), false});
+    };
+    const bool is_oshare = one.state->id().starts_with(topic::kOrderedShare);
+    add_row({},
+            one.is_declared() ? "into the declared queue"
+            : is_oshare       ? "into the group's ordered queue"
+                              : "into the group's queue, except QoS 0",
+            store.node(), codec::QoS::exactly_once);
+    for (const auto& [id, consumer] : one.state->consumers()) {
+      // The other members have routes for QoS 0, and their loops list them.
+      if (consumer.stage == queue::Stage::active && (is_oshare || consumer.member.by_name)) {
+        add_row(consumer.member.client_id, "connected", id.epoch.node, consumer.qos);
+      }
+    }
+    for (const std::string& client : away_members(*one.state)) {
+      add_row(client, "not while it is away", {}, codec::QoS::at_most_once);
+    }
+  });
+  return {std::move(found), std::move(next)};
+}
+
+QueuesReport report_queues(host::Store& store) {
+  QueuesReport report;
+  for (const auto& [id, replica] : store.replicas()) {
+    if (!replica->has_machine()) continue;
+    const queue::Machine& machine = stores::inbox_of(replica->range()).queues();
+    for (const auto& [tenant, usage] : machine.usages()) add(report.tenants[tenant], usage);
+    report.remembered += machine.recent().size();
+    report.forgotten += machine.recent().forgotten();
+  }
+  std::vector<LedQueue> led;
+  each_queue(
+      store, {}, [&](const LedQueue& one) { led.push_back(one); }, SIZE_MAX);
+  const auto end =
+      led.begin() + static_cast<std::ptrdiff_t>(std::min(led.size(), QueuesReport::kListedMax));
+  std::ranges::nth_element(led, end, std::greater(), [](const LedQueue& one) {
+    return std::tuple(one.is_declared(), one.state->backlog().segments().bytes(),
+                      one.state->header().birth);
+  });
+  for (auto one = led.begin(); one != end; ++one) {
+    report.listed.emplace_back(describe_queue(store, *one)).name = label_of(*one);
+  }
+  report.not_listed = led.size() - report.listed.size();
+  return report;
+}
+
+}  // namespace skald::actors

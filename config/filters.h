@@ -1,0 +1,29 @@
+// The check of topic filters in the configuration. Pure.
+#pragma once
+
+#include <algorithm>
+#include <string>
+#include <string_view>
+
+namespace skald::config {
+
+/// Empty: it is a topic filter.
+inline std::string filter_problem(const std::string& filter) {
+  constexpr std::size_t kMaxFilterBytes = 65'535;
+  if (filter.empty()) return "names no topic";
+  if (filter.size() > kMaxFilterBytes) return "is too long";
+  if (filter.starts_with("$share/") || filter.starts_with("$oshare/") ||
+      filter.starts_with("$queue/"))
+    return "cannot be a shared subscription";
+  for (std::size_t begin = 0; begin <= filter.size();) {
+    const std::size_t end = std::min(filter.find('/', begin), filter.size());
+    const std::string_view level = std::string_view(filter).substr(begin, end - begin);
+    const bool wild = level.find_first_of("+#") != std::string_view::npos;
+    if (wild && level.size() > 1) return "has + or # beside other characters in a level";
+    if (level == "#" && end != filter.size()) return "has # before its end";
+    begin = end + 1;
+  }
+  return {};
+}
+
+}  // namespace skald::config

@@ -1,0 +1,107 @@
+#include "config/queues.h"
+
+#include <algorithm>
+
+#include "config/accounts.h"
+#include "config/base/utf8.h"
+#include "config/filters.h"
+#include "config/limits.h"
+
+namespace skald::config {
+namespace {
+
+std::string queue_filter_problem(const std::string& filter) {
+  if (filter.size() > kMaxQueueFilterBytes) return "is too long";
+  if (filter.starts_with("$SYS")) return "cannot be under $SYS, whose values are never queued";
+  if (std::ranges::count(filter, '/') >= std::ptrdiff_t{kMaxTopicLevels})
+    return "has too many levels";
+  for (std::string_view rest = filter; !rest.empty();) {
+    const Character next = character_at(rest);
+    if (next.size == 0 || steers_display(next.code))
+      return "must be UTF-8 without control characters";
+    rest.remove_prefix(next.size);
+  }
+  return filter_problem(filter);
+}
+
+/// The first one in the tenant of `beside` whose `field` is `name`; null: there is none.
+const QueueOptions* find_queue(const Options& options, const QueueOptions& beside,
+                               const std::string& name,
+                               std::string QueueOptions::*field = &QueueOptions::name) {
+  const auto found = std::ranges::find_if(options.queues, [&](const QueueOptions& one) {
+    return one.*field == name && tenant_of(one) == tenant_of(beside);
+  });
+  return found == options.queues.end() ? nullptr : &*found;
+}
+
+bool leads_back(const Options& options, const QueueOptions& queue) {
+  const QueueOptions* next = &queue;
+  for (std::size_t left = options.queues.size(); left > 0 && next != nullptr; --left) {
+    next = find_queue(options, queue, next->dead_letters);
+    if (next == &queue) return true;
+  }
+  return false;
+}
+
+bool is_above_total(const Options& options, const QueueOptions& queue) {
+  const auto tenant = std::ranges::find(options.tenants, tenant_of(queue), &TenantOptions::name);
+  if (tenant == options.tenants.end() || !tenant->settings.is_set(TenantKey::total_queues))
+    return false;
+  return std::ranges::count(options.queues.data(), &queue, tenant_of(queue), tenant_of) >=
+         tenant->settings.get(TenantKey::total_queues);
+}
+
+}  // namespace
+
+std::string_view tenant_of(const QueueOptions& queue) {
+  return queue.tenant.empty() ? "default" : std::string_view(queue.tenant);
+}
+
+std::string filter_of(const QueueOptions& queue) {
+  return queue.filter.empty() ? std::string(kDeadLetters) + queue.name : queue.filter;
+}
+
+std::optional<QueueFault> fault_of(const QueueOptions& queue) {
+  if (!is_tenant_key(queue.name) || queue.name.size() > kMaxQueueNameBytes) {
+    return QueueFault{"name", "must have 1 to 64 letters, digits, _, - and ."};
+  }
+  if (std::string problem = queue_filter_problem(filter_of(queue)); !problem.empty()) {
+    return QueueFault{"filter", std::move(problem)};
+  }
+  if (queue.max_bytes < kMinQueueBytes || queue.max_bytes > kMaxQueueBytes) {
+    return QueueFault{"max_bytes", "must be from 1024 to 8589934592 (8 GiB)"};
+  }
+  if (queue.dead_letters == queue.name) return QueueFault{"dead_letters", "must be another queue"};
+  if (!queue.dead_letters.empty() && queue.max_deliveries == 0) {
+    return QueueFault{"dead_letters", "needs max_deliveries"};
+  }
+  return std::nullopt;
+}
+
+std::optional<QueueFault> fault_in_file(const Options& options, std::size_t index) {
+  const QueueOptions& queue = options.queues[index];
+  if (auto fault = fault_of(queue)) return fault;
+  if (!is_tenant_key(tenant_of(queue))) {
+    return QueueFault{"tenant", "must be a tenant's name: letters, digits, _, - and ."};
+  }
+  if (find_queue(options, queue, queue.name) != &queue) {
+    return QueueFault{"name", "another queue of the tenant has this name"};
+  }
+  if (is_above_total(options, queue)) {
+    return QueueFault{"tenant", "has more queues than its TotalQueues allows"};
+  }
+  if (queue.filter.empty() &&
+      find_queue(options, queue, queue.name, &QueueOptions::dead_letters) == nullptr) {
+    return QueueFault{"filter",
+                      "is missing; only a queue that is named in dead_letters needs none"};
+  }
+  if (queue.dead_letters.empty()) return std::nullopt;
+  if (find_queue(options, queue, queue.dead_letters) == nullptr) {
+    return QueueFault{"dead_letters", "no [[queue]] of the same tenant has this name"};
+  }
+  if (leads_back(options, queue))
+    return QueueFault{"dead_letters", "leads in a circle back to this queue"};
+  return std::nullopt;
+}
+
+}  // namespace skald::config

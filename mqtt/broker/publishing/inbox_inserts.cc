@@ -1,0 +1,178 @@
+#include "mqtt/broker/publishing/inbox_inserts.h"
+
+#include <algorithm>
+#include <iterator>
+
+#include "mqtt/broker/guards.h"
+
+namespace skald::broker {
+
+using codec::ReasonCode;
+using trace::What;
+
+namespace {
+
+std::vector<inbox::Insert::Target> targets_of(const dispatch::InboxDelivery& delivery) {
+  std::vector<inbox::Insert::Target> targets;
+  const std::string tenant(delivery.publication->tenant());
+  delivery.for_each([&](const dispatch::InboxTarget& one) {
+    inbox::Insert::Target& target = targets.emplace_back();
+    target.name = {tenant, std::string(one.client_id)};
+    target.route = one.route;
+    target.qos = one.qos;
+    target.retain = one.retain;
+    target.subscription_ids.assign(one.subscription_ids.begin(), one.subscription_ids.end());
+  });
+  return targets;
+}
+
+void count_if_full(LoopState& loop, const inbox::Completion::Failure& failure) {
+  if (failure.result != inbox::Result::full) return;
+  ++loop.stats.of(failure.target.name.tenant).dropped_inbox_full;
+  loop.workspace.most_affected.add(failure.target.name.tenant, failure.target.name.client_id);
+}
+
+}  // namespace
+
+// -- to the inboxes
+
+void InboxInserts::send(const Outgoing& outgoing) {
+  send_rest();  // QoS 0 that was published before comes first
+  std::vector<dispatch::InboxDelivery>& inserts = loop_.dispatch.inserts();
+  if (inserts.empty()) return;
+  InsertWait wait;
+  if (SKALD_GUARD(Guard::kAckStored)) parts_.open.await(wait.publish = outgoing.publish);
+  const std::uint64_t token = parts_.inbox.wait_for(wait);
+  deadlines_.emplace_back(loop_.now_ms + kPatienceMs, token);
+  const session::Limits& limits = parts_.limits.of(outgoing.publication.tenant);
+  const inbox::Client::Manner manner{
+      .once = outgoing.once,
+      .done_below = outgoing.done_below,
+      .only_passing = loop_.queues_full,
+      .queue = {limits.max_queued_messages, limits.max_queued_bytes}};
+  for (const dispatch::InboxDelivery& insert : inserts) {
+    if (loop_.is_traced()) [[unlikely]] {
+      trace_targets(insert, true);
+      traced_[token] = insert.publication;
+    }
+    insert_one(insert, manner, targets_of(insert), token);
+  }
+  inserts.clear();
+  // While it waits for connected sessions (mqtt/inbox/insert_throttle.h), so does its publisher.
+  if (!parts_.inbox.is_held(token)) return;
+  if (outgoing.publisher != nullptr)
+    parts_.open.hold_publisher(outgoing.publish, *outgoing.publisher);
+  parts_.inbox.watch_throttle();
+}
+
+void InboxInserts::send_rest() {
+  if (!loop_.dispatch.has_unlogged()) return;
+  for (const dispatch::InboxDelivery& delivery : loop_.dispatch.take_unlogged()) {
+    if (loop_.is_traced()) [[unlikely]]
+      trace_targets(delivery, false);
+    for (inbox::Insert::Target& target : targets_of(delivery)) {
+      if (parts_.inbox.pass(delivery.publication, std::move(target))) continue;
+      ++loop_.stats.of(delivery.publication->tenant()).traffic.dropped_qos0_slow;
+      loop_.tell_tracer(What::dropped, delivery.publication->tenant(), *delivery.publication, {},
+                        "QoS 0, and too much waits for the inboxes");
+    }
+  }
+}
+
+void InboxInserts::insert_one(const dispatch::InboxDelivery& insert,
+                              const inbox::Client::Manner& manner,
+                              std::vector<inbox::Insert::Target> targets, std::uint64_t token) {
+  if (!parts_.stored_limits.empty()) {
+    const auto room = static_cast<std::ptrdiff_t>(
+        parts_.stored_limits.room_in_inboxes(*insert.publication, targets.size(), token));
+    std::vector<inbox::Insert::Target> over(std::make_move_iterator(targets.begin() + room),
+                                            std::make_move_iterator(targets.end()));
+    targets.erase(targets.begin() + room, targets.end());
+    inbox::Client::Manner without_room = manner;
+    without_room.has_room = false;
+    for (const inbox::Insert::Target& target : over) {
+      loop_.tell_tracer(What::refused, target.name.tenant, *insert.publication,
+                        target.name.client_id, "the queues of the tenant are full");
+    }
+    if (!over.empty()) {
+      parts_.inbox.insert(insert.publication, without_room, std::move(over), token);
+    }
+  }
+  if (!targets.empty()) {
+    parts_.inbox.insert(insert.publication, manner, std::move(targets), token);
+  }
+}
+
+// -- their answers
+
+void InboxInserts::completed(const InsertWait& wait, const inbox::Completion& completion) {
+  parts_.stored_limits.release(completion.token);
+  if (!traced_.empty()) [[unlikely]]
+    trace_failures(completion);
+  ReasonCode reason = ReasonCode::success;
+  for (const inbox::Completion::Failure& failure : completion.failures) {
+    if (failure.result == inbox::Result::fenced) reason = kEpochEnded;
+    if (failure.result == inbox::Result::no_inbox) ++loop_.stats.totals().stale_routes;
+    count_if_full(loop_, failure);
+  }
+  if (wait.publish != 0) parts_.open.answered(wait.publish, reason);
+}
+
+/// No inbox may keep a publisher waiting for ever: it is refused, and may try again.
+void InboxInserts::tick() {
+  while (!deadlines_.empty() && deadlines_.front().first <= loop_.now_ms) {
+    const std::uint64_t token = deadlines_.front().second;
+    deadlines_.pop_front();
+    InsertWait* wait = parts_.inbox.waiting<InsertWait>(token);
+    if (wait == nullptr || wait->publish == 0) continue;
+    if (parts_.inbox.is_held(token)) {  // its time begins when it has left
+      deadlines_.emplace_back(loop_.now_ms + kPatienceMs, token);
+      continue;
+    }
+    if (!parts_.open.give_up(wait->publish)) continue;
+    // The answer may still come. Found anew, because the refusal may have added waits.
+    parts_.inbox.waiting<InsertWait>(token)->publish = 0;
+    if (!traced_.empty()) trace_given_up(token);
+  }
+}
+
+// -- for those who trace
+
+void InboxInserts::trace_targets(const dispatch::InboxDelivery& delivery, bool logged) {
+  constexpr std::size_t kTold = 1000;  // the others would only push these out of the trace
+  const mqtt::Publication& publication = *delivery.publication;
+  std::size_t targets = 0;
+  delivery.for_each([&](const dispatch::InboxTarget& target) {
+    if (++targets > kTold) return;
+    const char* const words =
+        logged ? "for its session" : "QoS 0: lost unless the client is connected";
+    loop_.tell_tracer(logged ? What::queued : What::passed_on, publication.tenant(), publication,
+                      target.client_id, words);
+  });
+}
+
+void InboxInserts::trace_failures(const inbox::Completion& completion) {
+  const auto found = traced_.find(completion.token);
+  if (found == traced_.end()) return;
+  const mqtt::PublicationRef publication = std::move(found->second);
+  traced_.erase(found);
+  for (const inbox::Completion::Failure& failure : completion.failures) {
+    const bool is_full = failure.result == inbox::Result::full;
+    const bool is_dropped = is_full || failure.result == inbox::Result::no_inbox;
+    const char* const words =
+        is_full      ? "its queue has no room"
+        : is_dropped ? "its session has ended"
+                     : "this node has lost the others; an earlier try may have queued it";
+    loop_.tell_tracer(is_dropped ? What::dropped : What::refused, publication->tenant(),
+                      *publication, failure.target.name.client_id, words);
+  }
+}
+
+void InboxInserts::trace_given_up(std::uint64_t token) {
+  const auto found = traced_.find(token);
+  if (found == traced_.end()) return;
+  loop_.tell_tracer(What::refused, found->second->tenant(), *found->second, {},
+                    "sessions that are to get it do not answer: their ranges may have no leader");
+}
+
+}  // namespace skald::broker

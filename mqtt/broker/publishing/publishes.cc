@@ -1,0 +1,65 @@
+#include "mqtt/broker/publishing/publishes.h"
+
+#include "mqtt/broker/guards.h"
+
+namespace skald::broker {
+
+using codec::QoS;
+using codec::ReasonCode;
+using session::Session;
+
+void Publishes::send(Session& from, const dispatch::PublishResult& result) {
+  const bool joins = !result.pending && open_.join(joinable_, from);
+  const std::uint64_t id = joins ? joinable_ : open_.open(open_.defer(from));
+  joinable_ = result.pending ? 0 : id;
+  send({loop_.workspace.publication, &from, id}, result);
+}
+
+void Publishes::hand_out(mqtt::PublicationView& publication, Session* publisher,
+                         const Publish& publish) {
+  const dispatch::PublishResult result =
+      loop_.dispatch.publish(publication, publisher, loop_.now_ms);
+  if (!result.pending && !result.awaits_nodes) {
+    return open_.settle(publish,
+                        result.matched ? ReasonCode::success : ReasonCode::no_matching_subscribers);
+  }
+  send({publication, publisher, open_.open(publish), std::holds_alternative<WillPublish>(publish),
+        may_come_again(publish) && SKALD_GUARD(Guard::kInsertOnce)},
+       result);
+}
+
+void Publishes::hand_out_again(Session& from) {
+  mqtt::PublicationView& publication = loop_.workspace.publication;
+  ClientPublish publish = open_.defer(from);
+  publish.accepted = loop_.workspace.publish.packet_id;
+  publish.sequence = publication.info.sequence;
+  hand_out(publication, &from, publish);
+  publication.shared = {};
+}
+
+void Publishes::send(Outgoing outgoing, const dispatch::PublishResult& result) {
+  if (outgoing.once && outgoing.publisher != nullptr)
+    outgoing.done_below = outgoing.publisher->lowest_open_sequence();
+  for (ReceiverKind* kind : kinds_) kind->send(outgoing);
+  open_.answered(outgoing.publish,
+                 result.only_queues ? ReasonCode::no_matching_subscribers : ReasonCode::success);
+}
+
+/// Before it is handed to anyone.
+bool Publishes::must_be_stored(const Session& from) const {
+  const mqtt::PublicationView& publication = loop_.workspace.publication;
+  if (publication.info.retain && !publication.payload.empty()) return true;
+  if (publication.info.qos == QoS::at_most_once || from.accepted_before()) return false;
+  if (publication.info.qos == QoS::exactly_once && from.persistent()) return true;
+  return !publication.info.retain &&  // a clear makes room
+         loop_.dispatch.reaches_inboxes(publication.tenant, publication.topic);
+}
+
+void Publishes::refuse_by_disk(Session& from) {
+  ++loop_.stats.totals().refused_disk_full;
+  loop_.tell_tracer(trace::What::refused, from.tenant(), loop_.workspace.publication,
+                    from.client_id(), "the disk is full");
+  open_.settle(open_.defer(from), ReasonCode::quota_exceeded);
+}
+
+}  // namespace skald::broker

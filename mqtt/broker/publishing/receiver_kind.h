@@ -1,0 +1,36 @@
+// A kind of receivers that answer later: other nodes, inboxes, queues.
+//
+// The dispatch core has found the receivers of a publication. Each kind takes its own from there,
+// calls OpenPublishes::await() for each answer that the publish needs, and later answered().
+#pragma once
+
+#include "mqtt/publication.h"
+#include "mqtt/session/session.h"
+
+namespace skald::broker {
+
+struct Outgoing {
+  mqtt::PublicationView& publication;
+  session::Session* publisher = nullptr;  ///< null: a will, or the session is gone
+  std::uint64_t publish = 0;              ///< in OpenPublishes
+  bool is_will = false;
+  // As in inbox::Insert.
+  bool once = false;
+  std::uint64_t done_below = 0;
+};
+
+class ReceiverKind {
+ public:
+  /// How long a publish may wait for a range (docs/waits.md).
+  static constexpr mqtt::TimeMs kPatienceMs = 5000;
+
+  /// Right after Dispatch::publish.
+  virtual void send(const Outgoing& outgoing) = 0;
+  /// Sends what has gathered, or what no publisher waits for. At the end of a round at the latest.
+  virtual void send_rest() = 0;
+
+ protected:
+  ~ReceiverKind() = default;
+};
+
+}  // namespace skald::broker

@@ -1,0 +1,276 @@
+#include "mqtt/broker/queues/consumers.h"
+
+#include <algorithm>
+
+#include "mqtt/broker/connections/connection.h"
+#include "mqtt/queue/guards.h"
+#include "mqtt/queue/names.h"
+
+namespace skald::broker {
+
+using dispatch::SubscribeOutcome;
+using queue::Answer;
+using session::Session;
+
+namespace {
+
+std::uint32_t credit_of_each(const Session& session, std::size_t consumers) {
+  const std::size_t part = session.window() / std::max<std::size_t>(consumers, 1);
+  return std::clamp(static_cast<std::uint32_t>(part), 1U, queue::kMaxCredit);
+}
+
+}  // namespace
+
+Consumer* Consumers::find(std::uint64_t number) const {
+  const auto found = consumers_.find(number);
+  return found == consumers_.end() ? nullptr : found->second.get();
+}
+
+Consumer* Consumers::find(std::uint64_t session, std::string_view filter) const {
+  const auto client = clients_.find(session);
+  if (client == clients_.end()) return nullptr;
+  const auto found = client->second.by_filter.find(filter);
+  return found == client->second.by_filter.end() ? nullptr : find(found->second);
+}
+
+// -- comings and goings
+
+void Consumers::join(std::uint64_t session_number, const inbox::Name& name,
+                     const Consumer::Subscription& subscription, std::uint32_t max_members,
+                     Joined joined) {
+  const std::string id = queue::id_of(subscription.filter);
+  queue::Join join{
+      .consumer = {},
+      .member = queue::member_of(name.client_id, subscription.filter, subscription.incarnation),
+      .qos = subscription.granted.options.qos,
+      .max_members = max_members};
+  Session* const session = loop_.dispatch.find(session_number);
+  Consumer* const replaced = find(session_number, subscription.filter);
+  if (session != nullptr) {
+    const std::uint64_t number = next_number();
+    Connection::of(*session).consumes = true;
+    Client& client = clients_[session_number];
+    client.by_filter[subscription.filter] = number;
+    client.all.insert(number);
+    join.consumer = {loop_.node.epoch, number};
+    // The unsent claims of the replaced one must return first, or newer messages would overtake.
+    join.credit = replaced != nullptr ? 0 : credit_of_each(*session, client.by_filter.size());
+    if (replaced != nullptr && replaced->has_joined) join.max_members = queue::kMaxMembers + 1;
+    auto& consumer = consumers_[number] = std::make_shared<Consumer>(
+        loop_, calls_, *session, number, subscription, client.buffered_bytes);
+    consumer->set_credit(join.credit, true);
+    if (replaced == nullptr) share_window(client, *session);
+  }
+  calls_.call_to_found(name.tenant, id, founding(join, session_number, subscription.filter),
+                       [this, tenant = name.tenant, id, number = join.consumer.number,
+                        joined](const Answer& answer) {
+                         if (answer.result == Answer::Result::fenced) return;
+                         on_joined(number, answer);
+                         if (answer.result != Answer::Result::done) {
+                           return joined(answer.result == Answer::Result::full
+                                             ? SubscribeOutcome::full
+                                             : SubscribeOutcome::failed);
+                         }
+                         calls_.change_route(RouteRequest::Kind::add, tenant, id, answer.route,
+                                             [joined] { joined(SubscribeOutcome::done); });
+                       });
+  if (replaced == nullptr) return;
+  take_acks();
+  replaced->leave(true);
+  touch(*replaced);
+  find(join.consumer.number)->set_credit(clients_.at(session_number).credit, false);
+}
+
+/// A repeated Join comes behind the consumer's Leave and changes of credit, which found no queue.
+QueueCalls::Founding Consumers::founding(queue::Join join, std::uint64_t session,
+                                         const std::string& filter) {
+  return [this, join, session, filter,
+          is_repeated = false](bool may_found) mutable -> std::optional<queue::Operation> {
+    join.may_found = may_found;
+    if (!std::exchange(is_repeated, true) || join.consumer.number == 0) return join;
+    const Consumer* const newest = find(session, filter);
+    if (newest != nullptr && newest->number() == join.consumer.number) {
+      join.credit = clients_.at(session).credit;
+      return join;
+    }
+    if (!join.member.is_persistent()) return std::nullopt;
+    join.consumer = {};
+    return join;
+  };
+}
+
+void Consumers::on_joined(std::uint64_t number, const Answer& answer) {
+  Consumer* const consumer = find(number);
+  if (consumer == nullptr) return;
+  const std::uint64_t session = consumer->session().number;
+  const std::string& filter = consumer->subscription().filter;
+  const Consumer* const newest = find(session, filter);
+  consumer->has_joined = answer.result == Answer::Result::done;
+  if (answer.result == Answer::Result::full) {
+    loop_.stats.refused(EventKind::out_of_tenant_resource, consumer->session().tenant(),
+                        Connection::of(consumer->session()), "queues, or members of a group");
+  }
+  if (consumer->has_joined && newest != nullptr) route_member(*newest, RouteRequest::Kind::add);
+  if (!consumer->has_joined && newest == consumer) leave(session, filter, [] {});
+}
+
+void Consumers::resume(Connection& connection) {
+  const inbox::Name name{connection.identity()->tenant, connection.session().client_id()};
+  for (const auto& [filter, stored] : connection.durable->subscriptions) {
+    if (!topic::is_shared(filter) || !topic::parse_filter(filter).ok()) continue;
+    join(connection.session_id, name, {filter, {stored.options, stored.id}, stored.incarnation}, 0,
+         [](SubscribeOutcome) {});
+    // It is a member already, so QoS 0 need not wait for the Join.
+    route_member(*find(connection.session_id, filter), RouteRequest::Kind::add);
+  }
+}
+
+/// The way of QoS 0 to a member of a group that is not ordered.
+void Consumers::route_member(const Consumer& consumer, RouteRequest::Kind kind,
+                             QueueCalls::Done done) {
+  const Consumer::Subscription& subscription = consumer.subscription();
+  if (!subscription.filter.starts_with(topic::kShare)) return done ? done() : void();
+  Session& session = consumer.session();
+  const topic::Filter parsed = topic::parse_filter(subscription.filter);
+  const std::string group(parsed.group);
+  const std::uint64_t hash = share::hash_of(session.tenant(), subscription.filter);
+  if (kind == RouteRequest::Kind::add) {
+    loop_.dispatch.add_member(hash, {&session, subscription.granted, group});
+  } else {
+    loop_.dispatch.remove_member(hash, session);
+  }
+  const dist::SessionMember member{loop_.node.epoch, session.number, consumer.number(), loop_.index,
+                                   subscription.granted.options.qos};
+  calls_.change_route({.kind = kind,
+                       .tenant = session.tenant(),
+                       .filter = std::string(parsed.filter),
+                       .receiver = dist::GroupReceiver{group, member}},
+                      std::move(done));
+}
+
+void Consumers::share_window(Client& client, const Session& session) {
+  const std::uint32_t credit = credit_of_each(session, client.by_filter.size());
+  if (std::exchange(client.credit, credit) == credit) return;
+  for (const auto& [filter, number] : client.by_filter) find(number)->set_credit(credit, false);
+}
+
+bool Consumers::leave(std::uint64_t session, const std::string& filter, QueueCalls::Done done) {
+  Consumer* const consumer = find(session, filter);
+  if (consumer == nullptr) return false;
+  take_acks();
+  const QueueCalls::Done one = QueueCalls::after(2, std::move(done));
+  consumer->leave(true, [one](const Answer& answer) {
+    if (answer.result != Answer::Result::fenced) one();
+  });
+  route_member(*consumer, RouteRequest::Kind::remove, one);
+  touch(*consumer);
+  Client& client = clients_.at(session);
+  client.by_filter.erase(filter);
+  share_window(client, consumer->session());
+  return true;
+}
+
+void Consumers::drop(Connection& connection) {
+  if (!std::exchange(connection.consumes, false)) return;
+  take_acks();
+  const std::uint64_t session = connection.session_id;
+  const auto gone = clients_.extract(session);
+  const Client& client = gone.mapped();
+  for (const auto& [filter, number] : client.by_filter)
+    route_member(*find(number), RouteRequest::Kind::remove);
+  for (const std::uint64_t number : client.all) {
+    departures_.hold(session);
+    find(number)->leave(false, [this, session](const Answer&) { departures_.release(session); });
+    consumers_.erase(number);
+  }
+}
+
+// -- messages
+
+void Consumers::hear(const queue::Claims& claims) {
+  Consumer* const consumer = find(claims.consumer.number);
+  if (consumer == nullptr || claims.consumer.epoch != loop_.node.epoch) return;
+  Client& client = clients_.at(consumer->session().number);
+  consumer->hear(claims, client.has_room());
+  client.working.insert(consumer->number());
+  touch(*consumer);
+  // With few consumers, all are tried; with many, this one is first.
+  if (client.working.size() > kTriesInVain) client.served = consumer->number() - 1;
+  progressed(consumer->session());
+}
+
+void Consumers::take_acks() {
+  Consumer* consumer = nullptr;
+  for (const auto& [claim, negatively] : loop_.workspace.acknowledged) {
+    if (consumer == nullptr || consumer->number() != claim.consumer)
+      consumer = find(claim.consumer);
+    consumer->acknowledged(claim.number, negatively);
+    touch(*consumer);
+  }
+  loop_.workspace.acknowledged.clear();
+}
+
+/// Nothing is sent before SUBACK; nor by a node without its lease, whose claims other members may
+/// have by now.
+void Consumers::serve(Session& session, std::size_t tries_in_vain) {
+  take_acks();
+  Client& client = clients_.at(session.number);
+  if (client.working.empty() || session.state() != Session::State::connected) return;
+  const bool may_send = !session.subscribing() && (loop_.node.shared.leases().may_act() ||
+                                                   !SKALD_GUARD(queue::Guard::kClaimsLeased));
+  const std::size_t before = session.output().size();
+  auto at = client.working.upper_bound(client.served);
+  for (std::size_t left = may_send ? client.working.size() : 0; left > 0 && tries_in_vain > 0;
+       --left) {
+    if (at == client.working.end()) at = client.working.begin();
+    Consumer& consumer = *find(*at);
+    const std::size_t written = session.output().size();
+    consumer.send(forms_);
+    if (client.has_room()) consumer.fetch();
+    const bool has_sent = session.output().size() != written;
+    if (has_sent || (consumer.has_work() && --tries_in_vain == 0)) client.served = *at;
+    touch(consumer);
+    at = consumer.has_work() ? std::next(at) : client.working.erase(at);
+  }
+  session.set_claims_wait(!client.working.empty());
+  session.drained(loop_.now_ms);
+  if (session.output().size() != before) loop_.dispatch.mark_dirty(session);
+}
+
+void Consumers::touch(Consumer& consumer) {
+  if (!std::exchange(consumer.is_touched, true)) touched_.push_back(consumer.number());
+}
+
+void Consumers::end_round() {
+  for (const std::uint64_t number : touched_) {
+    Consumer* const consumer = find(number);
+    if (consumer == nullptr) continue;
+    consumer->is_touched = false;
+    consumer->end_round();
+    watched_.insert(number);
+  }
+  touched_.clear();
+}
+
+void Consumers::tick() {
+  std::set<std::uint64_t> working;  // sessions
+  for (const std::uint64_t number : std::exchange(watched_, {})) {
+    Consumer* const consumer = find(number);
+    if (consumer == nullptr) continue;
+    consumer->tick();
+    Session& session = consumer->session();
+    Client& client = clients_.at(session.number);
+    if (consumer->blocks_order()) {
+      Connection::of(session).close(codec::ReasonCode::quota_exceeded, session::End::quota,
+                                    "it holds up an ordered queue: nothing acknowledged for 60 s");
+    } else if (!consumer->is_idle() || client.working.contains(number)) {
+      watched_.insert(number);
+      if (working.insert(session.number).second) serve(session, SIZE_MAX);
+    } else if (find(session.number, consumer->subscription().filter) != consumer) {
+      client.all.erase(number);
+      consumers_.erase(number);
+    }
+  }
+}
+
+}  // namespace skald::broker

@@ -1,0 +1,206 @@
+#include "mqtt/broker/queues/declared_queues.h"
+
+#include <algorithm>
+
+#include "config/keys.h"
+#include "config/queues.h"
+#include "mqtt/broker/connections/timing_wheel.h"
+#include "mqtt/queue/names.h"
+
+namespace skald::broker {
+
+using config::QueueOptions;
+using queue::Answer;
+
+namespace {
+
+std::string declared_id(const QueueOptions& wanted) {
+  return queue::id_of(wanted.name, config::filter_of(wanted));
+}
+
+queue::Settings settings_of(const QueueOptions& wanted) {
+  static_assert(static_cast<int>(config::WhenFull::refuse) ==
+                static_cast<int>(queue::WhenFull::refuse));
+  static_assert(static_cast<int>(config::WhenFull::drop_oldest) ==
+                static_cast<int>(queue::WhenFull::drop_oldest));
+  return {.ordered = wanted.ordered,
+          .max_bytes = wanted.max_bytes,
+          .max_age_s = wanted.max_age_s,
+          .when_full = static_cast<queue::WhenFull>(wanted.when_full),
+          .max_deliveries = wanted.max_deliveries,
+          .dead_letters = wanted.dead_letters};
+}
+
+Error no_such_queue(const std::string& name) {
+  return {"there is no queue " + config::quoted(name) + "; `queues` lists them"};
+}
+
+Error other_filter(const dist::QueueReceiver& existing) {
+  const topic::Filter parsed = topic::parse_filter(existing.queue);
+  return {"the queue " + std::string(parsed.group) + " has the filter " +
+          config::quoted(parsed.filter) +
+          ", which cannot be changed; choose another name, or `undeclare` it first"};
+}
+
+Error failure_of(const Answer& answer, const std::string& name) {
+  switch (answer.result) {
+    case Answer::Result::no_queue:
+      return no_such_queue(name);
+    case Answer::Result::full:
+      return {"the tenant has as many queues and groups as its TotalQueues allows"};
+    case Answer::Result::fenced:
+      return {"this node has lost its cluster; see with `queues` whether " + config::quoted(name) +
+              " was changed"};
+    default:
+      return {"the range of the queue " + config::quoted(name) + " has refused the change"};
+  }
+}
+
+std::string outcome_of(const queue::Operation& operation, const Answer& answer) {
+  const std::string count = std::to_string(answer.amount);
+  if (std::holds_alternative<queue::Purge>(operation)) {
+    return "messages dropped: " + count + "; those that workers hold stay";
+  }
+  if (std::holds_alternative<queue::MoveBack>(operation)) {
+    return "messages that wait: " + count + "; the dead letters among them move back";
+  }
+  return "the queue is deleted; if it has members, they keep its messages as a shared group";
+}
+
+}  // namespace
+
+const dist::QueueReceiver* DeclaredQueues::find(const QueueOptions& wanted) const {
+  return loop_.dispatch.declared(config::tenant_of(wanted), wanted.name);
+}
+
+void DeclaredQueues::submit(const QueueOptions& wanted, bool may_found, const Told& told) {
+  const std::string tenant(config::tenant_of(wanted));
+  const std::string id = declared_id(wanted);
+  if (const auto* existing = find(wanted); existing != nullptr && existing->queue != id) {
+    return told(other_filter(*existing));
+  }
+  const auto answered = [this, wanted, tenant, id, told](const Answer& answer) {
+    if (answer.result != Answer::Result::done) return told(failure_of(answer, wanted.name));
+    if (const auto* first = find(wanted); first != nullptr && first->queue != id) {
+      // Another operator or node has declared the name at the same time.
+      return calls_.manage(tenant, id, queue::Undeclare{},
+                           [told, error = other_filter(*first)](const Answer&) { told(error); });
+    }
+    told("the queue " + wanted.name + " takes " +
+         (wanted.filter.empty() ? "dead letters only" : wanted.filter) + "; workers subscribe to " +
+         queue::alias_of(wanted.name));
+  };
+  calls_.manage(tenant, id, queue::Declare{settings_of(wanted), may_found}, answered);
+}
+
+// -- the file
+
+void DeclaredQueues::set(const config::Options& options) {
+  file_ = options.queues;
+  is_due_ = true;
+}
+
+bool DeclaredQueues::holds_clients() const {
+  if (!is_starting_) return missing_ > 0 && held_ms_ < kHoldClientsMs;
+  return std::ranges::any_of(file_,
+                             [this](const QueueOptions& one) { return find(one) == nullptr; });
+}
+
+void DeclaredQueues::tick() {
+  if (missing_ > 0 && (held_ms_ += TimingWheel::kTickMs) == kHoldClientsMs) {
+    loop_.ready.notices.push_back(
+        {Notice::Level::error,
+         "[[queue]]: ranges do not answer, so new queues are not declared yet; clients are served, "
+         "and their messages miss these queues"});
+  }
+  // Without the lease, a declared queue may seem to be missing.
+  if (!is_due_ || of_file_ > 0 || !loop_.node.shared.leases().may_act()) return;
+  for (const QueueOptions& wanted : file_) declare_of_file(wanted);
+  is_due_ = is_starting_ = false;
+}
+
+/// TotalQueues was checked with the file; groups of clients must not keep its queues out.
+void DeclaredQueues::declare_of_file(const QueueOptions& wanted) {
+  const bool is_new = find(wanted) == nullptr;
+  const bool is_awaited = is_new && is_starting_;
+  if (loop_.index != 0 && !is_awaited) return;
+  ++of_file_;
+  if (is_awaited) ++missing_;
+  const std::string place = wanted.place.text.empty() ? "environment" : wanted.place.text;
+  submit(wanted, true, [this, is_new, is_awaited, place](const Result<std::string>& result) {
+    --of_file_;
+    if (is_awaited) --missing_;
+    if (loop_.index != 0 || (result && !is_new)) return;
+    loop_.ready.notices.push_back(
+        {result ? Notice::Level::info : Notice::Level::error,
+         place + ": [[queue]]: " + (result ? *result : result.error().message)});
+  });
+}
+
+// -- commands
+
+/// False: the command is refused. Otherwise it counts until `told` is called.
+bool DeclaredQueues::admit(Told& told) {
+  if (!loop_.node.shared.leases().may_act()) {
+    told(Error{"this node does not reach its cluster; `status` tells why"});
+    return false;
+  }
+  if (commands_ == kCommandsMax) {
+    told(Error{"too many commands wait for their queues; `status` names ranges without a leader"});
+    return false;
+  }
+  ++commands_;
+  told = [this, asker = std::move(told)](Result<std::string> result) {
+    --commands_;
+    asker(std::move(result));
+  };
+  return true;
+}
+
+/// The next reload would undo the command.
+Status DeclaredQueues::check_not_in_file(std::string_view tenant, const std::string& id) const {
+  for (const QueueOptions& one : file_) {
+    if (config::tenant_of(one) != tenant || declared_id(one) != id) continue;
+    return Error{"the configuration declares the queue " + one.name +
+                 "; change or remove its [[queue]] there, and reload"};
+  }
+  return {};
+}
+
+void DeclaredQueues::declare(QueueOptions wanted, Told told) {
+  if (!admit(told)) return;
+  if (const auto fault = config::fault_of(wanted)) {
+    return told(Error{std::string(fault->key) + " " + fault->what});
+  }
+  if (const auto* existing = find(wanted); existing != nullptr && wanted.filter.empty()) {
+    wanted.filter = topic::parse_filter(existing->queue).filter;
+  }
+  const std::string_view tenant = config::tenant_of(wanted);
+  if (const Status may = check_not_in_file(tenant, declared_id(wanted)); !may)
+    return told(may.error());
+  if (!wanted.dead_letters.empty() &&
+      loop_.dispatch.declared(tenant, wanted.dead_letters) == nullptr) {
+    return told(Error{"dead_letters: " + no_such_queue(wanted.dead_letters).message});
+  }
+  submit(wanted, false, told);
+}
+
+void DeclaredQueues::command(const std::string& tenant, const std::string& name,
+                             queue::Operation operation, Told told) {
+  if (!admit(told)) return;
+  const bool is_name = !name.empty() && name.find_first_of("/+#") == std::string::npos;
+  const auto* declared = is_name ? loop_.dispatch.declared(tenant, name) : nullptr;
+  const std::string id = declared != nullptr ? declared->queue : name;
+  if (!queue::is_valid_id(id)) return told(no_such_queue(name));
+  if (std::holds_alternative<queue::Undeclare>(operation)) {
+    if (!is_name)
+      return told(Error{"a shared group ends with its last member; name a declared queue"});
+    if (const Status may = check_not_in_file(tenant, id); !may) return told(may.error());
+  }
+  calls_.manage(tenant, id, operation, [name, operation, told](const Answer& answer) {
+    if (answer.result != Answer::Result::done) return told(failure_of(answer, name));
+    told(outcome_of(operation, answer));
+  });
+}
+
+}  // namespace skald::broker

@@ -1,0 +1,31 @@
+// Opens data from before there were queues: each persistent member that has a route of that time
+// (dist::OldMember) joins its queue, and then that route is removed. The node serves no client
+// while one is left, because publishes would miss its group.
+//
+// A part of the loop's broker. The first loop of each node does the work, kAtOnce members at a
+// time; each step may be repeated.
+#pragma once
+
+#include "mqtt/broker/queues/queue_calls.h"
+
+namespace skald::broker {
+
+class OldMembers {
+ public:
+  static constexpr std::size_t kAtOnce = 10'000;
+
+  OldMembers(LoopState& loop, QueueCalls& calls) : loop_(loop), calls_(calls) {}
+
+  /// At the start, and with each tick. True: some are left.
+  bool convert();
+
+ private:
+  void convert(const dist::InboxReceiver& route);
+
+  LoopState& loop_;
+  QueueCalls& calls_;
+  std::size_t under_way_ = 0;
+  bool is_done_ = false;
+};
+
+}  // namespace skald::broker

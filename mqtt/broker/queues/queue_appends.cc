@@ -1,0 +1,240 @@
+#include "mqtt/broker/queues/queue_appends.h"
+
+#include <algorithm>
+
+#include "mqtt/queue/block.h"
+#include "mqtt/queue/guards.h"
+#include "mqtt/topic/topic.h"
+
+namespace skald::broker {
+
+using codec::ReasonCode;
+using queue::Answer;
+
+namespace {
+
+/// Each question for room is a commit.
+constexpr mqtt::TimeMs kAskForRoomMs = 20;
+constexpr mqtt::TimeMs kForgetLineMs = 5000;
+constexpr mqtt::TimeMs kLogRefusalsMs = 10'000;
+
+}  // namespace
+
+queue::Append QueueAppends::begin(std::uint64_t route) const {
+  return {
+      .route = route,
+      .group_bytes = group_bytes_,
+      .patience_ms = static_cast<std::uint32_t>(loop_.node.options.mqtt.slow_receiver_timeout_ms),
+      .room = loop_.queues_full ? queue::Append::Room::passing : queue::Append::Room::any};
+}
+
+std::uint64_t QueueAppends::own_part(std::uint64_t room) const {
+  return room == 0 ? 0
+                   : (room - 1) / (std::uint64_t{loop_.node.loops} * loop_.node.shared.nodes()) + 1;
+}
+
+QueueAppends::Line& QueueAppends::line_of(std::string_view tenant,
+                                          const dist::QueueReceiver& queue) {
+  auto at = lines_.find({tenant, queue.queue});
+  if (at == lines_.end()) {
+    auto made = std::make_unique<Line>();
+    made->tenant = tenant;
+    made->id = queue.queue;
+    made->room = own_part(queue.declared ? UINT64_MAX : group_bytes_ / 4);
+    at = lines_.try_emplace({made->tenant, made->id}, std::move(made)).first;
+  }
+  Line& line = *at->second;
+  if (line.route != queue.incarnation && !line.messages.empty()) submit(line);
+  line.route = queue.incarnation;
+  return line;
+}
+
+bool QueueAppends::admits_copies(const Outgoing& outgoing, std::size_t queues) {
+  const mqtt::PublicationView& publication = outgoing.publication;
+  const std::size_t bytes =
+      calls_.waiting_bytes() + gathered_bytes_ + (queues - 1) * publication.size_bytes();
+  if (bytes > kCopiesBytes / 8 && outgoing.publisher != nullptr)
+    open_.hold_publisher(outgoing.publish, *outgoing.publisher);
+  if (bytes <= kCopiesBytes) return true;
+  const bool is_told = publication.info.qos != codec::QoS::at_most_once && !outgoing.is_will;
+  TenantStats& stats = loop_.stats.of(publication.tenant);
+  ++(is_told ? stats.refused_by_limits : stats.dropped_fan_out);
+  loop_.tell_tracer(is_told ? trace::What::refused : trace::What::dropped, publication.tenant,
+                    publication, {}, "its copies for all its groups are too large together");
+  if (is_told) {
+    open_.await(outgoing.publish);
+    open_.answered(outgoing.publish, ReasonCode::quota_exceeded);
+  }
+  return false;
+}
+
+void QueueAppends::send(const Outgoing& outgoing) {
+  std::vector<const dist::QueueReceiver*>& queues = loop_.dispatch.queues();
+  if (queues.size() > 1 && !admits_copies(outgoing, queues.size())) return queues.clear();
+  const mqtt::PublicationView& publication = outgoing.publication;
+  std::size_t added = 0;
+  for (const dist::QueueReceiver* queue : queues) {
+    if (publication.info.qos != codec::QoS::at_most_once ||
+        (!loop_.disk_full && calls_.waiting_bytes() <= kUnawaitedBytes)) {
+      add(line_of(publication.tenant, *queue), outgoing, added++);
+      continue;
+    }
+    ++loop_.stats.of(publication.tenant).traffic.dropped_qos0_slow;
+    loop_.tell_tracer(trace::What::dropped, publication.tenant, publication, {},
+                      "QoS 0, and queues cannot store it now");
+  }
+  queues.clear();
+}
+
+/// A message for which its tenant has no room goes to the queue all the same, in a block that says
+/// so. The queue recognises a repeated one, and otherwise refuses or drops it by its settings.
+void QueueAppends::add(Line& line, const Outgoing& outgoing, std::size_t earlier) {
+  const std::optional<std::uint64_t> reserved =
+      limits_.room_in_queue(line.tenant, outgoing.publication.size_bytes(), earlier);
+  const bool had_room = line.append.room != queue::Append::Room::none;
+  if (!line.messages.empty() && had_room != reserved.has_value()) submit(line);
+  const mqtt::PublicationInfo& info = outgoing.publication.info;
+  if (line.messages.empty()) {
+    line.append = begin(line.route);
+    if (!reserved) line.append.room = queue::Append::Room::none;
+    gathering_.push_back(&line);
+  }
+  if (outgoing.once) {
+    // A will goes by a name of its own: the session may have published more before it comes.
+    mqtt::Publisher publisher = info.publisher;
+    if (outgoing.is_will) publisher.session = ~publisher.session;
+    line.append.once.push_back({static_cast<std::uint32_t>(line.messages.size()), publisher,
+                                info.sequence, outgoing.done_below});
+  }
+  queue::add_message(line.append, outgoing.publication);
+  Message& message = line.messages.emplace_back();
+  message.reserved = static_cast<std::uint32_t>(reserved.value_or(0));
+  message.is_told = info.qos != codec::QoS::at_most_once;
+  if (SKALD_GUARD(queue::Guard::kAppendAwaited)) open_.await(message.publish = outgoing.publish);
+  if (loop_.is_traced()) [[unlikely]] {
+    message.traced = outgoing.publication.share();
+    tell_tracer(line, message, trace::What::queued, "");
+  }
+  const std::size_t bytes = line.append.heads.back().bytes;
+  line.on_way += bytes;
+  gathered_bytes_ += bytes;
+  if (line.on_way >= line.room && outgoing.publisher != nullptr) {
+    loop_.dispatch.back_pressure().hold(*outgoing.publisher);
+    if (line.held.empty()) behind_.push_back(&line);
+    line.held.push_back(
+        {outgoing.publisher->number, loop_.now_ms + line.append.patience_ms, bytes});
+    loop_.ready.watch_throttle = true;
+  }
+  if (queue::is_full(line.append)) submit(line);
+}
+
+void QueueAppends::send_rest() {
+  for (Line* line : gathering_) {
+    if (!line->messages.empty()) submit(*line);
+  }
+  gathering_.clear();
+}
+
+void QueueAppends::submit(Line& line) {
+  ++line.calls;
+  gathered_bytes_ -= line.append.block.size();
+  blocks_[++last_block_] = {&line, line.route, line.append.block.size(), loop_.now_ms + kPatienceMs,
+                            std::exchange(line.messages, {})};
+  calls_.call(line.tenant, line.id, std::exchange(line.append, {}),
+              [this, block = last_block_](const Answer& answer) {
+                answered(blocks_.extract(block).mapped(), answer);
+              });
+}
+
+void QueueAppends::answered(const Block& block, const Answer& answer) {
+  Line& line = *block.line;
+  --line.calls;
+  line.on_way -= block.bytes;
+  line.room = own_part(answer.result == Answer::Result::done ? answer.amount : group_bytes_ / 4);
+  if (answer.refuses && !answer.left_out.empty() && loop_.now_ms >= line.warn_ms) {
+    line.warn_ms = loop_.now_ms + kLogRefusalsMs;
+    loop_.ready.notices.push_back(
+        {Notice::Level::warning, "the queue " + std::string(topic::parse_filter(line.id).group) +
+                                     " of the tenant " + line.tenant +
+                                     " has no room, and refuses publishes"});
+  }
+  line.heard_ms = loop_.now_ms;
+  release(line);
+  if (answer.result == Answer::Result::no_queue) {
+    ++loop_.stats.totals().stale_routes;
+    calls_.change_route(RouteRequest::Kind::remove, line.tenant, line.id, {block.route});
+  }
+  for (std::uint32_t i = 0; i < block.messages.size(); ++i) {
+    const Message& message = block.messages[i];
+    limits_.release_in_queues(line.tenant, message.reserved);
+    ReasonCode reason = ReasonCode::success;
+    const bool is_invalid = answer.result == Answer::Result::invalid;  // too large for a command
+    if (answer.result == Answer::Result::fenced) {
+      reason = kEpochEnded;
+    } else if (answer.result == Answer::Result::no_queue) {
+      reason = ReasonCode::no_matching_subscribers;
+      tell_tracer(line, message, trace::What::dropped, ", which has ended");
+    } else if (is_invalid || std::ranges::binary_search(answer.left_out, i)) {
+      const bool refuses = message.is_told && (answer.refuses || is_invalid);
+      if (refuses) {
+        reason = ReasonCode::quota_exceeded;
+      } else {
+        ++loop_.stats.of(line.tenant).dropped_group_full;
+        loop_.workspace.most_affected.add(line.tenant, line.id);
+      }
+      tell_tracer(line, message, refuses ? trace::What::refused : trace::What::dropped,
+                  ", which has no room");
+    }
+    if (message.publish != 0) open_.answered(message.publish, reason);
+  }
+}
+
+/// As many publishers as there is room for one more message of each, the first ones first.
+void QueueAppends::release(Line& line) {
+  if (line.held.empty()) return;
+  for (std::uint64_t used = line.on_way; !line.held.empty(); line.held.pop_front()) {
+    const Held& held = line.held.front();
+    if (used >= line.room && held.until_ms > loop_.now_ms) return;
+    used += held.bytes;
+    if (session::Session* publisher = loop_.dispatch.find(held.session))
+      loop_.dispatch.back_pressure().let_go(*publisher);
+  }
+  std::erase(behind_, &line);
+}
+
+void QueueAppends::watch() {
+  for (Line* line : std::vector(behind_)) {
+    if (line->held.front().until_ms <= loop_.now_ms) release(*line);
+    if (line->calls > 0 || line->on_way > 0 || loop_.now_ms < line->heard_ms + kAskForRoomMs)
+      continue;
+    line->append = begin(line->route);
+    submit(*line);
+  }
+  if (!behind_.empty()) loop_.ready.watch_throttle = true;
+}
+
+void QueueAppends::tick() {
+  for (auto at = blocks_.upper_bound(given_up_);
+       at != blocks_.end() && at->second.give_up_ms <= loop_.now_ms; ++at) {
+    given_up_ = at->first;
+    for (Message& message : at->second.messages) {
+      if (message.publish == 0 || !open_.give_up(message.publish)) continue;
+      message.publish = 0;
+      tell_tracer(*at->second.line, message, trace::What::refused,
+                  ", which does not answer: its range may have no leader");
+    }
+  }
+  send_rest();
+  std::erase_if(lines_, [this](const auto& one) {
+    const Line& line = *one.second;
+    return line.calls == 0 && line.held.empty() && line.heard_ms + kForgetLineMs <= loop_.now_ms;
+  });
+}
+
+void QueueAppends::tell_tracer(const Line& line, const Message& message, trace::What what,
+                               const char* words) {
+  if (!message.traced) return;
+  loop_.tell_tracer(what, line.tenant, *message.traced, {}, "for the queue " + line.id + words);
+}
+
+}  // namespace skald::broker

@@ -1,0 +1,105 @@
+// Queues as receivers of a publish. The messages of a round gather in one block for each queue, and
+// their publishes wait until the queue has committed it.
+//
+// Each answer tells how much room a group has (queue::Admission). While more than this loop's part
+// of that is on its way, a publisher that adds to it is not read, for `slow_receiver_timeout_ms` at
+// most.
+//
+// A part of the loop's broker. Bound: the credit of publishers; QoS 0 is dropped and counted while
+// more than kUnawaitedBytes wait for inbox ranges.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "mqtt/broker/access/stored_limits.h"
+#include "mqtt/broker/publishing/open_publishes.h"
+#include "mqtt/broker/publishing/receiver_kind.h"
+#include "mqtt/broker/queues/queue_calls.h"
+
+namespace skald::broker {
+
+class QueueAppends final : public ReceiverKind {
+ public:
+  static constexpr std::size_t kUnawaitedBytes = 64 << 20;
+  /// Each queue gets a copy. A publish is refused if with its copies more than this would wait for
+  /// inbox ranges; from an eighth of it on, its publisher waits.
+  static constexpr std::size_t kCopiesBytes = 256 << 20;
+
+  QueueAppends(LoopState& loop, QueueCalls& calls, OpenPublishes& open, StoredLimits& limits)
+      : loop_(loop), calls_(calls), open_(open), limits_(limits) {}
+
+  void set(const config::Options& options) { group_bytes_ = options.mqtt.max_group_bytes; }
+  /// An Append without messages, with the limits of now.
+  queue::Append begin(std::uint64_t route) const;
+
+  void send(const Outgoing& outgoing) override;
+  void send_rest() override;
+  void tick();
+  /// With Broker::tick_throttle(): asks groups whose publishers wait whether they have room again.
+  void watch();
+  /// Groups that publishers wait for.
+  std::size_t behind() const { return behind_.size(); }
+
+ private:
+  struct Message {
+    std::uint64_t publish = 0;   // 0: it waits no longer
+    bool is_told = false;        // of a refusal: not QoS 0
+    std::uint32_t reserved = 0;  // bytes of its tenant
+    mqtt::PublicationRef traced{};
+  };
+  struct Held {
+    std::uint64_t session = 0;
+    mqtt::TimeMs until_ms = 0;
+    std::size_t bytes = 0;  // of its last message
+  };
+  /// The way to one queue.
+  struct Line {
+    std::string tenant;
+    std::string id;
+    std::uint64_t route = 0;
+    queue::Append append;  // gathers, with one of `messages` for each head
+    std::vector<Message> messages;
+    std::size_t calls = 0;      // that are not answered
+    std::uint64_t on_way = 0;   // bytes of those, and of `append`
+    std::uint64_t room = 0;     // for them
+    mqtt::TimeMs heard_ms = 0;  // the last answer
+    mqtt::TimeMs warn_ms = 0;   // of refusals: not before
+    std::deque<Held> held;
+  };
+  struct Block {
+    Line* line = nullptr;
+    std::uint64_t route = 0;
+    std::size_t bytes = 0;
+    mqtt::TimeMs give_up_ms = 0;
+    std::vector<Message> messages;
+  };
+
+  Line& line_of(std::string_view tenant, const dist::QueueReceiver& queue);
+  std::uint64_t own_part(std::uint64_t room) const;
+  void add(Line& line, const Outgoing& outgoing, std::size_t earlier);
+  bool admits_copies(const Outgoing& outgoing, std::size_t queues);
+  void submit(Line& line);
+  void answered(const Block& block, const queue::Answer& answer);
+  void release(Line& line);
+  void tell_tracer(const Line& line, const Message& message, trace::What what, const char* words);
+
+  LoopState& loop_;
+  QueueCalls& calls_;
+  OpenPublishes& open_;
+  StoredLimits& limits_;
+  std::uint64_t group_bytes_ = 0;
+  // By views of their tenant and id.
+  std::map<std::pair<std::string_view, std::string_view>, std::unique_ptr<Line>> lines_;
+  std::vector<Line*> gathering_;
+  std::size_t gathered_bytes_ = 0;
+  std::vector<Line*> behind_;              // with held publishers
+  std::map<std::uint64_t, Block> blocks_;  // on their way, oldest first
+  std::uint64_t last_block_ = 0;
+  std::uint64_t given_up_ = 0;  // the last block that was overdue
+};
+
+}  // namespace skald::broker

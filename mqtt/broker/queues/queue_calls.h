@@ -1,0 +1,80 @@
+// The loop's way to queues and to their routes. Most work on a queue has several steps in different
+// ranges, so each call takes the next step as a function.
+//
+// A part of the loop's broker. Calls to one queue are applied in their order, and so are changes of
+// routes.
+#pragma once
+
+#include <absl/container/flat_hash_map.h>
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "mqtt/broker/loop_state.h"
+#include "mqtt/broker/sessions/inbox_calls.h"
+#include "mqtt/queue/types.h"
+
+namespace skald::broker {
+
+class QueueCalls {
+ public:
+  using Answered = std::function<void(const queue::Answer&)>;
+  /// Never called once the node's liveness epoch has ended.
+  using Done = std::function<void()>;
+
+  QueueCalls(LoopState& loop, InboxCalls& inbox) : loop_(loop), inbox_(inbox) {}
+
+  /// Calls `done` when it has been called `count` times itself.
+  static Done after(std::size_t count, Done done) {
+    return [left = std::make_shared<std::size_t>(count), done = std::move(done)] {
+      if (--*left == 0) done();
+    };
+  }
+
+  /// `id`: see mqtt/queue/names.h.
+  void call(std::string_view tenant, std::string_view id, queue::Operation operation,
+            Answered answered = {});
+  /// Makes a Join or a Declare with this `may_found`; absent: it is not wanted any more.
+  using Founding = std::function<std::optional<queue::Operation>(bool may_found)>;
+  /// call() for an operation that may make a queue, within the tenant's TotalQueues. It is repeated
+  /// while the room is only reserved by others, which may not need it or may make the same queue.
+  void call_to_found(const std::string& tenant, const std::string& id, const Founding& make,
+                     const Answered& answered, bool is_last = false);
+  /// `filter`: as the persistent session has subscribed it.
+  void resign(const inbox::Name& session, std::string_view filter, inbox::Incarnation incarnation,
+              Done done);
+  void hand_over(inbox::HandOver hand_over,
+                 std::function<void(const inbox::OperationResult&)> answered) {
+    inbox_.submit(std::move(hand_over), QueueWait{std::move(answered)});
+  }
+  /// An operator's Declare, Undeclare, Purge or MoveBack. It holds on all nodes once answered.
+  /// A Declare without `may_found` gets that if its tenant has room.
+  void manage(const std::string& tenant, const std::string& id, queue::Operation operation,
+              Answered answered);
+
+  /// `done`: the change is visible on all nodes.
+  void change_route(RouteRequest request, Done done = {});
+  /// Of the route under the queue's own filter.
+  void change_route(RouteRequest::Kind kind, std::string_view tenant, std::string_view id,
+                    queue::Route route, Done done = {});
+  /// See queue::Reroute.
+  void reroute(std::string_view tenant, const std::string& id, std::uint64_t incarnation,
+               queue::Reroute::Change change, Done done);
+
+  void completed(const QueueWait& wait, const inbox::Completion& completion) {
+    wait.answered(completion.result);
+  }
+  void on_answers(const RouteAnswers& answers);
+  /// Of all operations that wait for inbox ranges.
+  std::size_t waiting_bytes() const { return inbox_.waiting_bytes(); }
+
+ private:
+  LoopState& loop_;
+  InboxCalls& inbox_;
+  absl::flat_hash_map<std::uint64_t, Done> routes_;    // by token
+  std::uint64_t last_token_ = std::uint64_t{1} << 63;  // apart from those of Subscriptions
+};
+
+}  // namespace skald::broker

@@ -1,0 +1,128 @@
+#include "mqtt/broker/queues/queue_intents.h"
+
+#include "mqtt/inbox/keys.h"
+#include "mqtt/publication_codec.h"
+#include "mqtt/queue/block.h"
+#include "mqtt/queue/dead_letter.h"
+#include "mqtt/queue/names.h"
+
+namespace skald::broker {
+
+using queue::Outcome;
+
+QueueCalls::Done QueueIntents::intent_done(RangeId range, std::uint64_t intent) {
+  return [this, range, intent] { loop_.ready.inbox.emplace_back(IntentsDone{range, {intent}}); };
+}
+
+void QueueIntents::reroute(RangeId range, const queue::Reroute& reroute) {
+  const inbox::Name name = inbox::name_of(reroute.prefix);
+  calls_.reroute(name.tenant, queue::id_of_inbox(name.client_id), reroute.intent, reroute.change,
+                 intent_done(range, reroute.intent));
+}
+
+void QueueIntents::resign(RangeId range, const inbox::RemoveRoutes& ended) {
+  const QueueCalls::Done one =
+      QueueCalls::after(ended.routes.size(), intent_done(range, ended.intent));
+  for (const auto& [filter, incarnation] : ended.routes) {
+    const bool is_shared = topic::is_shared(filter);
+    const QueueCalls::Done both = QueueCalls::after(2, one);
+    is_shared ? calls_.resign(ended.name, filter, incarnation, both) : both();
+    // `$queue/...` has a route of its own if it was subscribed before there were queues.
+    if (is_shared && !filter.starts_with(topic::kQueue)) {
+      both();
+    } else {
+      calls_.change_route({.kind = RouteRequest::Kind::remove,
+                           .tenant = ended.name.tenant,
+                           .filter = filter,
+                           .receiver = dist::InboxReceiver{ended.name.client_id, incarnation}},
+                          both);
+    }
+  }
+}
+
+void QueueIntents::transfer(const queue::Transfer& transfer) {
+  const queue::Claims& claims = transfer.claims;
+  const Key key{transfer.tenant, transfer.queue, claims.consumer};
+  // Without the lease, a declared queue may seem to be missing.
+  if (!loop_.node.shared.leases().may_act() || !under_way_.insert(key).second) return;
+  const auto work = std::make_shared<Work>(Work{key, {claims.consumer}});
+  Reader reader(claims.messages);
+  for (const std::uint64_t claim : claims.numbers) {
+    mqtt::PublicationView message;
+    if (!mqtt::read_publication(reader, message)) break;
+    transfer.stage == queue::Stage::hands_over ? hand_over(work, transfer, claim, message)
+                                               : move(work, transfer, claim, message);
+  }
+  answered(*work);
+}
+
+void QueueIntents::answered(Work& work) {
+  if (--work.calls > 0) return;
+  under_way_.erase(work.key);
+  const auto& [tenant, id, consumer] = work.key;
+  if (!work.settle.runs.empty()) calls_.call(tenant, id, std::move(work.settle));
+}
+
+void QueueIntents::hand_over(const WorkRef& work, const queue::Transfer& transfer,
+                             std::uint64_t claim, mqtt::PublicationView& message) {
+  const queue::Member& member = transfer.member;
+  ++work->calls;
+  calls_.hand_over({{transfer.tenant, member.client_id},
+                    queue::subscription_of(transfer.queue, member),
+                    member.incarnation,
+                    transfer.claims.consumer,
+                    claim,
+                    transfer.claims.lowest,
+                    message.share()},
+                   [this, work, claim](const inbox::OperationResult& result) {
+                     if (result.result == inbox::Result::done)
+                       work->settle.add(claim, Outcome::done);
+                     if (result.result == inbox::Result::absent)
+                       work->settle.add(claim, Outcome::unsent);
+                     if (result.result == inbox::Result::no_inbox)
+                       work->settle.add(claim, Outcome::in_doubt);
+                     answered(*work);
+                   });
+}
+
+void QueueIntents::move(const WorkRef& work, const queue::Transfer& transfer, std::uint64_t claim,
+                        mqtt::PublicationView message) {
+  const std::optional<queue::Origin> origin = queue::origin_of(message.properties);
+  const dist::QueueReceiver* target = nullptr;
+  std::string properties;
+  if (transfer.stage == queue::Stage::dead_letters) {
+    // Queues whose dead letters lead in a circle must not pass a message round for ever.
+    for (auto earlier = origin; earlier; earlier = queue::origin_of(earlier->properties)) {
+      if (earlier->name == transfer.dead_letters) return work->settle.add(claim, Outcome::passed);
+    }
+    target = loop_.dispatch.declared(transfer.tenant, transfer.dead_letters);
+    if (target == nullptr) return;
+    properties =
+        queue::as_dead_letter(message.properties, topic::parse_filter(transfer.queue).group);
+    message.properties = properties;
+  } else {
+    if (origin) target = loop_.dispatch.declared(transfer.tenant, origin->name);
+    if (target == nullptr ||
+        !topic::matches(topic::parse_filter(target->queue).filter, message.topic)) {
+      return work->settle.add(claim, Outcome::passed);
+    }
+    message.properties = origin->properties;
+  }
+  const queue::ConsumerId& consumer = transfer.claims.consumer;
+  const mqtt::Publisher publisher{
+      {NodeId{share::hash_of(transfer.tenant, transfer.queue)}, consumer.epoch.number},
+      consumer.number};
+  queue::Append append = appends_.begin(target->incarnation);
+  append.once.push_back({0, publisher, claim, transfer.claims.lowest});
+  queue::add_message(append, message);
+  ++work->calls;
+  calls_.call(transfer.tenant, target->queue, std::move(append),
+              [this, work, claim](const queue::Answer& answer) {
+                const bool is_refused = answer.refuses && !answer.left_out.empty();
+                if (answer.result == queue::Answer::Result::done && !is_refused)
+                  work->settle.add(claim, Outcome::done);
+                answered(*work);
+              });
+}
+
+}  // namespace skald::broker

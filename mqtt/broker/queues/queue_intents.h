@@ -1,0 +1,52 @@
+// The work of queues in other ranges, which the node of their leader does on its first loop:
+// routes, members whose subscription has ended, and claims that no connection has
+// (queue::Transfer).
+//
+// A part of the loop's broker. It keeps nothing that the next leader would need: each step may be
+// repeated, also by two nodes at once.
+#pragma once
+
+#include <memory>
+#include <set>
+#include <string>
+#include <tuple>
+
+#include "mqtt/broker/queues/queue_appends.h"
+#include "mqtt/broker/queues/queue_calls.h"
+
+namespace skald::broker {
+
+class QueueIntents {
+ public:
+  QueueIntents(LoopState& loop, QueueCalls& calls, const QueueAppends& appends)
+      : loop_(loop), calls_(calls), appends_(appends) {}
+
+  void reroute(RangeId range, const queue::Reroute& reroute);
+  void resign(RangeId range, const inbox::RemoveRoutes& ended);
+  /// A claim whose target is full or missing stays open, and comes again.
+  void transfer(const queue::Transfer& transfer);
+
+ private:
+  using Key = std::tuple<std::string, std::string, queue::ConsumerId>;  // tenant, queue, consumer
+  /// One Transfer while its calls are under way.
+  struct Work {
+    Key key;
+    queue::Settle settle;
+    std::size_t calls = 1;
+  };
+  using WorkRef = std::shared_ptr<Work>;
+
+  QueueCalls::Done intent_done(RangeId range, std::uint64_t intent);
+  void hand_over(const WorkRef& work, const queue::Transfer& transfer, std::uint64_t claim,
+                 mqtt::PublicationView& message);
+  void move(const WorkRef& work, const queue::Transfer& transfer, std::uint64_t claim,
+            mqtt::PublicationView message);
+  void answered(Work& work);
+
+  LoopState& loop_;
+  QueueCalls& calls_;
+  const QueueAppends& appends_;
+  std::set<Key> under_way_;
+};
+
+}  // namespace skald::broker

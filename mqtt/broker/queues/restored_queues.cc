@@ -1,0 +1,72 @@
+#include "mqtt/broker/queues/restored_queues.h"
+
+#include <utility>
+
+#include "config/base/assert.h"
+#include "mqtt/dist/keys.h"
+#include "mqtt/queue/codec.h"
+#include "mqtt/queue/names.h"
+#include "mqtt/queue/queue.h"
+
+namespace skald::broker {
+
+Status RestoredQueues::take(const inbox::ParsedKey& key, const range::Record& record,
+                            RestoredRecords& out) {
+  const auto unreadable = [] {
+    return Error{"a queue of the backup cannot be read, or is of a newer release"};
+  };
+  const auto tag = static_cast<queue::Tag>(key.tag);
+  if (tag == queue::Tag::header) {
+    const std::string name = inbox::name_of(key.prefix).client_id;
+    const bool is_good = queue::is_queue(name) && queue::is_valid_id(queue::id_of_inbox(name)) &&
+                         queue::decode(record.value, queues_[std::string(key.prefix)].header);
+    return is_good ? Status{} : unreadable();
+  }
+  // A tombstone may be newer than the copy of its session. No Join of the old cluster can arrive.
+  const bool is_tombstone = tag == queue::Tag::recent && key.rest.starts_with('\0');
+  if (tag == queue::Tag::member || is_tombstone) return {};
+  std::string value(record.value);
+  if (queue::Consumer consumer; tag == queue::Tag::consumer) {
+    if (!queue::decode(record.value, consumer)) return unreadable();
+    if (!queue::is_transfer(consumer.stage)) consumer.stage = queue::Stage::lost;
+    value = queue::encoded(consumer);
+  }
+  queue::put(out.inbox, std::string(record.key), std::move(value));
+  return {};
+}
+
+void RestoredQueues::subscribed(const inbox::Name& session, std::string_view filter,
+                                inbox::Incarnation incarnation) {
+  const inbox::Name name{session.tenant, queue::inbox_of(queue::id_of(filter))};
+  queues_[inbox::inbox_prefix(name)].members.push_back(
+      queue::member_of(session.client_id, filter, incarnation));
+}
+
+RestoredRecords RestoredQueues::finish(std::uint64_t stamp_us) const {
+  RestoredRecords out;
+  const auto birth = [stamp_us] { return stamp_us << inbox::kIncarnationBits; };
+  queue::Step step{stamp_us / 1000, out.inbox, birth};
+  queue::RecentNumbers no_tombstones;
+  for (const auto& [prefix, found] : queues_) {
+    const inbox::Name name = inbox::name_of(prefix);
+    queue::Queue one(prefix, queue::id_of_inbox(name.client_id), no_tombstones);
+    SKALD_ASSERT(one.load(queue::Tag::header, {}, queue::encoded(found.header)));
+    for (const queue::Member& member : found.members) {
+      one.apply(step, queue::Join{.consumer = {}, .member = member, .max_members = UINT32_MAX});
+    }
+    queue::put(out.inbox, queue::key_of(prefix, queue::Tag::header), queue::encoded(one.header()));
+    if (!one.is_alive()) continue;
+    const dist::QueueReceiver receiver{one.id(), one.header().route.incarnation,
+                                       one.header().route.declared};
+    const auto route_from = [&](std::string_view filter) {
+      const dist::Route route{name.tenant, std::string(filter), receiver};
+      queue::put(out.dist, dist::route_key(route), dist::route_value(route));
+    };
+    const topic::Filter parsed = topic::parse_filter(one.id());
+    route_from(parsed.filter);
+    if (receiver.declared) route_from(queue::alias_of(parsed.group));
+  }
+  return out;
+}
+
+}  // namespace skald::broker

@@ -1,0 +1,30 @@
+// Operations on the queues of shared groups, which share the range's incarnations and its outbox.
+
+#include "mqtt/inbox/state_machine.h"
+#include "mqtt/queue/codec.h"
+
+namespace skald::inbox {
+
+void StateMachine::step_queues(Work& work, absl::FunctionRef<void(queue::Step&)> take) {
+  const auto number = [&work] { return has_numbers(work) ? next_number(work) : 0; };
+  queue::Step step{work.context.stamp_us / 1000, work.applied.writes, number};
+  take(step);
+  for (queue::Claimed& claimed : step.claimed) {
+    work.applied.effects.emplace_back(range::EffectScope::leader_only, std::move(claimed));
+  }
+  for (const queue::Reroute& reroute : step.reroutes)
+    add_intent(work, reroute.prefix, reroute.intent, reroute);
+}
+
+void StateMachine::run(Work& work, const QueueCall& call) {
+  const Found found = find(call.name);
+  if (found.result != Result::done) return refuse(work, found.result);
+  step_queues(work, [&](queue::Step& step) {
+    const queue::Answer answer =
+        queues_.apply(step, {found.key, call.name.tenant, call.name.client_id}, call.operation);
+    if (answer.result == queue::Answer::Result::invalid) ++invalid_;
+    work.list(Result::done).answer = queue::encoded(answer);
+  });
+}
+
+}  // namespace skald::inbox

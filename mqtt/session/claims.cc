@@ -1,0 +1,67 @@
+// Messages that the queue of a shared group has given to this client [MQTT-4.8.2].
+
+#include "config/base/assert.h"
+#include "mqtt/codec/encoder.h"
+#include "mqtt/session/persistent.h"
+#include "mqtt/session/session.h"
+#include "mqtt/trace/event.h"
+
+namespace skald::session {
+
+Session::Offer Session::judge_claim(const mqtt::PublicationView& publication,
+                                    const Delivery& delivery, mqtt::TimeMs now_ms) {
+  if (publication.info.expiry_ms != 0 && publication.info.expiry_ms <= now_ms) {
+    lose(kExpired, publication);  // [MQTT-3.3.2-5]
+    return Offer::expired;
+  }
+  const auth::Decision right = right_to(publication.topic);
+  if (right == auth::Decision::unknown) return Offer::later;
+  const codec::PublishHead head{.topic = publication.topic,
+                                .forward_properties = publication.properties,
+                                .subscription_ids = delivery.subscription_ids,
+                                .message_expiry_s = remaining_expiry_s(publication.info, now_ms),
+                                .packet_id = 1,
+                                .qos = delivery.granted};
+  const bool fits =
+      codec::publish_size(head, publication.payload.size(), version_) <= maximum_packet_size_;
+  if (right == auth::Decision::allowed && fits) return Offer::taken;
+  if (is_traced()) {
+    tell_tracer(
+        {.what = trace::What::passed_on,
+         .message = publication,
+         .reason = std::string("back to its group: ") + (fits ? kNotAuthorized : kTooLarge).words});
+  }
+  return Offer::unwanted;
+}
+
+Session::Offer Session::send_claim(WireForms& forms, const Delivery& delivery, Claim claim) {
+  const codec::QoS qos = delivery.granted;
+  SKALD_ASSERT(!persistent_ || qos != codec::QoS::exactly_once);
+  if (state_ != State::connected || !has_stored_room()) return Offer::later;
+  if (qos == codec::QoS::at_most_once)
+    return send(forms, delivery, qos, 0) ? Offer::taken : Offer::unwanted;
+  // Claims get half of the window, and its odd place every other time: it may be the only one.
+  if (!persistent_ && queued() > 0 &&
+      window_.claims() >= (window_.size() + window_.last_id() % 2) / 2)
+    return Offer::later;
+  const std::uint16_t packet_id = persistent_ ? persistent_->out.borrow(claim) : window_.take(qos);
+  if (packet_id == 0) return Offer::later;
+  const bool is_sent = send(forms, delivery, qos, packet_id);
+  if (persistent_) {
+    if (!is_sent) persistent_->out.give_back(packet_id);
+  } else {
+    is_sent ? window_.keep(packet_id, claim) : window_.release(packet_id);
+  }
+  return is_sent ? Offer::taken : Offer::unwanted;
+}
+
+std::uint16_t Session::window() const {
+  return persistent_ ? persistent_->out.window() : window_.size();
+}
+
+bool Session::has_received(inbox::Seq seq) const {
+  const StoredFlow& out = persistent_->out;
+  return seq < out.next() && out.stage(seq) != StoredFlow::Stage::awaits_pubrec;
+}
+
+}  // namespace skald::session

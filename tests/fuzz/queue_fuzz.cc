@@ -1,0 +1,81 @@
+// The decoders of queues, and their machine. The first byte says what the others are: operations
+// for two replicas, of which one is rebuilt after each; or bytes for all decoders.
+#include <cstddef>
+#include <cstdint>
+
+#include "mqtt/dist/codec.h"
+#include "mqtt/inbox/codec.h"
+#include "mqtt/inbox/peer_messages.h"
+#include "mqtt/queue/claim_buffer.h"
+#include "mqtt/queue/dead_letter.h"
+#include "tests/fuzz/fault.h"
+#include "tests/queue/replica.h"
+
+namespace skald::queue {
+namespace {
+
+void take_all(const Claims& claims) {
+  ClaimBuffer buffer;
+  if (buffer.wants(claims)) buffer.add(claims);
+  buffer.take_while([](std::uint64_t, mqtt::PublicationView&) { return true; });
+  if (buffer.bytes() != 0) fuzz::fault("an empty buffer has bytes");
+}
+
+void apply_all(Reader reader) {
+  const std::string id = "$share/g/a";
+  Replica leader, follower;
+  for (int left = 50; left > 0; --left) {
+    Operation operation;
+    decode(reader, operation);
+    if (!reader.ok()) return;
+    for (Replica* replica : {&leader, &follower}) {
+      replica->command([&](Step& step) { replica->apply(step, id, operation); });
+      replica->wait(400);
+    }
+    if (leader.records != follower.records) fuzz::fault("the replicas differ");
+    if (!follower.rebuild()) fuzz::fault("a rebuild refuses what was written");
+    const Queue* queue = leader.machine.find(Replica::prefix_of(id));
+    if (queue == nullptr) continue;
+    std::uint64_t present = queue->backlog().waiting();
+    for (const auto& [who, state] : queue->consumers()) {
+      present += state.claims.size();
+      take_all(leader.blocks().claims(*queue, who, 0));
+    }
+    if (present != leader.usage_of(id).messages)
+      fuzz::fault("a message neither waits nor is claimed");
+  }
+}
+
+template <class... T>
+void decode_as_each(std::string_view bytes) {
+  const auto check = [bytes](auto value) {
+    if (decode(bytes, value) && encoded(value) != bytes) fuzz::fault("a value has two encodings");
+  };
+  (check(T{}), ...);
+}
+
+void decode_all(std::string_view bytes) {
+  decode_as_each<Answer, Claims, Header, Segment, Returned, Consumer, Recent>(bytes);
+  if (Claims claims; decode(bytes, claims)) take_all(claims);
+  const std::optional<Origin> origin = origin_of(bytes);
+  if (origin && as_dead_letter(origin->properties, origin->name) != bytes)
+    fuzz::fault("a wrong origin");
+  if (const auto read = inbox::decode_command(bytes);
+      read && !inbox::decode_command(inbox::encode_command(*read)))
+    fuzz::fault("a command of inboxes does not come back");
+  if (const auto read = inbox::decode_peer_message(bytes);
+      read && !inbox::decode_peer_message(inbox::encode_peer_message(*read)))
+    fuzz::fault("a message of a peer does not come back");
+  if (const auto read = dist::decode_command(bytes);
+      read && !dist::decode_command(dist::encode_command(*read)))
+    fuzz::fault("a command of dist does not come back");
+}
+
+}  // namespace
+}  // namespace skald::queue
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  skald::Reader reader({reinterpret_cast<const char*>(data), size});
+  reader.u8() % 2 == 0 ? skald::queue::apply_all(reader) : skald::queue::decode_all(reader.rest());
+  return 0;
+}

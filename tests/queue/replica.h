@@ -1,0 +1,103 @@
+// A machine of queues with the records that it has written, and short ways to make operations. For
+// tests and fuzzing.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "config/base/assert.h"
+#include "mqtt/queue/block.h"
+#include "mqtt/queue/codec.h"
+#include "mqtt/queue/machine.h"
+#include "mqtt/queue/names.h"
+
+namespace skald::queue {
+
+inline ConsumerId consumer(std::uint64_t number, std::uint64_t node = 1) {
+  return {{NodeId{node}, EpochNumber{1}}, number};
+}
+
+/// Has `number` as its payload. All these messages have the same size.
+inline void add_numbered(Append& append, std::uint64_t number, codec::QoS qos, std::uint8_t hash) {
+  std::string payload;
+  put_be64(payload, number);
+  mqtt::PublicationView publication;
+  publication.info.qos = qos;
+  publication.topic = "a";
+  publication.payload = payload;
+  add_message(append, publication);
+  append.heads.back().hash = hash;
+}
+
+inline std::uint64_t bytes_of(std::uint64_t messages) {
+  Append append;
+  add_numbered(append, 0, {}, 0);
+  return messages * append.block.size();
+}
+
+/// Each queue has a tenant of its own, which is named like it.
+struct Replica {
+  static std::string prefix_of(const std::string& id) { return id + '\0'; }
+
+  /// One command, which ends with a Tick. `is_busy`: it has no room for work that can wait.
+  void command(absl::FunctionRef<void(Step&)> operations, bool is_busy = false) {
+    writes.assign(is_busy ? Step::kWritesMax : 0, {});
+    const auto number = [this] { return ++last_number; };
+    Step step{now_ms, writes, number};
+    operations(step);
+    machine.tick(now_ms);
+    machine.end_command(step);
+    if (is_busy) writes.erase(writes.begin(), writes.begin() + Step::kWritesMax);
+    for (const range::Write& write : writes) {
+      if (write.kind == range::Write::Kind::put) {
+        records[write.key] = write.value;
+      } else {
+        records.erase(write.key);
+      }
+    }
+    claimed = std::move(step.claimed);
+    reroutes = std::move(step.reroutes);
+  }
+  /// By way of bytes.
+  Answer apply(Step& step, const std::string& id, const Operation& operation) {
+    Operation decoded;
+    SKALD_ASSERT(decode(encoded(operation), decoded));
+    return machine.apply(step, {prefix_of(id), id, inbox_of(id)}, decoded);
+  }
+  /// Time passes, and the leader does what is due.
+  void wait(std::uint64_t ms) {
+    now_ms += ms;
+    for (int ticks = 0; machine.next_due_ms().value_or(UINT64_MAX) <= now_ms; ++ticks) {
+      SKALD_ASSERT(ticks < 1000);
+      command([](Step&) {});
+    }
+  }
+  bool rebuild() {
+    machine.clear();
+    for (const auto& [key, value] : records) {
+      const std::string id = key.substr(0, key.find('\0'));
+      if (!machine.load({prefix_of(id), id, inbox_of(id)}, {key, value})) return false;
+    }
+    machine.loaded();
+    return true;
+  }
+  BlockReader blocks() const {
+    return BlockReader([this](const std::string& key) { return records.at(key); });
+  }
+  Usage usage_of(const std::string& id) const {
+    const auto found = machine.usages().find(id);
+    return found == machine.usages().end() ? Usage{} : found->second;
+  }
+
+  Machine machine;
+  std::map<std::string, std::string> records;
+  std::uint64_t now_ms = 1'000'000;
+  std::uint64_t last_number = 0;
+  // Of the last command.
+  Writes writes;
+  std::vector<Claimed> claimed;
+  std::vector<Reroute> reroutes;
+};
+
+}  // namespace skald::queue

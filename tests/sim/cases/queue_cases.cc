@@ -1,0 +1,430 @@
+// Scripted cases of shared groups and their queues (mqtt/queue/guards.h). README.md says which one
+// plays which execution. Each ends with a look into the stores.
+#include <algorithm>
+#include <functional>
+#include <string>
+
+#include "mqtt/queue/names.h"
+#include "tests/broker/world.h"
+#include "tests/sim/cases/cases.h"
+#include "tests/sim/nodes/queue_checks.h"
+
+namespace skald::sim {
+namespace {
+
+using broker::kHour;
+using broker::kThree;
+using codec::QoS;
+
+constexpr const char* kGroup = "$share/g/a/#";
+
+struct Worker {
+  std::string filter = kGroup;
+  QoS qos = QoS::at_least_once;
+  std::uint32_t expiry_s = 0;
+  std::uint16_t window = 100;
+  bool hangs = false;
+};
+
+/// Nodes go by their distance from the first leader of kGroup's queue: that is node 0.
+class Shop : public broker::World {
+ public:
+  using World::World;
+
+  Machine number(std::size_t distance) const {
+    return static_cast<Machine>((leader_.value - 1 + distance) % cluster.nodes.size() + 1);
+  }
+  MqttNode& at(std::size_t distance) { return cluster.node(NodeId{number(distance)}); }
+  MqttSession& new_session(std::uint32_t expiry_s = 0) {
+    return stage.session("client" + std::to_string(++clients_), expiry_s);
+  }
+  MqttConnection& client(std::size_t distance) {
+    return connect_to(number(distance), new_session());
+  }
+  MqttConnection& join(std::size_t distance, const Worker& worker = {}) {
+    return join(distance, new_session(worker.expiry_s), worker);
+  }
+  MqttConnection& join(std::size_t distance, MqttSession& session, const Worker& worker) {
+    session.receive_maximum = worker.window;
+    MqttConnection& connection = begin_to_connect(number(distance), session);
+    connection.set_hanging(worker.hangs);
+    await([&] { return connection.is_open(); });
+    const std::uint32_t operation = connection.subscribe(worker.filter, {.qos = worker.qos});
+    await([&] { return connection.answer(operation).has_value(); });
+    return connection;
+  }
+  void declare(const std::string& id, const queue::Settings& settings) {
+    node.call_queues([id, settings](broker::QueueCalls& calls) {
+      calls.manage(std::string(auth::kDefaultTenant), id, queue::Declare{settings},
+                   [](const queue::Answer&) {});
+    });
+    pass(200 * kMillisecond);
+  }
+  /// Requires: there is only this one.
+  const queue::Queue& only_queue() { return *queues_of(at(0)).at(0); }
+
+  void await(const std::function<bool()>& is_done) {
+    const Micros end = scheduler.now() + 10 * kSecond;
+    while (!is_done() && scheduler.now() < end) pass(100);
+    expect(is_done(), "liveness", "the script waits in vain");
+  }
+  void expect(bool holds, const char* checker, const std::string& otherwise) {
+    if (!holds && first_.none()) first_ = {checker, otherwise};
+  }
+  void expect_got(const MqttConnection& member, std::size_t wanted, const char* checker = "I9") {
+    const std::size_t got = delivered(member);
+    expect(got == wanted, checker,
+           member.client() + " got " + std::to_string(got) + ", not " + std::to_string(wanted));
+  }
+  Violation verdict() {
+    pass(2 * kSecond);
+    for (const std::string& what : {miscount_of_queues(cluster), left_in_queues(cluster, placed)}) {
+      expect(what.empty(), "queues", what);
+    }
+    return first_;
+  }
+
+ private:
+  const NodeId leader_ = node.leader_of(queue::inbox_of(kGroup));
+  std::size_t clients_ = 0;
+  Violation first_;
+};
+
+}  // namespace
+
+/// 333: the leader dies between the commit and the delivery, and no other message follows.
+Violation a_new_leader_tells_consumers_of_their_claims() {
+  for (Micros moment = 0; moment < 16 * kMillisecond; moment += 2 * kMillisecond) {
+    Shop shop(kThree);
+    const MqttConnection& member = shop.join(1);
+    shop.client(2).publish("a", QoS::at_least_once);
+    shop.pass(moment);
+    shop.at(0).crash();
+    shop.pass(3 * kSecond);
+    shop.expect_got(member, 1);
+    if (Violation found = shop.verdict(); !found.none()) return found;
+  }
+  return {};
+}
+
+/// 333
+Violation a_claim_that_a_broken_link_lost_is_told_again() {
+  Shop shop(kThree);
+  const MqttConnection& member = shop.join(1);
+  MqttConnection& writer = shop.client(0);
+  shop.cut(shop.number(0), shop.number(1), true);
+  shop.publish_all(writer, "a", 1);
+  shop.cut(shop.number(0), shop.number(1), false);
+  shop.pass(6 * kSecond);
+  shop.expect_got(member, 1);
+  return shop.verdict();
+}
+
+/// 323, 336
+Violation a_member_whose_node_stands_still_holds_one_window() {
+  for (const QoS qos : {QoS::at_least_once, QoS::exactly_once}) {
+    Shop shop(kThree);
+    const MqttConnection& still = shop.join(1, {.qos = qos, .window = 2});
+    const MqttConnection& other = shop.join(2, {.qos = qos});
+    MqttConnection& writer = shop.client(0);
+    shop.at(1).on_begin_anew = [] {};
+    shop.at(1).pause(7 * kSecond);
+    for (int i = 0; i < 10; ++i) writer.publish("a", qos);
+    shop.pass(2 * kSecond);
+    shop.expect_got(other, 8, "P8");
+    shop.pass(10 * kSecond);
+    qos == QoS::at_least_once ? shop.expect_got(other, 10) : shop.expect_got(other, 8, "I2");
+    shop.expect_got(still, 0, "I3");
+    if (Violation found = shop.verdict(); !found.none()) return found;
+  }
+  return {};
+}
+
+/// 321
+Violation claims_return_when_sixty_members_leave_at_once() {
+  Shop shop(kThree);
+  std::vector<MqttConnection*> leavers;
+  for (std::size_t i = 0; i < 60; ++i) {
+    leavers.push_back(&shop.join(i, {.expiry_s = i % 2 == 0 ? 0 : kHour, .hangs = true}));
+  }
+  shop.publish_all(shop.client(1), "a", 180);
+  const MqttConnection& stayer = shop.join(2);
+  for (MqttConnection* leaver : leavers) leaver->abort();
+  shop.pass(3 * kSecond);
+  shop.expect_got(stayer, 180);
+  return shop.verdict();
+}
+
+/// 322
+Violation a_qos_2_claim_that_crosses_a_leave_returns() {
+  Shop shop(kThree);
+  MqttConnection& leaver = shop.join(1, {.qos = QoS::exactly_once});
+  const MqttConnection& stayer = shop.join(0, {.qos = QoS::exactly_once});
+  MqttConnection& writer = shop.client(0);
+  shop.cut(shop.number(0), shop.number(1), true);
+  leaver.abort();
+  for (int i = 0; i < 10; ++i) writer.publish("a", QoS::exactly_once);
+  shop.pass(100 * kMillisecond);
+  shop.expect(shop.delivered(stayer) < 10, "script", "the Leave came first");
+  shop.cut(shop.number(0), shop.number(1), false);
+  shop.pass(6 * kSecond);
+  shop.expect_got(stayer, 10);
+  return shop.verdict();
+}
+
+/// 325: the publisher's node dies before PUBREC, and the members change.
+Violation a_publish_that_comes_again_is_appended_once() {
+  Shop shop(kThree);
+  MqttConnection& first = shop.join(0, {.qos = QoS::exactly_once});
+  MqttSession& writer = shop.new_session(kHour);
+  shop.connect_to(shop.number(1), writer).publish("a", QoS::exactly_once);
+  shop.await([&] { return shop.only_queue().header().counters.appended == 1; });
+  shop.at(1).crash();
+  shop.pass(6 * kSecond);
+  const MqttConnection& second = shop.join(2, {.qos = QoS::exactly_once});
+  first.disconnect();
+  shop.connect_to(shop.number(2), writer);
+  shop.expect(shop.count("repub") == 1 && writer.outgoing.empty(), "script", "not sent again");
+  shop.expect_got(first, 1);
+  shop.expect_got(second, 0, "I2");
+  return shop.verdict();
+}
+
+/// 326, 327: the member's node has handed over one of two claims when it dies. The leader, which
+/// does it for both, stands still at some step, and its successor begins again.
+Violation a_claim_that_two_leaders_hand_over_comes_once() {
+  for (Micros moment = 0; moment <= 9 * kMillisecond; moment += 3 * kMillisecond) {
+    Shop shop(kThree);
+    MqttSession& session = shop.new_session(kHour);
+    const MqttConnection& member = shop.join(1, session, {.qos = QoS::exactly_once, .hangs = true});
+    MqttConnection& writer = shop.client(2);
+    writer.publish("a", QoS::exactly_once);
+    shop.await([&] { return shop.delivered(member) == 1; });
+    shop.at(1).crash();
+    writer.publish("a", QoS::exactly_once);
+    shop.await([&] { return shop.stage.history.acked == 2; });
+    shop.at(1).start();
+    shop.await([&] {
+      const queue::Consumers& all = shop.only_queue().consumers();
+      return all.empty() || all.begin()->second.stage == queue::Stage::hands_over;
+    });
+    shop.pass(moment);
+    shop.at(0).pause(2 * kSecond);
+    shop.pass(5 * kSecond);
+    const MqttConnection& again = shop.connect_to(shop.number(2), session);
+    shop.expect_got(again, 2, shop.delivered(again) > 2 ? "I2" : "I9");
+    if (Violation found = shop.verdict(); !found.none()) return found;
+  }
+  return {};
+}
+
+Violation a_member_joins_while_the_last_one_leaves() {
+  Shop shop(kThree);
+  MqttConnection& writer = shop.client(2);
+  MqttConnection* last = &shop.join(0);
+  std::size_t births = 0;
+  constexpr std::size_t kRounds = 24;
+  for (std::size_t i = 0; i < kRounds; ++i) {
+    const std::uint64_t birth = shop.only_queue().header().birth;
+    MqttConnection& next = shop.client(i);
+    shop.scheduler.after(6 * kMillisecond, [last] { last->disconnect(); });
+    shop.pass(i * kMillisecond);
+    shop.subscribe(next, kGroup, QoS::at_least_once);
+    shop.publish_all(writer, "a", 1);
+    shop.pass(100 * kMillisecond);
+    shop.expect_got(next, 1);
+    births += shop.only_queue().header().birth > birth ? 1 : 0;
+    last = &next;
+  }
+  shop.expect(births > 0 && births < kRounds, "script", "only one order was played");
+  last->disconnect();
+  return shop.verdict();
+}
+
+/// Its tombstone refuses the add. Where none is left, the next publish removes the route.
+Violation a_late_route_to_an_ended_queue_does_not_stay() {
+  Shop shop(kThree);
+  MqttConnection& member = shop.join(1);
+  const queue::Route route = shop.only_queue().header().route;
+  member.disconnect();
+  shop.pass(kSecond);
+  const auto stays = [&](const char* id) {
+    shop.at(1).call_queues([id, route](broker::QueueCalls& calls) {
+      calls.change_route(broker::RouteRequest::Kind::add, auth::kDefaultTenant, id, route);
+    });
+    shop.pass(kSecond);
+    return !left_in_queues(shop.cluster, shop.placed).empty();
+  };
+  shop.expect(!stays(kGroup), "queues", "the route is back");
+  shop.expect(stays("$share/forgotten/a"), "script", "no route was added");
+  shop.publish_all(shop.client(2), "a", 1);
+  return shop.verdict();
+}
+
+/// 328
+Violation a_member_that_never_acknowledges_holds_one_window() {
+  constexpr std::size_t kJobs = 4 * queue::Segments::kMessages;
+  Shop shop;
+  MqttConnection& hangs = shop.join(0, {.window = 1, .hangs = true});
+  const MqttConnection& works = shop.join(0);
+  shop.publish_all(shop.client(0), "a", kJobs);
+  shop.pass(kSecond);
+  shop.expect_got(works, kJobs - 1);
+  const std::string segment = queue::key_of(shop.only_queue().prefix(), queue::Tag::segment);
+  std::size_t segments = 0;
+  for (const range::Range* range : shop.node.ranges(StoreKind::inbox)) {
+    for (const std::string& key : shop.node.keys(StoreKind::inbox, *range)) {
+      segments += key.starts_with(segment) ? 1 : 0;
+    }
+  }
+  shop.expect(segments == 1, "queues", std::to_string(segments) + " segments are kept");
+  hangs.abort();
+  return shop.verdict();
+}
+
+/// 331
+Violation only_the_message_that_ends_its_members_is_a_dead_letter() {
+  Shop shop;
+  shop.declare("$share/dead/none", {});
+  shop.declare(kGroup, {.max_deliveries = 5, .dead_letters = "dead"});
+  const MqttConnection& undertaker = shop.join(0, {.filter = "$queue/dead"});
+  MqttConnection& writer = shop.client(0);
+  shop.publish_all(writer, "a/poison", 1);
+  shop.publish_all(writer, "a/job", 5);
+  for (int i = 0; i < 6; ++i) {
+    MqttSession& session = shop.new_session();
+    session.dies_of = "a/poison";
+    const MqttConnection& member = shop.join(0, session, {});
+    shop.pass(kSecond);
+    shop.expect_got(member, i < 5 ? 1 : 5);
+  }
+  shop.expect(shop.messages(undertaker) == std::vector<std::uint64_t>{1}, "I9",
+              "wrong dead letters");
+  return shop.verdict();
+}
+
+/// 330: it is too large for them. A group drops it, a declared queue keeps it.
+Violation a_message_that_all_members_pass_does_not_go_round() {
+  for (const bool is_declared : {false, true}) {
+    Shop shop;
+    if (is_declared) shop.declare(kGroup, {});
+    for (int i = 0; i < 2; ++i) {
+      MqttSession& session = shop.new_session();
+      session.maximum_packet_size = 100;
+      shop.join(0, session, {});
+    }
+    shop.publish_all(shop.client(0), "a/" + std::string(200, 'x'), 1);
+    shop.pass(kSecond);
+    for (const auto& [id, consumer] : shop.only_queue().consumers()) {
+      shop.expect(consumer.last == 1, "liveness",
+                  "claimed " + std::to_string(consumer.last) + " times");
+    }
+    const MqttConnection& able = shop.join(0);
+    shop.pass(kSecond);
+    shop.expect_got(able, is_declared ? 1 : 0);
+    shop.expect(shop.only_queue().header().counters.dropped_passed == (is_declared ? 0U : 1U),
+                "I1b", "the drop is miscounted");
+    if (Violation found = shop.verdict(); !found.none()) return found;
+  }
+  return {};
+}
+
+/// 329
+Violation a_topic_of_an_ordered_group_is_open_at_one_member() {
+  Shop shop(kThree);
+  MqttConnection& holder = shop.join(1, {.filter = "$oshare/g/+", .hangs = true});
+  MqttConnection& writer = shop.client(0);
+  shop.publish_all(writer, "a", 1);
+  const MqttConnection& other = shop.join(2, {.filter = "$oshare/g/+"});
+  shop.publish_all(writer, "a", 9);
+  shop.publish_all(writer, "b", 1);
+  shop.pass(kSecond);
+  shop.expect_got(other, 1, "I3");
+  holder.abort();
+  shop.pass(kSecond);
+  shop.expect_got(other, 11);
+  shop.expect(std::ranges::is_sorted(shop.messages(other, " t=a ")), "I3", "out of order");
+  return shop.verdict();
+}
+
+/// Both are published when the member's node has died, and its consumer has not ended yet.
+Violation qos_2_does_not_overtake_qos_1_that_returns_to_an_ordered_group() {
+  Shop shop(kThree);
+  MqttSession& session = shop.new_session(kHour);
+  shop.join(1, session, {.filter = "$oshare/g/a", .qos = QoS::exactly_once});
+  MqttConnection& writer = shop.client(0);
+  shop.at(1).crash();
+  writer.publish("a", QoS::at_least_once);
+  writer.publish("a", QoS::exactly_once);
+  shop.pass(8 * kSecond);
+  const MqttConnection& again = shop.connect_to(shop.number(2), session);
+  shop.expect(shop.messages(again) == std::vector<std::uint64_t>{1, 2}, "I3", "out of order");
+  return shop.verdict();
+}
+
+/// 332: the Join is of a node that was cut off, while its client unsubscribed at another one.
+Violation a_join_after_its_resign_founds_no_queue() {
+  Shop shop(kThree);
+  MqttConnection& member = shop.join(1, {.expiry_s = kHour});
+  const queue::Join late{{}, shop.only_queue().consumers().begin()->second.member};
+  const std::uint32_t operation = member.unsubscribe(kGroup);
+  shop.await([&] { return member.answer(operation).has_value(); });
+  shop.at(2).call_queues(
+      [late](broker::QueueCalls& calls) { calls.call(auth::kDefaultTenant, kGroup, late); });
+  return shop.verdict();
+}
+
+/// 334
+Violation an_ack_waits_for_the_queue() {
+  Shop shop(kThree);
+  const MqttConnection& member = shop.join(2);
+  MqttConnection& writer = shop.client(1);
+  shop.cut_off(shop.number(1), true);
+  writer.publish("a", QoS::at_least_once);
+  shop.pass(kSecond);
+  shop.at(1).crash();
+  shop.pass(5 * kSecond);
+  shop.expect_got(member, shop.stage.history.acked);
+  return shop.verdict();
+}
+
+/// 335
+Violation a_slow_group_holds_its_publisher() {
+  MqttNodeOptions options = kThree;
+  options.config.mqtt.max_group_bytes = 4096;
+  Shop shop(options);
+  const MqttConnection& member = shop.join(1, {.window = 2});
+  shop.publish_all(shop.client(2), "a", 400);
+  shop.pass(3 * kSecond);
+  shop.expect_got(member, 400, "P8");
+  return shop.verdict();
+}
+
+/// 324
+Violation messages_of_a_worker_that_hangs_outlive_its_node() {
+  Shop shop(kThree);
+  shop.join(0, {.hangs = true});
+  const MqttConnection& works = shop.join(1);
+  shop.publish_all(shop.client(0), "a", 200);
+  shop.pass(kSecond);
+  shop.at(0).crash();
+  shop.pass(8 * kSecond);
+  shop.expect_got(works, 200);
+  return shop.verdict();
+}
+
+Violation qos_1_of_a_persistent_member_returns_and_is_not_sent_again() {
+  Shop shop;
+  MqttSession& session = shop.new_session(kHour);
+  MqttConnection& first = shop.join(0, session, {.hangs = true});
+  shop.publish_all(shop.client(0), "a", 5);
+  const MqttConnection& other = shop.join(0);
+  shop.expect_got(first, 5);
+  first.abort();
+  shop.pass(kSecond);
+  shop.expect_got(other, 5);
+  shop.expect_got(shop.connect_to(1, session), 0);
+  return shop.verdict();
+}
+
+}  // namespace skald::sim
