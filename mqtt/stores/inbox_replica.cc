@@ -116,13 +116,22 @@ void InboxReplica::repeat() {
       out_.address(waiting.owner, epoch, [&](auto& to) { to.waiting.push_back(waiting); });
     });
   }
-  if (begins || !lost_.empty()) repeat_claims(begins);
+  if (begins || !lost_.empty()) {
+    repeat_evictions(begins);  // not later than claims, or a replaced connection would get them
+    repeat_claims(begins);
+  }
   lost_.clear();
   if (now_us - evicted_us_ < timing::kEvictAgainUs) return;
   evicted_us_ = now_us;
   repeat_transfers();
+  if (!begins) repeat_evictions(true);
+}
+
+void InboxReplica::repeat_evictions(bool to_all) {
+  const LivenessEpoch epoch = service_.epoch();
   std::vector<std::uint64_t> over;
-  for (inbox::Evict evict : machine.evictions()) {
+  for (inbox::Evict evict : inbox_of(range()).evictions()) {
+    if (!to_all && !lost_.contains(evict.owner.epoch.node)) continue;
     evict.range = id().value;
     if (range().applier().channels().has_ended(evict.owner.epoch)) {
       over.push_back(evict.intent);

@@ -87,6 +87,7 @@ class InboxReplica final : public host::Replica {
 
   void propose_some(bool due);
   void repeat();
+  void repeat_evictions(bool to_all);
   void repeat_claims(bool to_all);
   void repeat_transfers();
   void remove_routes(inbox::RemoveRoutes remove);

@@ -122,6 +122,7 @@ constexpr ScriptedCase kWithClients[] = {
     SKALD_CASE(a_store_whose_data_fails_reopens_it_and_loses_nothing, 0),
     SKALD_CASE(a_new_leader_tells_consumers_of_their_claims, 333),
     SKALD_CASE(a_claim_that_a_broken_link_lost_is_told_again, 333),
+    SKALD_CASE(a_member_that_was_taken_over_is_closed_before_it_gets_claims, 0),
     SKALD_CASE(a_member_whose_node_stands_still_holds_one_window, 323),
     SKALD_CASE(a_member_whose_node_stands_still_holds_one_window, 336),
     SKALD_CASE(claims_return_when_sixty_members_leave_at_once, 321),

@@ -143,6 +143,7 @@ Violation a_storm_of_clients_that_give_up_leaves_no_work();
 // queue_cases.cc
 Violation a_new_leader_tells_consumers_of_their_claims();
 Violation a_claim_that_a_broken_link_lost_is_told_again();
+Violation a_member_that_was_taken_over_is_closed_before_it_gets_claims();
 Violation a_member_whose_node_stands_still_holds_one_window();
 Violation claims_return_when_sixty_members_leave_at_once();
 Violation a_qos_2_claim_that_crosses_a_leave_returns();

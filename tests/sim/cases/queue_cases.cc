@@ -120,6 +120,28 @@ Violation a_claim_that_a_broken_link_lost_is_told_again() {
   return shop.verdict();
 }
 
+/// The eviction and the claims are both lost while the member's node is cut off.
+Violation a_member_that_was_taken_over_is_closed_before_it_gets_claims() {
+  for (Micros moment = 0; moment < 800 * kMillisecond; moment += 100 * kMillisecond) {
+    Shop shop(kThree);
+    MqttSession& session = shop.new_session();
+    const MqttConnection& first = shop.join(1, session, {});
+    const MqttConnection& other = shop.join(2);
+    MqttConnection& writer = shop.client(0);
+    shop.pass(moment);
+    shop.cut_off(shop.number(1), true);
+    const MqttConnection& second = shop.begin_to_connect(shop.number(0), session);
+    shop.await([&] { return second.is_open(); });
+    shop.publish_all(writer, "a", 10);
+    shop.cut_off(shop.number(1), false);
+    shop.pass(6 * kSecond);
+    shop.expect_got(first, 0, "I6");
+    shop.expect_got(other, 10);
+    if (Violation found = shop.verdict(); !found.none()) return found;
+  }
+  return {};
+}
+
 /// 323, 336
 Violation a_member_whose_node_stands_still_holds_one_window() {
   for (const QoS qos : {QoS::at_least_once, QoS::exactly_once}) {
