@@ -6,6 +6,7 @@
 #include "mqtt/auth/service.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/loop_state.h"
+#include "mqtt/topic/sorted_filters.h"
 #include "mqtt/topic/topic.h"
 
 namespace skald::broker {
@@ -16,34 +17,6 @@ using auth::Decision;
 namespace {
 
 using FilterVisitor = absl::FunctionRef<void(std::string_view)>;
-
-/// Walks the sorted filters as a trie, so that the cost does not grow with their number.
-template <class Subscriptions>
-void visit_plain_matches(const Subscriptions& sorted, std::string_view name, FilterVisitor visit) {
-  const auto try_filter = [&](const std::string& filter) {
-    const auto found = sorted.find(filter);
-    if (found != sorted.end() && topic::matches(filter, name)) visit(found->first);
-  };
-  std::vector<std::pair<std::string, std::string_view>> open = {{"", name}};  // prefix, rest
-  while (!open.empty()) {
-    auto [prefix, rest] = std::move(open.back());
-    open.pop_back();
-    try_filter(prefix + "#");
-    bool more = true;
-    const std::string_view level = topic::next_level(rest, more);
-    for (const std::string_view word : {level, std::string_view("+")}) {
-      std::string path = std::string(prefix).append(word);
-      const auto next = sorted.lower_bound(path);
-      if (next == sorted.end() || !next->first.starts_with(path)) continue;
-      if (more) {
-        open.emplace_back(path + "/", rest);
-      } else {
-        try_filter(path);
-        try_filter(path + "/#");
-      }
-    }
-  }
-}
 
 /// See auth::ServiceRights::Subscriptions.
 void visit_subscriptions(const Connection& client, std::string_view name, FilterVisitor visit) {
@@ -57,7 +30,7 @@ void visit_subscriptions(const Connection& client, std::string_view name, Filter
     };
     if (name.empty()) return visit_under("");
     for (const std::string_view prefix : topic::kSharedPrefixes) visit_under(prefix);
-    visit_plain_matches(sorted, name, visit);
+    topic::for_each_matching(sorted, name, [&](const auto& one) { visit(one.first); });
   };
   if (client.durable) visit_all(client.durable->subscriptions);
   if (const auto* transient = client.session().subscriptions()) visit_all(*transient);
