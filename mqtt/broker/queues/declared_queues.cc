@@ -188,8 +188,9 @@ void DeclaredQueues::declare(QueueOptions wanted, Told told) {
 void DeclaredQueues::command(const std::string& tenant, const std::string& name,
                              queue::Operation operation, Told told) {
   if (!admit(told)) return;
-  const bool is_name = !name.empty() && name.find_first_of("/+#") == std::string::npos;
-  const auto* declared = is_name ? loop_.dispatch.declared(tenant, name) : nullptr;
+  const std::string bare = name.substr(name.starts_with(topic::kQueue) ? topic::kQueue.size() : 0);
+  const bool is_name = !bare.empty() && bare.find_first_of("/+#") == std::string::npos;
+  const auto* declared = is_name ? loop_.dispatch.declared(tenant, bare) : nullptr;
   const std::string id = declared != nullptr ? declared->queue : name;
   if (!queue::is_valid_id(id)) return told(no_such_queue(name));
   if (std::holds_alternative<queue::Undeclare>(operation)) {

@@ -36,7 +36,7 @@ class DeclaredQueues {
 
   /// Makes a queue, or replaces its settings. Without a filter, an existing queue keeps its own.
   void declare(config::QueueOptions wanted, Told told);
-  /// Undeclare, Purge or MoveBack. `name`: of a declared queue, or the id of a group.
+  /// Undeclare, Purge or MoveBack. `name`: NAME or `$queue/NAME`, or the id of a group.
   void command(const std::string& tenant, const std::string& name, queue::Operation operation,
                Told told);
 

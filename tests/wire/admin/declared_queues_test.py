@@ -182,6 +182,7 @@ def test_commands():
         for name in ("jobs", "$share/g/jobs/#"):
             check("dropped: 2;" in ctl(data, "purge", name, "--yes"), name)
             equal(seen(data, name)["waiting"], 0)
+        check("dropped: 0;" in ctl(data, "purge", "$queue/jobs", "--yes"), "as workers name it")
         ctl(data, "undeclare", "jobs", "--yes")
         subscribe_all(broker.client(), "$queue/jobs", codes=[BAD_FILTER])
         ctl(data, "declare", "jobs", "x")
