@@ -1,5 +1,5 @@
-// What inboxes do for shared groups: claims that are handed over, members that resign, and the
-// queues in their range. The rules of queues are tested in tests/queue.
+// The inbox state machine takes QoS 2 claims for sessions, makes members resign, and holds the
+// queues of its range. The rules of queues are tested in tests/queue.
 #include <boost/test/unit_test.hpp>
 
 #include "mqtt/queue/block.h"

@@ -30,7 +30,7 @@ constexpr Micros kLeaderless = 3 * kSecond;
 /// channels have repeated what was lost.
 constexpr Micros kCaughtUp = 6 * kSecond;
 
-// What is traced while messages may be dropped.
+// Nodes trace these topics, so that the checker hears of each message that a full queue drops.
 constexpr std::string_view kOfSmallGroups = "w4/#";
 constexpr std::string_view kOfFullQueues = "w8/#";
 
