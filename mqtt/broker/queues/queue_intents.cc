@@ -115,6 +115,12 @@ void QueueIntents::move(const WorkRef& work, const queue::Transfer& transfer, st
   queue::Append append = appends_.begin(target->incarnation);
   append.once.push_back({0, publisher, claim, transfer.claims.lowest});
   queue::add_message(append, message);
+  if (loop_.is_traced()) {
+    const char* why =
+        transfer.stage == queue::Stage::dead_letters ? ", as a dead letter of " : ", back from ";
+    loop_.tell_tracer(trace::What::queued, transfer.tenant, message, {},
+                      "for the queue " + target->queue + why + transfer.queue);
+  }
   ++work->calls;
   calls_.call(transfer.tenant, target->queue, std::move(append),
               [this, work, claim](const queue::Answer& answer) {
