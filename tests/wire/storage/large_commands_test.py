@@ -73,22 +73,31 @@ def test_one_message_of_any_size_that_is_configured():
         equal(client.next(20).payload, b"small")
 
 
-@OWN
-@memory(500)  # 10 MB of filters; each record and each route of a group has the filter in its key
-def test_many_long_filters_end_at_once():
-    """Their routes are taken away: of a group's member, of a session that ends, of the node."""
+def end_long_filters(form, clean):
+    """10 MB of filters end with their connection or session, and the node goes on."""
     with Node() as broker:
-        for clean in (True, False):
-            for form in ("$share/g/%d/", "%d/"):
-                many = broker.client("many", 5, clean=clean)
-                for first in range(0, 200, 10):
-                    filters = [(form % i + "x" * 50_000, 1) for i in range(first, first + 10)]
-                    many.exchange(subscribe(1, *filters), suback(1, *[1] * 10))
-                many.send(disconnect())
-                many.expect_end()
-                other = broker.client("other", 5)
-                other.exchange(subscribe(1, ("a/b", 0)), suback(1, 0))
-                other.close()
+        many = broker.client("many", 5, clean=clean)
+        for first in range(0, 200, 10):
+            filters = [(form % i + "x" * 50_000, 1) for i in range(first, first + 10)]
+            many.exchange(subscribe(1, *filters), suback(1, *[1] * 10))
+        many.send(disconnect())
+        many.expect_end()
+        for other in ("a/b", "$share/g/a/b"):
+            broker.client("other", 5).exchange(subscribe(1, (other, 0)), suback(1, 0))
+
+
+@OWN
+@memory(150)
+def test_many_long_filters_end_at_once():
+    for clean in (True, False):
+        end_long_filters("%d/", clean)
+
+
+@OWN
+@memory(400)  # each record and each route of a group has the filter in its key
+def test_many_long_filters_of_groups_end_at_once():
+    for clean in (True, False):
+        end_long_filters("$share/g/%d/", clean)
 
 
 if __name__ == "__main__":
