@@ -45,6 +45,7 @@ Broker::Broker(const Node& node, std::uint16_t loop, mqtt::TimeMs now_ms)
       held_(loop_, {.stored_limits = stored_limits_,
                     .inbox = inbox_,
                     .open = open_,
+                    .appends = appends_,
                     .publishes = publishes_}),
       subscriptions_(loop_, {.limits = tenant_limits_,
                              .inbox = inbox_,

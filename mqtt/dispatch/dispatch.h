@@ -154,6 +154,8 @@ class Dispatch {
                          mqtt::PublicationView& publication);
   /// Whether persistent sessions or groups are among its receivers.
   bool reaches_inboxes(std::string_view tenant, std::string_view topic);
+  /// The queues that publish() would give it to. Valid until the next match.
+  std::vector<const dist::QueueReceiver*> queues_for(const mqtt::PublicationView& publication);
   /// From another loop.
   void receive(const LoopItem& item, mqtt::TimeMs now_ms);
 

@@ -9,6 +9,16 @@
 
 namespace skald::dispatch {
 
+namespace {
+
+bool goes_through_queue(const SharedTarget& target, codec::QoS qos) {
+  return qos != codec::QoS::at_most_once ||
+         (target.group->queue && target.group->queue->declared) ||
+         !target.id.starts_with(topic::kShare);
+}
+
+}  // namespace
+
 const dist::RouteSet* Dispatch::routes_of(std::string_view tenant, std::string_view filter) {
   refresh();
   const Receivers* receivers = tries_.find(tenant, filter);
@@ -29,12 +39,21 @@ const dist::QueueReceiver* Dispatch::declared(std::string_view tenant, std::stri
   return first;
 }
 
+std::vector<const dist::QueueReceiver*> Dispatch::queues_for(
+    const mqtt::PublicationView& publication) {
+  std::vector<const dist::QueueReceiver*> queues;
+  for (const SharedTarget& target : match(publication.tenant, publication.topic).groups) {
+    if (target.group->queue && goes_through_queue(target, publication.info.qos))
+      queues.push_back(&*target.group->queue);
+  }
+  return queues;
+}
+
 void Dispatch::deliver_shared(const SharedTarget& target, mqtt::PublicationView& publication,
                               const session::Session* publisher) {
   const mqtt::PublicationInfo& info = publication.info;
   const dist::Group& group = *target.group;
-  if (info.qos != codec::QoS::at_most_once || (group.queue && group.queue->declared) ||
-      !target.id.starts_with(topic::kShare)) {
+  if (goes_through_queue(target, info.qos)) {
     if (group.queue) queues_.push_back(&*group.queue);
     return;
   }

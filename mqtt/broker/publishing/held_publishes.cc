@@ -55,6 +55,7 @@ void HeldPublishes::hold(Connection& from) {
     manner.accept = !session.accepted_before();
   }
   const std::uint64_t number = hold_.hold(from.session_id, kept, manner);
+  parts_.appends.expect(number, publication, session);
   if (!manner.accept) return;
   inbox::Accept accept;
   accept.name = {from.identity()->tenant, session.client_id()};
@@ -162,6 +163,7 @@ void HeldPublishes::count_refused(const mqtt::Publication& publication) {
 
 void HeldPublishes::release_one(const dispatch::RetainHold::Held& held) {
   const mqtt::Publication& publication = *held.publication;
+  parts_.appends.forget_expected(held.number);
   Publish publish = ClientPublish{.session = held.session,
                                   .ticket = held.refused ? std::nullopt : held.ticket,
                                   .accepted = held.packet_id,

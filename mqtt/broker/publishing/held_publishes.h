@@ -17,6 +17,7 @@
 #include "mqtt/broker/guards.h"
 #include "mqtt/broker/loop_state.h"
 #include "mqtt/broker/publishing/publishes.h"
+#include "mqtt/broker/queues/queue_appends.h"
 #include "mqtt/broker/sessions/inbox_calls.h"
 #include "mqtt/dispatch/retain_hold.h"
 
@@ -31,6 +32,7 @@ class HeldPublishes {
     const StoredLimits& stored_limits;
     InboxCalls& inbox;
     OpenPublishes& open;
+    QueueAppends& appends;
     Publishes& publishes;
   };
   HeldPublishes(LoopState& loop, const Parts& parts);

@@ -116,16 +116,35 @@ void QueueAppends::add(Line& line, const Outgoing& outgoing, std::size_t earlier
     tell_tracer(line, message, trace::What::queued, "");
   }
   const std::size_t bytes = line.append.heads.back().bytes;
-  line.on_way += bytes;
   gathered_bytes_ += bytes;
-  if (line.on_way >= line.room && outgoing.publisher != nullptr) {
-    loop_.dispatch.back_pressure().hold(*outgoing.publisher);
-    if (line.held.empty()) behind_.push_back(&line);
-    line.held.push_back(
-        {outgoing.publisher->number, loop_.now_ms + line.append.patience_ms, bytes});
-    loop_.ready.watch_throttle = true;
-  }
+  count_on_way(line, bytes, outgoing.publisher);
   if (queue::is_full(line.append)) submit(line);
+}
+
+void QueueAppends::count_on_way(Line& line, std::size_t bytes, session::Session* publisher) {
+  line.on_way += bytes;
+  if (line.on_way < line.room || publisher == nullptr) return;
+  loop_.dispatch.back_pressure().hold(*publisher);
+  if (line.held.empty()) behind_.push_back(&line);
+  line.held.push_back(
+      {publisher->number, loop_.now_ms + loop_.node.options.mqtt.slow_receiver_timeout_ms, bytes});
+  loop_.ready.watch_throttle = true;
+}
+
+void QueueAppends::expect(std::uint64_t number, const mqtt::PublicationView& publication,
+                          session::Session& publisher) {
+  for (const dist::QueueReceiver* queue : loop_.dispatch.queues_for(publication)) {
+    Expected& expected = expected_[number];
+    expected.bytes = ClientPublish::credit_for(publication.size_bytes());
+    expected.lines.push_back(&line_of(publication.tenant, *queue));
+    count_on_way(*expected.lines.back(), expected.bytes, &publisher);
+  }
+}
+
+void QueueAppends::forget_expected(std::uint64_t number) {
+  const auto expected = expected_.extract(number);
+  if (!expected) return;
+  for (Line* line : expected.mapped().lines) line->on_way -= expected.mapped().bytes;
 }
 
 void QueueAppends::send_rest() {
@@ -227,7 +246,8 @@ void QueueAppends::tick() {
   send_rest();
   std::erase_if(lines_, [this](const auto& one) {
     const Line& line = *one.second;
-    return line.calls == 0 && line.held.empty() && line.heard_ms + kForgetLineMs <= loop_.now_ms;
+    return line.calls == 0 && line.on_way == 0 && line.held.empty() &&
+           line.heard_ms + kForgetLineMs <= loop_.now_ms;
   });
 }
 

@@ -36,6 +36,11 @@ class QueueAppends final : public ReceiverKind {
   /// An Append without messages, with the limits of now.
   queue::Append begin(std::uint64_t route) const;
 
+  /// The publish must be stored elsewhere first (held_publishes.h). It counts as on its way until
+  /// forget_expected(). Otherwise its publisher would be held only after a whole credit was read.
+  void expect(std::uint64_t number, const mqtt::PublicationView& publication,
+              session::Session& publisher);
+  void forget_expected(std::uint64_t number);
   void send(const Outgoing& outgoing) override;
   void send_rest() override;
   void tick();
@@ -64,11 +69,15 @@ class QueueAppends final : public ReceiverKind {
     queue::Append append;  // gathers, with one of `messages` for each head
     std::vector<Message> messages;
     std::size_t calls = 0;      // that are not answered
-    std::uint64_t on_way = 0;   // bytes of those, and of `append`
+    std::uint64_t on_way = 0;   // bytes of those, of `append`, and of expected publishes
     std::uint64_t room = 0;     // for them
     mqtt::TimeMs heard_ms = 0;  // the last answer
     mqtt::TimeMs warn_ms = 0;   // of refusals: not before
     std::deque<Held> held;
+  };
+  struct Expected {
+    std::size_t bytes = 0;
+    std::vector<Line*> lines;
   };
   struct Block {
     Line* line = nullptr;
@@ -81,6 +90,7 @@ class QueueAppends final : public ReceiverKind {
   Line& line_of(std::string_view tenant, const dist::QueueReceiver& queue);
   std::uint64_t own_part(std::uint64_t room) const;
   void add(Line& line, const Outgoing& outgoing, std::size_t earlier);
+  void count_on_way(Line& line, std::size_t bytes, session::Session* publisher);
   bool admits_copies(const Outgoing& outgoing, std::size_t queues);
   void submit(Line& line);
   void answered(const Block& block, const queue::Answer& answer);
@@ -94,6 +104,7 @@ class QueueAppends final : public ReceiverKind {
   std::uint64_t group_bytes_ = 0;
   // By views of their tenant and id.
   std::map<std::pair<std::string_view, std::string_view>, std::unique_ptr<Line>> lines_;
+  std::map<std::uint64_t, Expected> expected_;
   std::vector<Line*> gathering_;
   std::size_t gathered_bytes_ = 0;
   std::vector<Line*> behind_;              // with held publishers

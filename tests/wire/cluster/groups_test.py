@@ -1,5 +1,6 @@
 """A message for a shared group belongs to the group, whatever becomes of a member."""
 import select
+import signal
 import sys
 
 from tests.wire.auth.auth_test import subscribes
@@ -144,6 +145,24 @@ def test_a_worker_that_hangs_holds_a_small_part_of_the_bytes():
         for n in range(20):
             publisher.exchange(publish("large", f"{n:<300000}", 1, 1), puback(1))
         equal(numbers(work([member(broker, "working", "$share/w/large")], 16)), list(range(4, 20)))
+
+
+@OWN
+@memory(100)
+def test_publishes_that_are_stored_first_wait_for_a_small_group():
+    """Retained ones, and QoS 2 of persistent sessions."""
+    env = {"mqtt.max_group_bytes": 1 << 20, "mqtt.slow_receiver_timeout_ms": 60_000}
+    for qos, retain in ((1, True), (2, False)):
+        with Node(env=env) as broker:
+            worker = member(broker, "worker", "$share/w/job", ONE_AT_A_TIME)
+            publishers = [broker.client(f"p{i}", properties=KEPT) for i in range(40)]
+            broker.process.send_signal(signal.SIGSTOP)  # so that all is read in one round
+            for i, publisher in enumerate(publishers):
+                publisher.send(*[
+                    publish("job", f"{30 * i + n:<2000}", qos, n + 1, retain=retain)
+                    for n in range(30)])
+            broker.process.send_signal(signal.SIGCONT)
+            equal(sorted(numbers(work([worker], 1200))), list(range(1200)))
 
 
 @OWN
