@@ -1,123 +1,215 @@
-"""`./dev bench cluster`: one-to-one traffic from clients of one node to clients of another, beside
-the same traffic on a single node. CPU is that of all nodes together. With --gates, exits with 1
-when a gate does not hold."""
+"""`./dev bench cluster`: what an operation costs on one node and on three, all nodes together.
+Each node has one loop and a data directory. Publishers use the first node, subscribers the last.
+With --against, an older build takes turns with this one, and `ratio` compares their CPU. The
+limits that --gates checks are ratios to commit 8f8f8531."""
 import argparse
+import collections
+import contextlib
+import glob
 import json
 import os
+import re
 import statistics
 import subprocess
 import sys
-import tempfile
+import urllib.request
 
 from tools.testbed import ROOT, Cluster, Node, elapse, until
 
 PERSISTENT = ("--mqtt-version", "5", "--clean-start", "false", "--session-expiry", "600")
-SCENARIOS = {
-    "QoS 0": ("--qos", "0"),
-    "QoS 1": ("--qos", "1"),
-    "persistent QoS 1": ("--qos", "1", *PERSISTENT),
-    "QoS 0, 10,000/s": ("--qos", "0", "--rate", "10000"),
-    "QoS 1, 10,000/s": ("--qos", "1", "--rate", "10000"),
+STORED = ("--qos", "1", *PERSISTENT)
+VISITORS = 200  # at a time, on all nodes together
+VISITS = 6000  # for each of --seconds
+# `most`: the highest ratio of CPU, by the number of nodes. Without `pairs`, clients come and go.
+Row = collections.namedtuple("Row", "title most arguments pairs rate window filters",
+                             defaults=(0, 0, 100, 0))
+ROWS = {
+    "a": Row("QoS 1 to persistent sessions, 500 a second", {3: 0.5}, STORED, 25, 500),
+    "b": Row("QoS 1 to persistent sessions, 2,000 a second", {1: 0.6, 3: 0.45}, STORED, 100, 2000),
+    "c": Row("QoS 1 to persistent sessions, full speed", {3: 0.75}, STORED, 100, window=50),
+    "d": Row("QoS 1 to clean sessions, 10,000 a second", {3: 0.5}, ("--qos", "1"), 50, 10_000),
+    "e": Row("QoS 0, full speed", {3: 0.8}, ("--qos", "0"), 50),
+    "f": Row("a clean client connects, subscribes and leaves", {3: 0.5}, ("--qos", "1"), filters=1),
+    "g": Row("the same with a new persistent session, three filters", {3: 0.6}, STORED, filters=3),
 }
-MOST_CPU = 2.5         # of transient traffic at full speed, in that of one node
-LEAST_ACKED = 30_000   # a second, persistent, with three voters and fsync
-ROW = "{:<20} {:<9} {:>9} {:>9} {:>9} {:>12} {:>7}  {}"
+ORDER = "abdefgc"  # The rows of a run share their nodes. Those that leave work behind come last.
+MOST_LATER_US = {"p50_us": 1000, "p99_us": 3000}  # than the older build, in rows with a rate
+LEAST_ACKED = 30_000  # a second, in row c
+METRICS = {"frames": "skald_peer_sent_frames_total", "syncs": "skald_log_sync_seconds_count"}
+LINE = "  {:<14} {:>10} {:>8} {:>8} {:>9} {:>6} {:>8} {:>8} {:>8}  {}"
 
 
-def generate(mode, port, arguments, out):
-    return subprocess.Popen([Node.program, "bench", mode, "--port", str(port), "--topic", "pair/%i",
-                             "--run-id", "1", "--json", out, *arguments],
-                            stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)
+def generate(mode, port, *arguments):
+    return subprocess.Popen([Node.program, "bench", mode, "--port", str(port), "--json", "-",
+                             "--warmup", "0", *map(str, arguments)],
+                            stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+
+
+def result_of(generator):
+    out, errors = generator.communicate(timeout=300)
+    if not out:
+        raise RuntimeError(errors)
+    return json.loads(out)
+
+
+def counters(nodes, admin_ports):
+    """Sums over the nodes. A wake is counted when a thread has given up its core by itself."""
+    sums = collections.Counter(cpu_s=sum(node.cpu_seconds() for node in nodes))
+    for number, node in enumerate(nodes, 1):
+        for task in glob.glob(f"/proc/{node.pid}/task/*"):
+            with (contextlib.suppress(OSError), open(f"{task}/status", encoding="ascii") as status,
+                  open(f"{task}/schedstat", encoding="ascii") as times):
+                fields = dict(line.split(":", 1) for line in status)
+                name, wakes = fields["Name"].strip(), int(fields["voluntary_ctxt_switches"])
+                sums.update({"wakes": wakes, (number, name, "wakes"): wakes,
+                             (number, name, "us"): int(times.read().split()[0]) / 1000})
+    for port in admin_ports:
+        with urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics", timeout=10) as got:
+            text = got.read().decode()
+        for key, name in METRICS.items():
+            sums[key] += sum(map(float, re.findall(rf"^{name}\b.* (\S+)$", text, re.M)))
+    return sums
 
 
 def until_idle(nodes):
-    """CPU seconds of the nodes when they have delivered everything. (The subscribers stay for some
-    seconds more, in which an idle cluster needs 1 to 3 % of a core for each node.)"""
+    """Returns when the nodes have done everything, also the work that they had put off."""
     before = 0
-    while True:
-        now = sum(node.cpu_seconds() for node in nodes)
-        if now - before <= 0.02:
-            return now
+    while (now := sum(node.cpu_seconds() for node in nodes)) - before > 0.02:
         before = now
-        elapse(0.1)
+        elapse(0.12)
 
 
-def measure(nodes, publishers, subscribers, arguments, options, members=None):
-    """Publisher i at one node; subscriber i, or a group of so many `members`, at the other."""
-    with tempfile.TemporaryDirectory(prefix="skald-bench-") as folder:
-        sent, got = os.path.join(folder, "sent"), os.path.join(folder, "got")
-        count, readers = str(options.pairs), str(members or options.pairs)
-        receiver = generate("sub", subscribers.port, [
-            "--subscribers", readers, "--duration", str(options.seconds + 4), "--warmup", "0",
-            *(("--filter", "$share/bench/pair/#") if members else ()),
-            *[word for word in arguments if word not in ("--rate", "10000")]], got)
-        ready = f"ready {readers}/{readers} "
-        if not any(ready in line for line in receiver.stderr):
-            raise RuntimeError("the subscribers were not served")
-        before = sum(node.cpu_seconds() for node in nodes)
-        generate("pub", publishers.port, ["--publishers", count, "--duration", str(options.seconds),
-                                          "--warmup", "0", *arguments], sent).wait(300)
-        cpu = until_idle(nodes) - before
-        receiver.wait(300)
-        with open(sent, encoding="utf-8") as sent, open(got, encoding="utf-8") as got:
-            sent, got = json.load(sent), json.load(got)
-    return {"cpu_s": cpu, "delivered": got["delivered"], "rate": sent["acked_per_s"],
-            "p50_us": got["delivery"]["p50_us"], "p99_us": got["delivery"]["p99_us"],
+def measure(nodes, row, seconds, members=None, admin_ports=(), name="pair"):
+    """Publisher i at the first node; subscriber i, or a group of so many `members`, at the last."""
+    shared = ("--topic", f"{name}/%i", "--prefix", name, "--run-id", 1, *row.arguments)
+    readers = members or row.pairs
+    receiver = generate("sub", nodes[-1].port, "--subscribers", readers, *shared,
+                        "--duration", seconds + (4 if members else 1),
+                        *(("--filter", f"$share/bench/{name}/#") if members else ()))
+    if not any(f"ready {readers}/{readers} " in line for line in receiver.stderr):
+        raise RuntimeError("the subscribers were not served")
+    before = counters(nodes, admin_ports)
+    sent = result_of(generate("pub", nodes[0].port, "--publishers", row.pairs, "--rate", row.rate,
+                              "--window", row.window, "--duration", seconds, *shared))
+    until_idle(nodes)
+    used = counters(nodes, admin_ports) - before
+    got = result_of(receiver)
+    return {**used, **got["delivery"], "done": got["delivered"], "rate": sent["acked_per_s"],
             "lost": max(0, sent["sent"] - got["delivered"])}
 
 
-def run(arguments, options):
-    """Medians by figure: of one node, and of the cluster."""
-    found = {"one node": [], "cluster": []}
-    for _ in range(options.runs):
-        with tempfile.TemporaryDirectory(prefix="skald-bench-") as folder:
-            with Node(arguments=("--port", "0", "--data", folder)) as one:
-                found["one node"].append(measure([one], one, one, arguments, options))
-        with Cluster(options.nodes) as cluster:
-            until(lambda cluster=cluster: cluster.has_voters(3), "three voters", 60)
-            nodes = cluster.nodes
-            found["cluster"].append(measure(nodes, nodes[0], nodes[1], arguments, options))
-    return found
+def measure_visits(nodes, row, seconds, admin_ports, name):
+    """The latency is that of CONNACK, on the slowest node."""
+    clients = round(VISITORS / len(nodes))
+    before = counters(nodes, admin_ports)
+    generators = [generate("conn", node.port, "--subscribers", clients, "--connect-burst", clients,
+                           "--reconnects", int(seconds * VISITS / VISITORS), "--new-clients",
+                           "--prefix", f"{name}{number}", "--more-filter", f"{name}{number}/%t",
+                           "--more-filters", clients * row.filters, "--duration", 0, *row.arguments)
+                  for number, node in enumerate(nodes)]
+    results = [result_of(generator) for generator in generators]
+    until_idle(nodes)
+    done = sum(got["connects"] for got in results)
+    return {**(counters(nodes, admin_ports) - before), "done": done,
+            **{key: max(got["handshake"][key] for got in results) for key in MOST_LATER_US},
+            "rate": done / max(got["connect_s"] for got in results),
+            "lost": sum(got["not_connected"] for got in results)}
 
 
-def row(name, where, runs, cpu_of_one):
-    def median(key):
-        return statistics.median(stats[key] for stats in runs)
-    cpu = statistics.median(run["cpu_s"] * 1e6 / max(1, run["delivered"]) for run in runs)
-    lost = max(stats["lost"] for stats in runs)
-    print(ROW.format(name, where, f"{median('rate'):,.0f}", f"{median('p50_us'):,.0f}",
-                     f"{median('p99_us'):,.0f}", f"{cpu:.2f}",
-                     f"{cpu / cpu_of_one:.2f}" if cpu_of_one else "",
-                     f"{lost:,} dropped" if lost else ""), flush=True)
-    return cpu, median("rate"), lost
+def run(programs, options, found):
+    """Starts new nodes, and appends one result to each `found[row, nodes, build]`."""
+    with contextlib.ExitStack() as stack:
+        clusters = {}
+        for count in options.nodes:
+            for build, program in programs:
+                cluster = stack.enter_context(Cluster(count, loops=1, start=False, admin=True))
+                if count == 1:
+                    cluster.configure(0, None)
+                for index in range(count):
+                    cluster.start(index, program=program)
+                clusters[count, build] = cluster
+        for (count, _), cluster in clusters.items():
+            cluster.wait()
+            if count > 1:
+                until(lambda cluster=cluster: cluster.has_voters(3), "three voters", 60)
+                until(cluster.has_spread_leaders, "the leaders are spread", 60)
+        for name in sorted(options.rows, key=ORDER.index):
+            for (count, build), cluster in clusters.items():
+                found[name, count, build].append((measure if ROWS[name].pairs else measure_visits)(
+                    cluster.nodes, ROWS[name], options.seconds, name=name,
+                    admin_ports=[config.admin_port for config in cluster.configs]))
+
+
+def median(runs, key):
+    return statistics.median(got[key] for got in runs)
+
+
+def each(runs, key):
+    return statistics.median(got.get(key, 0) / max(1, got["done"]) for got in runs)
+
+
+def show(label, runs, old):
+    lost = max(got["lost"] for got in runs)
+    print(LINE.format(label, *(f"{median(runs, key):,.0f}" for key in ("rate", *MOST_LATER_US)),
+                      f"{each(runs, 'cpu_s') * 1e6:,.2f}",
+                      f"{each(runs, 'cpu_s') / each(old, 'cpu_s'):.2f}" if old else "",
+                      *(f"{each(runs, key):.3f}" for key in ("wakes", *METRICS)),
+                      f"{lost:,} dropped" if lost else ""))
+
+
+def show_threads(runs, count):
+    """Those with at least 0.5 % of all CPU."""
+    for number in range(1, count + 1):
+        cpu = {key[1]: each(runs, key) for key in runs[0] if key[0] == number and key[2] == "us"}
+        print(f"      node {number}:", ", ".join(
+            f"{name} {us:.3g} ({each(runs, (number, name, 'wakes')):.2f})"
+            for name, us in sorted(cpu.items()) if us >= 5000 * each(runs, "cpu_s")))
+
+
+def misses(name, count, new, old):
+    if name != "e" and any(got["lost"] for got in new):
+        yield "operations were lost"
+    if name == "c" and median(new, "rate") < LEAST_ACKED:
+        yield f"fewer than {LEAST_ACKED:,} a second"
+    most = ROWS[name].most.get(count)
+    if old and most and each(new, "cpu_s") > most * each(old, "cpu_s"):
+        yield f"the ratio is above {most}"
+    for key, later in MOST_LATER_US.items():
+        if old and ROWS[name].rate and median(new, key) > median(old, key) + later:
+            yield f"{key} has risen by more than {later}"
 
 
 def main():
     parser = argparse.ArgumentParser(prog="./dev bench cluster", description=__doc__)
     parser.add_argument("--skald", default=os.path.join(ROOT, "build", "skald"))
-    parser.add_argument("--nodes", type=int, default=3)
-    parser.add_argument("--pairs", type=int, default=50)
-    parser.add_argument("--seconds", type=float, default=5)
-    parser.add_argument("--runs", type=int, default=3)
-    parser.add_argument("--only", default="", help="scenarios with this word")
-    parser.add_argument("--gates", action="store_true")
+    parser.add_argument("--against", metavar="OLD", help="an older build of skald")
+    parser.add_argument("--rows", default="".join(ROWS), help="their letters, as in: abd")
+    parser.add_argument("--nodes", type=int, nargs="+", default=[1, 3])
+    parser.add_argument("--seconds", type=float, default=1.5)
+    parser.add_argument("--runs", type=int, default=5)
+    parser.add_argument("--threads", action="store_true",
+                        help="also the microseconds (and wakes) of each thread for an operation")
+    parser.add_argument("--gates", action="store_true", help="exit with 1 when a limit is missed")
     options = parser.parse_args()
+    if not {*options.rows} <= {*ROWS}:
+        parser.error(f"the rows are {', '.join(ROWS)}")
     Node.program = os.path.abspath(options.skald)
-    missed = []
-    print(ROW.format("one-to-one", "", "messages/s", "p50 us", "p99 us", "CPU us each", "ratio",
-                     ""))
-    for name, arguments in SCENARIOS.items():
-        if options.only not in name:
-            continue
-        found = run(arguments, options)
-        alone, _, _ = row(name, "one node", found["one node"], None)
-        cpu, rate, lost = row("", "cluster", found["cluster"], alone)
-        if lost and "QoS 0" not in name:
-            missed.append(f"{name}: {lost} lost")
-        if name in ("QoS 0", "QoS 1") and cpu > MOST_CPU * alone:
-            missed.append(f"{name}: {cpu / alone:.2f} times the CPU, at most {MOST_CPU}")
-        if name == "persistent QoS 1" and rate < LEAST_ACKED:
-            missed.append(f"{name}: {rate:,.0f} a second, at least {LEAST_ACKED:,}")
+    programs = [("old", os.path.abspath(options.against))] if options.against else []
+    programs.append(("new", Node.program))
+    found, missed = collections.defaultdict(list), []
+    for number in range(options.runs):
+        run(programs[::-1] if number % 2 else programs, options, found)
+    print(LINE.format("", "a second", "p50 us", "p99 us", "CPU us", "ratio", "wakes", *METRICS, ""))
+    for name in options.rows:
+        print(f"{name}. {ROWS[name].title}")
+        for count in options.nodes:
+            where, old = f"{count} node{'s' * (count > 1)}", found[name, count, "old"]
+            for build, _ in programs:
+                show(f"{where}, {build}", found[name, count, build], build == "new" and old)
+                if options.threads:
+                    show_threads(found[name, count, build], count)
+            missed += [f"{name}, {where}: {miss}"
+                       for miss in misses(name, count, found[name, count, "new"], old)]
     print("\n".join(missed))
     return 1 if missed and options.gates else 0
 

@@ -161,14 +161,13 @@ def nodes_of(program, count, disk=True):
 
 def speed(options, count):
     """QoS 1, 64 B, 20 publishers with 100 in flight each."""
-    load = argparse.Namespace(pairs=20, seconds=max(1, 3 * options.scale))
+    load = across.ROWS["c"]._replace(pairs=20, window=100)
     cpu = {None: [], 8: []}  # by the members of the group
     for _ in range(options.runs):
         for members, runs in cpu.items():
             with nodes_of(options.skald if members else options.against, count) as nodes:
-                got = across.measure(nodes, nodes[0], nodes[-1], ("--qos", "1", *across.PERSISTENT),
-                                     load, members)
-            runs.append(got["cpu_s"] * 1e6 / max(1, got["delivered"]))
+                got = across.measure(nodes, load, max(1, 3 * options.scale), members)
+            runs.append(got["cpu_s"] * 1e6 / max(1, got["done"]))
             yield (f"{'group' if members else 'one-to-one'}: {runs[-1]:.2f} us each, "
                    f"{got['rate']:,.0f}/s, {got['lost']} not delivered"), not got["lost"]
     old, new = map(statistics.median, cpu.values())

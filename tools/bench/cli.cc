@@ -65,6 +65,8 @@ void add_connection_options(CLI::App& app, Options& options) {
       ->capture_default_str();
   app.add_option("--reconnects", options.reconnects,
                  "in conn: each client leaves and comes so many times more");
+  app.add_flag("--new-clients", options.new_clients,
+               "each reconnect has another client id and other --more-filters");
   app.add_option("--connect-timeout", options.connect_timeout_s, "seconds without progress")
       ->capture_default_str();
 }
@@ -163,6 +165,7 @@ void warn_of_unused_options(const CLI::App& app, const Options& options) {
       {"--session-expiry", v5, "without -V 5"},
       {"--topic-aliases", v5, "without -V 5"},
       {"--reconnects", conn, in_mode},
+      {"--new-clients", options.reconnects != 0, "without --reconnects"},
       {"--publishers", publishes || (conn && app.count("--subscribers") == 0), in_mode},
       {"--subscribers", mode != Mode::pair && mode != Mode::pub, in_mode},
       {"--topic", publishes || options.filter.empty(), in_mode + " with --filter"},

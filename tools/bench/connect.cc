@@ -92,7 +92,9 @@ void Worker::on_opened(Client& client) {
   client.state = State::connecting;
   ConnectFields fields;
   fields.version = options_.version;
-  fields.client_id = client.plan->id;
+  std::string id = client.plan->id;
+  if (options_.new_clients) id.append("-").append(std::to_string(client.left));
+  fields.client_id = id;
   fields.keep_alive_s = options_.keep_alive_s;
   fields.clean_start = options_.clean_start;
   fields.session_expiry_s = options_.session_expiry_s;
@@ -145,6 +147,7 @@ void Worker::settle_down(Client& client) {
 void Worker::subscribe_more(Client& client) {
   const std::uint32_t most = std::min(client.plan->more, client.more_acked + options_.window);
   std::string filter = options_.more_filter;
+  if (options_.new_clients) filter = std::to_string(client.left) + "/" + filter;
   const std::size_t digits_at = filter.find("%t");
   if (digits_at != std::string::npos) filter.replace(digits_at, 2, Numbering::kDigits, '0');
   for (; client.more_sent < most; ++client.more_sent) {

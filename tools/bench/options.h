@@ -43,6 +43,7 @@ struct Options {
   std::uint16_t keep_alive_s = 300;
   bool no_delay = true;
   std::uint32_t reconnects = 0;     // in conn: each client leaves and comes so many times more
+  bool new_clients = false;         // it comes with another client id and other `more_filters`
   std::uint16_t topic_aliases = 0;  // v5: used towards the broker and allowed to it
 
   codec::QoS qos = codec::QoS::at_most_once;
