@@ -84,7 +84,7 @@ def measure(nodes, row, seconds, members=None, admin_ports=(), name="pair"):
     shared = ("--topic", f"{name}/%i", "--prefix", name, "--run-id", 1, *row.arguments)
     readers = members or row.pairs
     receiver = generate("sub", nodes[-1].port, "--subscribers", readers, *shared,
-                        "--duration", seconds + (4 if members else 1),
+                        "--duration", seconds + (4 if members else 2),
                         *(("--filter", f"$share/bench/{name}/#") if members else ()))
     if not any(f"ready {readers}/{readers} " in line for line in receiver.stderr):
         raise RuntimeError("the subscribers were not served")
