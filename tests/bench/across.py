@@ -5,6 +5,7 @@ limits that --gates checks are ratios to commit 8f8f8531."""
 import argparse
 import collections
 import contextlib
+import functools
 import glob
 import json
 import os
@@ -84,7 +85,7 @@ def measure(nodes, row, seconds, members=None, admin_ports=(), name="pair"):
     shared = ("--topic", f"{name}/%i", "--prefix", name, "--run-id", 1, *row.arguments)
     readers = members or row.pairs
     receiver = generate("sub", nodes[-1].port, "--subscribers", readers, *shared,
-                        "--duration", seconds + (4 if members else 2),
+                        "--duration", seconds + (0.5 if row.rate else 4 if members else 1.5),
                         *(("--filter", f"$share/bench/{name}/#") if members else ()))
     if not any(f"ready {readers}/{readers} " in line for line in receiver.stderr):
         raise RuntimeError("the subscribers were not served")
@@ -128,11 +129,12 @@ def run(programs, options, found):
                 for index in range(count):
                     cluster.start(index, program=program)
                 clusters[count, build] = cluster
-        for (count, _), cluster in clusters.items():
+        for (count, build), cluster in clusters.items():
             cluster.wait()
             if count > 1:
                 until(lambda cluster=cluster: cluster.has_voters(3), "three voters", 60)
-                until(cluster.has_spread_leaders, "the leaders are spread", 60)
+                until(functools.partial(cluster.has_spread_leaders, dict(programs)[build]),
+                      "the leaders are spread", 60)
         for name in sorted(options.rows, key=ORDER.index):
             for (count, build), cluster in clusters.items():
                 found[name, count, build].append((measure if ROWS[name].pairs else measure_visits)(

@@ -82,6 +82,7 @@ class Run {
     outcome_.setup_cpu_s =
         static_cast<double>(sample().broker.total_ns - before.broker.total_ns) * 1e-9;
     if (options_.broker_pid != 0) outcome_.rss_full = resident_bytes_of(options_.broker_pid);
+    if (options_.mode == Mode::sub) tell_progress(true);  // a script may start its publishers now
     if (connected || options_.mode == Mode::conn) {
       measure();
       if (plan_.copies != 0 || options_.mode == Mode::pub) drain();
@@ -209,9 +210,9 @@ class Run {
     outcome_.own_threads = options_.threads;
   }
 
-  void tell_progress() {
+  void tell_progress(bool at_once = false) {
     const std::int64_t now = now_ns();
-    if (now - last_line_ns_ < kSecond) return;
+    if (now - last_line_ns_ < kSecond && !at_once) return;
     if (options_.quiet) {
       last_line_ns_ = now;
       return;

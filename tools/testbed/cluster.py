@@ -89,10 +89,10 @@ class Cluster:
                  for line in node.logged(rf"range \w+ has {count} voters")]
         return len({line.split(" range ")[1].split()[0] for line in lines}) == 10
 
-    def has_spread_leaders(self):
+    def has_spread_leaders(self, program=None):
         """No node leads two more ranges of the inbox than another: the balancers are done."""
         ranges = json.loads(subprocess.check_output(
-            [Node.program, "ctl", "--data", self.data(0), "--json", "ranges"]))
+            [program or Node.program, "ctl", "--data", self.data(0), "--json", "ranges"]))
         leaders = [one["leader"] for one in ranges if one["store"] == "inbox"]
         counts = [leaders.count(node) for node in {*leaders}]
         return len(counts) == len(self.nodes) and max(counts) - min(counts) <= 1
