@@ -25,7 +25,8 @@ class Acceptor final : public Pinned {
   void on_exit() override { close_all(); }
 
  private:
-  static constexpr int kAcceptsPerWake = 64;
+  /// A whole backlog: a storm is to wait in the loops (mqtt/broker/connections/handshake_line.h).
+  static constexpr int kAcceptsPerWake = 1024;
 
   static void on_acceptable(evutil_socket_t fd, short what, void* self) noexcept;
   void accept_some(int fd);

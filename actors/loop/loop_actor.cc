@@ -2,6 +2,7 @@
 
 #include <poll.h>
 #include <spdlog/spdlog.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -107,7 +108,9 @@ caf::behavior LoopActor::make_behavior() {
           [this](FeedMore) { input([&] { broker_.feed(); }); },
           [this](Stop) {
             stop_asked_by_ = current_sender();
-            handshakes_.clear([this](const Accepted& socket) { drop(socket); });
+            for (auto* line : {&tls_line_, &plain_line_}) {
+              line->clear([this](const Accepted& socket) { drop(socket); });
+            }
             input([&] { broker_.stop(); });
           }};
 }
@@ -289,22 +292,36 @@ void LoopActor::hear(const PeerFrames& frames) {
 
 void LoopActor::accept(const AcceptedSockets& accepted) {
   for (const Accepted& socket : accepted.sockets) {
-    if (!socket.listener->has_tls() || handshakes_.enter(socket, broker_.now_ms())) serve(socket);
+    auto& line = socket.listener->has_tls() ? tls_line_ : plain_line_;
+    if (socket.from.own || line.enter(socket, broker_.now_ms())) serve(socket);
   }
 }
 
 void LoopActor::begin_handshakes() {
-  const auto drop_if_gone = [this](const Accepted& socket) {
-    pollfd hang_up{.fd = socket.fd, .events = POLLRDHUP, .revents = 0};
-    if (poll(&hang_up, 1, 0) != 1) return false;
+  const auto if_gone = [this](const Accepted& socket) { return end_if_gone(socket); };
+  for (auto* line : {&tls_line_, &plain_line_}) {
+    for (const Accepted& socket : line->end_round(broker_.now_ms(), if_gone)) serve(socket);
+  }
+  if (tls_line_.empty() && plain_line_.empty()) return;
+  // Another round, after the sockets had their turn.
+  send(caf::actor_cast<caf::actor>(ctrl()), AcceptedSockets{});
+}
+
+bool LoopActor::end_if_gone(const Accepted& socket) {
+  pollfd hang_up{.fd = socket.fd, .events = POLLRDHUP, .revents = 0};
+  if (poll(&hang_up, 1, 0) != 1) return false;
+  char sent[4096];
+  const std::size_t size =
+      socket.listener->has_tls()
+          ? 0
+          : std::max<ssize_t>(0, recv(socket.fd, sent, sizeof sent, MSG_PEEK | MSG_DONTWAIT));
+  const bool is_all = size != sizeof sent;
+  if (is_all && broker::is_only_connect({sent, size})) {
     drop(socket);
-    return true;
-  };
-  for (const Accepted& socket : handshakes_.end_round(broker_.now_ms(), drop_if_gone)) {
+  } else {
     serve(socket);
   }
-  // Another round, after the sockets had their turn.
-  if (!handshakes_.empty()) send(caf::actor_cast<caf::actor>(ctrl()), AcceptedSockets{});
+  return true;
 }
 
 void LoopActor::drop(const Accepted& socket) {
@@ -332,7 +349,7 @@ LoopReport LoopActor::report(const ReportWanted& wanted) {
   log_.events().tell_left_out(node_.clock.now_ms());
   LoopReport report = broker_.report();
   report.round = wanted.round;
-  report.load.handshakes = handshakes_.size();
+  report.load.handshakes = tls_line_.size() + plain_line_.size();
   report.events = log_.events().counts();
   return report;
 }

@@ -70,6 +70,7 @@ class LoopActor final : public Pinned, private Loop::Client, private broker::Sha
   }
   void accept(const AcceptedSockets& accepted);
   void begin_handshakes();
+  bool end_if_gone(const Accepted& socket);
   void serve(const Accepted& socket);
   void drop(const Accepted& socket);
   LoopReport report(const ReportWanted& wanted);
@@ -86,7 +87,8 @@ class LoopActor final : public Pinned, private Loop::Client, private broker::Sha
   NodeState& node_;
   ConnectionLog log_;
   broker::Broker broker_;
-  broker::HandshakeLine<Accepted> handshakes_;
+  broker::HandshakeLine<Accepted> tls_line_{broker::kTlsHandshakesPerRound};
+  broker::HandshakeLine<Accepted> plain_line_{broker::kPlainHandshakesPerRound};
 
   std::optional<Ticker> ticker_;
   event* throttle_event_ = nullptr;  // pending while an inbox holds something back

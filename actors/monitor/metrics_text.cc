@@ -247,7 +247,7 @@ struct LoadMetric {
 };
 constexpr LoadMetric kLoads[] = {
     {"skald_match_cache_bytes", "memory of the match caches", false, &LoopLoad::match_cache_bytes},
-    {"skald_handshakes_waiting", "sockets that wait for their TLS handshake to begin", false,
+    {"skald_handshakes_waiting", "new sockets that wait for their turn to be read", false,
      &LoopLoad::handshakes},
     {"skald_clients_attaching", "clients between CONNECT and CONNACK", false, &LoopLoad::attaching},
     {"skald_acks_waiting", "SUBACKs and UNSUBACKs that wait for routes to change", false,

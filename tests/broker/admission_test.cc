@@ -47,7 +47,7 @@ BOOST_AUTO_TEST_SUITE_END()
 
 /// The sockets 0 to 999 have come in one round.
 struct Storm {
-  static constexpr std::size_t kPerRound = HandshakeLine<std::size_t>::kPerRound;
+  static constexpr std::size_t kPerRound = kTlsHandshakesPerRound;
 
   Storm() {
     for (std::size_t i = 0; i < 1000; ++i) BOOST_TEST(line.enter(i, 0) == (i < kPerRound));
@@ -56,7 +56,7 @@ struct Storm {
   std::vector<std::size_t> round(mqtt::TimeMs now_ms) {
     return line.end_round(now_ms, [this](std::size_t socket) { return gone.erase(socket) > 0; });
   }
-  HandshakeLine<std::size_t> line;
+  HandshakeLine<std::size_t> line{kPerRound};
   std::set<std::size_t> gone;  // and not closed yet
 };
 
@@ -84,7 +84,23 @@ BOOST_AUTO_TEST_CASE(clients_that_hung_up_get_no_turn_and_are_closed_anywhere_in
   BOOST_TEST(gone.empty());
 }
 
+BOOST_AUTO_TEST_CASE(the_line_does_not_grow_with_clients_that_give_up) {
+  for (std::size_t i = 1000; i < 30'000; ++i) {
+    line.enter(i, 0);
+    gone.insert(i - 1000);
+    if (i % 500 == 0) round(Admission::kLongMs);
+  }
+  BOOST_TEST(line.size() < 5000U);
+}
+
 BOOST_AUTO_TEST_SUITE_END()
+
+BOOST_AUTO_TEST_CASE(only_a_lone_connect_may_stay_unread) {
+  BOOST_TEST(is_only_connect(""));
+  BOOST_TEST(is_only_connect("\x10\x02.."));
+  BOOST_TEST(!is_only_connect("\x10\x02..\x30"));
+  BOOST_TEST(!is_only_connect("PROXY TCP4"));
+}
 
 }  // namespace
 }  // namespace skald::broker

@@ -1,6 +1,6 @@
-// Limits the TLS handshakes that a loop begins in one round. A handshake costs as much as hundreds
-// of messages. In the order of arrival, a storm would spend the loop on clients that give up before
-// they are in.
+// Limits the handshakes, of TLS or only of MQTT, that a loop begins in one round. In the order of
+// arrival, a storm would spend the loop on clients that give up before they are in. So the line
+// must not form in the listener's backlog, which knows no other order.
 //
 // Further sockets wait here, unread and without a deadline. As in Admission, the newest go first
 // while the oldest has waited for long.
@@ -11,42 +11,59 @@
 #include <algorithm>
 #include <cstddef>
 #include <deque>
+#include <string_view>
 #include <utility>
 #include <vector>
 
 #include "mqtt/broker/sessions/admission.h"
+#include "mqtt/codec/decoder.h"
 
 namespace skald::broker {
+
+/// A handshake of TLS costs as much as hundreds of messages.
+inline constexpr std::size_t kTlsHandshakesPerRound = 8;
+inline constexpr std::size_t kPlainHandshakesPerRound = 64;
+
+/// Whether a client that has hung up after these bytes has asked for nothing but to be let in.
+/// Otherwise it must be served: it may have published without waiting for CONNACK.
+inline bool is_only_connect(std::string_view sent) {
+  const codec::FrameResult first = codec::next_frame(sent, sent.size());
+  return sent.empty() || (first.status == codec::FrameStatus::complete &&
+                          first.frame.type() == codec::PacketType::connect &&
+                          first.frame.bytes.size() == sent.size());
+}
 
 template <class Socket>
 class HandshakeLine {
  public:
-  static constexpr std::size_t kPerRound = 8;
-  /// Sockets that are checked for a hang-up in one round: more than are accepted in one.
+  /// Sockets that are checked for a hang-up in one round, beside two for each that has come.
   static constexpr std::size_t kChecksPerRound = 96;
+
+  explicit HandshakeLine(std::size_t per_round) : per_round_(per_round) {}
 
   /// True: its handshake may begin now. Otherwise it waits.
   bool enter(const Socket& socket, mqtt::TimeMs now_ms) {
-    if (waiting_.empty() && begun_ < kPerRound) {
+    if (waiting_.empty() && begun_ < per_round_) {
       ++begun_;
       return true;
     }
     waiting_.push_back({socket, now_ms});
+    ++come_;
     return false;
   }
 
-  /// Ends a round, and returns the sockets whose turn has come. `drop_if_gone` closes a socket
+  /// Ends a round, and returns the sockets whose turn has come. `drop_if_gone` takes away a socket
   /// whose client has hung up, and tells whether it did.
   template <class Drop>
   std::vector<Socket> end_round(mqtt::TimeMs now_ms, Drop drop_if_gone) {
     std::vector<Socket> turn;
-    const std::size_t room = kPerRound - std::exchange(begun_, 0);
-    if (waiting_.empty()) return turn;
-    sweep(drop_if_gone);
+    const std::size_t room = per_round_ - std::exchange(begun_, 0);
+    const std::size_t checks = kChecksPerRound + 2 * std::exchange(come_, 0);
+    if (is_long(now_ms)) sweep(checks, drop_if_gone);
     while (turn.size() < room && !waiting_.empty()) {
-      const bool is_long = waiting_.front().since_ms + Admission::kLongMs <= now_ms;
-      Socket socket = std::move((is_long ? waiting_.back() : waiting_.front()).socket);
-      is_long ? waiting_.pop_back() : waiting_.pop_front();
+      const bool newest = is_long(now_ms);
+      Socket socket = std::move((newest ? waiting_.back() : waiting_.front()).socket);
+      newest ? waiting_.pop_back() : waiting_.pop_front();
       if (!drop_if_gone(socket)) turn.push_back(std::move(socket));
     }
     return turn;
@@ -65,20 +82,27 @@ class HandshakeLine {
     mqtt::TimeMs since_ms = 0;
   };
 
+  bool is_long(mqtt::TimeMs now_ms) const {
+    return !waiting_.empty() && waiting_.front().since_ms + Admission::kLongMs <= now_ms;
+  }
+
   template <class Drop>
-  void sweep(Drop drop_if_gone) {
+  void sweep(std::size_t checks, Drop drop_if_gone) {
     if (swept_ >= std::ssize(waiting_)) swept_ = 0;
     const auto first = waiting_.begin() + swept_;
-    const auto last = first + std::min<std::ptrdiff_t>(kChecksPerRound, waiting_.end() - first);
+    const auto last = first + std::min<std::ptrdiff_t>(checks, waiting_.end() - first);
     const auto kept =
         std::remove_if(first, last, [&](const Waiting& one) { return drop_if_gone(one.socket); });
-    swept_ += kept - first;
+    // From the end it returns at once. Otherwise it would only ever follow the newcomers.
+    swept_ = last == waiting_.end() ? 0 : kept - waiting_.begin();
     waiting_.erase(kept, last);
   }
 
+  const std::size_t per_round_;
   std::deque<Waiting> waiting_;  // the oldest first
   std::ptrdiff_t swept_ = 0;     // where the next sweep begins
   std::size_t begun_ = 0;        // in this round
+  std::size_t come_ = 0;         // into the line, in this round
 };
 
 }  // namespace skald::broker

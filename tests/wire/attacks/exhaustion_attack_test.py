@@ -244,6 +244,32 @@ def test_41_the_node_stands_still():
 # -- all at once
 
 @OWN
+def test_a_storm_leaves_unread_only_clients_that_hung_up_after_a_lone_connect():
+    """All are in the listener's backlog at once. A will shows that a CONNECT was carried out."""
+    with Node(1) as broker:
+        reader = broker.subscriber("storm/#")
+        broker.process.send_signal(signal.SIGSTOP)
+        try:
+            for number in range(400):
+                client = broker.socket(4)
+                if number % 2:
+                    client.send(connect(f"c{number}", 4), publish("storm/sent", b"", version=4))
+                else:
+                    client.send(connect(f"c{number}", 4, will=("storm/will", "", 0, False, b"")))
+                client.reset() if number % 4 == 1 else client.close()
+        finally:
+            broker.process.send_signal(signal.SIGCONT)
+        sent = wills = 0
+        while sent < 200:
+            is_will = b"storm/will" in reader.next().data
+            sent, wills = sent + (not is_will), wills + is_will
+        broker.client("last", will=("storm/last", "", 0, False, b"")).close()
+        while b"storm/last" not in reader.next().data:
+            wills += 1
+        check(wills < 100, f"{wills} of 200 clients that had given up were let in")
+
+
+@OWN
 def test_43_everything_with_one_client_id():
     """Takeover, subscribe, unsubscribe, publish and shared groups on a few ids from many threads at
     once, for seconds; under ASan too."""
