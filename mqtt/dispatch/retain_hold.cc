@@ -94,9 +94,13 @@ std::vector<RetainHold::Held> RetainHold::accepted(std::uint64_t session, std::u
   Held& held = find(session, number);
   held.awaits_inbox = false;
   --held.awaits;
-  if (!ok) {  // nor is it stored
-    held.refused = true;
-    held.awaits = 0;
+  if (!ok && !held.refused) {
+    // Its client repeats it on another connection, so later publishes must not go on here.
+    for (Held& later : lines_.at(session).held) {
+      if (later.number < number) continue;
+      later.refused = true;
+      later.awaits = later.awaits_inbox ? 1 : 0;  // none of them has gone to the store
+    }
   }
   const bool is_over = held.awaits == 0;
   pass_to_store(lines_.at(session));

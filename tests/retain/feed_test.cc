@@ -412,16 +412,20 @@ BOOST_AUTO_TEST_CASE(accepted_and_then_stored) {
   BOOST_CHECK(!hold.holds(1));
 }
 
-BOOST_AUTO_TEST_CASE(what_no_inbox_accepts_is_not_stored) {
+BOOST_AUTO_TEST_CASE(a_publish_that_no_inbox_accepts_is_neither_stored_nor_overtaken) {
   RetainHold hold;
   const auto refused = hold.hold(1, make({.sequence = 1, .retain = true}),
                                  {.ticket = 1, .packet_id = 7, .accept = true});
   hold.hold(1, make({.sequence = 2, .retain = true}), {.ticket = 2});
-  const auto ready = hold.accepted(1, refused, false);
-  BOOST_REQUIRE_EQUAL(ready.size(), 1U);
-  BOOST_CHECK(ready[0].refused);
-  BOOST_CHECK_EQUAL(hold.take_to_store(1).size(), 1U);
-  BOOST_CHECK_EQUAL(hold.stored(1, {.results = {StoreResult::done}}).size(), 1U);
+  const auto third = hold.hold(1, make({.sequence = 3, .retain = true}),
+                               {.ticket = 3, .packet_id = 8, .accept = true});
+  hold.hold(1, make({.sequence = 4, .retain = false}), {});
+  for (const auto number : {refused, third}) {
+    const auto ready = hold.accepted(1, number, false);
+    BOOST_REQUIRE_EQUAL(ready.size(), 2U);
+    BOOST_CHECK(ready[0].refused && ready[1].refused);
+  }
+  BOOST_CHECK(!hold.has_to_store() && !hold.holds(1) && hold.retained() == 0);
 }
 
 /// Several publishers, commands that are answered in any order, publishers that end with a will
