@@ -111,12 +111,19 @@ void Operator::ask(const MqttNode& about, const MqttNode::Command& command) {
 }
 
 void Operator::remove(const MqttNode& node) {
-  ask(node, [&node](cluster::Cluster& cluster) -> Result<std::string> {
+  ask(node, [&](cluster::Cluster& cluster) -> Result<std::string> {
     const bool is_gone =
         !node.is_up() && std::ranges::none_of(cluster.nodes(), [&](const auto& one) {
           return one.known.node == node.id();
         });
-    return is_gone ? Result<std::string>(std::string()) : cluster.remove(node.id());
+    // The program answers when it has stored the removal. A node that dies before is asked again.
+    const bool is_stored = std::ranges::any_of(members(), [&](MqttNode* one) {
+      return std::ranges::count(one->directory().removed, node.id(), &landscape::KnownNode::node) >
+             0;
+    });
+    if (is_gone || is_stored) return std::string();
+    const Result<std::string> answer = cluster.remove(node.id());
+    return answer ? Error{"its removal is not stored"} : answer.error();
   });
 }
 
