@@ -59,7 +59,12 @@ std::set<StoreId> choose_voters(const Picture& picture, std::uint32_t wanted) {
   std::set<StoreId> voters = picture.now.voters;
   std::size_t count = std::max(voters_wanted({}, picture.nodes()), voters.size());
   auto candidate = candidates.begin();
-  for (const StoreId voter : picture.now.voters) {
+  // Candidates may be too few. The voter that is silent for longest is the least likely to return.
+  std::vector<StoreId> by_need(voters.begin(), voters.end());
+  std::ranges::stable_sort(by_need, std::greater(), [&](StoreId voter) {
+    return std::pair(picture.leaving.contains(voter), picture.silent_us.at(voter));
+  });
+  for (const StoreId voter : by_need) {
     const bool leaves = picture.leaving.contains(voter);
     if (leaves) {
       voters.erase(voter);

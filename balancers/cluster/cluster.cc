@@ -346,9 +346,10 @@ std::vector<StoreSeen> Cluster::stores_seen(StoreKind of) const {
     const NodeId node = node_of(store);
     const gossip::Entry* holds = gossip_.registry().find(node, holds_key(of));
     const bool has_successor = !peers_.is_heard(node) && peers_.successor_of(node);
+    // Nobody waits for a dead node whose address another one has: its seats are the first to go.
     stores.push_back(
         {.store = store,
-         .silent_us = silent,
+         .silent_us = silent != 0 && has_successor ? silent + timing::kToNewCopyUs : silent,
          .leaves = removals_.has(node),
          .drains = controls_.drain_rate(node) ||
                    (landscapes_.has_slow_disk(node) && SKALD_GUARD(Guard::kSlowDiskLeadsNothing)),
