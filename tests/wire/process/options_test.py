@@ -45,7 +45,7 @@ UNUSED = (
     ("pub", "--subscribers 1", "--filter a", "--sub-qos 1"),
     ("sub --filter a", "--publishers 1", "--topic a", "--retain", "--more-filters 1", "--rate 1",
      "--burst 1", "--drain 1", "--linger 1"),
-    ("conn", "--topics 2", "--qos 1", "--size 64", "--run-id 1", "--count 1"),
+    ("conn", "--topics 2", "--qos 1", "--size 64", "--run-id 1", "--count 1", "--new-clients"),
 )
 # Options that take effect whenever they are given. `console` has those of `ctl`.
 ALWAYS = {
