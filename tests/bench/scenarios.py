@@ -42,7 +42,7 @@ SCENARIOS = (
     Scenario("one-to-one QoS 2", ("pair", "--qos", "2", *PUBLISHERS), 0.08),
     Scenario("fan-out 1:100 QoS 0", ("fanout", "--qos", "0", "-n", "1", "-m", "100"), 0.06),
     Scenario("fan-out 1:100 QoS 1", ("fanout", "--qos", "1", "-n", "1", "-m", "100"), 0.15),
-    Scenario("shared group of 4 QoS 1", ("shared", "--qos", "1", "-m", "4", *PUBLISHERS), 0.3),
+    Scenario("shared group of 4 QoS 1", ("shared", "--qos", "1", "-m", "4", *PUBLISHERS), 0.2),
     # A fleet: every device has topics and filters of its own, comes and goes, and retains state.
     Scenario("200,000 topics", ("fanin", *FLEET), 0.12),
     Scenario("  beside 200,000 filters", ("fanin", *FLEET, *OTHER_FILTERS), 0.14),
