@@ -1,5 +1,6 @@
 """Much and large at once into ranges: no command may be more than a range takes, or everything
 behind it would wait until the node is killed."""
+import itertools
 import os
 import sys
 import threading
@@ -73,31 +74,30 @@ def test_one_message_of_any_size_that_is_configured():
         equal(client.next(20).payload, b"small")
 
 
-def end_long_filters(form, clean):
+def end_long_filters(*forms):
     """10 MB of filters end with their connection or session, and the node goes on."""
     with Node() as broker:
-        many = broker.client("many", 5, clean=clean)
-        for first in range(0, 200, 10):
-            filters = [(form % i + "x" * 50_000, 1) for i in range(first, first + 10)]
-            many.exchange(subscribe(1, *filters), suback(1, *[1] * 10))
-        many.send(disconnect())
-        many.expect_end()
-        for other in ("a/b", "$share/g/a/b"):
-            broker.client("other", 5).exchange(subscribe(1, (other, 0)), suback(1, 0))
+        for clean, form in itertools.product((True, False), forms):
+            many = broker.client("many", 5, clean=clean)
+            for first in range(0, 200, 10):
+                filters = [(form % i + "x" * 50_000, 1) for i in range(first, first + 10)]
+                many.exchange(subscribe(1, *filters), suback(1, *[1] * 10))
+            many.send(disconnect())
+            many.expect_end()
+            for other in ("a/b", "$share/g/a/b"):
+                broker.client("other", 5).exchange(subscribe(1, (other, 0)), suback(1, 0))
 
 
 @OWN
 @memory(150)
 def test_many_long_filters_end_at_once():
-    for clean in (True, False):
-        end_long_filters("%d/", clean)
+    end_long_filters("%d/")
 
 
 @OWN
 @memory(400)  # each record and each route of a group has the filter in its key
 def test_many_long_filters_of_groups_end_at_once():
-    for clean in (True, False):
-        end_long_filters("$share/g/%d/", clean)
+    end_long_filters("$share/g/%d/", "%d/")
 
 
 if __name__ == "__main__":
