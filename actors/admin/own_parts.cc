@@ -59,17 +59,15 @@ admin::Part OwnParts::part(std::uint64_t, const admin::ShowRoute& question) {
   dispatch::ReceiverTries tries;
   std::uint64_t version = 0;
   node_.receivers.refresh(tries, version);
-  const auto* trie = tries.find(question.tenant);
+  const auto* trie = tries.routes.tries().find(question.tenant);
   if (trie == nullptr) return {std::move(found), {}};
   const std::uint64_t most = admin::rows_of(question.limit);
   const auto has_room = [&] {
     found.more |= found.receivers.size() == most;
     return !found.more;
   };
-  trie->match_named(question.topic, [&](const std::string& filter, const auto& receivers) {
-    if (receivers.routes() == nullptr) return;
-    const dist::RouteSet& routes = **receivers.routes();
-    topic::PersistentMap<dist::InboxSubscription>::Walk inboxes(routes.inboxes);
+  trie->match_named(question.topic, [&](const std::string& filter, const auto& routes) {
+    dist::InboxRoutes::Walk inboxes(routes->inboxes);
     for (const auto* one = inboxes.next(); one != nullptr && has_room(); one = inboxes.next()) {
       found.receivers.push_back({std::string(one->key()),
                                  filter,

@@ -194,8 +194,6 @@ admin::Part LoopSurvey::part(const admin::ShowRoute& question, const std::string
   dispatch::ReceiverTries tries;
   std::uint64_t version = 0;
   node_.receivers.refresh(tries, version);
-  const auto* trie = tries.find(question.tenant);
-  if (trie == nullptr) return {std::move(found), {}};
   const std::uint64_t most = admin::rows_of(question.limit);
   const auto add = [&](const Session& session, const std::string& filter, std::string group,
                        codec::QoS qos, bool no_local) {
@@ -205,14 +203,19 @@ admin::Part LoopSurvey::part(const admin::ShowRoute& question, const std::string
                                way_to(session, question.topic), node_.epoch.node,
                                static_cast<std::uint64_t>(qos), no_local});
   };
-  trie->match_named(question.topic, [&](const std::string& filter, const auto& receivers) {
+  const auto match = [&question](const auto& of_tenants, auto visit) {
+    if (const auto* trie = of_tenants.find(question.tenant))
+      trie->match_named(question.topic, visit);
+  };
+  match(tries.local, [&](const std::string& filter, const auto& receivers) {
     if (const dispatch::LoopSubscribers* mine = receivers.find(loop_)) {
       for (const dispatch::LocalSubscription& one : mine->sessions) {
         add(*one.session, filter, {}, one.options.qos, one.options.no_local);
       }
     }
-    if (receivers.routes() == nullptr) return;
-    (*receivers.routes())->groups.for_each([&](const auto& group) {
+  });
+  match(tries.routes.tries(), [&](const std::string& filter, const auto& routes) {
+    routes->groups().for_each([&](const auto& group) {
       const std::string name(topic::parse_filter(group.key()).group);
       for (const dist::SessionMember& member : group.value.members) {
         if (member.epoch != node_.epoch || member.loop != loop_) continue;

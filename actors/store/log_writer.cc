@@ -1,5 +1,6 @@
 #include "actors/store/log_writer.h"
 
+#include <malloc.h>
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
@@ -261,6 +262,7 @@ void LogWriter::maybe_compact(bool idle) {
   compacted_at_ = time;
   background_.submit([this] {
     static_cast<void>(log_->compact());  // the next write reports a failure
+    malloc_trim(0);                      // its memtable has gone
     {
       const std::lock_guard lock(mutex_);
       compacting_ = false;

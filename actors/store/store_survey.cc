@@ -30,8 +30,8 @@ admin::ClientSeen describe_stored(const inbox::Session& session) {
   seen.persistent = true;
   seen.expires_s = session.expiry_s;
   seen.subscriptions = session.inbox->subscriptions.size();
-  seen.queued = session.inbox->messages.size();
-  seen.queued_bytes = session.inbox->counted_bytes;
+  seen.queued = session.inbox->traffic().messages.size();
+  seen.queued_bytes = session.inbox->traffic().counted_bytes;
   return seen;
 }
 
@@ -81,13 +81,13 @@ admin::Part part(host::Store& store, const admin::ShowClient& question, const st
   const inbox::Session* session = find_stored(store, question.name);
   if (session == nullptr) return {std::move(found), {}};
   found.client.push_back(describe_stored(*session));
-  const auto& all = session->inbox->subscriptions;
-  for (auto one = all.upper_bound(question.after); one != all.end(); ++one) {
-    if (found.subscriptions.size() > admin::rows_of(question.limit)) break;
-    const codec::SubscriptionOptions& options = one->second.options;
-    found.subscriptions.push_back({one->first, static_cast<std::uint64_t>(options.qos),
-                                   one->second.id, options.no_local, options.retain_as_published});
-  }
+  session->inbox->subscriptions.for_each([&](std::string_view filter,
+                                             const inbox::Subscription& one) {
+    if (filter <= question.after || found.subscriptions.size() > admin::rows_of(question.limit))
+      return;
+    found.subscriptions.push_back({std::string(filter), static_cast<std::uint64_t>(one.options.qos),
+                                   one.id, one.options.no_local, one.options.retain_as_published});
+  });
   return {std::move(found), {}};
 }
 

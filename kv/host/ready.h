@@ -36,6 +36,7 @@ struct Frame {
 /// One piece of work that frees disk space: a compaction, or without an interval some garbage.
 struct Tidy {
   std::optional<store::Garbage> compact;
+  bool verifies = false;  ///< instead: DataStore::verify_next()
 };
 
 struct Announcement {

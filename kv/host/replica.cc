@@ -40,12 +40,8 @@ Status Replica::rebuild(store::DataStore& data, std::size_t records, Ready& read
   if (!range_->rebuild_is_under_way()) {  // also when a newer snapshot has made one void
     if (Status begun = begin_rebuild(data); !begun) return begun;
   }
-  if (rebuild_->records) {
-    if (Status read = read_some(records); !read || rebuild_->records->valid()) return read;
-    rebuild_->records.reset();
-    rebuild_->stage = last_stage();
-  }
-  if (!rebuild_->stage(records)) return {};
+  if (Status read = read_some(records); !read || rebuild_->records->valid()) return read;
+  rebuild_->records.reset();
   range_->rebuild_finish();
   ready.to_free.push_back(std::exchange(rebuild_, nullptr));
   return {};

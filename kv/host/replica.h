@@ -10,7 +10,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string_view>
@@ -71,19 +70,10 @@ class Replica {
   /// See end(). Not called when the process ends.
   virtual void gone() {}
 
-  /// Does up to so many units of work; true when it is finished.
-  using Stage = std::function<bool(std::size_t)>;
-  /// Work that follows the last record of a rebuild, before the range goes on. It is destroyed on
-  /// another thread.
-  virtual Stage last_stage() {
-    return [](std::size_t) { return true; };
-  }
-
  private:
   struct Rebuild {
     std::unique_ptr<range::Applier> replaced;
     std::optional<store::DataCursor> records;  // until all are read
-    Stage stage;                               // from then on
   };
 
   Status begin_rebuild(store::DataStore& data);

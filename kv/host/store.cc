@@ -306,6 +306,7 @@ void Store::cut_logs(const Status& flush) {
 void Store::tidied(const Status& status, std::optional<store::Garbage> worth) {
   const std::uint64_t now_ms = environment_.now_us() / 1000;
   upkeep_.tidied(std::move(worth), now_ms);
+  if (!status && upkeep_.verifies()) return notice(Notice::Level::fatal, status.error().message);
   if (!fail(status) && host_) upkeep_.tidy_more(now_ms, environment_.disk_is_full());
 }
 

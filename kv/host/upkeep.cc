@@ -32,8 +32,10 @@ constexpr std::size_t kEntryBytes = 128;
 }  // namespace
 
 Result<std::optional<store::Garbage>> tidy(store::DataStore& data, const Tidy& piece) {
-  if (piece.compact) {
-    const Status done = data.compact(piece.compact->space, piece.compact->interval);
+  if (piece.compact || piece.verifies) {
+    const Status done = piece.verifies
+                            ? data.verify_next()
+                            : data.compact(piece.compact->space, piece.compact->interval);
     if (!done) return done.error();
     return std::optional<store::Garbage>();
   }
@@ -43,7 +45,8 @@ Result<std::optional<store::Garbage>> tidy(store::DataStore& data, const Tidy& p
 }
 
 void Upkeep::begin(const range::StoreHost& host, std::uint64_t now_ms) {
-  logged_ms_ = flushed_ms_ = now_ms;
+  logged_ms_ = flushed_ms_ = began_ms_ = now_ms;
+  freed_bytes_ = kTrimQuietBytes;  // by the start
   to_compact_.clear();
   bulk_.clear();
   unflushed_bytes_ = 0;
@@ -125,9 +128,11 @@ bool Upkeep::tick_in_memory(std::uint64_t now_ms) {
   return bytes > 0;
 }
 
-/// Otherwise the process would keep the memory of the log.
+/// Otherwise the process would keep the memory of the log. That is free only some time after a
+/// flush has begun.
 void Upkeep::maybe_trim(std::uint64_t now_ms) {
-  if (freed_bytes_ < (is_quiet(now_ms) ? kTrimQuietBytes : kTrimBusyBytes)) return;
+  const bool is_cut = is_quiet(now_ms) && !is_flushing_ && now_ms >= flushed_ms_ + timing::kQuietMs;
+  if (freed_bytes_ < (is_cut ? kTrimQuietBytes : kTrimBusyBytes)) return;
   freed_bytes_ = 0;
   ready_.trim_memory = true;
 }
@@ -162,17 +167,21 @@ void Upkeep::tidy_more(std::uint64_t now_ms, bool disk_is_full) {
   } else if (!to_compact_.empty()) {
     ready_.tidy = Tidy{std::move(to_compact_.back())};
     to_compact_.pop_back();
+  } else if (now_ms >= began_ms_ + timing::kQuietMs && data_.has_unverified()) {
+    ready_.tidy = Tidy{.compact = {}, .verifies = true};
   } else if (is_quiet(now_ms) && data_.counters().garbage_intervals > 0) {
     ready_.tidy = Tidy{};
   } else {
     return;
   }
   is_tidying_ = true;
+  verifies_ = ready_.tidy->verifies;
   piece_began_ms_ = now_ms;
 }
 
 void Upkeep::tidied(std::optional<store::Garbage> worth, std::uint64_t now_ms) {
   is_tidying_ = false;
+  if (verifies_) return;
   if (bulk_under_way_) {
     // It was in vain if a backup still reads the erased records, or if many between them are alive.
     const std::uint64_t pauses = is_large(*bulk_under_way_) ? kCompactShare : 1;

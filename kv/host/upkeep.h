@@ -44,6 +44,8 @@ class Upkeep {
 
   /// Another thread uses the data.
   bool is_under_way() const { return is_flushing_ || is_tidying_; }
+  /// The last piece of tidying looks for damage.
+  bool verifies() const { return verifies_; }
   bool is_busy() const { return is_under_way() || !to_compact_.empty(); }
   std::size_t unflushed_bytes() const { return unflushed_bytes_; }
 
@@ -59,6 +61,8 @@ class Upkeep {
   const std::size_t flush_bytes_;
   bool is_flushing_ = false;
   bool is_tidying_ = false;
+  bool verifies_ = false;
+  std::uint64_t began_ms_ = 0;
   std::size_t unflushed_bytes_ = 0;
   std::size_t freed_bytes_ = 0;  // of the log, since memory was last given back
   std::uint64_t logged_ms_ = 0;  // of the last command

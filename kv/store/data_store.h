@@ -137,6 +137,10 @@ class DataStore {
   /// Frees the disk space of deleted keys. Blocks for long: do not call it on the apply thread.
   Status compact(Space space, const Interval& interval);
 
+  /// See Engine.
+  bool has_unverified() const { return engine_->has_unverified(); }
+  Status verify_next() { return engine_->verify_next(); }
+
   Status status() const { return engine_->status(); }
   /// Ends all snapshots, reopens the engine and reads its records.
   Status reopen();

@@ -36,8 +36,13 @@ Error with_choices(const Error& error) { return Error{error.message + ". " + kDa
 /// Appended to a key to make the end of an interval.
 constexpr std::size_t kSpanBytes = 32;
 
-leveldb::Status verify_table(leveldb::Env& env, const leveldb::Options& options,
-                             const std::string& path) {
+/// While this file exists, a start reads all tables.
+constexpr const char* kDamageMark = "/DAMAGED";
+
+leveldb::Status verify_table(leveldb::Env& env, const std::string& path) {
+  leveldb::Options options;
+  options.env = &env;
+  options.paranoid_checks = true;
   std::uint64_t size = 0;
   leveldb::Status status = env.GetFileSize(path, &size);
   if (!status.ok()) return status;
@@ -121,30 +126,68 @@ Status Database::open_clean() {
     const leveldb::Status status = leveldb::DB::Open(options, options_.path, &db);
     db_.reset(db);
     if (!status.ok()) return explain("open", status);
-    if (options_.verify_tables && !verified_) damaged = damaged_tables();
+    if (options_.verify_tables && !verified_ && !may_verify_later()) damaged = damaged_tables();
   }
   settle();
   if (Status s = env_->status(); !s)
     return Error{options_.path + ": open failed: " + s.error().message};
   verified_ |= damaged.empty();
-  if (damaged.empty()) return {};
-  return with_choices(Error{options_.path + ": damaged tables: " + damaged});
+  if (!damaged.empty()) return with_choices(Error{options_.path + ": damaged tables: " + damaged});
+  return {};
+}
+
+std::vector<std::string> Database::tables() {
+  std::vector<std::string> names;
+  files_.list(options_.path, names);
+  std::erase_if(names,
+                [](const auto& one) { return !one.ends_with(".ldb") && !one.ends_with(".sst"); });
+  return names;
+}
+
+bool Database::may_verify_later() {
+  std::vector<std::string> names = tables();
+  std::uint64_t bytes = 0;
+  for (const std::string& name : names) {
+    std::uint64_t size = 0;
+    if (env_->env().GetFileSize(options_.path + "/" + name, &size).ok()) bytes += size;
+  }
+  if (bytes <= options_.verify_at_open_bytes || files_.exists(options_.path + kDamageMark))
+    return false;
+  const std::lock_guard lock(mutex_);
+  unverified_ = std::move(names);
+  return true;
+}
+
+bool Database::has_unverified() const {
+  const std::lock_guard lock(mutex_);
+  return status_.ok() && !unverified_.empty();
+}
+
+Status Database::verify_next() {
+  std::unique_lock lock(mutex_);
+  if (unverified_.empty()) return {};
+  const std::string path = options_.path + "/" + unverified_.back();
+  unverified_.pop_back();
+  lock.unlock();
+  // Other failures prove no damage: a compaction has replaced the table, or descriptors are short.
+  const leveldb::Status status = verify_table(env_->env(), path);
+  return status.IsCorruption() ? explain("read", status) : Status();
 }
 
 std::string Database::damaged_tables() {
-  leveldb::Options options;
-  options.env = &env_->env();
-  options.paranoid_checks = true;
-  std::vector<std::string> names;
-  files_.list(options_.path, names);
   std::string damaged;
-  for (const std::string& name : names) {
-    if (!name.ends_with(".ldb") && !name.ends_with(".sst")) continue;
-    const leveldb::Status status = verify_table(env_->env(), options, options_.path + "/" + name);
+  for (const std::string& name : tables()) {
+    const leveldb::Status status = verify_table(env_->env(), options_.path + "/" + name);
     // Not found: a compaction has just replaced the table.
     if (status.ok() || status.IsNotFound()) continue;
     if (!damaged.empty()) damaged += ", ";
     damaged += name + " (" + status.ToString() + ")";
+  }
+  const std::string mark = options_.path + kDamageMark;
+  if (!damaged.empty()) {
+    leveldb::WriteStringToFile(&env_->env(), damaged + "\n", mark);
+  } else if (files_.exists(mark)) {
+    env_->env().RemoveFile(mark);
   }
   return damaged;
 }

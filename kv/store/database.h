@@ -15,6 +15,7 @@
 #include <mutex>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "config/base/result.h"
 #include "kv/store/file_system.h"
@@ -48,6 +49,9 @@ struct DatabaseOptions {
   /// Read every table once at the first `open`, so that damage is found before the node votes or
   /// serves. Not again when it is reopened: a full disk is tried every second.
   bool verify_tables = true;
+  /// If the tables are larger together, they are left to `verify_next`, unless an earlier process
+  /// has found damage. Every read checks its blocks in any case.
+  std::uint64_t verify_at_open_bytes = UINT64_MAX;
   /// Tests: see DiskEnvOptions.
   bool hold_background = false;
 };
@@ -81,6 +85,9 @@ class Database {
   Status compact(std::string_view begin, std::string_view end);
   /// Memtables and the block cache. 0 while it is not usable.
   std::uint64_t memory_bytes();
+  /// See Engine.
+  bool has_unverified() const;
+  Status verify_next();
   /// Runs held background work (tests).
   void settle();
 
@@ -100,6 +107,8 @@ class Database {
   /// together with everything that it deletes. So this writes deletions of absent keys at both ends
   /// of the interval, which come to lie above them.
   Status span(std::string_view begin, std::string_view end);
+  std::vector<std::string> tables();
+  bool may_verify_later();
   std::string damaged_tables();
 
   FileSystem& files_;
@@ -111,7 +120,8 @@ class Database {
   std::unique_ptr<leveldb::DB> db_;
   mutable std::mutex mutex_;
   Status status_;
-  bool verified_ = false;  // the tables, by an open of this process
+  bool verified_ = false;                // the tables, by an open of this process
+  std::vector<std::string> unverified_;  // names of tables; under the mutex
   std::atomic<int> pins_ = 0;
 };
 

@@ -68,6 +68,7 @@ class DiskEngine final : public Engine {
                           .bloom_filter = true,
                           .compress = true,
                           .verify_tables = options.verify_tables,
+                          .verify_at_open_bytes = options.verify_at_open_bytes,
                           .hold_background = options.hold_background}) {}
 
   Status apply(std::span<const EngineWrite> writes) override {
@@ -115,6 +116,8 @@ class DiskEngine final : public Engine {
   }
   std::uint64_t memory_bytes() override { return database_.memory_bytes(); }
   Status status() const override { return database_.usable(); }
+  bool has_unverified() const override { return database_.has_unverified(); }
+  Status verify_next() override { return database_.verify_next(); }
   Status reopen() override { return database_.open(); }
 
  private:

@@ -13,9 +13,10 @@ struct DiskEngineOptions {
   std::string path;
   bool must_exist = false;
   std::size_t write_buffer_bytes = 32 << 20;
-  std::size_t cache_bytes = 32 << 20;
+  std::size_t cache_bytes = 4 << 20;
   bool verify_tables = true;
   bool hold_background = false;
+  std::uint64_t verify_at_open_bytes = 4 << 20;  // see DatabaseOptions
 };
 
 Result<std::unique_ptr<Engine>> open_disk_engine(FileSystem& files, const DiskEngineOptions& o);

@@ -70,6 +70,11 @@ class Engine {
   /// Memory of unflushed data and caches; for a memory twin, of all keys and values.
   virtual std::uint64_t memory_bytes() = 0;
 
+  /// Some files that the engine found when it was opened have not been checked for damage yet.
+  virtual bool has_unverified() const { return false; }
+  /// Checks one of them. Blocks. Fails only if it is damaged.
+  virtual Status verify_next() { return {}; }
+
   virtual Status status() const = 0;
   /// Fails while cursors or snapshots exist.
   virtual Status reopen() = 0;

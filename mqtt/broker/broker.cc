@@ -77,6 +77,7 @@ void Broker::tick(std::uint64_t now_us) {
   const bool late = loop_.now_ms - std::exchange(last_tick_ms_, loop_.now_ms) > kStandstillMs;
   stood_still_ = late && !stood_still_;  // once: a loop that is always late must not stop time
   if (stood_still_) return;
+  loop_.dispatch.refresh();
   tick_lease();
   connections_.advance_wheel();
   loop_.dispatch.back_pressure().tick(loop_.now_ms);
@@ -357,6 +358,7 @@ void Broker::send_requests() {
 // -- rounds
 
 void Broker::end_round() {
+  inserts_.send_slices();
   for (auto& [id, packet] : held_.take_due()) {
     Session* session = loop_.dispatch.find(id);
     if (session == nullptr) continue;
@@ -420,7 +422,7 @@ LoopLoad Broker::load() {
           .attaching = attachments_.size(),
           .acks_waiting = subscriptions_.size(),
           .inbox_operations = inbox_.size(),
-          .inbox_bytes = inbox_.waiting_bytes(),
+          .inbox_bytes = inbox_.waiting_bytes() + inserts_.fleet_bytes(),
           .retained_held = held_.size(),
           .feeds = feeds_.size(),
           .fed_lately = feeds_.order().size(),
@@ -441,6 +443,7 @@ LoopLoad Broker::load() {
 
 void Broker::stop() {
   stopping_ = true;
+  stopped_ms_ = loop_.now_ms;
   for (Connection* session : connections_.all()) {
     if (session->has_left()) {  // the node does not send this client away: its will is due
       session->lost();
@@ -455,7 +458,11 @@ bool Broker::is_idle() const {
   // can be committed, all this is given up, as in a crash.
   const bool waits = inbox_.waiting_bytes() > 0 || inbox_.size() > 0 || !departures_.empty() ||
                      (nodes_.waiting_bytes() > 0 && SKALD_GUARD(Guard::kStopAwaitsChannels));
-  return connections_.size() == 0 && (!waits || loop_.cannot_commit);
+  // So are messages to fleets that take longer than a stop may. None of them was acknowledged.
+  const bool gives_up =
+      loop_.cannot_commit || (stopping_ && inserts_.fleet_bytes() > 0 &&
+                              loop_.now_ms >= stopped_ms_ + ReceiverKind::kPatienceMs);
+  return connections_.size() == 0 && (!waits || gives_up);
 }
 
 }  // namespace skald::broker

@@ -223,6 +223,7 @@ class Broker {
   mqtt::TimeMs last_tick_ms_ = 0;
   bool stood_still_ = false;  // at the last tick
   bool stopping_ = false;
+  mqtt::TimeMs stopped_ms_ = 0;  // when stop() was called
 };
 
 }  // namespace skald::broker

@@ -21,7 +21,8 @@ dispatch::Dispatch::Options dispatch_options(const Node& node, std::uint16_t loo
           .seed = node.seed + loop,
           .alone = node.is_alone() || !SKALD_GUARD(Guard::kKnownAgain),
           .back_pressure = {.slow_receiver_timeout_ms = mqtt.slow_receiver_timeout_ms,
-                            .publisher_credit_bytes = mqtt.publisher_credit}};
+                            .publisher_credit_bytes = mqtt.publisher_credit},
+          .fleet_above = node.fleet.above};
 }
 
 }  // namespace

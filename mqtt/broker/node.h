@@ -18,6 +18,7 @@
 #include "kv/timing.h"
 #include "mqtt/auth/directory.h"
 #include "mqtt/broker/monitoring/journal.h"
+#include "mqtt/dispatch/inbox_delivery.h"
 #include "mqtt/dispatch/receivers.h"
 #include "mqtt/inbox/in_memory_sessions.h"
 #include "mqtt/inbox/types.h"
@@ -93,6 +94,7 @@ struct Node {
   Journal& journal;  // of this loop
   /// Of all loops. Null: the node is in a cluster, and every session has a record there.
   inbox::InMemorySessions* in_memory_sessions = nullptr;
+  dispatch::FleetOptions fleet{};
 
   /// Nobody else publishes to clients of this node, or takes their sessions.
   bool is_alone() const { return in_memory_sessions != nullptr; }

@@ -61,13 +61,13 @@ bool Dispatch::subscribe(Session& session, std::string_view filter,
       .session = &session, .options = subscription.options, .id = subscription.id};
   bool first = false;
   receivers_.change([&](ReceiverTries& tries) {
-    const Receivers* present = tries.find(session.tenant(), filter);
+    const Receivers* present = tries.local.find(session.tenant(), filter);
     LoopSubscribers* here = present == nullptr ? nullptr : present->find(options_.loop);
     first = here == nullptr;
     if (first) {
       auto subscribers = LoopSubscribersRef::adopt(new LoopSubscribers(options_.loop));
       subscribers->sessions.push_back(added);
-      tries.change(session.tenant(), filter).add(std::move(subscribers));
+      tries.local.change(session.tenant(), filter).add(std::move(subscribers));
       return true;
     }
     auto& sessions = here->sessions;
@@ -88,7 +88,7 @@ bool Dispatch::subscribe(Session& session, std::string_view filter,
 bool Dispatch::unsubscribe(Session& session, std::string_view filter) {
   bool last = false;
   receivers_.change([&](ReceiverTries& tries) {
-    const Receivers* present = tries.find(session.tenant(), filter);
+    const Receivers* present = tries.local.find(session.tenant(), filter);
     LoopSubscribers* here = present == nullptr ? nullptr : present->find(options_.loop);
     if (here == nullptr) return false;
     auto& sessions = here->sessions;
@@ -97,9 +97,9 @@ bool Dispatch::unsubscribe(Session& session, std::string_view filter) {
     if (at != sessions.end()) sessions.erase(at);
     last = sessions.empty();
     if (!last) return false;
-    Receivers& receivers = tries.change(session.tenant(), filter);
+    Receivers& receivers = tries.local.change(session.tenant(), filter);
     receivers.remove(options_.loop);
-    if (receivers.empty()) tries.erase(session.tenant(), filter);
+    if (receivers.empty()) tries.local.erase(session.tenant(), filter);
     return true;
   });
   changed_here(session.tenant(), last);
@@ -128,8 +128,10 @@ void Dispatch::turn_to(std::string_view tenant) {
   const auto here = loop_versions_.find(absl::string_view(tenant.data(), tenant.size()));
   last_tenant_ = {.tenant = std::string(tenant),
                   .topics = &cache_.tenant(tenant),
-                  .versions = {.node = tries_.version(tenant),
-                               .loop = here != loop_versions_.end() ? here->second : 0},
+                  .versions = {.node = tries_.local.version(tenant),
+                               .loop = here != loop_versions_.end() ? here->second : 0,
+                               .routes = tries_.routes.version(tenant),
+                               .route_table = tries_.route_table},
                   .fan_out = fan_out_ != nullptr ? fan_out_->fan_out_of(tenant) : FanOut{}};
 }
 
@@ -182,16 +184,15 @@ void Dispatch::fill(MatchEntry& entry, std::string_view tenant, std::string_view
   limit_groups(entry);
 }
 
-/// One walk for all of them; the sessions of this loop come into found_.
+/// The sessions of this loop come into found_.
 void Dispatch::find_receivers(MatchEntry& entry, std::string_view tenant, std::string_view topic) {
-  judged_ = 0;
   found_.clear();
   entry.other_loops = 0;
   const auto judge = [&](std::string_view client_id, std::string_view user) {
-    return inbox_rights_ == nullptr || may_receive(tenant, topic, client_id, user);
+    return inbox_rights_ == nullptr || inbox_rights_->may_receive(tenant, user, client_id, topic);
   };
-  dist::Collector routes(entry.routes, judge);
-  tries_.match(tenant, topic, [&](const Receivers& receivers) {
+  tries_.routes.match(tenant, topic, entry.routes, judge, options_.fleet_above);
+  tries_.local.match(tenant, topic, [&](const Receivers& receivers) {
     receivers.for_each_loop([&](const LoopSubscribersRef& loop) {
       if (loop->loop == options_.loop) {
         found_.insert(found_.end(), loop->sessions.begin(), loop->sessions.end());
@@ -199,9 +200,7 @@ void Dispatch::find_receivers(MatchEntry& entry, std::string_view tenant, std::s
         entry.other_loops |= LoopMask{1} << loop->loop;
       }
     });
-    if (const topic::Ref<dist::RouteSet>* set = receivers.routes()) routes.add(*set);
   });
-  routes.finish(tenant);
 }
 
 /// The same groups for every publication, on every loop: the first by name. Declared queues come

@@ -1,6 +1,6 @@
 // The dispatch core of one loop: from a publication to everyone who gets it.
 //
-// Matching is a plain call, one walk through an immutable snapshot of the node's receivers
+// Matching is a plain call, through an immutable snapshot of the node's receivers
 // (receivers.h). Those on this loop are handed the message at once; publications for other loops of
 // the node gather in one batch a loop for the whole read burst, and those for persistent sessions
 // in lists for their inbox ranges (inbox_delivery.h).
@@ -93,6 +93,7 @@ class Dispatch {
     bool alone = true;                         // no other node publishes to the clients of this one
     std::size_t flush_from_bytes = 64 * 1024;  // a burst's output to one session is flushed at this
     BackPressure::Options back_pressure;
+    std::size_t fleet_above = FleetOptions().above;
   };
 
   /// `receivers` of its node, and `workspace`, outlive it.
@@ -101,6 +102,9 @@ class Dispatch {
   /// From now on publications are matched against the node's receivers as they are now, or newer.
   /// To be called at the start of a burst.
   void new_burst() { may_be_stale_ = true; }
+
+  /// The same at once. Also to be called with each tick, so that an idle loop keeps no old routes.
+  void refresh();
 
   /// The limits of tenants from now on; null: nobody has any.
   void limit_fan_out(FanOutLimits* limits);
@@ -152,6 +156,9 @@ class Dispatch {
   /// Into one queue, whatever its client has subscribed to. `inbox`: InboxMatches::named().
   PublishResult put_into(const std::shared_ptr<const dist::InboxMatches>& inbox,
                          mqtt::PublicationView& publication);
+  /// To one slice of a fleet (see InboxMatches::of), by way of inserts() and take_unlogged().
+  void deliver_slice(const mqtt::PublicationRef& publication,
+                     std::vector<const dist::InboxRoute*> routes);
   /// Whether persistent sessions or groups are among its receivers.
   bool reaches_inboxes(std::string_view tenant, std::string_view topic);
   /// From another loop.
@@ -172,7 +179,7 @@ class Dispatch {
 
   /// The queues that get the last publication; to be cleared. Valid until the next match.
   std::vector<const dist::QueueReceiver*>& queues() { return queues_; }
-  /// QoS 1 and 2; to be cleared.
+  /// QoS 1 and 2, and any QoS for a fleet; to be cleared.
   std::vector<InboxDelivery>& inserts() { return inserts_; }
   /// QoS 0.
   bool has_unlogged() const { return !unlogged_.empty(); }
@@ -249,7 +256,6 @@ class Dispatch {
   }
   MatchEntry& match(std::string_view tenant, std::string_view topic);
   MatchEntry& match_cached(std::string_view tenant, std::string_view topic);
-  void refresh();
   void changed_here(std::string_view tenant, bool in_tries);
   void turn_to(std::string_view tenant);
   void forget_last() {
@@ -258,8 +264,6 @@ class Dispatch {
   }
   void fill(MatchEntry& entry, std::string_view tenant, std::string_view topic);
   void find_receivers(MatchEntry& entry, std::string_view tenant, std::string_view topic);
-  bool may_receive(std::string_view tenant, std::string_view topic, std::string_view client_id,
-                   std::string_view user);
   void limit_groups(MatchEntry& entry) const;
   void merge_local(MatchEntry& entry);
   void deliver_local(const MatchEntry& entry, mqtt::PublicationView& publication,
@@ -283,6 +287,8 @@ class Dispatch {
   void hand_to_member(const wire::Member& member);
   void deliver_to_inboxes(const std::shared_ptr<const dist::InboxMatches>& matches,
                           mqtt::PublicationView& publication);
+  std::size_t list_deliveries(const std::shared_ptr<const dist::InboxMatches>& matches,
+                              mqtt::PublicationView& publication);
   void batch(std::uint16_t loop, LoopItem item);
   void hand_to_nodes(const std::vector<LivenessEpoch>& nodes,
                      const mqtt::PublicationView& publication, const session::Session* publisher);
@@ -304,7 +310,6 @@ class Dispatch {
   /// By tenant: changes to filters that this loop had already, which are no change of the tries.
   absl::flat_hash_map<std::string, std::uint64_t> loop_versions_;
   std::vector<LocalSubscription> found_;  // of the match at hand
-  std::size_t judged_ = 0;                // inboxes, of the match at hand
   MatchCache cache_;
   MatchEntry uncached_;
   LastTenant last_tenant_;

@@ -27,6 +27,12 @@
 
 namespace skald::dispatch {
 
+/// See mqtt/broker/publishing/fleet_slices.h.
+struct FleetOptions {
+  std::size_t above = 10'000;  // routes to inboxes that match one topic
+  std::size_t slice = 1000;    // inboxes
+};
+
 /// Valid as long as the InboxDelivery that it is of.
 struct InboxTarget {
   std::string_view client_id;                 // in the publication's tenant
@@ -40,7 +46,10 @@ class InboxDelivery {
  public:
   mqtt::PublicationRef publication;
 
-  /// Calls visit(const InboxTarget&) for each.
+  const dist::InboxMatches& matches() const { return *matches_; }
+  bool is_logged() const { return logged_; }
+
+  /// Calls visit(const InboxTarget&) for each; for none of a fleet.
   template <class F>
   void for_each(F&& visit) const {
     const mqtt::PublicationInfo& info = publication->info();

@@ -7,19 +7,6 @@ namespace skald::dispatch {
 
 using codec::QoS;
 
-namespace {
-
-/// Of a topic with more inboxes, the rest are judged at delivery only: a match must not take long.
-constexpr std::size_t kJudgedMax = 10'000;
-
-}  // namespace
-
-/// Whether the session of an inbox has the right to the topic that is matched.
-bool Dispatch::may_receive(std::string_view tenant, std::string_view topic,
-                           std::string_view client_id, std::string_view user) {
-  return ++judged_ > kJudgedMax || inbox_rights_->may_receive(tenant, user, client_id, topic);
-}
-
 bool Dispatch::reaches_inboxes(std::string_view tenant, std::string_view topic) {
   const MatchEntry& entry = match(tenant, topic);
   return entry.routes.inboxes != nullptr || !entry.groups.empty();
@@ -28,6 +15,28 @@ bool Dispatch::reaches_inboxes(std::string_view tenant, std::string_view topic) 
 /// The inboxes of the publication's own subscriptions.
 void Dispatch::deliver_to_inboxes(const std::shared_ptr<const dist::InboxMatches>& matches,
                                   mqtt::PublicationView& publication) {
+  counters_.to_inboxes += list_deliveries(matches, publication);
+}
+
+void Dispatch::deliver_slice(const mqtt::PublicationRef& publication,
+                             std::vector<const dist::InboxRoute*> routes) {
+  mqtt::PublicationView view = mqtt::PublicationView::of(publication);
+  std::erase_if(routes, [&](const dist::InboxRoute* one) {
+    return inbox_rights_ != nullptr && one->value.has_user &&
+           !inbox_rights_->may_receive(view.tenant, one->tail(), one->key(), view.topic);
+  });
+  if (!routes.empty())
+    list_deliveries(dist::InboxMatches::of(view.tenant, std::move(routes)), view);
+}
+
+/// Returns their number.
+std::size_t Dispatch::list_deliveries(const std::shared_ptr<const dist::InboxMatches>& matches,
+                                      mqtt::PublicationView& publication) {
+  if (matches->is_fleet()) {
+    inserts_.push_back(InboxDelivery(publication.share(), matches, nullptr, true));
+    return 1;
+  }
+  std::size_t listed = 0;
   const dist::InboxMatches::NoLocal* own = nullptr;
   if (publication.info.publisher.epoch.number.value == 0) {  // of a persistent session
     const auto found = std::find_if(matches->no_local.begin(), matches->no_local.end(),
@@ -47,8 +56,9 @@ void Dispatch::deliver_to_inboxes(const std::shared_ptr<const dist::InboxMatches
     if (!any) continue;
     (logged ? inserts_ : unlogged_)
         .push_back(InboxDelivery(publication.share(), matches, own, logged));
-    ++counters_.to_inboxes;
+    ++listed;
   }
+  return listed;
 }
 
 PublishResult Dispatch::put_into(const std::shared_ptr<const dist::InboxMatches>& inbox,

@@ -41,6 +41,8 @@ struct SharedTarget {
 struct MatchVersions {
   std::uint64_t node = 0;
   std::uint64_t loop = 0;
+  std::uint64_t routes = 0;
+  std::uint64_t route_table = 0;
 
   bool operator==(const MatchVersions&) const = default;
 };

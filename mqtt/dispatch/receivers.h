@@ -1,10 +1,11 @@
-// All receivers of a topic on and beyond this node, found in one walk: subscribers of its loops,
+// All receivers of a topic on and beyond this node: subscribers of its loops,
 // persistent sessions, shared groups, and other nodes.
 //
 // A node has one table, and every loop matches against its own snapshot of it, an O(1) copy. Loops
 // change it themselves: a subscription counts on all loops of its node from the moment it is read.
 // The subscriptions of a loop's sessions are in the table, too, but only that loop looks inside;
-// the others see that it is there. The dist range's routes come with take_routes().
+// the others see that it is there. The routes are a snapshot of the dist range's own tries, so a
+// node has them in memory once.
 #pragma once
 
 #include <absl/container/inlined_vector.h>
@@ -52,7 +53,7 @@ struct LoopSubscribers : topic::Counted {
 };
 using LoopSubscribersRef = topic::Ref<LoopSubscribers>;
 
-/// All receivers of one filter. Most filters of a fleet have one loop and nothing else.
+/// The loops that have subscribers of one filter. Most filters of a fleet have one.
 class Receivers {
  public:
   bool empty() const { return !first_ && !rest_; }
@@ -66,30 +67,31 @@ class Receivers {
   }
   /// Null: the loop has no subscribers.
   LoopSubscribers* find(std::uint16_t loop) const;
-  /// Of the dist range; null: none.
-  const topic::Ref<dist::RouteSet>* routes() const {
-    return rest_ && rest_->routes ? &rest_->routes : nullptr;
-  }
 
   void add(LoopSubscribersRef loop);
   /// Requires: the loop is there.
   void remove(std::uint16_t loop);
-  void set_routes(topic::Ref<dist::RouteSet> routes);
 
  private:
   /// Never changed once it is in a table: snapshots share it.
   struct Rest : topic::Counted {
     std::vector<LoopSubscribersRef> loops;  // beyond first_
-    topic::Ref<dist::RouteSet> routes;
   };
 
-  void set_rest(std::vector<LoopSubscribersRef> loops, topic::Ref<dist::RouteSet> routes);
+  void set_rest(std::vector<LoopSubscribersRef> loops);
 
   LoopSubscribersRef first_;
   topic::Ref<const Rest> rest_;
 };
 
-using ReceiverTries = topic::TenantTries<Receivers>;
+struct ReceiverTries {
+  topic::TenantTries<Receivers> local;
+  dist::RouteSnapshot routes;
+  std::uint64_t route_table = 0;  // counts the tables: the versions of each begin anew
+
+  /// A filter that both have counts twice.
+  std::size_t size() const { return local.size() + routes.tries().size(); }
+};
 
 /// The table of a node. This one is for loops in one thread; a shell with more threads has one that
 /// locks (actors/shared_receivers.h). Outlives the loops.
@@ -101,7 +103,7 @@ class NodeReceivers {
   NodeReceivers& operator=(const NodeReceivers&) = delete;
 
   /// See topic::FilterTrie. Requires: nothing is in it yet.
-  void seed(std::uint64_t hash_seed) { tries_ = ReceiverTries(hash_seed); }
+  void seed(std::uint64_t hash_seed) { tries_.local = topic::TenantTries<Receivers>(hash_seed); }
 
   /// Takes part in a change: true when the tries are not what they were.
   using Change = absl::FunctionRef<bool(ReceiverTries&)>;
@@ -114,7 +116,7 @@ class NodeReceivers {
     seen = tries_;
   }
 
-  /// Different filters in the table.
+  /// Filters in the table.
   virtual std::size_t size() const { return tries_.size(); }
 
  protected:
@@ -124,28 +126,8 @@ class NodeReceivers {
   std::uint64_t version_ = 1;
 };
 
-/// Takes over the changes of the dist range since the last call, from its replica on this node.
-void take_routes(dist::RouteTable& routes, NodeReceivers& to);
-
-/// take_routes() in pieces, for the table of a replica that was just rebuilt. Each filter goes from
-/// its old routes to its new ones in one step, so no match misses a route that both tables have.
-class RouteSwap {
- public:
-  /// Both must exist at each step(), and `routes` must not change until the last one.
-  RouteSwap(dist::RouteTable& routes, NodeReceivers& to);
-
-  /// Looks at up to `filters` more. True: all routes are taken over.
-  bool step(std::size_t filters);
-
- private:
-  using Trie = topic::FilterTrie<Receivers>;
-
-  dist::RouteTable& routes_;
-  NodeReceivers& to_;
-  std::vector<dist::RouteTable::Changed> new_;
-  std::vector<std::pair<std::string, Trie>> old_;  // snapshots, by tenant
-  std::size_t tenant_ = 0;                         // in old_
-  std::optional<Trie::Walk> walk_;                 // of that tenant
-};
+/// Takes over the routes of the dist range from its replica on this node, in O(1). If the table is
+/// new, returns the routes of the earlier one, which may take long to destroy.
+std::optional<dist::RouteSnapshot> take_routes(dist::RouteTable& routes, NodeReceivers& to);
 
 }  // namespace skald::dispatch

@@ -11,9 +11,7 @@ namespace skald::dispatch {
 
 const dist::RouteSet* Dispatch::routes_of(std::string_view tenant, std::string_view filter) {
   refresh();
-  const Receivers* receivers = tries_.find(tenant, filter);
-  return receivers == nullptr || receivers->routes() == nullptr ? nullptr
-                                                                : receivers->routes()->get();
+  return tries_.routes.find(tenant, filter);
 }
 
 /// If two nodes have declared the name at once with different filters, the first one keeps it.
@@ -21,7 +19,7 @@ const dist::QueueReceiver* Dispatch::declared(std::string_view tenant, std::stri
   const dist::RouteSet* routes = routes_of(tenant, queue::alias_of(name));
   if (routes == nullptr) return nullptr;
   const dist::QueueReceiver* first = nullptr;
-  routes->groups.for_each([&first](const topic::MapEntry<dist::Group>& entry) {
+  routes->groups().for_each([&first](const topic::MapEntry<dist::Group>& entry) {
     const dist::Group& group = entry.value;
     if (group.is_alias && (first == nullptr || group.queue->incarnation < first->incarnation))
       first = &*group.queue;

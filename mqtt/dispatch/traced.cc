@@ -41,21 +41,15 @@ void Dispatch::trace_match(const MatchEntry& entry, const mqtt::PublicationView&
 /// more. True when there are some.
 bool Dispatch::trace_barred(const mqtt::PublicationView& publication) {
   bool any = false;
-  const auto tell = [&](std::string_view client_id) {
+  const auto judge = [&](std::string_view client_id, std::string_view user) {
+    if (inbox_rights_->may_receive(publication.tenant, user, client_id, publication.topic))
+      return true;
     any = true;
     tell_tracer(publication, What::dropped, client_id, session::kNotAuthorized.words);
+    return false;
   };
-  judged_ = 0;
-  tries_.match(publication.tenant, publication.topic, [&](const Receivers& receivers) {
-    const topic::Ref<dist::RouteSet>* set = receivers.routes();
-    if (set == nullptr) return;
-    (*set)->inboxes.for_each([&](const auto& inbox) {
-      const std::optional<std::string>& user = inbox.value.user;
-      if (user && !may_receive(publication.tenant, publication.topic, inbox.key(), *user)) {
-        tell(inbox.key());
-      }
-    });
-  });
+  dist::Matches matches;
+  tries_.routes.match(publication.tenant, publication.topic, matches, judge, options_.fleet_above);
   return any;
 }
 

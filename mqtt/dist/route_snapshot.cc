@@ -6,10 +6,19 @@
 
 namespace skald::dist {
 
+const RouteSet::Others RouteSet::kNone;
+
+std::shared_ptr<const InboxMatches> InboxMatches::of(std::string_view tenant,
+                                                     std::vector<const InboxRoute*> routes) {
+  auto slice = std::make_shared<InboxMatches>();
+  slice->merge(tenant, std::move(routes), true);
+  return slice;
+}
+
 std::size_t InboxMatches::size_bytes() const {
   return sizeof(InboxMatches) + inboxes.capacity() * sizeof(Inbox) +
          no_local.capacity() * sizeof(NoLocal) + ids_.capacity() * sizeof(std::uint32_t) +
-         keep_.capacity() * sizeof(keep_[0]);
+         filters_.capacity() * sizeof(InboxRoutes);
 }
 
 std::shared_ptr<const InboxMatches> InboxMatches::named(std::string inbox,
@@ -38,9 +47,10 @@ bool InboxMatches::reaches(codec::QoS qos, const NoLocal* own) const {
 /// Absent if all subscriptions of the inbox are left out.
 std::optional<InboxMatches::Inbox> InboxMatches::merge_one(std::span<const Found> found,
                                                            bool without_no_local) {
-  Inbox merged{.inbox = found.front().inbox, .first_id = static_cast<std::uint32_t>(ids_.size())};
+  Inbox merged{.inbox = found.front()->key(), .first_id = static_cast<std::uint32_t>(ids_.size())};
   bool any = false;
-  for (const auto& [name, subscription] : found) {
+  for (const InboxRoute* route : found) {
+    const InboxSubscription* subscription = &route->value;
     if (without_no_local && subscription->no_local) continue;
     any = true;
     merged.incarnation = std::max(merged.incarnation, subscription->incarnation);
@@ -56,21 +66,21 @@ std::optional<InboxMatches::Inbox> InboxMatches::merge_one(std::span<const Found
 void InboxMatches::merge(std::string_view tenant, std::vector<Found> found, bool overlapping) {
   if (overlapping) {
     std::sort(found.begin(), found.end(), [](const Found& a, const Found& b) {
-      return a.inbox != b.inbox ? a.inbox < b.inbox : a.subscription->id < b.subscription->id;
+      return std::pair(a->key(), a->value.id) < std::pair(b->key(), b->value.id);
     });
   }
   inboxes.reserve(found.size());
   for (std::size_t at = 0; at < found.size();) {
     std::size_t end = at + 1;
-    while (end < found.size() && found[end].inbox == found[at].inbox) ++end;
+    while (end < found.size() && found[end]->key() == found[at]->key()) ++end;
     const std::span one = std::span<const Found>(found).subspan(at, end - at);
     const auto position = static_cast<std::uint32_t>(inboxes.size());
     inboxes.push_back(*merge_one(one, false));
     of_qos0_ += inboxes.back().qos == codec::QoS::at_most_once ? 1 : 0;
-    const bool no_local_here = std::any_of(
-        one.begin(), one.end(), [](const Found& each) { return each.subscription->no_local; });
+    const bool no_local_here =
+        std::any_of(one.begin(), one.end(), [](const Found& each) { return each->value.no_local; });
     if (no_local_here) {
-      no_local.push_back({.publisher = mqtt::persistent_epoch(tenant, one.front().inbox),
+      no_local.push_back({.publisher = mqtt::persistent_epoch(tenant, one.front()->key()),
                           .inbox = position,
                           .instead = merge_one(one, true)});
     }
@@ -86,40 +96,44 @@ void Matches::clear() {
 }
 
 void Collector::add(const topic::Ref<RouteSet>& set) {
-  out_.nodes.insert(out_.nodes.end(), set->nodes.begin(), set->nodes.end());
-  node_sets_ += set->nodes.empty() ? 0 : 1;
-  if (!set->inboxes.empty()) {
-    inbox_sets_.push_back(topic::Ref<const RouteSet>::share(set.get()));
-    set->inboxes.for_each([&](const topic::MapEntry<InboxSubscription>& entry) {
-      const std::optional<std::string>& user = entry.value.user;
-      if (user && !may_receive_(entry.key(), *user)) return;
-      found_.push_back({entry.key(), &entry.value});
-    });
-  }
-  if (set->groups.empty()) return;
+  out_.nodes.insert(out_.nodes.end(), set->nodes().begin(), set->nodes().end());
+  node_sets_ += set->nodes().empty() ? 0 : 1;
+  if (!set->inboxes.empty()) inbox_sets_.push_back(set->inboxes);
+  if (set->groups().empty()) return;
   out_.keep_.push_back(topic::Ref<const RouteSet>::share(set.get()));
-  set->groups.for_each([this](const topic::MapEntry<Group>& entry) {
+  set->groups().for_each([this](const topic::MapEntry<Group>& entry) {
     if (!entry.value.is_alias) out_.groups.push_back({entry.key(), &entry.value});
   });
 }
 
-void Collector::finish(std::string_view tenant) {
+void Collector::finish(std::string_view tenant, std::size_t fleet_above) {
   if (node_sets_ > 1) {
     std::sort(out_.nodes.begin(), out_.nodes.end());
     out_.nodes.erase(std::unique(out_.nodes.begin(), out_.nodes.end()), out_.nodes.end());
   }
-  if (found_.empty()) return;
+  std::vector<const InboxRoute*> found;
+  for (const InboxRoutes& set : inbox_sets_) {
+    InboxRoutes::Walk walk(set);
+    for (const auto* one = walk.next(); one && found.size() <= fleet_above; one = walk.next())
+      found.push_back(one);
+  }
+  const bool is_fleet = found.size() > fleet_above;
+  std::erase_if(found, [&](const InboxRoute* one) {
+    return !is_fleet && one->value.has_user && !may_receive_(one->key(), one->tail());
+  });
+  if (found.empty()) return;
   auto inboxes = std::make_shared<InboxMatches>();
-  inboxes->merge(tenant, std::move(found_), inbox_sets_.size() > 1);
-  inboxes->keep_ = std::move(inbox_sets_);
+  if (!is_fleet) inboxes->merge(tenant, std::move(found), inbox_sets_.size() > 1);
+  inboxes->filters_ = std::move(inbox_sets_);
   out_.inboxes = std::move(inboxes);
 }
 
 void RouteSnapshot::match(std::string_view tenant, std::string_view topic, Matches& out,
-                          MayReceive may_receive) const {
+                          MayReceive may_receive, std::size_t fleet_above) const {
+  if (tries_.size() == 0) return out.clear();
   Collector collector(out, may_receive);
   tries_.match(tenant, topic, [&](const topic::Ref<RouteSet>& set) { collector.add(set); });
-  collector.finish(tenant);
+  collector.finish(tenant, fleet_above);
 }
 
 const RouteSet* RouteSnapshot::find(std::string_view tenant, std::string_view filter) const {

@@ -1,7 +1,7 @@
 // The immutable routes of one range. Loops match publishes against them with a plain function call.
 //
-// Copying takes O(1). The state machine makes one after a batch of applies, the shell publishes it
-// through one atomic pointer, and any number of loops read it; it never changes. A cached match of
+// Copying takes O(1). The state machine makes one after a batch of applies, the store publishes it
+// (mqtt/dispatch/receivers.h), and any number of loops read it; it never changes. A cached match of
 // a tenant is valid as long as version(tenant) of the current snapshot is that of the match.
 #pragma once
 
@@ -37,18 +37,38 @@ struct InboxSubscription {
   std::uint64_t incarnation = 0;
   std::uint32_t id = 0;  // subscription identifier; 0: none
   codec::QoS qos = codec::QoS::at_most_once;
-  bool retain_as_published = false;
-  bool no_local = false;
-  std::optional<std::string> user{};  // see InboxReceiver
+  bool retain_as_published : 1 = false;
+  bool no_local : 1 = false;
+  bool has_user : 1 = false;    // see InboxReceiver
+  std::uint16_t tail_size = 0;  // the tail of the entry is the user
 };
+using InboxRoute = topic::MapEntry<InboxSubscription>;
+using InboxRoutes = topic::PersistentMap<InboxSubscription>;  // by client id
 
-/// All receivers of one (tenant, filter).
-struct RouteSet : topic::Counted {
-  std::vector<LivenessEpoch> nodes;                 // sorted
-  topic::PersistentMap<InboxSubscription> inboxes;  // by client id
-  topic::PersistentMap<Group> groups;               // by the id of their queue
+/// All receivers of one (tenant, filter). Most filters of a fleet have one inbox and no others.
+class RouteSet : public topic::Counted {
+ public:
+  struct Others {
+    std::vector<LivenessEpoch> nodes;    // sorted
+    topic::PersistentMap<Group> groups;  // by the id of their queue
+  };
 
-  bool empty() const { return nodes.empty() && inboxes.empty() && groups.empty(); }
+  RouteSet() = default;
+  RouteSet(const RouteSet& set) : Counted(), inboxes(set.inboxes) {
+    if (set.others_) others() = *set.others_;
+  }
+
+  const std::vector<LivenessEpoch>& nodes() const { return (others_ ? *others_ : kNone).nodes; }
+  const topic::PersistentMap<Group>& groups() const { return (others_ ? *others_ : kNone).groups; }
+  Others& others() { return *(others_ ? others_ : others_ = std::make_unique<Others>()); }
+  bool empty() const { return inboxes.empty() && nodes().empty() && groups().empty(); }
+
+  InboxRoutes inboxes;
+
+ private:
+  static const Others kNone;
+
+  std::unique_ptr<Others> others_;
 };
 
 /// The inboxes of one topic. The overlapping subscriptions of each are merged: one copy, the
@@ -76,7 +96,16 @@ class InboxMatches {
   static std::shared_ptr<const InboxMatches> named(std::string inbox,
                                                    std::uint32_t subscription_id);
 
-  std::vector<Inbox> inboxes;  // each once, in no useful order; never empty
+  /// A slice of a fleet. Requires: not empty; all routes of each inbox; they outlive the result.
+  static std::shared_ptr<const InboxMatches> of(std::string_view tenant,
+                                                std::vector<const InboxRoute*> routes);
+
+  /// A *fleet* has too many inboxes for one step, so they are neither judged nor listed. Its user
+  /// walks filters().
+  bool is_fleet() const { return inboxes.empty(); }
+  const std::vector<InboxRoutes>& filters() const { return filters_; }
+
+  std::vector<Inbox> inboxes;  // each once, in no useful order
   std::vector<NoLocal> no_local;
 
   /// Sorted by number. Clients may use one identifier for many filters.
@@ -91,16 +120,13 @@ class InboxMatches {
 
  private:
   friend class Collector;
-  struct Found {
-    std::string_view inbox;
-    const InboxSubscription* subscription;
-  };
+  using Found = const InboxRoute*;
 
   void merge(std::string_view tenant, std::vector<Found> found, bool overlapping);
   std::optional<Inbox> merge_one(std::span<const Found> found, bool without_no_local);
 
   std::vector<std::uint32_t> ids_;
-  std::vector<topic::Ref<const RouteSet>> keep_;
+  std::vector<InboxRoutes> filters_;
   std::string name_;         // of named()
   std::size_t of_qos0_ = 0;  // number of inboxes with QoS 0
 };
@@ -141,15 +167,14 @@ class Collector {
 
   /// The receivers of a filter that matches.
   void add(const topic::Ref<RouteSet>& set);
-  /// No filter is left.
-  void finish(std::string_view tenant);
+  /// No filter is left. More than `fleet_above` routes to inboxes are a fleet.
+  void finish(std::string_view tenant, std::size_t fleet_above);
 
  private:
   Matches& out_;
   MayReceive may_receive_;
   std::size_t node_sets_ = 0;
-  std::vector<InboxMatches::Found> found_;
-  std::vector<topic::Ref<const RouteSet>> inbox_sets_;
+  std::vector<InboxRoutes> inbox_sets_;
 };
 
 using RouteTries = topic::TenantTries<topic::Ref<RouteSet>>;
@@ -165,7 +190,10 @@ class RouteSnapshot {
   /// Replaces `out` by the receivers of `topic`, a valid topic name; see Collector.
   void match(
       std::string_view tenant, std::string_view topic, Matches& out,
-      MayReceive may_receive = [](auto, auto) { return true; }) const;
+      MayReceive may_receive = [](auto, auto) { return true; },
+      std::size_t fleet_above = SIZE_MAX) const;
+
+  const RouteTries& tries() const { return tries_; }
 
   /// The exact (tenant, filter); null when absent.
   const RouteSet* find(std::string_view tenant, std::string_view filter) const;

@@ -37,17 +37,19 @@ InboxSubscription subscription_of(const InboxReceiver& inbox) {
           .qos = inbox.qos,
           .retain_as_published = inbox.retain_as_published,
           .no_local = inbox.no_local,
-          .user = inbox.user};
+          .has_user = inbox.user.has_value(),
+          .tail_size = static_cast<std::uint16_t>(inbox.user ? inbox.user->size() : 0)};
 }
 
-InboxReceiver receiver_of(std::string_view name, const InboxSubscription& subscription) {
-  return {.inbox = std::string(name),
+InboxReceiver receiver_of(const InboxRoute& route) {
+  const InboxSubscription& subscription = route.value;
+  return {.inbox = std::string(route.key()),
           .incarnation = subscription.incarnation,
           .qos = subscription.qos,
           .retain_as_published = subscription.retain_as_published,
           .no_local = subscription.no_local,
           .subscription_id = subscription.id,
-          .user = subscription.user};
+          .user = subscription.has_user ? std::optional(std::string(route.tail())) : std::nullopt};
 }
 
 }  // namespace
@@ -68,18 +70,18 @@ std::optional<Route> RouteTable::find(const Route& route) const {
   const topic::Ref<RouteSet>* set = find_set(route.tenant, route.filter);
   if (set == nullptr) return std::nullopt;
   if (const auto* node = std::get_if<NodeReceiver>(&route.receiver)) {
-    const auto& nodes = (*set)->nodes;
+    const auto& nodes = (*set)->nodes();
     if (!std::binary_search(nodes.begin(), nodes.end(), node->epoch)) return std::nullopt;
     return route;
   }
   Route found{route.tenant, route.filter, {}};
   if (const auto* inbox = std::get_if<InboxReceiver>(&route.receiver)) {
-    const InboxSubscription* present = (*set)->inboxes.find(hashed(inbox->inbox));
+    const InboxRoute* present = (*set)->inboxes.find_entry(hashed(inbox->inbox));
     if (present == nullptr) return std::nullopt;
-    found.receiver = receiver_of(inbox->inbox, *present);
+    found.receiver = receiver_of(*present);
     return found;
   }
-  const Group* group = (*set)->groups.find(hashed(group_of(route)));
+  const Group* group = (*set)->groups().find(hashed(group_of(route)));
   if (group == nullptr) return std::nullopt;
   if (std::holds_alternative<QueueReceiver>(route.receiver)) {
     if (!group->queue) return std::nullopt;
@@ -97,12 +99,13 @@ std::size_t RouteTable::group_size(std::string_view tenant, std::string_view fil
                                    std::string_view group) const {
   const topic::Ref<RouteSet>* set = find_set(tenant, filter);
   const Group* found =
-      set == nullptr ? nullptr : (*set)->groups.find(hashed(queue::id_of(group, filter)));
+      set == nullptr ? nullptr : (*set)->groups().find(hashed(queue::id_of(group, filter)));
   return found == nullptr ? 0 : found->members.size();
 }
 
 /// The route set of the route's filter, copied first if a snapshot shares it.
 RouteSet& RouteTable::own(const Route& route) {
+  is_changed_ = true;
   topic::Ref<RouteSet>& set = tries_.change(route.tenant, route.filter);
   if (!set) {
     set = topic::Ref<RouteSet>::adopt(new RouteSet());
@@ -139,21 +142,22 @@ void RouteTable::put(const Route& route) {
   bool added = false;
   std::optional<LivenessEpoch> before;
   if (const auto* node = std::get_if<NodeReceiver>(&route.receiver)) {
-    const auto at = std::lower_bound(set.nodes.begin(), set.nodes.end(), node->epoch);
-    added = at == set.nodes.end() || *at != node->epoch;
-    if (added) set.nodes.insert(at, node->epoch);
+    const auto at =
+        std::lower_bound(set.others().nodes.begin(), set.others().nodes.end(), node->epoch);
+    added = at == set.others().nodes.end() || *at != node->epoch;
+    if (added) set.others().nodes.insert(at, node->epoch);
     if (!added) before = node->epoch;
   } else if (const auto* inbox = std::get_if<InboxReceiver>(&route.receiver)) {
-    added = set.inboxes.find(hashed(inbox->inbox)) == nullptr;
-    set.inboxes.at_or_insert(hashed(inbox->inbox), hash_) = subscription_of(*inbox);
+    added = set.inboxes.assign(hashed(inbox->inbox), hash_, subscription_of(*inbox),
+                               inbox->user ? *inbox->user : std::string_view());
   } else if (const auto* queue = std::get_if<QueueReceiver>(&route.receiver)) {
-    Group& group = set.groups.at_or_insert(hashed(queue->queue), hash_);
+    Group& group = set.others().groups.at_or_insert(hashed(queue->queue), hash_);
     added = !group.queue;
     group.queue = *queue;
     group.is_alias = topic::parse_filter(queue->queue).filter != route.filter;
   } else {
     const SessionMember& member = std::get<GroupReceiver>(route.receiver).member;
-    Members& members = set.groups.at_or_insert(hashed(group_of(route)), hash_).members;
+    Members& members = set.others().groups.at_or_insert(hashed(group_of(route)), hash_).members;
     added = find_member(members, member) == members.end();
     if (!added) before = member.epoch;
     const auto at = lower_bound(members, member);
@@ -161,7 +165,6 @@ void RouteTable::put(const Route& route) {
   }
   if (added) ++size_;
   index(route, before, liveness_epoch_of(route.receiver));
-  note(route);
 }
 
 void RouteTable::remove(const Route& route) {
@@ -173,13 +176,13 @@ void RouteTable::remove(const Route& route) {
   RouteSet& set = own(route);
   std::optional<LivenessEpoch> before;
   if (const auto* node = std::get_if<NodeReceiver>(&route.receiver)) {
-    SKALD_ASSERT(std::erase(set.nodes, node->epoch) == 1);
+    SKALD_ASSERT(std::erase(set.others().nodes, node->epoch) == 1);
     before = node->epoch;
   } else if (const auto* inbox = std::get_if<InboxReceiver>(&route.receiver)) {
     SKALD_ASSERT(set.inboxes.erase(hashed(inbox->inbox)));
   } else {
     const std::string id = group_of(route);
-    Group* group = set.groups.find_mutable(hashed(id));
+    Group* group = set.others().groups.find_mutable(hashed(id));
     SKALD_ASSERT(group != nullptr);
     if (const auto* receiver = std::get_if<GroupReceiver>(&route.receiver)) {
       const auto at = find_member(group->members, receiver->member);
@@ -189,12 +192,11 @@ void RouteTable::remove(const Route& route) {
     } else {
       group->queue.reset();
     }
-    if (group->empty()) set.groups.erase(hashed(id));
+    if (group->empty()) set.others().groups.erase(hashed(id));
   }
   if (set.empty()) tries_.erase(route.tenant, route.filter);
   --size_;
   index(route, before, std::nullopt);
-  note(route);
 }
 
 std::vector<std::string> RouteTable::keys_of(LivenessEpoch epoch, std::size_t limit) const {
@@ -221,11 +223,11 @@ std::vector<Route> RouteTable::routes() const {
       const auto add = [&](Receiver receiver) {
         routes.push_back({std::string(tenant), filter, std::move(receiver)});
       };
-      for (const LivenessEpoch& epoch : set->nodes) add(NodeReceiver{epoch});
+      for (const LivenessEpoch& epoch : set->nodes()) add(NodeReceiver{epoch});
       for (const auto* entry : set->inboxes.sorted_entries()) {
-        add(receiver_of(entry->key(), entry->value));
+        add(receiver_of(*entry));
       }
-      for (const auto* entry : set->groups.sorted_entries()) {
+      for (const auto* entry : set->groups().sorted_entries()) {
         for (const auto& member : entry->value.members) {
           add(GroupReceiver{std::string(topic::parse_filter(entry->key()).group), member});
         }
@@ -245,9 +247,7 @@ std::vector<Route> RouteTable::routes() const {
 }
 
 void RouteTable::clear() {
-  for (const Route& route : routes()) {
-    if (!is_home(route)) note(route);
-  }
+  is_changed_ = true;
   tries_.clear();
   keys_by_epoch_.clear();
   size_ = 0;

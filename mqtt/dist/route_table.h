@@ -2,8 +2,8 @@
 // liveness epoch.
 //
 // Decides nothing: the state machine checks a change, then makes it here and in the store. Loops
-// match against tables of their own (mqtt/dispatch/receivers.h), which take_changed() keeps up to
-// date; the index by epoch is what lets the end of an epoch find its routes without a scan.
+// match against its snapshots (mqtt/dispatch/receivers.h); the index by epoch is what lets the end
+// of an epoch find its routes without a scan.
 #pragma once
 
 #include <absl/container/btree_set.h>
@@ -29,7 +29,7 @@ std::optional<LivenessEpoch> liveness_epoch_of(const Receiver& receiver);
 class RouteTable {
  public:
   /// `home`: this node. It knows by itself where its own transient subscribers are, so their routes
-  /// are not among take_changed(), nor in snapshots: the index by epoch has all there is to them.
+  /// are not in snapshots: the index by epoch has all there is to them.
   RouteTable(std::uint64_t hash_seed, std::uint64_t last_version, NodeId home)
       : hash_{hash_seed}, tries_(hash_seed, last_version), home_(home) {}
 
@@ -43,14 +43,10 @@ class RouteTable {
     return tries_.find(tenant, filter);
   }
 
-  struct Changed {
-    std::string tenant;
-    std::string filter;
-  };
-  /// The filters whose receivers may have changed since the last call, some of them more than once.
-  std::vector<Changed> take_changed() { return std::exchange(changed_, {}); }
-  /// True at the first call: an earlier table of the range may have had routes that this one never
-  /// knew. (A replica that has been away gets a new table with a snapshot.)
+  /// True if snapshot() has changed since the last call.
+  bool take_changed() { return std::exchange(is_changed_, false); }
+  /// True at the first call: an earlier table of the range may have had the same versions for other
+  /// routes. (A replica that has been away gets a new table with a snapshot.)
   bool take_is_new() { return std::exchange(is_new_, false); }
 
   /// The members of a group; 0: no such group.
@@ -86,12 +82,11 @@ class RouteTable {
              std::optional<LivenessEpoch> now);
 
   bool is_home(const Route& route) const;
-  void note(const Route& route) { changed_.push_back({route.tenant, route.filter}); }
 
   topic::SeededHash hash_;
   RouteTries tries_;
   NodeId home_;
-  std::vector<Changed> changed_;
+  bool is_changed_ = true;
   bool is_new_ = true;
   std::map<LivenessEpoch, absl::btree_set<PackedString, PackedString::Less>> keys_by_epoch_;
   std::size_t size_ = 0;

@@ -15,7 +15,9 @@ namespace {
 
 bool is_valid_name(std::string_view name) { return !name.empty() && name.size() <= kMaxNameBytes; }
 
-bool is_valid(const InboxReceiver& inbox) { return is_valid_name(inbox.inbox); }
+bool is_valid(const InboxReceiver& inbox) {
+  return is_valid_name(inbox.inbox) && (!inbox.user || inbox.user->size() <= kMaxNameBytes);
+}
 
 bool is_valid(const LivenessEpoch& epoch) { return epoch.node && epoch.number; }
 

@@ -115,7 +115,7 @@ void StateMachine::take(Work& work, Session& session, const Attach& attach, bool
   session.drained = false;
   session.will = attach.will ? attach.will->publication : mqtt::PublicationRef();
   session.will_delay_s = attach.will ? attach.will->delay_s : 0;
-  if (session.inbox != nullptr) session.inbox->quota = attach.quota;
+  if (session.inbox != nullptr) session.inbox->quota = &*quotas_.insert(attach.quota).first;
   table_.set_owner(session, attach.owner);
   ++usage_of(attach.name.tenant).online;
   put_session(work, session);

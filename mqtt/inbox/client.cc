@@ -1,6 +1,7 @@
 #include "mqtt/inbox/client.h"
 
 #include <algorithm>
+#include <bitset>
 
 #include "config/base/assert.h"
 #include "mqtt/inbox/codec.h"
@@ -216,6 +217,7 @@ void Client::insert(const mqtt::PublicationRef& publication, Manner manner,
   head.retained_feed = manner.retained_feed;
   head.has_room = manner.has_room;
   head.only_passing = manner.only_passing;
+  head.shares = manner.shares || publication->size_bytes() >= kSharedFromBytes;
   std::vector<Insert::Target> without_room;
   std::erase_if(targets, [&](Insert::Target& target) {
     if (!is_throttled(head)) return false;
@@ -259,19 +261,23 @@ void Client::send_held() {
 }
 
 /// How many of `targets`, from the first, one operation takes; `weight` becomes what it weighs.
-std::size_t Client::fit_in_operation(std::size_t message, std::span<const Insert::Target> targets,
-                                     Weight& weight) {
+std::size_t Client::fit_in_operation(std::size_t message, bool shares,
+                                     std::span<const Insert::Target> targets, Weight& weight) {
   weight = {.bytes = kOperationBytes + message, .copies = 0};
   std::size_t count = 0;
   std::size_t names = 0;
+  std::bitset<256> has_copy;  // by hash byte
   for (const Insert::Target& target : targets) {
     const std::size_t more = weight_of(target);
+    const std::uint8_t byte = shares ? hash_byte(name_hash(target.name)) : 0;
+    const std::size_t copy = has_copy[byte] ? 0 : message;
+    has_copy[byte] = shares;
     const bool fits =
-        names + more <= kBytesPerCommand && weight.copies + message + more <= kCopiesPerCommand;
+        names + more <= kBytesPerCommand && weight.copies + copy + more <= kCopiesPerCommand;
     if (count > 0 && !fits) break;
     names += more;
     weight.bytes += more;
-    weight.copies += message + more;
+    weight.copies += copy + more;
     ++count;
   }
   return count;
@@ -285,7 +291,8 @@ std::size_t Client::insert_part(RangeId range, const mqtt::PublicationRef& publi
   std::size_t operations = 0;
   for (std::span<Insert::Target> rest(targets); !rest.empty(); ++operations) {
     Weight weight;
-    const std::size_t count = fit_in_operation(publication->size_bytes(), rest, weight);
+    const std::size_t count =
+        fit_in_operation(publication->size_bytes(), manner.shares, rest, weight);
     Batch& batch = batch_for(range, weight);
     Insert& insert = std::get<Insert>(batch.command.operations.emplace_back(manner));
     insert.publication = static_cast<std::uint32_t>(batch.command.publications.size());

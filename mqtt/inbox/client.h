@@ -43,8 +43,11 @@ inline constexpr std::size_t kBytesInFlight = 4 << 20;
 /// More could run out of incarnations.
 inline constexpr std::size_t kOperationsPerCommand = kMaxLifecycleOperations;
 inline constexpr std::size_t kBytesPerCommand = 1 << 20;
-/// Bytes that its range writes when it applies a command: each receiver has a copy of its own.
+/// Bytes that its range writes when it applies a command: a copy for each receiver or hash byte.
 inline constexpr std::size_t kCopiesPerCommand = 16 << 20;
+/// From this size on a payload has a record of its own (Insert::shares), which a start does not
+/// read.
+inline constexpr std::size_t kSharedFromBytes = 1024;
 
 /// The outcome of an operation. Of an insert: one for all its targets, with those that did not get
 /// it.
@@ -74,6 +77,7 @@ class Client {
     bool has_room = true;
     bool only_passing = false;
     InsertThrottle::Quota queue{};  // what a queue takes
+    bool shares = false;            // also if it is small
   };
 
   explicit Client(range::CommandChannelId channel, const InsertThrottle::Options& throttle = {})
@@ -166,8 +170,8 @@ class Client {
   void tell_throttle(const Insert& insert, const mqtt::Publication& publication,
                      std::span<const OperationResult> results);
   Batch& batch_for(RangeId range, const Weight& weight);
-  static std::size_t fit_in_operation(std::size_t message, std::span<const Insert::Target> targets,
-                                      Weight& weight);
+  static std::size_t fit_in_operation(std::size_t message, bool shares,
+                                      std::span<const Insert::Target> targets, Weight& weight);
   std::size_t insert_part(RangeId range, const mqtt::PublicationRef& publication,
                           const Insert& manner, std::vector<Insert::Target> targets,
                           std::uint64_t token);

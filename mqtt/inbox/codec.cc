@@ -13,8 +13,9 @@ namespace skald::inbox {
 namespace {
 
 // 1: without what a tenant has room for; 2: without sessions that nobody can come back to, and
-// connections in the place of others; 3: without attaches that yield; 4: without queues.
-constexpr std::uint8_t kVersion = 5;
+// connections in the place of others; 3: without attaches that yield; 4: without queues;
+// 5: without shared payloads.
+constexpr std::uint8_t kVersion = 6;
 
 // The kind byte of an operation is its index in the variant, which is only ever appended to.
 
@@ -90,6 +91,7 @@ struct Put {
     put_varint(out, insert.done_below);
     put_bool(out, insert.retained_feed);
     put_u8(out, !insert.has_room ? 0 : insert.only_passing ? 2 : 1);
+    put_bool(out, insert.shares);
     put_varint(out, insert.targets.size());
     for (const Insert::Target& target : insert.targets) put_target(out, target);
   }
@@ -201,6 +203,7 @@ struct Read {
       insert.only_passing = room == 2;
     }
     const bool changes_nothing = version == 4 && read_bool(reader);  // it only asked
+    insert.shares = version > 5 && read_bool(reader);
     // Grown as they come: a target in memory is many times the byte that it may claim to be.
     for (std::size_t left = read_count(reader); left > 0 && reader.ok(); --left) {
       insert.targets.push_back(read_target(reader));

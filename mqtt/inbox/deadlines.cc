@@ -25,6 +25,7 @@ void StateMachine::detach(Work& work, Session& session, const Leaving& leaving) 
   if (leaving.why == Detach::Why::clean) session.will = {};
   if (inbox == nullptr) session.expiry_s = 0;
   if (inbox != nullptr) {
+    inbox->shrink();
     const Seq sent =
         std::clamp(leaving.sent_up_to.value_or(inbox->last), inbox->sent_up_to, inbox->last);
     if (sent != inbox->sent_up_to) {
@@ -61,7 +62,7 @@ std::size_t StateMachine::settle(Work& work, Session& session) {
         ++session.inbox->usage.expired;
         if (expired_.size() < kToldExpired) {
           expired_.push_back(
-              {name_of(session.key()), session.expiry_s, session.inbox->messages.size()});
+              {name_of(session.key()), session.expiry_s, session.inbox->traffic().messages.size()});
         }
       }
       cost += end_inbox(work, session);
@@ -79,29 +80,29 @@ std::size_t StateMachine::settle(Work& work, Session& session) {
 std::size_t StateMachine::end_inbox(Work& work, Session& session) {
   const std::string_view prefix = session.key();
   Inbox& inbox = *session.inbox;
-  for (const auto& [filter, subscription] : inbox.subscriptions) {
+  std::vector<RemoveRoutes::Route> routes;
+  inbox.subscriptions.for_each([&](std::string_view filter, const Subscription& one) {
     work.erase(subscription_key(prefix, filter));
-  }
-  for (const auto& [seq, queued] : inbox.messages) work.erase(message_key(prefix, seq));
-  for (const auto& [packet_id, accepted] : inbox.accepted) {
+    routes.push_back({.filter = std::string(filter), .incarnation = one.incarnation});
+  });
+  for (const auto& [seq, queued] : inbox.traffic().messages)
+    erase_message(work, session, seq, queued);
+  for (const auto& [packet_id, accepted] : inbox.traffic().accepted) {
     work.erase(accepted_key(prefix, packet_id));
   }
-  for (const Seq seq : inbox.received) work.erase(received_key(prefix, seq));
-  for (const auto& [id, seen] : inbox.publishers) {
+  for (const Seq seq : inbox.traffic().received) work.erase(received_key(prefix, seq));
+  for (const auto& [id, seen] : inbox.traffic().publishers) {
     work.erase(publisher_key(prefix, {.epoch = id.epoch, .session = id.session}));
   }
   work.erase(queue_key(prefix));
-  const std::size_t cost = inbox.subscriptions.size() + inbox.messages.size() +
-                           inbox.received.size() + inbox.accepted.size() + inbox.publishers.size();
-  if (!inbox.subscriptions.empty()) {
-    RemoveRoutes remove{.intent = next_number(work), .name = name_of(prefix), .routes = {}};
-    for (const auto& [filter, subscription] : inbox.subscriptions) {
-      remove.routes.push_back({.filter = filter, .incarnation = subscription.incarnation});
-    }
-    const std::uint64_t id = remove.intent;
-    add_intent(work, prefix, id, std::move(remove));
+  const std::size_t cost = routes.size() + inbox.traffic().messages.size() +
+                           inbox.traffic().received.size() + inbox.traffic().accepted.size() +
+                           inbox.traffic().publishers.size();
+  if (!routes.empty()) {
+    const std::uint64_t id = next_number(work);
+    add_intent(work, prefix, id, RemoveRoutes{id, name_of(prefix), std::move(routes)});
   }
-  inbox.usage.dropped_with_end += inbox.messages.size();
+  inbox.usage.dropped_with_end += inbox.traffic().messages.size();
   forget_inbox(session);
   return cost;
 }

@@ -21,7 +21,7 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <deque>
+#include <list>
 #include <utility>
 #include <vector>
 
@@ -98,7 +98,7 @@ class InsertThrottle {
     std::uint64_t since_us = kNow;  // pressed
     std::uint64_t last_us = kNow;   // heard of, or asked
     std::uint64_t pause_us = 0;     // to the next message that is let through
-    std::deque<Waiting> queue;
+    std::list<Waiting> queue;       // mostly empty; a deque would allocate even then
 
     bool is_open() const {
       const bool room = on_way == 0 || (on_way < window && bytes_on_way < bytes_window);

@@ -105,6 +105,18 @@ std::string ended_epoch_key(std::uint8_t hash, LivenessEpoch epoch) {
   return key;
 }
 
+std::string payload_key(PayloadId id) {
+  std::string key;
+  put_u8(key, id.hash);
+  put_be16(key, 2);
+  put_be32(key, id.number);
+  return key;
+}
+
+std::string_view payload_prefix(std::string_view key) {
+  return key.size() == 7 && key[1] == 0 && key[2] == 2 ? key.substr(0, 3) : std::string_view();
+}
+
 std::string message_key(const Name& name, Seq seq) { return message_key(inbox_prefix(name), seq); }
 
 std::string messages_end(const Name& name) {
@@ -112,15 +124,19 @@ std::string messages_end(const Name& name) {
 }
 
 skald::Result<ParsedKey> parse_key(std::string_view key) {
-  const Error damaged{"inbox: a stored key cannot be read"};
+  const auto damaged = [] { return Error{"inbox: a stored key cannot be read"}; };
   Reader reader(key);
   const std::uint8_t first = reader.u8();
   ParsedKey parsed;
+  if (!payload_prefix(key).empty()) {
+    parsed.tag = Tag::payload;
+    return parsed;
+  }
   if (reader.rest().substr(0, 2) == std::string_view("\0\0", 2)) {
     reader.be16();
     parsed.is_ended_epoch = true;
     parsed.rest = reader.rest();
-    if (parsed.rest.size() != 16) return damaged;
+    if (parsed.rest.size() != 16) return damaged();
     return parsed;
   }
   const std::string tenant = reader.ordered();
@@ -134,7 +150,7 @@ skald::Result<ParsedKey> parse_key(std::string_view key) {
   };
   const bool known =
       is_within(Tag::session, Tag::intent) || is_within(queue::Tag::header, queue::Tag::block);
-  if (!reader.ok() || !known || hash_byte(parsed.hash) != first) return damaged;
+  if (!reader.ok() || !known || hash_byte(parsed.hash) != first) return damaged();
   parsed.tag = static_cast<Tag>(tag);
   return parsed;
 }

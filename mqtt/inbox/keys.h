@@ -13,9 +13,11 @@
 //   from 16 on          of a queue: see mqtt/queue/records.h
 // and, before all sessions of a hash byte (no ordered string begins with 00 00):
 //   u8 hash | 00 00 | be64 node | be64 epoch   an ended epoch with sessions in this byte
+// and, between its sessions (nor does one begin with 00 02):
+//   u8 hash | 00 02 | be32 number   a payload that queued messages of this byte share
 //
 // The hash byte spreads one tenant over the ranges, which are pre-split by it. Ranges are split
-// only between hash bytes: so a record of an ended liveness epoch is always with its sessions, and
+// only between hash bytes: so these records are always with their sessions, and
 // a range can become 1/256 of all sessions at the smallest.
 #pragma once
 
@@ -31,7 +33,8 @@
 namespace skald::inbox {
 
 enum class Tag : std::uint8_t {
-  session = 1,
+  payload,  // only in a ParsedKey, which then has no session
+  session,
   queue,
   subscription,
   message,
@@ -63,6 +66,17 @@ std::string received_key(std::string_view prefix, Seq seq);
 std::string publisher_key(std::string_view prefix, const mqtt::Publisher& publisher);
 std::string intent_key(std::string_view prefix, std::uint64_t intent);
 std::string ended_epoch_key(std::uint8_t hash, LivenessEpoch epoch);
+
+/// Names a shared payload.
+struct PayloadId {
+  std::uint8_t hash = 0;
+  std::uint32_t number = 0;  // from 1; used again after the payload is erased
+
+  auto operator<=>(const PayloadId&) const = default;
+};
+std::string payload_key(PayloadId id);
+/// The prefix that all payloads of the key's hash byte have; empty: it is no key of a payload.
+std::string_view payload_prefix(std::string_view key);
 
 /// Queued messages from `seq` on: scan from message_key to here.
 std::string message_key(const Name& name, Seq seq);

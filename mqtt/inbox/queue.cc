@@ -39,8 +39,8 @@ mqtt::Publisher repeater(const mqtt::PublicationInfo& info, const Insert::Target
 constexpr std::uint64_t kPassing = 1000;
 
 bool is_half_full(const Inbox& inbox) {
-  return inbox.counted_messages > inbox.quota.max_messages / 2 ||
-         inbox.counted_bytes > inbox.quota.max_bytes / 2;
+  return inbox.traffic().counted_messages > inbox.quota->max_messages / 2 ||
+         inbox.traffic().counted_bytes > inbox.quota->max_bytes / 2;
 }
 
 }  // namespace
@@ -50,10 +50,9 @@ void StateMachine::run(Work& work, const Insert& insert) {
   const bool is_valid =
       insert.publication < publications.size() && publications[insert.publication];
   if (!is_valid) return refuse(work, Result::invalid);
-  const mqtt::Publication& publication = *publications[insert.publication];
-  std::string encoded;  // when the first target needs it
+  Content content{*publications[insert.publication], insert.shares};
   for (std::uint32_t i = 0; i < insert.targets.size(); ++i) {
-    const Result result = insert_one(work, insert, insert.targets[i], publication, encoded);
+    const Result result = insert_one(work, insert, insert.targets[i], content);
     if (result != Result::done) refuse(work, result, i);
     if (result == Result::full) {
       work.applied.reply.results.back().session_present = is_online(insert.targets[i].name);
@@ -67,7 +66,8 @@ bool StateMachine::is_online(const Name& name) {
 }
 
 Result StateMachine::insert_one(Work& work, const Insert& insert, const Insert::Target& target,
-                                const mqtt::Publication& publication, std::string& encoded) {
+                                Content& content) {
+  const mqtt::Publication& publication = content.publication;
   Found found = find(target.name);
   if (found.result != Result::done) return found.result;
   if (publication.tenant() != target.name.tenant) return Result::invalid;
@@ -95,14 +95,12 @@ Result StateMachine::insert_one(Work& work, const Insert& insert, const Insert::
   // Sessions that are away must not fill the node's memory and so cut off those that are there.
   const bool kept_out =
       !insert.has_room ||
-      (insert.only_passing && (!session.online() || inbox.counted_messages >= kPassing));
+      (insert.only_passing && (!session.online() || inbox.traffic().counted_messages >= kPassing));
   if (counts && (kept_out || !make_room(work, session, bytes))) {
     ++inbox.usage.dropped_full;
     return Result::full;
   }
-  if (encoded.empty()) mqtt::put_publication(encoded, publication);
-  const Seq seq = enqueue(work, session, publication,
-                          message_value(target, insert.retained_feed, encoded), counts);
+  const Seq seq = enqueue(work, session, target, content, counts);
   if (insert.once) remember(work, session, publisher, info.sequence, insert.done_below);
   return deliver(work, session, seq, shared, target, insert.retained_feed);
 }
@@ -124,10 +122,10 @@ void StateMachine::run(Work& work, const HandOver& hand_over) {
     return;
   }
   const auto present = inbox.subscriptions.find(hand_over.filter);
-  if (present == inbox.subscriptions.end() || present->second.incarnation != hand_over.route) {
+  if (!present || present->incarnation != hand_over.route) {
     return refuse(work, Result::absent);
   }
-  const Subscription& subscription = present->second;
+  const Subscription& subscription = *present;
   const topic::Filter parsed = topic::parse_filter(hand_over.filter);
   Insert::Target target{
       .name = {},
@@ -137,33 +135,59 @@ void StateMachine::run(Work& work, const HandOver& hand_over) {
       .shared_group = std::string(parsed.group),
       .shared_filter = std::string(parsed.filter)};
   if (subscription.id != 0) target.subscription_ids.push_back(subscription.id);
-  std::string encoded;
-  mqtt::put_publication(encoded, publication);
+  Content content{publication};
   // The consumer's credit limits these messages, so they take no room from the session's own.
-  const Seq seq = enqueue(work, *session, publication, message_value(target, true, encoded), false);
+  const Seq seq = enqueue(work, *session, target, content, false);
   remember(work, *session, consumer, hand_over.claim, hand_over.done_below);
   deliver(work, *session, seq, hand_over.message, target, false);
   work.list(Result::done).incarnation = seq;
 }
 
-/// `value`: its record. `counts`: against the quota.
-Seq StateMachine::enqueue(Work& work, Session& session, const mqtt::Publication& publication,
-                          std::string value, bool counts) {
+/// Adds a reference, and returns the payload's number; 0 if the hash byte has no higher one left.
+std::uint32_t StateMachine::share_payload(Work& work, std::uint8_t hash, Content& content) {
+  std::uint32_t& number = content.payloads[hash];
+  if (!payloads_.contains({hash, number})) {
+    auto last = payloads_.upper_bound({hash, UINT32_MAX});
+    number = last != payloads_.begin() && (--last)->first.hash == hash ? last->first.number + 1 : 1;
+    if (number == 0) return 0;
+    work.put(payload_key({hash, number}), payload_value(content.encoded));
+  }
+  ++payloads_[{hash, number}];
+  return number;
+}
+
+/// From the store only.
+void StateMachine::erase_message(Work& work, const Session& session, Seq seq,
+                                 const Queued& queued) {
+  work.erase(message_key(session.key(), seq));
+  if (queued.payload == 0) return;
+  const auto payload = payloads_.find({hash_byte(session.hash), queued.payload});
+  SKALD_ASSERT(payload != payloads_.end());
+  if (--payload->second > 0) return;
+  work.erase(payload_key(payload->first));
+  payloads_.erase(payload);
+}
+
+/// `counts`: against the quota.
+Seq StateMachine::enqueue(Work& work, Session& session, const Insert::Target& target,
+                          Content& content, bool counts) {
   Inbox& inbox = *session.inbox;
-  const std::uint32_t bytes = message_bytes(publication);
+  Traffic& traffic = inbox.edit_traffic();
+  if (content.encoded.empty()) mqtt::put_publication(content.encoded, content.publication);
+  const std::uint32_t bytes = message_bytes(content.publication);
+  const Queued queued{content.publication.info().expiry_ms, bytes & INT32_MAX, counts,
+                      content.shares ? share_payload(work, hash_byte(session.hash), content) : 0};
   const Seq seq = ++inbox.last;
-  inbox.messages.emplace_hint(
-      inbox.messages.end(), seq,
-      Queued{.expiry_ms = publication.info().expiry_ms, .bytes = bytes, .counts = counts});
+  traffic.messages.emplace_hint(traffic.messages.end(), seq, queued);
   if (counts) {
-    ++inbox.counted_messages;
-    inbox.counted_bytes += bytes;
+    ++traffic.counted_messages;
+    traffic.counted_bytes += bytes;
   }
   ++inbox.usage.inserted;
   ++inbox.usage.messages;
   inbox.usage.bytes += bytes;
   touch(session);
-  work.put(message_key(session.key(), seq), std::move(value));
+  work.put(message_key(session.key(), seq), message_value(target, queued, content.encoded));
   return seq;
 }
 
@@ -191,17 +215,17 @@ Result StateMachine::deliver(Work& work, const Session& session, Seq seq,
 /// Messages of a retained feed take no room, so they are passed over.
 bool StateMachine::make_room(Work& work, Session& session, std::uint32_t bytes) {
   Inbox& inbox = *session.inbox;
-  const Quota& quota = inbox.quota;
+  const Quota& quota = *inbox.quota;
   const auto has_room = [&inbox, &quota, bytes] {
-    return inbox.counted_messages < quota.max_messages &&
-           inbox.counted_bytes + bytes <= quota.max_bytes;
+    return inbox.traffic().counted_messages < quota.max_messages &&
+           inbox.traffic().counted_bytes + bytes <= quota.max_bytes;
   };
   if (has_room()) return true;
   if (session.online() || bytes > quota.max_bytes || quota.max_messages == 0) return false;
   Seq from = inbox.sent_up_to + 1;
   while (!has_room()) {
-    const auto oldest = inbox.messages.lower_bound(from);
-    if (oldest == inbox.messages.end()) return false;
+    const auto oldest = inbox.traffic().messages.lower_bound(from);
+    if (oldest == inbox.traffic().messages.end()) return false;
     const auto& [seq, queued] = *oldest;
     from = seq + 1;
     if (!queued.counts) continue;
@@ -216,18 +240,18 @@ bool StateMachine::make_room(Work& work, Session& session, std::uint32_t bytes) 
 /// Requires: it is queued.
 void StateMachine::drop_message(Work& work, Session& session, Seq seq) {
   Inbox& inbox = *session.inbox;
-  const auto found = inbox.messages.find(seq);
-  SKALD_ASSERT(found != inbox.messages.end());
+  const auto found = inbox.traffic().messages.find(seq);
+  SKALD_ASSERT(found != inbox.traffic().messages.end());
   const Queued queued = found->second;
-  inbox.messages.erase(found);
+  inbox.edit_traffic().messages.erase(found);
   if (queued.counts) {
-    --inbox.counted_messages;
-    inbox.counted_bytes -= queued.bytes;
+    --inbox.edit_traffic().counted_messages;
+    inbox.edit_traffic().counted_bytes -= queued.bytes;
   }
   --inbox.usage.messages;
   inbox.usage.bytes -= queued.bytes;
   touch(session);
-  work.erase(message_key(session.key(), seq));
+  erase_message(work, session, seq, queued);
   if (seq == inbox.last) {
     work.put(queue_key(session.key()), queue_value(inbox.last, inbox.sent_up_to));
   }
@@ -236,8 +260,8 @@ void StateMachine::drop_message(Work& work, Session& session, Seq seq) {
 bool StateMachine::was_seen(const Inbox& inbox, const mqtt::Publisher& publisher,
                             std::uint64_t sequence) {
   const auto found =
-      inbox.publishers.find({.epoch = publisher.epoch, .session = publisher.session});
-  if (found == inbox.publishers.end()) return false;
+      inbox.traffic().publishers.find({.epoch = publisher.epoch, .session = publisher.session});
+  if (found == inbox.traffic().publishers.end()) return false;
   const Seen& seen = found->second;
   if (sequence < seen.done_below) return true;
   return std::binary_search(seen.sequences.begin(), seen.sequences.end(), sequence);
@@ -247,16 +271,17 @@ void StateMachine::remember(Work& work, Session& session, const mqtt::Publisher&
                             std::uint64_t sequence, std::uint64_t done_below) {
   Inbox& inbox = *session.inbox;
   const PublisherId id{.epoch = publisher.epoch, .session = publisher.session};
-  if (inbox.publishers.size() >= kMaxPublishers && !inbox.publishers.contains(id)) {
+  if (inbox.traffic().publishers.size() >= kMaxPublishers &&
+      !inbox.traffic().publishers.contains(id)) {
     const auto oldest = std::min_element(
-        inbox.publishers.begin(), inbox.publishers.end(),
+        inbox.traffic().publishers.begin(), inbox.traffic().publishers.end(),
         [](const auto& a, const auto& b) { return a.second.last_seq < b.second.last_seq; });
     work.erase(publisher_key(session.key(),
                              {.epoch = oldest->first.epoch, .session = oldest->first.session}));
     if (!oldest->second.sequences.empty()) ++inbox.usage.forgotten_repeats;
-    inbox.publishers.erase(oldest);
+    inbox.edit_traffic().publishers.erase(oldest);
   }
-  Seen& seen = inbox.publishers[id];
+  Seen& seen = inbox.edit_traffic().publishers[id];
   seen.last_seq = inbox.last;
   auto& all = seen.sequences;
   all.insert(std::lower_bound(all.begin(), all.end(), sequence), sequence);
@@ -274,9 +299,9 @@ void StateMachine::run(Work& work, const Finish& finish) {
   if (found.result != Result::done) return refuse(work, found.result);
   Inbox& inbox = *found.session->inbox;
   for (const Seq seq : finish.seqs) {
-    if (inbox.messages.contains(seq)) {
+    if (inbox.traffic().messages.contains(seq)) {
       drop_message(work, *found.session, seq);
-    } else if (inbox.received.erase(seq) > 0) {
+    } else if (inbox.edit_traffic().received.erase(seq) > 0) {
       work.erase(received_key(found.key, seq));
     }
   }
@@ -286,9 +311,9 @@ void StateMachine::run(Work& work, const Received& received) {
   const Found found = find_owned(received.name, received.incarnation);
   if (found.result != Result::done) return refuse(work, found.result);
   Inbox& inbox = *found.session->inbox;
-  if (!inbox.messages.contains(received.seq)) return;
+  if (!inbox.traffic().messages.contains(received.seq)) return;
   drop_message(work, *found.session, received.seq);
-  inbox.received.insert(received.seq);
+  inbox.edit_traffic().received.insert(received.seq);
   work.put(received_key(found.key, received.seq), received_value());
 }
 

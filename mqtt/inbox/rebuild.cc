@@ -13,7 +13,9 @@ namespace skald::inbox {
 
 void StateMachine::rebuild_start() {
   rebuilding_ = true;
+  rebuilt_ = nullptr;
   table_.clear();
+  payloads_.clear();
   queues_.clear();
   usages_.clear();
   touched_.clear();
@@ -38,16 +40,24 @@ void StateMachine::rebuild_finish() {
 }
 
 Status StateMachine::rebuild_record(const range::Record& record) {
+  const auto damaged = [] {
+    return Error{"inbox: a stored record cannot be read, or is of a newer release"};
+  };
+  if (rebuilt_ != nullptr && record.key.starts_with(rebuilt_->key())) {
+    Reader reader(record.key.substr(rebuilt_->key_size));
+    if (const auto tag = static_cast<Tag>(reader.u8()); tag < Tag::intent)
+      return rebuild_part(tag, reader.rest(), record.value) ? Status() : damaged();
+  }
   const skald::Result<ParsedKey> key = parse_key(record.key);
   if (!key.ok()) return key.error();
   if (!boundary_.contains(record.key)) return Error{"inbox: a record is not of this range"};
-  const Error damaged{"inbox: a stored record cannot be read, or is of a newer release"};
+  if (key->tag == Tag::payload) return {};
   if (key->is_ended_epoch) {
     Reader reader(key->rest);
     const NodeId node{reader.be64()};
     const LivenessEpoch epoch{node, EpochNumber{reader.be64()}};
     const std::optional<std::uint64_t> stamp_us = read_ended_epoch(record.value);
-    if (!stamp_us) return damaged;
+    if (!stamp_us) return damaged();
     ended_[{epoch, static_cast<std::uint8_t>(record.key.front())}] = *stamp_us;
     return {};
   }
@@ -67,17 +77,16 @@ Status StateMachine::rebuild_record(const range::Record& record) {
     } else if (is_good) {
       keep_intent(id, key->prefix, std::move(*effect));
     }
-  } else if (Session* session = table_.find(key->hash, key->prefix);
-             session != nullptr && session->inbox != nullptr) {
-    is_good = rebuild_part(*key, *session, record.value);
   }
-  if (!is_good) return damaged;
+  if (!is_good) return damaged();
   return {};
 }
 
 bool StateMachine::rebuild_session(const ParsedKey& key, std::string_view value) {
   std::optional<SessionRecord> record = read_session(value);
-  if (!record || !key.rest.empty() || table_.find(key.hash, key.prefix) != nullptr) return false;
+  if (!record || !key.rest.empty() || record->user.size() > kMaxNameBytes ||
+      table_.find(key.hash, key.prefix) != nullptr)
+    return false;
   Session& session = table_.add(key.hash, key.prefix, record->user);
   session.incarnation = record->incarnation;
   session.birth = record->birth;
@@ -90,7 +99,8 @@ bool StateMachine::rebuild_session(const ParsedKey& key, std::string_view value)
   if (record->owner) ++usage.online;
   if (record->quota) {
     session.inbox = std::make_unique<Inbox>(usage);
-    session.inbox->quota = *record->quota;
+    session.inbox->quota = &*quotas_.insert(*record->quota).first;
+    rebuilt_ = &session;
     ++usage.persistent;
     touch(session);
   }
@@ -99,10 +109,10 @@ bool StateMachine::rebuild_session(const ParsedKey& key, std::string_view value)
   return true;
 }
 
-bool StateMachine::rebuild_part(const ParsedKey& key, Session& session, std::string_view value) {
-  Inbox& inbox = *session.inbox;
-  Reader reader(key.rest);
-  switch (key.tag) {
+bool StateMachine::rebuild_part(Tag tag, std::string_view rest, std::string_view value) {
+  Inbox& inbox = *rebuilt_->inbox;
+  Reader reader(rest);
+  switch (tag) {
     case Tag::queue: {
       const auto queue = read_queue(value);
       if (!queue) return false;
@@ -113,32 +123,35 @@ bool StateMachine::rebuild_part(const ParsedKey& key, Session& session, std::str
       const auto subscription = read_subscription(value);
       if (!subscription) return false;
       ++inbox.usage.subscriptions;
-      if (topic::is_shared(key.rest)) ++inbox.usage.shared;
-      return inbox.subscriptions.emplace(key.rest, *subscription).second;
+      if (topic::is_shared(rest)) ++inbox.usage.shared;
+      inbox.subscriptions.put(rest, *subscription);
+      return true;
     }
     case Tag::message: {
       const Seq seq = reader.be64();
       const auto queued = read_queued(value);
       if (!queued || !reader.done()) return false;
       inbox.last = std::max(inbox.last, seq);
+      if (queued->payload != 0) ++payloads_[{hash_byte(rebuilt_->hash), queued->payload}];
       if (queued->counts) {
-        ++inbox.counted_messages;
-        inbox.counted_bytes += queued->bytes;
+        ++inbox.edit_traffic().counted_messages;
+        inbox.edit_traffic().counted_bytes += queued->bytes;
       }
       ++inbox.usage.messages;
       inbox.usage.bytes += queued->bytes;
-      return inbox.messages.emplace(seq, *queued).second;
+      return inbox.edit_traffic().messages.emplace(seq, *queued).second;
     }
     case Tag::accepted: {
       const std::uint16_t packet_id = reader.be16();
       auto accepted = read_accepted(value);
       if (!accepted || !reader.done()) return false;
       accepted->packet_id = packet_id;
-      return inbox.accepted.emplace(packet_id, *accepted).second;
+      return inbox.edit_traffic().accepted.emplace(packet_id, *accepted).second;
     }
     case Tag::received: {
       const Seq seq = reader.be64();
-      return reader.done() && is_received(value) && inbox.received.insert(seq).second;
+      return reader.done() && is_received(value) &&
+             inbox.edit_traffic().received.insert(seq).second;
     }
     case Tag::publisher: {
       const NodeId node{reader.be64()};
@@ -146,8 +159,9 @@ bool StateMachine::rebuild_part(const ParsedKey& key, Session& session, std::str
       const PublisherId id{.epoch = {node, number}, .session = reader.be64()};
       auto seen = read_publisher(value);
       if (!seen || !reader.done()) return false;
-      return inbox.publishers.emplace(id, std::move(*seen)).second;
+      return inbox.edit_traffic().publishers.emplace(id, std::move(*seen)).second;
     }
+    case Tag::payload:
     case Tag::session:
     case Tag::intent:
       break;
@@ -160,22 +174,25 @@ void StateMachine::forget_inbox(Session& session) {
   Inbox& inbox = *session.inbox;
   touch(session);
   --inbox.usage.persistent;
-  inbox.usage.subscriptions -= inbox.subscriptions.size();
-  for (const auto& [filter, subscription] : inbox.subscriptions) {
+  inbox.subscriptions.for_each([&inbox](std::string_view filter, const Subscription&) {
+    --inbox.usage.subscriptions;
     if (topic::is_shared(filter)) --inbox.usage.shared;
-  }
-  inbox.usage.messages -= inbox.messages.size();
-  for (const auto& [seq, queued] : inbox.messages) inbox.usage.bytes -= queued.bytes;
+  });
+  inbox.usage.messages -= inbox.traffic().messages.size();
+  for (const auto& [seq, queued] : inbox.traffic().messages) inbox.usage.bytes -= queued.bytes;
   table_.set_deadlines(session, session.will_due_us, 0);
   session.inbox.reset();
 }
 
 void StateMachine::boundary_changed(const range::Boundary& boundary) {
   boundary_ = boundary;
+  rebuilt_ = nullptr;
   queues_.boundary_changed(boundary);
   std::vector<Session*> outside;
   for (const SessionEntry& entry : table_.sessions()) {
-    if (!boundary_.contains(entry.session->key())) outside.push_back(entry.session);
+    // Ranges are split between hash bytes, so the session itself need not be read.
+    const auto byte = static_cast<char>(hash_byte(entry.hash));
+    if (!boundary_.contains({&byte, 1})) outside.push_back(entry.session);
   }
   for (Session* session : outside) {
     Usage& usage = usage_of(*session);
@@ -184,6 +201,8 @@ void StateMachine::boundary_changed(const range::Boundary& boundary) {
     if (session->inbox != nullptr) forget_inbox(*session);
     table_.remove(*session);
   }
+  absl::erase_if(payloads_,
+                 [&](const auto& one) { return !boundary.contains(payload_key(one.first)); });
   std::erase_if(ended_, [&boundary](const auto& ended) {
     return !boundary.contains(ended_epoch_key(ended.first.second, ended.first.first));
   });

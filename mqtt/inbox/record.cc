@@ -22,6 +22,7 @@ constexpr unsigned kDrained = 8;
 constexpr unsigned kRetain = 1;
 constexpr unsigned kExactlyOnce = 2;
 constexpr unsigned kCountsNot = 4;
+constexpr unsigned kShares = 8;
 
 constexpr std::uint8_t kPublishWill = 1;
 constexpr std::uint8_t kRemoveRoutes = 2;
@@ -49,11 +50,28 @@ MessageHead read_message_head(Reader& reader) {
   reader.version(kRecordVersion);
   MessageHead head;
   head.flags = reader.u8();
-  if (head.flags > (kRetain | kExactlyOnce | kCountsNot)) reader.fail();
+  if (head.flags > (kRetain | kExactlyOnce | kCountsNot | kShares)) reader.fail();
   head.ids = read_ids(reader);
   head.group = reader.bytes();
   head.filter = reader.bytes();
   return head;
+}
+
+/// The end of a message that shares its payload.
+Queued read_reference(Reader& reader, bool counts) {
+  const std::uint32_t payload = read_u32(reader);
+  const std::uint32_t bytes = read_u32(reader);
+  if (payload == 0 || bytes > INT32_MAX) reader.fail();
+  return {reader.varint(), bytes & INT32_MAX, counts, payload};
+}
+
+/// Null: it is missing or damaged.
+mqtt::PublicationRef read_payload(const std::optional<std::string>& value) {
+  if (!value) return {};
+  Reader reader(*value);
+  reader.version(kRecordVersion);
+  mqtt::PublicationRef publication = mqtt::read_publication(reader);
+  return reader.done() ? publication : mqtt::PublicationRef();
 }
 
 }  // namespace
@@ -72,7 +90,7 @@ std::string session_value(const Session& session, const std::optional<Owner>& ow
   put_bytes(value, session.user());
   if (owner) put_owner(value, *owner);
   if (session.inbox != nullptr) {
-    put_quota(value, session.inbox->quota);
+    put_quota(value, *session.inbox->quota);
     put_varint(value, session.inbox->end_due_us);
   }
   if (session.will) {
@@ -142,12 +160,16 @@ std::optional<Subscription> read_subscription(std::string_view value) {
   return when_done(reader, std::move(subscription));
 }
 
-std::string message_value(const Insert::Target& target, bool retained_feed,
+std::string message_value(const Insert::Target& target, const Queued& queued,
                           std::string_view encoded) {
   unsigned flags = 0;
   if (target.retain) flags |= kRetain;
   if (target.qos == codec::QoS::exactly_once) flags |= kExactlyOnce;
-  if (retained_feed) flags |= kCountsNot;
+  if (!queued.counts) flags |= kCountsNot;
+  if (queued.payload != 0) {
+    flags |= kShares;
+    encoded = {};
+  }
   std::string value;
   value.reserve(5 + 5 * target.subscription_ids.size() + target.shared_group.size() +
                 target.shared_filter.size() + 4 + encoded.size());
@@ -157,8 +179,15 @@ std::string message_value(const Insert::Target& target, bool retained_feed,
   put_bytes(value, target.shared_group);
   put_bytes(value, target.shared_filter);
   value.append(encoded);
+  if (queued.payload != 0) {
+    put_varint(value, queued.payload);
+    put_varint(value, queued.bytes);
+    put_varint(value, queued.expiry_ms);
+  }
   return value;
 }
+
+std::string payload_value(std::string_view encoded) { return versioned().append(encoded); }
 
 std::uint32_t message_bytes(const mqtt::Publication& publication) {
   return static_cast<std::uint32_t>(kMessageOverhead + publication.tenant().size() +
@@ -169,14 +198,14 @@ std::uint32_t message_bytes(const mqtt::Publication& publication) {
 std::optional<Queued> read_queued(std::string_view value) {
   Reader reader(value);
   const MessageHead head = read_message_head(reader);
+  const bool counts = (head.flags & kCountsNot) == 0;
+  if ((head.flags & kShares) != 0) return when_done(reader, read_reference(reader, counts));
   mqtt::PublicationRef publication = mqtt::read_publication(reader);
   if (!reader.done()) return std::nullopt;
-  return Queued{.expiry_ms = publication->info().expiry_ms,
-                .bytes = message_bytes(*publication),
-                .counts = (head.flags & kCountsNot) == 0};
+  return Queued{publication->info().expiry_ms, message_bytes(*publication) & INT32_MAX, counts};
 }
 
-skald::Result<Message> decode_message(const range::Record& record) {
+skald::Result<Message> decode_message(const range::Record& record, ReadValue read) {
   const skald::Result<ParsedKey> key = parse_key(record.key);
   if (!key.ok()) return key.error();
   Reader seq(key->rest);
@@ -184,8 +213,13 @@ skald::Result<Message> decode_message(const range::Record& record) {
   message.seq = seq.be64();
   Reader reader(record.value);
   MessageHead head = read_message_head(reader);
-  mqtt::PublicationRef publication = mqtt::read_publication(reader);
-  if (key->is_ended_epoch || key->tag != Tag::message || !seq.done() || !reader.done()) {
+  mqtt::PublicationRef publication =
+      (head.flags & kShares) == 0
+          ? mqtt::read_publication(reader)
+          : read_payload(
+                read(payload_key({hash_byte(key->hash), read_reference(reader, true).payload})));
+  if (!publication || key->is_ended_epoch || key->tag != Tag::message || !seq.done() ||
+      !reader.done()) {
     return Error{"inbox: a queued message cannot be read"};
   }
   message.publication = std::move(publication);

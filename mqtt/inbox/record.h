@@ -6,8 +6,9 @@
 //                 | [varint will_due_us | will_delay_s | publication]
 //   queue         varint last | sent_up_to      written when messages do not tell it
 //   subscription  u8 options | varint id | incarnation
-//   message       u8 flags (1 retain, 2 QoS 2, 4 counts not) | ids | bytes group | bytes filter
-//                 | publication
+//   message       u8 flags (1 retain, 2 QoS 2, 4 counts not, 8 shares) | ids | bytes group
+//                 | bytes filter | publication, or if it shares: varint payload | bytes | expiry_ms
+//   payload       publication
 //   accepted      varint sequence | u8 handed out
 //   received      nothing
 //   publisher     varint done_below | last_seq | count | sequences, each as the step from the last
@@ -52,9 +53,10 @@ std::optional<std::pair<Seq, Seq>> read_queue(std::string_view value);
 std::string subscription_value(const Subscription& subscription);
 std::optional<Subscription> read_subscription(std::string_view value);
 
-/// `encoded`: the publication, as put_publication wrote it.
-std::string message_value(const Insert::Target& target, bool retained_feed,
+/// `encoded`: the publication, as put_publication wrote it; left out if the message shares it.
+std::string message_value(const Insert::Target& target, const Queued& queued,
                           std::string_view encoded);
+std::string payload_value(std::string_view encoded);
 /// The size of a message in the quota: the same on every replica and after a rebuild.
 std::uint32_t message_bytes(const mqtt::Publication& publication);
 std::optional<Queued> read_queued(std::string_view value);
@@ -76,7 +78,9 @@ std::string intent_value(const Effect& intent);
 std::optional<Effect> read_intent(std::uint64_t id, std::string_view prefix,
                                   std::string_view value);
 
-/// A queued message as a scan from message_key to messages_end gives it.
-skald::Result<Message> decode_message(const range::Record& record);
+/// A queued message as a scan from message_key to messages_end gives it. `read` returns the value
+/// of a key of the same range.
+using ReadValue = absl::FunctionRef<std::optional<std::string>(const std::string& key)>;
+skald::Result<Message> decode_message(const range::Record& record, ReadValue read);
 
 }  // namespace skald::inbox

@@ -14,6 +14,7 @@
 #include <string_view>
 #include <vector>
 
+#include "mqtt/inbox/subscription_set.h"
 #include "mqtt/inbox/types.h"
 
 namespace skald::inbox {
@@ -34,7 +35,7 @@ struct Usage {
   std::uint64_t dropped_oldest = 0;     // made room
   std::uint64_t dropped_expired = 0;    // before it was sent
   std::uint64_t dropped_with_end = 0;   // the session ended
-  std::uint64_t forgotten_repeats = 0;  // bounds of Inbox::publishers were met: may come twice
+  std::uint64_t forgotten_repeats = 0;  // bounds of Traffic::publishers were met: may come twice
   std::uint64_t wills = 0;
   std::uint64_t expired = 0;  // sessions whose expiry interval had passed
 
@@ -51,8 +52,9 @@ struct Expired {
 /// A queued message, without its bytes.
 struct Queued {
   mqtt::TimeMs expiry_ms = 0;
-  std::uint32_t bytes = 0;
-  bool counts = true;  // against the quota: not so what came from a retained feed
+  std::uint32_t bytes : 31 = 0;
+  bool counts : 1 = true;     // against the quota: not so what came from a retained feed
+  std::uint32_t payload = 0;  // the number of its shared payload; 0: its own record has it
 };
 
 struct PublisherId {
@@ -72,22 +74,40 @@ struct Seen {
 inline constexpr std::size_t kMaxPublishers = 256;      // of one inbox
 inline constexpr std::size_t kMaxSeenSequences = 1024;  // of one publisher
 
-/// The part of a session that outlives its connection.
-struct Inbox {
-  explicit Inbox(Usage& tenant_usage) : usage(tenant_usage) {}
-
-  Usage& usage;  // of its tenant
-  Quota quota;
-  absl::btree_map<std::string, Subscription> subscriptions;
+/// The messages from and to a persistent session that are under way.
+struct Traffic {
   absl::btree_map<Seq, Queued> messages;
   absl::btree_set<Seq> received;
   absl::btree_map<std::uint16_t, Accepted> accepted;
   absl::btree_map<PublisherId, Seen> publishers;
   std::uint64_t counted_messages = 0;
   std::uint64_t counted_bytes = 0;
+};
+
+/// The part of a session that outlives its connection. Most sessions of a fleet are away and have
+/// no traffic, so that is allocated by its first change.
+class Inbox {
+ public:
+  explicit Inbox(Usage& tenant_usage) : usage(tenant_usage) {}
+
+  const Traffic& traffic() const { return traffic_ ? *traffic_ : kNoTraffic; }
+  Traffic& edit_traffic() {
+    return *(traffic_ ? traffic_ : traffic_ = std::make_unique<Traffic>());
+  }
+  /// Frees the traffic if it is empty.
+  void shrink();
+
+  Usage& usage;                  // of its tenant
+  const Quota* quota = nullptr;  // the machine's
+  SubscriptionSet subscriptions;
   Seq last = 0;
   Seq sent_up_to = 0;
   std::uint64_t end_due_us = 0;  // offline: when the session ends; 0: never
+
+ private:
+  static const Traffic kNoTraffic;
+
+  std::unique_ptr<Traffic> traffic_;
 };
 
 struct Session;
@@ -119,11 +139,11 @@ struct Session {
   bool drained = false;  // its node stopped: the will is not published if the client comes back
 
   // SessionTable's.
+  std::uint16_t user_size = 0;
+  std::uint32_t key_size = 0;
   std::uint64_t hash = 0;
   EpochSessions* epoch = nullptr;   // null: offline
   std::uint64_t owner_session = 0;  // Owner::session
-  std::uint32_t key_size = 0;
-  std::uint32_t user_size = 0;
 };
 
 }  // namespace skald::inbox

@@ -9,6 +9,15 @@
 
 namespace skald::inbox {
 
+const Traffic Inbox::kNoTraffic{};
+
+void Inbox::shrink() {
+  const Traffic& now = traffic();
+  if (now.messages.empty() && now.received.empty() && now.accepted.empty() &&
+      now.publishers.empty())
+    traffic_.reset();
+}
+
 Session* SessionTable::find(std::uint64_t hash, std::string_view key) const {
   const auto found = sessions_.find(SessionOrder::Probe{hash, key});
   return found == sessions_.end() ? nullptr : found->session;
@@ -22,7 +31,7 @@ Session& SessionTable::add(std::uint64_t hash, std::string_view key, std::string
   if (!user.empty()) std::memcpy(bytes + key.size(), user.data(), user.size());
   session->hash = hash;
   session->key_size = static_cast<std::uint32_t>(key.size());
-  session->user_size = static_cast<std::uint32_t>(user.size());
+  session->user_size = static_cast<std::uint16_t>(user.size());
   const bool is_new = sessions_.insert({hash, session}).second;
   SKALD_ASSERT(is_new);
   return *session;

@@ -95,7 +95,7 @@ StateMachine::Found StateMachine::find_filter(const Name& name, Incarnation inca
   if (found.result != Result::done || found.session->incarnation == incarnation) return found;
   const auto& subscriptions = found.session->inbox->subscriptions;
   const auto present = subscriptions.find(filter);
-  if (present != subscriptions.end() && present->second.incarnation > found.session->incarnation) {
+  if (present && present->incarnation > found.session->incarnation) {
     found.result = Result::fenced;
   }
   return found;
@@ -150,10 +150,14 @@ std::optional<SessionState> StateMachine::session_state(const Name& name) const 
   SessionState state;
   state.incarnation = found.session->incarnation;
   state.birth = found.session->birth;
-  state.subscriptions.assign(inbox.subscriptions.begin(), inbox.subscriptions.end());
-  for (const auto& [packet_id, accepted] : inbox.accepted) state.accepted.push_back(accepted);
-  state.received.assign(inbox.received.begin(), inbox.received.end());
-  state.head = inbox.messages.empty() ? inbox.last + 1 : inbox.messages.begin()->first;
+  inbox.subscriptions.for_each([&state](std::string_view filter, const Subscription& one) {
+    state.subscriptions.emplace_back(filter, one);
+  });
+  for (const auto& [packet_id, accepted] : inbox.traffic().accepted)
+    state.accepted.push_back(accepted);
+  state.received.assign(inbox.traffic().received.begin(), inbox.traffic().received.end());
+  state.head =
+      inbox.traffic().messages.empty() ? inbox.last + 1 : inbox.traffic().messages.begin()->first;
   state.last = inbox.last;
   state.sent_up_to = inbox.sent_up_to;
   return state;

@@ -10,7 +10,8 @@
 //
 // Queued messages are not in memory but for what decides (bytes, expiry); who delivers them reads
 // the store from message_key(name, seq) to messages_end(name). The last seq is stored apart only
-// when no message is left that tells it, so that an insert is one write.
+// when no message is left that tells it, so that an insert is one write. Messages may share a
+// payload (Insert::shares), which is erased with the last of them; a rebuild counts the references.
 //
 // The most that one command writes: a session that ends takes its messages and subscriptions with
 // it at once, so up to Quota::max_messages + max_subscriptions erasures for each; Ticks stop at
@@ -25,6 +26,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -119,7 +121,7 @@ class StateMachine {
     for (const auto& [epoch, online] : table_.epochs()) {
       for (const SessionEntry& entry : online.sessions) {
         const Session& session = *entry.session;
-        if (session.inbox == nullptr || session.inbox->messages.empty()) continue;
+        if (session.inbox == nullptr || session.inbox->traffic().messages.empty()) continue;
         visit(Waiting{*table_.owner_of(session), session.incarnation, session.inbox->last});
       }
     }
@@ -143,6 +145,13 @@ class StateMachine {
     std::string key;
     Session* session = nullptr;    // null: absent
     Result result = Result::done;  // otherwise why it cannot be used
+  };
+  /// The publication of one operation.
+  struct Content {
+    const mqtt::Publication& publication;
+    bool shares = false;
+    std::string encoded{};                             // when the first target needs it
+    std::map<std::uint8_t, std::uint32_t> payloads{};  // that were written for it, by hash byte
   };
   struct Intent {
     std::string prefix;
@@ -220,9 +229,11 @@ class StateMachine {
 
   // queue.cc
   Result insert_one(Work& work, const Insert& insert, const Insert::Target& target,
-                    const mqtt::Publication& publication, std::string& encoded);
-  Seq enqueue(Work& work, Session& session, const mqtt::Publication& publication, std::string value,
+                    Content& content);
+  Seq enqueue(Work& work, Session& session, const Insert::Target& target, Content& content,
               bool counts);
+  std::uint32_t share_payload(Work& work, std::uint8_t hash, Content& content);
+  void erase_message(Work& work, const Session& session, Seq seq, const Queued& queued);
   Result deliver(Work& work, const Session& session, Seq seq,
                  const mqtt::PublicationRef& publication, const Insert::Target& target,
                  bool is_fed) const;
@@ -240,11 +251,14 @@ class StateMachine {
   // rebuild.cc
   Status rebuild_record(const range::Record& record);
   bool rebuild_session(const ParsedKey& key, std::string_view value);
-  bool rebuild_part(const ParsedKey& key, Session& session, std::string_view value);
+  bool rebuild_part(Tag tag, std::string_view rest, std::string_view value);
   void forget_inbox(Session& session);
 
   SessionTable table_;
   queue::Machine queues_;
+  absl::btree_map<PayloadId, std::uint32_t> payloads_;  // how many messages refer to each
+  std::set<Quota> quotas_;  // one for each setting that operators have made; inboxes point into it
+  Session* rebuilt_ = nullptr;  // the persistent session whose records a rebuild is reading
   std::map<std::string, Usage, std::less<>> usages_;  // inboxes point into it
   std::vector<std::string> touched_;                  // those with Usage::touched
   std::vector<Expired> expired_;                      // see take_expired

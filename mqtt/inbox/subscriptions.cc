@@ -29,24 +29,21 @@ void StateMachine::run(Work& work, const Subscribe& subscribe) {
   }
   Inbox& inbox = *found.session->inbox;
   const auto present = inbox.subscriptions.find(subscribe.filter);
-  const bool is_new = present == inbox.subscriptions.end();
-  if (is_new && inbox.subscriptions.size() >= inbox.quota.max_subscriptions) {
+  const bool is_new = !present;
+  if (is_new && inbox.subscriptions.size() >= inbox.quota->max_subscriptions) {
     return refuse(work, Result::full);
   }
   if (is_new && !subscribe.may_add) return refuse(work, Result::over_total);
-  const Subscription subscription{
-      .options = subscribe.options,
-      .id = subscribe.id,
-      .incarnation = next_number(work),
-      .feed_owed = owes_feed(subscribe, is_new ? nullptr : &present->second)};
+  const Subscription subscription{.options = subscribe.options,
+                                  .id = subscribe.id,
+                                  .incarnation = next_number(work),
+                                  .feed_owed = owes_feed(subscribe, is_new ? nullptr : &*present)};
   work.put(subscription_key(found.key, subscribe.filter), subscription_value(subscription));
+  inbox.subscriptions.put(subscribe.filter, subscription);
   if (is_new) {
-    inbox.subscriptions.emplace(subscribe.filter, subscription);
     ++inbox.usage.subscriptions;
     if (topic::is_shared(subscribe.filter)) ++inbox.usage.shared;
     touch(*found.session);
-  } else {
-    present->second = subscription;
   }
   work.applied.reply.results.push_back({.operation = work.operation,
                                         .result = Result::done,
@@ -60,16 +57,16 @@ void StateMachine::run(Work& work, const Unsubscribe& unsubscribe) {
   if (found.result != Result::done) return refuse(work, found.result);
   Inbox& inbox = *found.session->inbox;
   const auto present = inbox.subscriptions.find(unsubscribe.filter);
-  if (present == inbox.subscriptions.end()) return refuse(work, Result::absent);
+  if (!present) return refuse(work, Result::absent);
   if (unsubscribe.resigns && topic::is_shared(unsubscribe.filter)) {
     if (!has_numbers(work)) return refuse(work, Result::invalid);
-    const Incarnation incarnation = present->second.incarnation;
+    const Incarnation incarnation = present->incarnation;
     const std::uint64_t id = next_number(work);
     add_intent(work, found.key, id,
                RemoveRoutes{id, unsubscribe.name, {{unsubscribe.filter, incarnation}}});
     work.list(Result::done).incarnation = incarnation;
   }
-  inbox.subscriptions.erase(present);
+  inbox.subscriptions.erase(unsubscribe.filter);
   --inbox.usage.subscriptions;
   if (topic::is_shared(unsubscribe.filter)) --inbox.usage.shared;
   touch(*found.session);
@@ -80,13 +77,13 @@ void StateMachine::run(Work& work, const Fed& fed) {
   const Found found = find_owned(fed.name, fed.incarnation);
   if (found.result != Result::done) return refuse(work, found.result);
   auto& subscriptions = found.session->inbox->subscriptions;
-  const auto subscription = subscriptions.find(fed.filter);
-  if (subscription == subscriptions.end() || !subscription->second.feed_owed ||
-      subscription->second.incarnation != fed.route) {
+  auto subscription = subscriptions.find(fed.filter);
+  if (!subscription || !subscription->feed_owed || subscription->incarnation != fed.route) {
     return;
   }
-  subscription->second.feed_owed = false;
-  work.put(subscription_key(found.key, fed.filter), subscription_value(subscription->second));
+  subscription->feed_owed = false;
+  subscriptions.put(fed.filter, *subscription);
+  work.put(subscription_key(found.key, fed.filter), subscription_value(*subscription));
 }
 
 /// A second one for the same packet id is a resend: the first one counts.
@@ -96,14 +93,15 @@ void StateMachine::run(Work& work, const Accept& accept) {
   if (accept.packet_id == 0) return refuse(work, Result::invalid);
   const Accepted accepted{
       .packet_id = accept.packet_id, .sequence = accept.sequence, .handed_out = false};
-  if (!found.session->inbox->accepted.emplace(accept.packet_id, accepted).second) return;
+  if (!found.session->inbox->edit_traffic().accepted.emplace(accept.packet_id, accepted).second)
+    return;
   work.put(accepted_key(found.key, accept.packet_id), accepted_value(accepted));
 }
 
 void StateMachine::run(Work& work, const HandedOut& handed_out) {
   const Found found = find_since(handed_out.name, handed_out.incarnation);
   if (found.result != Result::done) return refuse(work, found.result);
-  auto& all = found.session->inbox->accepted;
+  auto& all = found.session->inbox->edit_traffic().accepted;
   const auto accepted = all.find(handed_out.packet_id);
   if (accepted == all.end() || accepted->second.handed_out) return;
   if (accepted->second.sequence != handed_out.sequence) return;
@@ -114,7 +112,7 @@ void StateMachine::run(Work& work, const HandedOut& handed_out) {
 void StateMachine::run(Work& work, const Release& release) {
   const Found found = find_owned(release.name, release.incarnation);
   if (found.result != Result::done) return refuse(work, found.result);
-  if (found.session->inbox->accepted.erase(release.packet_id) == 0) return;
+  if (found.session->inbox->edit_traffic().accepted.erase(release.packet_id) == 0) return;
   work.erase(accepted_key(found.key, release.packet_id));
 }
 

@@ -74,7 +74,7 @@ struct Quota {
   std::uint32_t max_subscriptions = 10'000;
   Overflow overflow = Overflow::drop_newest;
 
-  bool operator==(const Quota&) const = default;
+  auto operator<=>(const Quota&) const = default;
 };
 
 // -- operations -----------------------------------------------------------------------------------
@@ -187,6 +187,8 @@ struct Insert {
   bool has_room = true;        // false: the tenant's queues are full, whoever's they are
   bool only_passing = false;   // all queues are full: only for connected sessions with a short one
   std::vector<Target> targets;
+  /// The publication is stored once for each hash byte, and the queues refer to it.
+  bool shares = false;
 };
 
 /// A QoS 0 message for a persistent session, on its way past the log.

@@ -5,37 +5,31 @@
 #include <variant>
 
 #include "config/base/hex.h"
+#include "kv/timing.h"
 
 namespace skald::stores {
 
-namespace {
-
-class DistReplica final : public host::Replica {
+class DistService::DistReplica final : public host::Replica {
  public:
-  DistReplica(std::shared_ptr<range::Range> range, Node& node)
-      : Replica(std::move(range)), node_(node) {}
+  DistReplica(std::shared_ptr<range::Range> range, DistService& service)
+      : Replica(std::move(range)), service_(service), node_(service.node()) {}
 
  private:
   void applied() override {
-    dispatch::take_routes(routes_of(range()), node_.receivers());
+    if (auto replaced = dispatch::take_routes(routes_of(range()), node_.receivers()))
+      service_.replaced_.emplace_back(node_.now_us(), std::move(*replaced));
     if (range().applier().channels().ended() == ended_) return;
     ended_ = range().applier().channels().ended();
     node_.publish_ended(ended_);
   }
-  /// The loops' routes are replaced in slices, too.
-  Stage last_stage() override {
-    return [swap = std::make_shared<dispatch::RouteSwap>(routes_of(range()), node_.receivers())](
-               std::size_t filters) { return swap->step(filters); };
-  }
 
+  DistService& service_;
   Node& node_;
   std::map<NodeId, EpochNumber> ended_;  // as published
 };
 
-}  // namespace
-
 std::shared_ptr<host::Replica> DistService::make_replica(std::shared_ptr<range::Range> range) {
-  return std::make_shared<DistReplica>(std::move(range), node());
+  return std::make_shared<DistReplica>(std::move(range), *this);
 }
 
 /// dist stays one range. Null if it is not here.
@@ -53,6 +47,8 @@ void DistService::serve(LivenessEpoch epoch) {
 
 void DistService::on_tick() {
   Service::on_tick();
+  if (!replaced_.empty() && node().now_us() >= replaced_.back().first + 1000 * timing::kQuietMs)
+    ready().to_free.push_back(std::make_shared<decltype(replaced_)>(std::exchange(replaced_, {})));
   const range::Range* dist = dist_range();
   if (store().options().alone || dist == nullptr || !dist->initialised()) return;
   carry_out(liveness_.tick(*dist, epoch(), node().now_us()), *dist);

@@ -22,6 +22,8 @@ class DistService final : public Service {
       : Service(options, data, node) {}
 
  private:
+  class DistReplica;
+
   std::shared_ptr<host::Replica> make_replica(std::shared_ptr<range::Range> range) override;
   void serve(LivenessEpoch epoch) override;
   void on_tick() override;
@@ -34,6 +36,9 @@ class DistService final : public Service {
   void tell_lapsed();
 
   NodeLiveness liveness_;
+  /// Routes that a snapshot of Raft has replaced, and since when. They are kept until the loops
+  /// have let go of them; otherwise the last loop would stall while it destroys them.
+  std::vector<std::pair<std::uint64_t, dist::RouteSnapshot>> replaced_;
 };
 
 }  // namespace skald::stores

@@ -14,6 +14,19 @@
 
 namespace skald::stores {
 
+namespace {
+
+/// Absent: there is no such record, or it cannot be read.
+std::optional<std::string> value_of(const std::string& key, const range::Range& range,
+                                    store::DataStore& data) {
+  const auto space = store::find_space(range.applier().record().extents, key);
+  if (!space) return std::nullopt;
+  auto value = data.get(*space, key);
+  return value ? std::move(*value) : std::nullopt;
+}
+
+}  // namespace
+
 bool may_pass_on(const range::Range& range, std::uint64_t now_us) {
   if (!SKALD_GUARD(broker::Guard::kOldStays)) return true;
   if (!range.leads_up_to_date()) return false;
@@ -30,8 +43,10 @@ void InboxReplica::applied() {
   usage_.tell_tenants(machine, range().leads_up_to_date());
 }
 
-/// The blocks of one queue. Most other keys are told by one byte, without parsing them.
+/// The payloads of one hash byte, or the blocks of one queue. Most other keys are told by one byte,
+/// without parsing them.
 std::string_view InboxReplica::bulk_prefix(std::string_view key) const {
+  if (const auto payloads = inbox::payload_prefix(key); !payloads.empty()) return payloads;
   const std::string_view prefix = key.substr(0, key.size() - sizeof(queue::Offset));
   if (!prefix.ends_with(static_cast<char>(queue::Tag::block))) return {};
   const auto parsed = inbox::parse_key(key);
@@ -143,12 +158,8 @@ void InboxReplica::repeat_evictions(bool to_all) {
 }
 
 queue::BlockReader InboxReplica::blocks() {
-  return queue::BlockReader([this](const std::string& key) -> std::optional<std::string> {
-    const auto space = store::find_space(range().applier().record().extents, key);
-    if (!space) return std::nullopt;
-    auto value = service_.store().data().get(*space, key);
-    return value ? std::move(*value) : std::nullopt;
-  });
+  return queue::BlockReader(
+      [this](const std::string& key) { return value_of(key, range(), service_.store().data()); });
 }
 
 void InboxReplica::tell(const queue::Claimed& claimed, queue::BlockReader& blocks) {
@@ -242,18 +253,22 @@ broker::MessagesFetched fetch_messages(const broker::FetchMessages& wanted, rang
   const auto state = inbox_of(*range).session_state(wanted.name);
   auto at = data.iterate(range->applier().record().extents);
   if (!state || !at) return fetched;
+  const broker::MessagesFetched failed = fetched;
   fetched.failed = false;
   std::size_t bytes = 0;
   at->seek(inbox::message_key(wanted.name, wanted.from));
   const std::string end = inbox::messages_end(wanted.name);
-  for (; at->valid() && at->key() < end; at->next()) {
+  for (; at->valid() && at->status() && at->key() < end; at->next()) {
     if (fetched.messages.size() >= wanted.max_messages || bytes >= wanted.max_bytes) return fetched;
-    Result<inbox::Message> message = inbox::decode_message({at->key(), at->value()});
-    SKALD_ASSERT(message.ok());  // the machine wrote it
+    Result<inbox::Message> message =
+        inbox::decode_message({at->key(), at->value()},
+                              [&](const std::string& key) { return value_of(key, *range, data); });
+    if (!message) return failed;
     bytes += message->publication->size_bytes();
     fetched.next = message->seq + 1;
     fetched.messages.push_back(std::move(*message));
   }
+  if (!at->status()) return failed;
   fetched.next = state->last + 1;
   fetched.at_tail = true;
   return fetched;

@@ -85,30 +85,36 @@ struct HashedKey {
   std::uint64_t hash = 0;
 };
 
-/// One key and its value in one allocation, the key's bytes behind the object.
+/// One key and its value in one allocation, the key's bytes behind the object. If T has a member
+/// `tail_size`, so many bytes of the value follow the key.
 template <class T>
 class MapEntry : public Counted {
+  std::uint32_t key_size_;  // first, so that it shares a word with the reference count
+
  public:
   T value;
 
   std::string_view key() const {
     return {reinterpret_cast<const char*>(this) + sizeof(MapEntry), key_size_};
   }
+  std::string_view tail() const {
+    if constexpr (requires { value.tail_size; }) return {key().data() + key_size_, value.tail_size};
+    return {};
+  }
 
-  static MapEntry* create(std::string_view key, T value) {
-    void* memory = ::operator new(sizeof(MapEntry) + key.size());
+  static MapEntry* create(std::string_view key, T value, std::string_view tail = {}) {
+    void* memory = ::operator new(sizeof(MapEntry) + key.size() + tail.size());
     auto* entry = new (memory) MapEntry(static_cast<std::uint32_t>(key.size()), std::move(value));
     std::memcpy(static_cast<char*>(memory) + sizeof(MapEntry), key.data(), key.size());
+    tail.copy(static_cast<char*>(memory) + sizeof(MapEntry) + key.size(), tail.size());
     return entry;
   }
   // The object is larger than its class, so the sized form must not be used.
   static void operator delete(void* memory) { ::operator delete(memory); }
 
  private:
-  MapEntry(std::uint32_t key_size, T&& initial) : value(std::move(initial)), key_size_(key_size) {}
+  MapEntry(std::uint32_t key_size, T&& initial) : key_size_(key_size), value(std::move(initial)) {}
   MapEntry(const MapEntry&) = delete;
-
-  std::uint32_t key_size_;
 };
 
 /// Invariants: a branch with a single entry is replaced by that entry; a branch below the last hash
@@ -155,24 +161,19 @@ class PersistentMap {
   /// The value of `key`, default-constructed if it was absent. `hash` must have made key.hash.
   template <class Hash>
   T& at_or_insert(const HashedKey& key, const Hash& hash) {
-    Slot* at = &root_;
-    for (unsigned shift = 0;; shift += kBits) {
-      if (at->empty()) return plant(*at, key.text);
-      if (!at->is_branch()) {
-        if (at->entry()->key() == key.text) return own_entry(*at)->value;
-        push_down(*at, shift, shift < kHashBits ? hash(at->entry()->key()) : 0);
-      }
-      Branch* branch = own_branch(*at, shift);
-      if (shift >= kHashBits) return at_or_insert_in_list(*at, key.text);
-      const std::uint32_t bit = bit_of(key.hash, shift);
-      const unsigned index = branch->index_of(bit);
-      if ((branch->bitmap & bit) == 0) {
-        grow(*at, index, branch->count(shift));
-        at->branch()->bitmap |= bit;
-        return plant(at->branch()->slots()[index], key.text);
-      }
-      at = &branch->slots()[index];
-    }
+    Slot& at = slot_of(key, hash);
+    if (at.empty()) at = Slot(Entry::create(key.text, T()));
+    return own_entry(at)->value;
+  }
+
+  /// Sets a value that has a tail (see MapEntry). True if the key is new.
+  template <class Hash>
+  bool assign(const HashedKey& key, const Hash& hash, T value, std::string_view tail) {
+    SKALD_ASSERT(value.tail_size == tail.size());
+    const Slot before =
+        std::exchange(slot_of(key, hash), Slot(Entry::create(key.text, std::move(value), tail)));
+    release(before, 0);
+    return before.empty();
   }
 
   /// False when there was no such key.
@@ -318,9 +319,26 @@ class PersistentMap {
     return nullptr;
   }
 
-  static T& plant(Slot& empty_slot, std::string_view key) {
-    empty_slot = Slot(Entry::create(key, T()));
-    return empty_slot.entry()->value;
+  /// The slot of the key's entry, or an empty one that the caller must fill. The path to it belongs
+  /// to this handle alone.
+  template <class Hash>
+  Slot& slot_of(const HashedKey& key, const Hash& hash) {
+    Slot* at = &root_;
+    for (unsigned shift = 0;; shift += kBits) {
+      if (!at->is_branch()) {
+        if (at->empty() || at->entry()->key() == key.text) return *at;
+        push_down(*at, shift, shift < kHashBits ? hash(at->entry()->key()) : 0);
+      }
+      Branch* branch = own_branch(*at, shift);
+      if (shift >= kHashBits) return slot_in_list(*at, key.text);
+      const std::uint32_t bit = bit_of(key.hash, shift);
+      const unsigned index = branch->index_of(bit);
+      if ((branch->bitmap & bit) == 0) {
+        grow(*at, index, branch->count(shift));
+        at->branch()->bitmap |= bit;
+      }
+      at = &at->branch()->slots()[index];
+    }
   }
 
   /// Replaces the entry in `at` by a branch that holds it.
@@ -334,7 +352,7 @@ class PersistentMap {
   static Entry* own_entry(Slot& at) {
     Entry* entry = at.entry();
     if (entry->unique()) return entry;
-    at = Slot(Entry::create(entry->key(), entry->value));
+    at = Slot(Entry::create(entry->key(), entry->value, entry->tail()));
     release(Slot(entry), 0);
     return at.entry();
   }
@@ -376,15 +394,15 @@ class PersistentMap {
     at = Slot(small);
   }
 
-  static T& at_or_insert_in_list(Slot& at, std::string_view key) {
+  static Slot& slot_in_list(Slot& at, std::string_view key) {
     Branch* list = at.branch();
     const unsigned count = list->bitmap;
     for (unsigned i = 0; i < count; ++i) {
-      if (list->slots()[i].entry()->key() == key) return own_entry(list->slots()[i])->value;
+      if (list->slots()[i].entry()->key() == key) return list->slots()[i];
     }
     grow(at, count, count);
     at.branch()->bitmap = count + 1;
-    return plant(at.branch()->slots()[count], key);
+    return at.branch()->slots()[count];
   }
 
   /// Requires: the key is below `at`.

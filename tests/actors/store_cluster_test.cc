@@ -150,8 +150,7 @@ class Member {
   bool matches(const std::string& topic) {
     state_.receivers.refresh(receivers_, version_);
     bool found = false;
-    receivers_.match(
-        "t", topic, [&found](const dispatch::Receivers& one) { found |= one.routes() != nullptr; });
+    receivers_.routes.tries().match("t", topic, [&found](const auto&) { found = true; });
     return found;
   }
 

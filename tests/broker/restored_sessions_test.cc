@@ -241,9 +241,9 @@ BOOST_AUTO_TEST_CASE(packet_ids_of_unfinished_publishes_are_free) {
   inbox::Range old;
   const inbox::Incarnation incarnation = old(inbox::attach(60)).incarnation;
   old(inbox::Accept{kName, incarnation, 5, 1});
-  BOOST_REQUIRE_EQUAL(old.machine.session(kName)->inbox->accepted.size(), 1);
+  BOOST_REQUIRE_EQUAL(old.machine.session(kName)->inbox->traffic().accepted.size(), 1);
   const Restored now(old);
-  BOOST_TEST(now.range.machine.session(kName)->inbox->accepted.empty());
+  BOOST_TEST(now.range.machine.session(kName)->inbox->traffic().accepted.empty());
 }
 
 BOOST_AUTO_TEST_CASE(records_that_cannot_be_read_are_refused) {

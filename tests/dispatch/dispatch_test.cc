@@ -178,29 +178,17 @@ BOOST_AUTO_TEST_CASE(limits_of_fan_out) {
   BOOST_TEST(publish_counts() == (Counts{1, 1, 1, 1}));
 }
 
-BOOST_AUTO_TEST_CASE(a_new_table_is_taken_over_in_pieces) {
-  constexpr NodeId kHere{1};
-  const dist::NodeReceiver there{LivenessEpoch{NodeId{2}, EpochNumber{5}}};
+BOOST_AUTO_TEST_CASE(a_new_table_with_the_same_versions_outdates_cached_matches) {
   NodeReceivers receivers;
-  dist::RouteTable before(0, 0, kHere);
-  for (const char* filter : {"a", "a/stays", "a/b/c", "/", "/x", "a//", "$own/+", "#"}) {
-    for (const char* tenant : {"t", "u"}) before.put({tenant, filter, there});
+  session::Workspace workspace;
+  Dispatch dispatch({}, workspace, receivers);
+  for (const std::string filter : {"a", "b"}) {
+    dist::RouteTable table(0, 0, NodeId{1});
+    table.put({"t", filter, dist::InboxReceiver{"c"}});
+    take_routes(table, receivers);
+    dispatch.new_burst();
+    BOOST_TEST(dispatch.reaches_inboxes("t", "a") == (filter == "a"));
   }
-  take_routes(before, receivers);
-  dist::RouteTable now(0, 0, kHere);
-  now.put({"t", "a/stays", there});
-  now.put({"v", "new", there});
-  RouteSwap swap(now, receivers);
-  ReceiverTries seen;
-  std::uint64_t version = 0;
-  int steps = 0;
-  for (bool is_done = false; !is_done; ++steps) {
-    is_done = swap.step(1);
-    receivers.refresh(seen, version);
-    BOOST_REQUIRE(seen.find("t", "a/stays") != nullptr);
-  }
-  BOOST_TEST(steps >= 18);
-  BOOST_TEST((seen.size() == 2U && seen.find("v", "new") != nullptr));
 }
 
 /// A replica that was away gets a snapshot, and with it a table that never had the old routes.
@@ -221,7 +209,8 @@ BOOST_AUTO_TEST_CASE(a_new_table_takes_away_the_routes_that_it_lacks) {
   std::uint64_t version = 0;
   receivers.refresh(seen, version);
   BOOST_TEST(seen.size() == 2U);
-  BOOST_TEST((seen.find("t", "stays") != nullptr && seen.find("t", "new") != nullptr));
+  BOOST_TEST(
+      (seen.routes.find("t", "stays") != nullptr && seen.routes.find("t", "new") != nullptr));
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <boost/test/unit_test.hpp>
+#include <set>
 
 #include "mqtt/inbox/keys.h"
 #include "tests/inbox/harness.h"
@@ -252,7 +253,7 @@ BOOST_AUTO_TEST_CASE(a_detach_finds_the_range_that_has_its_inbox) {
   BOOST_CHECK_EQUAL(world.completions.size(), 1U);
 }
 
-/// A message to very many is written once for each of them by the range that applies it.
+/// A message to very many is written once for each hash byte by the range that applies it.
 BOOST_AUTO_TEST_CASE(many_receivers_of_a_large_message_are_served_in_parts) {
   constexpr std::size_t kReceivers = 1'000;
   constexpr std::size_t kSize = 100'000;
@@ -268,9 +269,14 @@ BOOST_AUTO_TEST_CASE(many_receivers_of_a_large_message_are_served_in_parts) {
   }
   for (const Command& command : world.commands) {
     std::size_t copies = 0;
-    for (const Operation& one : command.operations) copies += std::get<Insert>(one).targets.size();
+    for (const Operation& one : command.operations) {
+      const Insert& insert = std::get<Insert>(one);
+      std::set<std::uint8_t> bytes;
+      for (const auto& target : insert.targets) bytes.insert(hash_byte(name_hash(target.name)));
+      copies += insert.shares ? bytes.size() : insert.targets.size();
+      reached += insert.targets.size();
+    }
     BOOST_CHECK_LE(copies * kSize, kCopiesPerCommand);
-    reached += copies;
   }
   BOOST_CHECK_EQUAL(reached, kReceivers);
   BOOST_REQUIRE_EQUAL(world.completions.size(), 1U);

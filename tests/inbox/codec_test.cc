@@ -322,7 +322,7 @@ BOOST_AUTO_TEST_CASE(queued_messages_come_back) {
   range.apply(Command{{publication("p", "t", info)}, {insert}});
   const auto record = range.records.find(message_key(name, 1));
   BOOST_REQUIRE(record != range.records.end());
-  const auto message = decode_message({record->first, record->second});
+  const auto message = decode_message({record->first, record->second}, reader_of(range.records));
   BOOST_REQUIRE(message.ok());
   BOOST_TEST(message->seq == 1U);
   BOOST_TEST(message->publication->payload() == "p");
@@ -332,7 +332,9 @@ BOOST_AUTO_TEST_CASE(queued_messages_come_back) {
   BOOST_TEST((message->subscription_ids == std::vector<std::uint32_t>{7}));
   BOOST_TEST(message->shared_group == "g");
   BOOST_TEST(message->shared_filter == "x/+");
-  BOOST_TEST(!decode_message({session_key(inbox_prefix(name)), record->second}).ok());
+  BOOST_TEST(
+      !decode_message({session_key(inbox_prefix(name)), record->second}, reader_of(range.records))
+           .ok());
 }
 
 BOOST_AUTO_TEST_SUITE_END()

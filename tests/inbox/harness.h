@@ -55,6 +55,12 @@ inline void store(Records& records, const std::vector<range::Write>& writes) {
   }
 }
 
+inline auto reader_of(const Records& records) {
+  return [&records](const std::string& key) {
+    return records.contains(key) ? std::optional(records.at(key)) : std::nullopt;
+  };
+}
+
 inline Status rebuild(StateMachine& machine, const range::Boundary& boundary,
                       const Records& records, std::size_t chunk = 7) {
   machine.boundary_changed(boundary);
@@ -152,7 +158,7 @@ struct Range {
     const std::string end = messages_end(name);
     for (auto at = records.lower_bound(message_key(name, 0));
          at != records.end() && at->first < end; ++at) {
-      const auto message = decode_message({at->first, at->second});
+      const auto message = decode_message({at->first, at->second}, reader_of(records));
       BOOST_REQUIRE(message.ok());
       if (!all.empty()) all += ' ';
       all += message->publication->payload();

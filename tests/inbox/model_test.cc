@@ -118,6 +118,7 @@ class Source {
 
   Insert insert(Command& command) {
     Insert one;
+    one.shares = random_.one_in(2);
     one.publication = static_cast<std::uint32_t>(command.publications.size());
     one.once = random_.one_in(2);
     one.retained_feed = random_.one_in(8);
@@ -195,7 +196,7 @@ void compare(const Model& model, const StateMachine& machine, const Records& rec
     auto at = records.lower_bound(message_key(name, state->head));
     for (const Model::Entry& entry : one.queue) {
       BOOST_REQUIRE(at != records.end());
-      const auto message = decode_message({at->first, at->second});
+      const auto message = decode_message({at->first, at->second}, reader_of(records));
       BOOST_REQUIRE(message.ok());
       BOOST_REQUIRE_EQUAL(message->seq, entry.seq);
       BOOST_REQUIRE_EQUAL(message->publication->payload(), entry.payload);

@@ -354,6 +354,57 @@ BOOST_AUTO_TEST_CASE(effects_are_taken_by_ticket_while_it_leads) {
   BOOST_TEST(!machine.apply({.stamp_us = ++stamp_us, .channel = {}}, "x").ok());
 }
 
+BOOST_AUTO_TEST_CASE(a_shared_payload_goes_with_its_last_message) {
+  Range range;
+  Insert insert;
+  insert.shares = true;
+  std::vector<Incarnation> incarnations;
+  for (int i = 0; incarnations.size() < 3; ++i) {
+    Attach one = attach(60);
+    one.name.client_id = std::to_string(i);
+    if (hash_byte(name_hash(one.name)) != 7) continue;
+    incarnations.push_back(range(one).incarnation);
+    insert.targets.emplace_back().name = one.name;
+  }
+  const auto payloads = [&range] {
+    return std::ranges::count_if(
+        range.records, [](const auto& one) { return !payload_prefix(one.first).empty(); });
+  };
+  for (const char* payload : {"one", "two"}) range.apply(Command{{publication(payload)}, {insert}});
+  for (std::size_t i = 0; i < 3; ++i) {
+    const Name& name = insert.targets[i].name;
+    BOOST_TEST(payloads() == 2);
+    BOOST_TEST(range.queue(name) == "one two");
+    BOOST_TEST(range.usage().bytes == 2 * (3 - i) * message_bytes(*publication("one")));
+    range(Finish{name, incarnations[i], {1}});
+    range(Detach{name, incarnations[i], Detach::Why::clean, 0, 0});
+    BOOST_REQUIRE(rebuild(range.machine, {}, range.records).ok());
+  }
+  BOOST_TEST(range.records.empty());
+}
+
+BOOST_AUTO_TEST_CASE(subscriptions_are_a_map_whether_packed_or_not) {
+  using List = std::vector<std::pair<std::string, Subscription>>;
+  SubscriptionSet set;
+  std::map<std::string, Subscription> wanted;
+  for (std::uint32_t i = 0; i < 2000; ++i) {
+    const std::string filter = "a/" + std::to_string(i * 7919 % (5 + i / 10));
+    if (i % 3 == 0) {
+      set.erase(filter);
+      wanted.erase(filter);
+      BOOST_REQUIRE(!set.find(filter));
+    } else {
+      set.put(filter, wanted[filter] = {{.no_local = i % 5 == 0}, ~i, i, i % 2 == 0});
+      BOOST_REQUIRE(set.find(filter) == wanted[filter]);
+    }
+    List all;
+    set.for_each(
+        [&all](std::string_view key, const Subscription& one) { all.emplace_back(key, one); });
+    BOOST_REQUIRE(all == List(wanted.begin(), wanted.end()) && set.size() == all.size());
+  }
+  BOOST_TEST(16 * set.size() > SubscriptionSet::kPackedBytes);
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace

@@ -8,6 +8,7 @@
     packets.py   the codec of MQTT
     client.py    a blocking client
     crowd.py     thousands of impatient devices
+    fleet.py     many persistent sessions that are away
     checks.py    expectations, and waits with a deadline
 
 It needs nothing but the standard library. docs/development.md says how its users are run.

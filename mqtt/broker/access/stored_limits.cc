@@ -48,14 +48,14 @@ std::vector<retain::Store::Limit> StoredLimits::retain_limits(const retain::Stor
 }
 
 std::size_t StoredLimits::room_in_inboxes(const mqtt::Publication& publication, std::size_t targets,
-                                          std::uint64_t token) {
+                                          std::size_t earlier, std::uint64_t token) {
   const std::string_view tenant = publication.tenant();
   const auto found = tenants_.find(tenant);
   if (found == tenants_.end()) return targets;
   const Limits& limits = found->second;
   const std::uint64_t bytes = inbox::message_bytes(publication);
-  const std::uint64_t room =
-      std::min({std::uint64_t{targets}, limits.fan_out, limits.fan_out_bytes / bytes});
+  const std::uint64_t most = std::min(limits.fan_out, limits.fan_out_bytes / bytes);
+  const std::uint64_t room = most > earlier ? std::min<std::uint64_t>(targets, most - earlier) : 0;
   if (room == 0) return 0;
   constexpr TenantKey kRate = TenantKey::total_persistent_fan_out_bytes_per_seconds;
   if (limits.fan_out_rate != 0 &&

@@ -34,8 +34,9 @@ class StoredLimits {
   std::vector<retain::Store::Limit> retain_limits(const retain::Store& store) const;
   /// How many of its `targets` may queue a publication; to the others it is lost, as with a full
   /// queue. Their space is reserved until release(token); 0: nobody hears of the answer.
+  /// `earlier`: the targets of earlier slices of the same publication.
   std::size_t room_in_inboxes(const mqtt::Publication& publication, std::size_t targets,
-                              std::uint64_t token);
+                              std::size_t earlier, std::uint64_t token);
   void release(std::uint64_t token);
 
   /// Whether a message of `bytes` may go into one more queue of a group, after `earlier` ones.

@@ -40,51 +40,61 @@ void InboxInserts::send(const Outgoing& outgoing) {
   send_rest();  // QoS 0 that was published before comes first
   std::vector<dispatch::InboxDelivery>& inserts = loop_.dispatch.inserts();
   if (inserts.empty()) return;
-  InsertWait wait;
-  if (SKALD_GUARD(Guard::kAckStored)) parts_.open.await(wait.publish = outgoing.publish);
-  const std::uint64_t token = parts_.inbox.wait_for(wait);
-  deadlines_.emplace_back(loop_.now_ms + kPatienceMs, token);
   const session::Limits& limits = parts_.limits.of(outgoing.publication.tenant);
-  const inbox::Client::Manner manner{
-      .once = outgoing.once,
-      .done_below = outgoing.done_below,
-      .only_passing = loop_.queues_full,
-      .queue = {limits.max_queued_messages, limits.max_queued_bytes}};
-  for (const dispatch::InboxDelivery& insert : inserts) {
-    if (loop_.is_traced()) [[unlikely]] {
-      trace_targets(insert, true);
-      traced_[token] = insert.publication;
-    }
-    insert_one(insert, manner, targets_of(insert), token);
-  }
+  SKALD_ASSERT(inserts.size() == 1);
+  Message message{std::move(inserts.front()),
+                  outgoing.publish,
+                  {.once = outgoing.once,
+                   .done_below = outgoing.done_below,
+                   .queue = {limits.max_queued_messages, limits.max_queued_bytes}}};
   inserts.clear();
+  if (message.delivery.matches().is_fleet())
+    return begin_fleet(std::move(message), outgoing.publisher);
+  if (!fleets_.empty() && put_behind_fleet(message)) return;
   // While it waits for connected sessions (mqtt/inbox/insert_throttle.h), so does its publisher.
-  if (!parts_.inbox.is_held(token)) return;
-  if (outgoing.publisher != nullptr)
+  if (parts_.inbox.is_held(insert(message)) && outgoing.publisher != nullptr)
     parts_.open.hold_publisher(outgoing.publish, *outgoing.publisher);
-  parts_.inbox.watch_throttle();
 }
 
 void InboxInserts::send_rest() {
   if (!loop_.dispatch.has_unlogged()) return;
   for (const dispatch::InboxDelivery& delivery : loop_.dispatch.take_unlogged()) {
-    if (loop_.is_traced()) [[unlikely]]
-      trace_targets(delivery, false);
-    for (inbox::Insert::Target& target : targets_of(delivery)) {
-      if (parts_.inbox.pass(delivery.publication, std::move(target))) continue;
-      ++loop_.stats.of(delivery.publication->tenant()).traffic.dropped_qos0_slow;
-      loop_.tell_tracer(What::dropped, delivery.publication->tenant(), *delivery.publication, {},
-                        "QoS 0, and too much waits for the inboxes");
-    }
+    if (fleets_.empty() || !put_behind_fleet({delivery})) pass(delivery);
   }
 }
 
-void InboxInserts::insert_one(const dispatch::InboxDelivery& insert,
-                              const inbox::Client::Manner& manner,
-                              std::vector<inbox::Insert::Target> targets, std::uint64_t token) {
+void InboxInserts::pass(const dispatch::InboxDelivery& delivery) {
+  if (loop_.is_traced()) [[unlikely]]
+    trace_targets(delivery, false);
+  for (inbox::Insert::Target& target : targets_of(delivery)) {
+    if (!parts_.inbox.pass(delivery.publication, std::move(target)))
+      drop_unlogged(*delivery.publication);
+  }
+}
+
+void InboxInserts::drop_unlogged(const mqtt::Publication& publication) {
+  ++loop_.stats.of(publication.tenant()).traffic.dropped_qos0_slow;
+  loop_.tell_tracer(What::dropped, publication.tenant(), publication, {},
+                    "QoS 0, and too much waits for the inboxes");
+}
+
+/// Returns its token. `earlier`: the targets of earlier slices.
+std::uint64_t InboxInserts::insert(const Message& message, std::size_t earlier) {
+  const dispatch::InboxDelivery& insert = message.delivery;
+  InsertWait wait;
+  if (SKALD_GUARD(Guard::kAckStored)) parts_.open.await(wait.publish = message.publish);
+  const std::uint64_t token = parts_.inbox.wait_for(wait);
+  deadlines_.emplace_back(loop_.now_ms + kPatienceMs, token);
+  if (loop_.is_traced()) [[unlikely]] {
+    trace_targets(insert, true);
+    traced_[token] = insert.publication;
+  }
+  inbox::Client::Manner manner = message.manner;
+  manner.only_passing = loop_.queues_full;
+  std::vector<inbox::Insert::Target> targets = targets_of(insert);
   if (!parts_.stored_limits.empty()) {
     const auto room = static_cast<std::ptrdiff_t>(
-        parts_.stored_limits.room_in_inboxes(*insert.publication, targets.size(), token));
+        parts_.stored_limits.room_in_inboxes(*insert.publication, targets.size(), earlier, token));
     std::vector<inbox::Insert::Target> over(std::make_move_iterator(targets.begin() + room),
                                             std::make_move_iterator(targets.end()));
     targets.erase(targets.begin() + room, targets.end());
@@ -101,12 +111,15 @@ void InboxInserts::insert_one(const dispatch::InboxDelivery& insert,
   if (!targets.empty()) {
     parts_.inbox.insert(insert.publication, manner, std::move(targets), token);
   }
+  if (parts_.inbox.is_held(token)) parts_.inbox.watch_throttle();
+  return token;
 }
 
 // -- their answers
 
 void InboxInserts::completed(const InsertWait& wait, const inbox::Completion& completion) {
   parts_.stored_limits.release(completion.token);
+  if (std::erase(in_flight_, completion.token) > 0) parts_.inbox.watch_throttle();
   if (!traced_.empty()) [[unlikely]]
     trace_failures(completion);
   ReasonCode reason = ReasonCode::success;
@@ -120,6 +133,7 @@ void InboxInserts::completed(const InsertWait& wait, const inbox::Completion& co
 
 /// No inbox may keep a publisher waiting for ever: it is refused, and may try again.
 void InboxInserts::tick() {
+  tick_fleets();
   while (!deadlines_.empty() && deadlines_.front().first <= loop_.now_ms) {
     const std::uint64_t token = deadlines_.front().second;
     deadlines_.pop_front();

@@ -1,16 +1,25 @@
 // Persistent sessions as receivers of a publish. An inbox answers when it has committed the
 // message, or counted its drop. QoS 0 goes past the log, and nobody waits for it.
 //
+// A message to a fleet leaves in slices, a few at a time, so that the commands of other clients
+// come in between (fleet_inserts.cc). The loop sends such messages one after the other. Later
+// publishes of the same publisher wait until the last slice has left.
+//
 // A part of the loop's broker.
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
 
 #include <deque>
+#include <list>
+#include <map>
+#include <memory>
+#include <set>
 #include <vector>
 
 #include "mqtt/broker/access/stored_limits.h"
 #include "mqtt/broker/access/tenant_limits.h"
+#include "mqtt/broker/publishing/fleet_slices.h"
 #include "mqtt/broker/publishing/open_publishes.h"
 #include "mqtt/broker/publishing/receiver_kind.h"
 #include "mqtt/broker/sessions/inbox_calls.h"
@@ -32,10 +41,36 @@ class InboxInserts final : public ReceiverKind {
   void send_rest() override;
   void completed(const InsertWait& wait, const inbox::Completion& completion);
   void tick();
+  /// Once a round.
+  void send_slices();
+  /// Of messages to fleets, and of those behind them.
+  std::size_t fleet_bytes() const { return fleet_bytes_; }
 
  private:
-  void insert_one(const dispatch::InboxDelivery& insert, const inbox::Client::Manner& manner,
-                  std::vector<inbox::Insert::Target> targets, std::uint64_t token);
+  struct Message {
+    dispatch::InboxDelivery delivery;
+    std::uint64_t publish = 0;  // in OpenPublishes, if it is logged
+    inbox::Client::Manner manner{};
+  };
+  struct Fleet {
+    Message message;
+    std::uint64_t session = 0;  // its publisher; 0: none
+    mqtt::TimeMs since_ms = 0;
+    std::size_t inserted = 0;  // targets so far
+    std::vector<Message> behind{};
+  };
+  using PublisherKey = std::pair<LivenessEpoch, std::uint64_t>;
+
+  std::uint64_t insert(const Message& message, std::size_t earlier = 0);
+  void pass(const dispatch::InboxDelivery& delivery);
+  void drop_unlogged(const mqtt::Publication& publication);
+
+  void begin_fleet(Message message, session::Session* publisher);
+  bool put_behind_fleet(const Message& message);
+  void send_slice(Fleet& fleet);
+  std::uint64_t end_fleet(std::list<Fleet>::iterator at);
+  void tick_fleets();
+
   void trace_targets(const dispatch::InboxDelivery& delivery, bool logged);
   void trace_failures(const inbox::Completion& completion);
   void trace_given_up(std::uint64_t token);
@@ -45,6 +80,16 @@ class InboxInserts final : public ReceiverKind {
   std::deque<std::pair<mqtt::TimeMs, std::uint64_t>> deadlines_;  // with the tokens of inserts
   /// Publications that wait for answers of inboxes, kept for traces only; by token.
   absl::flat_hash_map<std::uint64_t, mqtt::PublicationRef> traced_;
+
+  std::list<Fleet> fleets_;
+  std::map<PublisherKey, Fleet*> last_fleets_;  // of each publisher
+  std::unique_ptr<FleetSlices> slices_;         // of the first fleet
+  std::vector<std::uint64_t> in_flight_;        // tokens of slices
+  std::size_t fleet_bytes_ = 0;
+  std::size_t unanswered_slices_ = 0;
+  mqtt::TimeMs rest_until_ms_ = 0;
+  mqtt::TimeMs progress_ms_ = 0;
+  mqtt::TimeMs ticked_progress_ms_ = 0;
 };
 
 }  // namespace skald::broker

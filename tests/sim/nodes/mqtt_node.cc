@@ -264,6 +264,10 @@ void MqttNode::begin_epoch(EpochNumber number) {
 
 void MqttNode::serve() {
   const std::uint64_t seed = random_.next();
+  // For every other node, a few persistent sessions are a fleet.
+  const auto fleet =
+      seed % 2 == 0 ? dispatch::FleetOptions{}
+                    : dispatch::FleetOptions{.above = 1 + seed / 2 % 3, .slice = 1 + seed / 6 % 3};
   keeper_ = std::make_unique<broker::RouteKeeper>(epoch_, store(StoreKind::dist).started()->ranges);
   for (std::uint16_t index = 0; index < options_.loops; ++index) {
     loops_.push_back(std::make_unique<Loop>(*this));
@@ -282,7 +286,8 @@ void MqttNode::serve() {
                             .journal = loop.journal,
                             .in_memory_sessions = alone() && options_.has_in_memory_sessions
                                                       ? in_memory_sessions_.get()
-                                                      : nullptr};
+                                                      : nullptr,
+                            .fleet = fleet};
     loop.broker = std::make_unique<broker::Broker>(node, index, wall_us() / 1000);
   }
   serves_ = true;

@@ -15,7 +15,7 @@ OWN = brokers(None)
 COUNT = 1500
 
 
-def load(data, end):
+def load(data, end, size=100):
     """Queued and retained messages, all acknowledged, by a node that then goes `end`."""
     broker = Node(env={"node.data_dir": data, "mqtt.max_queued_messages": 100_000})
     keeper = broker.client("keeper", 4, clean=False)
@@ -24,7 +24,7 @@ def load(data, end):
     keeper.expect_end()
     writer = broker.client("writer", 4)
     for number in range(COUNT):
-        payload = os.urandom(100) + str(number).encode()
+        payload = os.urandom(size) + str(number).encode()
         writer.send(publish(f"kept/{number}", payload, 1, number + 1, 4, retain=number % 3 == 0))
         answer = writer.next()
         equal((answer.type, answer.packet_id), (4, number + 1))
@@ -125,6 +125,21 @@ def test_after_stop():
             copy = next(fresh)
             os.remove(named(copy + place, "^MANIFEST"))
             refused(copy, copy + place, "MANIFEST")
+
+
+@OWN
+def test_a_large_store_is_checked_while_it_serves():
+    """The start does not read the payloads. Once the damage is known, the next start is refused."""
+    with folder() as data:
+        load(data, signal.SIGTERM, 4000)
+        table = named(data + "/stores/inbox", r"\.ldb$")
+        flip(table)
+        broker = Node(env={"node.data_dir": data})
+        check(broker.ended() != 0, "it ends by itself")
+        Node.started.remove(broker)
+        refused(data, os.path.basename(table))
+        flip(table)
+        starts(data)
 
 
 @OWN

@@ -1,0 +1,127 @@
+// The part of InboxInserts that sends messages to fleets.
+#include <algorithm>
+
+#include "mqtt/broker/connections/connection.h"
+#include "mqtt/broker/publishing/inbox_inserts.h"
+
+namespace skald::broker {
+
+namespace {
+
+/// Fewer than inbox::kCommandsInFlight, so that the commands of other clients leave at once.
+constexpr std::size_t kSlicesInFlight = 2;
+constexpr std::size_t kSlicesSortedAtOnce = 16;
+/// Above this, QoS 0 that would wait behind a fleet is dropped. Credit limits all other messages.
+constexpr std::size_t kBehindFleetsBytes = 16 << 20;
+
+std::size_t waiting_size(const dispatch::InboxDelivery& delivery) {
+  return ClientPublish::credit_for(delivery.publication->size_bytes());
+}
+
+auto publisher_of(const dispatch::InboxDelivery& delivery) {
+  const mqtt::Publisher& publisher = delivery.publication->info().publisher;
+  return std::pair(publisher.epoch, publisher.session);
+}
+
+}  // namespace
+
+void InboxInserts::begin_fleet(Message message, session::Session* publisher) {
+  parts_.open.await(message.publish);
+  if (publisher != nullptr) parts_.open.hold_publisher(message.publish, *publisher);
+  if (fleets_.empty()) progress_ms_ = loop_.now_ms;
+  fleet_bytes_ += waiting_size(message.delivery);
+  fleets_.push_back(
+      {std::move(message), publisher == nullptr ? 0 : publisher->number, loop_.now_ms});
+  last_fleets_[publisher_of(fleets_.back().message.delivery)] = &fleets_.back();
+  parts_.inbox.watch_throttle();
+}
+
+/// The publisher of a fleet's message is not read, but publishes that had to be stored first may
+/// still follow. False: nothing of this publisher waits.
+bool InboxInserts::put_behind_fleet(const Message& message) {
+  const auto last = last_fleets_.find(publisher_of(message.delivery));
+  if (last == last_fleets_.end()) return false;
+  if (message.delivery.is_logged()) {
+    parts_.open.await(message.publish);
+  } else if (fleet_bytes_ > kBehindFleetsBytes) {
+    drop_unlogged(*message.delivery.publication);
+    return true;
+  }
+  fleet_bytes_ += waiting_size(message.delivery);
+  last->second->behind.push_back(message);
+  return true;
+}
+
+void InboxInserts::send_slices() {
+  while (!fleets_.empty() && in_flight_.size() < kSlicesInFlight) {
+    parts_.inbox.watch_throttle();  // brings the next step if no answer does
+    if (loop_.now_ms < rest_until_ms_) return;
+    progress_ms_ = loop_.now_ms;
+    const dispatch::InboxDelivery& fleet = fleets_.front().message.delivery;
+    if (!slices_)
+      slices_ = std::make_unique<FleetSlices>(fleet.publication->tenant(), fleet.matches());
+    if (!slices_->sort(kSlicesSortedAtOnce * loop_.node.fleet.slice)) return;
+    send_slice(fleets_.front());
+    if (slices_->is_done()) parts_.open.answered(end_fleet(fleets_.begin()));
+  }
+}
+
+void InboxInserts::send_slice(Fleet& fleet) {
+  send_rest();
+  const Message& whole = fleet.message;
+  loop_.dispatch.deliver_slice(whole.delivery.publication, slices_->take(loop_.node.fleet.slice));
+  for (const dispatch::InboxDelivery& delivery : loop_.dispatch.take_unlogged()) pass(delivery);
+  // No answer paces a slice without inserts.
+  if (loop_.dispatch.inserts().empty() && ++unanswered_slices_ % kSlicesInFlight == 0)
+    rest_until_ms_ = loop_.now_ms + inbox::InsertThrottle::kTickUs / 1000 - 1;
+  for (dispatch::InboxDelivery& delivery : std::exchange(loop_.dispatch.inserts(), {})) {
+    Message slice{std::move(delivery), whole.publish, whole.manner};
+    slice.manner.shares = true;
+    in_flight_.push_back(insert(slice, fleet.inserted));
+    slice.delivery.for_each([&fleet](const dispatch::InboxTarget&) { ++fleet.inserted; });
+  }
+}
+
+/// Sends the messages behind it. Returns its publish, which the caller must answer.
+std::uint64_t InboxInserts::end_fleet(std::list<Fleet>::iterator at) {
+  if (at == fleets_.begin()) slices_.reset();
+  const auto last = last_fleets_.find(publisher_of(at->message.delivery));
+  if (last->second == &*at) last_fleets_.erase(last);
+  const Fleet fleet = std::move(*at);
+  fleets_.erase(at);
+  fleet_bytes_ -= waiting_size(fleet.message.delivery);
+  for (const Message& message : fleet.behind) {
+    fleet_bytes_ -= waiting_size(message.delivery);
+    if (!message.delivery.is_logged()) {
+      pass(message.delivery);
+      continue;
+    }
+    insert(message);
+    parts_.open.answered(message.publish);
+  }
+  return fleet.message.publish;
+}
+
+/// Deadlines count from the last progress of any fleet, because the fleets of a loop take turns.
+void InboxInserts::tick_fleets() {
+  if (std::ranges::any_of(in_flight_, [this](auto token) { return parts_.inbox.is_held(token); }))
+    progress_ms_ = loop_.now_ms;
+  const bool has_progressed = std::exchange(ticked_progress_ms_, progress_ms_) != progress_ms_;
+  std::set<PublisherKey> staying;
+  for (auto next = fleets_.begin(); next != fleets_.end();) {
+    const auto fleet = next++;
+    session::Session* publisher = loop_.dispatch.find(fleet->session);
+    if (has_progressed && publisher != nullptr) Connection::of(*publisher).owed.publishes = {};
+    if (loop_.now_ms < std::max(progress_ms_, fleet->since_ms) + kPatienceMs) continue;
+    const PublisherKey key = publisher_of(fleet->message.delivery);
+    if (!staying.contains(key) && parts_.open.give_up(fleet->message.publish)) {
+      if (fleet->message.delivery.publication->info().qos == codec::QoS::at_most_once)
+        drop_unlogged(*fleet->message.delivery.publication);
+      end_fleet(fleet);
+    } else {
+      staying.insert(key);
+    }
+  }
+}
+
+}  // namespace skald::broker

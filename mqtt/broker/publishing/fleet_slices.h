@@ -1,0 +1,41 @@
+// Cuts the inboxes of a fleet (dist::InboxMatches::is_fleet) into slices, in steps of bounded work.
+//
+// It first sorts the routes by the hash byte of their sessions, which takes 8 bytes a route. So a
+// slice has few hash bytes, and its range stores few copies of the payload.
+#pragma once
+
+#include <array>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "mqtt/dist/route_snapshot.h"
+
+namespace skald::broker {
+
+class FleetSlices {
+ public:
+  using Slice = std::vector<const dist::InboxRoute*>;
+
+  /// Both outlive it.
+  FleetSlices(std::string_view tenant, const dist::InboxMatches& fleet)
+      : tenant_(tenant), filters_(fleet.filters()) {}
+
+  /// Sorts up to so many more routes. True: all are sorted.
+  bool sort(std::size_t routes);
+  /// All routes of up to so many inboxes. Requires: sorted.
+  Slice take(std::size_t inboxes);
+  bool is_done() const { return filter_ == filters_.size() && left_ == 0; }
+
+ private:
+  const std::string_view tenant_;
+  const std::vector<dist::InboxRoutes>& filters_;
+  std::size_t filter_ = 0;
+  std::optional<dist::InboxRoutes::Walk> walk_;  // of that filter
+  std::array<Slice, 256> by_byte_;
+  std::size_t next_byte_ = 0;
+  Slice current_;         // the rest of the byte before; the routes of an inbox are neighbours
+  std::size_t left_ = 0;  // routes that are sorted and not taken
+};
+
+}  // namespace skald::broker
