@@ -35,6 +35,10 @@ struct Options {
   std::size_t apply_bytes_max = 4u << 20;  ///< handed out and not yet applied
   std::size_t reads_max = 4096;            ///< unanswered reads; further ones are refused
 
+  /// For groups whose followers serve nobody. Commands go at once only to the followers that made
+  /// the last quorum. The others get them with the next heartbeat, or with the next tick that finds
+  /// an entry uncommitted. The commit index travels with the next append or heartbeat.
+  bool thrifty = false;
   bool pre_vote = true;  ///< turn it off only for groups with replicas that lack it
 };
 

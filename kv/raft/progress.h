@@ -53,6 +53,7 @@ struct Progress {
   std::uint64_t probe_round = 0;  ///< the heartbeat round before it was sent
   bool poke = false;              ///< replicate: send an empty Append, something may be lost
   bool recently_active = false;   ///< heard from since the last CheckQuorum
+  bool deferred = false;          ///< the last commit did not need it: see Options::thrifty
   Inflights inflights;
   std::uint32_t snapshot_ticks = 0;  ///< snapshot: since its last sign of life
   std::uint64_t acked_round = 0;     ///< the last heartbeat round it answered

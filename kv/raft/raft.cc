@@ -245,6 +245,7 @@ void Raft::peer_disconnected(ReplicaId peer) {
     const auto found = progress_.find(peer);
     if (found == progress_.end() || found->second.flow != Progress::Flow::kReplicate) return;
     found->second.become_probe(found->second.match + 1);
+    for (auto& [other, progress] : progress_) progress.deferred = false;
     return;
   }
   if (!leader_ || peer != leader_ || leader_link_broken_) return;

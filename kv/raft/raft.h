@@ -74,6 +74,8 @@ class Raft {
   /// An entry without effect. Its acks show which followers can write now.
   Proposal propose_noop();
   Proposal propose_config(const ConfigChange& change);
+  /// All followers get the entries so far, and their commit, at once: see Options::thrifty.
+  void hurry();
   /// Asks for an index at which a read is linearizable; answered in Ready::reads by `context`.
   Refusal read(std::uint64_t context);
   Refusal transfer(ReplicaId target);
@@ -182,6 +184,7 @@ class Raft {
   void on_heartbeat_response(const Message& message, const HeartbeatResponse& response);
   void acked(ReplicaId peer, Progress& progress, Index index);
   void maybe_commit();
+  void release_deferred();
   void flush_leader();
   void replicate_to(ReplicaId peer, Progress& progress);
   bool send_append(ReplicaId peer, Progress& progress, bool even_empty);
@@ -262,7 +265,10 @@ class Raft {
   ReplicaId transferee_;
   std::uint32_t transfer_ticks_ = 0;
   bool timeout_now_sent_ = false;
-  Index own_term_start_ = 0;  ///< the no-op of this leader
+  Index own_term_start_ = 0;          ///< the no-op of this leader
+  Index released_ = 0;                ///< entries up to here go to deferred followers, too
+  std::size_t unreleased_bytes_ = 0;  ///< of the entries behind it
+  Index urgent_ = 0;                  ///< commits up to here are sent at once
 
   ReadQueue reads_;
   std::uint64_t next_read_id_;

@@ -21,6 +21,7 @@ Refusal Raft::read(std::uint64_t context) {
 
 void Raft::on_read_request(const Message& message, const ReadRequest& request) {
   if (!leads() || reads_.size() >= options_.reads_max) return;  // the client's timeout handles this
+  hurry();  // the follower waits until it has applied the commit index
   leader_read(message.from, request.id);
 }
 

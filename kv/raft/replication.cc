@@ -14,6 +14,8 @@ constexpr std::size_t kRoundStampsMax = 64;
 constexpr std::size_t kProposalCountsMax = 8u << 20;
 /// A disk that writes less than this in a tick counts as stalled.
 constexpr std::size_t kWrittenPerTick = 2u << 20;
+/// A larger batch for deferred followers would save nothing.
+constexpr std::size_t kDeferredBytesMax = 256u << 10;
 
 }  // namespace
 
@@ -35,7 +37,21 @@ void Raft::tick_leader() {
   tick_transfer();
   tick_snapshots();
   tick_departing();
-  if (heartbeat_elapsed_ >= options_.heartbeat_ticks) begin_round();
+  const bool beats = heartbeat_elapsed_ >= options_.heartbeat_ticks;
+  // The slower the present quorum, the more often a tick finds an entry uncommitted. A deferred
+  // follower that then acks first takes the place of the slow one.
+  if (beats || commit_ < last_index()) release_deferred();
+  if (beats) begin_round();
+}
+
+void Raft::release_deferred() {
+  released_ = last_index();
+  unreleased_bytes_ = 0;
+}
+
+void Raft::hurry() {
+  release_deferred();
+  urgent_ = last_index();
 }
 
 bool Raft::disk_stalled() const {
@@ -103,9 +119,12 @@ void Raft::append_own(EntryKind kind, Payload data) {
   Entry entry{term_, last_index() + 1, kind, std::move(data)};
   uncommitted_.push_back({entry.index, entry.bytes()});
   uncommitted_bytes_ += entry.bytes();
+  unreleased_bytes_ += entry.bytes();
   std::vector<Entry> entries;
   entries.push_back(std::move(entry));
   append_entries(std::move(entries));
+  if (kind != EntryKind::kCommand) hurry();
+  if (unreleased_bytes_ >= kDeferredBytesMax) release_deferred();
 }
 
 /// A heartbeat commits only entries that the follower's log is known to match: it does not check.
@@ -189,6 +208,9 @@ void Raft::maybe_commit() {
   if (index <= commit_) return;
   if (log_.term(index) != term_ && SKALD_GUARD(Guard::kCommitOwnTerm)) return;
   commit_to(index);
+  for (auto& [peer, progress] : progress_) {
+    progress.deferred = options_.thrifty && progress.match < index;
+  }
   while (!uncommitted_.empty() && uncommitted_.front().last <= commit_) {
     uncommitted_bytes_ -= uncommitted_.front().bytes;
     uncommitted_.pop_front();
@@ -213,10 +235,11 @@ void Raft::flush_leader() {
 
 void Raft::replicate_to(ReplicaId peer, Progress& progress) {
   bool sent = false;
-  while (progress.next <= last_index() && send_append(peer, progress, false)) sent = true;
+  const Index due = progress.deferred ? released_ : last_index();
+  while (progress.next <= due && send_append(peer, progress, false)) sent = true;
   const bool probe = progress.flow == Progress::Flow::kProbe && progress.match < last_index();
   if (!sent && (probe || progress.poke)) send_append(peer, progress, true);
-  send_commit(peer, progress);
+  if (!options_.thrifty || progress.sent_commit < urgent_) send_commit(peer, progress);
 }
 
 bool Raft::send_append(ReplicaId peer, Progress& progress, bool even_empty) {

@@ -14,6 +14,7 @@ Refusal Raft::transfer(ReplicaId target) {
   transfer_ticks_ = 0;
   timeout_now_sent_ = false;
   event(Event::Kind::kTransferStarted, 0, target);
+  hurry();
   continue_transfer();
   return Refusal::kNone;
 }

@@ -45,6 +45,7 @@ void Range::manage_body(std::uint64_t id, const SplitAt& split, std::uint64_t wa
     return reply(id, Outcome::kInvalid);
   }
   propose(id, stamped(SplitCommand{descriptor().epoch, *key, split.child}, 1, wall_us));
+  raft_.hurry();  // the child needs its replicas for its first election
   // A replica unaware of the split would go on serving keys that now have another leader.
   if (granter_ && SKALD_GUARD(Guard::kSplitEndsGrants)) granter_->raise(raft_.last_index());
 }

@@ -64,6 +64,7 @@ std::unique_ptr<Service> make_service(Options options, store::DataStore& data, N
   if (options.store.alone) host.range.keep_entries = 0;  // no follower would ask for them
   if (!options.store.alone) host.range.hold_bytes = kHoldLogBytes;
   if (options.kind == StoreKind::inbox) {
+    host.range.raft.thrifty = true;
     host.make_machine = [] { return std::make_unique<inbox::Machine>(); };
     return std::make_unique<InboxService>(options, data, node);
   }

@@ -69,6 +69,7 @@ Options options_of(const Line& line) {
   set("entry_bytes", options.entry_bytes_max);
   set("uncommitted_bytes", options.uncommitted_bytes_max);
   set("reads", options.reads_max);
+  set("thrifty", options.thrifty);
   set("pre_vote", options.pre_vote);
   return options;
 }

@@ -63,6 +63,7 @@ raft::Options draw_raft(Random& random) {
   raft.uncommitted_bytes_max = pick<std::size_t>(random, {500, 10000, 32u << 20});
   raft.apply_bytes_max = pick<std::size_t>(random, {1, 1000, 4u << 20});
   raft.reads_max = pick<std::size_t>(random, {4, 4096});
+  raft.thrifty = raft.inflight_messages_max == 16;
   raft.pre_vote = !random.one_in(10);
   return raft;
 }
