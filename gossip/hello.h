@@ -16,8 +16,8 @@
 namespace skald::gossip {
 
 /// The version of the messages between nodes. A release speaks its own and that of the last one.
-inline constexpr std::uint32_t kProtocol = 4;  // 4: shared groups have queues
-inline constexpr std::uint32_t kOldestProtocol = 4;
+inline constexpr std::uint32_t kProtocol = 5;  // 5: sessions share payloads
+inline constexpr std::uint32_t kOldestProtocol = 5;
 
 struct Hello {
   std::uint64_t cluster = 0;  ///< 0: not settled, it may still join any

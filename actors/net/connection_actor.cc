@@ -73,7 +73,7 @@ void ConnectionActor::read() {
     announce();
   connection_.received(io.size);
   if (io.status == net::Io::Status::ended) connection_.ended();
-  if (io.status == net::Io::Status::failed) connection_.lost();
+  if (io.status == net::Io::Status::failed) connection_.failed();
   // Nothing is sent back for the last ack of a flow, nor for a part of a packet.
   const bool unanswered =
       (ends_flow && connection_.session().has_published()) || connection_.has_input();

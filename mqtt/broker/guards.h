@@ -62,6 +62,9 @@ namespace skald::broker {
   X(257, AttachWindow, "the attach of a client that has given up is not sent", "P8")              \
   X(258, RouteTombstone, "a route that comes after its removal is refused", "I7")                 \
   X(259, OvertakenLeftOut, "a fed message does not follow a newer one", "I4")                     \
+  X(260, LateAttach, "an attach that comes after a newer one is refused", "I7")                   \
+  X(261, InputBeforeEnd, "packets that have waited count before the end of their connection",     \
+    "I8")                                                                                         \
   X(421, ClientsLeased, "a node without a lease serves no client", "I1")                          \
   X(424, UnleasedPinged, "a node without a lease answers pings", "P8")                            \
   X(422, UnleasedRefuses, "a node without a lease soon closes new clients", "liveness")           \

@@ -28,6 +28,10 @@ void StateMachine::run(Work& work, const Attach& attach) {
   std::optional<Owner> previous;
   Incarnation floor = 0;
   if (const Session* session = found.session; session != nullptr) {
+    if (attach.not_after != 0 && session->incarnation > attach.not_after) {
+      work.list(Result::late).incarnation = session->incarnation;
+      return;
+    }
     const bool same_user = session->user() == attach.user;
     // A client that starts clean needs nothing of an offline session: a device may change its
     // account.

@@ -14,7 +14,7 @@ namespace {
 
 // 1: without what a tenant has room for; 2: without sessions that nobody can come back to, and
 // connections in the place of others; 3: without attaches that yield; 4: without queues;
-// 5: without shared payloads.
+// 5: without shared payloads and late attaches.
 constexpr std::uint8_t kVersion = 6;
 
 // The kind byte of an operation is its index in the variant, which is only ever appended to.
@@ -51,6 +51,7 @@ struct Put {
     put_varint(out, attach.take_from);
     put_bool(out, attach.may_connect);
     put_bool(out, attach.yields);
+    put_varint(out, attach.not_after);
   }
   void operator()(const Detach& detach) const {
     put_who(detach);
@@ -156,6 +157,7 @@ struct Read {
     if (version > 2) attach.take_from = reader.varint();
     if (version > 2) attach.may_connect = read_bool(reader);
     if (version > 3) attach.yields = read_bool(reader);
+    if (version > 5) attach.not_after = reader.varint();
   }
   void operator()(Detach& detach) const {
     read_who(reader, detach);
@@ -276,7 +278,7 @@ OperationResult read_result(Reader& reader) {
   result.operation = read_u32(reader);
   result.target = read_u32(reader);
   const std::uint8_t what = reader.u8();
-  if (what > static_cast<std::uint8_t>(Result::occupied)) reader.fail();
+  if (what > static_cast<std::uint8_t>(Result::late)) reader.fail();
   result.result = static_cast<Result>(what);
   const std::uint8_t flags = reader.u8();
   if (flags > (kPresent | kReplaced | kPrevious | kUser | kUnsettled | kAnswer)) reader.fail();

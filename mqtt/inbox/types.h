@@ -99,6 +99,9 @@ struct Attach {
   /// (Result::occupied). So the earlier one can still say how it ended.
   bool yields = false;
   Incarnation take_from = 0;  // another user's that is dropped: he cannot come back any more
+  /// A session with a newer incarnation refuses it (Result::late). Otherwise an Attach that was
+  /// held up on its way could end a session that its client has resumed elsewhere. 0: no bound.
+  Incarnation not_after = 0;
 };
 
 /// The connection is over. With expiry 0 the session ends too.
@@ -283,6 +286,7 @@ enum class Result : std::uint8_t {
   pressed,      // Insert: done; its session is online and more than half of its queue is used
   no_place,     // Attach: nobody is connected by this name whose place it could take
   occupied,     // Attach that yields: `previous` has the session and is told to close
+  late,         // Attach: see its not_after
 };
 
 /// Only results other than plainly done are listed, so that the reply to a batch of inserts is

@@ -139,12 +139,23 @@ void Connection::ended() {
   if ((question_ != 0 || kept_out_ || will_waits || awaits_admission) && input_.empty())
     waits = false;
   if (!waits) {
-    lost();
-    return;
+    // Its wait may have ended in this round, which has not served its input yet.
+    if (!input_.empty() && SKALD_GUARD(Guard::kInputBeforeEnd)) released();
+    if (phase_ != Phase::open || session_.state() != Session::State::connected || !must_wait())
+      return lost();
   }
   if (question_ != 0) broker_.authority().postpone(question_);
   ended_early_ = true;
   set_reading(false);
+}
+
+/// A client that closes its socket with unread bytes resets the connection, also after DISCONNECT.
+void Connection::failed() {
+  const bool disconnects =
+      session_.state() == Session::State::connected && scan_ < input_.size() &&
+      static_cast<codec::PacketType>(static_cast<std::uint8_t>(input_[scan_]) >> 4) ==
+          codec::PacketType::disconnect;
+  disconnects ? ended() : lost();
 }
 
 void Connection::lost() {

@@ -65,6 +65,8 @@ class Connection {
   void ended();
   /// The transport is broken.
   void lost();
+  /// A read has failed.
+  void failed();
   void writable();
 
   // -- from the broker

@@ -49,9 +49,11 @@ void Attachments::attach(Connection& connection) {
   }
   session.set_client_id(client_id);
   connection.access().rights = nullptr;  // of the id that the client has not chosen
-  attaching_.emplace(id, Attaching{.connection = &connection,
-                                   .arrival = inbox::Arrival(loop_.now_ms),
-                                   .since_ms = loop_.now_ms});
+  attaching_.emplace(id,
+                     Attaching{.connection = &connection,
+                               .arrival = inbox::Arrival(loop_.now_ms),
+                               .since_ms = loop_.now_ms,
+                               .not_after = (loop_.now_ms + 1) * 1000 << inbox::kIncarnationBits});
   deadlines_.emplace_back(loop_.now_ms + inbox::Arrival::kPatienceMs, id);
   const bool needs_no_range = loop_.node.is_alone() && !session.connect_packet().will &&
                               session.requested_expiry_s(session.limits()) == 0;
@@ -90,6 +92,8 @@ void Attachments::submit(Connection& connection, std::optional<RangeId> admitted
   attach.take_from_others = ends || foreign_session_ == config::ForeignSession::replace;
   const Attaching& attaching = attaching_.at(connection.session_id);
   attach.take_from = attaching.take_from;
+  if (!loop_.node.is_alone() && SKALD_GUARD(Guard::kLateAttach))
+    attach.not_after = attaching.not_after;
   attach.yields = attaching.arrival.yields() && SKALD_GUARD(Guard::kTakeoverWaits);
   attach.clean_start = session.clean_start();
   attach.expiry_s = session.requested_expiry_s(session.limits());
@@ -190,6 +194,11 @@ void Attachments::take_from_lapsed() {
 void Attachments::refuse(const AttachWait& wait, Connection& connection,
                          const inbox::OperationResult& result) {
   const std::string& tenant = wait.name.tenant;
+  if (result.result == inbox::Result::late) {
+    if (connection.has_left() && !connection.has_input()) return connection.overtaken();
+    attaching_.at(wait.session).not_after = result.incarnation;
+    return submit(connection);
+  }
   if (result.result == inbox::Result::over_total) {
     if (!loop_.node.usage.exhausted(tenant, TenantKey::total_persistent_sessions)) {
       submit(connection);  // the room was only reserved, by others that may not need it

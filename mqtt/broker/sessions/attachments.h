@@ -62,6 +62,7 @@ class Attachments {
     inbox::Arrival arrival;
     mqtt::TimeMs since_ms = 0;
     inbox::Incarnation take_from = 0;  // a session whose user is there no longer
+    inbox::Incarnation not_after = 0;  // of its next Attach
     bool evicted = false;              // by a newer connection: closes after its CONNACK
     std::string rival{};               // the address of the connection that it has displaced
     LivenessEpoch occupied_by{};       // the node of the connection that has the session

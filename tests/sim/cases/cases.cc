@@ -115,6 +115,8 @@ constexpr ScriptedCase kWithClients[] = {
     SKALD_CASE(a_node_that_lost_its_disk_leaves_no_id_behind, 446),
     SKALD_CASE(a_node_turns_unready_when_no_client_can_connect, 486),
     SKALD_CASE(wills_outlast_the_epoch_of_their_leader, 256),
+    SKALD_CASE(a_late_attach_spares_the_newer_session, 260),
+    SKALD_CASE(a_disconnect_behind_a_subscribe_counts, 261),
     SKALD_CASE(a_storm_of_clients_that_give_up_leaves_no_work, 257),
     SKALD_CASE(a_route_that_comes_after_its_removal_is_refused, 258),
     SKALD_CASE(a_fed_message_is_not_queued_behind_a_newer_one, 259),

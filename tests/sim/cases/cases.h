@@ -138,6 +138,8 @@ Violation wills_outlast_the_epoch_of_their_leader();
 Violation a_route_that_comes_after_its_removal_is_refused();
 Violation a_fed_message_is_not_queued_behind_a_newer_one();
 Violation a_node_that_dies_during_its_copy_does_not_hold_up_the_next();
+Violation a_late_attach_spares_the_newer_session();
+Violation a_disconnect_behind_a_subscribe_counts();
 Violation a_storm_of_clients_that_give_up_leaves_no_work();
 
 // queue_cases.cc

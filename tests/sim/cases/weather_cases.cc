@@ -376,6 +376,46 @@ Violation a_route_that_comes_after_its_removal_is_refused() {
   return {};
 }
 
+/// 260: the first CONNECT has a short expiry, and its node is cut off.
+Violation a_late_attach_spares_the_newer_session() {
+  for (const Machine home : {1U, 2U, 3U}) {
+    broker::World world(kThree);
+    MqttSession& session = world.stage.session("c", 1);
+    world.cut_off(home, true);
+    MqttConnection& first = world.begin_to_connect(home, session);
+    world.pass(20 * kMillisecond);
+    first.abort();
+    session.expiry_s = kHour;
+    MqttConnection& second = world.begin_to_connect(home % 3 + 1, session);
+    for (int i = 0; i < 300 && !second.is_open(); ++i) world.pass(10 * kMillisecond);
+    second.disconnect();
+    world.pass(100 * kMillisecond);
+    world.cut_off(home, false);
+    world.pass(8 * kSecond);
+    if (!world.connect_to(home % 3 + 1, session).session_present())
+      return {"I7", "the session is lost"};
+  }
+  return {};
+}
+
+/// 261: the clients leave at all moments around their SUBACK.
+Violation a_disconnect_behind_a_subscribe_counts() {
+  broker::World world(kThree);
+  MqttConnection& watcher = world.connect_to(1, world.stage.session("watcher", 0));
+  world.subscribe(watcher, "will", QoS::at_least_once);
+  for (Micros stays = 0; stays < 30 * kMillisecond; stays += 20) {
+    const std::string name = std::to_string(stays);
+    const MqttWill will{.message = world.stage.history.new_message(), .topic = "will"};
+    MqttConnection& client = world.begin_to_connect(1, world.stage.session(name, 0), will);
+    while (!client.is_open()) world.pass(kMillisecond);
+    client.subscribe(name, {});
+    world.pass(stays);
+    client.disconnect();
+  }
+  world.pass(kSecond);
+  return world.delivered(watcher) == 0 ? Violation{} : Violation{"I8", "a will is false"};
+}
+
 /// 257
 Violation a_storm_of_clients_that_give_up_leaves_no_work() {
   broker::World world(kThree);

@@ -74,7 +74,7 @@ void MqttSocket::read() {
     if (!closed_) return;
     closed_ = false;  // told once
     if (aborted_) {
-      connection_.lost();
+      connection_.failed();
     } else {
       connection_.ended();
     }
