@@ -252,6 +252,16 @@ const std::vector<Case> kGoodCases = {
 5001 connack c=4 sp=1
 90000 drained c=1 quiet=2000
 )")},
+    {"no will of a client whose end may have crossed the stop of its node", "", setup(R"(
+49 stop n=2
+50 connect c=3 id=w exp=60 n=2 will=1 wt=a/w wq=1
+51 connack c=3
+100 close c=3
+4000 up n=2
+5000 connect c=4 id=w exp=60
+5001 connack c=4 sp=1
+90000 drained c=1 quiet=2000
+)")},
     {"QoS 2 again to the next session of a client whose node was cut off", "", setup(R"(
 10 connect c=3 id=t n=1
 11 connack c=3

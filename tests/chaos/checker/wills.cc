@@ -108,7 +108,7 @@ class Wills {
     v.due = plus(plus(high, delay), model_.options.eps_us);
     v.expect = Expect::kMust;
     if (killed && model_.options.weak_wills && expiry == 0) v.expect = Expect::kMay;
-    if (killed && stopped(died)) v.expect = Expect::kMay;
+    if ((killed && stopped(died)) || began_during_stop(c)) v.expect = Expect::kMay;
     // A node that stops, or begins anew, leaves the client time to come back.
     if (info.close != kNone && model_.event(info.close).reason == kShuttingDown) {
       v.expect = Expect::kMay;
@@ -168,6 +168,17 @@ class Wills {
   bool stopped(std::uint64_t time) const {
     const BrokerEvent* down = model_.next_down(time);
     return down != nullptr && down->kind == Kind::kStop;
+  }
+
+  /// A node accepts clients for a moment after SIGTERM, and sends them away like all others.
+  bool began_during_stop(const Connection& c) const {
+    const std::uint64_t connect = model_.time(c.connect);
+    const BrokerEvent* last = nullptr;
+    for (const BrokerEvent& one : model_.broker) {
+      if (one.time <= connect && (one.node == kNone || one.node == c.node)) last = &one;
+    }
+    return last != nullptr && last->kind == Kind::kStop &&
+           connect <= plus(last->time, model_.options.eps_us);
   }
 
   /// When the client next began to connect: that may take this connection over.
