@@ -60,23 +60,31 @@ Status DataStore::reopen() {
 }
 
 /// Requires: `order_` held, and the catalog changed.
-Status DataStore::commit(std::vector<EngineWrite> writes) {
+Status DataStore::commit(std::vector<EngineWrite> writes, std::vector<WriteView> views) {
   {
     const std::lock_guard lock(mutex_);
     for (EngineWrite& change : catalog_.take_changes()) writes.push_back(std::move(change));
     ++counters_.batches;
-    counters_.writes += writes.size();
+    counters_.writes += views.size() + writes.size();
     counters_.garbage_intervals = catalog_.garbage().size();
   }
-  return engine_->apply(writes);
+  for (const EngineWrite& write : writes) views.push_back({write.key, write.value});
+  return engine_->apply(std::move(views));
 }
 
 Status DataStore::write(const DataBatch& batch) {
-  std::vector<EngineWrite> writes;
+  std::string keys;  // each as physical_key() makes it, in one allocation
+  for (const DataWrite& write : batch.writes) {
+    put_be32(keys, write.space);
+    keys.append(write.key);
+  }
+  std::string_view rest = keys;
+  std::vector<WriteView> writes;
   writes.reserve(batch.writes.size() + batch.applied.size());
   for (const DataWrite& write : batch.writes) {
     SKALD_ASSERT(write.space >= kFirstSpace);
-    writes.push_back({physical_key(write.space, write.key), write.value});
+    writes.push_back({rest.substr(0, sizeof(std::uint32_t) + write.key.size()), write.value});
+    rest.remove_prefix(writes.back().key.size());
   }
   const std::lock_guard order(order_);
   if (Status s = engine_->status(); !s) return s;
@@ -85,7 +93,7 @@ Status DataStore::write(const DataBatch& batch) {
     catalog_.apply(batch);
     for (const RangeId range : batch.removed) flushed_.erase(range);
   }
-  return commit(std::move(writes));
+  return commit({}, std::move(writes));
 }
 
 Result<std::optional<std::string>> DataStore::get(Space space, std::string_view key) {

@@ -149,7 +149,7 @@ class DataStore {
  private:
   explicit DataStore(std::unique_ptr<Engine> engine);
   Status load();
-  Status commit(std::vector<EngineWrite> writes);
+  Status commit(std::vector<EngineWrite> writes, std::vector<WriteView> views = {});
 
   const std::unique_ptr<Engine> engine_;
   std::mutex order_;  // held over a write, so that catalog and engine change in the same order

@@ -3,6 +3,7 @@
 #include <leveldb/db.h>
 #include <leveldb/write_batch.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "kv/store/database.h"
@@ -71,13 +72,17 @@ class DiskEngine final : public Engine {
                           .verify_at_open_bytes = options.verify_at_open_bytes,
                           .hold_background = options.hold_background}) {}
 
-  Status apply(std::span<const EngineWrite> writes) override {
+  /// Only the last write of each key reaches the memtable, whose skip list is faster in key order.
+  Status apply(std::vector<WriteView> writes) override {
+    std::ranges::stable_sort(writes, {}, &WriteView::key);
     leveldb::WriteBatch batch;
-    for (const EngineWrite& write : writes) {
+    for (std::size_t i = 0; i < writes.size(); ++i) {
+      const WriteView& write = writes[i];
+      if (i + 1 < writes.size() && writes[i + 1].key == write.key) continue;
       if (write.value.has_value()) {
-        batch.Put(write.key, *write.value);
+        batch.Put(slice(write.key), slice(*write.value));
       } else {
-        batch.Delete(write.key);
+        batch.Delete(slice(write.key));
       }
     }
     return database_.write(batch, false);

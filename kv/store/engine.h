@@ -12,9 +12,9 @@
 
 #include <memory>
 #include <optional>
-#include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "config/base/result.h"
 
@@ -24,6 +24,12 @@ namespace skald::store {
 struct EngineWrite {
   std::string key;
   std::optional<std::string> value;
+};
+
+/// The same, of bytes that the caller owns.
+struct WriteView {
+  std::string_view key;
+  std::optional<std::string_view> value;
 };
 
 /// Visits keys in order, in the state at its creation. Hold it for milliseconds only: it keeps
@@ -54,7 +60,7 @@ class Engine {
   virtual ~Engine() = default;
 
   /// Applies all writes or none: visible when it returns, durable at some later time.
-  virtual Status apply(std::span<const EngineWrite> writes) = 0;
+  virtual Status apply(std::vector<WriteView> writes) = 0;
   virtual Result<std::optional<std::string>> get(std::string_view key) = 0;
   virtual std::shared_ptr<EngineSnapshot> snapshot() = 0;
   /// A cursor over `snapshot` of this engine, or over the present state if null.

@@ -79,11 +79,12 @@ bool MemoryEngine::fails() {
   return !status_.ok();
 }
 
-Status MemoryEngine::apply(std::span<const EngineWrite> writes) {
+Status MemoryEngine::apply(std::vector<WriteView> writes) {
   if (fails()) return status_;
   Map& map = writable();
   if (may_fail_) undo_.emplace_back();
-  for (const EngineWrite& write : writes) {
+  for (const WriteView& view : writes) {
+    const EngineWrite write{std::string(view.key), std::optional<std::string>(view.value)};
     std::optional<std::string> before = put(map, write.key, write.value);
     if (may_fail_) undo_.back().push_back({write.key, std::move(before)});
   }

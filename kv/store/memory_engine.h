@@ -25,7 +25,7 @@ class MemoryEngine final : public Engine {
   /// From now on `reopen` fails too; none makes it work again.
   void refuse_reopen(std::optional<Error> reason);
 
-  Status apply(std::span<const EngineWrite> writes) override;
+  Status apply(std::vector<WriteView> writes) override;
   Result<std::optional<std::string>> get(std::string_view key) override;
   std::shared_ptr<EngineSnapshot> snapshot() override;
   Result<std::unique_ptr<EngineCursor>> cursor(const EngineSnapshot* snapshot) override;

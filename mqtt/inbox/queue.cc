@@ -173,7 +173,10 @@ Seq StateMachine::enqueue(Work& work, Session& session, const Insert::Target& ta
                           Content& content, bool counts) {
   Inbox& inbox = *session.inbox;
   Traffic& traffic = inbox.edit_traffic();
-  if (content.encoded.empty()) mqtt::put_publication(content.encoded, content.publication);
+  if (content.encoded.empty()) {
+    content.encoded.reserve(content.publication.size_bytes());
+    mqtt::put_publication(content.encoded, content.publication);
+  }
   const std::uint32_t bytes = message_bytes(content.publication);
   const Queued queued{content.publication.info().expiry_ms, bytes & INT32_MAX, counts,
                       content.shares ? share_payload(work, hash_byte(session.hash), content) : 0};

@@ -28,6 +28,7 @@ StateMachine::Applied StateMachine::apply(const range::ApplyContext& context,
                                           const Command& command) {
   SKALD_ASSERT(!rebuilding_);
   Work work{.context = context, .command = command, .applied = {}};
+  work.applied.writes.reserve(command.operations.size());
   for (const Operation& operation : command.operations) {
     std::visit([this, &work](const auto& one) { run(work, one); }, operation);
     ++work.operation;
