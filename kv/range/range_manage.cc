@@ -228,6 +228,10 @@ void Range::maybe_truncate(const store::Applied& applied) {
   if (raft_.log().installing()) return;
   const raft::Index flushed = std::min(to, raft_.stable());
   to = std::min(to - std::min(to, options_.keep_entries), raft_.stable());
+  if (options_.hold_bytes > 0 && flushed <= view_.last_index()) {
+    constexpr std::size_t kKeptBytes = 64 << 10;  // the disk keeps the rest
+    to = first_within(view_.memory(), to + 1, flushed, kKeptBytes) - 1;
+  }
   if (raft_.leads()) {
     for (const auto& [peer, progress] : raft_.progress()) {
       const bool near = progress.match + options_.hold_entries >= raft_.last_index();
