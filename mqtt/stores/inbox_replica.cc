@@ -225,7 +225,8 @@ void InboxReplica::effect(std::string_view ticket) {
     } else if (const auto* settled = std::get_if<inbox::Settled>(&effect)) {
       out_.address(settled->owner, epoch, [&](auto& to) { to.settled.push_back(*settled); });
     } else if (auto* will = std::get_if<inbox::PublishWill>(&effect)) {
-      out_.batches[0].wills.emplace_back(id(), std::move(*will));
+      out_.batches[inbox::name_hash(will->name) % out_.batches.size()].wills.emplace_back(
+          id(), std::move(*will));
     } else if (const auto* claimed = std::get_if<queue::Claimed>(&effect)) {
       tell(*claimed, reader);
     } else if (auto* reroute = std::get_if<queue::Reroute>(&effect)) {
