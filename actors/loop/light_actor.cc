@@ -15,6 +15,12 @@ void LightActor::launch(caf::execution_unit* host, bool, bool hide) {
   context(host);
 }
 
+bool LightActor::cleanup(caf::error&& reason, caf::execution_unit* host) {
+  const bool is_first = monitorable_actor::cleanup(std::move(reason), host);
+  unregister_from_system();
+  return is_first;
+}
+
 void LightActor::enqueue(caf::mailbox_element_ptr element, caf::execution_unit*) {
   bool taken = false;
   bool first = false;

@@ -33,6 +33,8 @@ class LightActor : public caf::local_actor, public caf::resumable {
   void enqueue(caf::mailbox_element_ptr element, caf::execution_unit*) override;
 
   void launch(caf::execution_unit* host, bool lazy, bool hide) override;
+  /// Unlike that of local_actor, it does not wake the thread of CAF's clock to cancel timeouts.
+  bool cleanup(caf::error&& reason, caf::execution_unit* host) override;
 
   Loop& loop() { return *loop_; }
 

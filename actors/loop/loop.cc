@@ -22,7 +22,8 @@ Loop::Loop(caf::actor_system& system, std::uint16_t index, std::string name)
   base_ = event_base_new_with_config(config);
   event_config_free(config);
   SKALD_ASSERT(base_ != nullptr);
-  wake_event_ = event_new(base_, remote_jobs_.fd(), EV_READ | EV_PERSIST, &Loop::on_wake, this);
+  wake_event_ =
+      event_new(base_, remote_jobs_.fd(), EV_READ | EV_PERSIST | EV_ET, &Loop::on_wake, this);
   SKALD_ASSERT(wake_event_ != nullptr && event_add(wake_event_, nullptr) == 0);
 }
 

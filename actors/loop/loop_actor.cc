@@ -53,6 +53,7 @@ caf::behavior LoopActor::make_behavior() {
     new_burst();
     broker_.tick(Clock::cluster_us());
   });
+  alarm_.emplace(loop().base());
   throttle_event_ = evtimer_new(loop().base(), &LoopActor::on_throttle, this);
   SKALD_ASSERT(throttle_event_ != nullptr);
   const std::size_t loops = node_.connections.size();
@@ -118,6 +119,7 @@ caf::behavior LoopActor::make_behavior() {
 void LoopActor::on_exit() {
   loop().set_client(nullptr);
   ticker_.reset();
+  alarm_.reset();
   if (throttle_event_ != nullptr) event_free(std::exchange(throttle_event_, nullptr));
 }
 
@@ -140,7 +142,8 @@ void LoopActor::on_round() noexcept {
   enter();
   new_burst();
   begin_handshakes();
-  broker_.end_round();
+  const std::uint64_t now_us = Clock::monotonic_us();
+  if (const std::uint64_t us = broker_.end_round(now_us)) alarm_->wake_within(us, now_us);
   carry_out();
   if (stop_asked_by_ != nullptr) maybe_stopped();
 }
@@ -317,6 +320,7 @@ bool LoopActor::end_if_gone(const Accepted& socket) {
           : std::max<ssize_t>(0, recv(socket.fd, sent, sizeof sent, MSG_PEEK | MSG_DONTWAIT));
   const bool is_all = size != sizeof sent;
   if (is_all && broker::is_only_connect({sent, size})) {
+    ++abandoned_;
     drop(socket);
   } else {
     serve(socket);
@@ -350,6 +354,7 @@ LoopReport LoopActor::report(const ReportWanted& wanted) {
   LoopReport report = broker_.report();
   report.round = wanted.round;
   report.load.handshakes = tls_line_.size() + plain_line_.size();
+  report.load.handshakes_abandoned_total = abandoned_;
   report.events = log_.events().counts();
   return report;
 }

@@ -15,6 +15,7 @@
 #include <string_view>
 
 #include "actors/connection_log.h"
+#include "actors/loop/alarm.h"
 #include "actors/loop/pinned.h"
 #include "actors/loop/ticker.h"
 #include "actors/messages.h"
@@ -91,7 +92,9 @@ class LoopActor final : public Pinned, private Loop::Client, private broker::Sha
   broker::HandshakeLine<Accepted> plain_line_{broker::kPlainHandshakesPerRound};
 
   std::optional<Ticker> ticker_;
+  std::optional<Alarm> alarm_;
   event* throttle_event_ = nullptr;  // pending while an inbox holds something back
+  std::uint64_t abandoned_ = 0;      // sockets that were closed unread
   caf::strong_actor_ptr stop_asked_by_;
   mutable std::shared_ptr<const std::map<NodeId, EpochNumber>> ended_;
   mutable std::uint64_t ended_version_ = 0;

@@ -39,13 +39,10 @@ void RemoteJobs::stop() {
 }
 
 bool RemoteJobs::take(std::deque<caf::resumable*>& jobs) {
-  // The counter is emptied before the queue: a job that comes in between wakes the unit again.
-  std::uint64_t count = 0;
-  [[maybe_unused]] const ssize_t ignored = read(fd_, &count, sizeof count);
-  std::vector<caf::resumable*> taken;
+  // The counter is never read: units watch it edge-triggered, and each write is an edge.
   const std::lock_guard lock(mutex_);
-  taken.swap(jobs_);
-  jobs.insert(jobs.end(), taken.begin(), taken.end());
+  jobs.insert(jobs.end(), jobs_.begin(), jobs_.end());
+  jobs_.clear();
   return !stopping_;
 }
 

@@ -21,7 +21,7 @@ class RemoteJobs {
   /// From now on take() says that the unit must end. Any thread.
   void stop();
 
-  /// Readable when take() has something to do.
+  /// To be watched edge-triggered: it has an edge when take() has something to do.
   int fd() const { return fd_; }
   /// Moves the jobs to the end of `jobs`, with their references; false after stop().
   bool take(std::deque<caf::resumable*>& jobs);

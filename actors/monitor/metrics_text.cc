@@ -249,6 +249,8 @@ constexpr LoadMetric kLoads[] = {
     {"skald_match_cache_bytes", "memory of the match caches", false, &LoopLoad::match_cache_bytes},
     {"skald_handshakes_waiting", "new sockets that wait for their turn to be read", false,
      &LoopLoad::handshakes},
+    {"skald_handshakes_abandoned_total", "new sockets whose clients gave up before their turn",
+     true, &LoopLoad::handshakes_abandoned_total},
     {"skald_clients_attaching", "clients between CONNECT and CONNACK", false, &LoopLoad::attaching},
     {"skald_acks_waiting", "SUBACKs and UNSUBACKs that wait for routes to change", false,
      &LoopLoad::acks_waiting},

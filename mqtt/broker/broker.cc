@@ -270,8 +270,11 @@ void Broker::subscribe(Connection& from) {
 void Broker::burst_done(Connection& from) {
   Session& session = from.session();
   if (loop_.dispatch.has_batches()) loop_.send_batches(&session);
-  if (loop_.dispatch.has_to_nodes()) nodes_.send_rest();
-  publishes_.burst_done();
+  if (publishes_.burst_done() || loop_.dispatch.has_to_nodes()) {
+    nodes_.send_rest();
+    const auto now_ms = static_cast<std::uint32_t>(loop_.now_ms);
+    loop_.linger.add_burst(now_ms - std::exchange(from.published_ms, now_ms));
+  }
   if (!loop_.node.is_alone()) nodes_.burst_done(from);
   if (session.persistent()) sessions_.collect(from);
   if (!session.output().empty()) loop_.dispatch.mark_dirty(session);
@@ -347,6 +350,8 @@ void Broker::on_fetched(const MessagesFetched& fetched) {
 void Broker::send_requests() {
   for (;;) {
     appends_.send_rest();
+    // The will that follows a Detach must not overtake the publishes of its client.
+    if (!loop_.linger.holds()) nodes_.flush();
     const std::vector<inbox::Completion> answered = inbox_.send();
     if (answered.empty()) return;
     for (const inbox::Completion& completion : answered) {
@@ -358,7 +363,7 @@ void Broker::send_requests() {
 
 // -- rounds
 
-void Broker::end_round() {
+std::uint64_t Broker::end_round(std::uint64_t now_us) {
   inserts_.send_slices();
   for (auto& [id, packet] : held_.take_due()) {
     Session* session = loop_.dispatch.find(id);
@@ -377,11 +382,12 @@ void Broker::end_round() {
   held_.round();
   publishes_.send_rest();
   attachments_.admit(subscriptions_.size() + held_.size() > kBusyAcks);
+  const std::uint64_t lingers_us = loop_.linger.end_round(now_us, inbox_.is_answered());
   send_requests();
   if (loop_.dispatch.has_batches()) loop_.send_batches(nullptr);
   if (loop_.dispatch.back_pressure().has_credits()) loop_.send_credits();
-  nodes_.flush();
   remote_holds_.flush();
+  return lingers_us == 0 && loop_.linger.holds() ? 1 : lingers_us;
 }
 
 void Broker::flush_dirty() {

@@ -146,7 +146,9 @@ class Broker {
 
   /// The end of a round, in which there may have been several inputs: flushes the sessions that
   /// have something for their clients, and ends those that are over.
-  void end_round();
+  /// `now_us`: of a clock that never steps. Unless the result is 0, another round must end after so
+  /// many microseconds (linger.h).
+  std::uint64_t end_round(std::uint64_t now_us);
   bool has_buried() const { return connections_.has_buried(); }
 
   /// The messages for others that have gathered since the last call.

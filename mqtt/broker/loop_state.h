@@ -8,6 +8,7 @@
 
 #include "mqtt/broker/access/loop_authority.h"
 #include "mqtt/broker/access/loop_rights.h"
+#include "mqtt/broker/linger.h"
 #include "mqtt/broker/monitoring/loop_stats.h"
 #include "mqtt/broker/node.h"
 #include "mqtt/broker/ready.h"
@@ -59,6 +60,7 @@ class LoopState {
   session::Workspace workspace;
   dispatch::Dispatch dispatch;
   Ready ready;  // what has gathered since the last take_ready()
+  Linger linger;
   LoopStats stats;
   LoopAuthority authority;
   LoopRights rights;

@@ -108,7 +108,9 @@ class NodeRoutes {
   void retry();
 
   bool has_ready() const;
-  Ready take_ready();
+  /// `lingers`: without proposals.
+  Ready take_ready(bool lingers = false);
+  std::size_t unproposed() const { return to_propose_.size(); }
 
   /// The loops that want exactly this filter.
   LoopMask loops_of(std::string_view tenant, std::string_view filter) const;

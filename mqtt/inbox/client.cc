@@ -325,12 +325,16 @@ void Client::pump(RangeId range, Line& line) {
   }
 }
 
-Client::Out Client::take() {
+Client::Out Client::take(bool lingers) {
   Out out;
   for (;;) {
     send_held();
     settle_moved();
-    for (auto& [range, line] : lines_) pump(range, line);
+    const std::uint64_t before = last_op_;
+    for (auto& [range, line] : lines_) {
+      if (!lingers) pump(range, line);
+    }
+    if (last_op_ != before) last_unanswered_ = last_op_ - (before_last_ = before);
     route::Router::Out routed = router_.take();
     out.requests.insert(out.requests.end(), std::make_move_iterator(routed.requests.begin()),
                         std::make_move_iterator(routed.requests.end()));
@@ -350,6 +354,7 @@ void Client::on_result(const route::Router::Result& result) {
   sent_.erase(found);
   Line& line = lines_[sent.range];
   --line.in_flight;
+  if (result.op > before_last_) --last_unanswered_;
   line.bytes_in_flight -= sent.batch.weight.bytes;
   waiting_bytes_ -= sent.batch.weight.bytes;
   Reply reply;

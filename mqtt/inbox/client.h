@@ -106,8 +106,10 @@ class Client {
     throttle_.tick(now_us);
     send_held();  // before what is inserted from now on
   }
-  /// To be called after any of them, at the end of a round.
-  Out take();
+  /// To be called after any of them, at the end of a round. `lingers`: no new command leaves.
+  Out take(bool lingers = false);
+  /// True when the commands that left last have been answered.
+  bool is_answered() const { return last_unanswered_ == 0; }
 
   std::size_t waiting_bytes() const {
     return waiting_bytes_ + throttle_.waiting_bytes() + order_.waiting_bytes();
@@ -190,6 +192,8 @@ class Client {
   absl::flat_hash_map<std::uint64_t, Sent> sent_;  // by the router's op
   absl::flat_hash_map<std::uint64_t, Spread> spread_;
   std::uint64_t last_op_ = 0;
+  std::uint64_t before_last_ = 0;  // the op before those commands
+  std::uint64_t last_unanswered_ = 0;
   std::size_t waiting_bytes_ = 0;
   std::vector<Completion> completions_;
 };

@@ -99,7 +99,7 @@ class Connection {
   bool is_open() const { return phase_ == Phase::open; }
   bool awaits_lease() const { return postponed_; }
   /// The client has gone, though the broker has not read that yet.
-  bool has_left() const { return is_open() && transport_.has_ended(); }
+  bool has_left() const { return is_open() && (ended_early_ || transport_.has_ended()); }
   /// The peer closed before it sent a byte of MQTT, as the health check of a load balancer does.
   bool was_probe() const { return was_probe_; }
   /// Closes the connection if the client's certificate is revoked by now; then true.
@@ -133,21 +133,22 @@ class Connection {
   ConnectionTimer timer;
   session::StallWatch stall;
   Owed owed;
-  std::uint64_t session_id = 0;   // from attach on
-  std::uint32_t position = 0;     // in the list of connections
-  bool buried = false;            // it ends with this round
-  bool attached = false;          // its inbox knows it, or inbox::InMemorySessions
-  bool awaits_admission = false;  // its attach has not left
-  bool visits = false;            // inbox::InMemorySessions
-  bool counted = false;           // among the connections of its tenant
-  bool lazy = false;              // in the list of those with something to tell their inbox
-  bool behind = false;            // in the list of those with a queue to read
-  bool consumes = false;          // it has had a shared subscription: see Consumers
-  bool read_failed = false;       // not to be read before the next tick
-  bool resting = false;           // in the list of those that wait for bandwidth or the lease
-  bool tried_again = false;       // it has been kept out before, and that was told
-  std::uint16_t takeovers = 0;    // in a row that led here: see mqtt/inbox/duel.h
-  std::uint32_t subscribing = 0;  // SUBSCRIBE packets whose routes are awaited
+  std::uint64_t session_id = 0;    // from attach on
+  std::uint32_t position = 0;      // in the list of connections
+  bool buried = false;             // it ends with this round
+  bool attached = false;           // its inbox knows it, or inbox::InMemorySessions
+  bool awaits_admission = false;   // its attach has not left
+  bool visits = false;             // inbox::InMemorySessions
+  bool counted = false;            // among the connections of its tenant
+  bool lazy = false;               // in the list of those with something to tell their inbox
+  bool behind = false;             // in the list of those with a queue to read
+  bool consumes = false;           // it has had a shared subscription: see Consumers
+  bool read_failed = false;        // not to be read before the next tick
+  bool resting = false;            // in the list of those that wait for bandwidth or the lease
+  bool tried_again = false;        // it has been kept out before, and that was told
+  std::uint16_t takeovers = 0;     // in a row that led here: see mqtt/inbox/duel.h
+  std::uint32_t subscribing = 0;   // SUBSCRIBE packets whose routes are awaited
+  std::uint32_t published_ms = 0;  // see Linger; modulo 2^32
   inbox::Incarnation incarnation = 0;
   std::uint64_t rights_asker = 0;           // of LoopRights
   std::unique_ptr<std::string> will_topic;  // see LoopRights::decides_wills_early()

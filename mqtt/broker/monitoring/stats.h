@@ -34,7 +34,8 @@ struct TenantStats {
 /// Gauges of one loop: work that waits, memory that is used. Sums over loops are the node's.
 struct LoopLoad {
   std::uint64_t match_cache_bytes = 0;
-  std::uint64_t handshakes = 0;        // sockets in the HandshakeLine
+  std::uint64_t handshakes = 0;  // sockets in the HandshakeLine
+  std::uint64_t handshakes_abandoned_total = 0;
   std::uint64_t attaching = 0;         // clients between CONNECT and CONNACK
   std::uint64_t acks_waiting = 0;      // SUBACK, UNSUBACK behind routes
   std::uint64_t inbox_operations = 0;  // asked of inboxes, unanswered

@@ -12,10 +12,9 @@ namespace skald::broker {
 
 namespace {
 
-/// Of publishers, on the way to one other node. A quarter of a megabyte stays in the fast caches,
-/// and is 250 MB/s for each loop when the other node answers after a millisecond.
+/// Of publishers, on the way to one other node. A quarter of it makes a batch.
 std::uint64_t crowded_bytes(const LoopState& loop) {
-  return loop.node.options.mqtt.publisher_credit / 4;
+  return loop.node.options.mqtt.publisher_credit;
 }
 
 }  // namespace
@@ -23,7 +22,9 @@ std::uint64_t crowded_bytes(const LoopState& loop) {
 NodeDeliveries::NodeDeliveries(LoopState& loop, OpenPublishes& open)
     : loop_(loop),
       open_(open),
-      sender_(loop.node.epoch, loop.index, {.crowded_bytes = crowded_bytes(loop)}),
+      sender_(loop.node.epoch, loop.index,
+              {.crowded_bytes = crowded_bytes(loop),
+               .batch_bytes = std::min<std::uint64_t>(crowded_bytes(loop) / 4, 256 << 10)}),
       receiver_(loop.node.epoch),
       unasked_bytes_(loop.node.loops) {}
 
@@ -94,7 +95,7 @@ void NodeDeliveries::on_batch(const wire::DeliveryBatch& batch) {
 /// Only now and then a batch asks for its credit back, since that wakes this loop.
 void NodeDeliveries::send_to_loops() {
   for (auto& [to, batch] : loop_.dispatch.take_batches(nullptr)) {
-    if ((unasked_bytes_[to] += batch.credit.bytes) >= crowded_bytes(loop_)) {
+    if ((unasked_bytes_[to] += batch.credit.bytes) >= crowded_bytes(loop_) / 4) {
       batch.credit.publisher = kChannels;
       lent_bytes_ += batch.credit.bytes = std::exchange(unasked_bytes_[to], 0);
     }

@@ -12,6 +12,8 @@ void Publishes::send(Session& from, const dispatch::PublishResult& result) {
   const bool joins = !result.pending && open_.join(joinable_, from);
   const std::uint64_t id = joins ? joinable_ : open_.open(open_.defer(from));
   joinable_ = result.pending ? 0 : id;
+  has_sent_ = true;
+  loop_.linger.add_publish();
   send({loop_.workspace.publication, &from, id}, result);
 }
 
@@ -23,6 +25,7 @@ void Publishes::hand_out(mqtt::PublicationView& publication, Session* publisher,
     return open_.settle(publish,
                         result.matched ? ReasonCode::success : ReasonCode::no_matching_subscribers);
   }
+  loop_.linger.add_urgent();  // it has waited already
   send({publication, publisher, open_.open(publish), std::holds_alternative<WillPublish>(publish),
         may_come_again(publish) && SKALD_GUARD(Guard::kInsertOnce)},
        result);

@@ -26,7 +26,11 @@ class Publishes {
   /// A QoS 2 publish that was accepted on an earlier connection and may not have reached everyone:
   /// that of the workspace.
   void hand_out_again(session::Session& from);
-  void burst_done() { joinable_ = 0; }
+  /// True: the burst had publishes that wait for receivers.
+  bool burst_done() {
+    joinable_ = 0;
+    return std::exchange(has_sent_, false);
+  }
   /// See ReceiverKind.
   void send_rest() {
     for (ReceiverKind* kind : kinds_) kind->send_rest();
@@ -48,6 +52,7 @@ class Publishes {
   OpenPublishes& open_;
   const std::vector<ReceiverKind*> kinds_;
   std::uint64_t joinable_ = 0;  // the last publish of this burst, if no receiver can refuse it
+  bool has_sent_ = false;       // in this burst
 };
 
 }  // namespace skald::broker

@@ -13,6 +13,11 @@ inbox::InsertThrottle::Options throttle_options(const Node& node) {
                      node.options.cluster.time_scale};
 }
 
+template <class... Kinds>
+bool is_one_of(const inbox::Operation& operation) {
+  return (std::holds_alternative<Kinds>(operation) || ...);
+}
+
 }  // namespace
 
 InboxCalls::InboxCalls(LoopState& loop)
@@ -24,6 +29,12 @@ InboxCalls::InboxCalls(LoopState& loop)
 
 void InboxCalls::submit_under(std::uint64_t token, inbox::Operation operation) {
   const inbox::Name name = *inbox::name_of(operation);
+  const auto* call = std::get_if<inbox::QueueCall>(&operation);
+  if (is_one_of<inbox::Attach, inbox::Subscribe, inbox::Fed, inbox::Detach>(operation)) {
+    loop_.linger.add_request();
+  } else if (call == nullptr || !std::holds_alternative<queue::Append>(call->operation)) {
+    loop_.linger.add_urgent();
+  }
   client_.submit(name, std::move(operation), token);
 }
 
@@ -46,7 +57,7 @@ void InboxCalls::on_replies(const Replies& replies) {
 }
 
 std::vector<inbox::Completion> InboxCalls::send() {
-  inbox::Client::Out out = client_.take();
+  inbox::Client::Out out = client_.take(loop_.linger.holds());
   if (!out.unlogged.empty()) loop_.ready.inbox.emplace_back(PassOn{std::move(out.unlogged)});
   if (!out.requests.empty()) loop_.ready.inbox.emplace_back(std::move(out.requests));
   return std::move(out.completions);

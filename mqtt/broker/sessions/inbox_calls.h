@@ -85,6 +85,7 @@ class InboxCalls {
   std::uint64_t wait_for(Wait wait);
   void insert(const mqtt::PublicationRef& publication, const inbox::Client::Manner& manner,
               std::vector<inbox::Insert::Target> targets, std::uint64_t token) {
+    if (manner.retained_feed || manner.shares) loop_.linger.add_urgent();
     client_.insert(publication, manner, std::move(targets), token);
   }
   /// QoS 0, for a connected session. False: dropped.
@@ -114,6 +115,7 @@ class InboxCalls {
   /// The wait that an answer ends, once.
   Wait take(std::uint64_t token);
 
+  bool is_answered() const { return client_.is_answered(); }
   std::size_t size() const { return waits_.size(); }
   std::size_t waiting_bytes() const { return client_.waiting_bytes(); }
   const inbox::InsertThrottle& throttle() const { return client_.throttle(); }

@@ -19,6 +19,8 @@ using dispatch::SubscribeOutcome;
 /// This command channel's number; those of loops are their indexes.
 constexpr std::uint32_t kKeeperChannel = 1000;
 constexpr std::size_t kCommandsInFlight = 4;
+/// Fewer changes wait until no command is under way.
+constexpr std::size_t kWorthACommand = 256;
 
 SubscribeOutcome outcome_of(dist::RouteResult result) {
   if (result == dist::RouteResult::full) return SubscribeOutcome::full;
@@ -104,8 +106,10 @@ void RouteKeeper::on_result(const route::Router::Result& result) {
 
 RouteKeeper::Ready RouteKeeper::take_ready() {
   for (;;) {
-    propose_passed();
-    NodeRoutes::Ready core = core_.take_ready();
+    const bool lingers = !(sent_.empty() && batches_.empty()) &&
+                         passed_.size() + core_.unproposed() < kWorthACommand;
+    if (!lingers) propose_passed();
+    NodeRoutes::Ready core = core_.take_ready(lingers);
     ready_.answers.insert(ready_.answers.end(), core.answers.begin(), core.answers.end());
     for (const auto& proposal : core.proposals) {
       const std::uint64_t op = propose(proposal.command);

@@ -2,7 +2,7 @@
 //
 // Transient subscribers are gathered to one route a (filter, liveness epoch) by
 // dispatch::NodeRoutes; routes of group members and of inboxes pass through. Everything goes on one
-// command channel, in order. While a few commands are under way, further changes gather in the
+// command channel, in order. While a command is under way, further changes gather in the
 // next.
 //
 // A pure value; after each input its shell (actors/route_keeper_actor.h) calls take_ready() until

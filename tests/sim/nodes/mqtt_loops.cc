@@ -101,7 +101,11 @@ void MqttNode::end_round(Loop& loop) {
   loop.round_comes = false;
   loop.broker->set_time(wall_us() / 1000);
   loop.broker->new_burst();
-  loop.broker->end_round();
+  const Micros now = scheduler_.now();
+  const Micros lingers = loop.broker->end_round(now);
+  if (lingers != 0 && std::exchange(loop.alarm, now + lingers) != now + lingers) {
+    after(lingers, [this, &loop] { input(loop, [](broker::Broker&) {}); });
+  }
   read_trace(loop);
   carry_out(loop);
   trace_.fold(3, loop.index, loop.broker->dispatch().counters().publications);

@@ -57,6 +57,7 @@ struct MqttNode::Loop {
   std::uint64_t traced = 0;  // the number of the last line
   bool has_stopped = false;
   bool has_ended = false;
+  Micros alarm = 0;
   bool round_comes = false;
   bool throttle_watched = false;
 };

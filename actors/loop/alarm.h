@@ -1,0 +1,47 @@
+// Wakes a Loop once, to the microsecond, so that it ends a round. libevent's own timers are too
+// coarse for that (ticker.h).
+//
+// Created, used and destroyed on the thread of its loop.
+#pragma once
+
+#include <event2/event.h>
+#include <sys/timerfd.h>
+#include <unistd.h>
+
+#include <cstdint>
+
+#include "config/base/assert.h"
+
+namespace skald::actors {
+
+class Alarm {
+ public:
+  explicit Alarm(event_base* base)
+      : fd_(timerfd_create(CLOCK_BOOTTIME, TFD_NONBLOCK | TFD_CLOEXEC)),
+        event_(event_new(
+            base, fd_, EV_READ | EV_PERSIST | EV_ET, [](evutil_socket_t, short, void*) noexcept {},
+            nullptr)) {
+    SKALD_ASSERT(fd_ >= 0 && event_ != nullptr && event_add(event_, nullptr) == 0);
+  }
+  ~Alarm() {
+    event_free(event_);
+    close(fd_);
+  }
+  Alarm(const Alarm&) = delete;
+  Alarm& operator=(const Alarm&) = delete;
+
+  /// `now_us`: Clock::monotonic_us(). Requires: 0 < us < 1,000,000.
+  void wake_within(std::uint64_t us, std::uint64_t now_us) {
+    if (now_us < due_us_ && due_us_ <= now_us + us) return;
+    due_us_ = now_us + us;
+    const itimerspec once{{}, {0, static_cast<long>(us * 1000)}};
+    SKALD_ASSERT(timerfd_settime(fd_, 0, &once, nullptr) == 0);
+  }
+
+ private:
+  const int fd_;
+  event* const event_;
+  std::uint64_t due_us_ = 0;
+};
+
+}  // namespace skald::actors

@@ -1,0 +1,45 @@
+#include "mqtt/broker/linger.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace skald::broker {
+
+namespace {
+
+// Not in cluster time: they weigh latency against CPU, and no protocol depends on them.
+constexpr std::uint64_t kPeriodUs = 1600;
+constexpr std::uint64_t kLongestUs = 20'000;
+constexpr std::uint32_t kFullBatch = 128;
+constexpr std::uint32_t kBusyBatch = 6;
+
+}  // namespace
+
+/// The clock has whole milliseconds, so the silence may have been one less.
+void Linger::add_burst(std::uint64_t silent_ms) {
+  patience_us_ = std::min(patience_us_, (std::max<std::uint64_t>(silent_ms, 1) - 1) * 1000 / 4);
+}
+
+/// A costly batch takes long to be answered. A longer period pays only if it gathers more.
+std::uint64_t Linger::period_us() const {
+  if (sent_publishes_ < kBusyBatch) return kPeriodUs;
+  return std::max(kPeriodUs, (answered_us_ - sent_us_) * 3 / 2);
+}
+
+std::uint64_t Linger::end_round(std::uint64_t now_us, bool is_answered) {
+  if (is_answered) answered_us_ = std::min(answered_us_, now_us);
+  if (patience_us_ != kNever)
+    deadline_us_ = std::min(deadline_us_, now_us + std::exchange(patience_us_, kNever));
+  if (deadline_us_ == kNever && requests_ + publishes_ == 0) return 0;
+  std::uint64_t due_us = std::min(deadline_us_, sent_us_ + kLongestUs);
+  if (answered_us_ != kNever)
+    due_us = std::min(due_us, requests_ > 0 ? now_us : sent_us_ + period_us());
+  if (now_us < due_us && requests_ + publishes_ < kFullBatch) return due_us - now_us;
+  sent_us_ = now_us;
+  sent_publishes_ = std::exchange(publishes_, 0);
+  requests_ = 0;
+  answered_us_ = deadline_us_ = kNever;
+  return 0;
+}
+
+}  // namespace skald::broker
