@@ -571,7 +571,7 @@ std::string metrics_text(const NodeSummary& summary, const NodeFacts& facts) {
   add_logins(facts, out);
   add_bridges(facts, out);
   out.gauge("skald_filters",
-            "different topic filters that publishes of this node are matched against",
+            "filters of transient subscribers of this node, plus filters with routes",
             facts.filters);
   out.counter("skald_unnamed_received_bytes_total",
               "bytes received from connections before their CONNACK",

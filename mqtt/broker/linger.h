@@ -5,7 +5,7 @@
 //   * The first one after a pause leaves at once.
 //   * Attaches, subscribes and detaches wait until the last batch is answered (Nagle, RFC 896).
 //   * Publishes also wait for a period after the last batch. None waits longer than a quarter of
-//     the time since its client's last one, so a client that awaits each ack keeps most of its rate.
+//     the time since its client's last one, so a client that awaits each ack is hardly slowed.
 //   * Everything else leaves at once, and takes along all that waits.
 //
 // A pure value, owned by the loop's broker. Nothing waits in a full batch, or for long (linger.cc).

@@ -103,7 +103,9 @@ std::size_t StateMachine::end_inbox(Work& work, Session& session) {
     add_intent(work, prefix, id, RemoveRoutes{id, name_of(prefix), std::move(routes)});
   }
   inbox.usage.dropped_with_end += inbox.traffic().messages.size();
-  forget_inbox(session);
+  uncount_inbox(session);
+  table_.set_deadlines(session, session.will_due_us, 0);
+  session.inbox.reset();
   return cost;
 }
 

@@ -169,8 +169,7 @@ bool StateMachine::rebuild_part(Tag tag, std::string_view rest, std::string_view
   return false;
 }
 
-/// The persistent part, in memory: the records are somebody else's business.
-void StateMachine::forget_inbox(Session& session) {
+void StateMachine::uncount_inbox(const Session& session) {
   Inbox& inbox = *session.inbox;
   touch(session);
   --inbox.usage.persistent;
@@ -180,27 +179,26 @@ void StateMachine::forget_inbox(Session& session) {
   });
   inbox.usage.messages -= inbox.traffic().messages.size();
   for (const auto& [seq, queued] : inbox.traffic().messages) inbox.usage.bytes -= queued.bytes;
-  table_.set_deadlines(session, session.will_due_us, 0);
-  session.inbox.reset();
+}
+
+void StateMachine::free_split_off() {
+  table_.free_aside(1000, [this](const Session& session) {
+    Usage& usage = usage_of(session);
+    --usage.sessions;
+    if (session.online()) --usage.online;
+    if (session.inbox != nullptr) uncount_inbox(session);
+  });
 }
 
 void StateMachine::boundary_changed(const range::Boundary& boundary) {
   boundary_ = boundary;
   rebuilt_ = nullptr;
   queues_.boundary_changed(boundary);
-  std::vector<Session*> outside;
-  for (const SessionEntry& entry : table_.sessions()) {
-    // Ranges are split between hash bytes, so the session itself need not be read.
-    const auto byte = static_cast<char>(hash_byte(entry.hash));
-    if (!boundary_.contains({&byte, 1})) outside.push_back(entry.session);
-  }
-  for (Session* session : outside) {
-    Usage& usage = usage_of(*session);
-    --usage.sessions;
-    if (session->online()) --usage.online;
-    if (session->inbox != nullptr) forget_inbox(*session);
-    table_.remove(*session);
-  }
+  table_.set_aside([&boundary](std::uint64_t hash) {  // ranges are split between hash bytes
+    const auto byte = static_cast<char>(hash_byte(hash));
+    return !boundary.contains({&byte, 1});
+  });
+  free_split_off();
   absl::erase_if(payloads_,
                  [&](const auto& one) { return !boundary.contains(payload_key(one.first)); });
   std::erase_if(ended_, [&boundary](const auto& ended) {

@@ -54,6 +54,27 @@ void SessionTable::clear() {
   epochs_.clear();
   for (const SessionEntry& entry : sessions_) destroy(entry.session);
   sessions_.clear();
+  free_aside(aside_.size(), [](const Session&) {});
+}
+
+void SessionTable::set_aside(absl::FunctionRef<bool(std::uint64_t)> leaves) {
+  const auto is_leaving = [leaves](const SessionEntry& entry) { return leaves(entry.hash); };
+  for (const SessionEntry& entry : sessions_) {
+    if (is_leaving(entry)) aside_.push_back(entry.session);
+  }
+  absl::erase_if(sessions_, is_leaving);
+  absl::erase_if(deadlines_, [&](const Deadline& one) { return is_leaving(one.entry); });
+  for (auto& [epoch, online] : epochs_) absl::erase_if(online.sessions, is_leaving);
+  std::erase_if(epochs_, [](const auto& one) { return one.second.sessions.empty(); });
+}
+
+void SessionTable::free_aside(std::size_t count, absl::FunctionRef<void(const Session&)> look) {
+  for (; count > 0 && !aside_.empty(); --count) {
+    look(*aside_.back());
+    destroy(aside_.back());
+    aside_.pop_back();
+  }
+  if (aside_.empty()) aside_.shrink_to_fit();
 }
 
 void SessionTable::set_owner(Session& session, const std::optional<Owner>& owner) {

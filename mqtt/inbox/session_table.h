@@ -5,12 +5,14 @@
 #pragma once
 
 #include <absl/container/btree_set.h>
+#include <absl/functional/function_ref.h>
 
 #include <compare>
 #include <cstdint>
 #include <map>
 #include <optional>
 #include <string_view>
+#include <vector>
 
 #include "mqtt/inbox/session.h"
 
@@ -53,6 +55,11 @@ class SessionTable {
   Session& add(std::uint64_t hash, std::string_view key, std::string_view user);
   void remove(Session& session);
   void clear();
+  /// Takes the sessions with such a hash out of all orders, without reading them.
+  void set_aside(absl::FunctionRef<bool(std::uint64_t)> leaves);
+  /// Destroys up to `count` of those, each after a last look.
+  void free_aside(std::size_t count, absl::FunctionRef<void(const Session&)> look);
+  bool has_aside() const { return !aside_.empty(); }
 
   /// Absent: it goes offline.
   void set_owner(Session& session, const std::optional<Owner>& owner);
@@ -92,6 +99,7 @@ class SessionTable {
   SessionSet sessions_;
   std::map<LivenessEpoch, EpochSessions> epochs_;  // sessions point into it
   absl::btree_set<Deadline, DeadlineOrder> deadlines_;
+  std::vector<Session*> aside_;
 };
 
 }  // namespace skald::inbox

@@ -105,6 +105,10 @@ class StateMachine {
   /// inbox_prefix() of names of which nothing is left since the last call: no session, no intent.
   /// To be called after each apply.
   std::vector<std::string> take_forgotten() { return std::exchange(forgotten_, {}); }
+  /// Sessions that a split has given away take memory and count in the usage until they are freed,
+  /// a thousand with each call. No command sees them.
+  void free_split_off();
+  bool has_split_off() const { return table_.has_aside(); }
   /// Calls visit(prefix) for each name of which there is something, some of them twice.
   template <class F>
   void for_each_name(F&& visit) const {
@@ -252,7 +256,7 @@ class StateMachine {
   Status rebuild_record(const range::Record& record);
   bool rebuild_session(const ParsedKey& key, std::string_view value);
   bool rebuild_part(Tag tag, std::string_view rest, std::string_view value);
-  void forget_inbox(Session& session);
+  void uncount_inbox(const Session& session);
 
   SessionTable table_;
   queue::Machine queues_;

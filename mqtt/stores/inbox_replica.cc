@@ -37,6 +37,7 @@ bool may_pass_on(const range::Range& range, std::uint64_t now_us) {
 
 void InboxReplica::applied() {
   inbox::StateMachine& machine = inbox_of(range());
+  machine.free_split_off();
   for (const std::string& prefix : machine.take_forgotten()) {
     service_.node().in_memory_sessions().forgotten(prefix);
   }
@@ -88,7 +89,8 @@ void InboxReplica::tick() {
 }
 
 bool InboxReplica::is_busy() {
-  return !done_.empty() || usage_.is_behind() || !inbox_of(range()).evictions().empty() ||
+  return !done_.empty() || usage_.is_behind() || inbox_of(range()).has_split_off() ||
+         !inbox_of(range()).evictions().empty() ||
          !inbox_of(range()).queues().transferring().empty();
 }
 

@@ -383,6 +383,26 @@ BOOST_AUTO_TEST_CASE(a_shared_payload_goes_with_its_last_message) {
   BOOST_TEST(range.records.empty());
 }
 
+BOOST_AUTO_TEST_CASE(a_split_frees_sessions_in_steps_and_no_command_sees_them) {
+  Range range;
+  const range::Boundary lower{"", "\x80"};
+  std::uint64_t staying = 0;
+  for (std::uint64_t i = 0; i < 5000; ++i) {
+    Attach one = attach(60, i);
+    one.name.client_id = std::to_string(i);
+    staying += lower.contains(inbox_prefix(one.name)) ? 1 : 0;
+    const Incarnation incarnation = range(one).incarnation;
+    if (i % 2 == 0) range(Detach{one.name, incarnation, Detach::Why::clean, {}, 0});
+  }
+  range.machine.boundary_changed(lower);
+  range.apply(EndEpoch{owner(1, 0).epoch});
+  range.wait(100);
+  BOOST_TEST(range.usage().expired == staying);
+  BOOST_TEST(range.machine.has_split_off());
+  while (range.machine.has_split_off()) range.machine.free_split_off();
+  BOOST_TEST(range.usage().sessions + range.usage().online + range.usage().persistent == 0U);
+}
+
 BOOST_AUTO_TEST_CASE(subscriptions_are_a_map_whether_packed_or_not) {
   using List = std::vector<std::pair<std::string, Subscription>>;
   SubscriptionSet set;

@@ -7,7 +7,8 @@ import urllib.request
 from tests.wire.admin.ctl_test import READY, ask, ctl
 from tests.wire.cluster import scenes
 from tests.wire.harness import brokers, main, memory
-from tools.testbed import Cluster, check, equal, until
+from tools.testbed import Client, Cluster, check, equal, until
+from tools.testbed.packets import PINGREQ, PINGRESP, connect, disconnect, publish, subscribe
 
 OWN = brokers(None)
 
@@ -36,6 +37,19 @@ def test_a_reader_that_pauses_on_another_node_misses_nothing():
 def test_clients_that_ping_stay_while_there_is_no_majority():
     with ready_cluster() as cluster:
         equal(scenes.pings_without_a_majority(cluster), 0, "clients closed")
+
+
+@OWN
+def test_a_disconnect_that_waits_for_a_suback_counts_though_a_reset_follows():
+    with ready_cluster() as cluster:
+        watcher = cluster.nodes[0].subscriber("end")
+        for number in range(30):
+            client = Client(cluster.nodes[0].port)
+            client.ask(connect(f"c{number}", will=("end", "will", 0, False, b"")))
+            client.send(subscribe(1, f"f{number}"), publish("end", "last words"), disconnect())
+            client.reset()
+            equal(watcher.next().payload, b"last words")
+        watcher.exchange(PINGREQ, PINGRESP)
 
 
 @OWN
