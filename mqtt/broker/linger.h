@@ -6,6 +6,8 @@
 //   * Attaches, subscribes and detaches wait until the last batch is answered (Nagle, RFC 896).
 //   * Publishes also wait for a period after the last batch. None waits longer than a quarter of
 //     the time since its client's last one, so a client that awaits each ack is hardly slowed.
+//   * When several waits in a row have been in vain, publishes do not linger for a while: their
+//     clients seem to wait for each other.
 //   * Everything else leaves at once, and takes along all that waits.
 //
 // A pure value, owned by the loop's broker. Nothing waits in a full batch, or for long (linger.cc).
@@ -37,11 +39,16 @@ class Linger {
   static constexpr std::uint64_t kNever = ~std::uint64_t{0};
 
   std::uint64_t period_us() const;
+  void judge_wait(std::uint64_t now_us);
 
   std::uint32_t requests_ = 0;
   std::uint32_t publishes_ = 0;
   std::uint64_t patience_us_ = kNever;  // the least of this round
   std::uint64_t deadline_us_ = kNever;  // the earliest of all that waits
+  std::uint64_t first_us_ = 0;          // when the first burst that waits came
+  std::uint64_t last_us_ = 0;           // and the last one
+  std::uint32_t waits_in_vain_ = 0;
+  std::uint64_t eager_until_us_ = 0;
   // The last batch.
   std::uint64_t sent_us_ = 0;
   std::uint64_t answered_us_ = 0;  // kNever: not yet

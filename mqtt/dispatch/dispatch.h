@@ -163,6 +163,7 @@ class Dispatch {
   bool reaches_inboxes(std::string_view tenant, std::string_view topic);
   /// The queues that publish() would give it to. Valid until the next match.
   std::vector<const dist::QueueReceiver*> queues_for(const mqtt::PublicationView& publication);
+  bool reaches_fleet(std::string_view tenant, std::string_view topic);
   /// From another loop.
   void receive(const LoopItem& item, mqtt::TimeMs now_ms);
 

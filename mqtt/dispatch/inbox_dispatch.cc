@@ -12,6 +12,11 @@ bool Dispatch::reaches_inboxes(std::string_view tenant, std::string_view topic) 
   return entry.routes.inboxes != nullptr || !entry.groups.empty();
 }
 
+bool Dispatch::reaches_fleet(std::string_view tenant, std::string_view topic) {
+  const MatchEntry& entry = match(tenant, topic);
+  return entry.routes.inboxes != nullptr && entry.routes.inboxes->is_fleet();
+}
+
 /// The inboxes of the publication's own subscriptions.
 void Dispatch::deliver_to_inboxes(const std::shared_ptr<const dist::InboxMatches>& matches,
                                   mqtt::PublicationView& publication) {

@@ -60,6 +60,16 @@ BOOST_AUTO_TEST_CASE(urgent_work_and_a_full_batch_take_everything_along) {
   BOOST_TEST(publish(1000, false) == 0U);
 }
 
+BOOST_AUTO_TEST_CASE(clients_that_take_turns_with_one_message_in_flight_keep_their_rate) {
+  std::uint64_t waited_us = 0;
+  for (int i = 0; i < 100'000; ++i) {
+    const std::uint64_t us = publish(1000);
+    waited_us += us;
+    round(us);
+  }
+  BOOST_TEST(waited_us < now_us / 20);
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace

@@ -116,11 +116,11 @@ BOOST_AUTO_TEST_CASE(a_queue_shares_the_rebuild_the_epochs_and_the_outbox_of_its
 
 BOOST_AUTO_TEST_CASE(log_entries_from_before_queues_do_what_they_did) {
   Command command{{publication("old")}, {Insert{.targets = {}}}};
-  const std::size_t before_targets = encode_command(command).size() - 1;
+  const std::size_t flag = encode_command(command).size() - 2;  // today Insert::shares
   command.operations = {
       Insert{.targets = {{kName, route, codec::QoS::at_least_once, false, {}, "g", "a/+"}}}};
   for (const char only_asks : {'\1', '\0'}) {
-    apply_version_4(encode_command(command).insert(before_targets, 1, only_asks));
+    apply_version_4(encode_command(command).replace(flag, 1, 1, only_asks));
     BOOST_TEST(range.queue(kName) == (only_asks == 1 ? "" : "old"));
   }
   std::string unsubscribe = encode_command({{}, {Unsubscribe{kName, me, kGroup}}});

@@ -149,14 +149,14 @@ void Connection::ended() {
   set_reading(false);
 }
 
-/// A client that closes its socket with unread bytes resets the connection, also after DISCONNECT.
-void Connection::failed() {
-  const bool disconnects =
-      session_.state() == Session::State::connected && scan_ < input_.size() &&
-      static_cast<codec::PacketType>(static_cast<std::uint8_t>(input_[scan_]) >> 4) ==
-          codec::PacketType::disconnect;
-  disconnects ? ended() : lost();
+bool Connection::disconnects() const {
+  return session_.state() == Session::State::connected && scan_ < input_.size() &&
+         static_cast<codec::PacketType>(static_cast<std::uint8_t>(input_[scan_]) >> 4) ==
+             codec::PacketType::disconnect;
 }
+
+/// A client that closes its socket with unread bytes resets the connection, also after DISCONNECT.
+void Connection::failed() { disconnects() ? ended() : lost(); }
 
 void Connection::lost() {
   const char* why = transport_.failure();

@@ -100,6 +100,8 @@ class Connection {
   bool awaits_lease() const { return postponed_; }
   /// The client has gone, though the broker has not read that yet.
   bool has_left() const { return is_open() && (ended_early_ || transport_.has_ended()); }
+  /// Its DISCONNECT has come, and waits behind earlier packets.
+  bool disconnects() const;
   /// The peer closed before it sent a byte of MQTT, as the health check of a load balancer does.
   bool was_probe() const { return was_probe_; }
   /// Closes the connection if the client's certificate is revoked by now; then true.

@@ -10,8 +10,11 @@ namespace {
 
 /// Fewer than inbox::kCommandsInFlight, so that the commands of other clients leave at once.
 constexpr std::size_t kSlicesInFlight = 2;
+constexpr std::size_t kUnansweredSlicesATick = 4;
+/// Each may keep an old snapshot of its routes.
+constexpr std::size_t kFleetsMax = 1000;
 constexpr std::size_t kSlicesSortedAtOnce = 16;
-/// Above this, QoS 0 that would wait behind a fleet is dropped. Credit limits all other messages.
+/// Above this, QoS 0 that would wait behind a fleet is dropped, and new fleets are refused.
 constexpr std::size_t kBehindFleetsBytes = 16 << 20;
 
 std::size_t waiting_size(const dispatch::InboxDelivery& delivery) {
@@ -27,6 +30,12 @@ auto publisher_of(const dispatch::InboxDelivery& delivery) {
 
 void InboxInserts::begin_fleet(Message message, session::Session* publisher) {
   parts_.open.await(message.publish);
+  const bool is_full = fleets_.size() >= kFleetsMax || fleet_bytes_ > kBehindFleetsBytes;
+  if (is_full && parts_.open.give_up(message.publish)) {
+    if (message.delivery.publication->info().qos == codec::QoS::at_most_once)
+      drop_unlogged(*message.delivery.publication);
+    return;
+  }
   if (publisher != nullptr) parts_.open.hold_publisher(message.publish, *publisher);
   if (fleets_.empty()) progress_ms_ = loop_.now_ms;
   fleet_bytes_ += waiting_size(message.delivery);
@@ -72,7 +81,7 @@ void InboxInserts::send_slice(Fleet& fleet) {
   loop_.dispatch.deliver_slice(whole.delivery.publication, slices_->take(loop_.node.fleet.slice));
   for (const dispatch::InboxDelivery& delivery : loop_.dispatch.take_unlogged()) pass(delivery);
   // No answer paces a slice without inserts.
-  if (loop_.dispatch.inserts().empty() && ++unanswered_slices_ % kSlicesInFlight == 0)
+  if (loop_.dispatch.inserts().empty() && ++unanswered_slices_ % kUnansweredSlicesATick == 0)
     rest_until_ms_ = loop_.now_ms + inbox::InsertThrottle::kTickUs / 1000 - 1;
   for (dispatch::InboxDelivery& delivery : std::exchange(loop_.dispatch.inserts(), {})) {
     Message slice{std::move(delivery), whole.publish, whole.manner};

@@ -56,6 +56,11 @@ void HeldPublishes::hold(Connection& from) {
   }
   const std::uint64_t number = hold_.hold(from.session_id, kept, manner);
   parts_.appends.expect(number, publication, session);
+  // Otherwise a client could line up more for a fleet than its next connection waits for.
+  if (loop_.dispatch.reaches_fleet(publication.tenant, publication.topic)) {
+    to_fleets_.insert(number);
+    loop_.dispatch.back_pressure().hold(session);
+  }
   if (!manner.accept) return;
   inbox::Accept accept;
   accept.name = {from.identity()->tenant, session.client_id()};
@@ -150,7 +155,12 @@ void HeldPublishes::completed(const AcceptWait& wait, const inbox::Completion& c
 // -- what may go on
 
 void HeldPublishes::release(const std::vector<dispatch::RetainHold::Held>& ready) {
-  for (const dispatch::RetainHold::Held& held : ready) release_one(held);
+  for (const dispatch::RetainHold::Held& held : ready) {
+    release_one(held);
+    if (to_fleets_.erase(held.number) == 0) continue;
+    if (Session* session = loop_.dispatch.find(held.session))
+      loop_.dispatch.back_pressure().let_go(*session);
+  }
   if (loop_.dispatch.has_batches()) loop_.send_batches(nullptr);
 }
 

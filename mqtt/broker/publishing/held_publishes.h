@@ -9,6 +9,7 @@
 #include <absl/container/flat_hash_map.h>
 
 #include <cstdint>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -80,6 +81,7 @@ class HeldPublishes {
   absl::flat_hash_map<std::uint64_t, WillPublish>
       wills_;  // retained ones, by the session they have
   std::uint64_t last_will_ = 0;
+  std::set<std::uint64_t> to_fleets_;  // numbers of publishes that hold their publishers
   absl::flat_hash_map<std::uint64_t, codec::ControlPacket> behind_;  // by session
 };
 

@@ -308,6 +308,7 @@ void Attachments::evict(const inbox::Evict& evict) {
                     Departures::Displaced{
                         connection->peer().address + ":" + std::to_string(connection->peer().port),
                         inbox::takeovers_in_a_row(connection->takeovers, now_us - began_us)});
+  if (evict.intent == 0 && connection->disconnects()) return;  // it ends by itself, without a will
   if (attaching == attaching_.end() && SKALD_GUARD(Guard::kEvictedClosed)) {
     connection->close(ReasonCode::session_taken_over, End::taken_over);  // [MQTT-3.1.4-3]
   }

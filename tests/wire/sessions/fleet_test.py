@@ -5,8 +5,8 @@ import sys
 from tests.bench.inboxes import used_mb
 from tests.wire.admin.ctl_test import ctl
 from tests.wire.harness import brokers, folder, main, memory
-from tools.testbed import Node, check, equal, fleet
-from tools.testbed.packets import puback, publish
+from tools.testbed import Client, Node, check, equal, fleet
+from tools.testbed.packets import connect, disconnect, puback, publish
 
 OWN = brokers(None)
 SESSIONS = 10_100  # above dispatch::FleetOptions::above
@@ -16,8 +16,7 @@ SOME = range(0, SESSIONS, 101)
 @OWN
 @memory(400)
 def test_a_payload_is_stored_rarely_and_survives():
-    """A retained publish and those behind it are released together, so holding the publisher does
-    not keep their order."""
+    """The publishes behind it keep their order."""
     news = os.urandom(4000)
     with folder() as place:
         node = Node(env={"node.data_dir": place + "/data"})
@@ -51,6 +50,20 @@ def test_the_limit_of_a_tenant_holds_over_all_slices():
             node.client().exchange(publish(fleet.TOPIC, "news", 1, 1), puback(1))
             reached = sum(len(fleet.queued(node, one)) for one in SOME)
             check(10 < reached < 40, f"{reached} of {len(SOME)}, and not about a quarter")
+
+
+@OWN
+@memory(400)
+def test_a_publisher_that_returns_at_once_leaves_no_will():
+    with Node() as node:
+        fleet.enrol([node.port], range(SESSIONS))
+        watcher = node.subscriber("end")
+        for _ in range(10):
+            client = Client(node.port)
+            client.ask(connect("c", will=("end", "will", 0, False, b"")))
+            client.send(publish(fleet.TOPIC, "news"), publish("end", "last words"), disconnect())
+            client.close()
+        equal({watcher.next().payload for _ in range(10)}, {b"last words"})
 
 
 if __name__ == "__main__":
