@@ -31,8 +31,6 @@ inline constexpr std::uint64_t kSnapshotGiveUpUs = 30'000'000;
 inline constexpr std::uint64_t kSnapshotIdleUs = 20'000'000;
 /// A leader holds its log for a follower that it has heard so recently.
 inline constexpr std::uint32_t kHoldLogTicks = 400;
-/// A leader that a quorum has followed so recently has not been replaced during a standstill.
-inline constexpr std::uint64_t kLeadsSurelyUs = 1'000'000;
 /// A disk is slow when its syncs have for so long been far slower than those of a quorum of the
 /// others (kv/range/slow_disk.h). Without further writes that is forgotten.
 inline constexpr std::uint32_t kSlowDiskTicks = 100;

@@ -46,7 +46,7 @@ namespace skald::broker {
   X(241, EvictedAgain, "an eviction that was lost is repeated", "I6")                             \
   X(242, EndedUnheard, "what comes late from an ended liveness epoch is not handed out", "I2")    \
   X(243, KnownAgain, "a QoS 2 publish or a will that comes again by another node is known", "I2") \
-  X(244, OldStays, "a leader that stood still passes no old QoS 0 messages on", "I3")             \
+  X(244, OldStays, "QoS 0 of a former leader does not follow that of a later one", "I3")          \
   X(245, WillLeased, "a node without a serve lease publishes no will", "I8")                      \
   X(246, EndedNotRefused, "what an ended liveness epoch could not retain is published again",     \
     "I4")                                                                                         \

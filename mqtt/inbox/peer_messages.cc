@@ -129,6 +129,8 @@ struct PutMessage {
       put_ids(out, deliver.subscription_ids);
       put_bool(out, deliver.is_fed);
       mqtt::put_publication(out, *deliver.publication);
+      put_varint(out, deliver.leader.range);
+      put_varint(out, deliver.leader.term);
     });
     put_all(out, one.evictions, [this](const Evict& evict) {
       put_owner(out, evict.owner);
@@ -210,6 +212,7 @@ struct ReadMessage {
       deliver.subscription_ids = read_ids(reader);
       deliver.is_fed = read_bool(reader);
       deliver.publication = mqtt::read_publication(reader);
+      deliver.leader = {reader.varint(), reader.varint()};
     });
     read_all(reader, one.evictions, [this](Evict& evict) {
       evict.owner = read_owner(reader);

@@ -320,6 +320,10 @@ struct Reply {
 /// Leader only: a message was queued for a session that is online. Lost ones are fetched, as soon
 /// as the session hears of a later one (Deliver or Waiting).
 struct Deliver {
+  struct Leader {
+    std::uint64_t range = 0;
+    std::uint64_t term = 0;
+  };
   Owner owner;
   Incarnation incarnation = 0;
   Seq seq = 0;  // 0: QoS 0, which is not queued
@@ -328,6 +332,7 @@ struct Deliver {
   bool retain = false;
   std::vector<std::uint32_t> subscription_ids;
   bool is_fed = false;  // Insert::retained_feed
+  Leader leader{};      // who sends it; only with QoS 0, which has no seq that would give its order
 };
 
 /// Leader only: a newer connection wants the session, or has taken it by force (0x8E). Answered to

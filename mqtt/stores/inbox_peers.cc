@@ -92,7 +92,6 @@ void InboxPeers::pass_on(const broker::PassOn& pass) {
 
 void InboxPeers::pass_on_here(const inbox::Unlogged& item) {
   range::Range* range = placement_.led_here(inbox::inbox_prefix(item.target.name));
-  if (range == nullptr || !may_pass_on(*range, service_.node().now_us())) return;
   stores::pass_on(item, range, service_.epoch(), out_);
 }
 

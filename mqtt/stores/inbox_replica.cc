@@ -25,15 +25,11 @@ std::optional<std::string> value_of(const std::string& key, const range::Range& 
   return value ? std::move(*value) : std::nullopt;
 }
 
-}  // namespace
-
-bool may_pass_on(const range::Range& range, std::uint64_t now_us) {
-  if (!SKALD_GUARD(broker::Guard::kOldStays)) return true;
-  if (!range.leads_up_to_date()) return false;
-  const std::optional<std::uint64_t> anchor_us = range.raft().lease_anchor();
-  return range.raft().config().voters.size() < 2 || !anchor_us ||
-         now_us < *anchor_us + timing::kLeadsSurelyUs;
+inbox::Deliver::Leader as_leader(const range::Range& range) {
+  return {range.descriptor().id.value, range.raft().term()};
 }
+
+}  // namespace
 
 void InboxReplica::applied() {
   inbox::StateMachine& machine = inbox_of(range());
@@ -218,7 +214,8 @@ void InboxReplica::effect(std::string_view ticket) {
   const LivenessEpoch epoch = service_.epoch();
   for (inbox::Effect& effect : static_cast<inbox::Machine&>(range().machine()).take(ticket)) {
     if (auto* deliver = std::get_if<inbox::Deliver>(&effect)) {
-      if (deliver->seq == 0 && !may_pass_on(range(), service_.node().now_us())) continue;
+      if (deliver->seq == 0 && !range().leads_up_to_date()) continue;
+      if (deliver->seq == 0) deliver->leader = as_leader(range());
       const inbox::Owner owner = deliver->owner;
       out_.address(owner, epoch, [&](auto& to) { to.deliveries.push_back(std::move(*deliver)); });
     } else if (auto* evict = std::get_if<inbox::Evict>(&effect)) {
@@ -287,7 +284,8 @@ void pass_on(const inbox::Unlogged& item, range::Range* range, LivenessEpoch epo
                              .publication = item.publication,
                              .qos = codec::QoS::at_most_once,
                              .retain = item.target.retain,
-                             .subscription_ids = item.target.subscription_ids});
+                             .subscription_ids = item.target.subscription_ids,
+                             .leader = as_leader(*range)});
   });
 }
 

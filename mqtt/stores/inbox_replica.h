@@ -110,9 +110,6 @@ class InboxReplica final : public host::Replica {
 broker::SessionStateFound find_state(const broker::SessionStateWanted& wanted, range::Range* range);
 broker::MessagesFetched fetch_messages(const broker::FetchMessages& wanted, range::Range* range,
                                        store::DataStore& data);
-/// Whether QoS 0 messages for sessions of the range may leave now. False: the process may have
-/// stood still, and another leader has passed later ones on, behind which these would come.
-bool may_pass_on(const range::Range& range, std::uint64_t now_us);
 /// A QoS 0 message goes to the loop that has the session, and not into the log.
 void pass_on(const inbox::Unlogged& item, range::Range* range, LivenessEpoch epoch,
              InboxReplica::Out& out);

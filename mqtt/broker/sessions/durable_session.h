@@ -37,6 +37,7 @@ struct SubscriptionChange {
 struct DurableSession {
   std::string user;  // whose it is; empty: anonymous
   inbox::Incarnation birth = 0;
+  inbox::Deliver::Leader leader;  // who sent the last message of QoS 0
   session::Stuck stuck;           // what earlier connections ended behind
   bool asks_why_stalled = false;  // the next answer of the store is for StalledClients
   /// Changes of one filter that wait for the first, which is under way: an inbox and its route do

@@ -67,6 +67,14 @@ void PersistentSessions::heard_of(const inbox::Waiting& waiting) {
 
 void PersistentSessions::deliver_unlogged(Session& session, const inbox::Deliver& delivery) {
   mqtt::PublicationView publication = mqtt::PublicationView::of(delivery.publication);
+  inbox::Deliver::Leader& last = Connection::of(session).durable->leader;
+  if (delivery.leader.range == last.range && delivery.leader.term < last.term &&
+      SKALD_GUARD(Guard::kOldStays)) {  // [MQTT-4.6.0-5]
+    ++loop_.stats.of(session.tenant()).traffic.dropped_qos0_slow;
+    return loop_.tell_tracer(trace::What::dropped, session.tenant(), *delivery.publication,
+                             session.client_id(), "QoS 0, and later messages have overtaken it");
+  }
+  last = delivery.leader;
   forms_.reset(publication, loop_.now_ms);
   session.deliver(forms_, {.granted = codec::QoS::at_most_once,
                            .retain = delivery.retain,
