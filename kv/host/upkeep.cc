@@ -11,6 +11,9 @@ namespace {
 
 /// Less is not worth a flush in a quiet moment.
 constexpr std::size_t kFlushQuietBytes = 64 << 10;
+/// A modest load is flushed at one part in this many of the bytes. Log and memtables leave holes
+/// between the sessions and routes that were made meanwhile, and these stay with the process.
+constexpr std::size_t kModestShare = 8;
 /// After this many erased keys a compaction frees much space: under load, and in a quiet moment. A
 /// quiet one must also not rewrite much more than was written since the last.
 constexpr std::uint64_t kCompactAfterErased = 200'000;
@@ -108,7 +111,8 @@ bool Upkeep::is_quiet(std::uint64_t now_ms) const {
 }
 
 void Upkeep::tick(std::uint64_t now_ms, bool disk_is_full) {
-  const bool much = unflushed_bytes_ >= flush_bytes_;
+  const bool is_modest = now_ms - flushed_ms_ >= timing::kQuietMs;
+  const bool much = unflushed_bytes_ >= flush_bytes_ / (is_modest ? kModestShare : 1);
   const bool long_ago = unflushed_bytes_ > 0 && now_ms - flushed_ms_ >= timing::kFlushAfterMs;
   const bool now_is_good =
       unflushed_bytes_ >= kFlushQuietBytes && (is_quiet(now_ms) || disk_is_full);
