@@ -22,7 +22,10 @@ namespace skald::balancers {
   X(443, SlowDiskLeadsNothing, "a node with a slow disk hands its ranges over", "P8")           \
   X(444, SeatsAwaited, "a node is ready when it has its seats", "readiness")                    \
   X(445, CopiesAwaited, "a node is ready when its copies have caught up", "readiness")          \
-  X(446, ReplacedRemoved, "the id that a node had before it lost its disk is removed", "left over")
+  X(446, ReplacedRemoved, "the id that a node had before it lost its disk is removed",          \
+    "left over")                                                                                \
+  X(447, ThirdAwaited, "a third node is not ready while ranges have one voter", "readiness")    \
+  X(448, SeatedAnew, "a node that begins anew gets the seats of dead voters", "replacement")
 
 SKALD_MAKE_GUARDS(SKALD_BALANCER_GUARDS)
 

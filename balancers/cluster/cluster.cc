@@ -140,6 +140,13 @@ void Cluster::settle() {
   introduce();
 }
 
+void Cluster::serve(bool serves) {
+  serves_ = serves;
+  if (serves || !SKALD_GUARD(Guard::kSeatedAnew)) return;
+  status_.has_its_seats = false;
+  gossip_.set(kSeatedKey, "no");
+}
+
 /// To members, too, each time: a node that has missed it would not listen to this one's gossip.
 void Cluster::introduce() {
   introduced_us_ = environment_.now_us();
@@ -151,7 +158,6 @@ void Cluster::introduce() {
 
 void Cluster::on_peer(NodeId node, bool connected) {
   peers_.set_connected(node, connected);
-  connected ? void(connected_us_[node] = environment_.now_us()) : void(connected_us_.erase(node));
   has_news_ |= connected;
   ready_.registry_changed |= !connected;
   if (!connected && removals_.has(node)) part_from_removed();  // before it calls again
@@ -244,6 +250,10 @@ std::string Cluster::lacks_for_seats() const {
       }
     }
   }
+  if (awaits_a_third() && SKALD_GUARD(Guard::kThirdAwaited)) {
+    return "this node serves; it is ready when three nodes can vote. Start the silent node, or "
+           "`remove` it if it is gone for good";
+  }
   if (!SKALD_GUARD(Guard::kCopiesAwaited)) return {};
   if (!landscapes_.has_caught_up(self_.node)) {
     return "this node serves; it is ready when its copies have caught up";
@@ -251,6 +261,21 @@ std::string Cluster::lacks_for_seats() const {
   // Without a quorum there is no plan, and so no seat in it.
   if (hears_quorums()) return {};
   return "this node serves; it is ready when it hears a quorum of each range";
+}
+
+/// A range goes from one voter to three in a single step, so a silent node keeps this one from its
+/// seat. An operator who saw it ready would stop the only voter.
+bool Cluster::awaits_a_third() const {
+  const auto staying = std::ranges::count(stores_seen(StoreKind::dist), false, &StoreSeen::leaves);
+  return staying >= 3 && std::ranges::any_of(kStoreKinds, [this](StoreKind store) {
+           const bool grows = controls_.options(store).voter_count != 1 &&
+                              controls_.is_on(std::string(store_name(store)) + ".replica_cnt");
+           return grows &&
+                  std::ranges::any_of(landscapes_.ranges(store), [this](const auto& range) {
+                    const auto voters = balancers::standing_of(range.second).voters;
+                    return voters.size() == 1 && !voters.contains(store_of(self_.node));
+                  });
+         });
 }
 
 bool Cluster::inboxes_have_leaders() const {
@@ -282,7 +307,7 @@ std::int64_t Cluster::margin(NodeId without) const {
     // Gossip may still have the entries of the node's previous process.
     const bool has_just_come =
         node != self_.node &&
-        environment_.now_us() - connected_us_.at(node) < 2 * timing::kGossipRoundUs;
+        environment_.now_us() - peers_.connected_us(node) < 2 * timing::kGossipRoundUs;
     return node == without || starts(node) || cannot_write || has_just_come;
   });
   return margin_of(landscapes_, able);
@@ -345,7 +370,7 @@ std::vector<StoreSeen> Cluster::stores_seen(StoreKind of) const {
   for (const auto& [store, silent] : silent_us) {
     const NodeId node = node_of(store);
     const gossip::Entry* holds = gossip_.registry().find(node, holds_key(of));
-    const bool has_successor = !peers_.is_heard(node) && peers_.successor_of(node);
+    const bool has_successor = peers_.successor_of(node) != NodeId{};
     // Nobody waits for a dead node whose address another one has: its seats are the first to go.
     stores.push_back(
         {.store = store,
@@ -527,8 +552,19 @@ void Cluster::remove_replaced() {
     const NodeId next = peers_.successor_of(member.node);
     if (!next || peers_.find(next).name != member.name || removals_.has(member.node)) continue;
     const bool is_seated = gossip_.registry().find(next, kSeatedKey) != nullptr && !starts(next);
-    if (is_seated && gossip_.members().is_dead(member.node, environment_.now_us()) &&
-        margin() >= 0 && SKALD_GUARD(Guard::kReplacedRemoved)) {
+    // In a cluster of two, the successor takes the old id for a third node, and waits for it.
+    const bool is_awaited =
+        peers_.members_heard().size() == 1 &&
+        std::ranges::all_of(landscapes_.ranges(StoreKind::dist), [](const auto& range) {
+          return balancers::standing_of(range.second).voters.size() == 1;
+        });
+    // Gossip also calls a node dead that has only just joined.
+    const std::uint64_t now_us = environment_.now_us();
+    const bool is_dead =
+        gossip_.members().is_dead(member.node, now_us) &&
+        now_us - std::max(started_us_, peers_.introduced_us(member.node)) >= timing::kDeadUs;
+    if ((is_seated || is_awaited) && is_dead && margin() >= 0 &&
+        SKALD_GUARD(Guard::kReplacedRemoved)) {
       learn_removals({member});
     }
   }

@@ -51,7 +51,8 @@ class Cluster {
   void decide(const balancers::BootstrapPlan& plan);
   /// The data directory names the cluster. Until then a crash could undo it, so others do not hear.
   void settle();
-  void serve(bool serves = true) { serves_ = serves; }
+  /// False: its liveness epoch has ended. It may have lost seats, so it waits for them again.
+  void serve(bool serves = true);
   Landscapes& landscapes() { return landscapes_; }
 
   // -- other nodes
@@ -87,6 +88,7 @@ class Cluster {
   std::string missing() const;
   bool ranges_have_voters() const;
   std::string lacks_for_seats() const;
+  bool awaits_a_third() const;
   bool inboxes_have_leaders() const;
   bool hears_quorums() const;
   bool starts(NodeId node) const;
@@ -120,7 +122,6 @@ class Cluster {
   std::string waits_for_;
   std::set<std::string> conflicts_;  // that were logged
   bool is_settled_ = false;
-  std::map<NodeId, std::uint64_t> connected_us_;  // of nodes that are connected: since when
   bool serves_ = false;
   bool has_slow_disk_ = false;  // as logged
   bool is_spared_ = true;       // by ReplicaCnt, if it declines inbox replicas

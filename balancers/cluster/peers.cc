@@ -9,6 +9,7 @@ namespace skald::cluster {
 
 void Peers::set_connected(NodeId node, bool connected) {
   connected ? void(connected_.insert(node)) : void(connected_.erase(node));
+  connected ? void(connected_us_[node] = environment_.now_us()) : void(connected_us_.erase(node));
 }
 
 bool Peers::hear(const Introduction& says) {
@@ -67,9 +68,17 @@ NodeId Peers::successor_of(NodeId node) const {
   const auto known = std::ranges::find(members_, node, &KnownNode::node);
   if (known == members_.end()) return {};
   for (const NodeId other : members_heard()) {
-    if (other != node && peers_.at(other).says.endpoint == known->endpoint) return other;
+    if (other == node || peers_.at(other).says.endpoint != known->endpoint) continue;
+    // A node that died without a word counts as heard for a second more. Either may be that one.
+    const std::uint64_t sign_us = is_heard(node) ? connected_us(other) : introduced_us(other);
+    if (introduced_us(node) < sign_us) return other;
   }
   return {};
+}
+
+std::uint64_t Peers::introduced_us(NodeId node) const {
+  const auto peer = peers_.find(node);
+  return peer == peers_.end() ? 0 : peer->second.heard_us;
 }
 
 bool Peers::is_heard_at(const std::string& endpoint) const {

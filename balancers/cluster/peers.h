@@ -39,13 +39,17 @@ class Peers {
   /// Also those from before this start, until an operator removes them.
   const std::vector<KnownNode>& members() const { return members_; }
   const std::set<NodeId>& connected() const { return connected_; }
+  /// Since when. Requires: the node is connected.
+  std::uint64_t connected_us(NodeId node) const { return connected_us_.at(node); }
+  /// When it last introduced itself; 0: not since this start.
+  std::uint64_t introduced_us(NodeId node) const;
   bool is_heard(NodeId node) const;
   /// It has introduced itself as a node of this cluster.
   bool is_member(NodeId node) const;
   gossip::Nodes members_heard() const;
   /// Name and address are empty if the node is unknown.
   KnownNode find(NodeId node) const;
-  /// Another member that is heard at the address of `node`; 0: there is none.
+  /// Another member that has come to the address of `node` after it; 0: there is none.
   NodeId successor_of(NodeId node) const;
   bool is_heard_at(const std::string& endpoint) const;
 
@@ -54,6 +58,7 @@ class Peers {
   std::map<NodeId, Peer> peers_;
   std::vector<KnownNode> members_;
   std::set<NodeId> connected_;
+  std::map<NodeId, std::uint64_t> connected_us_;
   const Environment& environment_;
   Ready& ready_;
 };

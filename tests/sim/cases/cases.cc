@@ -90,6 +90,8 @@ constexpr ScriptedCase kWithClients[] = {
     SKALD_CASE(a_voter_that_is_away_for_some_seconds_keeps_its_seat, 440),
     SKALD_CASE(a_replica_whose_members_are_all_gone_is_removed, 441),
     SKALD_CASE(four_nodes_keep_three_voters_when_one_is_replaced, 442),
+    SKALD_CASE(a_third_node_is_not_ready_while_the_second_is_silent, 447),
+    SKALD_CASE(a_node_that_lost_its_seats_in_a_silence_gets_those_of_a_dead_one, 448),
     SKALD_CASE(a_node_on_an_old_copy_of_its_directory_is_never_heard, 461),
     SKALD_CASE(a_node_on_an_old_copy_of_its_directory_is_never_heard, 462),
     SKALD_CASE(a_broken_link_kills_no_node, 463),

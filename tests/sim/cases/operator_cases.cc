@@ -153,15 +153,39 @@ Violation a_new_node_at_the_address_of_a_dead_one_gets_its_seats() {
 
 /// 442: for some seconds there seem to be five nodes, which would call for five voters.
 Violation four_nodes_keep_three_voters_when_one_is_replaced() {
-  for (const std::size_t number : {1U, 2U, 3U, 4U}) {  // a voter of some ranges, and not of others
+  for (const Machine number : {1U, 2U, 3U, 4U}) {  // a voter of some ranges, and not of others
     Site site(4);
-    site.by.kill(site[number]);
-    site.pass(timing::kHeardUs);
+    site.pass(number * timing::kBalanceUs / 4);
+    site.cut_off(number, true);  // it dies without a word
     site.by.replace(site[number], true);
-    site.by.await_balance(20 * kSecond);
-    if (!site.by.violation().none()) return site.by.violation();
+    for (int i = 0; i < 100; ++i, site.pass(100 * kMillisecond)) {
+      if (dist_voters(site[number % 4 + 1]).size() > 3) return {"replacement", "five voters"};
+    }
+    if (Violation found = site.in_balance(); !found.none()) return found;
   }
   return {};
+}
+
+/// 447
+Violation a_third_node_is_not_ready_while_the_second_is_silent() {
+  Site site(2);
+  site.by.await_ready(site.by.replace(site[2], true));  // that is no third one
+  site.by.kill(site[3]);
+  MqttNode& third = site.by.add();
+  site.pass(2 * timing::kWaitForVotersUs);
+  if (third.is_ready()) return {"readiness", "a node is ready, and has no copy of any session"};
+  site.by.start(site[3]);
+  return site.in_balance();
+}
+
+/// 448: the replacement cannot know which of two silent nodes is lost.
+Violation a_node_that_lost_its_seats_in_a_silence_gets_those_of_a_dead_one() {
+  Site site(5);
+  site[4].pause(20 * kSecond);
+  site.pass(3 * kSecond);
+  site.by.replace(site[5], false);
+  site.pass(20 * kSecond);
+  return site.in_balance();
 }
 
 /// 440

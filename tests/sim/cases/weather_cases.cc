@@ -154,7 +154,7 @@ Violation retained_values_never_go_backwards() {
 
 /// 259: the reader's node cannot reach its inbox for a moment, at any step of a SUBSCRIBE.
 Violation a_fed_message_is_not_queued_behind_a_newer_one() {
-  for (Micros delay = 0; delay < 24 * kMillisecond; delay += 2 * kMillisecond) {
+  for (Micros delay = 0; delay < 24 * kMillisecond; delay += 500) {
     broker::World world(kThree);
     const auto leader = static_cast<Machine>(world.node.leader_of_retain().value);
     const std::string name = "r";
