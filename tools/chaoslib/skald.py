@@ -136,7 +136,7 @@ def prepare(args, folder):
         [args.skald, "passwd", TENANT, "--memory", "64", "--passes", "1", "--stdin"],
         input="sesame\n", stdout=subprocess.PIPE, check=True, universal_newlines=True).stdout
     args.login = TENANT + ":sesame"
-    args.checker_option.append("--strict" if args.nodes == 1 else "--weak-transients")
+    args.checker_option += ["--strict"] if args.nodes == 1 else ["--weak-transients", "--one-copy"]
     peers = free_ports(args.nodes, args.port and args.port + args.nodes)
     hosts = [Links.HOSTS[number] if args.has_links else args.host for number in range(args.nodes)]
     seeds = ["%s:%d" % one for one in zip(hosts, peers)][:1 if args.growth else None]

@@ -42,9 +42,11 @@ struct Options {
   /// A member of a group whose session ends may take any messages with it (in Skald: only one
   /// window of QoS 2).
   bool weak_groups = false;
-  /// Also checks Skald's promises beyond MQTT: messages of one publisher on one topic keep their
-  /// order also when their QoS differs, and overlapping subscriptions of a session get one copy.
+  /// Also checks Skald's promise beyond MQTT: messages of one publisher on one topic keep their
+  /// order also when their QoS differs.
   bool strict = false;
+  /// Overlapping subscriptions of a session get one copy. `strict` includes it.
+  bool one_copy = false;
   /// Transient sessions may outlive the node of a publisher. P1 and P5 of docs/design.md name this
   /// exception: a message that was acked during a silence may be lost with that node.
   bool weak_transients = false;

@@ -28,6 +28,7 @@ constexpr const char* kUsage =
     "  --weak-transients      clients with expiry 0 may suffer when several nodes fail at once\n"
     "  --silence FROM-UNTIL   nodes lost each other, in us of the history; may be repeated\n"
     "  --strict               one order for all QoS, one copy for overlapping subscriptions\n"
+    "  --one-copy             only the latter\n"
     "  --search-steps N       (20000000) of the linearizability search, per topic\n"
     "  --details N            (10) violations shown per invariant\n";
 
@@ -65,6 +66,8 @@ Result<CommandLine> parse(const std::vector<std::string>& args) {
       out.options.weak_wills = true;
     } else if (arg == "--weak-transients") {
       out.options.weak_transients = true;
+    } else if (arg == "--one-copy") {
+      out.options.one_copy = true;
     } else if (arg == "--strict") {
       out.options.strict = true;
     } else if (arg.starts_with("--")) {

@@ -50,7 +50,7 @@ std::uint32_t copies(const Model& model, std::uint32_t topic, std::uint32_t sess
     if (model.subscriptions_of(f, session).empty()) continue;
     ++(model.filters[f].group.empty() ? own : shared);
   }
-  if (model.options.strict) own = std::min(own, 1U);
+  if (model.options.strict || model.options.one_copy) own = std::min(own, 1U);
   return std::max(own + shared, 1U);
 }
 
@@ -135,7 +135,12 @@ class Order {
     const std::uint32_t session = model_.session_of(e.connection);
     if (only_shared(model_, m.topic, session)) return;
     const bool by_another_node = m.sends > 1 && is_loose(e, m);
-    if (by_another_node || may_be_late(e, m)) {
+    // Principle 3: a node that stops may lose the first copy if that goes past the log.
+    const bool may_be_second =
+        m.sends > 1 && i > m.last_sent && e.qos() == 0 &&
+        model_.history.connections[e.connection].expiry_s > 0 &&
+        model_.killed_between(model_.time(m.first), model_.time(m.last_sent));
+    if (by_another_node || may_be_second || may_be_late(e, m)) {
       report_.excuse(Invariant::kOrder);
       return;
     }

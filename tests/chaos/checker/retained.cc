@@ -99,11 +99,25 @@ class Registers {
   void value(const Read& read, const Write& newest) {
     const auto it = end_of_.find(read.message);
     if (it == end_of_.end() || newest.invoke <= it->second) return;
+    if (may_land_behind(model_.messages[read.message], newest))
+      return report_.excuse(Invariant::kRetained);
     if (newest.empty) {
       report(Invariant::kNoGhost, "a retained message is back after its clear", newest, read);
     } else {
       report(Invariant::kRetained, "an old retained message", newest, read);
     }
+  }
+
+  /// Principle 1: the unanswered first try of a QoS 1 publish may be done when its node is heard
+  /// again, as search() knows, too. It never replaces a later write of its own client.
+  bool may_land_behind(const Message& m, const Write& newest) const {
+    const auto session = [this](const Message& of) {
+      return model_.session_of(model_.event(of.first).connection);
+    };
+    const std::uint64_t sent = model_.time(m.first);
+    return m.qos == 1 && m.sends > 1 && newest.invoke < sent + kUndecided &&
+           model_.was_silent(sent, model_.time(m.last_sent)) &&
+           session(m) != session(model_.messages[newest.message]);
   }
 
   std::uint64_t broken() const {

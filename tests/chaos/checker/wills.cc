@@ -8,6 +8,7 @@ namespace skald::checker {
 namespace {
 
 constexpr std::uint8_t kShuttingDown = 0x8B;
+constexpr std::uint8_t kUseAnotherServer = 0x9C;
 
 enum class Expect : std::uint8_t { kMust, kMay, kMustNot };
 
@@ -111,6 +112,11 @@ class Wills {
     if ((killed && stopped(died)) || began_during_stop(c)) v.expect = Expect::kMay;
     // A node that stops, or begins anew, leaves the client time to come back.
     if (info.close != kNone && model_.event(info.close).reason == kShuttingDown) {
+      v.expect = Expect::kMay;
+    }
+    // So does a drain. If the client stays away, the will is owed.
+    if (info.close != kNone && model_.event(info.close).reason == kUseAnotherServer &&
+        next != kForever) {
       v.expect = Expect::kMay;
     }
     if (delay > 0) returned(index, v, delay, low);

@@ -58,6 +58,13 @@ void remove(Operator& by, MqttNode& node, bool is_down) {
   by.await("removal", [&] { return node.serves() ? "a removed node goes on serving" : ""; });
   node.is_retired = true;
   by.await_balance();
+  // Until a removal has spread, the node may begin to serve, and leaves when its ranges have moved.
+  const auto knows = [&node](MqttNode* other) {
+    return std::ranges::count(other->directory().removed, node.id(), &landscape::KnownNode::node) >
+           0;
+  };
+  by.await("removal",
+           [&] { return std::ranges::all_of(by.members(), knows) ? "" : "it does not spread"; });
   by.start(node);
   by.pass(3 * kSecond);
   if (node.serves()) by.fail({"removal", "a removed node serves again"});

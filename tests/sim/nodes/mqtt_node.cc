@@ -263,6 +263,7 @@ void MqttNode::begin_epoch(EpochNumber number) {
 }
 
 void MqttNode::serve() {
+  served_.push_back(epoch_.number);
   const std::uint64_t seed = random_.next();
   // For every other node, a few persistent sessions are a fleet.
   const auto fleet =
@@ -433,7 +434,10 @@ void MqttNode::gather_ended(std::map<NodeId, EpochNumber>& newest) const {
   for (const auto& store : stores_) {
     for (const range::Range* range : store->ranges()) {
       for (const auto& [node, number] : range->applier().channels().ended()) {
-        newest[node] = std::max(newest[node], number);
+        // A node that starts ends all numbers below its new one, also those that it never had.
+        for (const EpochNumber served : cluster_.node(node).served_) {
+          if (served <= number) newest[node] = std::max(newest[node], served);
+        }
       }
     }
   }

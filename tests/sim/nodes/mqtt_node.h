@@ -286,6 +286,7 @@ class MqttNode final : private broker::Shared {
   bool up_ = false;
   bool serves_ = false;
   LivenessEpoch epoch_;
+  std::vector<EpochNumber> served_;  // all epochs in which it has served, also in earlier processes
 
   // Of the process:
   std::unique_ptr<Control> control_;

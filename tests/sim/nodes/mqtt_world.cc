@@ -239,6 +239,7 @@ class MqttWorld {
     auto history = checker::parse_history(stage_.history.text());
     if (!history.ok()) return {"history", history.error().message};
     checker::Options options;
+    options.one_copy = true;
     options.silences = silences_;
     options.eps_us = !silences_.empty() ? kApart
                      : !alone() && options_.crashes + options_.kills + options_.changes.size() > 0
