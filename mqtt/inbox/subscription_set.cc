@@ -1,21 +1,38 @@
 #include "mqtt/inbox/subscription_set.h"
 
+#include <algorithm>
+#include <utility>
+
 #include "mqtt/inbox/pieces.h"
 
 namespace skald::inbox {
 namespace {
 
-void pack(std::string& out, const Subscription& one) {
-  put_options(out, one.options);
-  put_varint(out, std::uint64_t{one.id} << 1 | (one.feed_owed ? 1U : 0U));
-  put_be64(out, one.incarnation);
-}
+/// The entry before the next one, which is told by its difference from that (front coding).
+struct PackedEntry {
+  std::string filter;
+  Subscription subscription{};
 
-Subscription unpack(Reader& reader) {
-  const codec::SubscriptionOptions options = read_options(reader);
-  const std::uint64_t id = reader.varint();
-  return {options, static_cast<std::uint32_t>(id >> 1), reader.be64(), (id & 1) != 0};
-}
+  void write_next(std::string& out, std::string_view name, const Subscription& one) {
+    const std::size_t shared = std::ranges::mismatch(name, filter).in1 - name.begin();
+    put_varint(out, shared);
+    put_bytes(out, name.substr(shared));
+    put_options(out, one.options);
+    put_varint(out, std::uint64_t{one.id} << 1 | (one.feed_owed ? 1U : 0U));
+    put_varint(out, one.incarnation ^ subscription.incarnation);
+    filter = name;
+    subscription = one;
+  }
+
+  void read_next(Reader& reader) {
+    filter.resize(reader.varint());
+    filter.append(reader.bytes());
+    const codec::SubscriptionOptions options = read_options(reader);
+    const std::uint64_t id = reader.varint();
+    subscription = {options, static_cast<std::uint32_t>(id >> 1),
+                    reader.varint() ^ subscription.incarnation, (id & 1) != 0};
+  }
+};
 
 }  // namespace
 
@@ -34,9 +51,10 @@ void SubscriptionSet::for_each(
   if (tree() != nullptr) {
     for (const auto& [filter, one] : *tree()) visit(filter, one);
   }
+  PackedEntry entry;
   for (Reader reader(packed()); !reader.rest().empty();) {
-    const std::string_view filter = reader.bytes();
-    visit(filter, unpack(reader));
+    entry.read_next(reader);
+    visit(entry.filter, entry.subscription);
   }
 }
 
@@ -71,22 +89,16 @@ void SubscriptionSet::change(std::string_view filter, const Subscription* to) {
     if (to != nullptr) tree()->emplace(filter, *to);
     return;
   }
-  std::size_t before = 0;
-  std::string_view behind = packed();
-  for (Reader reader(behind); !behind.empty(); behind = reader.rest()) {
-    const int order = reader.bytes().compare(filter);
-    if (order > 0) break;
-    unpack(reader);
-    if (order < 0) before = packed().size() - reader.rest().size();
-  }
   std::string changed;
   changed.reserve(kPackedBytes);
-  changed.append(packed().substr(0, before));
-  if (to != nullptr) {
-    put_bytes(changed, filter);
-    pack(changed, *to);
-  }
-  all_ = PackedString(changed.append(behind));
+  PackedEntry last;
+  for_each([&](std::string_view other, const Subscription& one) {
+    if (to != nullptr && other >= filter)
+      last.write_next(changed, filter, *std::exchange(to, nullptr));
+    if (other != filter) last.write_next(changed, other, one);
+  });
+  if (to != nullptr) last.write_next(changed, filter, *to);
+  all_ = PackedString(changed);
 }
 
 }  // namespace skald::inbox

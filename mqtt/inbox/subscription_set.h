@@ -20,12 +20,13 @@ namespace skald::inbox {
 
 class SubscriptionSet {
  public:
-  static constexpr std::size_t kPackedBytes = 1000;
+  static constexpr std::size_t kPackedBytes = 400;
 
   std::size_t size() const;
   std::optional<Subscription> find(std::string_view filter) const;
   void put(std::string_view filter, const Subscription& one) { change(filter, &one); }
   void erase(std::string_view filter) { change(filter, nullptr); }
+  /// The filter is valid only during the call.
   void for_each(absl::FunctionRef<void(std::string_view, const Subscription&)> visit) const;
 
  private:

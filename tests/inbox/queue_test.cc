@@ -422,7 +422,7 @@ BOOST_AUTO_TEST_CASE(subscriptions_are_a_map_whether_packed_or_not) {
         [&all](std::string_view key, const Subscription& one) { all.emplace_back(key, one); });
     BOOST_REQUIRE(all == List(wanted.begin(), wanted.end()) && set.size() == all.size());
   }
-  BOOST_TEST(16 * set.size() > SubscriptionSet::kPackedBytes);
+  BOOST_TEST(6 * set.size() > SubscriptionSet::kPackedBytes);
 }
 
 BOOST_AUTO_TEST_SUITE_END()
