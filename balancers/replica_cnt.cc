@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <tuple>
 
 #include "balancers/guards.h"
 #include "kv/timing.h"
@@ -26,6 +27,7 @@ struct Picture {
   std::map<StoreId, std::uint64_t> silent_us;  ///< of every member and node
   std::set<StoreId> leaving;
   std::set<StoreId> starting{};
+  std::set<StoreId> replaced{};
 
   std::size_t nodes() const { return silent_us.size() - leaving.size(); }
   bool is_dead(StoreId store) const { return silent_us.at(store) != 0; }
@@ -62,7 +64,8 @@ std::set<StoreId> choose_voters(const Picture& picture, std::uint32_t wanted) {
   // Candidates may be too few. The voter that is silent for longest is the least likely to return.
   std::vector<StoreId> by_need(voters.begin(), voters.end());
   std::ranges::stable_sort(by_need, std::greater(), [&](StoreId voter) {
-    return std::pair(picture.leaving.contains(voter), picture.silent_us.at(voter));
+    return std::tuple(picture.leaving.contains(voter), picture.replaced.contains(voter),
+                      picture.silent_us.at(voter));
   });
   for (const StoreId voter : by_need) {
     const bool leaves = picture.leaving.contains(voter);
@@ -77,7 +80,7 @@ std::set<StoreId> choose_voters(const Picture& picture, std::uint32_t wanted) {
                                                                             : timing::kToNewCopyUs;
     const bool may_return = picture.silent_us.at(voter) < patience_us &&
                             (!picture.is_dead(voter) || SKALD_GUARD(Guard::kDeadAwaited));
-    if (!leaves && may_return) continue;
+    if (!leaves && !picture.replaced.contains(voter) && may_return) continue;
     voters.erase(voter);
     voters.insert(*candidate++);
   }
@@ -168,6 +171,7 @@ std::optional<range::ChangeReplicas> replica_cnt(const range::Descriptor& range,
   for (const StoreSeen& seen : stores) {
     picture.silent_us[seen.store] = seen.silent_us;
     if (seen.starts && SKALD_GUARD(Guard::kSuccessorSeated)) picture.starting.insert(seen.store);
+    if (seen.is_replaced && seen.silent_us != 0) picture.replaced.insert(seen.store);
     if (seen.leaves) picture.leaving.insert(seen.store);
   }
   spare_those_that_decline(picture, stores, wanted);

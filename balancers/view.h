@@ -34,6 +34,8 @@ struct StoreSeen {
   bool starts = false;
   /// It is not heard, but not dead yet (SWIM 4.2): it keeps its seats, and gets no new ones.
   bool is_suspect = false;
+  /// Another node has its address. Once it is dead, nobody waits for it: its seats go first.
+  bool is_replaced = false;
 };
 
 struct View {

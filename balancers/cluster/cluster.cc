@@ -252,7 +252,7 @@ std::string Cluster::lacks_for_seats() const {
   }
   if (awaits_a_third() && SKALD_GUARD(Guard::kThirdAwaited)) {
     return "this node serves; it is ready when three nodes can vote. Start the silent node, or "
-           "`remove` it if it is gone for good";
+           "`remove` it if it is gone for good; `skald ctl nodes` on the oldest node names it";
   }
   if (!SKALD_GUARD(Guard::kCopiesAwaited)) return {};
   if (!landscapes_.has_caught_up(self_.node)) {
@@ -266,7 +266,11 @@ std::string Cluster::lacks_for_seats() const {
 /// A range goes from one voter to three in a single step, so a silent node keeps this one from its
 /// seat. An operator who saw it ready would stop the only voter.
 bool Cluster::awaits_a_third() const {
-  const auto staying = std::ranges::count(stores_seen(StoreKind::dist), false, &StoreSeen::leaves);
+  const auto staying =
+      std::ranges::count_if(stores_seen(StoreKind::dist), [this](const StoreSeen& seen) {
+        return !seen.leaves &&
+               (seen.silent_us == 0 || landscapes_.may_have_replicas(node_of(seen.store)));
+      });
   return staying >= 3 && std::ranges::any_of(kStoreKinds, [this](StoreKind store) {
            const bool grows = controls_.options(store).voter_count != 1 &&
                               controls_.is_on(std::string(store_name(store)) + ".replica_cnt");
@@ -371,16 +375,16 @@ std::vector<StoreSeen> Cluster::stores_seen(StoreKind of) const {
     const NodeId node = node_of(store);
     const gossip::Entry* holds = gossip_.registry().find(node, holds_key(of));
     const bool has_successor = peers_.successor_of(node) != NodeId{};
-    // Nobody waits for a dead node whose address another one has: its seats are the first to go.
     stores.push_back(
         {.store = store,
-         .silent_us = silent != 0 && has_successor ? silent + timing::kToNewCopyUs : silent,
+         .silent_us = silent,
          .leaves = removals_.has(node),
          .drains = controls_.drain_rate(node) ||
                    (landscapes_.has_slow_disk(node) && SKALD_GUARD(Guard::kSlowDiskLeadsNothing)),
          .declines = holds != nullptr && holds->value == "no",
          .starts = starts(node),
-         .is_suspect = silent == 0 && (has_successor || members.silent_us(node, now_us) != 0)});
+         .is_suspect = silent == 0 && (has_successor || members.silent_us(node, now_us) != 0),
+         .is_replaced = has_successor});
   }
   return stores;
 }

@@ -20,7 +20,9 @@ std::vector<std::string> why_not_ready(const State& state) {
   if (state.disk_full) why.emplace_back("the disk is full");
   if (state.is_drained()) why.emplace_back("an operator drains this node");
   if (state.readiness == Readiness::lacks_seats) {
-    why.emplace_back("this node waits for its seats and copies; `skald ctl ranges` shows them");
+    why.emplace_back(
+        "this node waits for its seats and copies; `skald ctl ranges` shows them, and the log "
+        "tells what is missing");
   } else if (state.readiness == Readiness::no_lease) {
     why.emplace_back("this node does not reach a majority of its cluster");
   } else if (state.readiness == Readiness::no_leaders) {
