@@ -17,7 +17,7 @@ namespace skald::gossip {
 
 /// The version of the messages between nodes. A release speaks its own and that of the last one.
 inline constexpr std::uint32_t kProtocol = 6;  // 6: deliveries of QoS 0 name their leader
-inline constexpr std::uint32_t kOldestProtocol = 5;
+inline constexpr std::uint32_t kOldestProtocol = 6;
 
 struct Hello {
   std::uint64_t cluster = 0;  ///< 0: not settled, it may still join any

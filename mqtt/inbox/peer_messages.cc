@@ -131,6 +131,7 @@ struct PutMessage {
       mqtt::put_publication(out, *deliver.publication);
       put_varint(out, deliver.leader.range);
       put_varint(out, deliver.leader.term);
+      put_varint(out, deliver.leader.boundary_ver);
     });
     put_all(out, one.evictions, [this](const Evict& evict) {
       put_owner(out, evict.owner);
@@ -212,7 +213,7 @@ struct ReadMessage {
       deliver.subscription_ids = read_ids(reader);
       deliver.is_fed = read_bool(reader);
       deliver.publication = mqtt::read_publication(reader);
-      deliver.leader = {reader.varint(), reader.varint()};
+      deliver.leader = {reader.varint(), reader.varint(), reader.varint()};
     });
     read_all(reader, one.evictions, [this](Evict& evict) {
       evict.owner = read_owner(reader);

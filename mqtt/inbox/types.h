@@ -323,6 +323,12 @@ struct Deliver {
   struct Leader {
     std::uint64_t range = 0;
     std::uint64_t term = 0;
+    std::uint64_t boundary_ver = 0;
+
+    /// Of one session, which only a split moves to another range.
+    bool is_before(const Leader& other) const {
+      return range == other.range ? term < other.term : boundary_ver < other.boundary_ver;
+    }
   };
   Owner owner;
   Incarnation incarnation = 0;

@@ -26,7 +26,7 @@ std::optional<std::string> value_of(const std::string& key, const range::Range& 
 }
 
 inbox::Deliver::Leader as_leader(const range::Range& range) {
-  return {range.descriptor().id.value, range.raft().term()};
+  return {range.descriptor().id.value, range.raft().term(), range.epoch().boundary_ver};
 }
 
 }  // namespace

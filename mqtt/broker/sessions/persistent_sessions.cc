@@ -68,8 +68,7 @@ void PersistentSessions::heard_of(const inbox::Waiting& waiting) {
 void PersistentSessions::deliver_unlogged(Session& session, const inbox::Deliver& delivery) {
   mqtt::PublicationView publication = mqtt::PublicationView::of(delivery.publication);
   inbox::Deliver::Leader& last = Connection::of(session).durable->leader;
-  if (delivery.leader.range == last.range && delivery.leader.term < last.term &&
-      SKALD_GUARD(Guard::kOldStays)) {  // [MQTT-4.6.0-5]
+  if (delivery.leader.is_before(last) && SKALD_GUARD(Guard::kOldStays)) {  // [MQTT-4.6.0-5]
     ++loop_.stats.of(session.tenant()).traffic.dropped_qos0_slow;
     return loop_.tell_tracer(trace::What::dropped, session.tenant(), *delivery.publication,
                              session.client_id(), "QoS 0, and later messages have overtaken it");
