@@ -220,6 +220,8 @@ struct PartWanted {
   std::size_t actor = 0;       // see admin::Gatherings
   std::shared_ptr<const admin::Question> what;
   std::string resume;  // as the answer before said
+  /// Inbox store -> first loop actor, which answers in its place.
+  std::optional<broker::AwaySession> away{};
 };
 struct PartSeen {
   std::uint64_t question = 0;

@@ -113,7 +113,7 @@ struct NodeState {
   LogStats log_stats;
   BridgeBoard bridges;
   BalancerBoard balancers;
-  Published<admin::NodeStats> stats;  // by the monitor, once a second
+  Published<std::vector<admin::NodeStats>> stats;  // by the monitor: the last hour, then now
   admin::SocketCounters ctl;
   net::Expiries expiries;  // of the certificates of listeners and cluster
   TenantUsage usage;

@@ -86,13 +86,13 @@ void set_tenant(TenantOptions& tenant, const Setting& setting, std::vector<std::
   if (const auto* flag = std::get_if<bool>(&setting.value); flag != nullptr && row->boolean) {
     value = *flag ? 1 : 0;
   } else if (const auto* number = std::get_if<std::int64_t>(&setting.value);
-             number && !row->boolean) {
+             number && !row->boolean && row->words.empty()) {
     value = *number;
+  } else if (const auto* word = std::get_if<std::string>(&setting.value)) {
+    value = row->value_of(*word);
   }
   if (!value || *value < row->min || *value > row->max) {
-    errors.push_back(must_be(setting, row->boolean ? "true or false"
-                                                   : "an integer from " + std::to_string(row->min) +
-                                                         " to " + std::to_string(row->max)));
+    errors.push_back(must_be(setting, row->allowed()));
     return;
   }
   tenant.settings.set(static_cast<TenantKey>(row - rows.begin()), *value);
@@ -186,7 +186,7 @@ std::string print_accounts(const Options& options) {
       const std::int64_t value = tenant.settings.get(static_cast<TenantKey>(i));
       if (value == plain.get(static_cast<TenantKey>(i))) continue;
       out.append(rows[i].name).append(" = ");
-      out.append(!rows[i].boolean ? std::to_string(value) : value != 0 ? "true" : "false");
+      out.append(rows[i].text_of(value));
       out.append("\n");
     }
   }
@@ -206,7 +206,7 @@ std::string account_reference() {
     out.append("| `").append(row.name).append("` |");
     for (const std::int64_t value : row.defaults) {
       out.append(" ");
-      out.append(!row.boolean ? std::to_string(value) : value != 0 ? "true" : "false").append(" |");
+      out.append(row.text_of(value)).append(" |");
     }
     out.append(row.standing == Standing::honoured ? " " : " accepted with a warning, no effect ");
     out.append("| ").append(row.meaning).append(" |\n");

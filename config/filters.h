@@ -7,6 +7,11 @@
 
 namespace skald::config {
 
+/// Presence is published below this (docs/presence.md). Only filters and rules that begin with it
+/// reach these topics, so `$SYS/#` stays the stats of one node.
+inline constexpr std::string_view kPresenceRoot = "$SYS/brokers/";
+constexpr bool names_presence(std::string_view text) { return text.starts_with(kPresenceRoot); }
+
 /// Empty: it is a topic filter.
 inline std::string filter_problem(const std::string& filter) {
   constexpr std::size_t kMaxFilterBytes = 65'535;

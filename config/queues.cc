@@ -12,7 +12,8 @@ namespace {
 
 std::string queue_filter_problem(const std::string& filter) {
   if (filter.size() > kMaxQueueFilterBytes) return "is too long";
-  if (filter.starts_with("$SYS")) return "cannot be under $SYS, whose values are never queued";
+  if (filter.starts_with("$SYS") && !names_presence(filter))
+    return "cannot be under $SYS, whose values are never queued, except under $SYS/brokers/";
   if (std::ranges::count(filter, '/') >= std::ptrdiff_t{kMaxTopicLevels})
     return "has too many levels";
   for (std::string_view rest = filter; !rest.empty();) {

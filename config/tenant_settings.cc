@@ -1,5 +1,7 @@
 #include "config/tenant_settings.h"
 
+#include <algorithm>
+
 namespace skald::config {
 namespace {
 
@@ -9,6 +11,7 @@ constexpr std::int64_t kMost = std::numeric_limits<std::int64_t>::max();
 constexpr std::int64_t kMost32 = std::numeric_limits<std::int32_t>::max();
 constexpr std::int64_t kPayload = 256 * 1024;
 constexpr std::int64_t kLargest = 268'435'455;
+constexpr std::string_view kPresenceWords[] = {"off", "events", "state"};
 
 // clang-format off
 constexpr TenantRow kRows[kTenantKeys] = {
@@ -80,6 +83,13 @@ constexpr TenantRow kRows[kTenantKeys] = {
    "QoS 0 messages never queue: they are written or dropped at once"},
   {"RetainMessageMatchLimit", false, 0, kMost32, {0, 0, 10}, kYes,
    "retained messages that a new subscription gets; 0 = all"},
+  {"presence", false, 0, 2, {}, kYes,
+   "\"events\": publish when a client comes or goes; \"state\": also retain who is online "
+   "([presence](presence.md))", kPresenceWords},
+  {"publisher_properties", true, 0, 1, {}, kYes,
+   "add the user properties `$clientid`, `$client_username` and `$timestamp` to each message"},
+  {"sparkplug", true, 0, 1, {}, kYes,
+   "retain a copy of each Sparkplug birth message under `$sparkplug/certificates/`"},
 
   {"TotalConnections", false, 0, kMost, {}, kYes,
    "connections; further clients wait 5 s for a place, then they are closed"},
@@ -135,6 +145,24 @@ constexpr TenantRow kRows[kTenantKeys] = {
 }  // namespace
 
 std::span<const TenantRow> tenant_rows() { return kRows; }
+
+std::string TenantRow::text_of(std::int64_t value) const {
+  if (!words.empty()) return '"' + std::string(words[static_cast<std::size_t>(value)]) + '"';
+  return !boolean ? std::to_string(value) : value != 0 ? "true" : "false";
+}
+
+std::int64_t TenantRow::value_of(std::string_view word) const {
+  const auto found = std::ranges::find(words, word);
+  return found == words.end() ? -1 : found - words.begin();
+}
+
+std::string TenantRow::allowed() const {
+  if (boolean) return "true or false";
+  if (words.empty()) return "an integer from " + text_of(min) + " to " + text_of(max);
+  std::string text = "one of";
+  for (std::int64_t value = min; value <= max; ++value) text.append(" ").append(text_of(value));
+  return text;
+}
 
 TenantSettings::TenantSettings(TenantProfile profile) : profile_(profile) {
   for (std::size_t i = 0; i < kTenantKeys; ++i) {

@@ -54,6 +54,10 @@ enum class TenantKey : std::uint8_t {
   session_inbox_size,
   qos0_drop_oldest,
   retain_message_match_limit,
+  // Settings that BifroMQ does not have.
+  presence,
+  publisher_properties,
+  sparkplug,
   // Totals of the tenant. 0: no limit.
   total_connections,
   total_session_memory_bytes,
@@ -80,13 +84,16 @@ enum class TenantKey : std::uint8_t {
   total_queues,
   total_queue_bytes,
 };
-inline constexpr std::size_t kTenantKeys = 61;
-inline constexpr std::size_t kTenantSettings = 38;
+inline constexpr std::size_t kTenantKeys = 64;
+inline constexpr std::size_t kTenantSettings = 41;
 inline constexpr std::size_t kTenantTotals = kTenantKeys - kTenantSettings;
 
 enum class TenantProfile : std::uint8_t { home, iot, bifromq };
 inline constexpr std::string_view kTenantProfiles[] = {"home", "iot", "bifromq"};
 inline constexpr std::size_t kTenantProfileCount = 3;
+
+/// The values of TenantKey::presence (docs/presence.md).
+enum class Presence : std::uint8_t { off, events, state };
 
 /// The effect of a setting in Skald.
 enum class Standing : std::uint8_t {
@@ -102,6 +109,14 @@ struct TenantRow {
   std::array<std::int64_t, kTenantProfileCount> defaults{};  // by profile
   Standing standing = Standing::honoured;
   std::string_view meaning;
+  std::span<const std::string_view> words{};  // that stand for the values from 0 on
+
+  /// As in a file.
+  std::string text_of(std::int64_t value) const;
+  /// The value of one of `words`; -1: it is none.
+  std::int64_t value_of(std::string_view word) const;
+  /// For errors: "true or false".
+  std::string allowed() const;
 };
 
 /// Row i describes the TenantKey i.

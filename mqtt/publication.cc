@@ -31,7 +31,7 @@ LivenessEpoch persistent_epoch(std::string_view tenant, std::string_view client_
   hash = fold(hash, client_id);
   hash = (hash ^ (hash >> 32)) * 0xd6e8feb86659fd93ULL;
   hash ^= hash >> 32;
-  return {NodeId{hash == 0 ? 1 : hash}, EpochNumber{0}};
+  return {NodeId{hash == 0 || hash == kPresenceEpoch.node.value ? 1 : hash}, EpochNumber{0}};
 }
 
 PublicationRef Publication::make(const PublicationInfo& info, std::string_view tenant,

@@ -35,6 +35,16 @@ inline Publisher persistent_publisher(std::string_view tenant, std::string_view 
   return {persistent_epoch(tenant, client_id), birth};
 }
 
+/// The publishers of presence: for each hash byte of client names, one of the events and one of the
+/// retained states. Each node sends their messages in order and without a gap, so a receiver drops
+/// all that is not above the last sequence that it has taken.
+inline constexpr LivenessEpoch kPresenceEpoch{NodeId{~std::uint64_t{0}}, EpochNumber{0}};
+inline constexpr std::size_t kPresencePublishers = 512;
+constexpr Publisher presence_publisher(std::uint8_t hash_byte, bool of_states) {
+  return {kPresenceEpoch, hash_byte + (of_states ? 256U : 0U)};
+}
+inline bool is_presence(const Publisher& publisher) { return publisher.epoch == kPresenceEpoch; }
+
 /// The data of a publication in addition to its bytes.
 struct PublicationInfo {
   Publisher publisher;

@@ -9,6 +9,7 @@
 #include "config/base/utf8.h"
 #include "config/keys.h"
 #include "mqtt/auth/directory.h"
+#include "mqtt/codec/utf8.h"
 #include "mqtt/topic/topic.h"
 
 namespace skald::admin {
@@ -33,7 +34,10 @@ Status check_filter(const std::string& filter) {
 
 /// Joins two rows of one client: its loop tells of the connection, its inbox of the session.
 void add(ClientSeen& to, ClientSeen& from) {
-  if (from.connected && !to.connected) std::swap(to, from);
+  if (std::pair(from.connected, !from.version.empty()) >
+      std::pair(to.connected, !to.version.empty()))
+    std::swap(to, from);
+  if (to.last_reason.empty()) to.last_reason = from.last_reason;
   if (to.user.empty()) to.user = from.user;
   to.persistent |= from.persistent;
   to.expires_s = std::max(to.expires_s, from.expires_s);
@@ -42,7 +46,8 @@ void add(ClientSeen& to, ClientSeen& from) {
   to.queued_bytes = std::max(to.queued_bytes, from.queued_bytes);
 }
 
-bool join_clients(std::vector<ClientSeen>& to, std::vector<ClientSeen>& from, std::uint64_t limit) {
+bool join_clients(std::vector<ClientSeen>& to, std::vector<ClientSeen>& from, std::uint64_t limit,
+                  bool by_queue = false) {
   join(to, from, &ClientSeen::name);
   std::vector<ClientSeen> whole;
   for (ClientSeen& one : to) {
@@ -52,6 +57,7 @@ bool join_clients(std::vector<ClientSeen>& to, std::vector<ClientSeen>& from, st
       whole.push_back(std::move(one));
     }
   }
+  if (by_queue) std::ranges::stable_sort(whole, std::greater(), &ClientSeen::queued);
   const bool more = whole.size() > limit;
   if (more) whole.resize(limit);
   to = std::move(whole);
@@ -97,9 +103,12 @@ std::string client_text(const ClientDetail& answer, const Picture& picture) {
   const ClientSeen& one = answer.client.front();
   Rows facts = {
       {"client", full_name(one.name)}, {"user", or_dash(one.user)}, {"state", state_of(one)}};
+  if (one.since_ms != 0) facts.push_back({"since", time_text(one.since_ms) + " UTC"});
+  if (!one.last_reason.empty()) facts.push_back({"last end", config::escaped(one.last_reason)});
   if (one.connected) {
     facts.push_back({"node", name_of(picture, one.node)});
     facts.push_back({"address", config::escaped(one.address)});
+    if (one.listener != 0) facts.push_back({"listener", "port " + std::to_string(one.listener)});
     facts.push_back({"speaks", "MQTT " + one.version + ", keep-alive " +
                                    std::to_string(one.keep_alive_s) + " s, last packet " +
                                    duration_text(one.silent_ms / 1000) + " ago"});
@@ -190,16 +199,24 @@ const std::vector<Descriptor> kClientQuestions = {
       {"tenant", &q.tenant, "--tenant", "only of this tenant"},
       {"prefix", &q.prefix, "[prefix]", "beginning of the client id", !kRequired, {}, {}, true},
       {"address", &q.address, "--address", "beginning of the client's address"},
+      {"user", &q.user, "--user", "beginning of the user's name"},
+      {"state", &q.state, "--state", "connected or away"},
+      {"sort", &q.sort, "--sort", "queue: the longest queues first, as one page"},
       {"after_tenant", &q.after.tenant, "--after-tenant",
        "tenant of the last client of the page before; that of the list if absent"},
       {"after_id", &q.after.id, "--after", "id of the last client of the page before"},
       limit_parameter(q.limit)}; },
     .check = [](ListClients& q) {
+      if (!q.state.empty() && q.state != "connected" && q.state != "away")
+        return Status(Error{"state must be connected or away"});
+      if (!q.sort.empty() && q.sort != "queue") return Status(Error{"sort must be queue"});
+      if (!q.sort.empty() && !(q.after.id.empty() && q.address.empty()))
+        return Status(Error{"sort goes neither with after nor with address"});
       if (q.after.id.empty() || !q.after.tenant.empty()) return Status();
       q.after.tenant = q.tenant.empty() ? auth::kDefaultTenant : std::string_view(q.tenant);
       return Status(); },
     .merge = [](Clients& to, Clients& from, const ListClients& q) {
-      to.more |= join_clients(to.clients, from.clients, rows_of(q.limit)); },
+      to.more |= join_clients(to.clients, from.clients, rows_of(q.limit), !q.sort.empty()); },
     .view = clients_text},
 
   DescriptorOf<ShowClient, ClientDetail>{
@@ -305,6 +322,30 @@ const std::vector<Descriptor> kClientQuestions = {
       tenant_parameter(q.name.tenant), id_parameter(q.name.id)}; },
     .check = [](EndSession& q) {
       return q.name.id.empty() ? Error{"a client id is missing"} : Status(); }},
+
+  DescriptorOf<SubscribeClient>{
+    .name = "subscribe", .help = "add a subscription to the session of a client",
+    .details = "Answered when the client would have its SUBACK. The client gets only messages that "
+               "it may receive. A shared filter needs a connected client.",
+    .role = config::Role::operate,
+    .handler = {Handler::parts, Handler::loops | Handler::inbox, Handler::all},
+    .parameters = [](SubscribeClient& q) -> Parameters { return {
+      tenant_parameter(q.name.tenant), id_parameter(q.name.id),
+      {"filter", &q.filter, "filter", "topic filter", kRequired},
+      {"qos", &q.qos, "--qos", "0, 1 or 2", !kRequired, {}, {0, 2}}}; },
+    .check = [](SubscribeClient& q) {
+      const bool fits = !q.filter.empty() && codec::is_utf8(q.filter) && q.qos <= 2;
+      return fits ? Status() : Error{"this is no topic filter, or no quality of service"}; },
+    .unanswered = "there is no such session, or it has not answered in time"},
+
+  DescriptorOf<UnsubscribeClient>{
+    .name = "unsubscribe", .help = "remove a subscription from the session of a client",
+    .role = config::Role::operate,
+    .handler = {Handler::parts, Handler::loops | Handler::inbox, Handler::all},
+    .parameters = [](UnsubscribeClient& q) -> Parameters { return {
+      tenant_parameter(q.name.tenant), id_parameter(q.name.id),
+      {"filter", &q.filter, "filter", "topic filter, as subscribed", kRequired}}; },
+    .unanswered = "there is no such session, or it has not answered in time"},
 
   DescriptorOf<Publish>{
     .name = "publish", .help = "publish a message",

@@ -10,11 +10,13 @@ namespace skald::admin {
 namespace {
 
 /// Where many are asked, a Refused comes from one that knows nothing, and changes nothing.
+/// But see Refused::kNotDone.
 void merge(Answer& whole, Answer part, const Question& question) {
   const Descriptor& descriptor = descriptor_of(question);
   if (descriptor.merge) {
     if (part.index() == whole.index()) descriptor.merge(whole, part, question);
-  } else if (descriptor.handler.nodes != Handler::all || !std::holds_alternative<Refused>(part)) {
+  } else if (descriptor.handler.nodes != Handler::all || !std::holds_alternative<Refused>(part) ||
+             std::get<Refused>(part).reason.starts_with(Refused::kNotDone)) {
     whole = std::move(part);
   }
 }

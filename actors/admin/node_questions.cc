@@ -95,6 +95,8 @@ const std::vector<Descriptor> kNodeQuestions = {
   DescriptorOf<ListStats, Stats>{
     .name = "stats", .help = "clients, messages and memory of each node",
     .role = config::Role::read, .handler = {Handler::parts, Handler::own, Handler::all},
+    .parameters = [](ListStats& q) -> Parameters { return {
+      {"history", &q.history, {}, "also the last hour in steps of 10 s, oldest first"}}; },
     .merge = [](Stats& to, Stats& from, const ListStats&) {
       join(to.nodes, from.nodes, &NodeStats::node); },
     .view = stats_text},

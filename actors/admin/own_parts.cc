@@ -120,10 +120,11 @@ admin::Part OwnParts::part(std::uint64_t, const admin::ListWaits&) {
 }
 
 template <>
-admin::Part OwnParts::part(std::uint64_t, const admin::ListStats&) {
+admin::Part OwnParts::part(std::uint64_t, const admin::ListStats& question) {
   admin::Stats found;
   std::uint64_t any = 0;
-  if (const auto stats = node_.stats.newer(any)) found.nodes.push_back(*stats);
+  if (const auto stats = node_.stats.newer(any))
+    found.nodes.assign(question.history ? stats->begin() : stats->end() - 1, stats->end());
   return {std::move(found), {}};
 }
 

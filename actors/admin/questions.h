@@ -50,6 +50,9 @@ struct ListClients {
   std::string address;
   ClientName after;
   std::uint64_t limit = kRowsUsual;
+  std::string user{};
+  std::string state{};
+  std::string sort{};
 };
 struct ShowClient {
   ClientName name;
@@ -86,6 +89,15 @@ struct Disconnect {
 };
 struct EndSession {
   ClientName name;
+};
+struct SubscribeClient {
+  ClientName name;
+  std::string filter;
+  std::uint64_t qos = 1;
+};
+struct UnsubscribeClient {
+  ClientName name;
+  std::string filter;
 };
 struct Publish {
   std::string tenant;
@@ -218,7 +230,9 @@ struct ListSessions {
   std::string after;  ///< an ActorSeen::state
   std::uint64_t limit = kRowsUsual;
 };
-struct ListStats {};
+struct ListStats {
+  bool history = false;
+};
 struct ListListeners {};
 struct ListWaits {
   std::uint64_t limit = kRowsUsual;
@@ -248,7 +262,7 @@ using Question =
                  ReadTrace, Disconnect, EndSession, Publish, OpenClient, ListActors, ListStats,
                  ListWaits, ListLimits, SetLimit, SetLogLevel, SetFailPoints, OpenConsole,
                  ListListeners, ListSessions, MayStop, ListQueues, PeekQueue, DeclareQueue,
-                 PurgeQueue, Requeue, UndeclareQueue>;
+                 PurgeQueue, Requeue, UndeclareQueue, SubscribeClient, UnsubscribeClient>;
 
 // -- answers --------------------------------------------------------------------------------------
 
@@ -324,8 +338,12 @@ struct ClientSeen {
   std::uint64_t subscriptions = 0;
   std::uint64_t queued = 0;  ///< messages that wait for it
   std::uint64_t queued_bytes = 0;
+  std::uint64_t since_ms = 0;  ///< since 1970: when it came or went; 0: not known
+  std::string last_reason;     ///< why the last connection of a persistent session ended
+  std::uint64_t listener = 0;  ///< the port that it is connected to; 0: none
   SKALD_RECORD(name, user, connected, node, address, version, keep_alive_s, silent_ms, unsent_bytes,
-               in_flight, state, persistent, expires_s, subscriptions, queued, queued_bytes)
+               in_flight, state, persistent, expires_s, subscriptions, queued, queued_bytes,
+               since_ms, last_reason, listener)
 };
 struct Clients {
   Scope scope;
@@ -536,8 +554,9 @@ struct NodeStats {
   std::uint64_t sent_bytes = 0;      ///< to clients
   std::uint64_t cpu_ms = 0;
   std::uint64_t memory_bytes = 0;
+  std::uint64_t failed_logins = 0;
   SKALD_RECORD(node, measured_ms, uptime_s, clients, sessions, queued, retained, received, sent,
-               dropped, received_bytes, sent_bytes, cpu_ms, memory_bytes)
+               dropped, received_bytes, sent_bytes, cpu_ms, memory_bytes, failed_logins)
 };
 struct Stats {
   Scope scope;
@@ -644,6 +663,9 @@ struct Limits {
 
 /// The question was not understood, or cannot be answered.
 struct Refused {
+  /// Where many actors are asked, this begins the reason of the one that the command was for.
+  static constexpr const char* kNotDone = "not done: ";
+
   std::string reason;
   SKALD_RECORD(reason)
 };

@@ -97,12 +97,11 @@ caf::behavior LoopActor::make_behavior() {
           },
           [this](const ReportWanted& wanted) { return report(wanted); },
           [this](const PartWanted& wanted) {
-            PartSeen seen{wanted.question, wanted.actor, {}};
-            input([&] {
-              LoopSurvey survey(broker_, node_, loop().index());
-              seen.part = survey.look(*wanted.what, wanted.resume);
-            });
-            return seen;
+            const auto done = [to = caf::actor_cast<caf::actor>(current_sender()),
+                               question = wanted.question, actor = wanted.actor](admin::Part part) {
+              caf::anon_send(to, PartSeen{question, actor, std::move(part)});
+            };
+            input([&] { LoopSurvey(broker_, node_, loop().index()).look(wanted, done); });
           },
           [this](const OperatorCommand& command) { input([&] { obey(command); }); },
           [this](const SysUpdate& update) { input([&] { broker_.on_sys(update); }); },

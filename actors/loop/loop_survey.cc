@@ -72,6 +72,13 @@ void add(const std::string& filter, const codec::SubscriptionOptions& options, s
                               options.retain_as_published});
 }
 
+admin::Answer answer_of(codec::ReasonCode code, bool subscribes) {
+  if (codec::is_error(code) || code == codec::ReasonCode::no_subscription_existed)
+    return admin::Refused{std::string(admin::Refused::kNotDone) + codec::name(code)};
+  if (!subscribes) return admin::Done{"unsubscribed"};
+  return admin::Done{"subscribed with QoS " + std::to_string(static_cast<int>(code))};
+}
+
 }  // namespace
 
 /// From the last connection to the first: when one ends, the last one takes its place, and that has
@@ -94,6 +101,8 @@ admin::ClientSeen LoopSurvey::describe(const broker::Connection& connection) con
   seen.connected = true;
   seen.node = node_.epoch.node;
   seen.address = text_of(connection.peer());
+  seen.listener = connection.peer().local_port;
+  seen.since_ms = (connection.incarnation >> inbox::kIncarnationBits) / 1000;
   seen.version = text_of(session.version());
   seen.keep_alive_s = session.keep_alive_s();
   seen.silent_ms = now_ms - std::min(now_ms, session.last_received_ms());
@@ -120,12 +129,14 @@ admin::Part LoopSurvey::part(const Question&, const std::string&) {
 template <>
 admin::Part LoopSurvey::part(const admin::ListClients& question, const std::string& resume) {
   admin::Clients found;
+  if (question.state == "away") return {std::move(found), {}};
   std::string next = each(resume, [&](const broker::Connection& connection) {
     const Session& session = connection.session();
     const bool fits =
         is_connected(connection) &&
         (question.tenant.empty() || session.tenant() == question.tenant) &&
         session.client_id().starts_with(question.prefix) &&
+        connection.identity()->user.starts_with(question.user) &&
         (question.address.empty() || text_of(connection.peer()).starts_with(question.address)) &&
         std::pair(session.tenant(), std::string_view(session.client_id())) >
             std::pair(std::string_view(question.after.tenant), std::string_view(question.after.id));
@@ -314,8 +325,32 @@ void LoopSurvey::obey(const admin::Question& command, std::function<void(admin::
   known ? queues.declare(admin::options_of(declare), told) : told(known.error());
 }
 
-admin::Part LoopSurvey::look(const admin::Question& question, const std::string& resume) {
-  return std::visit([&](const auto& one) { return part(one, resume); }, question);
+std::optional<std::pair<admin::ClientName, broker::Subscriptions::OperatorChange>>
+subscription_change(const admin::Question& question) {
+  using Change = broker::Subscriptions::OperatorChange;
+  if (const auto* add = std::get_if<admin::SubscribeClient>(&question))
+    return std::pair(add->name, Change{add->filter, static_cast<codec::QoS>(add->qos), {}});
+  if (const auto* remove = std::get_if<admin::UnsubscribeClient>(&question))
+    return std::pair(remove->name, Change{remove->filter, std::nullopt, {}});
+  return std::nullopt;
+}
+
+void LoopSurvey::look(const PartWanted& wanted, const std::function<void(admin::Part)>& done) {
+  auto change = subscription_change(*wanted.what);
+  if (!change)
+    return done(
+        std::visit([&](const auto& one) { return part(one, wanted.resume); }, *wanted.what));
+  change->second.done = [done,
+                         subscribes = change->second.qos.has_value()](codec::ReasonCode code) {
+    done({answer_of(code, subscribes), {}});
+  };
+  if (wanted.away) return broker_.subscriptions().change(*wanted.away, std::move(change->second));
+  broker::Connection* client = nullptr;
+  std::string next = each(wanted.resume, [&](broker::Connection& connection) {
+    if (is_called(connection, change->first) && !connection.peer().own) client = &connection;
+  });
+  if (client == nullptr) return done({admin::Refused{}, std::move(next)});
+  broker_.subscriptions().change(*client, std::move(change->second));
 }
 
 }  // namespace skald::actors

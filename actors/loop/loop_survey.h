@@ -10,10 +10,15 @@
 #include <string>
 
 #include "actors/admin/gathering.h"
+#include "actors/messages.h"
 #include "actors/node_state.h"
 #include "mqtt/broker/broker.h"
 
 namespace skald::actors {
+
+/// An admin::SubscribeClient or UnsubscribeClient, without its `done`. Absent: another question.
+std::optional<std::pair<admin::ClientName, broker::Subscriptions::OperatorChange>>
+subscription_change(const admin::Question& question);
 
 class LoopSurvey {
  public:
@@ -22,8 +27,8 @@ class LoopSurvey {
   LoopSurvey(broker::Broker& broker, const NodeState& node, std::uint16_t loop)
       : broker_(broker), node_(node), loop_(loop) {}
 
-  /// `resume`: empty, or as the answer before said.
-  admin::Part look(const admin::Question& question, const std::string& resume);
+  /// `done` is called once; later only if subscriptions change.
+  void look(const PartWanted& wanted, const std::function<void(admin::Part)>& done);
   /// A command of admin::Handler::first_loop. `done` is called at once or later.
   void obey(const admin::Question& command, std::function<void(admin::Answer)> done);
 

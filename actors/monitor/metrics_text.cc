@@ -135,6 +135,10 @@ constexpr TenantMetric kTenantMetrics[] = {
    [](const T& t) { return t.queues.bytes; }},
   {"skald_wills_published_total", "wills published", true,
    [](const T& t) { return t.inboxes.wills; }},
+  {"skald_presence_waiting_bytes", "presence events that not all subscribers have yet", false,
+   [](const T& t) { return t.inboxes.presence_bytes; }},
+  {"skald_presence_dropped_total", "connections without presence events, because too many waited",
+   true, [](const T& t) { return t.inboxes.presence_dropped; }},
 };
 
 constexpr TenantMetric kDrops[] = {

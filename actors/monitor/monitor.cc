@@ -145,7 +145,13 @@ void Monitor::publish_stats() {
   const TenantSummary whole = whole_of(summary_);
   const session::Counters& traffic = whole.stats.traffic;
   const ProcessStats process = process_stats();
-  auto stats = std::make_shared<admin::NodeStats>();
+  constexpr std::uint64_t kStepS = 10;
+  constexpr std::size_t kReadings = 3600 / kStepS + 2;
+  // The last reading stays only if it is a step after the one before.
+  if (history_.size() > 1 && history_.back().uptime_s < history_.end()[-2].uptime_s + kStepS)
+    history_.pop_back();
+  if (history_.size() == kReadings) history_.erase(history_.begin());
+  admin::NodeStats* const stats = &history_.emplace_back();
   stats->node = node_.epoch.node;
   stats->measured_ms = node_.clock.now_ms();
   stats->uptime_s = (Clock::monotonic_us() - started_us_) / kUsPerSecond;
@@ -162,7 +168,8 @@ void Monitor::publish_stats() {
   stats->sent_bytes = traffic.bytes_sent;
   stats->cpu_ms = static_cast<std::uint64_t>(process.cpu_s * 1e3);
   stats->memory_bytes = process.resident_bytes;
-  node_.stats.publish(std::move(stats));
+  stats->failed_logins = node_.auth_counters.failures;
+  node_.stats.publish(std::make_shared<const std::vector<admin::NodeStats>>(history_));
   auto retained = std::make_shared<std::map<std::string, retain::StateMachine::Usage>>();
   for (const auto& [name, tenant] : summary_.tenants) retained->emplace(name, tenant.retained);
   node_.retained_use.publish(std::move(retained));

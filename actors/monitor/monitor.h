@@ -87,6 +87,7 @@ class Monitor final : public Pinned {
   std::vector<StoreReport> stores_;
   std::vector<bool> failing_;  // by store
   NodeSummary summary_;
+  std::vector<admin::NodeStats> history_;       // see NodeState::stats
   std::shared_ptr<const std::string> metrics_;  // as of metrics_round_
   std::uint64_t metrics_round_ = 0;
   bool metrics_ready_ = false;

@@ -84,7 +84,7 @@ caf::behavior StoreActor::make_behavior() {
           [this](const ReportWanted& wanted) { return report(wanted); },
           [this](LookWanted wanted) { return look_at_ranges(service_, wanted); },
           [this](const OperatorCommand& wanted) { command(wanted); },
-          [this](const PartWanted& wanted) { return survey(wanted); },
+          [this](const PartWanted& wanted) { survey(wanted); },
           [this](HandOver) {
             hands_over_for_ = sender();
             store_.hand_over();
@@ -158,11 +158,14 @@ void StoreActor::command(const OperatorCommand& wanted) {
               });
 }
 
-PartSeen StoreActor::survey(const PartWanted& wanted) {
+void StoreActor::survey(PartWanted wanted) {
+  wanted.away = find_away(store_, *wanted.what);
+  if (wanted.away && !serves_.loop_actors.empty())
+    return caf::send_as(sender(), serves_.loop_actors.front(), std::move(wanted));
   const auto* copy = std::get_if<admin::CopyRange>(wanted.what.get());
-  return {wanted.question, wanted.actor,
-          copy != nullptr ? backups_.answer(*copy)
-                          : survey_store(store_, node_.options.node.name, wanted)};
+  send(sender(), PartSeen{wanted.question, wanted.actor,
+                          copy != nullptr ? backups_.answer(*copy)
+                                          : survey_store(store_, node_.options.node.name, wanted)});
 }
 
 StoreReport StoreActor::report(const ReportWanted& wanted) {

@@ -41,7 +41,7 @@ class StoreActor final : public Pinned, private Loop::Client {
   void hear(const PeerFrames& frames);
   void manage(const ManageRange& wanted);
   void command(const OperatorCommand& wanted);
-  PartSeen survey(const PartWanted& wanted);
+  void survey(PartWanted wanted);
   StoreReport report(const ReportWanted& wanted);
   void on_round() noexcept override;
   void deliver(host::Mail mail);

@@ -23,6 +23,8 @@ admin::Answer recover_range(host::Store& store, const admin::RecoverRange& comma
 /// Any question but admin::CopyRange (store_backup.h).
 admin::Part survey_store(host::Store& store, const std::string& node_name,
                          const PartWanted& wanted);
+/// The session whose subscription the command changes, if it is away and its range is led here.
+std::optional<broker::AwaySession> find_away(host::Store& store, const admin::Question& command);
 /// Without the stats that only the actor knows.
 StoreReport report_of(stores::Service& service);
 

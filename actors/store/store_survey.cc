@@ -28,6 +28,8 @@ admin::ClientSeen describe_stored(const inbox::Session& session) {
   seen.name = {name.tenant, name.client_id};
   seen.user = session.user();
   seen.persistent = true;
+  seen.since_ms = session.online() ? 0 : session.left_ms;
+  seen.last_reason = inbox::word_for(session.reason);
   seen.expires_s = session.expiry_s;
   seen.subscriptions = session.inbox->subscriptions.size();
   seen.queued = session.inbox->traffic().messages.size();
@@ -37,7 +39,8 @@ admin::ClientSeen describe_stored(const inbox::Session& session) {
 
 bool fits(const admin::ListClients& question, const admin::ClientSeen& seen) {
   return (question.tenant.empty() || seen.name.tenant == question.tenant) &&
-         seen.name.id.starts_with(question.prefix) && seen.name > question.after;
+         seen.name.id.starts_with(question.prefix) && seen.user.starts_with(question.user) &&
+         seen.name > question.after;
 }
 
 /// `resume`: the id of a range, and the key of the last session there that was seen.
@@ -58,8 +61,12 @@ admin::Part part(host::Store& store, const admin::ListClients& question,
     stores::inbox_of(*range).visit_sessions(after, [&](const inbox::Session& session) {
       if (seen++ == kAtOnce) return false;
       last = session.key();
-      if (session.inbox == nullptr) return true;
+      if (session.inbox == nullptr || question.state == (session.online() ? "away" : "connected"))
+        return true;
       admin::ClientSeen one = describe_stored(session);
+      // Its loop does not know the queue, so that row may be cut off.
+      one.connected = session.online() && !question.sort.empty();
+      if (one.connected) one.node = session.epoch->epoch.node;
       if (fits(question, one)) found.clients.push_back(std::move(one));
       return true;
     });
@@ -179,6 +186,15 @@ admin::Part survey_store(host::Store& store, const std::string& node_name,
         return {admin::Refused{}, {}};
       },
       *wanted.what);
+}
+
+std::optional<broker::AwaySession> find_away(host::Store& store, const admin::Question& command) {
+  const auto change = subscription_change(command);
+  const inbox::Session* session = change ? find_stored(store, change->first) : nullptr;
+  if (session == nullptr || session->online()) return std::nullopt;
+  return broker::AwaySession{inbox::name_of(session->key()), std::string(session->user()),
+                             session->incarnation,
+                             session->inbox->subscriptions.find(change->second.filter)};
 }
 
 StoreReport report_of(stores::Service& service) {

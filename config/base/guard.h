@@ -18,7 +18,7 @@ inline int sabotaged_guard = 0;
 #define SKALD_GUARD(guard) (static_cast<int>(guard) != ::skald::sabotaged_guard)
 #elif defined(SKALD_FAIL_POINTS)
 namespace skald {
-inline constexpr int kGuardNumbers = 512;
+inline constexpr int kGuardNumbers = 1024;
 /// By number. One thread writes while all others read, so only through __atomic functions.
 inline bool guards_off[kGuardNumbers] = {};
 inline bool guard_holds(int number) {

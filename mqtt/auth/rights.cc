@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "config/filters.h"
 #include "mqtt/auth/filters.h"
 #include "mqtt/topic/topic.h"
 
@@ -76,6 +77,11 @@ std::string widened(std::string_view filter, const Placeholders& marks, std::siz
   return out + "#";
 }
 
+/// Presence tells who is online, and from where. So only a rule that names it allows it.
+bool may_allow(std::string_view rule, std::string_view topic) {
+  return !config::names_presence(topic) || config::names_presence(rule);
+}
+
 }  // namespace
 
 std::string_view rule_problem(std::string_view filter) {
@@ -146,9 +152,10 @@ Rights::Filters Rights::compiled(const std::vector<Rule>& rules, Dialect dialect
 
 bool Rights::matched(Filters Stage::*filters, std::string_view topic) const {
   const auto matches = [topic](const std::string& filter) { return topic::matches(filter, topic); };
+  const auto allows = [&](const std::string& one) { return matches(one) && may_allow(one, topic); };
   for (const Stage& stage : stages_) {
     if (std::ranges::any_of((stage.*filters).deny, matches)) return false;
-    if (std::ranges::any_of((stage.*filters).allow, matches)) return true;
+    if (std::ranges::any_of((stage.*filters).allow, allows)) return true;
   }
   return false;
 }
@@ -162,7 +169,8 @@ bool Rights::may_subscribe(std::string_view filter) const {
     const auto equals = [filter](const std::string& one) { return one == filter; };
     const auto denies = [filter](const std::string& one) { return covers(one, filter); };
     const auto allows = [filter, &stage](const std::string& one) {
-      return stage.by_overlap ? overlaps(one, filter) : covers(one, filter);
+      return may_allow(one, filter) &&
+             (stage.by_overlap ? overlaps(one, filter) : covers(one, filter));
     };
     if (std::ranges::any_of(rules.deny, denies)) return false;
     if (std::ranges::any_of(rules.deny_exactly, equals)) return false;
@@ -174,7 +182,9 @@ bool Rights::may_subscribe(std::string_view filter) const {
 
 bool Rights::receives_all(std::string_view filter) const {
   const auto denies = [filter](const std::string& one) { return overlaps(one, filter); };
-  const auto allows = [filter](const std::string& one) { return covers(one, filter); };
+  const auto allows = [filter](const std::string& one) {
+    return covers(one, filter) && may_allow(one, filter);
+  };
   if (everything_) return true;
   for (const Stage& stage : stages_) {
     if (std::ranges::any_of(stage.receive.deny, denies)) return false;

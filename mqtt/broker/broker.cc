@@ -7,6 +7,8 @@
 
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/guards.h"
+#include "mqtt/broker/publishing/publisher_properties.h"
+#include "mqtt/broker/publishing/sparkplug.h"
 
 namespace skald::broker {
 
@@ -42,7 +44,8 @@ Broker::Broker(const Node& node, std::uint16_t loop, mqtt::TimeMs now_ms)
       departures_(loop_, inbox_),
       attachments_(loop_, inbox_, departures_),
       sessions_(loop_, inbox_, feeds_),
-      held_(loop_, {.stored_limits = stored_limits_,
+      held_(loop_, {.limits = tenant_limits_,
+                    .stored_limits = stored_limits_,
                     .inbox = inbox_,
                     .open = open_,
                     .appends = appends_,
@@ -108,6 +111,7 @@ void Broker::tick_lease() {
   lease_.set_lacks_routes(old_members_.convert() || declared_.holds_clients());
   for (const wire::LoopFrame& frame : lease_.take_frames()) hear(frame);
   for (const auto& [key, will] : lease_.take_wills()) held_.publish_will(key.second, will);
+  presence_.tick();
   lease_.tick();
 }
 
@@ -230,7 +234,9 @@ void Broker::publish(Connection& from) {
   mqtt::PublicationView& publication = loop_.workspace.publication;
   const auth::Decision right = loop_.rights.decide(from.access(), auth::Action::publish,
                                                    session.client_id(), publication.topic);
-  if (right != auth::Decision::allowed) {
+  const bool is_reserved = session.limits().sparkplug &&
+                           publication.topic.starts_with(kCertificates) && !from.peer().own;
+  if (right != auth::Decision::allowed || is_reserved) {
     if (right == auth::Decision::unknown) return from.close_without_rights();
     loop_.stats.refused(EventKind::pub_action_disallow, session.tenant(), from, publication.topic);
     open_.refuse(session, ReasonCode::not_authorized, "the client has no right to publish it");
@@ -242,6 +248,11 @@ void Broker::publish(Connection& from) {
     return;
   }
   if (publishes_.is_refused_by_disk(session)) return publishes_.refuse_by_disk(session);
+  if (session.limits().publisher_properties) [[unlikely]] {
+    add_publisher_properties(publication, session.client_id(), from.identity()->user, properties_);
+  }
+  if (session.limits().sparkplug && !from.peer().queue) [[unlikely]]
+    held_.copy_birth(session);
   if (held_.must_hold(session)) {
     held_.hold(from);
     return;
@@ -311,6 +322,7 @@ void Broker::on_inbox_batch(const InboxBatch& inbox_batch) {
   for (const auto& [range, will] : inbox_batch.wills) {
     if (!lease_.hold(range, will)) held_.publish_will(range, will);
   }
+  for (const auto& [range, event] : inbox_batch.events) presence_.add(range, event);
 }
 
 void Broker::on_credit(const dispatch::Credit& credit) {

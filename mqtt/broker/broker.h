@@ -22,6 +22,7 @@
 #include "mqtt/broker/connections/overdue_answers.h"
 #include "mqtt/broker/connections/stalled_clients.h"
 #include "mqtt/broker/loop_state.h"
+#include "mqtt/broker/presence/presence_events.h"
 #include "mqtt/broker/publishing/held_publishes.h"
 #include "mqtt/broker/publishing/inbox_inserts.h"
 #include "mqtt/broker/publishing/lease_barrier.h"
@@ -162,6 +163,7 @@ class Broker {
 
   /// For questions of operators.
   Connections& connections() { return connections_; }
+  Subscriptions& subscriptions() { return subscriptions_; }
   QueueCalls& queues() { return queues_; }
   DeclaredQueues& declared_queues() { return declared_; }
   trace::Tracer::Answer read_trace(const trace::Subject& subject, std::uint64_t after) {
@@ -218,10 +220,12 @@ class Broker {
   Consumers consumers_{loop_, queues_, departures_};
   Publishes publishes_{loop_, open_, {&nodes_, &inserts_, &appends_}};
   HeldPublishes held_;
+  PresenceEvents presence_{loop_, lease_, held_};
   Subscriptions subscriptions_;
 
   Drain drain_;
   std::unique_ptr<char[]> read_buffer_;
+  std::string properties_;  // of the publish of the workspace, if the broker has added some
   mqtt::TimeMs last_tick_ms_ = 0;
   bool stood_still_ = false;  // at the last tick
   bool stopping_ = false;

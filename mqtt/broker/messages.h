@@ -72,6 +72,7 @@ struct InboxBatch {
   std::vector<inbox::Settled> settled;
   std::vector<inbox::Waiting> waiting;
   std::vector<std::pair<RangeId, inbox::PublishWill>> wills;
+  std::vector<std::pair<RangeId, inbox::PresenceEvent>> events;
   std::vector<queue::Claims> claims;
   // For QueueIntents.
   std::vector<queue::Transfer> transfers;
@@ -81,13 +82,14 @@ struct InboxBatch {
   bool empty() const {
     return deliveries.empty() && evictions.empty() && settled.empty() && waiting.empty() &&
            wills.empty() && ranges.empty() && claims.empty() && transfers.empty() &&
-           reroutes.empty() && resignations.empty();
+           reroutes.empty() && resignations.empty() && events.empty();
   }
 };
 /// Broker or route keeper -> inbox store: intents that have been carried out.
 struct IntentsDone {
   RangeId range;
   std::vector<std::uint64_t> intents;
+  std::vector<std::uint64_t> events{};  ///< of presence
 };
 
 /// Broker -> inbox store: asks for the state of a session. Answered by SessionStateFound; absent:
@@ -126,6 +128,15 @@ using Replies = std::vector<std::pair<std::uint64_t, range::Reply>>;
 /// All that a broker asks of the inbox store. An earlier question is answered from no newer state
 /// than a later one.
 using InboxRequest = std::variant<Requests, SessionStateWanted, FetchMessages, PassOn, IntentsDone>;
+
+/// Inbox store -> broker: a persistent session without a connection, whose subscription to one
+/// filter an operator changes.
+struct AwaySession {
+  inbox::Name name;
+  std::string user;
+  inbox::Incarnation incarnation = 0;
+  std::optional<inbox::Subscription> subscription;  ///< that it has to the filter
+};
 
 // -- with other loops -----------------------------------------------------------------------------
 

@@ -5,6 +5,7 @@
 
 #include "config/base/assert.h"
 #include "config/base/random.h"
+#include "config/filters.h"
 
 namespace skald::dispatch {
 
@@ -192,7 +193,7 @@ void Dispatch::find_receivers(MatchEntry& entry, std::string_view tenant, std::s
     return inbox_rights_ == nullptr || inbox_rights_->may_receive(tenant, user, client_id, topic);
   };
   tries_.routes.match(tenant, topic, entry.routes, judge, options_.fleet_above);
-  tries_.local.match(tenant, topic, [&](const Receivers& receivers) {
+  const auto add = [&](const Receivers& receivers) {
     receivers.for_each_loop([&](const LoopSubscribersRef& loop) {
       if (loop->loop == options_.loop) {
         found_.insert(found_.end(), loop->sessions.begin(), loop->sessions.end());
@@ -200,6 +201,13 @@ void Dispatch::find_receivers(MatchEntry& entry, std::string_view tenant, std::s
         entry.other_loops |= LoopMask{1} << loop->loop;
       }
     });
+  };
+  if (!config::names_presence(topic)) return tries_.local.match(tenant, topic, add);
+  // `$SYS/#` has no route, so it would get only the events that happen to pass this node.
+  const auto* trie = std::as_const(tries_.local).find(tenant);
+  if (trie == nullptr) return;
+  trie->match_named(topic, [&add](const std::string& filter, const Receivers& receivers) {
+    if (config::names_presence(filter)) add(receivers);
   });
 }
 
@@ -280,8 +288,7 @@ PublishResult Dispatch::publish(mqtt::PublicationView& publication, Session* pub
 void Dispatch::deliver_local(const MatchEntry& entry, mqtt::PublicationView& publication,
                              const Session* publisher) {
   const std::size_t receivers = entry.receivers.size();
-  if (receivers != 0 && may_come_again(publication.info) &&
-      memory_of(publication.info).add(publication.info, forms_.now_ms())) {
+  if (receivers != 0 && may_come_again(publication.info) && was_handed_out(publication.info)) {
     return;
   }
   if (last_tenant_.fan_out.rated && receivers != 0) [[unlikely]] {
@@ -300,6 +307,12 @@ void Dispatch::deliver_local(const MatchEntry& entry, mqtt::PublicationView& pub
                 .retain = receiver.retain_as_published && publication.info.retain,
                 .subscription_ids = {entry.ids.data() + receiver.first_id, receiver.ids}});
   }
+}
+
+bool Dispatch::was_handed_out(const mqtt::PublicationInfo& info) {
+  if (!mqtt::is_presence(info.publisher)) return memory_of(info).add(info, forms_.now_ms());
+  std::uint64_t& last = presence_out_[info.publisher.session % mqtt::kPresencePublishers];
+  return std::exchange(last, std::max(last, info.sequence)) >= info.sequence;
 }
 
 bool Dispatch::comes_again(const mqtt::PublicationInfo& info, const Session& to,

@@ -282,6 +282,8 @@ class Dispatch {
   HandedOut& memory_of(const mqtt::PublicationInfo& info) {
     return info.qos == codec::QoS::exactly_once ? publishes_out_ : wills_out_;
   }
+  /// Also remembers it. Requires: may_come_again().
+  bool was_handed_out(const mqtt::PublicationInfo& info);
   void deliver_to_no_local(mqtt::PublicationView& publication, session::Session& publisher);
   void deliver_to(session::Session& session, const session::Delivery& delivery);
   void deliver_shared(const SharedTarget& target, mqtt::PublicationView& publication,
@@ -337,6 +339,8 @@ class Dispatch {
   std::function<bool(session::Session&, const mqtt::PublicationView&)> takes_retained_;
   HandedOut publishes_out_;
   HandedOut wills_out_;
+  /// The last sequence of each, for transient subscribers.
+  std::vector<std::uint64_t> presence_out_ = std::vector<std::uint64_t>(mqtt::kPresencePublishers);
   Counters counters_;
 };
 

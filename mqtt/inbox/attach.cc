@@ -3,6 +3,7 @@
 
 #include "config/base/assert.h"
 #include "mqtt/inbox/state_machine.h"
+#include "mqtt/presence_guards.h"
 
 namespace skald::inbox {
 
@@ -50,7 +51,12 @@ void StateMachine::run(Work& work, const Attach& attach) {
   if (Session* session = found.session; session != nullptr) {
     previous = table_.owner_of(*session);
     if (previous == attach.owner) previous.reset();
-    if (previous && attach.yields) return ask_to_leave(work, *previous, attach.owner);
+    if (previous && attach.yields) return ask_to_leave(work, *session, attach, resumes);
+    // Events name a connection by the stamp of its attach, so the next one needs another command.
+    if (attach.presence && session->incarnation >> kIncarnationBits == work.context.stamp_us) {
+      work.list(Result::late).incarnation = session->incarnation;
+      return;
+    }
     floor = session->incarnation;
     leave_behind(work, *session, attach, resumes);
   }
@@ -70,9 +76,14 @@ void StateMachine::run(Work& work, const Attach& attach) {
 
 /// The connection closes by its own rules: a DISCONNECT that is on its way still counts, and its
 /// will comes after its last publishes.
-void StateMachine::ask_to_leave(Work& work, const Owner& owner, const Owner& to) {
+void StateMachine::ask_to_leave(Work& work, Session& session, const Attach& attach, bool resumes) {
+  const Owner owner = *table_.owner_of(session);
+  if (session.origin) {  // the connection is not told whether its session goes on
+    session.reason = resumes ? EndReason::takenover : EndReason::discarded;
+    put_session(work, session);
+  }
   work.applied.effects.emplace_back(range::EffectScope::leader_only,
-                                    Evict{.owner = owner, .to = to});
+                                    Evict{.owner = owner, .to = attach.owner});
   work.applied.reply.results.push_back(
       {.operation = work.operation, .result = Result::occupied, .previous = owner});
 }
@@ -97,7 +108,11 @@ void StateMachine::leave_behind(Work& work, Session& session, const Attach& atta
       (resumes && session.will_delay_s > 0) || (!was_online && session.drained && is_client);
   if (session.will && !is_canceled) publish_will(work, session);
   session.will = {};
-  if (was_online) --usage_of(session).online;
+  if (was_online) {
+    --usage_of(session).online;
+    session.reason = resumes ? EndReason::takenover : EndReason::discarded;
+    if (SKALD_GUARD(presence::Guard::kForcedTold)) tell_disconnected(work, session, resumes, {});
+  }
   table_.set_owner(session, std::nullopt);
   table_.set_deadlines(session, 0, 0);
   if (!resumes) {
@@ -122,6 +137,7 @@ void StateMachine::take(Work& work, Session& session, const Attach& attach, bool
   if (session.inbox != nullptr) session.inbox->quota = &*quotas_.insert(attach.quota).first;
   table_.set_owner(session, attach.owner);
   ++usage_of(attach.name.tenant).online;
+  tell_connected(work, session, attach);
   put_session(work, session);
   if (previous) {
     const std::uint64_t id = session.incarnation;  // no other intent has it
@@ -145,10 +161,14 @@ void StateMachine::run(Work& work, const Detach& detach_it) {
   }
   if (!has_numbers(work)) return refuse(work, Result::invalid);
   if (detach_it.expiry_s) session->expiry_s = *detach_it.expiry_s;
+  const bool is_discarded = session->origin && detach_it.reason == EndReason::takenover &&
+                            session->reason == EndReason::discarded;
   detach(work, *session,
          {.why = detach_it.why,
           .stamp_us = work.context.stamp_us,
-          .sent_up_to = detach_it.sent_up_to});
+          .sent_up_to = detach_it.sent_up_to,
+          .reason = is_discarded ? EndReason::discarded : detach_it.reason,
+          .details = detach_it.details});
 }
 
 }  // namespace skald::inbox

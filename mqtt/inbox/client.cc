@@ -45,8 +45,10 @@ std::size_t weight_of(const Operation& operation) {
         if constexpr (requires { one.seqs; }) bytes += kNumberBytes * one.seqs.size();
         if constexpr (requires { one.operation; }) bytes += weight_of(one.operation);
         if constexpr (requires { one.message; }) bytes += one.message->size_bytes();
+        if constexpr (requires { one.details; }) bytes += one.details.size();
         if constexpr (requires { one.will; }) {
           bytes += one.user.size() + (one.will ? one.will->publication->size_bytes() : 0);
+          if (one.presence) bytes += one.presence->origin.size() + one.presence->details.size();
         }
         return bytes;
       },

@@ -14,8 +14,8 @@ namespace {
 
 // 1: without what a tenant has room for; 2: without sessions that nobody can come back to, and
 // connections in the place of others; 3: without attaches that yield; 4: without queues;
-// 5: without shared payloads and late attaches.
-constexpr std::uint8_t kVersion = 6;
+// 5: without shared payloads and late attaches; 6: without presence.
+constexpr std::uint8_t kVersion = 7;
 
 // The kind byte of an operation is its index in the variant, which is only ever appended to.
 
@@ -52,6 +52,11 @@ struct Put {
     put_bool(out, attach.may_connect);
     put_bool(out, attach.yields);
     put_varint(out, attach.not_after);
+    put_bool(out, attach.presence.has_value());
+    if (!attach.presence) return;
+    put_bytes(out, attach.presence->origin);
+    put_bytes(out, attach.presence->details);
+    put_bool(out, attach.presence->keeps_state);
   }
   void operator()(const Detach& detach) const {
     put_who(detach);
@@ -59,6 +64,8 @@ struct Put {
     put_bool(out, detach.expiry_s.has_value());
     if (detach.expiry_s) put_varint(out, *detach.expiry_s);
     put_varint(out, detach.sent_up_to);
+    put_u8(out, static_cast<std::uint8_t>(detach.reason));
+    put_bytes(out, detach.details);
   }
   void operator()(const Subscribe& subscribe) const {
     put_who(subscribe);
@@ -110,6 +117,8 @@ struct Put {
   void operator()(const OutboxDone& done) const {
     put_varint(out, done.intents.size());
     for (const std::uint64_t intent : done.intents) put_varint(out, intent);
+    put_varint(out, done.events.size());
+    for (const std::uint64_t event : done.events) put_varint(out, event);
   }
   void operator()(const Fed& fed) const {
     put_who(fed);
@@ -158,6 +167,9 @@ struct Read {
     if (version > 2) attach.may_connect = read_bool(reader);
     if (version > 3) attach.yields = read_bool(reader);
     if (version > 5) attach.not_after = reader.varint();
+    if (version < 7 || !read_bool(reader)) return;
+    attach.presence =
+        Presence{std::string(reader.bytes()), std::string(reader.bytes()), read_bool(reader)};
   }
   void operator()(Detach& detach) const {
     read_who(reader, detach);
@@ -166,6 +178,9 @@ struct Read {
     detach.why = static_cast<Detach::Why>(why);
     if (read_bool(reader)) detach.expiry_s = read_u32(reader);
     detach.sent_up_to = reader.varint();
+    if (version < 7) return;
+    detach.reason = read_up_to(reader, EndReason::node_down);
+    detach.details = reader.bytes();
   }
   void operator()(Subscribe& subscribe) const {
     read_who(reader, subscribe);
@@ -226,6 +241,8 @@ struct Read {
   void operator()(OutboxDone& done) const {
     done.intents.resize(read_count(reader));
     for (std::uint64_t& intent : done.intents) intent = reader.varint();
+    if (version > 6) done.events.resize(read_count(reader));
+    for (std::uint64_t& event : done.events) event = reader.varint();
   }
   void operator()(Fed& fed) const {
     read_who(reader, fed);

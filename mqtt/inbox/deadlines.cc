@@ -5,6 +5,7 @@
 
 #include "config/base/assert.h"
 #include "mqtt/inbox/state_machine.h"
+#include "mqtt/presence_guards.h"
 #include "mqtt/process_guards.h"
 
 namespace skald::inbox {
@@ -24,6 +25,9 @@ void StateMachine::detach(Work& work, Session& session, const Leaving& leaving) 
   session.drained = leaving.why == Detach::Why::drain;
   if (leaving.why == Detach::Why::clean) session.will = {};
   if (inbox == nullptr) session.expiry_s = 0;
+  session.left_ms = leaving.stamp_us / 1000;
+  session.reason = leaving.reason;
+  tell_disconnected(work, session, session.expiry_s > 0, leaving.details);
   if (inbox != nullptr) {
     inbox->shrink();
     const Seq sent =
@@ -113,6 +117,7 @@ std::size_t StateMachine::end_inbox(Work& work, Session& session) {
 std::size_t StateMachine::end_session(Work& work, Session& session) {
   std::size_t cost = 1;
   if (session.inbox != nullptr) cost += end_inbox(work, session);
+  if (SKALD_GUARD(presence::Guard::kStateEnds)) clear_state(work, session);
   --usage_of(session).sessions;
   work.erase(session_key(session.key()));
   if (!unsettled_.contains(session.key())) forgotten_.emplace_back(session.key());

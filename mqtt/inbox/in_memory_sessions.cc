@@ -45,7 +45,7 @@ InMemorySessions::Answer InMemorySessions::attach(const Attach& attach, std::uin
     in_memory_sessions_.erase(found);
   }
   const std::uint64_t hash = hash_of(prefix);
-  if (attach.expiry_s > 0 || attach.will || marks_.contains(hash)) {
+  if (attach.expiry_s > 0 || attach.will || attach.presence || marks_.contains(hash)) {
     ++marks_[hash].claims;
     return answer;
   }

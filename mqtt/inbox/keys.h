@@ -10,6 +10,7 @@
 //   tag 6  received     be64 seq
 //   tag 7  publisher    be64 node | be64 epoch | be64 session
 //   tag 8  intent       be64 id: of the outbox; may outlive its session
+//                       be64 number | 'p': a presence event, likewise
 //   from 16 on          of a queue: see mqtt/queue/records.h
 // and, before all sessions of a hash byte (no ordered string begins with 00 00):
 //   u8 hash | 00 00 | be64 node | be64 epoch   an ended epoch with sessions in this byte
@@ -65,6 +66,9 @@ std::string accepted_key(std::string_view prefix, std::uint16_t packet_id);
 std::string received_key(std::string_view prefix, Seq seq);
 std::string publisher_key(std::string_view prefix, const mqtt::Publisher& publisher);
 std::string intent_key(std::string_view prefix, std::uint64_t intent);
+inline std::string event_key(std::string_view prefix, std::uint64_t number) {
+  return intent_key(prefix, number) + 'p';
+}
 std::string ended_epoch_key(std::uint8_t hash, LivenessEpoch epoch);
 
 /// Names a shared payload.

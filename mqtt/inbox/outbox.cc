@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "mqtt/inbox/state_machine.h"
+#include "mqtt/presence_guards.h"
 
 namespace skald::inbox {
 
@@ -49,6 +50,12 @@ void StateMachine::publish_will(Work& work, Session& session) {
 }
 
 void StateMachine::run(Work& work, const OutboxDone& done) {
+  for (const std::uint64_t number : done.events) {
+    const auto event = events_.find(number);
+    if (event == events_.end()) continue;
+    work.erase(event_key(event->second.prefix, number));
+    forget_event(event);
+  }
   for (const std::uint64_t id : done.intents) {
     if (const auto eviction = evictions_.find(id); eviction != evictions_.end()) {
       work.erase(intent_key(eviction->second.prefix, id));
@@ -87,6 +94,11 @@ StateMachine::Effects StateMachine::leader_started(std::uint64_t, std::uint64_t)
   effects.reserve(outbox_.size());
   for (const auto& [id, intent] : outbox_) {
     effects.emplace_back(range::EffectScope::outbox, intent.effect);
+  }
+  if (!SKALD_GUARD(presence::Guard::kEventsRepeated)) return effects;
+  for (const auto& [number, event] : events_) {
+    effects.emplace_back(range::EffectScope::outbox,
+                         *read_intent(number, event.prefix, event.value));
   }
   return effects;
 }

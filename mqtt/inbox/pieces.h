@@ -36,6 +36,14 @@ std::uint32_t read_u32(Reader& reader);
 
 codec::QoS read_qos(Reader& reader);
 
+/// One byte; fails the reader above `last`.
+template <class Enum>
+Enum read_up_to(Reader& reader, Enum last) {
+  const auto value = static_cast<Enum>(reader.u8());
+  if (value > last) reader.fail();
+  return value;
+}
+
 /// How many things follow, each of at least one byte: never more than bytes are left.
 std::size_t read_count(Reader& reader);
 

@@ -71,7 +71,7 @@ Result StateMachine::insert_one(Work& work, const Insert& insert, const Insert::
   Found found = find(target.name);
   if (found.result != Result::done) return found.result;
   if (publication.tenant() != target.name.tenant) return Result::invalid;
-  if (work.numbers < kNumbersOfInserts) catch_up(work, found);
+  if (std::max(work.numbers, work.events) < kNumbersOfInserts) catch_up(work, found);
   if (found.session == nullptr || found.session->inbox == nullptr) return Result::no_inbox;
   Session& session = *found.session;
   if (target.route != 0 && target.route < session.birth) return Result::no_inbox;
@@ -274,11 +274,14 @@ void StateMachine::remember(Work& work, Session& session, const mqtt::Publisher&
                             std::uint64_t sequence, std::uint64_t done_below) {
   Inbox& inbox = *session.inbox;
   const PublisherId id{.epoch = publisher.epoch, .session = publisher.session};
-  if (inbox.traffic().publishers.size() >= kMaxPublishers &&
-      !inbox.traffic().publishers.contains(id)) {
-    const auto oldest = std::min_element(
-        inbox.traffic().publishers.begin(), inbox.traffic().publishers.end(),
-        [](const auto& a, const auto& b) { return a.second.last_seq < b.second.last_seq; });
+  // Those of presence come last, and are never forgotten.
+  const auto& known = inbox.traffic().publishers;
+  const auto end = known.lower_bound({.epoch = mqtt::kPresenceEpoch});
+  if (known.size() >= kMaxPublishers && !mqtt::is_presence(publisher) && !known.contains(id) &&
+      std::distance(known.begin(), end) >= std::ptrdiff_t{kMaxPublishers}) {
+    const auto oldest = std::min_element(known.begin(), end, [](const auto& a, const auto& b) {
+      return a.second.last_seq < b.second.last_seq;
+    });
     work.erase(publisher_key(session.key(),
                              {.epoch = oldest->first.epoch, .session = oldest->first.session}));
     if (!oldest->second.sequences.empty()) ++inbox.usage.forgotten_repeats;

@@ -21,6 +21,7 @@ void StateMachine::rebuild_start() {
   touched_.clear();
   ended_.clear();
   outbox_.clear();
+  events_.clear();
   evictions_.clear();
   unsettled_.clear();
 }
@@ -71,6 +72,12 @@ Status StateMachine::rebuild_record(const range::Record& record) {
     Reader reader(key->rest);
     const std::uint64_t id = reader.be64();
     std::optional<Effect> effect = read_intent(id, key->prefix, record.value);
+    if (const auto* event = effect ? std::get_if<PresenceEvent>(&*effect) : nullptr) {
+      if (record.key != event_key(key->prefix, id)) return damaged();
+      keep_event(
+          id, {std::string(key->prefix), std::string(record.value), &usage_of(event->name.tenant)});
+      return {};
+    }
     is_good = reader.done() && effect;
     if (const auto* evict = is_good ? std::get_if<Evict>(&*effect) : nullptr) {
       evictions_[id] = {std::string(key->prefix), *evict};
@@ -92,6 +99,10 @@ bool StateMachine::rebuild_session(const ParsedKey& key, std::string_view value)
   session.birth = record->birth;
   session.expiry_s = record->expiry_s;
   session.drained = record->drained;
+  session.has_state = record->has_state;
+  session.reason = record->reason;
+  if (!record->owner) session.left_ms = record->left_ms;
+  if (record->origin) session.origin = std::make_unique<std::string>(*record->origin);
   session.will = std::move(record->will);
   session.will_delay_s = record->will_delay_s;
   Usage& usage = usage_of(name_of(key.prefix).tenant);
@@ -207,6 +218,9 @@ void StateMachine::boundary_changed(const range::Boundary& boundary) {
   absl::erase_if(outbox_, [&boundary](const auto& intent) {
     return !boundary.contains(intent.second.prefix);
   });
+  for (auto at = events_.begin(); at != events_.end();) {
+    at = boundary.contains(at->second.prefix) ? std::next(at) : forget_event(at);
+  }
   std::erase_if(evictions_,
                 [&boundary](const auto& one) { return !boundary.contains(one.second.prefix); });
   std::erase_if(unsettled_, [&boundary](const auto& one) { return !boundary.contains(one.first); });

@@ -18,6 +18,9 @@ constexpr unsigned kOnline = 1;
 constexpr unsigned kPersistent = 2;
 constexpr unsigned kHasWill = 4;
 constexpr unsigned kDrained = 8;
+constexpr unsigned kHasReason = 16;
+constexpr unsigned kHasOrigin = 32;
+constexpr unsigned kHasState = 64;
 
 constexpr unsigned kRetain = 1;
 constexpr unsigned kExactlyOnce = 2;
@@ -28,6 +31,7 @@ constexpr std::uint8_t kPublishWill = 1;
 constexpr std::uint8_t kRemoveRoutes = 2;
 constexpr std::uint8_t kEvict = 3;
 constexpr std::uint8_t kReroute = 4;
+constexpr std::uint8_t kPresenceEvent = 5;
 
 constexpr std::size_t kMessageOverhead = 64;  // what a queued message costs beside its bytes
 
@@ -82,6 +86,9 @@ std::string session_value(const Session& session, const std::optional<Owner>& ow
   if (session.inbox != nullptr) flags |= kPersistent;
   if (session.will) flags |= kHasWill;
   if (session.drained) flags |= kDrained;
+  if (session.reason != EndReason::unknown) flags |= kHasReason;
+  if (session.origin) flags |= kHasOrigin;
+  if (session.has_state) flags |= kHasState;
   std::string value = versioned();
   put_u8(value, static_cast<std::uint8_t>(flags));
   put_varint(value, session.incarnation);
@@ -98,6 +105,11 @@ std::string session_value(const Session& session, const std::optional<Owner>& ow
     put_varint(value, session.will_delay_s);
     mqtt::put_publication(value, *session.will);
   }
+  if (session.reason != EndReason::unknown) {
+    put_u8(value, static_cast<std::uint8_t>(session.reason));
+    put_varint(value, owner ? 0 : session.left_ms);
+  }
+  if (session.origin) put_bytes(value, *session.origin);
   return value;
 }
 
@@ -105,7 +117,7 @@ std::optional<SessionRecord> read_session(std::string_view value) {
   Reader reader(value);
   reader.version(kRecordVersion);
   const unsigned flags = reader.u8();
-  if (flags > (kOnline | kPersistent | kHasWill | kDrained)) reader.fail();
+  if (flags >= 2 * kHasState) reader.fail();
   SessionRecord record;
   record.drained = (flags & kDrained) != 0;
   record.incarnation = reader.varint();
@@ -122,6 +134,12 @@ std::optional<SessionRecord> read_session(std::string_view value) {
     record.will_delay_s = read_u32(reader);
     record.will = mqtt::read_publication(reader);
   }
+  if ((flags & kHasReason) != 0) {
+    record.reason = read_up_to(reader, EndReason::node_down);
+    record.left_ms = reader.varint();
+  }
+  if ((flags & kHasOrigin) != 0) record.origin = reader.bytes();
+  record.has_state = (flags & kHasState) != 0;
   return when_done(reader, std::move(record));
 }
 
@@ -320,6 +338,16 @@ std::string intent_value(const Effect& intent) {
     put_u8(value, static_cast<std::uint8_t>(reroute->change));
     return value;
   }
+  if (const auto* event = std::get_if<PresenceEvent>(&intent)) {
+    put_u8(value, kPresenceEvent);
+    put_u8(value, static_cast<std::uint8_t>(event->kind));
+    put_u8(value, static_cast<std::uint8_t>(event->state));
+    put_u8(value, static_cast<std::uint8_t>(event->reason));
+    put_varint(value, event->connected_us);
+    for (const auto* text : {&event->user, &event->origin, &event->details})
+      put_bytes(value, *text);
+    return value;
+  }
   const auto* remove = std::get_if<RemoveRoutes>(&intent);
   SKALD_ASSERT(remove != nullptr);
   put_u8(value, kRemoveRoutes);
@@ -354,6 +382,15 @@ std::optional<Effect> read_intent(std::uint64_t id, std::string_view prefix,
     const auto change = static_cast<queue::Reroute::Change>(reader.u8());
     if (change > queue::Reroute::Change::ended) reader.fail();
     return when_done(reader, Effect(queue::Reroute{id, std::string(prefix), change}));
+  }
+  if (kind == kPresenceEvent) {
+    PresenceEvent event{.number = id, .name = name_of(prefix)};
+    event.kind = read_up_to(reader, PresenceEvent::Kind::disconnected);
+    event.state = read_up_to(reader, PresenceEvent::State::clear);
+    event.reason = read_up_to(reader, EndReason::node_down);
+    event.connected_us = reader.varint();
+    for (auto* text : {&event.user, &event.origin, &event.details}) *text = reader.bytes();
+    return when_done(reader, Effect(std::move(event)));
   }
   if (kind != kRemoveRoutes) return std::nullopt;
   RemoveRoutes remove{.intent = id, .name = name_of(prefix), .routes = {}};

@@ -1,9 +1,11 @@
 // The stored records of an inbox range (keys.h says where each lies), all versioned.
 //
 // Value: u8 version (1), then
-//   session       u8 flags (1 online, 2 persistent, 4 will, 8 drained) | varint incarnation | birth
-//                 | expiry_s | bytes user | [owner] | [quota | varint end_due_us]
+//   session       u8 flags (1 online, 2 persistent, 4 will, 8 drained, 16 reason, 32 origin,
+//                 64 state) | varint incarnation | birth | expiry_s | bytes user
+//                 | [owner] | [quota | varint end_due_us]
 //                 | [varint will_due_us | will_delay_s | publication]
+//                 | [u8 reason | varint left_ms] | [bytes origin]
 //   queue         varint last | sent_up_to      written when messages do not tell it
 //   subscription  u8 options | varint id | incarnation
 //   message       u8 flags (1 retain, 2 QoS 2, 4 counts not, 8 shares) | ids | bytes group
@@ -16,6 +18,8 @@
 //   intent        u8 kind | PublishWill: bytes user | publication
 //                         | RemoveRoutes: count | (bytes filter | varint incarnation)...
 //                         | queue::Reroute: u8 change
+//                         | PresenceEvent: u8 kind | state | reason | varint connected_us
+//                           | bytes user | origin | details
 #pragma once
 
 #include <cstdint>
@@ -44,6 +48,10 @@ struct SessionRecord {
   mqtt::PublicationRef will;
   std::uint32_t will_delay_s = 0;
   std::uint64_t will_due_us = 0;
+  EndReason reason = EndReason::unknown;
+  std::uint64_t left_ms = 0;
+  std::optional<std::string_view> origin;
+  bool has_state = false;
 };
 std::optional<SessionRecord> read_session(std::string_view value);
 

@@ -25,9 +25,10 @@ struct Usage {
   std::uint64_t persistent = 0;  // of those
   std::uint64_t online = 0;
   std::uint64_t subscriptions = 0;
-  std::uint64_t shared = 0;    // of those
-  std::uint64_t messages = 0;  // all in queues
-  std::uint64_t bytes = 0;     // of those
+  std::uint64_t shared = 0;          // of those
+  std::uint64_t messages = 0;        // all in queues
+  std::uint64_t bytes = 0;           // of those
+  std::uint64_t presence_bytes = 0;  // of open events
 
   std::uint64_t inserted = 0;
   std::uint64_t repeated = 0;           // Insert::once: was there already
@@ -37,7 +38,8 @@ struct Usage {
   std::uint64_t dropped_with_end = 0;   // the session ended
   std::uint64_t forgotten_repeats = 0;  // bounds of Traffic::publishers were met: may come twice
   std::uint64_t wills = 0;
-  std::uint64_t expired = 0;  // sessions whose expiry interval had passed
+  std::uint64_t presence_dropped = 0;  // connections without events: see kMaxPresenceBytes
+  std::uint64_t expired = 0;           // sessions whose expiry interval had passed
 
   bool touched = false;  // since StateMachine::take_touched()
 };
@@ -71,7 +73,7 @@ struct Seen {
   std::vector<std::uint64_t> sequences;  // in order, none below done_below
 };
 
-inline constexpr std::size_t kMaxPublishers = 256;      // of one inbox
+inline constexpr std::size_t kMaxPublishers = 256;      // of one inbox, beside those of presence
 inline constexpr std::size_t kMaxSeenSequences = 1024;  // of one publisher
 
 /// The messages from and to a persistent session that are under way.
@@ -131,19 +133,25 @@ struct Session {
 
   Incarnation incarnation = 0;
   Incarnation birth = 0;
-  mqtt::PublicationRef will;      // null: none
-  std::unique_ptr<Inbox> inbox;   // null: not persistent
-  std::uint64_t will_due_us = 0;  // offline with a will: when it is published
+  mqtt::PublicationRef will;            // null: none
+  std::unique_ptr<Inbox> inbox;         // null: not persistent
+  std::unique_ptr<std::string> origin;  // Presence::origin, while a "disconnected" is owed
+  std::uint64_t will_due_us = 0;        // offline with a will: when it is published
   std::uint32_t will_delay_s = 0;
   std::uint32_t expiry_s = 0;
-  bool drained = false;  // its node stopped: the will is not published if the client comes back
+  bool drained : 1 = false;  // its node stopped: the will is not published if the client comes back
+  bool has_state : 1 = false;             // a retained message of presence
+  EndReason reason = EndReason::unknown;  // of the last connection that has ended, or was told to
 
   // SessionTable's.
   std::uint16_t user_size = 0;
   std::uint32_t key_size = 0;
   std::uint64_t hash = 0;
-  EpochSessions* epoch = nullptr;   // null: offline
-  std::uint64_t owner_session = 0;  // Owner::session
+  EpochSessions* epoch = nullptr;  // null: offline
+  union {
+    std::uint64_t owner_session = 0;  // online: Owner::session
+    std::uint64_t left_ms;            // offline: since when; 0: unknown. The machine sets it
+  };
 };
 
 }  // namespace skald::inbox

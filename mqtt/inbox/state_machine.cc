@@ -39,8 +39,9 @@ StateMachine::Applied StateMachine::apply(const range::ApplyContext& context,
 }
 
 /// An operation takes at most three: its own, that of a will and that of routes.
+/// It also has at most three presence events.
 bool StateMachine::has_numbers(const Work& work) {
-  return work.numbers + 3 < (1U << kIncarnationBits);
+  return std::max(work.numbers, work.events) + 3 < (1U << kIncarnationBits);
 }
 
 Incarnation StateMachine::next_number(Work& work) {

@@ -4,8 +4,9 @@
 // Owned by the replica of one inbox range (or by a test), used by one thread at a time. It is the
 // directory of sessions: attach.cc says who has one and from when on the others are fenced;
 // subscriptions.cc and queue.cc what a persistent one holds; deadlines.cc when wills
-// are published and sessions end; outbox.cc what is carried out in other ranges; rebuild.cc how all
-// of that comes back from the records. The queues of shared groups are a part of their own
+// are published and sessions end; outbox.cc what is carried out in other ranges; presence.cc which
+// events tell of connections; rebuild.cc how all of that comes back from the records.
+// The queues of shared groups are a part of their own
 // (mqtt/queue/machine.h), which queue_calls.cc calls.
 //
 // Queued messages are not in memory but for what decides (bytes, expiry); who delivers them reads
@@ -45,6 +46,8 @@ namespace skald::inbox {
 inline constexpr std::size_t kMaxTenantBytes = 255;
 inline constexpr std::size_t kMaxNameBytes = 65535;  // a client id, a user, a filter
 inline constexpr std::size_t kMaxOutbox = 100'000;
+/// Of the open presence events of one tenant. From here on, new connections have no events.
+inline constexpr std::size_t kMaxPresenceBytes = 32 << 20;
 inline constexpr std::uint32_t kDrainGraceS = 30;
 inline constexpr std::uint32_t kMaxTick =
     10'000;  // Tick::limit is cut to it; it counts writes, about
@@ -117,6 +120,7 @@ class StateMachine {
   }
   std::uint64_t invalid_operations() const { return invalid_; }
   std::size_t outbox_size() const { return outbox_.size(); }
+  std::size_t open_events() const { return events_.size(); }
   /// Of connections whose session was taken by force, and that may still be open.
   std::vector<Evict> evictions() const;
   /// Calls visit(const Waiting&) for each session that is online and has messages in its queue.
@@ -139,6 +143,7 @@ class StateMachine {
     Applied applied;
     std::uint32_t operation = 0;
     std::uint64_t numbers = 0;  // given out: incarnations and intents
+    std::uint64_t events = 0;   // likewise, of presence
 
     void put(std::string key, std::string value);
     void erase(std::string key);
@@ -161,6 +166,15 @@ class StateMachine {
     std::string prefix;
     Effect effect;
   };
+  /// A PresenceEvent, as it is stored.
+  struct OpenEvent {
+    std::string prefix;
+    std::string value;
+    Usage* usage = nullptr;  // of its tenant
+
+    std::size_t bytes() const { return 128 + prefix.size() + value.size(); }
+  };
+  using OpenEvents = std::map<std::uint64_t, OpenEvent>;
 
   void run(Work& work, const Attach& attach);
   void run(Work& work, const Detach& detach);
@@ -201,7 +215,7 @@ class StateMachine {
 
   // attach.cc
   static bool is_valid(const Work& work, const Attach& attach);
-  static void ask_to_leave(Work& work, const Owner& owner, const Owner& to);
+  void ask_to_leave(Work& work, Session& session, const Attach& attach, bool resumes);
   void leave_behind(Work& work, Session& session, const Attach& attach, bool resumes);
   void take(Work& work, Session& session, const Attach& attach, bool resumes,
             const std::optional<Owner>& previous);
@@ -211,6 +225,8 @@ class StateMachine {
     Detach::Why why = Detach::Why::broken;
     std::uint64_t stamp_us = 0;
     std::optional<Seq> sent_up_to;  // absent: all may have been sent
+    EndReason reason = EndReason::node_down;
+    std::string_view details{};
   };
   void detach(Work& work, Session& session, const Leaving& leaving);
   /// Carries out everything that is due by now; the session may be gone after it. Returns what it
@@ -230,6 +246,15 @@ class StateMachine {
   void keep_intent(std::uint64_t id, std::string_view prefix, Effect effect);
   /// The prefix of the last open intent of a session; otherwise none.
   std::optional<std::string> close_intent(std::uint64_t id);
+
+  // presence.cc
+  void tell_connected(Work& work, Session& session, const Attach& attach);
+  /// With the session's reason. `lasts`: the session outlives the connection.
+  void tell_disconnected(Work& work, Session& session, bool lasts, std::string_view details);
+  void clear_state(Work& work, Session& session);
+  void add_event(Work& work, const Session& session, PresenceEvent event);
+  void keep_event(std::uint64_t number, OpenEvent event);
+  OpenEvents::iterator forget_event(OpenEvents::iterator at);
 
   // queue.cc
   Result insert_one(Work& work, const Insert& insert, const Insert::Target& target,
@@ -270,6 +295,7 @@ class StateMachine {
   // with a hash byte: stamp_us
   std::map<std::pair<LivenessEpoch, std::uint8_t>, std::uint64_t> ended_;
   absl::btree_map<std::uint64_t, Intent> outbox_;
+  OpenEvents events_;
   struct Eviction {
     std::string prefix;
     Evict evict;

@@ -21,6 +21,7 @@
 #include "config/base/ids.h"
 #include "mqtt/codec/packets.h"
 #include "mqtt/codec/types.h"
+#include "mqtt/inbox/end_reason.h"
 #include "mqtt/publication.h"
 #include "mqtt/queue/types.h"
 
@@ -77,6 +78,14 @@ struct Quota {
   auto operator<=>(const Quota&) const = default;
 };
 
+/// Asks for the presence events of a connection. The machine does not look into the texts; see
+/// mqtt/broker/presence/messages.h.
+struct Presence {
+  std::string origin;   // for both events
+  std::string details;  // for "connected"
+  bool keeps_state = false;
+};
+
 // -- operations -----------------------------------------------------------------------------------
 
 inline constexpr std::uint32_t kNeverExpires = 0xFFFFFFFF;  // [MQTT-3.1.2.11.2]
@@ -102,6 +111,7 @@ struct Attach {
   /// A session with a newer incarnation refuses it (Result::late). Otherwise an Attach that was
   /// held up on its way could end a session that its client has resumed elsewhere. 0: no bound.
   Incarnation not_after = 0;
+  std::optional<Presence> presence{};
 };
 
 /// The connection is over. With expiry 0 the session ends too.
@@ -117,6 +127,8 @@ struct Detach {
   Why why = Why::broken;
   std::optional<std::uint32_t> expiry_s;  // changed by DISCONNECT
   Seq sent_up_to = 0;                     // no message above it has been sent: those need no DUP
+  EndReason reason = EndReason::unknown;
+  std::string details{};  // for the presence event
 };
 
 /// Committed before the route is added; its route carries the result's incarnation. Only of the
@@ -231,6 +243,7 @@ struct EndEpoch {
 /// Intents that have been carried out.
 struct OutboxDone {
   std::vector<std::uint64_t> intents;
+  std::vector<std::uint64_t> events{};  // of presence
 };
 
 /// The subscription has had all its retained messages, or they are in the queue. Nobody waits for
@@ -286,7 +299,7 @@ enum class Result : std::uint8_t {
   pressed,      // Insert: done; its session is online and more than half of its queue is used
   no_place,     // Attach: nobody is connected by this name whose place it could take
   occupied,     // Attach that yields: `previous` has the session and is told to close
-  late,         // Attach: see its not_after
+  late,         // Attach: see its not_after; with presence, also the second one in a command
 };
 
 /// Only results other than plainly done are listed, so that the reply to a batch of inserts is
@@ -383,8 +396,25 @@ struct RemoveRoutes {
   std::vector<Route> routes;
 };
 
+/// Outbox, with numbers and a limit of its own: no CONNACK and no will waits for it.
+struct PresenceEvent {
+  enum class Kind : std::uint8_t { none, connected, disconnected };
+  /// The change of the client's retained state.
+  enum class State : std::uint8_t { none, set, clear };
+
+  std::uint64_t number = 0;  // made like an Incarnation
+  Name name{};
+  Kind kind = Kind::none;
+  State state = State::none;
+  EndReason reason = EndReason::unknown;
+  std::uint64_t connected_us = 0;  // the stamp of its Attach
+  std::string user{};
+  std::string origin{};
+  std::string details{};
+};
+
 using Effect = std::variant<Deliver, Evict, PublishWill, RemoveRoutes, Settled, queue::Claimed,
-                            queue::Reroute>;
+                            queue::Reroute, PresenceEvent>;
 
 // -- what a session is told when it comes back ----------------------------------------------------
 

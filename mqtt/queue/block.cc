@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "mqtt/presence_guards.h"
 #include "mqtt/publication_codec.h"
 #include "mqtt/queue/queue.h"
 
@@ -11,7 +12,11 @@ void add_message(Append& append, const mqtt::PublicationView& publication) {
   const std::size_t before = append.block.size();
   mqtt::put_publication(append.block, publication);
   // Stable and the same on all nodes.
-  const std::uint64_t hash = mqtt::persistent_epoch({}, publication.topic).node.value;
+  std::uint64_t hash = mqtt::persistent_epoch({}, publication.topic).node.value;
+  // The events of one client have several topics, and one publisher.
+  const mqtt::Publisher& publisher = publication.info.publisher;
+  if (mqtt::is_presence(publisher) && SKALD_GUARD(presence::Guard::kOrderedByClient))
+    hash = publisher.session << 56;
   append.heads.push_back({static_cast<std::uint32_t>(append.block.size() - before),
                           publication.info.qos, static_cast<std::uint8_t>(hash >> 56)});
 }

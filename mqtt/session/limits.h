@@ -4,6 +4,8 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "config/tenant_settings.h"
+
 namespace skald::session {
 
 struct Limits {
@@ -31,6 +33,9 @@ struct Limits {
   bool subscription_ids_available = true;
   bool metered = false;                // the tenant has totals that are asked for at each publish
   std::uint16_t min_keep_alive_s = 0;  // shorter requests get this (v5); 0: any
+  config::Presence presence = config::Presence::off;
+  bool publisher_properties = false;
+  bool sparkplug = false;
   bool retain_available = true;
   bool shared_available = true;
   bool wildcard_available = true;

@@ -332,6 +332,7 @@ Session::Step Session::on_disconnect(const codec::Disconnect& disconnect) {
     return fail(ReasonCode::protocol_error, "DISCONNECT reason that only a server may give");
   }
   if (disconnect.session_expiry_s) change_expiry(*disconnect.session_expiry_s);
+  if (limits_->presence != config::Presence::off) workspace_->disconnect = {number, disconnect};
   ended_clean_ = disconnect.reason == ReasonCode::success;
   state_ = State::closed;
   end_ = End::by_client;

@@ -80,8 +80,9 @@ struct Workspace {
   mqtt::PublicationView publication;  // of the last Event::publish on this loop
   codec::PublishView publish;         // likewise
   codec::ControlPacket control;       // of the last subscribe, unsubscribe or auth event
-  std::size_t aside_bytes = 0;        // of clients that are read on for their acks
-  std::size_t queued_bytes = 0;       // in the queues of sessions that end with their connection
+  std::pair<std::uint64_t, codec::Disconnect> disconnect;  // the last one, by Session::number
+  std::size_t aside_bytes = 0;   // of clients that are read on for their acks
+  std::size_t queued_bytes = 0;  // in the queues of sessions that end with their connection
   std::size_t queued_bytes_max = SIZE_MAX;
   const mqtt::Publication* last_held = nullptr;  // see Session::enqueue(); only compared
   /// Claims that clients have acknowledged, and whether negatively. The broker takes them.

@@ -97,6 +97,11 @@ void InboxPeers::pass_on_here(const inbox::Unlogged& item) {
 
 /// Lost on its way to another node, the intents are carried out again, which changes nothing.
 void InboxPeers::intents_done(const broker::IntentsDone& done) {
+  if (!done.events.empty()) {  // only the node that led their range has published them
+    host::Replica* const replica = store_.replica(done.range);
+    if (replica != nullptr) static_cast<InboxReplica*>(replica)->events_done(done.events);
+    return;
+  }
   if (const NodeId at = placement_.leader_elsewhere(done.range)) {
     send(at, inbox::CarriedOut{done.range.value, done.intents});
   } else {

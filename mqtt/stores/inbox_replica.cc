@@ -77,25 +77,30 @@ void InboxReplica::tick() {
   usage_.tell_memory(inbox_of(range()), service_.store().options().in_memory);
   if (!range().leads_up_to_date()) {
     leads_ = false;
+    events_done_.resize(events_proposed_);  // the next leader repeats them
     return;
   }
   const auto due_ms = next_due_ms();
-  propose_some(due_ms && *due_ms <= service_.store().wall_ms());
+  propose_some(due_ms && *due_ms <= service_.store().wall_ms(), !events_done_.empty());
   repeat();
 }
 
 bool InboxReplica::is_busy() {
-  return !done_.empty() || usage_.is_behind() || inbox_of(range()).has_split_off() ||
-         !inbox_of(range()).evictions().empty() ||
+  return !done_.empty() || !events_done_.empty() || usage_.is_behind() ||
+         inbox_of(range()).has_split_off() || !inbox_of(range()).evictions().empty() ||
          !inbox_of(range()).queues().transferring().empty();
 }
 
 /// Proposes one command at a time: due events, and intents that have been carried out.
-void InboxReplica::propose_some(bool due) {
-  if (proposing_ || (!due && done_.empty())) return;
+void InboxReplica::propose_some(bool due, bool with_events) {
+  if (proposing_ || (!due && !with_events && done_.empty())) return;
   inbox::Command command;
   if (due) command.operations.emplace_back(inbox::Tick{});
-  if (!done_.empty()) command.operations.emplace_back(inbox::OutboxDone{done_});
+  events_proposed_ = std::min<std::size_t>(events_done_.size(), inbox::kMaxTick);
+  if (!done_.empty() || events_proposed_ > 0) {
+    command.operations.emplace_back(
+        inbox::OutboxDone{done_, {events_done_.begin(), events_done_.begin() + events_proposed_}});
+  }
   done_proposed_ = std::exchange(done_, {});
   proposing_ = true;
   service_.store().propose(id(), inbox::encode_command(command));
@@ -106,7 +111,10 @@ void InboxReplica::proposed(const range::Reply& reply) {
   proposing_ = false;
   if (reply.outcome != range::Outcome::kDone) {
     done_.insert(done_.end(), done_proposed_.begin(), done_proposed_.end());
+  } else {
+    events_done_.erase(events_done_.begin(), events_done_.begin() + events_proposed_);
   }
+  events_proposed_ = 0;
   done_proposed_.clear();
   if (reply.outcome == range::Outcome::kDone) propose_some(false);  // others wait for the tick
 }
@@ -114,6 +122,10 @@ void InboxReplica::proposed(const range::Reply& reply) {
 void InboxReplica::intents_done(const std::vector<std::uint64_t>& intents) {
   done_.insert(done_.end(), intents.begin(), intents.end());
   propose_some(false);
+}
+
+void InboxReplica::events_done(const std::vector<std::uint64_t>& events) {
+  events_done_.insert(events_done_.end(), events.begin(), events.end());
 }
 
 /// Tells again what was lost on its way to connections. A leader that died may have committed
@@ -226,6 +238,10 @@ void InboxReplica::effect(std::string_view ticket) {
     } else if (auto* will = std::get_if<inbox::PublishWill>(&effect)) {
       out_.batches[inbox::name_hash(will->name) % out_.batches.size()].wills.emplace_back(
           id(), std::move(*will));
+    } else if (auto* event = std::get_if<inbox::PresenceEvent>(&effect)) {
+      // One loop keeps the order of a hash byte.
+      const std::size_t byte = inbox::hash_byte(inbox::name_hash(event->name));
+      out_.batches[byte % out_.batches.size()].events.emplace_back(id(), std::move(*event));
     } else if (const auto* claimed = std::get_if<queue::Claimed>(&effect)) {
       tell(*claimed, reader);
     } else if (auto* reroute = std::get_if<queue::Reroute>(&effect)) {

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <optional>
 #include <set>
@@ -59,6 +60,8 @@ class InboxReplica final : public host::Replica {
 
   /// Intents that have been carried out.
   void intents_done(const std::vector<std::uint64_t>& intents);
+  /// Likewise. Nobody waits for these, so they are proposed with the next tick.
+  void events_done(const std::vector<std::uint64_t>& events);
   /// Messages to the node were lost, or may have been.
   void lost(NodeId node) { lost_.insert(node); }
   /// Reads the messages of the range's queues.
@@ -85,7 +88,7 @@ class InboxReplica final : public host::Replica {
   std::string_view bulk_prefix(std::string_view key) const override;
   void gone() override { usage_.take_back(); }
 
-  void propose_some(bool due);
+  void propose_some(bool due, bool with_events = false);
   void repeat();
   void repeat_evictions(bool to_all);
   void repeat_claims(bool to_all);
@@ -103,6 +106,8 @@ class InboxReplica final : public host::Replica {
   std::uint64_t evicted_us_ = 0;  // when evictions and transfers were told last
   /// Carried out and not yet proposed; proposed and not yet known to be committed.
   std::vector<std::uint64_t> done_, done_proposed_;
+  std::deque<std::uint64_t> events_done_;  // in order, until that is committed
+  std::size_t events_proposed_ = 0;        // the first ones of those
 };
 
 // -- questions. `range` holds the session's name and leads; null: there is none here now.

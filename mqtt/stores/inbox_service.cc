@@ -45,6 +45,11 @@ void InboxService::on_round_end() {
   ready().removals.swap(out_.removals);
 }
 
+/// Earlier events may have ended with the last epoch. These would overtake their repetition.
+void InboxService::on_next_epoch() {
+  for (broker::InboxBatch& batch : out_.batches) batch.events.clear();
+}
+
 void InboxService::add_to(host::Announcement& announcement) {
   for (const auto& [id, replica] : store().replicas()) {
     if (!replica->range().leads_up_to_date()) continue;

@@ -24,6 +24,7 @@ class InboxService final : public Service {
   /// Loops route their commands by what they know of the ranges.
   void on_range(const range::Descriptor& range) override { out_.tell(range); }
   void add_to(host::Announcement& announcement) override;
+  void on_next_epoch() override;
   void on_started() override;
   void hear(NodeId from, std::string_view bytes) override;
   void not_sent(NodeId node, std::uint8_t tag) override;

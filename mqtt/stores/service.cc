@@ -30,7 +30,9 @@ Service::Service(const Options& options, store::DataStore& data, Node& node)
 void Service::serve(LivenessEpoch epoch) {
   epoch_ = epoch;
   if (!epoch.number) return store_.start_again();
-  if (!std::exchange(has_served_, true) || store_.host() == nullptr) return;
+  if (!std::exchange(has_served_, true)) return;
+  on_next_epoch();
+  if (store_.host() == nullptr) return;
   if (SKALD_GUARD(broker::Guard::kIntentsRepeated)) store_.host()->repeat_intents();
 }
 

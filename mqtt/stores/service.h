@@ -51,6 +51,8 @@ class Service : protected host::Application {
   LivenessEpoch epoch() const { return epoch_; }
 
  protected:
+  /// The node serves again, and the open intents are about to be repeated.
+  virtual void on_next_epoch() {}
   Service(const Options& options, store::DataStore& data, Node& node);
 
   void on_tick() override;

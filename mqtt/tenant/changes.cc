@@ -25,15 +25,13 @@ Result<TenantKey> find_limit(std::string_view name) {
 Result<std::int64_t> limit_value(TenantKey limit, std::string_view text) {
   const TenantRow& row = config::tenant_rows()[static_cast<std::size_t>(limit)];
   if (row.boolean && (text == "true" || text == "false")) return std::int64_t{text == "true"};
+  if (row.value_of(text) >= 0) return row.value_of(text);
   std::int64_t value = 0;
   const char* const end = text.data() + text.size();
   const auto [stop, error] = std::from_chars(text.data(), end, value);
   const bool is_number = error == std::errc() && stop == end && !text.empty();
   if (is_number && value >= row.min && value <= row.max) return value;
-  return Error{std::string(row.name) + " must be " +
-               (row.boolean ? "true or false"
-                            : "an integer from " + std::to_string(row.min) + " to " +
-                                  std::to_string(row.max))};
+  return Error{std::string(row.name) + " must be " + row.allowed()};
 }
 
 std::vector<TenantOptions> with_changes(std::vector<TenantOptions> tables, const Changes& changes) {

@@ -96,6 +96,9 @@ session::Limits limits_of(const config::MqttOptions& mqtt, const TenantSettings&
       static_cast<std::uint64_t>(tenant.get(TenantKey::out_bound_band_width));
   limits.min_keep_alive_s =
       static_cast<std::uint16_t>(tenant.get(TenantKey::min_keep_alive_seconds));
+  limits.presence = static_cast<config::Presence>(tenant.get(TenantKey::presence));
+  limits.publisher_properties = tenant.is_set(TenantKey::publisher_properties);
+  limits.sparkplug = tenant.is_set(TenantKey::sparkplug);
   limits.metered = std::any_of(std::begin(kPublishRates), std::end(kPublishRates),
                                [&tenant](TenantKey key) { return tenant.is_set(key); });
   return limits;

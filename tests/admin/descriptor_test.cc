@@ -35,8 +35,11 @@ BOOST_AUTO_TEST_CASE(all_fields_of_a_question_are_parameters) {
       };
       std::visit(cover, parameter.value);
     }
-    BOOST_TEST(words.size() == std::visit([](auto& all) { return sizeof all / 8; }, question),
-               one.name);
+    BOOST_TEST(
+        words.size() ==
+            std::visit([]<class Q>(Q&) { return std::is_empty_v<Q> ? 0 : (sizeof(Q) + 7) / 8; },
+                       question),
+        one.name);
   }
 }
 

@@ -554,6 +554,64 @@ const std::vector<Case> kBadCases = {
 120 pub c=2 m=2 t=a/b q=2 p=2
 121 deliver c=3 m=2 t=a/b q=2 p=9
 )")},
+    {"an event comes twice", "I14", setup(R"(
+100 connect c=3 id=d pr=1
+101 connack c=3
+102 presence c=1 w=a id=d k=7 of=3
+103 presence c=1 w=a id=d k=7 of=3
+)")},
+    {"a late disconnected", "I14", setup(R"(
+100 connect c=3 id=d pr=1
+101 connack c=3
+102 presence c=1 w=a id=d k=7 of=3
+110 close c=3
+120 connect c=4 id=d pr=1
+121 connack c=4
+122 presence c=1 w=a id=d k=8 of=4
+123 presence c=1 w=a id=d k=7
+)")},
+    {"the number of a connection shrinks", "I14", setup(R"(
+100 connect c=3 id=d pr=1
+101 connack c=3
+102 presence c=1 w=a id=d k=7 of=3
+110 close c=3
+111 presence c=1 w=a id=d k=7
+120 connect c=4 id=d pr=1
+121 connack c=4
+122 presence c=1 w=a id=d k=6 of=4
+)")},
+    {"a connection without events", "I14", setup(R"(
+100 connect c=3 id=d pr=1
+101 connack c=3
+102 presence c=1 w=a id=d k=7 of=3
+110 close c=3
+111 presence c=1 w=a id=d k=7
+120 connect c=4 id=d pr=1
+121 connack c=4
+900 stateend c=1
+)")},
+    {"no disconnected", "I14", setup(R"(
+100 connect c=3 id=d pr=1
+101 connack c=3
+102 presence c=1 w=a id=d k=7 of=3
+110 close c=3
+900 stateend c=1
+)")},
+    {"no state of a connected client", "I14", setup(R"(
+100 connect c=3 id=d pr=1
+101 connack c=3
+102 presence c=1 w=a id=d k=7 of=3
+900 stateend c=1
+)")},
+    {"a state outlives its session", "I14", setup(R"(
+100 connect c=3 id=d pr=1
+101 connack c=3
+102 presence c=1 w=a id=d k=7 of=3
+110 close c=3
+111 presence c=1 w=a id=d k=7
+899 state c=1 id=d k=7
+900 stateend c=1
+)")},
 };
 
 }  // namespace

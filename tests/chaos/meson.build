@@ -2,7 +2,7 @@ history_checker_lib = static_library('history_checker',
   files('checker/check.cc', 'checker/deliveries.cc', 'checker/history.cc', 'checker/model.cc',
         'checker/obligations.cc', 'checker/order.cc', 'checker/receivers.cc',
         'checker/registers.cc', 'checker/report.cc', 'checker/retained.cc',
-        'checker/sessions.cc', 'checker/shared.cc', 'checker/wills.cc'),
+        'checker/sessions.cc', 'checker/shared.cc', 'checker/wills.cc', 'checker/presence.cc'),
   include_directories: root, dependencies: [base, linearizable])
 history_checker = declare_dependency(link_with: history_checker_lib, dependencies: [base])
 
@@ -27,6 +27,11 @@ test('chaos_cluster', python, env: python_env, timeout: 300, is_parallel: false,
 test('chaos_bridge', python, env: python_env, timeout: 120, is_parallel: false, suite: 'caf',
   args: [files('bridge_kills.py'), skald_program, '--other', 'skald', '--messages', '3000',
          '--every', '0.5'])
+
+test('chaos_presence', find_program('../../tools/chaos'), timeout: 180, is_parallel: false,
+  suite: 'caf',
+  args: ['--checker', checker_exe, '--skald', skald_program, '--rounds', '2', '--nodes', '3',
+         '--workloads', 'W9', '--seed', '3'])
 
 # The short form of ./dev chaos: kill -9 under load, end to end.
 test('chaos_kills', find_program('../../tools/chaos'), timeout: 120, is_parallel: false,

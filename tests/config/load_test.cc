@@ -544,7 +544,7 @@ BOOST_AUTO_TEST_CASE(bad_users_and_tenants) {
 }
 
 BOOST_AUTO_TEST_CASE(the_table_of_tenant_settings) {
-  BOOST_TEST(tenant_rows().size() == 61U);
+  BOOST_TEST(tenant_rows().size() == 64U);
   for (const TenantRow& row : tenant_rows()) {
     BOOST_TEST_CONTEXT(row.name) {
       BOOST_TEST(!row.name.empty());

@@ -213,7 +213,7 @@ BOOST_AUTO_TEST_CASE(no_beginning_of_a_command_is_a_command) {
   }
   BOOST_TEST(!decode_command(encoded + std::string(1, '\0')).ok());
   std::string newer = encoded;
-  newer[0] = 7;
+  newer[0] = 8;
   const auto refused = decode_command(newer);
   BOOST_REQUIRE(!refused.ok());
   BOOST_TEST(refused.error().message.find("newer release") != std::string::npos);
@@ -237,7 +237,7 @@ BOOST_AUTO_TEST_CASE(what_there_is_room_for) {
   for (const Operation& last : {Operation(attach), Operation(subscribe)}) {
     std::string older = encode_command({.publications = {}, .operations = {last}});
     older[0] = 1;
-    older.resize(older.size() - (std::holds_alternative<Attach>(last) ? 5 : 1));
+    older.resize(older.size() - (std::holds_alternative<Attach>(last) ? 6 : 1));
     const auto read = decode_command(older);
     BOOST_REQUIRE(read.ok());
     std::visit(
@@ -258,7 +258,7 @@ BOOST_AUTO_TEST_CASE(damaged_commands_have_one_encoding_or_none) {
       damaged[random.below(damaged.size())] = static_cast<char>(random.below(256));
     }
     const auto decoded = decode_command(damaged);
-    if (damaged[0] >= 1 && damaged[0] <= 5) continue;  // older forms
+    if (damaged[0] >= 1 && damaged[0] <= 6) continue;  // older forms
     if (decoded.ok()) BOOST_REQUIRE(encode_command(*decoded) == damaged);
   }
 }

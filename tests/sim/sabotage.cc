@@ -19,11 +19,13 @@
 #include "kv/range/guards.h"
 #include "mqtt/broker/guards.h"
 #include "mqtt/node/guards.h"
+#include "mqtt/presence_guards.h"
 #include "mqtt/queue/guards.h"
 #include "mqtt/wire/guards.h"
 #include "tests/raft/script.h"
 #include "tests/sim/cases/cases.h"
 #include "tests/sim/engine/runner.h"
+#include "tests/sim/nodes/mqtt_world.h"
 
 #ifndef SKALD_SABOTAGE
 #error "this program makes sense only with guards that can be switched off"
@@ -110,18 +112,22 @@ Catch hunt(const GuardInfo& guard, std::uint64_t seeds, unsigned jobs) {
   sabotaged_guard = guard.number;
   const std::uint32_t nodes = guard.number >= kFirstOfCluster ? 3 : 1;
   const bool of_raft = guard.number < 100;
-  const World world = of_raft                          ? World::kGroup
-                      : guard.number < kFirstOfMqtt    ? World::kStores
-                      : guard.number < kFirstOfMembers ? World::kMqtt
-                                                       : World::kMembers;
+  const bool of_presence =
+      std::ranges::count(presence::kGuards, guard.number, &GuardInfo::number) > 0;
+  const std::uint64_t base = of_presence ? kFirstSeedOfPresence : 0;
+  const World world = of_raft                                         ? World::kGroup
+                      : guard.number < kFirstOfMqtt                   ? World::kStores
+                      : guard.number < kFirstOfMembers || of_presence ? World::kMqtt
+                                                                      : World::kMembers;
   Catch found = by_mqtt_case(guard.number);  // which takes a second, and 200 seeds a minute
   if (found.where.empty()) {
-    found = by_seeds(world, nodes, 1, std::min(seeds, kSeedsFirst), jobs);
+    found = by_seeds(world, nodes, base + 1, base + std::min(seeds, kSeedsFirst), jobs);
   }
   if (found.where.empty() && !is_mqtt(world)) {
     found = of_raft ? by_golden_script() : by_case();
   }
-  if (found.where.empty()) found = by_seeds(world, nodes, kSeedsFirst + 1, seeds, jobs);
+  if (found.where.empty())
+    found = by_seeds(world, nodes, base + kSeedsFirst + 1, base + seeds, jobs);
   sabotaged_guard = 0;
   // What fails anyway proves nothing.
   if (found.seeds != 0 && !run_apart(Case{world, found.seeds, {}, nodes}).none()) {
@@ -168,7 +174,7 @@ int run(const Arguments& arguments) {
   std::vector<GuardInfo> guards;
   for (const auto table : std::initializer_list<std::span<const GuardInfo>>{
            raft::kGuards, range::kGuards, broker::kGuards, wire::kGuards, queue::kGuards,
-           host::kGuards, balancers::kGuards, gossip::kGuards, node::kGuards}) {
+           host::kGuards, balancers::kGuards, gossip::kGuards, node::kGuards, presence::kGuards}) {
     guards.insert(guards.end(), table.begin(), table.end());
   }
   std::string table = kTableHead;

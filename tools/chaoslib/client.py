@@ -13,6 +13,7 @@ from .history import escape, make_payload, now_us, read_payload
 
 NEVER = 0xFFFFFFFF
 KEEP_ALIVE_S = 60
+PRESENCE = "$SYS/brokers/"
 
 
 def properties(values):
@@ -68,6 +69,7 @@ class Store:
         self.outgoing = {}  # packet id -> Outgoing, in the order of sending
         self.unreleased = set()  # packet ids of QoS 2 received
         self.paused = None  # its connection that reads nothing for now
+        self.is_watched = False  # its presence events are judged
         self._packet_id = 0
 
     def packet_id(self):
@@ -104,6 +106,7 @@ class Connection(asyncio.Protocol):
         self.on_acked = None
         self.on_delivered = None
         self.on_closed = None
+        self.on_presence = None  # gets the packet, and writes the history itself
         self._transport = None
         self._buffer = bytearray()
         self._out = []
@@ -133,11 +136,12 @@ class Connection(asyncio.Protocol):
                 will.message, escape(will.topic), will.qos, will.retain, will.delay)
             if will.expiry is not None:
                 text += " wx=%d" % will.expiry
-        self.history.log(text)
+        self.history.log(text + " pr=1" * s.is_watched)
         _, user, password = s.login or (None, None, None)
         transport.write(mqtt.connect(
             s.client, s.version, self.clean, KEEP_ALIVE_S,
-            properties({mqtt.SESSION_EXPIRY: s.expiry, mqtt.RECEIVE_MAXIMUM: s.receive_maximum}),
+            properties({mqtt.SESSION_EXPIRY: s.expiry, mqtt.RECEIVE_MAXIMUM: s.receive_maximum})
+            + mqtt.user("c", str(self.number)) * s.is_watched,
             will and will.fields(), user, password))
 
     def connection_lost(self, _error):
@@ -200,6 +204,10 @@ class Connection(asyncio.Protocol):
 
     def _publish(self, packet):
         qos, topic, packet_id = packet.qos, packet.topic, packet.packet_id
+        if self.on_presence and topic.startswith(PRESENCE):
+            self.on_presence(packet)
+            self._out.append(mqtt.puback(packet_id) if qos else b"")
+            return
         extra = " p=%d" % packet_id if qos else ""
         if mqtt.MESSAGE_EXPIRY in packet.properties:
             extra += " x=%d" % packet.properties[mqtt.MESSAGE_EXPIRY]

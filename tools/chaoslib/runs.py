@@ -10,6 +10,7 @@ from . import growth
 from .campaign import campaign, start_watching
 from .faults import NoProbes, Scene, befall
 from .nodes import RunFailed
+from .presence import Presence
 from .probes import Probes
 from .sessions import Canaries, Groups, Lives
 from .subscriptions import NewSubscriptions
@@ -111,6 +112,7 @@ async def torment(args, world, broker, record):
     chosen = set(args.workloads.split(","))
     pubsub = PubSub(world) if "W1" in chosen else None
     retained = Retained(world) if "W3" in chosen else None
+    presence = Presence(world, args.devices) if "W9" in chosen else None
     others = [w(world) for name, w in (("W2", Takeovers), ("W4", Groups), ("W5", Wills),
                                        ("W6", Lives), ("W8", NewSubscriptions)) if name in chosen]
     if args.login:
@@ -119,7 +121,7 @@ async def torment(args, world, broker, record):
     scene = Scene(world, broker, probes, record)
     await (growth.first_node(scene) if args.growth else broker.start(world.history))
     world.run(keep_alive(world))
-    for workload in [pubsub, retained] + others:
+    for workload in [pubsub, retained, presence] + others:
         if workload:
             workload.start()
     if "P" in chosen:
@@ -139,6 +141,8 @@ async def torment(args, world, broker, record):
     print("reading everything once more", flush=True)
     with record.pause():
         await finish(args, world, pubsub, retained)
+        if presence:
+            await presence.finish()
     world.check_tasks()
     await end(world)
     return report_probes(args, scene, probed_until) if "P" in chosen and not args.growth else []

@@ -135,6 +135,8 @@ def prepare(args, folder):
     account = subprocess.run(
         [args.skald, "passwd", TENANT, "--memory", "64", "--passes", "1", "--stdin"],
         input="sesame\n", stdout=subprocess.PIPE, check=True, universal_newlines=True).stdout
+    if "W9" in args.workloads.split(","):
+        account += '[tenant.default]\npresence = "state"\n'
     args.login = TENANT + ":sesame"
     args.checker_option += ["--strict"] if args.nodes == 1 else ["--weak-transients", "--one-copy"]
     peers = free_ports(args.nodes, args.port and args.port + args.nodes)

@@ -25,6 +25,7 @@ PROMISES = {
     "I11": "Nothing arrives that nobody has sent.",
     "I12": "Nothing arrives after it has expired.",
     "I13": "The limits of clients on messages in flight are respected.",
+    "I14": "Backends learn of each connection and of its end, once and in order.",
 }
 NO_SUBSCRIBERS = 0x10
 REFUSED = 0x80
@@ -140,6 +141,8 @@ class Teller:
         answer = "refused" if refused else "acknowledged"
         if int(line.get("rc", 0)) == NO_SUBSCRIBERS:
             answer += ", with the remark that nobody has subscribed"
+        state = "%s is %sconnected (number %s)" % (
+            line.get("id"), "" if line.get("of") else "dis", line.get("k"))
         told = {
             "connect": ("client", "%s connects to %s%s" % (client, self.node(line), (
                 ", with the will %s" % line.get("will")) if line.get("will") else "")),
@@ -169,6 +172,9 @@ class Teller:
             "deliver": ("client", "%s receives %s on %s%s%s%s" % (
                 client, message, line.get("t"), " as a retained message"
                 if line.get("r") == "1" else "", again, self.expiry(line, ", with %s s left"))),
+            "presence": ("client", "%s hears that %s%s" % (client, state, again)),
+            "state": ("client", "%s reads the retained state: %s" % (client, state)),
+            "stateend": ("client", "all events have come, and all retained states are read"),
             "kill": ("fault", "%s dies (kill -9)" % self.node(line)),
             "stop": ("fault", "%s is told to stop" % self.node(line)),
             "up": ("fault", "%s serves again" % self.node(line)),

@@ -4,6 +4,14 @@ import {confirm, el, empty, facts, notice, table, to} from "./dom.js";
 import {clientName, count, duration, nodeName, plural, size, time} from "./words.js";
 
 const kNever = 4294967295;  // ClientSeen::expires_s
+const kTraceLines = 200;
+const kReasons = {
+  normal: "It said goodbye", tcp_closed: "The connection broke", keepalive_timeout: "It was silent for too long",
+  takenover: "A newer connection took its session", discarded: "A newer connection began a new session",
+  kicked: "An operator disconnected it", not_authorized: "It lost its right to be here",
+  protocol_error: "It broke a rule of MQTT", quota_exceeded: "It exceeded a limit",
+  server_shutting_down: "Its node sent it away", internal_error: "Its node could not serve it", node_down: "Its node failed",
+};
 
 export function show(page, parameters, signal, name) {
   return name === "client" ? showOne(page, parameters, signal) : showAll(page, parameters, signal);
@@ -24,28 +32,31 @@ export function missing(scope, status) {
 }
 
 function showAll(page, parameters, signal) {
-  const field = el("input", {type: "search", id: "prefix", value: parameters.prefix ?? "", spellcheck: "false",
+  const text = (id) => el("input", {type: "search", id, value: parameters[id] ?? "", spellcheck: "false",
     placeholder: "begins with …"});
-  const address = el("input", {type: "search", id: "address", value: parameters.address ?? "", spellcheck: "false",
-    placeholder: "begins with …"});
-  const search = el("form.search", {role: "search", onsubmit: (event) => {
+  const choice = (id, options) => el("select", {id},
+    options.map(([value, title]) => el("option", {value, selected: value === parameters[id]}, title)));
+  const fields = [["Client id", text("prefix")], ["User", text("user")], ["Address", text("address")],
+    ["State", choice("state", [["", "any"], ["connected", "connected"], ["away", "away"]])],
+    ["Order", choice("sort", [["", "by client id"], ["queue", "longest queue"]])]];
+  const search = el("form.filters", {role: "search", onsubmit: (event) => {
     event.preventDefault();
-    const wanted = {prefix: field.value, address: address.value};
-    const next = to("clients", Object.fromEntries(Object.entries(wanted).filter(([, value]) => value)));
+    const wanted = fields.map(([, field]) => [field.id, field.value]).filter(([, value]) => value);
+    const next = to("clients", Object.fromEntries(wanted));
     if (next === location.hash) list(true);
     else location.hash = next;
   }},
-  el("label", {for: "prefix"}, "Client id"), field, el("label", {for: "address"}, "Address"), address,
-  el("button.primary", {type: "submit"}, "Search"));
+  fields.map(([title, field]) => el("label", title, field)), el("button.primary", {type: "submit"}, "Search"));
   const result = el("div", {"aria-live": "polite"});
   page.append(el("h1", "Clients"), search, result);
   let rows = [];
 
   const draw = (answer, status) => {
-    const more = answer.more && el("button", {type: "button", onclick: () => list(false)}, "Show more");
+    const more = answer.more && !parameters.sort && el("button", {type: "button", onclick: () => list(false)}, "Show more");
     const columns = [
       ["Client", link],
       ["State", state],
+      ["Since", (one) => (one.since_ms ? time(one.since_ms) : "–"), "time"],
       ["Node", (one) => nodeName(status, one.node)],
       ["Address", (one) => one.address || "–"],
       rows.some((one) => one.user) && ["User", (one) => one.user || "–"],
@@ -78,8 +89,12 @@ function details(client, status) {
     client.expires_s === kNever ? "never" : `${duration(client.expires_s)} after its connection`;
   return facts([
     ["State", state(client)],
+    client.since_ms && [client.connected ? "Connected since" : "Away since",
+      `${time(client.since_ms)}, for ${duration((Date.now() - client.since_ms) / 1000)}`],
+    client.last_reason && ["Last connection", kReasons[client.last_reason] ?? client.last_reason],
     client.connected && ["Node", nodeName(status, client.node)],
     client.connected && ["Address", client.address],
+    client.listener && ["Listener", `port ${client.listener}`],
     ["User", client.user || "anonymous"],
     client.connected && ["Protocol", `MQTT ${client.version}`],
     client.connected && ["Last packet", `${duration(client.silent_ms / 1000)} ago` +
@@ -128,9 +143,48 @@ function actions(client, status, reload, fail) {
       `${name} loses its subscriptions and ${plural(client.queued, "waiting message")}.`, "End session")}, "End session"));
 }
 
+/** A button, and below it the packets of the client as they pass, the newest first. */
+function trace(name, signal) {
+  const result = el("div");
+  let running = null;
+  const follow = async (mine) => {
+    let lines = [];
+    let leftOut = 0;
+    for (let after = ""; running === mine && !signal.aborted;) {
+      const answer = await ask("trace", {...name, after}, signal);
+      if (running !== mine) return;
+      after = answer.next;
+      leftOut += answer.left_out;
+      lines = answer.lines.reverse().concat(lines).slice(0, kTraceLines);
+      result.replaceChildren(el("div",
+        answer.busy && notice("Some nodes have too many other traces.", "warn"),
+        leftOut > 0 && notice(`Too fast: ${plural(leftOut, "line")} left out.`, "warn"),
+        !lines.length ? empty("No packet yet.") : table([
+          ["Event", (one) => `${one.event} ${one.packet}`],
+          ["Topic", (one) => el("code", one.topic || "–")],
+          ["Details", (one) => one.reason || "–"],
+          ["Time", (one) => time(one.at_ms), "time"],
+        ], lines, {label: "Trace"})));
+      await new Promise((resolve) => setTimeout(resolve, answer.more ? 20 : 1000));
+    }
+  };
+  const toggle = () => {
+    running = running ? null : {};
+    button.textContent = running ? "Stop" : "Trace";
+    if (!running) return;
+    follow(running).catch((error) => {
+      if (running) toggle();
+      result.prepend(notice(error.message, "bad"));
+    });
+  };
+  const button = el("button", {type: "button", onclick: toggle}, "Trace");
+  return el("div", el("div.heading", el("h2", "Packets"), button), result);
+}
+
 function showOne(page, {tenant, id = ""}, signal) {
   const result = el("div", empty("Asking the nodes …"));
-  page.append(el("p.back", el("a", {href: "#/clients"}, "All clients")), el("h1.name", clientName({tenant, id})), result);
+  page.append(el("p.back", el("a", {href: "#/clients"}, "All clients")), el("h1.name", clientName({tenant, id})), result,
+    trace({tenant, id}, signal));
   const fail = (error) => {
     if (!signal.aborted) result.prepend(notice(error.message, "bad"));
   };

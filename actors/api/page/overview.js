@@ -4,9 +4,10 @@ import {el, empty, notice, table, to} from "./dom.js";
 import {count, duration, kStores, nodeName, plural, rate, size} from "./words.js";
 
 const kEveryMs = 2000;
-const kKeptMs = 10 * 60 * 1000;
-const kSpans = [[60, 15], [120, 30], [300, 60], [600, 120]];  // seconds that a chart shows, and between its lines
-const history = [];  // {at, received, sent, clients}: for the charts, also when another view was open
+const kStepMs = 10000;  // between two points of a chart
+const kSpans = [[60, 15], [300, 60], [900, 300], [3600, 900]];  // seconds that a chart shows, and between its lines
+const kCounters = ["received", "sent", "dropped", "failed_logins"];
+const readings = new Map();  // of each node, of the last hour
 let before = new Map();  // the last stats of each node
 
 /** Messages a second and so on, from two readings of a node's counters. */
@@ -88,7 +89,9 @@ function tiles(nodes) {
     tile("Sent", rate(sum(nodes, (n) => n.speed.sent)), "messages to clients"),
     tile("Waiting", count(sum(nodes, (n) => n.queued)), `messages in ${plural(sum(nodes, (n) => n.sessions),
       "persistent session")}`),
-    tile("Retained", count(Math.max(0, ...nodes.map((n) => n.retained))), "topics with a kept message"));
+    tile("Retained", count(Math.max(0, ...nodes.map((n) => n.retained))), "topics with a kept message"),
+    tile("Dropped", count(ofLastHour("dropped")), "messages in the last hour"),
+    tile("Failed logins", count(ofLastHour("failed_logins")), "in the last hour"));
 }
 
 function nodeTable(status, stats) {
@@ -122,7 +125,7 @@ function chart(title, lines) {
   const ago = (seconds) => (seconds === 0 ? "now" : duration(-seconds));
   const made = new window.Chart(canvas, {
     type: "line",
-    data: {datasets: lines.map(([label]) => ({label, data: [], borderWidth: 2, pointRadius: 0, tension: 0.2}))},
+    data: {datasets: lines.map(([label]) => ({label, data: [], borderWidth: 2, pointRadius: 0, tension: 0}))},
     options: {
       animation: false, maintainAspectRatio: false, interaction: {mode: "index", intersect: false},
       scales: {
@@ -133,14 +136,13 @@ function chart(title, lines) {
         tooltip: {callbacks: {title: ([one]) => `${duration(-one.parsed.x)} ago`}}},
     },
   });
-  const draw = () => {
-    const now = Date.now();
-    const seen = history.length ? (now - history[0].at) / 1000 : 0;
+  const draw = (history) => {
+    const seen = history.at(-1)?.ago ?? 0;
     const [shown, step] = kSpans.find(([span]) => span >= seen) ?? kSpans.at(-1);
     made.options.scales.x.min = -shown;
     made.options.scales.x.ticks.stepSize = step;
     made.data.datasets.forEach((set, i) => {
-      set.data = history.map((one) => ({x: (one.at - now) / 1000, y: one[lines[i][2]]}));
+      set.data = history.map((one) => ({x: -one.ago, y: one[lines[i][2]]}));
       set.borderColor = set.backgroundColor = colour(lines[i][1]);
     });
     for (const axis of Object.values(made.options.scales)) {
@@ -159,12 +161,51 @@ const ifItServes = (answer, nothing) => answer.catch((error) => {
   throw error;
 });
 
-function remember(stats) {
-  const {nodes} = stats;
-  if (nodes.every((node) => node.speed.received === null)) return;  // also if there are none
-  history.push({at: Date.now(), received: sum(nodes, (n) => n.speed.received), sent: sum(nodes, (n) => n.speed.sent),
-    clients: sum(nodes, (n) => n.clients)});
-  while (history.length && history[0].at < Date.now() - kKeptMs) history.shift();
+/** Keeps the readings; returns the newest of each node. */
+function remember(rows) {
+  for (const row of rows) {
+    const kept = readings.get(row.node) ?? [];
+    if (!(row.measured_ms <= kept.at(-1)?.measured_ms)) kept.push(row);
+    readings.set(row.node, kept);
+  }
+  const from = newest() - kSpans.at(-1)[0] * 1000 - kStepMs;
+  for (const [node, kept] of readings) readings.set(node, kept.filter((row) => row.measured_ms >= from));
+  return [...new Map(rows.map((row) => [row.node, row])).values()];
+}
+
+/** By the clocks of the nodes: the browser's may differ. */
+const newest = () => Math.max(0, ...[...readings.values()].map((kept) => kept.at(-1)?.measured_ms ?? 0));
+
+/** Of a counter, which begins at 0 with each start of its node. */
+const growth = (old, now, name) => now[name] - (now.uptime_s < old.uptime_s || now[name] < old[name] ? 0 : old[name]);
+
+function ofLastHour(name) {
+  const isFirst = (row) => row.uptime_s * 1000 < kStepMs;
+  return sum([...readings.values()], (kept) =>
+    kept.reduce((all, row, i) => all + (i ? growth(kept[i - 1], row, name) : isFirst(row) ? row[name] : 0), 0));
+}
+
+/** For the charts, the newest first: clients and rates of all nodes together. */
+function points() {
+  const found = [];
+  const end = newest();
+  for (const kept of readings.values()) {
+    let last = kept.length - 1;
+    for (let step = 0; last > 0; ++step) {
+      const at = end - step * kStepMs;
+      while (last > 0 && kept[last - 1].measured_ms >= at) --last;
+      if (last === 0 && step > 1) break;
+      found[step] ??= {ago: step * kStepMs / 1000, clients: 0, ...Object.fromEntries(kCounters.map((name) => [name, 0]))};
+      const now = kept[last];
+      if (Math.abs(now.measured_ms - at) > 1.5 * kStepMs) continue;  // the node was silent
+      let first = Math.max(0, last - 1);
+      while (first > 0 && kept[first].measured_ms > at - kStepMs) --first;
+      found[step].clients += now.clients;
+      const seconds = (now.measured_ms - kept[first].measured_ms) / 1000 || 1;
+      for (const name of kCounters) found[step][name] += growth(kept[first], now, name) / seconds;
+    }
+  }
+  return found;
 }
 
 export function show(page, _, signal) {
@@ -172,21 +213,28 @@ export function show(page, _, signal) {
   const charts = [
     chart("Messages a second", [["received", "--one", "received"], ["sent", "--two", "sent"]]),
     chart("Connected clients", [["clients", "--one", "clients"]]),
+    chart("Dropped messages a second", [["dropped", "--two", "dropped"]]),
+    chart("Failed logins a second", [["failed logins", "--two", "failed_logins"]]),
   ];
   page.append(el("h1", "Overview"), parts.top, parts.numbers, el("div.charts", charts.map((one) => one.box)),
     el("h2", "Nodes"), parts.nodes);
   parts.top.append(empty("Asking the nodes …"));
   let timer;
+  let askedAt = -Infinity;
   const look = async () => {
     try {
+      const history = Date.now() - askedAt > 2 * kStepMs;  // also after the browser has slept
       const [status, stats, waits] = await Promise.all([ask("status", {}, signal),
-        ifItServes(ask("stats", {}, signal), {nodes: []}), ifItServes(ask("waits", {limit: 5}, signal), {waits: []})]);
+        ifItServes(ask("stats", {history}, signal), {nodes: []}),
+        ifItServes(ask("waits", {limit: 5}, signal), {waits: []})]);
+      askedAt = Date.now();
+      stats.nodes = remember(stats.nodes);
       speeds(stats.nodes);
-      remember(stats);
       parts.top.replaceChildren(attention(troubles(status, stats, waits)));
       parts.numbers.replaceChildren(tiles(stats.nodes));
       parts.nodes.replaceChildren(nodeTable(status, stats));
-      for (const one of charts) one.draw();
+      const shown = points();
+      for (const one of charts) one.draw(shown);
     } catch (error) {
       if (signal.aborted) return;
       parts.top.replaceChildren(notice(error.message, "bad"));

@@ -6,6 +6,8 @@
 #include "config/base/assert.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/guards.h"
+#include "mqtt/broker/publishing/publisher_properties.h"
+#include "mqtt/broker/publishing/sparkplug.h"
 #include "mqtt/retain/codec.h"
 #include "mqtt/retain/record.h"
 
@@ -18,8 +20,9 @@ namespace {
 
 /// Commands of retained messages under way; more gather in the next.
 constexpr std::size_t kStoresInFlight = 3;
-/// Wills are held under numbers that no session has.
+/// Wills and presence are held under numbers that no session has.
 constexpr std::uint64_t kWillSession = std::uint64_t{1} << 63;
+constexpr std::uint64_t kPresenceSession = std::uint64_t{3} << 62;
 
 ReasonCode refusal_of(retain::StoreResult result) {
   switch (result) {
@@ -70,6 +73,23 @@ void HeldPublishes::hold(Connection& from) {
   parts_.inbox.submit(std::move(accept), AcceptWait{from.session_id, number});
 }
 
+void HeldPublishes::copy_birth(Session& from) {
+  const mqtt::PublicationRef copy = certificate_of(loop_.workspace.publication);
+  if (!copy) return;
+  if (loop_.disk_full) return count_refused(*copy);
+  own_[hold_.hold(from.number, copy, {})] = parts_.open.defer(from, true);
+}
+
+void HeldPublishes::publish_presence(const mqtt::PublicationRef& message, PresencePublish publish) {
+  if (message->info().retain) {
+    own_[hold_.hold(kPresenceSession | message->info().publisher.session, message, {})] = publish;
+    return;
+  }
+  mqtt::PublicationView view = mqtt::PublicationView::of(message);
+  parts_.publishes.hand_out(view, nullptr, publish);
+  if (loop_.dispatch.has_batches()) loop_.send_batches(nullptr);
+}
+
 bool HeldPublishes::put_behind(const Connection& from) {
   if (!hold_.holds(from.session_id)) return false;
   behind_.emplace(from.session_id, std::move(loop_.workspace.control));
@@ -92,7 +112,9 @@ std::vector<std::pair<std::uint64_t, codec::ControlPacket>> HeldPublishes::take_
 void HeldPublishes::publish_will(RangeId range, const inbox::PublishWill& will) {
   const WillPublish publish{range, will.intent};
   const auth::Identity identity = auth::stored_identity(will.publication->tenant(), will.user);
-  if (!loop_.rights.may_publish_will(identity, will.name.client_id, will.publication->topic())) {
+  const session::Limits& limits = parts_.limits.of(identity.tenant);
+  if ((limits.sparkplug && will.publication->topic().starts_with(kCertificates)) ||
+      !loop_.rights.may_publish_will(identity, will.name.client_id, will.publication->topic())) {
     loop_.stats.done(EventKind::will_dist_error, identity.tenant, will.publication->topic());
     parts_.open.settle(publish, ReasonCode::not_authorized);
     return;
@@ -101,13 +123,14 @@ void HeldPublishes::publish_will(RangeId range, const inbox::PublishWill& will) 
   if (!SKALD_GUARD(Guard::kIntentAfterWill)) {
     loop_.ready.inbox.emplace_back(IntentsDone{range, {will.intent}});
   }
-  if (will.publication->info().retain) {
-    const std::uint64_t session = kWillSession | ++last_will_;
-    wills_[session] = publish;
-    hold_.hold(session, will.publication, {});
+  mqtt::PublicationView publication = mqtt::PublicationView::of(will.publication);
+  std::string properties;
+  if (limits.publisher_properties)
+    add_publisher_properties(publication, will.name.client_id, will.user, properties);
+  if (publication.info.retain) {
+    own_[hold_.hold(kWillSession | ++last_will_, publication.share(), {})] = publish;
     return;
   }
-  mqtt::PublicationView publication = mqtt::PublicationView::of(will.publication);
   parts_.publishes.hand_out(publication, nullptr, publish);
   if (loop_.dispatch.has_batches()) loop_.send_batches(nullptr);
 }
@@ -179,10 +202,7 @@ void HeldPublishes::release_one(const dispatch::RetainHold::Held& held) {
                                   .accepted = held.packet_id,
                                   .sequence = publication.info().sequence,
                                   .lent = ClientPublish::credit_for(publication.size_bytes())};
-  if (const auto will = wills_.find(held.session); will != wills_.end()) {
-    publish = will->second;
-    wills_.erase(will);
-  }
+  if (const auto own = own_.extract(held.number)) publish = own.mapped();
   if (held.refused) {  // its session has been taken over
     parts_.open.settle(publish, ReasonCode::success);
     return;

@@ -15,6 +15,7 @@
 
 #include "kv/route/router.h"
 #include "mqtt/broker/access/stored_limits.h"
+#include "mqtt/broker/access/tenant_limits.h"
 #include "mqtt/broker/guards.h"
 #include "mqtt/broker/loop_state.h"
 #include "mqtt/broker/publishing/publishes.h"
@@ -30,6 +31,7 @@ class HeldPublishes {
  public:
   /// The parts that it uses; they outlive it.
   struct Parts {
+    const TenantLimits& limits;
     const StoredLimits& stored_limits;
     InboxCalls& inbox;
     OpenPublishes& open;
@@ -48,6 +50,8 @@ class HeldPublishes {
             SKALD_GUARD(Guard::kAcceptFirst));
   }
   void hold(Connection& from);
+  /// If the publish of the workspace is a Sparkplug birth, its retained copy goes before it.
+  void copy_birth(session::Session& from);
   /// The SUBSCRIBE or UNSUBSCRIBE of the workspace comes behind publishes that wait: so does it,
   /// and all that the client sends after it. False: none does.
   bool put_behind(const Connection& from);
@@ -57,6 +61,8 @@ class HeldPublishes {
   /// A will is due. It is published like any message, by its session's name; rights are judged
   /// again.
   void publish_will(RangeId range, const inbox::PublishWill& will);
+  /// In the order of its publisher.
+  void publish_presence(const mqtt::PublicationRef& message, PresencePublish publish);
 
   void on_replies(const Replies& replies);
   void completed(const AcceptWait& wait, const inbox::Completion& completion);
@@ -77,9 +83,8 @@ class HeldPublishes {
   dispatch::RetainHold hold_;
   route::Router router_;  // to the retain range
   std::uint64_t last_store_ = 0;
-  bool epoch_ended_ = false;  // says the retain range
-  absl::flat_hash_map<std::uint64_t, WillPublish>
-      wills_;  // retained ones, by the session they have
+  bool epoch_ended_ = false;                         // says the retain range
+  absl::flat_hash_map<std::uint64_t, Publish> own_;  // that no client has sent, by their numbers
   std::uint64_t last_will_ = 0;
   std::set<std::uint64_t> to_fleets_;  // numbers of publishes that hold their publishers
   absl::flat_hash_map<std::uint64_t, codec::ControlPacket> behind_;  // by session

@@ -39,6 +39,7 @@ class LeaseBarrier {
 
   /// Clients and wills also wait while routes of queues are made (OldMembers, DeclaredQueues).
   void set_lacks_routes(bool lacks) { lacks_routes_ = lacks; }
+  bool may_act() const { return !lacks_routes_ && node_.leases().may_act(); }
   bool serves_clients() const;
   /// Clients that wait for their CONNACK are to be closed.
   bool refuses_clients() const;
@@ -59,7 +60,6 @@ class LeaseBarrier {
   std::size_t wills() const { return wills_.size(); }
 
  private:
-  bool may_act() const { return !lacks_routes_ && node_.leases().may_act(); }
   bool frames_wait() const;
 
   const Shared& node_;

@@ -18,11 +18,13 @@ void acknowledge(Session& session, const ClientPublish& publish, ReasonCode reas
 
 }  // namespace
 
-ClientPublish OpenPublishes::defer(Session& from) {
+ClientPublish OpenPublishes::defer(Session& from, bool is_copy) {
   const mqtt::PublicationView& publication = loop_.workspace.publication;
   ClientPublish publish{.session = from.number,
-                        .lent = ClientPublish::credit_for(publication.size_bytes())};
-  if (publication.info.qos != QoS::at_most_once) publish.ticket = from.defer_acknowledge();
+                        .lent = ClientPublish::credit_for(publication.size_bytes()),
+                        .is_copy = is_copy};
+  if (publication.info.qos != QoS::at_most_once && !is_copy)
+    publish.ticket = from.defer_acknowledge();
   loop_.dispatch.back_pressure().lend(from, publish.lent);
   departures_.hold(from.number);
   return publish;
@@ -83,7 +85,12 @@ void OpenPublishes::settle(const Publish& any, ReasonCode reason) {
       loop_.ready.inbox.emplace_back(IntentsDone{will->range, {will->intent}});
     return;
   }
+  if (const auto* presence = std::get_if<PresencePublish>(&any)) {
+    if (reason != kEpochEnded) --*presence->open;
+    return;
+  }
   const auto& publish = std::get<ClientPublish>(any);
+  if (publish.is_copy && reason != kEpochEnded) reason = ReasonCode::success;
   codec::is_error(reason) ? departures_.release(publish.session) : departures_.published(publish);
   Session* session = loop_.dispatch.find(publish.session);
   if (session == nullptr) return;

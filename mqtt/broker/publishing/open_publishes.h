@@ -21,7 +21,7 @@ class OpenPublishes {
 
   /// The publish of the workspace is answered later. Until it is settled, it uses its publisher's
   /// credit, and the session is not detached.
-  ClientPublish defer(session::Session& from);
+  ClientPublish defer(session::Session& from, bool is_copy = false);
   /// Returns its id. It awaits one answer: the caller's own.
   std::uint64_t open(const Publish& publish);
   /// Instead of defer() and open(), if the open publish `id` is the one before the publish of the

@@ -20,6 +20,7 @@ struct ClientPublish {
   std::uint64_t sequence = 0;             ///< and its sequence
   std::size_t lent = 0;                   ///< of the publisher's credit
   std::uint32_t joined = 0;               ///< further tickets that are settled with it
+  bool is_copy = false;  ///< that the broker has made: the client hears of no refusal
 };
 
 /// The intent of a will.
@@ -28,7 +29,12 @@ struct WillPublish {
   std::uint64_t intent = 0;
 };
 
-using Publish = std::variant<ClientPublish, WillPublish>;
+/// A message of presence.
+struct PresencePublish {
+  std::uint32_t* open = nullptr;  ///< is counted down when it is settled
+};
+
+using Publish = std::variant<ClientPublish, WillPublish, PresencePublish>;
 
 /// It comes again after a failure, so receivers must know it; and no deadline can refuse it.
 inline bool may_come_again(const Publish& publish) {

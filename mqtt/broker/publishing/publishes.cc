@@ -1,6 +1,7 @@
 #include "mqtt/broker/publishing/publishes.h"
 
 #include "mqtt/broker/guards.h"
+#include "mqtt/presence_guards.h"
 
 namespace skald::broker {
 
@@ -24,6 +25,15 @@ void Publishes::hand_out(mqtt::PublicationView& publication, Session* publisher,
   if (!result.pending && !result.awaits_nodes) {
     return open_.settle(publish,
                         result.matched ? ReasonCode::success : ReasonCode::no_matching_subscribers);
+  }
+  if (std::holds_alternative<PresencePublish>(publish)) {
+    loop_.linger.add_request();
+    return send({.publication = publication,
+                 .publish = open_.open(publish),
+                 .is_will = true,
+                 .once = SKALD_GUARD(presence::Guard::kEventOnce),
+                 .done_below = publication.info.sequence},
+                result);
   }
   loop_.linger.add_urgent();  // it has waited already
   send({publication, publisher, open_.open(publish), std::holds_alternative<WillPublish>(publish),

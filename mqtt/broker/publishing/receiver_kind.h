@@ -13,7 +13,7 @@ struct Outgoing {
   mqtt::PublicationView& publication;
   session::Session* publisher = nullptr;  ///< null: a will, or the session is gone
   std::uint64_t publish = 0;              ///< in OpenPublishes
-  bool is_will = false;
+  bool is_will = false;                   ///< or a message of presence
   // As in inbox::Insert.
   bool once = false;
   std::uint64_t done_below = 0;

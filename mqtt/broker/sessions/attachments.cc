@@ -9,7 +9,9 @@
 #include "mqtt/broker/access/tenant_limits.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/guards.h"
+#include "mqtt/broker/presence/messages.h"
 #include "mqtt/inbox/duel.h"
+#include "mqtt/presence_guards.h"
 
 namespace skald::broker {
 
@@ -26,6 +28,10 @@ constexpr std::uint64_t kAttachMs = 5000;
 /// Otherwise its client has left, and it is gone at the end of this round.
 bool is_connecting(const Connection& connection) {
   return connection.session().state() == Session::State::connecting;
+}
+
+bool has_presence(const Connection& connection) {
+  return connection.session().limits().presence != config::Presence::off && !connection.peer().own;
 }
 
 /// In base 16, to be short: small devices have small buffers for CONNACK.
@@ -56,6 +62,7 @@ void Attachments::attach(Connection& connection) {
                                .not_after = (loop_.now_ms + 1) * 1000 << inbox::kIncarnationBits});
   deadlines_.emplace_back(loop_.now_ms + inbox::Arrival::kPatienceMs, id);
   const bool needs_no_range = loop_.node.is_alone() && !session.connect_packet().will &&
+                              !has_presence(connection) &&
                               session.requested_expiry_s(session.limits()) == 0;
   if (needs_no_range || connection.peer().own) return submit(connection);
   const RangeId range = inbox_.range_for({connection.identity()->tenant, client_id});
@@ -98,6 +105,8 @@ void Attachments::submit(Connection& connection, std::optional<RangeId> admitted
   attach.clean_start = session.clean_start();
   attach.expiry_s = session.requested_expiry_s(session.limits());
   attach.will = session.will(tenant);
+  if (has_presence(connection))
+    attach.presence = presence_of(connection, loop_.node.options.node.name);
   const session::Limits& limits = session.limits();
   attach.quota.max_messages = limits.max_queued_messages;
   attach.quota.max_bytes = limits.max_queued_bytes;
@@ -148,7 +157,8 @@ void Attachments::answered(const AttachWait& wait, const inbox::OperationResult&
     departures_.leave(wait.session, inbox::Detach{.name = wait.name,
                                                   .incarnation = result.incarnation,
                                                   .why = inbox::Detach::Why::clean,
-                                                  .expiry_s = std::nullopt});
+                                                  .expiry_s = std::nullopt,
+                                                  .reason = inbox::EndReason::tcp_closed});
     return;
   }
   Connection& connection = *found->second.connection;
@@ -296,7 +306,8 @@ void Attachments::evict(const inbox::Evict& evict) {
     connection = &Connection::of(*session);
   }
   if (connection == nullptr) return departures_.evict(evict, std::nullopt);
-  if (evict.to.epoch == evict.owner.epoch && evict.to.session >> 8 < id >> 8) {
+  const bool has_session = evict.intent == 0 || !SKALD_GUARD(presence::Guard::kFencedCloses);
+  if (has_session && evict.to.epoch == evict.owner.epoch && evict.to.session >> 8 < id >> 8) {
     // The newest connection has the session; an earlier one that still waits for it is too late.
     loop_.ready.gone_for.push_back({evict.to, "", inbox::kOvertaken});
     return;
@@ -327,9 +338,10 @@ void Attachments::previous_gone(const Evicted& evicted) {
 }
 
 /// As if it had been let in before the newer one. It cannot be told the state of a persistent
-/// session; then its connection only closes.
+/// session, and it has no presence events; in both cases its connection only closes.
 void Attachments::overtaken(Connection& connection) {
-  if (connection.session().clean_start()) {
+  if (connection.session().clean_start() &&
+      !(has_presence(connection) && SKALD_GUARD(presence::Guard::kNoConnackUntold))) {
     attaching_.at(connection.session_id).evicted = true;
     grant(connection.session_id, nullptr);
   } else {
@@ -384,6 +396,9 @@ void Attachments::detach(Connection& connection, bool stopping) {
   inbox::Detach detach;
   detach.name = {connection.identity()->tenant, session.client_id()};
   detach.incarnation = connection.incarnation;
+  detach.reason = reason_of(session.end());
+  const auto& [sender, packet] = loop_.workspace.disconnect;
+  if (sender == connection.session_id) detach.details = details_of(packet);
   if ((session.ended_clean() && SKALD_GUARD(Guard::kCleanHasNoWill)) || !accepted) {
     detach.why = inbox::Detach::Why::clean;
   } else if (stopping) {

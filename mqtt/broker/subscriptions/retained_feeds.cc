@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "config/filters.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/guards.h"
 #include "mqtt/topic/sorted_filters.h"
@@ -31,6 +32,7 @@ constexpr std::size_t kChangedMax = 10'000;
 /// The session does not want this message from the feed.
 bool is_left_out(const Session& session, const mqtt::PublicationInfo& info,
                  const retain::Feed::Wanted& wanted) {
+  if (mqtt::is_presence(info.publisher) && !config::names_presence(wanted.filter)) return true;
   // Of this client, whichever session it was published in [MQTT-3.8.3-3].
   if (wanted.no_local && info.publisher.epoch == session.publisher().epoch) return true;
   return wanted.only_qos_0 && std::min(wanted.qos, info.qos) != codec::QoS::at_most_once;

@@ -207,8 +207,9 @@ bool Subscriptions::begin_removal(const PendingAck& pending, const std::string& 
                  .filter = std::string(parsed.filter),
                  .token = wait_for({.ack = ack, .filter = filter, .inbox = true}),
                  .receiver = route_of(pending, subscription),
-                 .leaves_tombstone = subscription.incarnation < pending.incarnation &&
-                                     SKALD_GUARD(Guard::kRouteTombstone)});
+                 .leaves_tombstone =
+                     (subscription.incarnation < pending.incarnation || pending.to_operator) &&
+                     SKALD_GUARD(Guard::kRouteTombstone)});
   return true;
 }
 

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "config/keys.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/guards.h"
 #include "mqtt/broker/subscriptions/sys_topic.h"
@@ -155,6 +156,7 @@ void Subscriptions::acknowledge(Session& session, PendingAck pending) {
   if (pending.unsubscribe) {
     loop_.stats.done(EventKind::unsub_acked, session.tenant(), pending.filters,
                      session.client_id());
+    if (pending.to_operator) return pending.to_operator(pending.reasons.front());
     session.unsubscribed(pending.packet_id, std::move(pending.reasons));
     return;
   }
@@ -167,7 +169,11 @@ void Subscriptions::acknowledge(Session& session, PendingAck pending) {
     if (!is_sys(wants.wanted.filter)) parts_.feeds.start(session, wants.wanted);
   }
   loop_.stats.done(EventKind::sub_acked, session.tenant(), pending.filters, session.client_id());
-  session.subscribed(pending.packet_id, std::move(pending.reasons));
+  if (pending.to_operator) {
+    pending.to_operator(pending.reasons.front());
+  } else {
+    session.subscribed(pending.packet_id, std::move(pending.reasons));
+  }
   for (const WantsRetained& wants : pending.wants) {
     if (!is_sys(wants.wanted.filter)) continue;
     for (const auto& value : parts_.sys.matching(session.tenant(), wants.wanted.filter)) {
@@ -179,7 +185,7 @@ void Subscriptions::acknowledge(Session& session, PendingAck pending) {
 // -- a subscription that comes
 
 ReasonCode Subscriptions::judge(Connection& from, const topic::Filter& parsed,
-                                std::uint32_t subscription_id) {
+                                std::uint32_t subscription_id, bool by_operator) {
   const Session& session = from.session();
   if (!parsed.ok()) return ReasonCode::topic_filter_invalid;
   if (parsed.shared() && !session.limits().shared_available) {
@@ -191,8 +197,10 @@ ReasonCode Subscriptions::judge(Connection& from, const topic::Filter& parsed,
   if (subscription_id != 0 && !session.limits().subscription_ids_available) {
     return ReasonCode::subscription_identifiers_not_supported;
   }
-  const auth::Decision right = loop_.rights.decide(from.access(), auth::Action::subscribe,
-                                                   session.client_id(), parsed.filter);
+  const auth::Decision right = by_operator
+                                   ? auth::Decision::allowed
+                                   : loop_.rights.decide(from.access(), auth::Action::subscribe,
+                                                         session.client_id(), parsed.filter);
   if (right == auth::Decision::unknown) {
     from.close_without_rights();
     return ReasonCode::unspecified_error;
@@ -204,6 +212,20 @@ ReasonCode Subscriptions::judge(Connection& from, const topic::Filter& parsed,
   // Each value goes to all subscribers.
   if (parsed.shared() && is_sys(parsed.filter)) return ReasonCode::implementation_specific_error;
   return ReasonCode::success;
+}
+
+void Subscriptions::hint_at_presence(const Session& session, std::string_view filter) {
+  constexpr mqtt::TimeMs kHintEveryMs = 10'000;
+  const bool wants_state =
+      filter.substr(config::kPresenceRoot.size()).starts_with("cluster/state/");
+  const auto needed = wants_state ? config::Presence::state : config::Presence::events;
+  if (session.limits().presence >= needed || loop_.now_ms < next_hint_ms_) return;
+  next_hint_ms_ = loop_.now_ms + kHintEveryMs;
+  loop_.ready.notices.push_back(
+      {Notice::Level::warning, "a subscription to presence gets nothing: set presence = \"" +
+                                   std::string(wants_state ? "state" : "events") +
+                                   "\" in [tenant." + std::string(session.tenant()) +
+                                   "]; the client is " + config::escaped(session.client_id())});
 }
 
 /// The rules for subscribers of declared queues. Adds the queue's filter to `$queue/NAME`.
@@ -242,8 +264,9 @@ ReasonCode Subscriptions::subscribe_one(Connection& from, codec::Subscribe::Entr
       return reason;
   }
   const topic::Filter parsed = topic::parse_filter(entry.filter, topic_limits(session.limits()));
-  const ReasonCode judged = judge(from, parsed, subscription_id);
+  const ReasonCode judged = judge(from, parsed, subscription_id, pending.to_operator != nullptr);
   if (judged != ReasonCode::success) return judged;
+  if (config::names_presence(parsed.filter)) hint_at_presence(session, parsed.filter);
   SubscriptionChange change{.ack = ack,
                             .subscription = {.options = entry.options, .id = subscription_id}};
   if (session.bridge()) {  // a bridge never wants its own messages back, and wants RETAIN as it was
@@ -433,8 +456,11 @@ void Subscriptions::settle(std::uint64_t key) {
       session->set_subscribing(false);
       loop_.dispatch.back_pressure().resume(*session);
     }
+  } else if (complete.to_operator) {
+    complete.to_operator(complete.is_fenced ? ReasonCode::session_taken_over
+                                            : complete.reasons.front());
   }
-  if (kept) parts_.departures.release(number);
+  if (kept && number != 0) parts_.departures.release(number);
 }
 
 }  // namespace skald::broker

@@ -9,6 +9,7 @@
 #include <absl/container/flat_hash_map.h>
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -49,6 +50,17 @@ class Subscriptions {
   /// The connection is over: its own subscriptions go. Those of an inbox stay.
   void drop_all(session::Session& session);
 
+  /// An operator's SUBSCRIBE or UNSUBSCRIBE for a client. It needs no right to subscribe;
+  /// the client still gets only the messages that it may receive.
+  struct OperatorChange {
+    std::string filter;
+    std::optional<codec::QoS> qos;  ///< absent: unsubscribe
+    /// Gets the code of the ack, in place of the client; at once or later.
+    std::function<void(codec::ReasonCode)> done;
+  };
+  void change(Connection& client, OperatorChange wanted);
+  void change(const AwaySession& session, OperatorChange wanted);
+
   void tick();
   void on_answers(const RouteAnswers& answers);
   void completed(const SubscribeWait& wait, const inbox::Completion& completion);
@@ -82,6 +94,7 @@ class Subscriptions {
     /// The liveness epoch has ended, or the session was taken: nobody knows what was carried out.
     /// The client gets no answer, and is closed for that reason.
     bool is_fenced = false;
+    std::function<void(codec::ReasonCode)> to_operator{};  // see OperatorChange
   };
   /// The context of an answer of the route keeper: which entry of which SUBSCRIBE, and how to take
   /// it back when it is refused.
@@ -98,7 +111,8 @@ class Subscriptions {
   void finish_packet(session::Session& session, std::uint64_t key, PendingAck pending);
   void acknowledge(session::Session& session, PendingAck pending);
   codec::ReasonCode judge(Connection& from, const topic::Filter& parsed,
-                          std::uint32_t subscription_id);
+                          std::uint32_t subscription_id, bool by_operator);
+  void hint_at_presence(const session::Session& session, std::string_view filter);
   codec::ReasonCode judge_queue(Connection& from, std::string& filter);
   codec::ReasonCode subscribe_one(Connection& from, codec::Subscribe::Entry& entry,
                                   std::uint32_t subscription_id, AckEntry ack, PendingAck& pending);
@@ -145,6 +159,7 @@ class Subscriptions {
   std::vector<std::uint64_t> unleased_;                     // keys of pending_: see awaits_lease()
   std::uint64_t last_pending_ = 0;
   std::uint64_t last_token_ = 0;
+  mqtt::TimeMs next_hint_ms_ = 0;
 };
 
 }  // namespace skald::broker

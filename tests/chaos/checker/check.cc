@@ -15,6 +15,7 @@ Report check(const History& history, const Options& options) {
   check_connections(model, report);
   check_wills(model, report);
   check_shared(model, report);
+  check_presence(model, report);
   return report;
 }
 

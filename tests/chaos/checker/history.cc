@@ -16,8 +16,8 @@ struct KindRow {
 };
 
 // In the order of Kind.
-constexpr std::array<KindRow, 30> kKinds = {{
-    {"connect", "c id", "tn v clean exp rm will wt wq wr wd wx n"},
+constexpr std::array<KindRow, 33> kKinds = {{
+    {"connect", "c id", "tn v clean exp rm will wt wq wr wd wx n pr"},
     {"connack", "c", "rc sp exp"},
     {"disconnect", "c", "rc exp"},
     {"close", "c", "srv rc"},
@@ -47,6 +47,9 @@ constexpr std::array<KindRow, 30> kKinds = {{
     {"joined", "", ""},
     {"drop", "id m", "tn"},
     {"drops", "n", "id tn"},
+    {"presence", "c w id k", "of d"},
+    {"state", "c id k", "of"},
+    {"stateend", "c", ""},
 }};
 
 bool in_list(std::string_view list, std::string_view word) {
@@ -245,7 +248,15 @@ std::string History::line(std::uint32_t event) const {
     const bool filter = e.kind == Kind::kSub || e.kind == Kind::kUnsub;
     out += (filter ? " f=" : " t=") + escape(texts[e.text]);
   }
-  if (e.number != kNone) append(out, number_key(e.kind), e.number);
+  if (e.kind == Kind::kPresence || e.kind == Kind::kState) {
+    const Presence& told = presence[e.number];
+    if (e.kind == Kind::kPresence) out += " w=" + escape(texts[told.watcher]);
+    out += " id=" + escape(sessions[told.session].client);
+    append(out, "k", told.number);
+    if (told.connected != kNone) append(out, "of", connections[told.connected].number);
+  } else if (e.number != kNone) {
+    append(out, number_key(e.kind), e.number);
+  }
   if (e.packet_id != 0) append(out, "p", e.packet_id);
   if (e.qos() != 0) append(out, "q", e.qos());
   if (e.reason != 0) append(out, "rc", e.reason);
@@ -337,6 +348,14 @@ Status HistoryReader::read_line(std::string_view line) {
   if (e.kind == Kind::kConnect) {
     if (Status status = read_connect(f, e.connection); !status) return status;
   }
+  if (e.kind == Kind::kPresence || e.kind == Kind::kState) {
+    if (f.has("of") && !connection_index_.contains(f.number("of", 0, kU64)))
+      return Error{"of names no connection"};
+    e.number = static_cast<std::uint32_t>(history_.presence.size());
+    history_.presence.push_back({history_.texts.intern(f.text("w", "")),
+                                 session("", f.text("id", "")), f.number("k", 0, kU64),
+                                 f.has("of") ? connection(f.number("of", 0, kU64)) : kNone});
+  }
   if (!f.bad().empty()) return Error{"bad value of " + std::string(f.bad())};
   if (Status status = check_event(e); !status) return status;
   if (history_.events.size() >= kNone - 1) return Error{"more events than this checker counts"};
@@ -351,6 +370,7 @@ Status HistoryReader::read_connect(Fields& f, std::uint32_t connection) {
   c.session = session(f.text("tn", ""), f.text("id", ""));
   c.version = static_cast<std::uint8_t>(f.number("v", 5, 5));
   c.clean = f.number("clean", 0, 1) != 0;
+  c.is_watched = f.number("pr", 0, 1) != 0;
   c.expiry_s = static_cast<std::uint32_t>(f.number("exp", 0, kU32));
   c.receive_maximum = static_cast<std::uint32_t>(f.number("rm", 65535, 65535));
   c.node = static_cast<std::uint32_t>(f.number("n", kNone, kU32));

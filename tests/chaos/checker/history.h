@@ -13,12 +13,12 @@
 // just before the bytes leave, and one that it *sees* just after they came, before acting on them.
 //
 // Connections. c is a number that no other connection of the history has.
-//   connect    c id [tn] [v=5] [clean] [exp] [rm] [will wt [wq] [wr] [wd] [wx]] [n]
+//   connect    c id [tn] [v=5] [clean] [exp] [rm] [will wt [wq] [wr] [wd] [wx]] [n] [pr]
 //              tn tenant, v protocol (4 = 3.1.1, 5), clean = clean start, exp session expiry in s
 //              (4294967295 = never; default 0), rm the client's receive maximum; will is the
 //              message number of the will, wt wq wr its topic, QoS and retain, wd its delay and wx
 //              its message expiry in s. A connection's will is a message of its own number. n: the
-//              node of a cluster that it leads to
+//              node of a cluster that it leads to. pr: all watchers of presence are owed its events
 //   connack    c [rc] [sp] [exp]   exp only when the server changed it
 //   disconnect c [rc] [exp]        the client sent DISCONNECT; rc=4 asks for the will
 //   close      c [srv] [rc]        the socket ended; srv: the server did it, rc its DISCONNECT's
@@ -38,6 +38,12 @@
 //              that no publisher made (unless e)
 //   ack        c p [rc]  PUBACK sent       rec  c p [rc]  PUBREC sent
 //   rel        c p       PUBREL came       comp c p       PUBCOMP sent
+// Presence, of the default tenant. These messages have no deliver and no ack lines.
+//   presence   c w id k [of] [d]   the watcher w, a session or ordered group, got an event of the
+//              client id. k: the number of the connection. of: it is a "connected", of that
+//              c; otherwise a "disconnected". d: it may have been delivered before
+//   state      c id k [of]         a retained state was read, at rest
+//   stateend   c                   all states are read, and all events have come
 // The broker.
 //   kill [n]  kill -9    stop [n]  graceful stop begins    up [n]  it serves again; n: only that
 //              node of a cluster
@@ -94,6 +100,9 @@ enum class Kind : std::uint8_t {
   kJoined,
   kDrop,
   kDrops,
+  kPresence,
+  kState,
+  kStateEnd,
 };
 
 /// One line, 32 bytes: a history of 10 million stays in memory.
@@ -102,7 +111,7 @@ struct Event {
   std::uint32_t connection = kNone;  // index into History::connections; kNone: the broker
   std::uint32_t message = kNone;     // index into History::nonces
   std::uint32_t text = kNone;        // topic, filter, or "tenant/client" of drop and drops
-  std::uint32_t number = kNone;      // s, exp, x, quiet or n, by kind
+  std::uint32_t number = kNone;      // s, exp, x, quiet, n, or in History::presence
   std::uint16_t packet_id = 0;
   Kind kind = Kind::kKill;
   std::uint8_t qos_and_handling = 0;  // bits 0-1 q, bits 2-3 rh
@@ -131,6 +140,7 @@ struct Connection {
   std::uint32_t connect = kNone;  // event
   std::uint8_t version = 5;
   bool clean = false;
+  bool is_watched = false;
   std::uint32_t expiry_s = 0;
   std::uint32_t receive_maximum = 65535;
   std::uint32_t node = kNone;
@@ -140,6 +150,14 @@ struct Connection {
   bool will_retain = false;
   std::uint32_t will_delay_s = 0;
   std::uint32_t will_expiry_s = kNone;
+};
+
+/// A line `presence` or `state`.
+struct Presence {
+  std::uint32_t watcher = kNone;  // in History::texts
+  std::uint32_t session = kNone;
+  std::uint64_t number = 0;
+  std::uint32_t connected = kNone;  // the connection; kNone: it has ended
 };
 
 struct SessionName {
@@ -171,6 +189,7 @@ struct History {
   std::vector<Connection> connections;
   std::vector<SessionName> sessions;
   std::vector<std::uint64_t> nonces;
+  std::vector<Presence> presence;
   Strings texts;
 
   std::string line(std::uint32_t event) const;

@@ -211,5 +211,6 @@ void check_retained(const Model& model, Report& report);     // I4, I5
 void check_connections(const Model& model, Report& report);  // I6
 void check_wills(const Model& model, Report& report);        // I8
 void check_shared(const Model& model, Report& report);       // I9
+void check_presence(const Model& model, Report& report);     // I14
 
 }  // namespace skald::checker

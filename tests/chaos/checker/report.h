@@ -28,8 +28,9 @@ enum class Invariant : std::uint8_t {
   kPhantom,        // I11
   kExpiry,         // I12
   kFlow,           // I13
+  kPresence,       // I14
 };
-inline constexpr std::size_t kInvariants = 15;
+inline constexpr std::size_t kInvariants = 16;
 
 struct InvariantRow {
   const char* name;
@@ -51,6 +52,7 @@ inline constexpr std::array<InvariantRow, kInvariants> kInvariantRows = {{
     {"I11", "nothing delivered that was not sent"},
     {"I12", "nothing after its expiry"},
     {"I13", "receive maximum and packet ids"},
+    {"I14", "presence: both events, in order, and true states"},
 }};
 
 struct Violation {

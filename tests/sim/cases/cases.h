@@ -144,6 +144,11 @@ Violation a_late_attach_spares_the_newer_session();
 Violation a_disconnect_behind_a_subscribe_counts();
 Violation a_storm_of_clients_that_give_up_leaves_no_work();
 
+// presence_cases.cc
+Violation an_event_on_its_way_outlives_its_leader();
+Violation events_outlast_the_epoch_of_their_leader();
+Violation an_event_waits_for_the_routes_of_its_node();
+
 // queue_cases.cc
 Violation a_new_leader_tells_consumers_of_their_claims();
 Violation a_claim_that_a_broken_link_lost_is_told_again();

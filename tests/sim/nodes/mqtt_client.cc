@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "config/filters.h"
+#include "mqtt/auth/json.h"
+
 namespace skald::sim {
 
 using codec::PacketType;
@@ -90,7 +93,8 @@ bool MqttConnection::connect(std::uint16_t loop, bool clean, const std::optional
                                .qos = will->qos,
                                .retain = will->retain};
   }
-  log("connect", line);
+  if (session_.is_watched) connect.user_properties = {{"c", std::to_string(number_)}};
+  log("connect", line + flag("pr", session_.is_watched));
   send(codec::ControlPacket(connect));
   return true;
 }
@@ -118,7 +122,27 @@ void MqttConnection::on_bytes(std::string_view bytes) {
   }
 }
 
+/// Of the devices of begin_presence_events(). Members of a group share their watcher's name, and
+/// each other's messages come without DUP.
+void MqttConnection::on_presence(const session::testing::Message& message) {
+  if (message.packet_id != 0)
+    send(codec::ControlPacket(session::testing::ack_of(PacketType::puback, message.packet_id)));
+  const auth::Json json = auth::parse_json(message.payload);
+  const std::string id(auth::text_of(auth::member_of(json.get(), "clientid")));
+  if (!id.starts_with("w9-device")) return;
+  std::string line =
+      " id=" + id + field("k", json_integer_value(auth::member_of(json.get(), "connection")));
+  const json_t* of = json.get();
+  for (const char* name : {"conn_props", "User-Property", "c"}) of = auth::member_of(of, name);
+  if (of != nullptr) line.append(" of=").append(auth::text_of(of));
+  if (message.topic.find("/state/") != std::string::npos) return log("state", line);
+  const bool is_member = client().starts_with("w9-group");
+  log("presence",
+      " w=" + (is_member ? "w9-group" : client()) + line + flag("d", message.dup || is_member));
+}
+
 void MqttConnection::on_message(const session::testing::Message& message) {
+  if (config::names_presence(message.topic)) return on_presence(message);
   std::string line = field("m", std::strtoull(message.payload.c_str(), nullptr, 10)) +
                      " t=" + message.topic + field("q", static_cast<unsigned>(message.qos)) +
                      flag("d", message.dup) + flag("r", message.retain) +

@@ -72,6 +72,7 @@ struct MqttSession {
   std::set<std::uint16_t> unreleased{};  // packet ids of QoS 2 received
   std::uint16_t last_packet_id = 0;
   std::map<std::string, std::uint64_t> newest{};  // QoS 2 messages that came live, by topic
+  bool is_watched = false;                        // its presence events are judged
 
   std::uint16_t next_packet_id();
   Outgoing* find(std::uint16_t packet_id);
@@ -135,6 +136,7 @@ class MqttConnection final : public MqttClientEnd {
   void on_closed() override;
 
   void on_message(const session::testing::Message& message);
+  void on_presence(const session::testing::Message& message);
   void on_packet(const codec::ControlPacket& packet);
   void on_connack(const codec::Connack& connack);
   void on_ack(const codec::Ack& ack);

@@ -272,6 +272,7 @@ std::string MqttNode::unrest() {
   }
   std::size_t evictions = 0;
   for (range::Range* range : store(StoreKind::inbox).ranges()) {
+    if (stores::inbox_of(*range).open_events() > 0) return "presence events are open";
     evictions += stores::inbox_of(*range).evictions().size();
   }
   return evictions == 0 ? "" : std::to_string(evictions) + " orders to close a connection are open";

@@ -36,6 +36,7 @@ struct Reader {
   bool slow = false;   // does not read, now and then
   bool hangs = false;  // does not acknowledge, now and then; an absence may begin meanwhile
   std::uint16_t receive_maximum = 100;
+  std::shared_ptr<std::size_t> subacks{};  // counts its subscriptions
 };
 
 /// Keeps a session with its subscriptions online, but for absences.
@@ -56,7 +57,9 @@ Script read(MqttStage& stage, Reader reader) {
       const std::uint32_t operation = connection.subscribe(
           filter, {.qos = reader.qos, .retain_handling = RetainHandling::do_not_send});
       while (!connection.answer(operation) && !connection.is_closed()) co_await stage.pass(kLook);
-      if (!failed(connection, operation)) subscribed.insert(filter);
+      if (failed(connection, operation)) continue;
+      subscribed.insert(filter);
+      if (reader.subacks) ++*reader.subacks;
     }
     const Micros leaves = stage.now() + 100 * kMillisecond + stage.random().below(2 * kSecond);
     while (!connection.is_closed()) {
@@ -452,6 +455,37 @@ void begin_retained(MqttStage& stage) {
                          .absences = true}));
 }
 
+constexpr std::size_t kWatchers = 4;
+
+/// Begins when all watchers have subscribed.
+Script come_and_go(MqttStage& stage, std::string client, std::shared_ptr<std::size_t> subacks) {
+  Random& random = stage.random();
+  while (*subacks < kWatchers) co_await stage.pass(kLook);
+  for (bool has_been_in = false; !stage.stopping;) {
+    co_await stage.pass_up_to(random.one_in(2) ? kMillisecond : 400 * kMillisecond);
+    if (stage.paused && has_been_in) continue;
+    constexpr std::uint32_t kExpiries[] = {0, 0, 1, kLasting};
+    MqttSession& session = stage.session(client, kExpiries[random.below(4)]);
+    session.is_watched = true;
+    if (random.one_in(5)) stage.connect(session, true);  // a twin at the same moment
+    MqttConnection& connection = stage.connect(session, random.one_in(2));
+    while (!connection.is_open() && !connection.is_closed()) co_await stage.pass(kLook);
+    has_been_in |= connection.is_open();
+    co_await stage.pass_up_to(random.one_in(2) ? kMillisecond : 400 * kMillisecond);
+    if (random.one_in(3)) continue;  // it stays until it is taken over
+    random.one_in(2) ? connection.disconnect() : connection.abort();
+  }
+}
+
+Script read_states(MqttStage& stage) {
+  co_await stage.pass(2 * kSecond);  // short sessions expire
+  MqttConnection& connection = stage.connect(stage.session("w9-last", 0));
+  while (!connection.is_open()) co_await stage.pass(kLook);
+  connection.subscribe("$SYS/brokers/cluster/state/+", {});
+  co_await stage.pass(stage.feed_time());
+  stage.history.log("stateend c=" + std::to_string(connection.number()));
+}
+
 }  // namespace
 
 MqttSession& MqttStage::session(std::string client, std::uint32_t expiry_s, bool v5) {
@@ -546,6 +580,23 @@ void begin_full_queues(MqttStage& stage) {
   stage.run(read(stage, {.client = "w8-1", .filters = all, .expiry_s = kLasting, .slow = true}));
   stage.run(read(stage, {.client = "w8-2", .filters = all, .slow = true}));
 }
+
+void begin_presence_events(MqttStage& stage) {
+  const auto subacks = std::make_shared<std::size_t>();
+  for (std::size_t i = 0; i < kWatchers; ++i) {
+    const bool is_member = i >= kWatchers / 2;
+    stage.run(read(stage, {.client = numbered(is_member ? "w9-group-" : "w9-watch-", i),
+                           .filters = {std::string(is_member ? "$oshare/g/" : "") +
+                                       "$SYS/brokers/+/clients/#"},
+                           .expiry_s = kLasting,
+                           .absences = i % 2 == 1,
+                           .subacks = subacks}));
+  }
+  for (std::size_t i = 0; i < 12; ++i)
+    stage.run(come_and_go(stage, numbered("w9-device-", i), subacks));
+}
+
+void read_presence_states(MqttStage& stage) { stage.run(read_states(stage)); }
 
 void read_retained(MqttStage& stage) {
   std::size_t n = 0;

@@ -85,6 +85,10 @@ inline constexpr std::size_t kMqttLoads = 7;
 void begin(MqttStage& stage, MqttLoad load);
 /// For small limits of queues, in place of all other loads. Its topics are to be traced: "w8/#".
 void begin_full_queues(MqttStage& stage);
+/// Devices come, go and take over, while sessions and an ordered group watch.
+void begin_presence_events(MqttStage& stage);
+/// At rest; it takes feed_time().
+void read_presence_states(MqttStage& stage);
 /// After the last fault, everything at rest: each retained topic is read once more.
 void read_retained(MqttStage& stage);
 

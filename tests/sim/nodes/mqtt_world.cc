@@ -50,6 +50,7 @@ class MqttWorld {
     stage_.has_small_groups = options_.node.traced == kOfSmallGroups;
     watch_queues();
     if (options_.node.traced == kOfFullQueues) begin_full_queues(stage_);
+    if (has_presence()) begin_presence_events(stage_);
     for (std::size_t i = 0; i < kMqttLoads; ++i) {
       if (options_.loads[i]) begin(stage_, static_cast<MqttLoad>(i));
     }
@@ -89,6 +90,7 @@ class MqttWorld {
 
  private:
   bool alone() const { return options_.node.nodes == 1 && options_.changes.empty(); }
+  bool has_presence() const { return options_.seed >= kFirstSeedOfPresence; }
   bool all_serve() const { return std::ranges::all_of(operator_.members(), &MqttNode::serves); }
 
   /// Blank nodes start one after the other, and one may die while they found their cluster.
@@ -196,6 +198,7 @@ class MqttWorld {
       if (connection->is_open()) connection->drained(kQuiet);
     }
     if (options_.loads[static_cast<std::size_t>(MqttLoad::kRetained)]) read_retained(stage_);
+    if (has_presence()) read_presence_states(stage_);
     // A connection that lost its session shows itself by staying open.
     operator_.pass((alone() ? 4 : 16) * kSecond);
     stage_.stopping = true;
@@ -236,6 +239,8 @@ class MqttWorld {
     if (std::string fault = stage_.fault(); !fault.empty()) return {"a client's stream", fault};
     if (std::string left = left_of_epochs(); !left.empty()) return {"ended liveness epochs", left};
     if (std::string fault = stage_.offline("w7-watch"); !fault.empty()) return {"presence", fault};
+    if (has_presence() && stage_.history.text().rfind(" stateend ") == std::string::npos)
+      return {"liveness", "the states of presence were not read"};
     auto history = checker::parse_history(stage_.history.text());
     if (!history.ok()) return {"history", history.error().message};
     checker::Options options;
@@ -311,6 +316,13 @@ void draw_groups(MqttOptions& options) {
   mqtt.slow_receiver_timeout_ms = static_cast<std::uint32_t>(random.between(100, 2000));
 }
 
+void keep_presence(MqttOptions& options) {
+  options.loads = {};
+  config::TenantSettings settings;
+  settings.set(config::TenantKey::presence, static_cast<std::int64_t>(config::Presence::state));
+  options.node.config.tenants = {{std::string(auth::kDefaultTenant), settings}};
+}
+
 const char* const kLoadNames[] = {"publishes", "takeovers", "retained", "wills",
                                   "groups",    "lives",     "presence"};
 
@@ -349,7 +361,7 @@ MqttOptions draw_mqtt_options(std::uint64_t seed, std::uint32_t nodes) {
   if (nodes > 1 && seed >= kFirstSkewedSeed && random.one_in(2)) {
     options.node.clock_skew = random.between(1, 500) * kMillisecond;
   }
-  draw_groups(options);
+  seed >= kFirstSeedOfPresence ? keep_presence(options) : draw_groups(options);
   return options;
 }
 
@@ -389,6 +401,7 @@ std::string describe(const MqttOptions& options) {
   for (std::size_t i = 0; i < kMqttLoads; ++i) {
     if (options.loads[i]) text += std::string(" ") + kLoadNames[i];
   }
+  if (options.seed >= kFirstSeedOfPresence) text += " presence events";
   if (!options.node.traced.empty()) text += " full queues";
   for (const Change change : options.changes) text += std::string(", ") + name_of(change);
   if (options.slow_sync > 0) text += ", a slow disk";

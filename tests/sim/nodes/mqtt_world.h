@@ -15,6 +15,9 @@
 
 namespace skald::sim {
 
+/// From this seed on, presence events are the only load.
+inline constexpr std::uint64_t kFirstSeedOfPresence = 60'000'000;
+
 struct MqttOptions {
   std::uint64_t seed = 0;
   MqttNodeOptions node;

@@ -41,6 +41,48 @@ def away(broker, name, topic):
 
 
 @OWN
+def test_clients_are_searched_by_state_and_sorted_by_queue():
+    with node() as (broker, data):
+        away(broker, "b", "one")
+        away(broker, "c", "#")
+        broker.subscriber(("two", 1), version=4, name="d", clean=False)
+        writer = broker.client("a")
+        for topic in ("one", "two", "two"):
+            writer.ask(publish(topic, "x", 1, 1))
+        until(lambda: ids(ask(data, "clients", "--state", "away")) == ["b", "c"], "two are away")
+        equal(ids(ask(data, "clients", "--state", "connected")), ["a", "d"])
+        equal(ids(ask(data, "clients", "--user", "ann")), [])
+        longest = ask(data, "clients", "--sort", "queue", "--limit", "2")["clients"]
+        equal([(one["queued"], one["connected"]) for one in longest], [(3, False), (2, True)])
+        here, gone = ask(data, "clients")["clients"][:2]
+        equal((here["listener"], gone["last_reason"]), (broker.port, "tcp_closed"))
+        check(all(abs(one["since_ms"] / 1000 - time.time()) < 600 for one in (here, gone)), "since")
+        check("connected or away" in ctl(data, "clients", "--state", "up", fails=True), "the error")
+
+
+@OWN
+def test_sessions_of_any_node_are_subscribed_and_unsubscribed():
+    with Cluster() as cluster:
+        data, other = cluster.data(0), cluster.nodes[1]
+        until(lambda: cluster.has_voters(3) and cluster.has_spread_leaders(), "balance", 60)
+        clients = [other.client("transient"), other.client("persistent", properties=EXPIRY)]
+        away(other, "away", "old")
+        until(lambda: ids(ask(data, "clients", "--state", "away")) == ["away"], "it is away")
+        writer = cluster.nodes[2].client()
+        for name in ("transient", "persistent", "away"):
+            for topic in ("new", "old"):
+                check("with QoS 1" in ctl(data, "subscribe", name, topic), "the answer")
+            ctl(data, "unsubscribe", name, "old")
+            check("not done" in ctl(data, "unsubscribe", name, "old", fails=True), "it is gone")
+            check("not done" in ctl(data, "subscribe", name, "a/#/b", fails=True), "no filter")
+        check("no such session" in ctl(data, "subscribe", "nobody", "a", fails=True), "the error")
+        for topic in ("old", "new"):
+            writer.ask(publish(topic, "x", 1, 1))
+        for client in (*clients, other.client("away", clean=False, properties=EXPIRY)):
+            equal(client.next().topic, "new")
+
+
+@OWN
 def test_clients_are_listed_page_by_page():
     with node() as (broker, data):
         away(broker, "car-9", "a")

@@ -124,6 +124,8 @@ def steer(api, cluster):
     until(lambda: api.call("peek", name="jobs").messages, "its message")
     for name in ("requeue", "purge", "undeclare"):
         api.command(name, name="jobs")
+    for name in ("subscribe", "unsubscribe"):
+        api.command(name, id="reader", filter_="more/#")
     api.command("disconnect", id="reader")
     api.command("end", id="pager")
     api.command("log", level="info")

@@ -69,8 +69,19 @@ def views(page, publisher, name):
     page.until("document.body.innerText.includes('sensor-kitchen')")
     check(HOSTILE in page.text(), "a hostile client id is text")
     keep(page, f"{name}-clients")
+    page.run("document.querySelector('#state').value = 'away'; "
+             "document.querySelector('#sort').value = 'queue'; "
+             "document.querySelector('.filters button').click()")
+    page.until("document.querySelectorAll('tbody tr').length === 1")
+    page.run("location.hash = '#/client?tenant=default&id=meter'")
+    page.until("document.body.innerText.includes('Listener')")
+    page.run("document.querySelector('.heading button').click()")
+    until(lambda: publisher.send(publish(f"traced/{name}")) and f"traced/{name}" in page.text(),
+          "a line of the trace")
+    keep(page, f"{name}-trace")
     page.run("location.hash = '#/client?tenant=default&id=pager'")
     page.until("document.body.innerText.includes('kitchen: smoke')")
+    check("Away since" in page.text() and "connection broke" in page.text(), "since when, and why")
     keep(page, f"{name}-client")
     page.run("location.hash = '#/queues'")
     page.until("document.body.innerText.includes('0/s')")
@@ -114,6 +125,20 @@ def test_views_on_a_screen_and_a_phone():
         equal(page.complaints(), [], "errors of the page")
         equal(page.run("document.title"), "Skald")
         stays_at_home(page, broker)
+
+
+@OWN
+def test_the_overview_knows_the_time_before_it_was_opened():
+    with Served() as broker, Chromium() as page:
+        until(lambda: broker.ask("stats")["nodes"], "a first reading")
+        small = broker.client(properties=prop(0x27, 100))
+        small.exchange(subscribe(1, "a"), suback(1, 0))
+        small.send(publish("a", b"x" * 200) * 7)
+        until(lambda: len(broker.ask("stats", history="true")["nodes"]) > 2, "readings", 60)
+        log_in(page, broker, broker.token)
+        check("Dropped\n7\n" in page.text(), page.text())
+        check(page.run("Chart.getChart(document.querySelectorAll('canvas')[2])"
+                       ".data.datasets[0].data.some((point) => point.y > 0)"), "drops in the chart")
 
 
 @OWN

@@ -1,0 +1,43 @@
+// Publishes the presence events of the inbox ranges that this node leads, in their order, and tells
+// the ranges which are done.
+//
+// A part of the loop's broker. Like wills, events wait for the serve lease (lease_barrier.h).
+// Bound: inbox::kMaxPresenceBytes.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <string>
+
+#include "mqtt/broker/publishing/held_publishes.h"
+#include "mqtt/broker/publishing/lease_barrier.h"
+
+namespace skald::broker {
+
+class PresenceEvents {
+ public:
+  /// All outlive it.
+  PresenceEvents(LoopState& loop, const LeaseBarrier& lease, HeldPublishes& held)
+      : loop_(loop), lease_(lease), held_(held) {}
+
+  void add(RangeId range, const inbox::PresenceEvent& event);
+  /// Every TimingWheel::kTickMs.
+  void tick();
+
+ private:
+  struct Open {
+    RangeId range;
+    std::uint64_t number = 0;
+    std::uint32_t publishes = 0;  // that are not settled
+  };
+
+  void publish(RangeId range, const inbox::PresenceEvent& event);
+
+  LoopState& loop_;
+  const LeaseBarrier& lease_;
+  HeldPublishes& held_;
+  std::map<std::pair<std::uint64_t, RangeId>, inbox::PresenceEvent> waiting_;  // by number
+  std::map<std::string, std::deque<Open>> open_;  // by tenant; their publishes point into it
+};
+
+}  // namespace skald::broker

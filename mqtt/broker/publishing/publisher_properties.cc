@@ -1,0 +1,38 @@
+#include "mqtt/broker/publishing/publisher_properties.h"
+
+#include <algorithm>
+
+#include "mqtt/codec/property_reader.h"
+#include "mqtt/codec/writer.h"
+
+namespace skald::broker {
+
+void add_publisher_properties(mqtt::PublicationView& publication, std::string_view client_id,
+                              std::string_view user, std::string& buffer) {
+  using Pair = std::pair<std::string_view, std::string_view>;
+  const std::string stamp = std::to_string(publication.info.stamp_ms);
+  const Pair added[] = {
+      {"$timestamp", stamp}, {"$clientid", client_id}, {"$client_username", user}};
+  std::string block;
+  codec::put_varint(static_cast<std::uint32_t>(publication.properties.size()), block);
+  codec::Reader in(block.append(publication.properties));
+  codec::DecodeError error;
+  codec::PropertyReader sent(in, codec::PacketType::publish, error);
+  buffer.clear();
+  for (codec::PropertyItem item; sent.next(item);) {
+    const bool is_forged = item.id == codec::Property::user_property &&
+                           std::ranges::count(added, item.text, &Pair::first) > 0;
+    if (!is_forged) buffer += item.encoded;
+  }
+  for (const auto& [name, value] : added) {
+    if (value.empty()) continue;
+    codec::put_id(codec::Property::user_property, buffer);
+    codec::put_string(name, buffer);
+    codec::put_string(value, buffer);
+  }
+  publication.properties = buffer;
+  publication.frame = {};
+  publication.shared = {};
+}
+
+}  // namespace skald::broker

@@ -1,0 +1,28 @@
+// The retained copies of birth messages that Sparkplug 3.0 asks of an "aware" server. Pure.
+#pragma once
+
+#include <algorithm>
+#include <string>
+
+#include "mqtt/publication.h"
+#include "mqtt/topic/topic.h"
+
+namespace skald::broker {
+
+inline constexpr std::string_view kCertificates = "$sparkplug/certificates/";
+
+/// Null: it is no birth message.
+inline mqtt::PublicationRef certificate_of(const mqtt::PublicationView& birth) {
+  if (!topic::matches("spBv1.0/+/NBIRTH/+", birth.topic) &&
+      !topic::matches("spBv1.0/+/DBIRTH/+/+", birth.topic))
+    return {};
+  const std::string name = std::string(kCertificates).append(birth.topic);
+  if (topic::check_name(name) != topic::Refusal::none) return {};
+  mqtt::PublicationInfo info = birth.info;
+  info.retain = true;
+  info.qos = std::min(info.qos, codec::QoS::at_least_once);
+  ++info.publisher.session;  // otherwise receivers may take the birth for a repetition of its copy
+  return mqtt::Publication::make(info, birth.tenant, name, birth.properties, birth.payload);
+}
+
+}  // namespace skald::broker

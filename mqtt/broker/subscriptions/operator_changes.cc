@@ -1,0 +1,54 @@
+// Subscriptions that an operator changes. They take the way of a client's own packet.
+#include "mqtt/broker/connections/connection.h"
+#include "mqtt/broker/subscriptions/subscriptions.h"
+
+namespace skald::broker {
+
+using codec::ReasonCode;
+
+void Subscriptions::change(Connection& client, OperatorChange wanted) {
+  session::Session& session = client.session();
+  const AckEntry ack{++last_pending_, 0};
+  PendingAck pending = pending_ack(client, 0, !wanted.qos);
+  pending.to_operator = std::move(wanted.done);
+  pending.filters = wanted.filter;
+  if (wanted.qos) {
+    const auto highest = static_cast<codec::QoS>(session.limits().maximum_qos);
+    codec::Subscribe::Entry entry{wanted.filter, {.qos = std::min(*wanted.qos, highest)}};
+    pending.reasons = {subscribe_one(client, entry, 0, ack, pending)};
+  } else {
+    pending.reasons = {unsubscribe_one(client, wanted.filter, ack, pending)};
+  }
+  finish_packet(session, ack.pending, std::move(pending));
+  if (session.state() == session::Session::State::connected) loop_.dispatch.mark_dirty(session);
+}
+
+/// Under the incarnation of the last connection, so a client that returns first fences it off.
+void Subscriptions::change(const AwaySession& session, OperatorChange wanted) {
+  const session::Limits& limits = parts_.limits.of(session.name.tenant);
+  const topic::Filter parsed = topic::parse_filter(
+      wanted.filter,
+      {limits.max_topic_bytes, limits.max_topic_levels, limits.max_topic_level_bytes});
+  if (!wanted.qos && !session.subscription) return wanted.done(ReasonCode::no_subscription_existed);
+  if (wanted.qos && topic::is_shared(wanted.filter))
+    return wanted.done(ReasonCode::shared_subscriptions_not_supported);
+  if (wanted.qos && !parsed.ok()) return wanted.done(ReasonCode::topic_filter_invalid);
+  const codec::QoS qos = std::min(wanted.qos.value_or(codec::QoS::at_most_once),
+                                  static_cast<codec::QoS>(limits.maximum_qos));
+  PendingAck& pending = pending_[++last_pending_];
+  pending = {.unsubscribe = !wanted.qos,
+             .reasons = {static_cast<ReasonCode>(qos)},
+             .waiting = 1,
+             .durable = std::make_shared<DurableSession>(),
+             .name = session.name,
+             .incarnation = session.incarnation,
+             .to_operator = std::move(wanted.done)};
+  pending.durable->user = session.user;
+  if (session.subscription) pending.durable->subscriptions[wanted.filter] = *session.subscription;
+  enqueue_change(pending, wanted.filter,
+                 {.ack = {last_pending_, 0},
+                  .remove = !wanted.qos,
+                  .subscription = {.options = {.qos = qos}}});
+}
+
+}  // namespace skald::broker

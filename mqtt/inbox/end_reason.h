@@ -1,0 +1,44 @@
+// Why a connection has ended, as presence events and operators tell it. The numbers are stored.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+namespace skald::inbox {
+
+/// docs/presence.md explains each.
+enum class EndReason : std::uint8_t {
+  unknown,
+  normal,
+  tcp_closed,
+  keepalive_timeout,
+  takenover,
+  discarded,
+  kicked,
+  not_authorized,
+  protocol_error,
+  quota_exceeded,
+  server_shutting_down,
+  internal_error,
+  node_down,
+};
+
+/// Empty for `unknown`.
+constexpr std::string_view word_for(EndReason reason) {
+  constexpr std::string_view kWords[] = {"",
+                                         "normal",
+                                         "tcp_closed",
+                                         "keepalive_timeout",
+                                         "takenover",
+                                         "discarded",
+                                         "kicked",
+                                         "not_authorized",
+                                         "protocol_error",
+                                         "quota_exceeded",
+                                         "server_shutting_down",
+                                         "internal_error",
+                                         "node_down"};
+  return kWords[static_cast<std::size_t>(reason)];
+}
+
+}  // namespace skald::inbox

@@ -1,0 +1,57 @@
+"""What a tenant has the broker add to messages: their publisher, and copies of Sparkplug births."""
+import sys
+import time
+
+from tests.wire.admin.monitor_test import hashed
+from tests.wire.harness import brokers, main
+from tests.wire.sessions.presence_test import node
+from tools.testbed import check, equal
+from tools.testbed.packets import prop, puback, publish, user
+
+OWN = brokers(None)
+COPIES = "$sparkplug/certificates/"
+
+
+@OWN
+def test_the_publisher_is_named_and_cannot_be_forged():
+    with node('[mqtt]\nallow_anonymous = true\n[tenant.default]\npublisher_properties = true\n'
+              f'[[user]]\nname = "ann"\npassword = "{hashed()}"\n') as broker:
+        def expect(*wanted):
+            got = reader.next()
+            pairs = [(name.decode(), value.decode()) for name, value in got.properties[0x26]]
+            [stamp] = [value for name, value in pairs if name == "$timestamp"]
+            check(abs(int(stamp) / 1000 - time.time()) < 600, stamp)
+            equal(tuple(one for one in pairs if one[0] != "$timestamp"), wanted)
+            return got
+        reader = broker.subscriber("a")
+        broker.client("old", 4, user_name="ann", password="sesame").send(publish("a", version=4))
+        expect(("$clientid", "old"), ("$client_username", "ann"))
+        forged = (user("$clientid", "x") + user("k", "v") + prop(0x03, "$clientid")
+                  + user("$client_username", "ann") + user("$timestamp", "1"))
+        guest = broker.client("guest", will=("a", "gone", 1, False, forged))
+        guest.send(publish("a", "1", properties=forged),
+                   publish("a", "2", retain=True, properties=forged))
+        guest.close()
+        for payload in (b"1", b"2", b"gone"):
+            got = expect(("k", "v"), ("$clientid", "guest"))
+            equal((got.payload, got.properties[0x03]), (payload, b"$clientid"))
+
+
+@OWN
+def test_births_are_served_to_a_host_that_comes_later():
+    topics = ["spBv1.0/g/NBIRTH/n", "spBv1.0/g/NDATA/n", "spBv1.0/g/DBIRTH/n/d",
+              "spBv1.0/g/DBIRTH/n/over-the-limit"]
+    with node("[tenant.default]\nsparkplug = true\nTotalRetainTopics = 2\n") as broker:
+        live = broker.subscriber("spBv1.0/#")
+        edge = broker.client("edge", 4)
+        edge.send(*(publish(topic, topic, version=4) for topic in topics))
+        edge.exchange(publish(topics[0], "again", 1, 1, 4), puback(1))
+        equal([live.next().topic for _ in range(5)], [*topics, topics[0]])
+        host = broker.subscriber("spBv1.0/#", COPIES + "#")
+        equal({(got.topic, got.payload.decode(), got.retain) for got in (host.next(), host.next())},
+              {(COPIES + topics[0], "again", 1), (COPIES + topics[2], topics[2], 1)})
+        equal(host.ask(publish(COPIES + topics[0], "forged", 1, 1, retain=True)).reason, 0x87)
+
+
+if __name__ == "__main__":
+    sys.exit(main(globals()))
