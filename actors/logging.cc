@@ -191,6 +191,13 @@ void log_notice(const Notice& notice) {
   spdlog::log(level, "{}", notice.text);
 }
 
+void log_audit(std::string_view text) {
+  const auto logger = spdlog::default_logger_raw()->clone(spdlog::default_logger_raw()->name());
+  logger->set_level(spdlog::level::info);
+  logger->info("audit: {}", text);
+  logger->flush();
+}
+
 bool write_last_lines() {
   // Not spdlog::shutdown(): it takes the logger away from threads that still use it.
   spdlog::default_logger_raw()->flush();

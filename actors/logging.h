@@ -32,6 +32,8 @@ void log_event(LineLevel level, std::string_view kind, std::string_view text,
                std::initializer_list<LineField> fields);
 /// Any thread.
 void log_notice(const Notice& notice);
+/// A command of an operator. It is logged whatever the level is. Any thread.
+void log_audit(std::string_view text);
 /// Before the process ends: waits until the queued lines are written. Other threads may go on
 /// logging. Returns false if that takes too long, for example because nobody reads a pipe: a thread
 /// then hangs in the write, and the process can end only by std::_Exit or std::abort.

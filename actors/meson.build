@@ -42,7 +42,7 @@ actors_lib = static_library('skald_actors', fail_point_sources,
 # One compilation for all files: the headers cost more than the code.
 stores_lib = static_library('skald_stores',
   files('cluster/balancer_actor.cc', 'cluster/balancer_library.cc', 'cluster/cluster_actor.cc',
-        'cluster/limit_settings.cc', 'cluster/membership.cc',
+        'cluster/membership.cc',
         'cluster/tenant_news.cc', 'store/disk_watch.cc', 'store/holdings.cc',
         'store/flush_barrier.cc', 'store/queue_survey.cc', 'store/replica_actor.cc',
         'store/restore.cc', 'store/store_actor.cc', 'store/store_admin.cc',

@@ -36,6 +36,7 @@
 #include "mqtt/dist/types.h"
 #include "mqtt/inbox/types.h"
 #include "mqtt/publication.h"
+#include "mqtt/records/command.h"
 #include "mqtt/retain/types.h"
 
 namespace skald::bridge {
@@ -213,6 +214,13 @@ struct Commanded {
   std::uint64_t asker = 0;
   admin::Answer answer;
 };
+/// Admin, cluster -> dist store: an operator's changes. When they hold on all nodes, `admin` gets
+/// `done`; otherwise a refusal in its place.
+struct RecordsWanted {
+  records::Changes changes;
+  caf::actor_addr admin;
+  Commanded done;
+};
 /// Admin -> loop actors, inbox store, itself: a part of the answer to an operator's question.
 /// Answered by PartSeen.
 struct PartWanted {
@@ -236,6 +244,7 @@ struct ConsoleAsked {
 struct ApiAsked {
   std::uint64_t number = 0;
   admin::Question question;
+  std::string by;  // token and address, for the log
 };
 struct ApiAnswered {
   std::uint64_t number = 0;
@@ -334,6 +343,7 @@ CAF_ADD_TYPE_ID(skald, (skald::actors::TokenCheck))
 CAF_ADD_TYPE_ID(skald, (skald::actors::Vouched))
 CAF_ADD_TYPE_ID(skald, (skald::actors::ServiceQuestion))
 CAF_ADD_TYPE_ID(skald, (skald::actors::RightsTold))
+CAF_ADD_TYPE_ID(skald, (skald::actors::RecordsWanted))
 CAF_ADD_TYPE_ID(skald, (skald::actors::NewRules))
 CAF_ADD_TYPE_ID(skald, (skald::actors::RulesTaken))
 CAF_ADD_TYPE_ID(skald, (skald::actors::Stop))
@@ -408,6 +418,7 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::TokenCheck)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::Vouched)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::ServiceQuestion)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::RightsTold)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::RecordsWanted)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::NewRules)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::RulesTaken)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::Stop)

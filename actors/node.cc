@@ -71,6 +71,7 @@ class Node {
     state_.options = options;
     state_.epoch = {NodeId{random_u64()}, EpochNumber{state_.clock.now_ms()}};
     state_.seed = random_u64();
+    state_.records.publish(std::make_shared<const records::Table>());
     state_.receivers.seed(state_.seed);
     state_.connections = std::vector<std::atomic<std::uint64_t>>(capacity_.loops);
     state_.queue_memory.max = capacity_.queue_bytes_max;
@@ -138,7 +139,8 @@ class Node {
     bridges_.set(*rules.options, state_.acceptor);
     spdlog::info("reload: {} users, {} tenants", rules.users->size(),
                  rules.options->tenants.size());
-    log_who_is_let_in(*rules.users, state_.options);  // its listeners are those of the start
+    // Its listeners are those of the start.
+    log_who_is_let_in(*rules.users->with(state_.records.newest()), state_.options);
   }
 
   bool is_alive() const { return state_.is_alive(); }
@@ -465,7 +467,7 @@ class Node {
       state_.loop_actors[i] = spawn_pinned<LoopActor>(*loops.back(), state_);
       core_.watch(state_.loop_actors[i]);
     }
-    if (!loops_.empty()) rules_.tell();  // before any client comes
+    if (rules_.take_limits() || !loops_.empty()) rules_.tell();  // before any client comes
     state_.acceptor = spawn_pinned<Acceptor>(*loops.front(), state_, std::move(sockets));
     core_.watch(state_.acceptor);
     loops_ = std::move(loops);

@@ -92,10 +92,10 @@ class WaitsFor {
   std::string what_;
 };
 
-/// Users and tenants as configured. Limits that operators have changed lie over `tables`.
+/// Users and tenants as configured. Limits that operators have changed lie over `options`.
 struct TenantRules {
   auth::DirectoryRef users;
-  std::vector<config::TenantOptions> tables;
+  std::shared_ptr<const config::Options> options;
 };
 
 struct NodeState {
@@ -118,8 +118,7 @@ struct NodeState {
   net::Expiries expiries;  // of the certificates of listeners and cluster
   TenantUsage usage;
   Published<TenantRules> tenant_rules;  // by the main thread
-  Published<tenant::Changes>
-      limit_changes;  // by the cluster actor; without one, by the admin actor
+  Published<records::Table> records;    // of operators; by the dist store. Never null.
   /// Of each tenant that this node has stats of; by the monitor, once a second.
   Published<std::map<std::string, retain::StateMachine::Usage>> retained_use;
   InternedNames tenants;

@@ -5,6 +5,9 @@
 #include <chrono>
 #include <utility>
 
+#include "actors/node_lines.h"
+#include "mqtt/records/state.h"
+
 namespace skald::actors {
 
 namespace {
@@ -27,25 +30,33 @@ void RulesInForce::set(auth::DirectoryRef users, std::shared_ptr<const config::O
   apply();
 }
 
-void RulesInForce::look() {
-  auto newer = node_.limit_changes.newer(version_);
-  if (!newer || *newer == *changes_) return;
+bool RulesInForce::take_limits() {
+  const records::TableRef table = node_.records.newer(version_);
+  if (!table) return false;
+  if (records::has_had_users(*table) && !std::exchange(has_stored_users_, true)) {
+    log_who_is_let_in(*users_->with(table), node_.options);
+  }
+  tenant::Changes newer = tenant::changes_in(table->all(records::Kind::limit));
+  if (newer == changes_) return false;
   changes_ = std::move(newer);
-  apply();
   spdlog::warn(
       "limits of tenants that differ from the configuration, because operators have "
       "changed them: {}",
-      changes_->size());
+      changes_.size());
+  return true;
+}
+
+void RulesInForce::look() {
+  if (take_limits()) apply();
 }
 
 void RulesInForce::publish() {
-  node_.tenant_rules.publish(
-      std::make_shared<const TenantRules>(TenantRules{users_, options_->tenants}));
+  node_.tenant_rules.publish(std::make_shared<const TenantRules>(TenantRules{users_, options_}));
 }
 
 void RulesInForce::tell() {
   config::Options options = *options_;
-  options.tenants = tenant::with_changes(std::move(options.tenants), *changes_);
+  options.tenants = tenant::with_changes(std::move(options.tenants), changes_);
   const NewRules rules{users_, std::make_shared<const config::Options>(std::move(options))};
   node_.usage.set_limits(*rules.options);
   core_.send(node_.authenticator, rules);

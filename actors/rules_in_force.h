@@ -21,7 +21,9 @@ class RulesInForce {
   void begin();
   /// After a reload. Returns when they hold everywhere.
   void set(auth::DirectoryRef users, std::shared_ptr<const config::Options> options);
-  /// Takes limits that operators have changed. Call it a few times a second while the node serves.
+  /// Reads the limits that operators have changed. True: they are news for the loops.
+  bool take_limits();
+  /// Also puts them in force. Call it a few times a second while the node serves.
   void look();
   /// For loops and an authenticator that were made anew, with the rules of the start. It waits for
   /// nothing.
@@ -37,8 +39,9 @@ class RulesInForce {
   CoreActors& core_;
   auth::DirectoryRef users_;
   std::shared_ptr<const config::Options> options_;  // as configured
-  std::shared_ptr<const tenant::Changes> changes_ = std::make_shared<const tenant::Changes>();
-  std::uint64_t version_ = 0;  // of the changes
+  tenant::Changes changes_;
+  std::uint64_t version_ = 0;      // of the records
+  bool has_stored_users_ = false;  // as logged
 };
 
 }  // namespace skald::actors

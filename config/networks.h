@@ -19,13 +19,14 @@ class Networks {
   /// `address`: numeric, IPv4 or IPv6; anything else is in no network.
   bool contains(std::string_view address) const;
 
- private:
   using Bits = std::array<unsigned char, 16>;  // of an IPv6 address
   struct Network {
     Bits first{};
     unsigned prefix = 0;
   };
+  const std::vector<Network>& all() const { return networks_; }
 
+ private:
   std::vector<Network> networks_;
 };
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <iterator>
 
-#include "gossip/guards.h"
 #include "kv/timing.h"
 
 namespace skald::gossip {
@@ -22,14 +21,6 @@ void Gossip::set(std::string_view key, std::string value) {
   tell_all(message);
 }
 
-bool Gossip::change(std::string_view key, std::string value, std::uint64_t node_time_us) {
-  if (!settings_.change(key, std::move(value), self_, node_time_us)) return false;
-  Message message;
-  message.settings.emplace(*settings_.all().find(key));
-  tell_all(message);
-  return true;
-}
-
 void Gossip::tell_all(const Message& message) {
   for (const NodeId node : hears_) ready_.messages.emplace_back(node, message);
 }
@@ -38,7 +29,6 @@ void Gossip::ask(NodeId node) {
   Message message;
   message.digest = registry_.digest();
   message.asks = true;
-  message.settings_hash = settings_.hash();
   ready_.messages.emplace_back(node, std::move(message));
 }
 
@@ -68,7 +58,6 @@ void Gossip::look_who_is_alive(std::uint64_t now_us) {
 }
 
 void Gossip::receive(NodeId from, const Message& message) {
-  ready_.news |= settings_.take(message.settings);
   for (const Delta& delta : message.deltas) {
     switch (registry_.take(delta)) {
       case Registry::Taken::nothing:
@@ -85,15 +74,7 @@ void Gossip::receive(NodeId from, const Message& message) {
   registry_.heard_digest(message.digest);
   Message answer;
   answer.deltas = registry_.missing_from(message.digest, kMessageBytes);
-  if (message.settings_hash == settings_.hash()) {
-    knows_settings_ = true;
-  } else if (SKALD_GUARD(Guard::kSettingsCompared)) {
-    answer.settings = settings_.all();
-  }
-  if (message.asks) {
-    answer.digest = registry_.digest();
-    answer.settings_hash = settings_.hash();
-  }
+  if (message.asks) answer.digest = registry_.digest();
   if (answer != Message{}) ready_.messages.emplace_back(from, std::move(answer));
 }
 

@@ -1,5 +1,4 @@
-// How nodes of a cluster tell each other what each says of itself, who is alive, and the settings
-// of the cluster.
+// How nodes of a cluster tell each other what each says of itself, and who is alive.
 //
 // What a node changes goes to all nodes that it hears, at once. Twice a second it also compares
 // notes with one of them, chosen at random, and both send what the other one lacks. So a message
@@ -20,7 +19,6 @@
 #include "config/base/random.h"
 #include "gossip/members.h"
 #include "gossip/registry.h"
-#include "gossip/settings.h"
 
 namespace skald::gossip {
 
@@ -29,8 +27,6 @@ struct Message {
   Digest digest;
   bool asks = false;  ///< for the receiver's digest, too
   std::vector<Delta> deltas;
-  std::uint64_t settings_hash = 0;  ///< goes with a digest
-  std::map<std::string, Setting, std::less<>> settings;
 
   bool operator==(const Message&) const = default;
 };
@@ -46,8 +42,6 @@ class Gossip {
 
   /// An entry of this node. Equal values are no change, and cost nothing.
   void set(std::string_view key, std::string value);
-  /// A setting of the cluster. False: there is no room.
-  bool change(std::string_view key, std::string value, std::uint64_t node_time_us);
 
   /// Call it a few times a second. `hears`: the nodes of this cluster from which something came
   /// within the last second.
@@ -56,15 +50,12 @@ class Gossip {
 
   struct Ready {
     std::vector<std::pair<NodeId, Message>> messages;
-    bool news = false;  ///< of other nodes, or of settings
+    bool news = false;  ///< of other nodes
   };
-  /// The settings are those of another node, or it had none.
-  bool knows_settings() const { return knows_settings_; }
   Ready take_ready() { return std::exchange(ready_, {}); }
 
   const Registry& registry() const { return registry_; }
   const Members& members() const { return members_; }
-  const Settings& settings() const { return settings_; }
   /// A node that has left for good.
   void forget(NodeId node);
 
@@ -77,11 +68,9 @@ class Gossip {
   Random random_;
   Registry registry_;
   Members members_;
-  Settings settings_;
   Nodes hears_;
   std::uint64_t round_us_ = 0;
   Ready ready_;
-  bool knows_settings_ = false;
 };
 
 }  // namespace skald::gossip

@@ -9,8 +9,7 @@ namespace skald::gossip {
 #define SKALD_GOSSIP_GUARDS(X)                                                              \
   X(461, OutdatedRefused, "a node on an old copy of its directory never votes", "outdated") \
   X(462, CountsWhileServing, "a directory counts only while its node serves", "outdated")   \
-  X(463, HeardByOthers, "a node is alive while a live node hears it", "replacement")        \
-  X(464, SettingsCompared, "nodes compare their settings in each round", "drain")
+  X(463, HeardByOthers, "a node is alive while a live node hears it", "replacement")
 
 SKALD_MAKE_GUARDS(SKALD_GOSSIP_GUARDS)
 

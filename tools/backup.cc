@@ -13,6 +13,7 @@
 #include "actors/entropy.h"
 #include "config/base/hex.h"
 #include "kv/range/backup_file.h"
+#include "mqtt/records/command.h"
 #include "tools/new_file.h"
 
 namespace skald::tools {
@@ -28,6 +29,18 @@ constexpr std::uint64_t kPageBytes = 256 << 10;
 constexpr std::uint64_t kMegabyte = 1 << 20;
 
 volatile std::sig_atomic_t interrupted = 0;
+
+/// Operators' records come first in the dist range. A restore derives the routes behind them.
+Result<admin::RangeCopy> without_routes(admin::RangeCopy page) {
+  const std::string all = std::exchange(page.records, {});
+  const auto found = range::read_records(all);
+  if (!found) return found.error();
+  for (const range::Record& one : *found) {
+    one.key.starts_with(records::kStoredPrefix) ? range::put_record(page.records, one)
+                                                : page.next.clear();
+  }
+  return page;
+}
 
 class Backup {
  public:
@@ -83,7 +96,7 @@ class Backup {
     }
     Status opened;
     for (const admin::RangeSeen& range : ranges) {
-      if (range.store == "dist" || copies_.contains(range.id)) continue;
+      if (copies_.contains(range.id)) continue;
       if (Status s = open_copy(range); !s) opened = s;
     }
     if (!opened) return opened;
@@ -102,8 +115,7 @@ class Backup {
 
   /// See mqtt/stores/backup_pause.h.
   Result<Marks> take_marks(const std::vector<admin::RangeSeen>& ranges) const {
-    if (std::ranges::any_of(ranges,
-                            [](const auto& one) { return one.store != "dist" && !one.leader; })) {
+    if (std::ranges::any_of(ranges, [](const auto& one) { return !one.leader; })) {
       return Error{"some ranges have no leader"};
     }
     Marks marks;
@@ -155,7 +167,7 @@ class Backup {
       boundaries[copy.head.store].push_back(copy.head.boundary);
     }
     return range::cover_all_keys(boundaries["inbox"]) &&
-           range::cover_all_keys(boundaries["retain"]);
+           range::cover_all_keys(boundaries["retain"]) && range::cover_all_keys(boundaries["dist"]);
   }
 
   Status write_ranges() {
@@ -202,7 +214,8 @@ class Backup {
     question.max_bytes = kPageBytes;
     for (int tried = 1;; ++tried) {
       Result<admin::RangeCopy> page = ask(question);
-      if (page && page->open) return page;
+      if (page && page->open)
+        return question.store == "dist" ? without_routes(std::move(*page)) : page;
       if (tried == kPageTries) return page ? Error{"a copy has ended"} : page.error();
       std::this_thread::sleep_for(kAgain * tried);
     }

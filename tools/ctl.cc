@@ -90,7 +90,7 @@ CLI::App* add_ctl_command(CLI::App& app, CtlArguments& arguments) {
   ctl->fallthrough();  // --json may stand behind the command
   add_operator_commands(*ctl, arguments.command);
   CLI::App* backup =
-      ctl->add_subcommand("backup", "copy sessions and retained messages into a file");
+      ctl->add_subcommand("backup", "copy sessions, retained messages and users into a file");
   backup->add_option("file", arguments.backup, "an older one is replaced")->required();
   backup->add_option("--rate", arguments.backup_megabytes, "at most so many MB a second")
       ->check(CLI::Range(1, 10'000))

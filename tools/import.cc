@@ -25,6 +25,7 @@
 #include "mqtt/mosquitto/db_file.h"
 #include "tools/certificate_chain.h"
 #include "tools/import_state.h"
+#include "tools/import_users.h"
 #include "tools/new_file.h"
 #include "tools/service_user.h"
 #include "tools/sqlite_file.h"
@@ -203,8 +204,19 @@ Status run_database(const ImportArguments& arguments, const Result<mosquitto::Da
   return loaded ? import_state(*database, loaded->options) : Status(loaded.error());
 }
 
+Status run_dynamic_security(const ImportArguments& arguments) {
+  if (arguments.data.empty() || !(arguments.out + arguments.from + arguments.config).empty()) {
+    return Error{arguments.file +
+                 " has users: name the directory of a running node with --data; --out, --from and "
+                 "--config have no use"};
+  }
+  const Status done = import_dynamic_security(read_all(arguments.file), arguments.data);
+  return done ? done : Error{arguments.file + ": " + done.error().message};
+}
+
 Status run(const ImportArguments& arguments) {
   const std::string head = head_of(arguments.file);
+  if (head.starts_with('{')) return run_dynamic_security(arguments);
   if (head.starts_with(kSqliteMagic)) return run_database(arguments, read_sqlite(arguments.file));
   if (head.starts_with(mosquitto::kMagic)) {
     const std::string text = read_all(arguments.file);  // its messages point into it
@@ -249,9 +261,9 @@ CLI::App* add_import_command(CLI::App& app, ImportArguments& arguments) {
   CLI::App* command =
       app.add_subcommand("import", "take over the configuration or the state of Mosquitto");
   command
-      ->add_option(
-          "file", arguments.file,
-          "mosquitto.conf; or mosquitto.db or its SQLite database, with sessions and messages")
+      ->add_option("file", arguments.file,
+                   "mosquitto.conf; dynamic-security.json; or mosquitto.db or its SQLite database, "
+                   "with sessions and messages")
       ->required();
   command->add_option("-o,--out", arguments.out, "file to write; without it, to standard output");
   command->add_option("--data", arguments.data,

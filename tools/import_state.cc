@@ -170,6 +170,16 @@ class StateMover {
     return nullptr;
   }
 
+  /// Null: operators have added no user of this name.
+  auth::IdentityRef stored_user(const std::string& login) const {
+    const auto identity = auth::make_identity(auth::claims_of_login(login));
+    const auto found = admin::expect<admin::Users>(
+        ask_by_socket(options_.node.data_dir, admin::ListUsers{{.prefix = login, .limit = 1}}));
+    const bool exists = identity && found && !found->users.empty() &&
+                        found->users[0].name == auth::spelled_out(login);
+    return exists ? std::make_shared<const auth::Identity>(*identity) : nullptr;
+  }
+
   /// As whom the node knows the owner of the session.
   auth::IdentityRef owner_of(const StoredSession& session) const {
     const auto is_on = [&](config::Anonymous kind) {
@@ -181,6 +191,7 @@ class StateMover {
     if (session.user.empty() || is_on(config::Anonymous::always)) return users_.anonymous();
     const auth::Account* account = users_.by_login(session.user);
     auth::IdentityRef identity = account != nullptr ? account->identity : nullptr;
+    if (!identity) identity = stored_user(session.user);
     for (const auth::Voucher voucher : {auth::kByCertificate, auth::kByToken, auth::kByService}) {
       if (!identity) identity = users_.identify({.credential = voucher, .user = session.user});
     }

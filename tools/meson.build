@@ -3,6 +3,7 @@ subdir('bench')
 skald_sources = files('backup.cc', 'cert.cc', 'certificate_chain.cc', 'certificates.cc',
   'console.cc', 'ctl.cc', 'import.cc', 'import_state.cc', 'line_reader.cc',
   'local_client.cc', 'main.cc', 'new_file.cc', 'operator.cc', 'passwd.cc', 'password_file.cc',
-  'private_node.cc', 'service_user.cc', 'sqlite_file.cc', 'token.cc', 'trace.cc')
+  'private_node.cc', 'service_user.cc', 'sqlite_file.cc', 'token.cc', 'trace.cc',
+  'import_users.cc')
 skald_dependencies = [actors, auth, mosquitto, config, bench, dependency('CLI11'),
   dependency('libedit'), dependency('sqlite3'), jansson, crypto]

@@ -16,7 +16,10 @@
 #include "actors/admin/queue_questions.h"
 #include "actors/admin/recovery.h"
 #include "actors/admin/views.h"
+#include "config/file.h"
 #include "config/keys.h"
+#include "tools/import_users.h"
+#include "tools/passwd.h"
 #include "tools/trace.h"
 
 namespace skald::tools {
@@ -55,6 +58,8 @@ struct Command {
   bool rates = false;
   std::string subject{};  // of a trace
   std::uint64_t seconds = 60;
+  bool asks_password = false;
+  std::string file{};  // of users
 };
 
 void add_parameter(Command& command, const admin::Parameter& parameter) {
@@ -194,7 +199,8 @@ int perform(const Command& command, admin::RecoverRange&, const Invocation& call
       admin::ranges_text(lost) + "\n" + admin::nodes_text(picture) +
           "\nMost voters of these ranges are gone. They can go on with the copies of the nodes "
           "that are\nleft and connected: for each range, with the one that has most.\nWhat is "
-          "lost: all that the other nodes have acknowledged and these have not got yet.\nOnly do "
+          "lost: all that the other nodes have acknowledged and these have not got yet.\nThat may "
+          "bring back deleted users and tokens, and undo bans: check them afterwards.\nOnly do "
           "this if those nodes cannot be started again. If some are left that this one\ndoes not "
           "reach, connect or stop them first: each part would go on by itself.\nAfterwards add new "
           "nodes and `remove` the lost ones: until then a range may have only one copy.\n"
@@ -318,8 +324,64 @@ void add_words(Command& command, admin::SetFailPoints&) {
   command.line.get_option("points")->expected(0, -1)->allow_extra_args()->join(' ');
 }
 
+template <std::derived_from<admin::UserFields> Question>
+void add_words(Command& command, Question&) {
+  command.line
+      .add_flag("--ask-password", command.asks_password,
+                "ask for a password, or read it from standard input")
+      ->excludes("--generate");
+}
+
+template <std::derived_from<admin::UserFields> Question>
+int perform(const Command& command, Question& user, const Invocation& call) {
+  if (!command.asks_password) return call.show(user);
+  const Result<std::string> hash = ask_for_hash();
+  if (!hash) return call.fail(hash.error().message);
+  user.hash = *hash;
+  return call.show(user);
+}
+
+void add_words(Command& command, admin::ImportUsers&) {
+  command.line.add_option("file", command.file, "one user a line: NAME:HASH, or a JSON object")
+      ->required();
+}
+
+/// Secrets are printed piece by piece, so that an error loses none of those before it.
+int perform(const Command& command, admin::ImportUsers& model, const Invocation& call) {
+  const Result<std::string> lines = config::read_account_file(command.file);
+  if (!lines) return call.fail(lines.error().message);
+  admin::Saved all{command.file + " is imported"};
+  const Status done = import_users(*lines, model, call.ask, [&](const admin::Saved& saved) {
+    for (const admin::SecretMade& one : saved.secrets) {
+      call.json ? all.secrets.push_back(one) : void(print(one.name + ":" + one.secret + "\n"));
+    }
+    std::fflush(stdout);
+  });
+  if (!done) all.text = command.file + ": " + done.error().message;
+  if (call.json) print(admin::json_of(admin::Answer(all)));
+  if (!done) return call.fail(all.text);
+  return call.json || model.generate ? 0 : print(all.text + "\n");
+}
+
+void add_words(Command& command, admin::SetRole&) {
+  command.line.get_option("rules")->expected(1, -1)->allow_extra_args()->join('\n');
+}
+
+/// Operators type "user-add" as `user add`.
+CLI::App& add_line(CLI::App& to, const admin::Descriptor& descriptor) {
+  const std::string name = descriptor.name;
+  const std::string help(descriptor.help);
+  const std::string noun = name.substr(0, name.find('-'));
+  if (noun == name || descriptor.handler.way != admin::Handler::records)
+    return *to.add_subcommand(name, help);
+  const auto made = to.get_subcommands([&noun](CLI::App* one) { return one->get_name() == noun; });
+  CLI::App* group =
+      made.empty() ? to.add_subcommand(noun, "create, change or delete a " + noun) : made[0];
+  return *group->require_subcommand(1)->add_subcommand(name.substr(noun.size() + 1), help);
+}
+
 void add_command(CLI::App& to, const admin::Descriptor& descriptor, OperatorArguments& arguments) {
-  CLI::App& line = *to.add_subcommand(descriptor.name, std::string(descriptor.help));
+  CLI::App& line = add_line(to, descriptor);
   const auto command = std::make_shared<Command>(Command{line, descriptor.question});
   for (const admin::Parameter& one : descriptor.parameters(command->question)) {
     if (!one.word.empty()) add_parameter(*command, one);

@@ -153,6 +153,12 @@ Status run(const PasswdArguments& arguments) {
 
 }  // namespace
 
+Result<std::string> ask_for_hash() {
+  const auto hash = make_hash({});
+  if (!hash) return hash.error();
+  return hash->text();
+}
+
 CLI::App* add_passwd_command(CLI::App& app, PasswdArguments& arguments) {
   CLI::App* command = app.add_subcommand("passwd", "hash a password for a user");
   command->add_option("user", arguments.user, "user, or tenant/user")->required();

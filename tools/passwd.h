@@ -6,6 +6,8 @@
 #include <optional>
 #include <string>
 
+#include "config/base/result.h"
+
 namespace skald::tools {
 
 struct PasswdArguments {
@@ -18,6 +20,9 @@ struct PasswdArguments {
   std::optional<std::uint32_t> memory_kib;  // of Argon2id, like `passes`
   std::optional<std::uint32_t> passes;
 };
+
+/// Asks for a password on the terminal, or reads a line of standard input. Returns its hash.
+Result<std::string> ask_for_hash();
 
 CLI::App* add_passwd_command(CLI::App& app, PasswdArguments& arguments);
 /// Returns the exit code.

@@ -7,11 +7,13 @@
 #include <iterator>
 #include <utility>
 
+#include "actors/admin/accounts.h"
 #include "actors/admin/admin_codec.h"
+#include "actors/admin/audit.h"
 #include "actors/admin/descriptor.h"
 #include "actors/admin/known_tenants.h"
 #include "actors/admin/tenant_limits.h"
-#include "actors/cluster/limit_settings.h"
+#include "actors/logging.h"
 #include "config/base/assert.h"
 #include "mqtt/auth/directory.h"
 #include "mqtt/dist/route_snapshot.h"
@@ -48,7 +50,7 @@ caf::behavior AdminActor::make_behavior() {
           enter();
           const Result<admin::Question> question = admin::decode_question(bytes);
           if (lend(asker, question)) return;
-          asked(question, [this, asker](const std::string& bytes) {
+          asked(question, "skald ctl on this machine", [this, asker](const std::string& bytes) {
             if (socket_) socket_->answer(asker, bytes);
           });
         });
@@ -80,10 +82,14 @@ caf::behavior AdminActor::make_behavior() {
             const auto reply = [this, who, number = asked.number](admin::Answer answer) {
               send(who, ApiAnswered{number, std::move(answer)});
             };
-            carry_out(add(reply), asked.question);
+            const std::uint64_t asker = add(reply);
+            audit(asker, asked.question, asked.by);
+            carry_out(asker, asked.question);
           },
+          [this](OperatorCommand& hashed) { use_records(hashed.asker, std::move(hashed.command)); },
           [this](ConsoleAsked& question) {
-            asked(admin::decode_question(question.question), std::move(question.answer));
+            asked(admin::decode_question(question.question), "skald console on this machine",
+                  std::move(question.answer));
           },
           [this](ConsoleOpened& opened) { console_opened(std::move(opened.answer)); },
           [this](const PeerFrames& frames) { hear(frames); },
@@ -102,6 +108,7 @@ caf::behavior AdminActor::make_behavior() {
 }
 
 void AdminActor::close() {
+  hasher_.reset();
   console_.reset();
   internal_clients_.clear();
   askers_.clear();
@@ -140,12 +147,20 @@ bool AdminActor::lend(std::uint64_t asker, const Result<admin::Question>& questi
 }
 
 /// `answer` gets the bytes of the Answer, now or later.
-void AdminActor::asked(const Result<admin::Question>& question,
+void AdminActor::asked(const Result<admin::Question>& question, const char* by,
                        std::function<void(std::string)> answer_bytes) {
   const std::uint64_t asker = add([answer_bytes = std::move(answer_bytes)](admin::Answer answer) {
     answer_bytes(admin::encode(std::move(answer)));
   });
+  if (question) audit(asker, *question, by);
   carry_out(asker, question);
+}
+
+/// Before the command takes effect, because it may never be answered.
+void AdminActor::audit(std::uint64_t asker, const admin::Question& question,
+                       const std::string& by) {
+  const std::string what = admin::audit_text(question);
+  if (!what.empty()) log_audit(askers_.at(asker).audit = what + " by " + by);
 }
 
 std::uint64_t AdminActor::add(std::function<void(admin::Answer)> reply, bool is_peer) {
@@ -190,13 +205,11 @@ void AdminActor::handle(std::uint64_t asker, admin::SetLimit& command) {
   if (const Status checked = check_limit(command, node_); !checked) {
     return answer(asker, admin::Refused{checked.error().message});
   }
-  if (node_.cluster) return send(node_.cluster, OperatorCommand{asker, std::move(command)});
-  if (!settings_.change(setting_of(command), command.value, node_.epoch.node,
-                        node_.clock.now_us())) {
-    return answer(asker, admin::Refused{"too many limits were changed"});
-  }
-  node_.limit_changes.publish(std::make_shared<const tenant::Changes>(limits_in(settings_)));
-  answer(asker, limit_set(command));
+  const std::string name = tenant::record_name(command.tenant, command.name);
+  const std::string now =
+      command.value.empty() ? "again what the configuration says" : command.value + " on all nodes";
+  commit(asker, {{records::key_of(records::Kind::limit, name), command.value}},
+         admin::Done{command.name + " of the tenant " + command.tenant + " is " + now});
 }
 
 /// Opening takes some hundredths of a second, on a thread of its own.
@@ -245,9 +258,36 @@ void AdminActor::carry_out(std::uint64_t asker, Result<admin::Question> question
       return send(node_.loop_actors.front(), OperatorCommand{asker, std::move(*question)});
     case Handler::parts:
       return gather(asker, *question);
+    case Handler::records:
+      return use_records(asker, std::move(*question));
     case Handler::stream:
       return refuse("only the HTTP API follows topics");
   }
+}
+
+void AdminActor::use_records(std::uint64_t asker, admin::Question question) {
+  if (admin::with_password(question) != nullptr) {
+    if (!hasher_) hasher_.emplace().start();
+    return hasher_->submit([self = caf::actor_cast<caf::actor>(ctrl()), asker, question]() mutable {
+      const Status hashed = admin::hash_password(*admin::with_password(question));
+      hashed ? caf::anon_send(self, OperatorCommand{asker, std::move(question)})
+             : caf::anon_send(self, Commanded{asker, admin::Refused{hashed.error().message}});
+    });
+  }
+  const auto files = node_.tenant_rules.newest();
+  const auth::DirectoryRef users = files->users->with(node_.records.newest());
+  const admin::Accounts accounts{*users, *files->options, node_.clock.now_ms()};
+  if (auto listed = admin::list_accounts(question, accounts))
+    return answer(asker, std::move(*listed));
+  records::Changes changes;
+  admin::Answer done = admin::edit_accounts(question, accounts, changes);
+  commit(asker, std::move(changes), std::move(done));
+}
+
+void AdminActor::commit(std::uint64_t asker, records::Changes changes, admin::Answer done) {
+  if (changes.empty()) return answer(asker, std::move(done));
+  send(node_.stores[static_cast<std::size_t>(StoreKind::dist)],
+       RecordsWanted{std::move(changes), address(), {asker, std::move(done)}});
 }
 
 void AdminActor::look() {
@@ -340,7 +380,11 @@ std::vector<std::string> AdminActor::waits() const {
 /// Answers of other actors may still come when this node stops.
 void AdminActor::answer(std::uint64_t asker, admin::Answer answer) {
   auto found = askers_.extract(asker);
-  if (!found.empty()) found.mapped().reply(std::move(answer));
+  if (found.empty()) return;
+  if (!found.mapped().audit.empty() && std::holds_alternative<admin::Refused>(answer)) {
+    log_audit("refused or not confirmed: " + found.mapped().audit);
+  }
+  found.mapped().reply(std::move(answer));
 }
 
 void AdminActor::run_internal_client(std::uint64_t asker, const std::string& tenant,

@@ -29,7 +29,7 @@
 #include "actors/loop/ticker.h"
 #include "actors/messages.h"
 #include "actors/node_state.h"
-#include "gossip/settings.h"
+#include "actors/store/background.h"
 
 namespace skald::actors {
 
@@ -50,17 +50,22 @@ class AdminActor final : public Pinned {
     std::function<void(admin::Answer)> reply;
     std::uint64_t since_us = 0;
     bool is_peer = false;
+    std::string audit{};  // of a command: its line in the log
   };
 
   void tick();
   void close();
   bool lend(std::uint64_t asker, const Result<admin::Question>& question);
-  void asked(const Result<admin::Question>& question, std::function<void(std::string)> answer);
+  void asked(const Result<admin::Question>& question, const char* by,
+             std::function<void(std::string)> answer);
+  void audit(std::uint64_t asker, const admin::Question& question, const std::string& by);
   std::uint64_t add(std::function<void(admin::Answer)> reply, bool is_peer = false);
   void carry_out(std::uint64_t asker, Result<admin::Question> question);
   /// Specialised for each question of admin::Handler::admin.
   template <class Question>
   void handle(std::uint64_t asker, Question& question);
+  void use_records(std::uint64_t asker, admin::Question question);
+  void commit(std::uint64_t asker, records::Changes changes, admin::Answer done);
   void look();
   void complete();
   std::vector<std::string> waits() const;
@@ -99,11 +104,12 @@ class AdminActor final : public Pinned {
   std::unique_ptr<ConsoleGateway> console_;
   std::optional<admin::Answer> console_open_;
   std::vector<std::uint64_t> console_askers_;
+  /// For passwords that come by HTTP, of which the monitor has Monitor::kQuestionsMax at a time.
+  std::optional<Background> hasher_;
   // Gathered questions.
   admin::Gatherings gatherings_;
   OwnParts own_;
-  gossip::Settings settings_;  // of a node without a cluster
-  bool listening_ = false;     // to other nodes
+  bool listening_ = false;  // to other nodes
   std::set<NodeId> connected_;
 };
 

@@ -66,7 +66,7 @@ const std::vector<Descriptor> kClusterQuestions = {
 
   DescriptorOf<DrainNode>{
     .name = "drain", .help = "let a node's clients go to other nodes; it takes no new ones",
-    .details = "This goes on after a restart, until it is ended or no node of the cluster runs.",
+    .details = "This goes on after a restart, until it is ended.",
     .role = config::Role::operate, .handler = {Handler::cluster},
     .parameters = [](DrainNode& q) -> Parameters { return {
       {"node", &q.node, "node", "the node", kRequired}, {"on", &q.on, {}, "false ends the drain"},
@@ -96,12 +96,13 @@ const std::vector<Descriptor> kClusterQuestions = {
     .name = "balancer", .help = "switch a balancer on or off, on all nodes",
     .role = config::Role::operate, .handler = {Handler::cluster},
     .parameters = [](SwitchBalancer& q) -> Parameters { return {
-      balancer_parameter(q.balancer), {"on", &q.on, "state", "whether it works", kRequired}}; }},
+      balancer_parameter(q.balancer), {"on", &q.on, "state", "whether it works", kRequired},
+      {"here", &q.here, "--here", "only on this node, until it restarts; needs no majority"}}; }},
 
   DescriptorOf<TuneBalancer>{
     .name = "tune", .help = "show or change the settings of a balancer, on all nodes",
-    .details = "A change holds for as long as one node runs. Without a value, what the "
-               "configuration says holds again. The answer names all settings of the balancer.",
+    .details = "Without a value, the configured one holds again. The answer names all settings of "
+               "the balancer.",
     .role = config::Role::operate, .handler = {Handler::cluster},
     .parameters = [](TuneBalancer& q) -> Parameters { return {
       balancer_parameter(q.balancer),

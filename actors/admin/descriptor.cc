@@ -19,6 +19,7 @@ const std::vector<Descriptor>& descriptors() {
     std::vector<Descriptor> all = kClusterQuestions;
     all.insert(all.end(), kClientQuestions.begin(), kClientQuestions.end());
     all.insert(all.end(), kQueueQuestions.begin(), kQueueQuestions.end());
+    all.insert(all.end(), kAccountQuestions.begin(), kAccountQuestions.end());
     all.insert(all.end(), kNodeQuestions.begin(), kNodeQuestions.end());
     return all;
   }();

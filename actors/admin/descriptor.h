@@ -33,6 +33,7 @@ struct Parameter {
   std::string_view if_empty{};    ///< the node takes this text for an empty one
   std::pair<int, int> between{};  ///< the numbers that the command line takes; none: any
   bool is_client = false;         ///< the console completes it with client ids
+  bool is_secret = false;         ///< the log does not show it
 };
 using Parameters = std::vector<Parameter>;
 inline constexpr bool kRequired = true;
@@ -49,6 +50,7 @@ struct Handler {
     store,       ///< the store that the question's `store` names, likewise
     first_loop,  ///< LoopSurvey::obey(), likewise
     parts,       ///< `actors` of `nodes`, each with a part of the answer (gathering.h)
+    records,     ///< accounts.h; the dist store commits the changes
     stream,      ///< the monitor, for as long as an HTTP client listens
   };
   /// Bits. Of the stores, only that which the question's `store` names, if it has one.
@@ -125,7 +127,7 @@ struct Descriptor : DescriptorOf<Question, Answer> {
 
 /// Together they have one descriptor for each alternative of Question.
 extern const std::vector<Descriptor> kClusterQuestions, kClientQuestions, kQueueQuestions,
-    kNodeQuestions;
+    kAccountQuestions, kNodeQuestions;
 const std::vector<Descriptor>& descriptors();
 const Descriptor& descriptor_of(const Question& question);
 /// Null: there is none.

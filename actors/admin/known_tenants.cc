@@ -13,8 +13,10 @@ Status check_tenant_exists(const std::string& tenant, const NodeState& node) {
   if (const auto seen = node.retained_use.newest()) {
     for (const auto& [name, use] : *seen) all.insert(name);
   }
-  for (const config::TenantOptions& one : rules->tables) all.insert(one.name);
-  if (tenant.empty() || all.contains(tenant) || rules->users->has_tenant(tenant)) return {};
+  for (const config::TenantOptions& one : rules->options->tenants) all.insert(one.name);
+  if (tenant.empty() || all.contains(tenant) ||
+      rules->users->with(node.records.newest())->has_tenant(tenant))
+    return {};
   std::string names;
   for (const std::string& one : all) names += (names.empty() ? "" : ", ") + one;
   return Error{"there is no tenant \"" + config::escaped(tenant) +

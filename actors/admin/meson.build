@@ -6,7 +6,8 @@ admin_schema_lib = static_library('skald_admin_schema', admin_schema, dependenci
 admin_lib = static_library('skald_admin', admin_schema[0],
   files('admin_codec.cc', 'client_questions.cc', 'cluster_questions.cc', 'descriptor.cc',
         'gathering.cc', 'json.cc', 'node_questions.cc', 'queue_questions.cc', 'recovery.cc',
-        'socket.cc', 'trace_marks.cc', 'trace_view.cc', 'units.cc', 'views.cc'),
+        'socket.cc', 'trace_marks.cc', 'trace_view.cc', 'units.cc', 'views.cc',
+        'account_edits.cc', 'account_lists.cc', 'account_questions.cc', 'audit.cc'),
   include_directories: root, implicit_include_directories: false,
   cpp_args: [version_argument, unit_args],
   dependencies: [config, auth, codec, capnp_dep, jansson, libevent], override_options: units)

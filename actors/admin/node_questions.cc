@@ -67,6 +67,24 @@ std::string limits_text(const Limits& answer, const Picture&) {
   return table(rows) + (answer.more ? "There are more: name a tenant.\n" : "");
 }
 
+std::string bridges_text(const Bridges& answer, const Picture& picture) {
+  Rows rows = {{"BRIDGE", "NODE", "UP", "CONNECTS", "SENT", "RECEIVED", "DROPPED", "TROUBLE"}};
+  for (const BridgeSeen& one : answer.bridges) {
+    rows.push_back({one.name, name_of(picture, one.node), one.up ? "yes" : "no",
+                    std::to_string(one.connects), std::to_string(one.sent),
+                    std::to_string(one.received), std::to_string(one.dropped),
+                    or_dash(one.troubles.empty() ? "" : one.troubles.front())});
+  }
+  return table(rows) + below(answer.scope, picture, false);
+}
+
+std::string versions_text(const Versions& answer, const Picture& picture) {
+  Rows rows = {{"NODE", "VERSION"}};
+  for (const VersionSeen& one : answer.nodes)
+    rows.push_back({name_of(picture, one.node), one.version});
+  return table(rows) + below(answer.scope, picture, false);
+}
+
 }  // namespace
 
 // clang-format off
@@ -116,6 +134,22 @@ const std::vector<Descriptor> kNodeQuestions = {
       to.more |= join(to.waits, from.waits, longest_first, rows_of(q.limit)); },
     .view = waits_text},
 
+  DescriptorOf<ListBridges, Bridges>{
+    .name = "bridges", .help = "the bridges of all nodes to other brokers",
+    .role = config::Role::read, .handler = {Handler::parts, Handler::own, Handler::all},
+    .merge = [](Bridges& to, Bridges& from, const ListBridges&) {
+      const auto key = [](const BridgeSeen& one) { return std::tie(one.name, one.node); };
+      join(to.bridges, from.bridges, key); },
+    .view = bridges_text},
+
+  DescriptorOf<ListVersions, Versions>{
+    .name = "versions", .help = "the release of Skald that each node runs",
+    .role = config::Role::read,
+    .handler = {Handler::parts, Handler::own, Handler::all, Handler::open_stores},
+    .merge = [](Versions& to, Versions& from, const ListVersions&) {
+      join(to.nodes, from.nodes, &VersionSeen::node); },
+    .view = versions_text},
+
   DescriptorOf<ListLimits, Limits>{
     .name = "limits", .help = "limits of a tenant, and what the cluster uses of them",
     .role = config::Role::read, .handler = {Handler::parts, Handler::own},
@@ -125,8 +159,7 @@ const std::vector<Descriptor> kNodeQuestions = {
 
   DescriptorOf<SetLimit>{
     .name = "limit", .help = "change a limit of a tenant, on all nodes",
-    .details = "It holds for as long as one node runs. Without a value, what the configuration "
-               "says holds again.",
+    .details = "Without a value, the configured one holds again.",
     .role = config::Role::operate,
     .parameters = [](SetLimit& q) -> Parameters { return {
       tenant_parameter(q.tenant, "tenant"),

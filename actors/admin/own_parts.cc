@@ -144,6 +144,21 @@ admin::Part OwnParts::part(std::uint64_t, const admin::ListListeners&) {
 }
 
 template <>
+admin::Part OwnParts::part(std::uint64_t, const admin::ListBridges&) {
+  admin::Bridges found;
+  for (const auto& [name, one] : node_.bridges.all()) {
+    found.bridges.push_back({name, node_.epoch.node, one.up, one.connects, one.sent, one.received,
+                             one.sent_dropped + one.received_dropped, one.troubles});
+  }
+  return {std::move(found), {}};
+}
+
+template <>
+admin::Part OwnParts::part(std::uint64_t, const admin::ListVersions&) {
+  return {admin::Versions{{}, {{node_.epoch.node, SKALD_VERSION}}}, {}};
+}
+
+template <>
 admin::Part OwnParts::part(std::uint64_t, const admin::ListLimits& question) {
   return {list_limits(question, node_), {}};
 }

@@ -17,6 +17,7 @@
 #include <variant>
 #include <vector>
 
+#include "actors/admin/account_questions.h"
 #include "actors/admin/record.h"
 #include "config/base/cluster_id.h"
 #include "config/base/ids.h"
@@ -173,6 +174,7 @@ struct ListBalancers {};
 struct SwitchBalancer {
   std::string balancer;
   bool on = false;
+  bool here = false;
 };
 struct TuneBalancer {
   std::string balancer;
@@ -220,6 +222,8 @@ struct ListSessions {
 };
 struct ListStats {};
 struct ListListeners {};
+struct ListBridges {};
+struct ListVersions {};
 struct ListWaits {
   std::uint64_t limit = kRowsUsual;
 };
@@ -238,6 +242,12 @@ struct SetFailPoints {
   std::string points;
 };
 
+/// In account_questions.cc.
+struct Kick {
+  std::string kind;
+  std::string name;
+};
+
 /// Opens the port of `skald console` on this machine; see console_gateway.h.
 struct OpenConsole {};
 
@@ -248,7 +258,10 @@ using Question =
                  ReadTrace, Disconnect, EndSession, Publish, OpenClient, ListActors, ListStats,
                  ListWaits, ListLimits, SetLimit, SetLogLevel, SetFailPoints, OpenConsole,
                  ListListeners, ListSessions, MayStop, ListQueues, PeekQueue, DeclareQueue,
-                 PurgeQueue, Requeue, UndeclareQueue>;
+                 PurgeQueue, Requeue, UndeclareQueue, ListUsers, AddUser, ChangeUser, DisableUser,
+                 EnableUser, DeleteUser, ImportUsers, ListRoles, SetRole, DeleteRole, ListTenants,
+                 AddTenant, DisableTenant, EnableTenant, DeleteTenant, ListTokens, AddToken,
+                 ChangeToken, DeleteToken, ListBans, Ban, Unban, Kick, ListBridges, ListVersions>;
 
 // -- answers --------------------------------------------------------------------------------------
 
@@ -561,6 +574,41 @@ struct Listeners {
   SKALD_RECORD(scope, listeners)
 };
 
+/// A bridge on one node. Its counters grow from its start there.
+struct BridgeSeen {
+  std::string name;
+  NodeId node;
+  bool up = false;
+  std::uint64_t connects = 0;
+  std::uint64_t sent = 0;  ///< messages to the other broker
+  std::uint64_t received = 0;
+  std::uint64_t dropped = 0;  ///< in both directions
+  std::vector<std::string> troubles;
+  SKALD_RECORD(name, node, up, connects, sent, received, dropped, troubles)
+};
+struct Bridges {
+  Scope scope;
+  std::vector<BridgeSeen> bridges;
+  SKALD_RECORD(scope, bridges)
+};
+
+struct VersionSeen {
+  NodeId node;
+  std::string version;  ///< of Skald
+  SKALD_RECORD(node, version)
+};
+struct Versions {
+  Scope scope;
+  std::vector<VersionSeen> nodes;
+  SKALD_RECORD(scope, nodes)
+};
+
+struct Kicked {
+  Scope scope;
+  std::uint64_t closed = 0;  ///< connections
+  SKALD_RECORD(scope, closed)
+};
+
 /// Where `skald console` connects to.
 struct ConsoleOpen {
   std::uint64_t port = 0;   ///< on 127.0.0.1
@@ -656,6 +704,7 @@ struct Done {
 
 using Answer = std::variant<Refused, Picture, Done, Clients, ClientDetail, Queue, Route, Retained,
                             Actors, Balancers, Waits, ConsoleOpen, Stats, RangeCopy, Copies, Trace,
-                            Limits, Listeners, Queues, QueueDetail>;
+                            Limits, Listeners, Queues, QueueDetail, Users, Roles, Tenants, Tokens,
+                            Bans, Saved, Kicked, Bridges, Versions>;
 
 }  // namespace skald::admin

@@ -56,10 +56,10 @@ admin::Answer list_limits(const admin::ListLimits& question, NodeState& node) {
     const Status known = check_tenant_may_exist(question.tenant, node);
     if (!known) return admin::Refused{known.error().message};
   }
-  const auto published = node.limit_changes.newest();
-  const tenant::Changes changes = published ? *published : tenant::Changes{};
-  const Tables configured = by_name(rules->tables);
-  Tables in_force = by_name(tenant::with_changes(rules->tables, changes));
+  const tenant::Changes changes =
+      tenant::changes_in(node.records.newest()->all(records::Kind::limit));
+  const Tables configured = by_name(rules->options->tenants);
+  Tables in_force = by_name(tenant::with_changes(rules->options->tenants, changes));
   if (!question.tenant.empty()) {
     Tables one;
     one.emplace(question.tenant, settings_of(in_force, question.tenant));

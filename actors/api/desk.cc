@@ -11,6 +11,7 @@
 #include "actors/api/arguments.h"
 #include "actors/api/openapi.h"
 #include "actors/api/token_hash.h"
+#include "mqtt/records/state.h"
 
 namespace skald::api {
 
@@ -95,6 +96,18 @@ void Desk::set_tokens(const std::vector<std::string>& tokens) {
   }
 }
 
+void Desk::set_records(const records::Table& table, bool is_current) {
+  const std::pair as_of(records::revision_of(table), is_current);
+  if (std::exchange(stored_as_of_, as_of) == as_of) return;
+  stored_.clear();
+  for (const auto& [name, value] : table.all(records::Kind::token)) {
+    auto token = config::read_api_token(name + " " + value);
+    if (!token) continue;  // it is disabled
+    if (!is_current) token->role = config::Role::read;
+    stored_.push_back(std::move(*token));
+  }
+}
+
 const config::ApiToken* Desk::token_of(const Request& request) const {
   const std::string_view header = request.authorization;
   if (!equals_ignoring_case(header.substr(0, kBearer.size()), kBearer)) return nullptr;
@@ -104,8 +117,10 @@ const config::ApiToken* Desk::token_of(const Request& request) const {
 /// Looks at all tokens, and compares hashes in constant time.
 const config::ApiToken* Desk::find(std::string_view hash) const {
   const config::ApiToken* found = nullptr;
-  for (const config::ApiToken& token : tokens_) {
-    if (CRYPTO_memcmp(token.hash.data(), hash.data(), hash.size()) == 0) found = &token;
+  for (const auto* list : {&stored_, &tokens_}) {
+    for (const config::ApiToken& token : *list) {
+      if (CRYPTO_memcmp(token.hash.data(), hash.data(), hash.size()) == 0) found = &token;
+    }
   }
   return found;
 }
@@ -119,10 +134,11 @@ Desk::Reply Desk::take(const Request& request) const {
   if (id == "openapi.json") {
     return now(is_get ? json_response(200, openapi_document()) : wrong_method("GET"));
   }
-  if (tokens_.empty()) {
+  if (tokens_.empty() && stored_.empty()) {
     return now(error_response(403, "no_tokens",
                               "this node has no API tokens: make one with `skald token`, add the "
-                              "line that it prints to the configuration, and reload the node"));
+                              "line that it prints to the configuration, and reload the node; or "
+                              "with `skald ctl token add`"));
   }
   const config::ApiToken* const token = token_of(request);
   if (token == nullptr) {
@@ -137,6 +153,14 @@ Desk::Reply Desk::take(const Request& request) const {
   }
   if (is_get ? operation->method() != "GET" : operation->method() != request.method) {
     return now(wrong_method(operation->method()), *token);
+  }
+  const bool is_lowered = !stored_as_of_.second &&
+                          std::ranges::count(stored_, token->hash, &config::ApiToken::hash) > 0;
+  if (token->role < *operation->role && is_lowered) {
+    return now(error_response(
+                   503, "no_majority",
+                   "this node reaches no majority of its cluster, so stored tokens may only read"),
+               *token);
   }
   if (token->role < *operation->role) return now(forbidden(*token, *operation), *token);
   Result<admin::Question> question = read(*operation, request);

@@ -12,6 +12,7 @@
 #include "actors/admin/descriptor.h"
 #include "actors/http/exchange.h"
 #include "config/api_token.h"
+#include "mqtt/records/table.h"
 
 namespace skald::api {
 
@@ -32,6 +33,8 @@ class Desk {
   /// Entries of `[admin] tokens`, which are valid.
   explicit Desk(const std::vector<std::string>& tokens) { set_tokens(tokens); }
   void set_tokens(const std::vector<std::string>& tokens);
+  /// The stored tokens. Unless the table `is_current`, they may have been revoked, and only read.
+  void set_records(const records::Table& table, bool is_current);
 
   /// Requires: the path begins with kRoot.
   Reply take(const Request& request) const;
@@ -44,6 +47,8 @@ class Desk {
   const config::ApiToken* find(std::string_view hash) const;
 
   std::vector<config::ApiToken> tokens_;
+  std::vector<config::ApiToken> stored_;
+  std::pair<std::uint64_t, bool> stored_as_of_;  // the revision, and whether it was current
 };
 
 /// For a token of this role: below `watch`, without payloads.

@@ -84,9 +84,11 @@ json_t* reference_to(const char* kind, std::string_view name) {
   return json_pack("{s:o}", "$ref", text(path));
 }
 
-/// Answers have schemas of their own, by the name of their operation; commands share one.
+/// Answers have schemas of their own, by the name of their operation; most commands share one.
 std::string schema_name(const admin::Descriptor& operation) {
-  return operation.is_command() ? "done" : std::string(operation.name);
+  return std::holds_alternative<admin::Done>(operation.answer) && operation.is_command()
+             ? "done"
+             : std::string(operation.name);
 }
 
 json_t* describe(const admin::Descriptor& operation) {

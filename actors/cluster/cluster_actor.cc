@@ -8,7 +8,6 @@
 
 #include "actors/cluster/balancer_actor.h"
 #include "actors/cluster/balancer_library.h"
-#include "actors/cluster/limit_settings.h"
 #include "actors/logging.h"
 #include "actors/rpc/gossip_codec.h"
 #include "kv/host/store_id.h"
@@ -135,6 +134,7 @@ Status ClusterActor::hear(const PeerFrames& frames, const std::string& bytes) {
 // -- operators ------------------------------------------------------------------------------------
 
 ClusterSeen ClusterActor::look(LookWanted wanted) {
+  cluster_.controls().follow();
   ClusterSeen seen{wanted.round, cluster_.self().cluster, {}, cluster_.controls().switched_off()};
   for (const cluster::NodeSeen& one : cluster_.nodes()) {
     seen.nodes.push_back({one.known.node, one.known.name, one.known.endpoint, one.is_connected,
@@ -151,28 +151,34 @@ Result<std::string> ClusterActor::run(const admin::Question& command) {
   if (const auto* one = std::get_if<admin::DrainNode>(&command)) {
     return cluster_.drain(one->node, one->on ? std::optional(one->rate) : std::nullopt);
   }
-  if (const auto* one = std::get_if<admin::SetLimit>(&command)) {
-    if (const Status set = controls.change(setting_of(*one), one->value); !set) return set.error();
-    return limit_set(*one).text;
-  }
   if (const auto* one = std::get_if<admin::TuneBalancer>(&command)) {
     return controls.tune(one->balancer, one->setting, one->value);
   }
   const auto& one = std::get<admin::SwitchBalancer>(command);
+  if (one.here) return controls.switch_here(one.balancer, one.on);
   return controls.switch_balancer(one.balancer, one.on);
 }
 
 void ClusterActor::command(const OperatorCommand& wanted) {
-  carry_out([result = run(wanted.command), asker = wanted.asker,
-             who = current_sender()->address()](const Status& stored) {
-    Commanded done{asker, {}};
-    if (result && stored) {
-      done.answer.emplace<admin::Done>().text = *result;
-    } else {
-      done.answer = admin::Refused{!result ? result.error().message : stored.error().message};
-    }
-    caf::anon_send(caf::actor_cast<caf::actor>(who), std::move(done));
-  });
+  cluster_.controls().follow();
+  const Result<std::string> result = run(wanted.command);
+  if (const auto change = cluster_.controls().take_change()) {
+    return send(
+        node_.stores[static_cast<std::size_t>(StoreKind::dist)],
+        RecordsWanted{{{records::key_of(records::Kind::setting, change->first), change->second}},
+                      current_sender()->address(),
+                      {wanted.asker, admin::Done{*result}}});
+  }
+  carry_out(
+      [result, asker = wanted.asker, who = current_sender()->address()](const Status& stored) {
+        Commanded done{asker, {}};
+        if (result && stored) {
+          done.answer.emplace<admin::Done>().text = *result;
+        } else {
+          done.answer = admin::Refused{!result ? result.error().message : stored.error().message};
+        }
+        caf::anon_send(caf::actor_cast<caf::actor>(who), std::move(done));
+      });
 }
 
 // -- the Ready ------------------------------------------------------------------------------------
@@ -205,10 +211,6 @@ void ClusterActor::carry_out(std::function<void(const Status&)> then) {
   const gossip::Gossip& gossip = cluster_.gossip();
   if (ready.registry_changed)
     tenant_news_.learn(gossip.registry(), cluster_.peers().members_heard());
-  if (ready.settings_changed) {
-    node_.limit_changes.publish(
-        std::make_shared<const tenant::Changes>(limits_in(gossip.settings())));
-  }
   if (!ready.news.empty()) return send(main_, ClusterNews{std::move(ready.news), std::move(then)});
   if (then) then({});
 }

@@ -46,6 +46,12 @@ class ClusterActor final : public Pinned, private cluster::Environment {
     return node_.network->is_own(endpoint);
   }
   bool is_refused_as_removed() const override { return node_.network->is_removed(); }
+  cluster::Settings settings() const override {
+    return node_.records.newest()->all(records::Kind::setting);
+  }
+  bool are_settings_current() const override {
+    return now_us() < node_.serve_until(StoreKind::dist);
+  }
 
   void add_balancer(StoreKind store, balancers::Balancer balancer);
   void close();

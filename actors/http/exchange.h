@@ -13,6 +13,7 @@ struct Request {
   std::string authorization;
   std::string content_type;
   std::string body;
+  std::string from{};  ///< the peer's numeric address
 };
 
 struct Response {

@@ -232,6 +232,7 @@ void Server::requested(Connection& connection) {
   request.authorization = text(message[beast::field::authorization]);
   request.content_type = text(message[beast::field::content_type]);
   request.body = std::move(message.body());
+  request.from = connection.peer.address;
   connection.is_head = request.method == "HEAD";
   evtimer_add(connection.deadline, &kAnswerPatience);
   const bool in_clear = bufferevent_openssl_get_ssl(connection.events) == nullptr;

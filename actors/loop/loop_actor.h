@@ -53,6 +53,9 @@ class LoopActor final : public Pinned, private Loop::Client, private broker::Sha
 
   std::string_view intern(std::string_view tenant) override;
   std::shared_ptr<const retain::RetainSnapshot> newer_retained(std::uint64_t& version) override;
+  records::TableRef newer_records(std::uint64_t& version) override {
+    return node_.records.newer(version);
+  }
   broker::Leases leases() const override;
   session::Stuck stuck_of(const inbox::Name& name, inbox::Incarnation birth) override;
   void ended_behind(const inbox::Name& name, inbox::Incarnation birth, inbox::Seq seq) override;

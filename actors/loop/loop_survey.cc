@@ -254,6 +254,25 @@ admin::Part LoopSurvey::part(const admin::ListWaits& question, const std::string
 }
 
 template <>
+admin::Part LoopSurvey::part(const admin::Kick& command, const std::string& resume) {
+  const auth::Account* account = broker_.authority().directory().by_login(command.name);
+  const std::string user = account == nullptr
+                               ? auth::spelled_out(command.name)
+                               : account->identity->tenant + "/" + account->identity->user;
+  admin::Kicked kicked;
+  std::string next = each(resume, [&](broker::Connection& connection) {
+    if (!is_connected(connection) || connection.peer().own) return;
+    const auth::Identity& who = *connection.identity();
+    if (command.kind == "user" ? who.tenant + "/" + who.user != user : who.tenant != command.name)
+      return;
+    connection.close(codec::ReasonCode::administrative_action, session::End::administrative,
+                     "by an operator");
+    ++kicked.closed;
+  });
+  return {std::move(kicked), std::move(next)};
+}
+
+template <>
 admin::Part LoopSurvey::part(const admin::Disconnect& command, const std::string& resume) {
   admin::Answer answer = admin::Refused{};
   std::string next = each(resume, [&](broker::Connection& connection) {

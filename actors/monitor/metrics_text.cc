@@ -452,6 +452,11 @@ void add_process(const NodeFacts& facts, Families& out) {
               "connections to the socket of `skald ctl` closed to make room for newer ones, or "
               "because they took too long",
               facts.ctl_displaced);
+  out.begin("skald_records", "users, bans and other records that operators have stored", false);
+  for (std::size_t kind = 1; facts.records && kind < records::kKinds.size(); ++kind) {
+    out.value({{"kind", records::kKinds[kind].name}},
+              facts.records->count(static_cast<records::Kind>(kind)));
+  }
 }
 
 void add_bridges(const NodeFacts& facts, Families& out) {

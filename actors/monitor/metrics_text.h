@@ -15,6 +15,7 @@
 #include "actors/rpc/peer_stats.h"
 #include "actors/store/log_stats.h"
 #include "balancers/cluster/ready.h"
+#include "mqtt/records/table.h"
 #include "mqtt/tenant/usage.h"
 
 namespace skald::actors {
@@ -78,6 +79,7 @@ struct NodeFacts {
   std::uint64_t http_refused = 0;
   std::uint64_t http_timeouts = 0;
   std::uint64_t http_displaced = 0;
+  records::TableRef records;
   std::uint64_t ctl_questions = 0;
   std::uint64_t ctl_displaced = 0;
 };

@@ -114,6 +114,7 @@ void Monitor::close() {
 
 void Monitor::tick() {
   if (http_) http_->tick();
+  follow_stored_tokens();
   if (live_) live_->tick();
   // The connection has ended by then, and the admin actor has forgotten the question.
   std::erase_if(questions_, [now_us = Clock::monotonic_us()](const auto& one) {
@@ -378,6 +379,7 @@ NodeFacts Monitor::facts(bool ready) const {
   facts.http_refused = http_->counters().refused;
   facts.http_timeouts = http_->counters().timeouts;
   facts.http_displaced = http_->counters().displaced;
+  facts.records = node_.records.newest();
   facts.ctl_questions = node_.ctl.questions;
   facts.ctl_displaced = node_.ctl.displaced;
   for (std::size_t i = 0; i < failing_.size(); ++i) {

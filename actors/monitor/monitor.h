@@ -66,6 +66,7 @@ class Monitor final : public Pinned {
   std::optional<http::Response> ask(std::uint64_t number, const http::Request& request);
   std::optional<http::Response> follow(std::uint64_t number, const admin::FollowTopic& question,
                                        const config::ApiToken& token);
+  void follow_stored_tokens();
   void set_tokens(const std::vector<std::string>& tokens);
   http::Response metrics_or_health(std::string_view path);
   NodeFacts facts(bool ready) const;

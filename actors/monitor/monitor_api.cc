@@ -24,20 +24,21 @@ std::optional<http::Response> Monitor::answer(std::uint64_t number, const http::
 
 /// Passes a question on to the admin actor.
 std::optional<http::Response> Monitor::ask(std::uint64_t number, const http::Request& request) {
+  follow_stored_tokens();
   api::Desk::Reply reply = desk_.take(request);
   if (reply.token) http_->trust(number);
   if (reply.response) return reply.response;
   if (questions_.size() >= kQuestionsMax) {
     return api::error_response(503, "busy", "this node answers other questions; ask again");
   }
-  if (reply.operation->role != config::Role::read) {
-    spdlog::info("api: {} by the token \"{}\"", reply.operation->name, reply.token->name);
-  }
+  const std::string by = "the token \"" + reply.token->name + "\" from " + request.from;
+  if (reply.operation->role == config::Role::watch)
+    spdlog::info("api: {} by {}", reply.operation->name, by);
   if (const auto* follow = std::get_if<admin::FollowTopic>(&*reply.question)) {
     return this->follow(number, *follow, *reply.token);
   }
   questions_[number] = {Clock::monotonic_us(), reply.token->role};
-  send(node_.admin, ApiAsked{number, std::move(*reply.question)});
+  send(node_.admin, ApiAsked{number, std::move(*reply.question), by});
   return std::nullopt;
 }
 
@@ -54,6 +55,12 @@ std::optional<http::Response> Monitor::follow(std::uint64_t number,
   }
   live_->begin(number, node_.acceptor, question, token);
   return std::nullopt;
+}
+
+void Monitor::follow_stored_tokens() {
+  const bool is_current = node_.state().has_loops() && node_.has_lease();  // before the records
+  desk_.set_records(*node_.records.newest(), is_current);
+  if (live_) live_->end_revoked(desk_);
 }
 
 void Monitor::set_tokens(const std::vector<std::string>& tokens) {

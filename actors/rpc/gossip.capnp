@@ -10,8 +10,6 @@ struct Gossip {  # gossip/gossip.h
   digest @0 :List(Known);
   asks @1 :Bool;
   deltas @2 :List(News);
-  settingsHash @3 :UInt64;
-  settings @4 :List(Setting);
 }
 
 struct Known {
@@ -29,11 +27,4 @@ struct Entry {
   key @0 :Data;
   value @1 :Data;
   version @2 :UInt64;
-}
-
-struct Setting {
-  key @0 :Data;
-  value @1 :Data;
-  stampUs @2 :UInt64;
-  by @3 :UInt64;
 }

@@ -44,15 +44,6 @@ std::string encode(const gossip::Message& message) {
   to.setAsks(message.asks);
   auto deltas = to.initDeltas(count_of(message.deltas.size()));
   for (unsigned i = 0; i < deltas.size(); ++i) write(message.deltas[i], deltas[i]);
-  to.setSettingsHash(message.settings_hash);
-  auto settings = to.initSettings(count_of(message.settings.size()));
-  at = 0;
-  for (const auto& [key, setting] : message.settings) {
-    settings[at].setKey(wire::blob(key));
-    settings[at].setValue(wire::blob(setting.value));
-    settings[at].setStampUs(setting.stamp_us);
-    settings[at++].setBy(setting.by.value);
-  }
   return wire::to_bytes(bytes);
 }
 
@@ -65,11 +56,6 @@ Result<gossip::Message> decode_gossip(std::string_view bytes) {
         }
         message.asks = from.getAsks();
         for (const auto delta : from.getDeltas()) message.deltas.push_back(read(delta));
-        message.settings_hash = from.getSettingsHash();
-        for (const auto one : from.getSettings()) {
-          message.settings[std::string(wire::text(one.getKey()))] = {
-              std::string(wire::text(one.getValue())), one.getStampUs(), NodeId{one.getBy()}};
-        }
         return message;
       });
 }

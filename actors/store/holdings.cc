@@ -16,6 +16,7 @@ namespace {
 
 bool is_kept(StoreKind kind, std::string_view key, std::string_view value) {
   if (kind == StoreKind::retain) return true;
+  if (kind == StoreKind::dist) return key.starts_with(records::kStoredPrefix);
   const auto parsed = inbox::parse_key(key);
   if (!parsed.ok() || parsed->is_ended_epoch) return false;
   if (queue::Header header; static_cast<queue::Tag>(parsed->tag) == queue::Tag::header) {
@@ -38,12 +39,14 @@ Result<bool> has_records(StoreKind kind, store::DataStore& data) {
   return false;
 }
 
-/// Commands of clients have a channel.
-bool is_of_a_client(const store::LogEntry& entry) {
+/// Commands of clients have a channel. In dist, only those of operators count.
+bool may_keep(StoreKind kind, const store::LogEntry& entry) {
   if (entry.kind != static_cast<std::uint8_t>(raft::EntryKind::kCommand)) return false;
   const auto command = range::decode_command(entry.data);
   if (!command) return true;
   const auto* user = std::get_if<range::UserCommand>(&command->body);
+  if (kind == StoreKind::dist)
+    return user != nullptr && user->bytes.starts_with(records::kCommandMark);
   return user != nullptr && user->channel.epoch.node;
 }
 
@@ -52,7 +55,7 @@ bool is_of_a_client(const store::LogEntry& entry) {
 Result<bool> keeps_something(store::DataDirectory& directory) {
   auto log = directory.open_log({});
   if (!log) return log.error();
-  for (const StoreKind kind : {StoreKind::inbox, StoreKind::retain}) {
+  for (const StoreKind kind : kStoreKinds) {
     auto data = directory.open_store(store_name(kind), {});
     if (!data) return data.error();
     const Result<bool> records = has_records(kind, **data);
@@ -63,7 +66,7 @@ Result<bool> keeps_something(store::DataDirectory& directory) {
       const auto applied = (*data)->applied(one.key.range);
       const std::uint64_t behind = applied ? applied->index : 0;
       const bool any = std::any_of(one.entries.begin(), one.entries.end(), [&](const auto& entry) {
-        return entry.index > behind && is_of_a_client(entry);
+        return entry.index > behind && may_keep(kind, entry);
       });
       if (any) return true;
     }

@@ -17,6 +17,7 @@
 #include "kv/store/files.h"
 #include "kv/timing.h"
 #include "mqtt/broker/sessions/restored_sessions.h"
+#include "mqtt/records/state.h"
 #include "mqtt/retain/record.h"
 
 namespace skald::actors {
@@ -86,12 +87,12 @@ class Restoring {
         return check_records(*records);
       }
       const auto& range = std::get<range::BackupRange>(block);
-      const bool is_inbox = range.store == store_name(StoreKind::inbox);
-      const bool is_known = is_inbox || range.store == store_name(StoreKind::retain);
-      if (!is_known || range.level > range::kLevelNow) {
+      const auto* known = std::ranges::find(kStoreKinds, range.store, store_name);
+      if (known == std::end(kStoreKinds) || range.level > range::kLevelNow) {
         return Error{"a later release of Skald has written it"};
       }
-      const StoreKind kind = is_inbox ? StoreKind::inbox : StoreKind::retain;
+      const StoreKind kind = *known;
+      if (kind == StoreKind::dist) dist_ = range.number;
       newest_us = std::max(newest_us, range.stamp_us);
       boundaries[kind].push_back(range.boundary);
       return add(range.number, kind, range.boundary, range.level);
@@ -102,7 +103,9 @@ class Restoring {
       return Error{"the backup lacks a range"};
     }
     stamp_us_ = std::max(newest_us + timing::kRestoreAheadUs, now_us);
-    return add(kDist, StoreKind::dist, {}, 1);
+    if (boundaries[StoreKind::dist].empty()) return add(dist_, StoreKind::dist, {}, 1);
+    const bool is_one = boundaries[StoreKind::dist] == std::vector{range::Boundary{}};
+    return is_one ? Status() : Error{"a later release of Skald has written the backup"};
   }
 
   Status write(store::DataDirectory& directory) {
@@ -141,9 +144,6 @@ class Restoring {
   }
 
  private:
-  /// The file has no routes: they follow from the subscriptions and the queues.
-  static constexpr std::uint64_t kDist = ~std::uint64_t{0};
-
   Status add(std::uint64_t number, StoreKind kind, const range::Boundary& boundary,
              std::uint32_t level) {
     Fresh fresh;
@@ -168,6 +168,10 @@ class Restoring {
       Status understood;
       if (range.kind == StoreKind::inbox) {
         understood = sessions.take(record, out);
+      } else if (range.kind == StoreKind::dist) {
+        understood = record.key.starts_with(records::kStoredPrefix)
+                         ? records::State().load(record)
+                         : Error{"a record is misplaced"};
       } else if (!retain::is_message_key(record.key)) {
         continue;
       } else if (const auto message = retain::decode_record(record.key, record.value); !message) {
@@ -182,13 +186,13 @@ class Restoring {
     Fresh& range = ranges_.at(block.range);
     const auto records = range::read_records(block.records);
     if (!records) return records.error();
-    if (range.kind == StoreKind::retain) {
+    if (range.kind != StoreKind::inbox) {
       store::DataBatch batch;
       for (const range::Record& record : *records) {
         batch.put(range.space, std::string(record.key), std::string(record.value));
-        retained_ += retain::is_message_key(record.key) ? 1 : 0;
+        retained_ += range.kind == StoreKind::retain && retain::is_message_key(record.key) ? 1 : 0;
       }
-      return stores_[StoreKind::retain]->write(batch);
+      return stores_[range.kind]->write(batch);
     }
     broker::RestoredSessions::Out out;
     for (const range::Record& record : *records) {
@@ -205,7 +209,7 @@ class Restoring {
       batch.put(space, std::move(one.key), std::move(one.value));
     }
     for (range::Write& one : out.dist) {
-      routes.put(ranges_.at(kDist).space, std::move(one.key), std::move(one.value));
+      routes.put(ranges_.at(dist_).space, std::move(one.key), std::move(one.value));
     }
     if (Status s = stores_[StoreKind::dist]->write(routes); !s) return s;
     return stores_[StoreKind::inbox]->write(batch);
@@ -233,6 +237,9 @@ class Restoring {
   }
 
   BackupFile& backup_;
+  /// The number of the dist range, which older files lack. No file has routes: they follow from the
+  /// subscriptions and the queues.
+  std::uint64_t dist_ = ~std::uint64_t{0};
   std::uint64_t stamp_us_ = 0;
   std::uint64_t retained_ = 0;
   broker::RestoredQueues checked_queues_;

@@ -16,6 +16,7 @@
 #include "config/base/fail_point.h"
 #include "kv/timing.h"
 #include "mqtt/stores/inbox_peers.h"
+#include "mqtt/stores/record_writer.h"
 
 namespace skald::actors {
 
@@ -84,6 +85,7 @@ caf::behavior StoreActor::make_behavior() {
           [this](const ReportWanted& wanted) { return report(wanted); },
           [this](LookWanted wanted) { return look_at_ranges(service_, wanted); },
           [this](const OperatorCommand& wanted) { command(wanted); },
+          [this](RecordsWanted& wanted) { write_records(wanted); },
           [this](const PartWanted& wanted) { return survey(wanted); },
           [this](HandOver) {
             hands_over_for_ = sender();
@@ -156,6 +158,15 @@ void StoreActor::command(const OperatorCommand& wanted) {
               [this, who = current_sender()->address(), id = wanted.asker](admin::Answer answer) {
                 send(caf::actor_cast<caf::actor>(who), Commanded{id, std::move(answer)});
               });
+}
+
+void StoreActor::write_records(RecordsWanted& wanted) {
+  service_.record_writer()->write(
+      std::move(wanted.changes),
+      [to = wanted.admin, done = std::move(wanted.done)](const Status& status) mutable {
+        if (!status) done.answer = admin::Refused{status.error().message};
+        caf::anon_send(caf::actor_cast<caf::actor>(to), std::move(done));
+      });
 }
 
 PartSeen StoreActor::survey(const PartWanted& wanted) {

@@ -41,6 +41,7 @@ class StoreActor final : public Pinned, private Loop::Client {
   void hear(const PeerFrames& frames);
   void manage(const ManageRange& wanted);
   void command(const OperatorCommand& wanted);
+  void write_records(RecordsWanted& wanted);
   PartSeen survey(const PartWanted& wanted);
   StoreReport report(const ReportWanted& wanted);
   void on_round() noexcept override;

@@ -33,6 +33,9 @@ class StoreEnvironment final : public stores::Node {
   void publish_ended(const std::map<NodeId, EpochNumber>& ended) override {
     node_.ended_epochs.publish(std::make_shared<const std::map<NodeId, EpochNumber>>(ended));
   }
+  void publish_records(records::TableRef table) override {
+    node_.records.publish(std::move(table));
+  }
   std::shared_ptr<retain::Messages> make_retained() override {
     return std::make_shared<SharedMessages>(node_.seed);
   }

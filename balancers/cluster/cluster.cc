@@ -39,7 +39,7 @@ Cluster::Cluster(Start start, const config::Options& options, const Environment&
       gossip_(self_.node, environment.wall_us(), Random(start.seed)),
       peers_(std::move(start.members), environment, ready_),
       landscapes_(self_.node, gossip_, ready_),
-      controls_(options, gossip_, environment, ready_),
+      controls_(options, environment, ready_),
       removals_(std::move(start.removed)) {}
 
 void Cluster::tick() {
@@ -65,8 +65,8 @@ void Cluster::tick() {
   }
   gossip_.tick(peers_.members_heard(), now_us);
   ready_.registry_changed = true;
-  follow_drain();
   controls_.follow();
+  follow_drain();
   if (!serves_ && landscapes_.stores_run()) {
     wait_for(missing());
     status_.ranges_have_voters = ranges_have_voters();
@@ -203,8 +203,8 @@ std::string Cluster::missing() const {
 /// be its replacement, and an operator who sees it serve may stop the next one.
 bool Cluster::ranges_have_voters() const {
   if (!SKALD_GUARD(Guard::kVotersAwaited)) return true;
-  if (!peers_.connected().empty() && !gossip_.knows_settings()) return false;  // of a drain
-  std::size_t nodes = 1;  // that are in this cluster, or about to join it
+  if (!controls_.knows_settings()) return false;  // of a drain
+  std::size_t nodes = 1;                          // that are in this cluster, or about to join it
   for (const auto& [node, peer] : peers_.all()) {
     const bool joins = !peer.says.cluster || peers_.is_member(node);
     nodes += joins && !removals_.has(node) && peers_.is_heard(node) ? 1 : 0;
@@ -442,8 +442,7 @@ Result<std::string> Cluster::drain(NodeId node, std::optional<std::uint64_t> rat
     return Error{"no other node could take the clients of " + name +
                  ": all others are silent, drained or being removed"};
   }
-  if (const Status set = controls_.set_drain(node, rate); !set) return set.error();
-  follow_drain();
+  controls_.set_drain(node, rate);
   if (!rate) return name + " takes clients";
   return name + " takes no new clients" +
          (*rate == 0 ? "; those that it has may stay"

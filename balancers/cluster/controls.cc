@@ -10,7 +10,7 @@
 namespace skald::cluster {
 namespace {
 
-constexpr const char* kEverywhere = "on all nodes, until none of them runs any more";
+constexpr const char* kEverywhere = "on all nodes";
 
 std::string switch_key(const std::string& balancer) { return "balancer." + balancer; }
 std::string drain_key(NodeId node) { return "drain." + hex_id(node.value); }
@@ -29,7 +29,8 @@ std::string Controls::add(StoreKind store, const balancers::Balancer& balancer) 
 bool Controls::is_on(const std::string& balancer) const {
   const Known& known = balancers_.at(balancer);
   if (known.failure != nullptr && !known.failure->empty()) return false;
-  const std::string* setting = gossip_.settings().find(switch_key(balancer));
+  if (off_here_.contains(balancer)) return false;
+  const std::string* setting = find(switch_key(balancer));
   return setting == nullptr ? known.is_enabled : *setting == "on";
 }
 
@@ -50,13 +51,18 @@ Status Controls::check(const std::string& balancer) const {
 
 Result<std::string> Controls::switch_balancer(const std::string& balancer, bool on) {
   const std::string state = on ? "on" : "off";
-  Status done = check(balancer);
-  if (done) done = change(switch_key(balancer), state);
-  if (!done) return done.error();
-  ready_.notices.push_back({Notice::Level::warning, "cluster: an operator switches the balancer " +
-                                                        balancer + " " + state});
-  return balancer + " is " + state + " " + kEverywhere +
-         (on && !is_on(balancer) ? "; but here it has failed" : "");
+  if (const Status known = check(balancer); !known) return known.error();
+  change_ = {switch_key(balancer), state};
+  const auto& failure = balancers_.at(balancer).failure;
+  const char* but = off_here_.contains(balancer) ? "; but here it is switched off" : "";
+  if (failure != nullptr && !failure->empty()) but = "; but here it has failed";
+  return balancer + " is " + state + " " + kEverywhere + (on ? but : "");
+}
+
+Result<std::string> Controls::switch_here(const std::string& balancer, bool on) {
+  if (const Status known = check(balancer); !known) return known.error();
+  on ? void(off_here_.erase(balancer)) : void(off_here_.insert(balancer));
+  return balancer + (on ? " is here as on all nodes" : " is off on this node, until it restarts");
 }
 
 Result<std::string> Controls::tune(const std::string& balancer, const std::string& setting,
@@ -66,10 +72,11 @@ Result<std::string> Controls::tune(const std::string& balancer, const std::strin
   if (!done) return done.error();
   std::string text;
   for (const config::Key* key : balancers::settings_of(balancer)) {
-    const std::string* changed = gossip_.settings().find(number_key(balancer, *key));
+    const std::string* changed = key->name == setting ? &value : find(number_key(balancer, *key));
+    const bool is_tuned = changed != nullptr && !changed->empty();
     text += (text.empty() ? "" : ", ") + std::string(key->name) + " = " +
-            config::value_text(*key, tuned_, 0) + " (" +
-            (changed == nullptr || changed->empty() ? "as configured" : kEverywhere) + ")";
+            (is_tuned ? *changed : config::value_text(*key, options_, 0)) + " (" +
+            (is_tuned ? kEverywhere : "as configured") + ")";
   }
   return text.empty() ? balancer + " has no settings" : text;
 }
@@ -84,11 +91,7 @@ Status Controls::change_number(const std::string& balancer, const std::string& s
   if (config::Options trial; !value.empty()) {
     if (Status valid = balancers::change_setting(trial, **key, value); !valid) return valid;
   }
-  if (Status changed = change(number_key(balancer, **key), value); !changed) return changed;
-  ready_.notices.push_back(
-      {Notice::Level::warning, "cluster: an operator sets " + setting + " of the balancer " +
-                                   balancer + " to " +
-                                   (value.empty() ? "the configured value" : value)});
+  change_ = {number_key(balancer, **key), value};
   return {};
 }
 
@@ -98,7 +101,7 @@ void Controls::take_numbers() {
   tuned_.retain_store = options_.retain_store;
   for (const auto& [name, known] : balancers_) {
     for (const config::Key* key : balancers::settings_of(name)) {
-      const std::string* value = gossip_.settings().find(number_key(name, *key));
+      const std::string* value = find(number_key(name, *key));
       if (value == nullptr || value->empty()) continue;
       const Status taken = balancers::change_setting(tuned_, *key, *value);
       if (taken) continue;
@@ -110,30 +113,26 @@ void Controls::take_numbers() {
 }
 
 std::optional<std::uint32_t> Controls::drain_rate(NodeId node) const {
-  const std::string* setting = gossip_.settings().find(drain_key(node));
+  const std::string* setting = find(drain_key(node));
   if (setting == nullptr || setting->empty()) return std::nullopt;
   std::uint32_t rate = 0;
   std::from_chars(setting->data(), setting->data() + setting->size(), rate);
   return rate;
 }
 
-Status Controls::set_drain(NodeId node, std::optional<std::uint32_t> rate) {
-  return change(drain_key(node), rate ? std::to_string(*rate) : "");
+void Controls::set_drain(NodeId node, std::optional<std::uint32_t> rate) {
+  change_ = {drain_key(node), rate ? std::to_string(*rate) : ""};
 }
 
-Status Controls::change(const std::string& key, std::string value) {
-  if (!gossip_.change(key, std::move(value), environment_.wall_us())) {
-    return Error{"the cluster has too many settings"};
-  }
-  follow();
-  return {};
+const std::string* Controls::find(const std::string& name) const {
+  const auto found = settings_.find(name);
+  return found == settings_.end() ? nullptr : &found->second;
 }
 
 void Controls::follow() {
-  const std::uint64_t hash = gossip_.settings().hash();
-  if (std::exchange(followed_hash_, hash) == hash) return;
-  take_numbers();
-  ready_.settings_changed = true;
+  knows_settings_ |= environment_.are_settings_current();  // first: the lease follows the state
+  const Settings before = std::exchange(settings_, environment_.settings());
+  if (before != settings_) take_numbers();
 }
 
 }  // namespace skald::cluster

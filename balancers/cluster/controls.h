@@ -1,13 +1,14 @@
 // The settings by which operators steer the balancers of all nodes: switches, numbers and drains.
 //
-// A part of Cluster (cluster.h). They are settings of the gossip (gossip/settings.h), so a node
-// learns them again after a restart. Each command returns its answer for the operator.
+// A part of Cluster (cluster.h). They are records of the dist range. A command only checks and
+// returns its answer, which the shell gives to the operator when it has committed take_change().
 #pragma once
 
 #include <cstdint>
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -20,9 +21,8 @@ namespace skald::cluster {
 class Controls {
  public:
   /// The references outlive it.
-  Controls(const config::Options& options, gossip::Gossip& gossip, const Environment& environment,
-           Ready& ready)
-      : options_(options), gossip_(gossip), environment_(environment), ready_(ready) {
+  Controls(const config::Options& options, const Environment& environment, Ready& ready)
+      : options_(options), environment_(environment), ready_(ready) {
     take_numbers();
   }
 
@@ -32,6 +32,8 @@ class Controls {
   bool is_on(const std::string& balancer) const;
   std::vector<std::string> switched_off() const;
   Result<std::string> switch_balancer(const std::string& balancer, bool on);
+  /// On this node only, until it restarts. That needs no commit, and so no majority.
+  Result<std::string> switch_here(const std::string& balancer, bool on);
   /// Without `setting` and `value` it only tells. An empty value is the configured one.
   Result<std::string> tune(const std::string& balancer, const std::string& setting,
                            const std::string& value);
@@ -42,12 +44,16 @@ class Controls {
 
   /// Clients a second; nothing: the node is not drained.
   std::optional<std::uint32_t> drain_rate(NodeId node) const;
-  Status set_drain(NodeId node, std::optional<std::uint32_t> rate);
+  void set_drain(NodeId node, std::optional<std::uint32_t> rate);
 
-  /// Any setting of the cluster.
-  Status change(const std::string& key, std::string value);
-  /// Follows the settings that gossip has brought.
+  /// Name and value of a setting; an empty value ends it.
+  using Change = std::pair<std::string, std::string>;
+  /// That of the last command, if it has made one.
+  std::optional<Change> take_change() { return std::exchange(change_, std::nullopt); }
+  /// Takes the settings that are committed.
   void follow();
+  /// They have been current since this node started.
+  bool knows_settings() const { return knows_settings_; }
 
  private:
   struct Known {
@@ -59,14 +65,17 @@ class Controls {
   Status change_number(const std::string& balancer, const std::string& setting,
                        const std::string& value);
   void take_numbers();
+  const std::string* find(const std::string& name) const;
 
   const config::Options& options_;
-  gossip::Gossip& gossip_;
   const Environment& environment_;
   Ready& ready_;
   std::map<std::string, Known> balancers_;
   config::Options tuned_;  // only those of stores
-  std::uint64_t followed_hash_ = 0;
+  Settings settings_;
+  bool knows_settings_ = false;
+  std::set<std::string> off_here_;
+  std::optional<Change> change_;
 };
 
 }  // namespace skald::cluster

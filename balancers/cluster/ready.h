@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -21,6 +22,9 @@ namespace skald::cluster {
 using landscape::Introduction;
 using landscape::KnownNode;
 
+/// Those of operators (controls.h), by name.
+using Settings = std::map<std::string, std::string>;
+
 /// Clocks and network. The shell implements it.
 class Environment {
  public:
@@ -34,6 +38,10 @@ class Environment {
   virtual bool is_own(const std::string& /*endpoint*/) const { return false; }
   /// A node has refused this one because an operator has removed it.
   virtual bool is_refused_as_removed() const = 0;
+  /// As this node's copy of the dist range has them.
+  virtual Settings settings() const { return {}; }
+  /// That copy has a serve lease, so it has every change that was answered.
+  virtual bool are_settings_current() const { return true; }
 
  protected:
   ~Environment() = default;
@@ -77,7 +85,6 @@ struct Ready {
   std::optional<std::int64_t> margin;  ///< Cluster::margin(), with `voters`
 
   bool registry_changed = false;  ///< the entries of other nodes, or which nodes are heard
-  bool settings_changed = false;
   News news;
 };
 

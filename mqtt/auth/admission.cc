@@ -2,6 +2,27 @@
 
 namespace skald::auth {
 
+namespace {
+
+/// Leaves `result` as it is unless the name is that of a stored user that may prove itself so.
+void examine_stored(const Directory& directory, const codec::Connect& connect, Admission& result) {
+  Result<Identity> identity = make_identity(claims_of_login(*connect.user_name));
+  if (!identity) return;
+  const std::optional<StoredUser> user = directory.stored_user(identity->tenant, identity->user);
+  if (!user) return;
+  if (user->has_secret(*connect.password)) {
+    result.outcome = Admission::Outcome::admit;
+  } else if (Result<PasswordHash> hash = PasswordHash::parse(user->hash)) {
+    result.password = std::move(*hash);
+  } else {
+    return;
+  }
+  identity->credential = credential_of(*user);
+  result.identity = std::make_shared<const Identity>(std::move(*identity));
+}
+
+}  // namespace
+
 Admission examine(const Directory& directory, const codec::Connect& connect, const Origin& origin,
                   bool asked) {
   Admission result;
@@ -39,13 +60,16 @@ Admission examine(const Directory& directory, const codec::Connect& connect, con
   // The same for every name: says nothing about it. An empty password protects nothing, also where
   // somebody has made a hash of it.
   const bool proves = connect.password && !connect.password->empty();
-  if (!proves || !directory.has_accounts()) return result;
-  const Account* account = directory.by_login(*connect.user_name);
-  result.known = account != nullptr;
-  if (account == nullptr) account = &directory.decoy(*connect.user_name);
+  if (!proves || directory.size() == 0) return result;
   result.outcome = Admission::Outcome::verify;
-  result.password = &account->password;
-  if (result.known) result.identity = account->identity;
+  if (const Account* account = directory.by_login(*connect.user_name)) {
+    result.password = account->password;
+    result.identity = account->identity;
+  } else {
+    examine_stored(directory, connect, result);
+  }
+  result.known = result.identity != nullptr;
+  if (!result.known) result.password = directory.decoy_hash(*connect.user_name);
   return result;
 }
 

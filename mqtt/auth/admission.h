@@ -2,6 +2,7 @@
 //
 // Pure and cheap, because it runs on the loop. Only Outcome::verify needs the slow password check.
 // Unknown names get it, too, with another account's hash, so that the answer takes equally long.
+// A generated secret that is right is admitted at once; a wrong one counts as an unknown name.
 #pragma once
 
 #include <string_view>
@@ -16,9 +17,9 @@ struct Admission {
 
   Outcome outcome = Outcome::refuse;
   codec::ReasonCode reason = codec::ReasonCode::not_authorized;  // of refuse
-  IdentityRef identity;                    // of admit, and of verify when it succeeds
-  const PasswordHash* password = nullptr;  // of verify; of the directory
-  bool known = false;                      // for verify; false: refuse, whatever the result is
+  IdentityRef identity;                  // of admit, and of verify when it succeeds
+  std::optional<PasswordHash> password;  // of verify
+  bool known = false;                    // for verify; false: refuse, whatever the result is
 };
 
 /// Where tokens count, what looks like one is one, whatever the user name beside it. `asked`: the

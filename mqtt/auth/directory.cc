@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "config/base/assert.h"
+#include "mqtt/auth/role.h"
+#include "mqtt/records/state.h"
 
 namespace skald::auth {
 
@@ -47,16 +49,21 @@ Result<IdentityRef> make_identity(std::string_view login, std::string_view tenan
   return IdentityRef(std::make_shared<const Identity>(std::move(*identity)));
 }
 
+std::uint64_t credential_of(const StoredUser& user) {
+  return hash_of(user.hash.empty() ? user.digest : user.hash, 0);
+}
+
 Result<DirectoryRef> Directory::make(DirectorySource source) {
   const std::shared_ptr<Directory> made(new Directory(std::move(source)));
   std::string errors;
   made->index(errors);
   if (!errors.empty()) return Error{std::move(errors)};
-  if (!made->has_accounts() && made->source_.users_meant)
+  if (!made->has_accounts() && made->files_->source.users_meant)
     made->warn("the password file has no users");
-  if (made->source_.access_list) made->assign_access();
-  made->scram_keyring_ = ScramKeyring(made->source_.accounts, made->source_.seed);
-  if (made->source_.unrestricted_listeners) {
+  if (made->files_->source.access_list) made->assign_access();
+  made->files_->scram_keyring =
+      ScramKeyring(made->files_->source.accounts, made->files_->source.seed);
+  if (made->files_->source.unrestricted_listeners) {
     made->unrestricted_ =
         std::make_shared<const Identity>(Identity{.tenant = std::string(kDefaultTenant),
                                                   .user = std::string(kUnrestrictedUser),
@@ -65,42 +72,54 @@ Result<DirectoryRef> Directory::make(DirectorySource source) {
   return DirectoryRef(made);
 }
 
+DirectoryRef Directory::with(records::TableRef table) const {
+  const std::shared_ptr<Directory> made(new Directory(DirectorySource{}));
+  made->files_ = files_;
+  made->anonymous_ = anonymous_;
+  made->unrestricted_ = unrestricted_;
+  made->records_version_ = records::version_of(*table);
+  made->has_had_users_ = records::has_had_users(*table);
+  made->records_ = std::move(table);
+  return made;
+}
+
 void Directory::index(std::string& errors) {
   const auto fail = [&errors](const Account& account, const std::string& what) {
     errors.append(errors.empty() ? "" : "\n").append(account.origin).append(": ").append(what);
   };
-  for (std::size_t i = 0; i < source_.accounts.size(); ++i) {
-    const Account& account = source_.accounts[i];
+  for (std::size_t i = 0; i < files_->source.accounts.size(); ++i) {
+    const Account& account = files_->source.accounts[i];
     SKALD_ASSERT(account.identity != nullptr);
     const Identity& identity = *account.identity;
-    tenants_.insert(identity.tenant);
-    const auto [named, fresh] = by_login_.emplace(account.login, i);
+    files_->tenants.insert(identity.tenant);
+    const auto [named, fresh] = files_->by_login.emplace(account.login, i);
     if (!fresh) {
-      fail(account, "this user name is already used at " + source_.accounts[named->second].origin +
+      fail(account, "this user name is already used at " +
+                        files_->source.accounts[named->second].origin +
                         "; write tenant/user to tell users of two tenants apart");
       continue;
     }
-    if (!by_user_.emplace(user_key(identity.tenant, identity.user), i).second) {
+    if (!files_->by_user.emplace(user_key(identity.tenant, identity.user), i).second) {
       fail(account, "this tenant already has a user of this name");
     }
   }
 }
 
 void Directory::warn(std::string line) {
-  if (warnings_.size() < kMaxWarnings) {
-    warnings_.push_back(std::move(line));
-  } else if (warnings_.size() == kMaxWarnings) {
-    warnings_.emplace_back("further warnings like these are left out");
+  if (files_->warnings.size() < kMaxWarnings) {
+    files_->warnings.push_back(std::move(line));
+  } else if (files_->warnings.size() == kMaxWarnings) {
+    files_->warnings.emplace_back("further warnings like these are left out");
   }
 }
 
 /// "bob" with `tenant = "home"` and "home/bob" are the same user, who has the rules of both.
 void Directory::assign_access() {
-  for (auto& [name, user] : source_.access_list->users) {
+  for (auto& [name, user] : files_->source.access_list->users) {
     const Account* account = by_login(name);
     if (account == nullptr) {
       // Certificates, tokens and services name users that no list has.
-      if (!source_.certified_users && !has_vouchers()) {
+      if (!admits_unlisted()) {
         warn(user.origin + ": there is no user " + name);
       }
       continue;
@@ -110,7 +129,7 @@ void Directory::assign_access() {
            " apply instead of these");
       continue;
     }
-    const auto [own, fresh] = access_.emplace(account, user.rules);
+    const auto [own, fresh] = files_->access.emplace(account, user.rules);
     if (fresh) continue;
     for (auto list : {&RuleSet::publish, &RuleSet::subscribe, &RuleSet::receive}) {
       const std::vector<Rule>& more = user.rules.*list;
@@ -120,8 +139,8 @@ void Directory::assign_access() {
 }
 
 const Account* Directory::by_login(std::string_view login) const {
-  const auto found = by_login_.find(std::string(login));
-  if (found != by_login_.end()) return &source_.accounts[found->second];
+  const auto found = files_->by_login.find(std::string(login));
+  if (found != files_->by_login.end()) return &files_->source.accounts[found->second];
   // "tenant/user" also finds an entry with a plain name and a separate tenant.
   const std::size_t slash = login.find('/');
   if (slash == std::string_view::npos) return nullptr;
@@ -129,19 +148,59 @@ const Account* Directory::by_login(std::string_view login) const {
 }
 
 const Account* Directory::by_user(std::string_view tenant, std::string_view user) const {
-  const auto found = by_user_.find(user_key(tenant, user));
-  return found == by_user_.end() ? nullptr : &source_.accounts[found->second];
+  const auto found = files_->by_user.find(user_key(tenant, user));
+  return found == files_->by_user.end() ? nullptr : &files_->source.accounts[found->second];
 }
 
 const Account& Directory::decoy(std::string_view login) const {
   SKALD_ASSERT(has_accounts());
-  return source_.accounts[hash_of(login, source_.seed) % source_.accounts.size()];
+  return files_->source
+      .accounts[hash_of(login, files_->source.seed) % files_->source.accounts.size()];
+}
+
+PasswordHash Directory::decoy_hash(std::string_view login) const {
+  const std::size_t index = hash_of(login, files_->source.seed) % std::max<std::size_t>(size(), 1);
+  if (index < records_->count(records::Kind::user)) {
+    const StoredUser user = StoredUser::decode(records_->value_at(records::Kind::user, index));
+    if (Result<PasswordHash> hash = PasswordHash::parse(user.hash)) return *hash;
+  }
+  if (has_accounts()) return decoy(login).password;
+  // It costs as much as a password that the node has hashed.
+  return *PasswordHash::parse(
+      "$argon2id$v=19$m=19456,t=2,p=1$AAAAAAAAAAAAAAAAAAAAAA$AAAAAAAAAAAAAAAAAAAAAA");
+}
+
+std::optional<StoredUser> Directory::stored_user(std::string_view tenant,
+                                                 std::string_view user) const {
+  const std::optional<StoredUser> found = find_user(*records_, tenant, user);
+  return found && by_user(tenant, user) == nullptr ? found : std::nullopt;
+}
+
+bool Directory::has_tenant(std::string_view tenant) const {
+  return files_->tenants.contains(tenant) ||
+         !records_->find(records::key_of(records::Kind::tenant, tenant)).empty() ||
+         (is_tenant_name(tenant) && records_->has_prefix(stored_user_key(tenant, "")));
+}
+
+bool Directory::is_tenant_disabled(std::string_view tenant) const {
+  if (records_->count(records::Kind::tenant) == 0) return false;
+  const std::string_view state = records_->find(records::key_of(records::Kind::tenant, tenant));
+  return !state.empty() && state != kTenantEnabled;
+}
+
+const char* Directory::why_barred(const Identity& identity, std::string_view client_id) const {
+  if (is_tenant_disabled(identity.tenant)) return "the tenant is disabled";
+  const std::optional<StoredUser> user = stored_user(identity.tenant, identity.user);
+  if (!user) return nullptr;
+  if (user->disabled) return "the user is disabled";
+  const bool fits = user->client_id.empty() || user->client_id == client_id;
+  return fits ? nullptr : "the user has another client identifier";
 }
 
 bool Directory::accepts(std::uint64_t voucher) const {
-  if (voucher == kByCertificate) return source_.certified_users;
-  if (voucher == kByToken) return source_.tokens != nullptr;
-  return voucher == kByService && source_.login_service;
+  if (voucher == kByCertificate) return files_->source.certified_users;
+  if (voucher == kByToken) return files_->source.tokens != nullptr;
+  return voucher == kByService && files_->source.login_service;
 }
 
 IdentityRef Directory::identify(Claims claims) const {
@@ -189,22 +248,44 @@ bool Directory::is_stale(const Identity& identity, bool loopback) const {
   if (identity.user.empty()) return !admits_anonymous(loopback);
   if (identity.user == kUnrestrictedUser) return unrestricted_ == nullptr;
   const Account* account = by_user(identity.tenant, identity.user);
-  return account == nullptr || account->identity->credential != identity.credential;
+  if (account != nullptr) return account->identity->credential != identity.credential;
+  const std::optional<StoredUser> user = stored_user(identity.tenant, identity.user);
+  return !user || credential_of(*user) != identity.credential;
 }
 
 bool Directory::restricts() const {
-  return source_.access_list ||
-         std::any_of(source_.accounts.begin(), source_.accounts.end(),
+  return files_->source.access_list || records_->count(records::Kind::role) > 0 ||
+         std::any_of(files_->source.accounts.begin(), files_->source.accounts.end(),
                      [](const Account& one) { return one.rules.has_value(); });
 }
 
 std::vector<const RuleSet*> Directory::rules_of_unlisted(const Identity& identity) const {
-  if (!source_.certified_users && !has_vouchers()) return {};
+  if (!admits_unlisted()) return {};
   // A user that has been removed does not get the rights of users that were never listed. Of a
   // session without a connection the credential is not known.
   if (identity.credential != 0 && is_stale(identity, false)) return {};
-  if (!source_.access_list) return {&everything_};
-  const AccessList& list = *source_.access_list;
+  return rules_by_name(identity);
+}
+
+/// A role that is missing or cannot be read may have denied something, so the user gets nothing.
+std::vector<const RuleSet*> Directory::rules_of_roles(std::string_view roles) const {
+  std::vector<const RuleSet*> rules;
+  for (const std::string_view name : pieces_of(roles, ',')) {
+    const auto [role, is_new] = roles_.try_emplace(name);
+    if (is_new) {
+      auto sets = parse_role(records_->find(records::key_of(records::Kind::role, name)));
+      if (sets) role->second = std::move(*sets);
+    }
+    if (role->second.empty()) return {};
+    for (const RuleSet& set : role->second) rules.push_back(&set);
+  }
+  return rules;
+}
+
+/// Of a user without an account in a file, and without roles.
+std::vector<const RuleSet*> Directory::rules_by_name(const Identity& identity) const {
+  if (!files_->source.access_list) return {&everything_};
+  const AccessList& list = *files_->source.access_list;
   auto own = list.users.find(identity.tenant + "/" + identity.user);
   // The name alone may stand for a user of another tenant.
   if (own == list.users.end() && identity.tenant == kDefaultTenant &&
@@ -219,7 +300,7 @@ std::vector<const RuleSet*> Directory::rules_of(const Identity& identity) const 
   if (!identity.given) return rules_of_user(identity);
   std::vector<const RuleSet*> rules;
   for (const RuleSet& set : identity.given->sets) rules.push_back(&set);
-  if (identity.given->complete || !source_.access_list) return rules;
+  if (identity.given->complete || !files_->source.access_list) return rules;
   const std::vector<const RuleSet*> others = rules_of_user(identity);
   rules.insert(rules.end(), others.begin(), others.end());
   return rules;
@@ -231,15 +312,19 @@ std::vector<const RuleSet*> Directory::rules_of_user(const Identity& identity) c
   if (identity.is_own()) return {&everything_};
   if (identity.user == kUnrestrictedUser && unrestricted_) return {&everything_};
   if (!identity.user.empty()) {
+    if (const std::optional<StoredUser> user = stored_user(identity.tenant, identity.user)) {
+      if (user->disabled) return {};
+      return user->roles.empty() ? rules_by_name(identity) : rules_of_roles(user->roles);
+    }
     account = by_user(identity.tenant, identity.user);
     if (account == nullptr) return rules_of_unlisted(identity);
     if (account->rules) return {&*account->rules};
   }
-  if (!source_.access_list) return {&everything_};
-  const AccessList& list = *source_.access_list;
+  if (!files_->source.access_list) return {&everything_};
+  const AccessList& list = *files_->source.access_list;
   if (account == nullptr) return {&list.anonymous, &list.everyone};
-  const auto own = access_.find(account);
-  if (own == access_.end()) return {&list.everyone};
+  const auto own = files_->access.find(account);
+  if (own == files_->access.end()) return {&list.everyone};
   return {&own->second, &list.everyone};
 }
 

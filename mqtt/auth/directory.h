@@ -3,6 +3,8 @@
 // Pure. Accounts come from the configuration's [[user]] tables and from a password file; rules come
 // from the tables or an ACL file. A login name is "user" or "tenant/user"; accounts can also be
 // found by tenant and user. Loops share the snapshot; it never changes.
+//
+// Each loop lays the records of operators under it, by with(). A user of a file hides a stored one.
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
@@ -23,6 +25,7 @@
 #include "mqtt/auth/password.h"
 #include "mqtt/auth/rights.h"
 #include "mqtt/auth/scram_keyring.h"
+#include "mqtt/auth/stored_user.h"
 #include "mqtt/auth/token.h"
 
 namespace skald::auth {
@@ -70,23 +73,39 @@ class Directory {
   /// Fails with all errors, one line each, with its origin.
   static Result<std::shared_ptr<const Directory>> make(DirectorySource source);
 
-  /// Null if there is no such user.
+  /// The same files with these records, in O(1). The result is for one thread only.
+  std::shared_ptr<const Directory> with(records::TableRef table) const;
+  const records::TableRef& records() const { return records_; }
+  /// Absent also if a file has this user.
+  std::optional<StoredUser> stored_user(std::string_view tenant, std::string_view user) const;
+  /// Why the records keep this client out, whichever source has named it: a literal, or null.
+  const char* why_barred(const Identity& identity, std::string_view client_id) const;
+
+  /// Null if no file has such a user.
   const Account* by_login(std::string_view login) const;
   const Account* by_user(std::string_view tenant, std::string_view user) const;
   /// The account whose password hash is used to check an unknown name, so that the answer takes as
   /// long as for a known one. Always the same account for one name. Requires: has_accounts().
   const Account& decoy(std::string_view login) const;
+  /// Likewise, among the stored users, too.
+  PasswordHash decoy_hash(std::string_view login) const;
 
-  const ScramKeyring& scram_keyring() const { return scram_keyring_; }
+  const ScramKeyring& scram_keyring() const { return files_->scram_keyring; }
 
-  /// True if some user belongs to this tenant.
-  bool has_tenant(std::string_view tenant) const { return tenants_.contains(tenant); }
-  bool has_accounts() const { return !source_.accounts.empty(); }
+  /// True if some user belongs to this tenant, or an operator has added it.
+  bool has_tenant(std::string_view tenant) const;
+  const std::set<std::string, std::less<>>& tenants_of_files() const { return files_->tenants; }
+  const std::vector<Account>& accounts() const { return files_->source.accounts; }
+  bool has_accounts() const { return !files_->source.accounts.empty(); }
   /// True if clients must log in, or are told apart by name.
-  bool is_guarded() const { return source_.users_meant || has_accounts() || has_vouchers(); }
-  std::size_t size() const { return source_.accounts.size(); }
+  bool is_guarded() const {
+    return files_->source.users_meant || has_accounts() || has_vouchers() || has_had_users_;
+  }
+  std::size_t size() const {
+    return files_->source.accounts.size() + records_->count(records::Kind::user);
+  }
   bool admits_anonymous(bool loopback) const {
-    return source_.allow_anonymous || (loopback && !is_guarded());
+    return files_->source.allow_anonymous || (loopback && !is_guarded());
   }
   /// The identity of a client that a certificate, a token or a service names. If the source names
   /// no tenant, the account with that login name gives it. Null: the names are invalid, or the
@@ -94,11 +113,13 @@ class Directory {
   IdentityRef identify(Claims claims) const;
   /// Requires: the answer is not `ignore`.
   ConnectVerdict verdict_on(const LoginAnswer& answer) const;
-  const TokenRulesRef& tokens() const { return source_.tokens; }
-  bool has_login_service() const { return source_.login_service; }
-  bool has_rights_service() const { return source_.rights_service; }
+  const TokenRulesRef& tokens() const { return files_->source.tokens; }
+  bool has_login_service() const { return files_->source.login_service; }
+  bool has_rights_service() const { return files_->source.rights_service; }
   /// True if tokens or a service name users, in any tenant and with rules that no file has.
-  bool has_vouchers() const { return source_.tokens || source_.login_service; }
+  bool has_vouchers() const { return files_->source.tokens || files_->source.login_service; }
+  /// True if a client may be a user that neither files nor records list.
+  bool admits_unlisted() const { return files_->source.certified_users || has_vouchers(); }
   /// The identity of all anonymous clients.
   const IdentityRef& anonymous() const { return anonymous_; }
   /// The identity of all clients of unrestricted listeners; null if there is no such listener.
@@ -108,21 +129,35 @@ class Directory {
 
   /// True if this user can still log in, and so return to its session.
   bool knows(std::string_view tenant, std::string_view user) const {
-    if (user.empty()) return source_.anonymous_listeners || admits_anonymous(true);
+    if (user.empty()) return files_->source.anonymous_listeners || admits_anonymous(true);
     if (user == kUnrestrictedUser) return unrestricted_ != nullptr;
-    return stored_identity(tenant, user).is_own() || source_.certified_users || has_vouchers() ||
-           by_user(tenant, user) != nullptr;
+    return stored_identity(tenant, user).is_own() || admits_unlisted() ||
+           by_user(tenant, user) != nullptr || stored_user(tenant, user);
   }
   /// True if there are any permissions; otherwise everybody may do everything.
   bool restricts() const;
   /// The rules for this identity; empty if it may do nothing. Valid as long as both.
   std::vector<const RuleSet*> rules_of(const Identity& identity) const;
-  std::uint64_t version() const { return source_.version; }
+  std::uint64_t version() const { return files_->source.version + records_version_; }
   /// Warnings about probable mistakes, one line each, for the log.
-  const std::vector<std::string>& warnings() const { return warnings_; }
+  const std::vector<std::string>& warnings() const { return files_->warnings; }
 
  private:
-  explicit Directory(DirectorySource source) : source_(std::move(source)) {}
+  /// Constant after make().
+  struct Files {
+    DirectorySource source;
+    ScramKeyring scram_keyring;
+    absl::flat_hash_map<std::string, std::size_t> by_login;
+    absl::flat_hash_map<std::string, std::size_t> by_user;  // tenant, NUL, user
+    std::set<std::string, std::less<>> tenants;
+    std::map<const Account*, RuleSet> access;  // of the ACL file, `topic` lines
+    std::vector<std::string> warnings;
+  };
+
+  explicit Directory(DirectorySource source) { files_->source = std::move(source); }
+  bool is_tenant_disabled(std::string_view tenant) const;
+  std::vector<const RuleSet*> rules_of_roles(std::string_view roles) const;
+  std::vector<const RuleSet*> rules_by_name(const Identity& identity) const;
   bool accepts(std::uint64_t voucher) const;
   void index(std::string& errors);
   void assign_access();
@@ -130,17 +165,15 @@ class Directory {
   std::vector<const RuleSet*> rules_of_unlisted(const Identity& identity) const;
   void warn(std::string line);
 
-  DirectorySource source_;
+  std::shared_ptr<Files> files_ = std::make_shared<Files>();
   RuleSet everything_{.everything = true};
   IdentityRef anonymous_ = std::make_shared<const Identity>(
       Identity{.tenant = std::string(kDefaultTenant), .user = {}, .credential = 0});
   IdentityRef unrestricted_;
-  ScramKeyring scram_keyring_;
-  absl::flat_hash_map<std::string, std::size_t> by_login_;
-  absl::flat_hash_map<std::string, std::size_t> by_user_;  // tenant, NUL, user
-  std::set<std::string, std::less<>> tenants_;
-  std::map<const Account*, RuleSet> access_;  // of the ACL file, `topic` lines
-  std::vector<std::string> warnings_;
+  records::TableRef records_ = std::make_shared<const records::Table>();
+  std::uint64_t records_version_ = 0;
+  bool has_had_users_ = false;
+  mutable std::map<std::string_view, std::vector<RuleSet>> roles_;  // parsed on their first use
 };
 using DirectoryRef = std::shared_ptr<const Directory>;
 
@@ -148,5 +181,8 @@ using DirectoryRef = std::shared_ptr<const Directory>;
 /// is wrong with the names.
 Result<IdentityRef> make_identity(std::string_view login, std::string_view tenant,
                                   const PasswordHash& password);
+
+/// See Identity::credential.
+std::uint64_t credential_of(const StoredUser& user);
 
 }  // namespace skald::auth

@@ -9,10 +9,11 @@ auth_lib = static_library('skald_auth',
         'filters.cc', 'login_scheduler.cc', 'given_rules.cc', 'identity.cc', 'judge.cc',
         'jwks_cache.cc', 'key_set.cc', 'load_directory.cc', 'login_answer.cc', 'login_memory.cc',
         'login_queue.cc', 'mosquitto_files.cc', 'password.cc', 'rights.cc', 'scram.cc',
-        'scram_keyring.cc', 'service.cc', 'service_rights.cc', 'token.cc'),
+        'scram_keyring.cc', 'service.cc', 'service_rights.cc', 'token.cc', 'bans.cc', 'role.cc',
+        'stored_user.cc', 'account_editor.cc'),
   include_directories: root, implicit_include_directories: false,
   dependencies: [config, codec, topic, absl_hash, absl_map, argon2, crypto, gsasl, jansson,
-    rhonabwy],
+    rhonabwy, records],
   override_options: units)
 auth = declare_dependency(link_with: auth_lib, 
-  dependencies: [config, codec, topic, absl_map, absl_hash])
+  dependencies: [config, codec, topic, absl_map, absl_hash, records])

@@ -112,8 +112,10 @@ Rights::Rights(std::span<const RuleSet* const> rules, std::string_view user,
                 .subscribe = made(set->subscribe),
                 .receive = made(set->receive)};
     // A subscription may be wider than a denied filter, but denied messages must not be delivered.
-    stage.receive.deny.insert(stage.receive.deny.end(), stage.subscribe.deny.begin(),
-                              stage.subscribe.deny.end());
+    if (set->dialect != Dialect::role) {
+      stage.receive.deny.insert(stage.receive.deny.end(), stage.subscribe.deny.begin(),
+                                stage.subscribe.deny.end());
+    }
     // A client that may subscribe to exactly one filter gets all messages that match it.
     stage.receive.allow.insert(stage.receive.allow.end(), stage.receive.allow_exactly.begin(),
                                stage.receive.allow_exactly.end());

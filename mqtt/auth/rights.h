@@ -33,8 +33,9 @@ struct Rule {
 /// shares a topic with a rule may be subscribed to; `%c` and `%u` are plain text in `topic` lines;
 /// `pattern` lines give nothing to names with `+` or `#`, and those with `%u` do not apply to
 /// anonymous clients. In the rules of tokens and services the placeholders are EMQX's,
-/// `${clientid}` and `${username}`, and `%c` and `%u` are plain text.
-enum class Dialect : std::uint8_t { skald, topic_lines, pattern_lines, emqx };
+/// `${clientid}` and `${username}`, and `%c` and `%u` are plain text. In a role, rules about
+/// subscribing say nothing about receiving.
+enum class Dialect : std::uint8_t { skald, topic_lines, pattern_lines, emqx, role };
 
 struct RuleSet {
   bool everything = false;  // no restrictions

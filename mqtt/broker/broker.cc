@@ -7,6 +7,7 @@
 
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/guards.h"
+#include "mqtt/records/state.h"
 
 namespace skald::broker {
 
@@ -57,6 +58,7 @@ Broker::Broker(const Node& node, std::uint16_t loop, mqtt::TimeMs now_ms)
       drain_(node.loops),
       read_buffer_(new char[Connection::kCarryMax + Connection::kReadSize]),
       last_tick_ms_(loop_.now_ms) {
+  set_users(node.users);
   take_options(node.options);
   lease_.set_lacks_routes(old_members_.convert() || declared_.holds_clients());
 }
@@ -68,8 +70,6 @@ void Broker::take_options(const config::Options& options) {
   declared_.set(options);
   loop_.rights.set_bridges(options.bridges);
   attachments_.set_foreign_session(options.auth.foreign_session);
-  const bool restricts = loop_.authority.directory().restricts();
-  loop_.dispatch.judge_inboxes(restricts ? &loop_.rights : nullptr);
 }
 
 void Broker::tick(std::uint64_t now_us) {
@@ -134,22 +134,50 @@ void Broker::add(Connection& connection) {
 }
 
 void Broker::on_rules(const auth::DirectoryRef& users, const config::Options& options) {
-  loop_.authority.set_directory(users);
-  loop_.rights.set_rules(users);
+  set_users(users->with(loop_.authority.directory().records()));
   take_options(options);
   for (Connection* connection : connections_.all()) {
     if (connection->close_if_revoked() || !connection->identity() || connection->buried) continue;
+    loop_.rights.take(*connection);
+    Session& session = connection->session();
+    if (session.state() == Session::State::connected) tenant_limits_.renew(session);
+  }
+  review_clients();
+  for (Connection* connection : connections_.all()) {
+    if (connection->identity() && !connection->buried) connection->rights_known();
+  }
+}
+
+void Broker::set_users(const auth::DirectoryRef& users) {
+  loop_.authority.set_directory(users);
+  loop_.rights.set_rules(users);
+  loop_.dispatch.judge_inboxes(users->restricts() ? &loop_.rights : nullptr);
+}
+
+void Broker::take_records() {
+  const records::TableRef table = loop_.node.shared.newer_records(records_version_);
+  if (!table) [[likely]]
+    return;
+  const auth::Directory& before = loop_.authority.directory();
+  // A new user concerns connected clients only if they may have come under its name already.
+  review_due_ |= before.admits_unlisted() ||
+                 records::revision_of(*table) != records::revision_of(*before.records());
+  set_users(before.with(table));
+}
+
+/// Closes the clients that have lost their right to be here. The others get their new rights.
+void Broker::review_clients() {
+  review_due_ = false;
+  for (Connection* connection : connections_.all()) {
+    if (!connection->identity() || connection->buried || connection->close_if_barred()) continue;
     const bool welcome = connection->identity()->user.empty() &&
                          connection->peer().anonymous != config::Anonymous::standard;
-    if (!welcome && users->is_stale(*connection->identity(), connection->peer().loopback)) {
+    if (!welcome && loop_.authority.directory().is_stale(*connection->identity(),
+                                                         connection->peer().loopback)) {
       connection->close(ReasonCode::not_authorized, End::not_authorized, "the user has changed");
       continue;
     }
-    Session& session = connection->session();
-    loop_.rights.take(*connection);
-    if (session.state() == Session::State::connected) tenant_limits_.renew(session);
-    session.set_restricted(loop_.rights.restricts(*connection));
-    connection->rights_known();
+    connection->session().set_restricted(loop_.rights.restricts(*connection));
   }
 }
 
@@ -364,6 +392,7 @@ void Broker::send_requests() {
 // -- rounds
 
 std::uint64_t Broker::end_round(std::uint64_t now_us) {
+  if (review_due_) review_clients();
   inserts_.send_slices();
   for (auto& [id, packet] : held_.take_due()) {
     Session* session = loop_.dispatch.find(id);

@@ -52,7 +52,13 @@ class Broker {
   void set_time(mqtt::TimeMs now_ms) { loop_.now_ms = now_ms; }
   /// Publications are matched against the receivers of the node as they are from now on. To be told
   /// after each read of a socket and before each message.
-  void new_burst() { loop_.dispatch.new_burst(); }
+  void new_burst() {
+    loop_.dispatch.new_burst();
+    take_records();
+  }
+  /// Logins and rights follow the newest records of operators from now on. Clients that have to go
+  /// are closed at the end of the round.
+  void take_records();
   /// Queues take all the memory that they may: clients that are away miss messages.
   void set_queues_full(bool full) { loop_.queues_full = full; }
   /// As in node::State.
@@ -177,6 +183,8 @@ class Broker {
   void flush_dirty();
   void release_publishers();
   void take_options(const config::Options& options);
+  void set_users(const auth::DirectoryRef& users);
+  void review_clients();
   LoopLoad load();
   void send_requests();
 
@@ -223,6 +231,8 @@ class Broker {
   Drain drain_;
   std::unique_ptr<char[]> read_buffer_;
   mqtt::TimeMs last_tick_ms_ = 0;
+  std::uint64_t records_version_ = 0;
+  bool review_due_ = false;
   bool stood_still_ = false;  // at the last tick
   bool stopping_ = false;
   mqtt::TimeMs stopped_ms_ = 0;  // when stop() was called

@@ -61,6 +61,8 @@ class Shared {
   /// The newest retained messages, when they are not those of `version`; null otherwise. Moves
   /// `version` on.
   virtual std::shared_ptr<const retain::RetainSnapshot> newer_retained(std::uint64_t& version) = 0;
+  /// Likewise the records of operators.
+  virtual records::TableRef newer_records(std::uint64_t& /*version*/) { return nullptr; }
   virtual Leases leases() const { return {}; }
   /// The message behind which connections of a persistent session keep ending. All loops share it,
   /// because a client may come back to another one.

@@ -16,6 +16,8 @@ class DistService::DistReplica final : public host::Replica {
 
  private:
   void applied() override {
+    if (auto table = static_cast<DistMachine&>(range().machine()).records().take_news())
+      node_.publish_records(std::move(table));
     if (auto replaced = dispatch::take_routes(routes_of(range()), node_.receivers()))
       service_.replaced_.emplace_back(node_.now_us(), std::move(*replaced));
     if (range().applier().channels().ended() == ended_) return;
@@ -47,6 +49,7 @@ void DistService::serve(LivenessEpoch epoch) {
 
 void DistService::on_tick() {
   Service::on_tick();
+  writer_.tick();
   if (!replaced_.empty() && node().now_us() >= replaced_.back().first + 1000 * timing::kQuietMs)
     ready().to_free.push_back(std::make_shared<decltype(replaced_)>(std::exchange(replaced_, {})));
   const range::Range* dist = dist_range();

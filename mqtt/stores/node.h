@@ -13,6 +13,7 @@
 #include "kv/host/environment.h"
 #include "mqtt/dispatch/receivers.h"
 #include "mqtt/inbox/in_memory_sessions.h"
+#include "mqtt/records/table.h"
 #include "mqtt/retain/snapshot.h"
 
 namespace skald::stores {
@@ -24,6 +25,8 @@ class Node : public host::Environment {
   virtual dispatch::NodeReceivers& receivers() = 0;
   /// Of each node the newest liveness epoch that has ended.
   virtual void publish_ended(const std::map<NodeId, EpochNumber>& ended) = 0;
+  /// The records of operators, after each change.
+  virtual void publish_records(records::TableRef table) = 0;
 
   // -- of retain
 

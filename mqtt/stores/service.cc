@@ -77,7 +77,7 @@ std::unique_ptr<Service> make_service(Options options, store::DataStore& data, N
     return std::make_unique<RetainService>(options, data, node);
   }
   host.make_machine = [seed = options.hash_seed, home = options.node] {
-    return std::make_unique<dist::Machine>(seed, 0, home);
+    return std::make_unique<DistMachine>(seed, home);
   };
   return std::make_unique<DistService>(options, data, node);
 }

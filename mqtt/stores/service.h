@@ -20,6 +20,7 @@
 namespace skald::stores {
 
 class InboxPeers;
+class RecordWriter;
 
 struct Options {
   StoreKind kind = StoreKind::dist;
@@ -42,6 +43,8 @@ class Service : protected host::Application {
   void end_epoch(LivenessEpoch epoch);
   /// Takes the loops' inputs about sessions. Null but for the inbox store.
   virtual InboxPeers* sessions() { return nullptr; }
+  /// Takes operators' changes. Null but for the dist store.
+  virtual RecordWriter* record_writer() { return nullptr; }
 
   StoreKind kind() const { return kind_; }
   host::Store& store() { return store_; }

@@ -36,6 +36,22 @@ Result<std::int64_t> limit_value(TenantKey limit, std::string_view text) {
                                   std::to_string(row.max))};
 }
 
+std::string record_name(std::string_view tenant, std::string_view limit) {
+  return std::string(tenant).append("/").append(limit);
+}
+
+Changes changes_in(const std::map<std::string, std::string>& records) {
+  Changes changes;
+  for (const auto& [name, text] : records) {
+    const std::size_t slash = name.find('/');
+    const Result<TenantKey> limit = find_limit(name.substr(slash + 1));
+    if (!limit) continue;
+    if (const auto value = limit_value(*limit, text))
+      changes[{name.substr(0, slash), *limit}] = *value;
+  }
+  return changes;
+}
+
 std::vector<TenantOptions> with_changes(std::vector<TenantOptions> tables, const Changes& changes) {
   for (const auto& [key, value] : changes) {
     const auto& [tenant, limit] = key;

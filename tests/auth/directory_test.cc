@@ -233,8 +233,8 @@ BOOST_AUTO_TEST_CASE(names_and_passwords) {
       BOOST_TEST((got.outcome == Admission::Outcome::verify));  // it takes as long
       BOOST_TEST(!got.known);
       BOOST_TEST(got.identity == nullptr);
-      BOOST_REQUIRE(got.password != nullptr);
-      BOOST_TEST(got.password == ask(*directory, kRemote, login, "y").password);
+      BOOST_REQUIRE(got.password.has_value());
+      BOOST_CHECK(got.password == ask(*directory, kRemote, login, "y").password);
     }
   }
   const Admission without = ask(*directory, kLoopback, "bob");  // CVE-2016-9877

@@ -96,13 +96,11 @@ BOOST_DATA_TEST_CASE(a_partition_heals_by_itself, kSizes, size) {
   BOOST_TEST(world.at(NodeId{1}).members().is_dead(NodeId{size}, world.now_us()));
   BOOST_TEST(world.at(NodeId{size}).members().is_dead(NodeId{1}, world.now_us()));
   world.at(NodeId{1}).set("a", "1");
-  BOOST_TEST(world.at(NodeId{size}).change("setting", "on", world.now_us()));
+  world.at(NodeId{size}).set("b", "2");
   world.heal();
   const auto whole = [&] {
     return false_alarms(world) == 0 && all_know(world, NodeId{1}, "a", "1") &&
-           std::ranges::all_of(world.alive(), [&](NodeId node) {
-             return world.at(node).settings().find("setting") != nullptr;
-           });
+           all_know(world, NodeId{size}, "b", "2");
   };
   const double seconds = until(world, whole);
   BOOST_TEST_MESSAGE(size << " nodes: whole again after " << seconds << " s");
@@ -119,54 +117,6 @@ BOOST_DATA_TEST_CASE(idle_nodes_say_little, kSizes, size) {
       static_cast<double>(world.bytes() - before) / 60 / static_cast<double>(size);
   BOOST_TEST_MESSAGE(size << " nodes: " << per_node << " bytes a second for each");
   BOOST_TEST(per_node <= 150 + 70 * static_cast<double>(size));
-}
-
-BOOST_AUTO_TEST_CASE(the_last_change_of_a_setting_wins_everywhere) {
-  World world(5, 1);
-  world.run(2 * kSecond);
-  world.at(NodeId{1}).change("a", "first", world.now_us());
-  world.run(2 * kSecond);
-  // The clock of this node is behind.
-  world.at(NodeId{2}).change("a", "second", world.now_us() - 3600 * kSecond);
-  world.run(2 * kSecond);
-  for (const NodeId node : world.alive()) {
-    BOOST_TEST(*world.at(node).settings().find("a") == "second");
-  }
-}
-
-BOOST_AUTO_TEST_CASE(settings_that_have_ended_take_no_room) {
-  Settings settings;
-  const auto change = [&settings](std::size_t number, const char* value) {
-    return settings.change("s" + std::to_string(number), value, NodeId{1}, 1 + number);
-  };
-  for (std::size_t i = 0; i < Settings::kSettingsMax; ++i) BOOST_REQUIRE(change(i, "on"));
-  BOOST_TEST(!change(Settings::kSettingsMax, "on"));
-  BOOST_TEST(change(0, "off"));
-  for (std::size_t i = 0; i < Settings::kSettingsMax; ++i) BOOST_REQUIRE(change(i, ""));
-  BOOST_TEST(settings.hash() == 0U);
-  for (std::size_t i = 0; i < Settings::kSettingsMax; ++i) BOOST_REQUIRE(change(1000 + i, "on"));
-  for (std::size_t i = 0; i < Settings::kSettingsMax; ++i) BOOST_REQUIRE(change(1000 + i, ""));
-  BOOST_TEST(settings.all().size() == Settings::kSettingsMax);
-  BOOST_TEST(settings.find("s0") == nullptr);  // forgotten
-}
-
-/// Each node has room for one more, and gets another one.
-BOOST_AUTO_TEST_CASE(changes_at_the_same_moment_leave_all_nodes_alike) {
-  World world(3, 5);
-  world.run(2 * kSecond);
-  for (std::size_t i = 1; i < Settings::kSettingsMax; ++i) {
-    BOOST_REQUIRE(world.at(NodeId{1}).change("s" + std::to_string(i), "on", world.now_us()));
-  }
-  world.run(2 * kSecond);
-  for (const NodeId node : world.alive()) {
-    const std::string last = "last of " + std::to_string(node.value);
-    BOOST_REQUIRE(world.at(node).change(last, "on", world.now_us()));
-  }
-  world.run(5 * kSecond);
-  for (const NodeId node : world.alive()) {
-    BOOST_TEST(world.at(node).settings().all().size() == Settings::kSettingsMax + 2);
-    BOOST_TEST(world.at(node).settings().hash() == world.at(NodeId{1}).settings().hash());
-  }
 }
 
 BOOST_AUTO_TEST_CASE(a_new_node_learns_everything_from_one) {

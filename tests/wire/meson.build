@@ -8,7 +8,7 @@ wire_tests = {
   'retained': ['retained_test', 'retained_rules_test', 'retained_feed_test'],
   'listeners': ['listener_test', 'socket_test', 'proxies_test', 'client_address_test'],
   'auth': ['auth_test', 'login_test', 'rights_test', 'token_test', 'auth_service_test',
-           'scram_test', 'refusal_test', 'passwd_test', 'session_owner_test'],
+           'scram_test', 'refusal_test', 'passwd_test', 'session_owner_test', 'stored_users_test'],
   'tenants': ['tenants_test', 'tenant_isolation_test', 'tenant_totals_test', 'limits_test'],
   'attacks': ['attack_test', 'exhaustion_attack_test', 'state_and_clock_attack_test',
               'transport_attack_test', 'identity_attack_test'],
@@ -24,7 +24,7 @@ wire_tests = {
             'declared_queues_test'],
   'clients': ['stock_test', 'transports_test', 'browser_test', 'client_patterns_test'],
   'bridges': ['bridge_test', 'bridge_interop_test'],
-  'migration': ['import_test', 'import_database_test'],
+  'migration': ['import_test', 'import_database_test', 'dynamic_security_test'],
 }
 foreach subject, names : wire_tests
   foreach name : names

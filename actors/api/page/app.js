@@ -1,13 +1,16 @@
 // Shows the view that the address names, and asks for a token when the node wants one.
 import {token} from "./api.js";
 import {el, notice} from "./dom.js";
+import * as bans from "./bans.js";
 import * as clients from "./clients.js";
+import * as nodes from "./nodes.js";
 import * as overview from "./overview.js";
 import * as queues from "./queues.js";
 import * as ranges from "./ranges.js";
 import * as topics from "./topics.js";
+import * as users from "./users.js";
 
-const views = {"": overview, clients, client: clients, queues, ranges, topics};
+const views = {"": overview, clients, client: clients, queues, ranges, topics, users, bans, nodes};
 const content = document.getElementById("content");
 const bar = document.getElementById("bar");
 let leave = () => {};  // ends what the present view has begun

@@ -1,5 +1,6 @@
 // Clients with search, and one client with its session.
 import {ask, command, mayOperate, mayWatch} from "./api.js";
+import {banButton} from "./bans.js";
 import {confirm, el, empty, facts, notice, table, to} from "./dom.js";
 import {clientName, count, duration, nodeName, plural, size, time} from "./words.js";
 
@@ -121,6 +122,7 @@ function actions(client, status, reload, fail) {
   };
   const name = clientName(client.name);
   return el("div.actions",
+    banButton(client),
     client.connected && el("button", {type: "button", onclick: act("disconnect", "Disconnect the client?",
       `The connection of ${name} is closed. ${client.persistent ? "Its session stays, and it" : "It"} may connect again at once.`, "Disconnect")},
     "Disconnect"),

@@ -106,6 +106,9 @@ class Connection {
   bool was_probe() const { return was_probe_; }
   /// Closes the connection if the client's certificate is revoked by now; then true.
   bool close_if_revoked();
+  /// Likewise if operators have banned or disabled the client. Before its login, only its address
+  /// counts.
+  bool close_if_barred();
   /// The client has sent a part of a packet, or packets that have to wait.
   bool has_input() const { return !input_.empty(); }
   session::Session& session() { return session_; }

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "mqtt/auth/bans.h"
 #include "mqtt/auth/scram.h"
 #include "mqtt/broker/broker.h"
 #include "mqtt/broker/connections/answer_time.h"
@@ -55,6 +56,8 @@ void Connection::log_in() {
   if (close_if_revoked()) return;  // its handshake may have begun before the last reload
   std::optional<std::string> certified_user;
   transport_.introduce(peer_, certified_user);
+  broker_.take_records();  // after the look at the lease
+  if (close_if_barred()) return;
   const auth::Origin origin{.address = peer_.address,
                             .loopback = peer_.loopback,
                             .anonymous = peer_.anonymous,
@@ -63,6 +66,25 @@ void Connection::log_in() {
   question_ = broker_.authority().on_connect(
       session_.connect_packet(), origin,
       [this](const auth::ConnectVerdict& verdict) { on_verdict(verdict); });
+}
+
+bool Connection::close_if_barred() {
+  if (peer_.own || session_.state() == Session::State::closed) return false;
+  const auth::Directory& users = broker_.authority().directory();
+  const auth::Identity* const who = access_.identity.get();
+  const std::uint64_t now_ms = broker_.now_ms();
+  if (auth::is_address_banned(*users.records(), peer_.address, now_ms) ||
+      (who &&
+       auth::is_client_banned(*users.records(), who->tenant, who->user, client_id(), now_ms))) {
+    // DISCONNECT has no code for a ban.
+    const bool is_new = session_.state() == Session::State::connecting;
+    close(is_new ? codec::ReasonCode::banned : codec::ReasonCode::administrative_action,
+          is_new ? End::not_authorized : End::administrative, "banned");
+    return true;
+  }
+  const char* const why = who ? users.why_barred(*who, client_id()) : nullptr;
+  if (why != nullptr) close(codec::ReasonCode::not_authorized, End::not_authorized, why);
+  return why != nullptr;
 }
 
 void Connection::forget_question() {
@@ -85,6 +107,7 @@ void Connection::on_verdict(const auth::ConnectVerdict& verdict) {
   if (exchange_) exchange_->answer = verdict.data;
   access_.identity = verdict.identity;
   access_.rights = nullptr;  // of an earlier try
+  if (close_if_barred()) return;
   expires_ms_ = verdict.lasts_ms == 0 ? kNever : broker_.now_ms() + verdict.lasts_ms;
   if (const codec::ReasonCode reason = broker_.enter_tenant(*this); codec::is_error(reason)) {
     refuse(reason, end_of(reason), "a limit of the tenant");

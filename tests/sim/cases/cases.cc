@@ -93,7 +93,7 @@ constexpr ScriptedCase kWithClients[] = {
     SKALD_CASE(a_node_on_an_old_copy_of_its_directory_is_never_heard, 461),
     SKALD_CASE(a_node_on_an_old_copy_of_its_directory_is_never_heard, 462),
     SKALD_CASE(a_broken_link_kills_no_node, 463),
-    SKALD_CASE(a_drain_outlasts_a_restart, 464),
+    SKALD_CASE(a_drain_outlasts_a_restart, 0),
     SKALD_CASE(a_removed_node_does_not_begin_to_serve, 481),
     SKALD_CASE(a_node_that_is_cut_off_turns_unready_and_lets_its_clients_go, 423),
     SKALD_CASE(no_ack_waits_for_an_election_after_a_hand_over, 483),

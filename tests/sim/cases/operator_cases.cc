@@ -130,7 +130,6 @@ Violation drained_nodes_take_clients_when_the_last_other_one_dies() {
   return site.by.violation();
 }
 
-/// 464
 Violation a_drain_outlasts_a_restart() {
   Site site(3);
   site.by.drain(site[3], 10);

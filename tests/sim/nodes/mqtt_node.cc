@@ -9,6 +9,7 @@
 #include "mqtt/inbox/keys.h"
 #include "mqtt/stores/dist_service.h"
 #include "mqtt/stores/inbox_peers.h"
+#include "mqtt/stores/record_writer.h"
 #include "tests/sim/nodes/mqtt_node_parts.h"
 #include "tests/sim/nodes/mqtt_socket.h"
 #include "tests/sim/nodes/node_control.h"
@@ -82,6 +83,7 @@ void MqttNode::start() {
   if (trace_.loud()) trace_.say(id_.value, "starts");
   epoch_ = {id_, EpochNumber{0}};
   totals_ = std::make_unique<Totals>();
+  records_ = std::make_shared<const records::Table>();
   receivers_ = std::make_unique<dispatch::NodeReceivers>();
   hash_seed_ = random_.next();
   receivers_->seed(hash_seed_);
@@ -120,7 +122,30 @@ void MqttNode::stop() {
   control_->stop([this] { crash(); });
 }
 
-Result<std::string> MqttNode::command(const Command& command) { return control_->command(command); }
+Result<std::string> MqttNode::command(const Command& command) {
+  std::optional<cluster::Controls::Change> change;
+  const Result<std::string> answer = control_->command([&](cluster::Cluster& cluster) {
+    cluster.controls().follow();
+    Result<std::string> said = command(cluster);
+    change = cluster.controls().take_change();
+    return said;
+  });
+  if (!change) return answer;
+  const Status done =
+      change_records({{records::key_of(records::Kind::setting, change->first), change->second}});
+  return done ? answer : done.error();
+}
+
+Status MqttNode::change_records(records::Changes changes) {
+  const auto answer = std::make_shared<std::optional<Status>>();
+  store(StoreKind::dist).tell([answer, changes](stores::Service& service) {
+    service.record_writer()->write(changes, [answer](const Status& status) { *answer = status; });
+  });
+  const Micros end = scheduler_.now() + 2 * timing::kAwaitCommitsUs;
+  while (!*answer && up_ && scheduler_.step(end)) {
+  }
+  return answer->value_or(Error{"the node does not answer"});
+}
 
 node::State MqttNode::state() const { return up_ ? control_->state() : node::State{}; }
 

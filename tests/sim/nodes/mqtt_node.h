@@ -28,6 +28,7 @@
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/subscriptions/route_keeper.h"
 #include "mqtt/node/state.h"
+#include "mqtt/records/command.h"
 #include "mqtt/tenant/usage.h"
 #include "tests/sim/engine/disk.h"
 #include "tests/sim/engine/scheduler.h"
@@ -136,7 +137,10 @@ class MqttNode final : private broker::Shared {
   void pause(Micros duration);
   /// As by SIGTERM. Requires: state().has_loops().
   void stop();
-  /// An operator's. Requires: the node is up, and in a cluster.
+  /// Time passes until the change is answered, or the process is gone. Requires: it serves.
+  Status change_records(records::Changes changes);
+  const records::Table& records() const { return *records_; }
+  /// An operator's; it may call change_records(). Requires: the node is up, and in a cluster.
   Result<std::string> command(const Command& command);
   /// Returns the function that puts the copy back. Both require: the node is down.
   std::function<void()> copy_disk();
@@ -210,6 +214,9 @@ class MqttNode final : private broker::Shared {
   // broker::Shared
   std::string_view intern(std::string_view tenant) override;
   std::shared_ptr<const retain::RetainSnapshot> newer_retained(std::uint64_t& version) override;
+  records::TableRef newer_records(std::uint64_t& version) override {
+    return std::exchange(version, records_version_) == records_version_ ? nullptr : records_;
+  }
   session::Stuck stuck_of(const inbox::Name& name, inbox::Incarnation birth) override {
     return stuck_.of(name, birth);
   }
@@ -304,6 +311,8 @@ class MqttNode final : private broker::Shared {
   session::StuckMessages stuck_;
   std::uint64_t hash_seed_ = 0;
   std::map<NodeId, EpochNumber> ended_;
+  records::TableRef records_;
+  std::uint64_t records_version_ = 0;
   Micros epoch_until_ = 0;
   std::shared_ptr<const retain::Messages> retained_;
   std::uint64_t retained_version_ = 0;

@@ -38,6 +38,10 @@ void MqttNode::Control::beat(std::uint64_t beat_ms) {
   tell_lifecycle([](node::Lifecycle&) {});
 }
 
+bool MqttNode::Control::are_settings_current() const {
+  return now_us() < node_.store(StoreKind::dist).serve_until();
+}
+
 void MqttNode::Control::say(const std::string& text) {
   if (node_.trace_.loud()) node_.trace_.say(node_.id_.value, text);
 }

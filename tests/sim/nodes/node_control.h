@@ -56,6 +56,10 @@ class MqttNode::Control final : public MqttLinks::End, private cluster::Environm
   std::uint64_t silent_us(NodeId node) const override;
   std::string refusal() const override { return {}; }
   bool is_refused_as_removed() const override { return is_refused_as_removed_; }
+  cluster::Settings settings() const override {
+    return node_.records_->all(records::Kind::setting);
+  }
+  bool are_settings_current() const override;
 
   void go_on();
   void take(node::Step step);

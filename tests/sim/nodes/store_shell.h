@@ -76,6 +76,10 @@ class MqttNode::StoreShell final : private stores::Node {
   std::vector<range::Descriptor> first_ranges() override;
   dispatch::NodeReceivers& receivers() override { return *node_.receivers_; }
   void publish_ended(const std::map<NodeId, EpochNumber>& ended) override { node_.ended_ = ended; }
+  void publish_records(records::TableRef table) override {
+    node_.records_ = std::move(table);
+    ++node_.records_version_;
+  }
   std::shared_ptr<retain::Messages> make_retained() override {
     return std::make_shared<retain::Messages>(node_.hash_seed_);
   }

@@ -128,7 +128,8 @@ def fits(document, schema, value, where):
 
 SAMPLES = {"id": "nobody", "topic": "a/b", "filter": "a/#", "level": "info", "balancer": "x",
            "on": True, "store": "dist", "range": "1" * 16, "node": "1" * 16, "conf_ver": 1,
-           "boundary_ver": 1, "entry": 1, "name": "MaximumQoS"}
+           "boundary_ver": 1, "entry": 1, "name": "MaximumQoS", "lines": '{"name": "a"}',
+           "rules": "allow all #", "role": "read", "kind": "user"}
 
 
 def operations(document):
@@ -227,7 +228,7 @@ def test_questions_and_commands():
         equal(broker.call("POST", "status", broker.token)[0], 405)
         until(lambda: broker.ask("stats")["nodes"][0]["clients"] >= 4, "stats of this second")
         check(broker.ask("stats")["nodes"][0]["memory_bytes"] > MB, "memory")
-        broker.wait_for_log('api: publish by the token "ops"')
+        broker.wait_for_log('audit: publish .* by the token "ops"')
 
 
 class Stream:

@@ -58,11 +58,12 @@ class Api:
     def call(self, name, /, **parameters):
         """The answer, of the type that the document promises."""
         self.called.add(name)
-        operation, body = self.operations[name], getattr(self.models, f"{name.title()}Body", None)
+        title = name.title().replace("_", "")
+        operation, body = self.operations[name], getattr(self.models, f"{title}Body", None)
         if body:
             parameters = {"body": body(**parameters)}
         answer = operation.sync_detailed(client=self.client, **parameters)
-        kind = self.models.Done if body else getattr(self.models, name.title().replace("_", ""))
+        kind = getattr(self.models, title, self.models.Done if body else None)
         if answer.status_code != 200:
             kind = self.models.Error
         check(isinstance(answer.parsed, kind), f"{name}: {answer}")
@@ -113,6 +114,29 @@ def ask(api, node):
     api.call("limits", tenant="default")
     api.call("trace", id="reader")
     check(api.first_line("messages", filter_="home/#"), "a stream")
+
+
+def manage(api):
+    """Users, roles, tenants, tokens and bans; and what else the page lists."""
+    api.command("tenant_add", name="shop")
+    api.command("role_set", name="all", rules="allow all #")
+    check(api.call("user_add", name="shop/bob", roles="all").secrets[0].secret, "a secret")
+    equal(api.call("user_change", name="shop/bob", password="sesame").secrets, [])
+    equal(len(api.call("user_import", lines="a\nb", generate=True).secrets), 2)
+    check(api.call("token_add", name="robot").secrets[0].secret, "a token")
+    api.command("token_change", name="robot", role="watch")
+    api.command("ban", kind="client", name="a", seconds=600)
+    equal(api.call("kick", kind="tenant", name="shop").closed, 0)
+    for name, count in (("users", 3), ("roles", 1), ("tenants", 2), ("tokens", 2), ("bans", 1),
+                        ("bridges", 0)):
+        equal(len(getattr(api.call(name), name)), count, name)
+    check(api.call("versions").nodes[0].version, "a version")
+    api.command("unban", kind="client", name="a")
+    for noun, name in (("user", "shop/bob"), ("tenant", "shop")):
+        for verb in ("disable", "enable", "delete"):
+            api.command(f"{noun}_{verb}", name=name)
+    api.command("role_delete", name="all")
+    api.command("token_delete", name="robot")
 
 
 def steer(api, cluster):
@@ -180,6 +204,7 @@ def test_a_generated_client_calls_every_operation():
         api = Api(place, url, token)
         ask(api, cluster.nodes[0])
         steer(api, cluster)
+        manage(api)
         equal(api.called, set(api.operations), "operations that were called")
         equal(len(api.called), len(json.loads(document)["paths"]), "operations of the document")
 

@@ -148,6 +148,56 @@ def test_by_keyboard_alone():
         page.until("document.body.innerText.includes('1 purged')")
 
 
+def submit(page, word, picture=None, **values):
+    """Presses the first button with this word, and fills in its form."""
+    button = f"[...document.querySelectorAll('main button')].find((e) => e.textContent == {word!r})"
+    page.until(button)
+    page.run(button + ".click()")
+    for name, value in values.items():
+        page.run(f"document.querySelector('dialog [name={name}]').value = {value!r}")
+    if picture:
+        keep(page, picture)
+    page.run("document.querySelector('dialog [type=submit]').click()")
+    page.until("!document.querySelector('dialog [type=submit]')")
+
+
+@OWN
+def test_users_bans_and_nodes():
+    bridge = (f'[[bridge]]\nname = "cloud"\naddresses = ["127.0.0.1:{free_ports(1)[0]}"]\n'
+              'topics = ["up/# out 1"]\n')
+    with Served(more=bridge) as broker, Chromium() as page:
+        log_in(page, broker, broker.token)
+        page.run("location.hash = '#/users?list=roles'")
+        submit(page, "Set role", name="sensor", rules="deny publish %u/config\nallow all %u/#")
+        page.run("location.hash = '#/users'")
+        submit(page, "Add user", "add-user", name="meter-7", roles="sensor")
+        keep(page, "secret")
+        secret = page.run("document.querySelector('.secret').value")
+        page.run("document.querySelector('dialog button').click()")
+        page.until("!document.querySelector('.secret')")
+        client = broker.client("meter", user_name="meter-7", password=secret)
+        page.size(400)
+        page.run("location.hash = '#/client?tenant=default&id=meter'")
+        submit(page, "Ban", "ban", kind="address", reason=HOSTILE)
+        client.expect_end(0x98)
+        broker.command("tenant-add", name="shop")
+        for width in (1400, 400):
+            page.size(width)
+            for view, text in (("users", "meter-7"), ("users?list=roles", "%u/config"),
+                               ("users?list=tenants", "shop"), ("users?list=tokens", "grafana"),
+                               ("nodes", "cloud"), ("bans", HOSTILE)):
+                page.run(f"location.hash = '#/{view}'")
+                page.until(f"document.body.innerText.includes({text!r})")
+                keep(page, f"{width}-{view.split('=')[-1]}")
+                check(page.run("document.documentElement.scrollWidth") <= width, f"{view} is wide")
+        submit(page, "Lift")
+        client = broker.client("meter", user_name="meter-7", password=secret)
+        page.run("location.hash = '#/users'")
+        submit(page, "Disable")
+        client.expect_end(0x87)
+        equal(page.complaints(), [], "errors of the page")
+
+
 @OWN
 def test_a_node_that_waits_says_for_what():
     """Its seeds are not there."""

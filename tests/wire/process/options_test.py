@@ -35,6 +35,7 @@ REFUSED = (
     ("ctl --data data retained --limit 0", "--limit"),
     ("ctl --data data drain skald --off --rate 5", "excludes"),
     ("ctl --data data tune a b 1 --reset", "excludes"),
+    ("ctl --data data user add bob --generate --ask-password", "excludes"),
     ("console --data data top --json", "--json"),
 )
 # `bench` warns and goes on: the mode and other options, then the options without effect.
@@ -55,7 +56,8 @@ ALWAYS = {
     "token": "--role",
     "import": "--data",
     "ctl": "--json --tenant --address --seconds --qos --retain --yes --rates --ordered "
-           "--max-bytes --max-age-s --when-full --max-deliveries --dead-letters",
+           "--max-bytes --max-age-s --when-full --max-deliveries --dead-letters "
+           "--here --roles --role --client-id --reason",
     "bench": "--host --port --mqtt-version --source --prefix --clean-start --keep-alive --no-delay "
              "--connect-rate --connect-burst --connect-timeout --threads --broker-pid --json "
              "--quiet",

@@ -131,7 +131,7 @@ def test_a_node_alone():
         with Node(arguments=("--port", "0", "--data", data)) as broker:
             session(broker, "away", "a").close()
             acked(broker.client(), "a", "x" * 3_000_000, retain=True)
-            check("9 ranges" in ctl(data, "backup", file), "what it says")
+            check("10 ranges" in ctl(data, "backup", file), "what it says")
         with Node(arguments=("--port", "0", "--data", copy, "--restore", file)) as broker:
             for client in (session(broker, "away"), broker.subscriber(("a", 1))):
                 equal(len(client.next().payload), 3_000_000, "payload")

@@ -1,0 +1,70 @@
+// The parts that the views of users, bans and nodes share: forms, commands, and lists that reload.
+import {command, mayOperate} from "./api.js";
+import {el, empty, notice} from "./dom.js";
+
+/** {name, title, hint?, value?, required?, type?, rows?, options?: [[value, title]]} */
+function field({title, hint, value = "", options, rows, ...rest}) {
+  const input = options ? el("select", rest, options.map(([one, text]) => el("option", {value: String(one)}, text))) :
+    el(rows ? "textarea" : "input", {...rest, rows, spellcheck: "false", autocomplete: rest.type ? "new-password" : "off"});
+  if (value || !options) input.value = value;
+  return el("label.field", title, input, hint && el("small.hint", hint));
+}
+
+function secretsOf({text, secrets}) {
+  const lines = secrets.length === 1 ? secrets[0].secret : secrets.map((one) => `${one.name}:${one.secret}`).join("\n");
+  return el("form", {method: "dialog"}, el("h2", "Copy it now"), el("p", `${text}.`),
+    el("textarea.secret", {readOnly: true, rows: Math.min(8, secrets.length + 1), "aria-label": "Secret"}, lines),
+    el("p.hint", "Skald keeps only a hash of a secret, and cannot show it again."),
+    el("div.actions", el("button.primary", "Close")));
+}
+
+/** A button that opens a form. `request` makes [operation, parameters] of its values; `then` gets the answer.
+    The form stays open after a refusal. Null for a token that may not operate. */
+export function action(word, {title = word, text, fields = [], kind = "", request}, then) {
+  if (!mayOperate()) return null;
+  const dialog = document.getElementById("dialog");
+  const open = () => {
+    const outcome = el("div");
+    const yes = el(`button.${kind || "primary"}`, {type: "submit"}, word);
+    const form = el("form", {onsubmit: async (event) => {
+      event.preventDefault();
+      yes.disabled = true;
+      try {
+        const done = await command(...request(Object.fromEntries(new FormData(form))));
+        if (done.secrets?.length) {
+          dialog.replaceChildren(secretsOf(done));
+          dialog.addEventListener("close", () => dialog.open || dialog.replaceChildren(), {once: true});
+          if (!dialog.open) dialog.showModal();
+          dialog.querySelector("textarea").select();
+        } else {
+          dialog.close();
+          form.remove();
+        }
+        then(done);
+      } catch (error) {
+        outcome.replaceChildren(notice(error.message, "bad"));
+        yes.disabled = false;
+      }
+    }}, el("h2", title), text && el("p", text), fields.map(field), outcome,
+    el("div.actions", el("button", {type: "button", onclick: () => dialog.close()}, "Cancel"), yes));
+    dialog.replaceChildren(form);
+    dialog.showModal();
+  };
+  return el("button", {type: "button", class: kind, onclick: open}, word);
+}
+
+/** The last column of a table, for tokens that may operate. */
+export const actionColumn = (buttons) => (mayOperate() ? [["", (row) => el("div.buttons", buttons(row))]] : []);
+
+export const state = (isGood, good, other, kind = "warn") => el(`span.state.${isGood ? "good" : kind}`, isGood ? good : other);
+
+/** Shows the elements that `draw(reload)` resolves to. `reload` takes the answer to a command. */
+export function reloading(page, signal, draw) {
+  const result = el("div", empty("Asking the nodes …"));
+  const reload = async (done) => {
+    const parts = await draw(reload).catch((error) => [notice(error.message, "bad")]);
+    if (!signal.aborted) result.replaceChildren(...[done?.text && notice(done.text, "good"), ...parts].filter(Boolean));
+  };
+  page.append(result);
+  reload();
+}

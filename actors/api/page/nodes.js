@@ -1,0 +1,53 @@
+// The nodes with their versions and drains, their listeners, and their bridges.
+import {ask} from "./api.js";
+import {missing} from "./clients.js";
+import {el, empty, table} from "./dom.js";
+import {action, actionColumn, reloading, state} from "./manage.js";
+import {count, duration, nodeName, time} from "./words.js";
+
+const kSoonS = 30 * 86400;  // for the end of a certificate
+
+function nodeState(node) {
+  if (!node.connected) return el("span.state.bad", `silent for ${duration(node.silent_ms / 1000)}`);
+  const trouble = node.leaves ? "is being removed" : node.drains ? "drained" : !node.epoch && "does not serve";
+  return state(!trouble, "serves", trouble);
+}
+
+function drain({id, name, drains}, then) {
+  if (drains) return action("End drain", {text: `${name} takes clients again.`, request: () => ["drain", {node: id, on: false}]}, then);
+  return action("Drain", {title: `Drain ${name}?`, text: "It takes no new clients, and sends its clients to other nodes.",
+    fields: [{name: "rate", title: "Clients a second", value: "100", hint: "0: those that are there may stay."}],
+    request: (values) => ["drain", {node: id, ...values}]}, then);
+}
+
+function certificate({certificate_ends_ms: ends}) {
+  if (!ends) return "–";
+  const left = (ends - Date.now()) / 1000;
+  return el(`span.state.${left <= 0 ? "bad" : left < kSoonS ? "warn" : "good"}`, `${left <= 0 ? "ended" : "until"} ${time(ends)}`);
+}
+
+export function show(page, _, signal) {
+  page.append(el("h1", "Nodes"));
+  reloading(page, signal, async (reload) => {
+    const [status, versions, {listeners}, {bridges}] =
+      await Promise.all(["status", "versions", "listeners", "bridges"].map((name) => ask(name, {}, signal)));
+    const node = ["Node", (one) => nodeName(status, one.node)];
+    return [missing(versions.scope, status), table([
+      ["Node", (one) => nodeName(status, one.id)], ["State", nodeState], ["Address", (one) => one.address || "–"],
+      ["Version", ({id}) => versions.nodes.find((one) => one.node === id)?.version ?? "–"],
+      ["Serves since", (one) => (one.epoch ? time(one.epoch) : "–"), "time"],
+      ...(status.nodes.length > 1 ? actionColumn((one) => drain(one, reload)) : []),
+    ], status.nodes, {label: "Nodes"}),
+    el("h2", "Listeners"), table([
+      ["Address", (one) => one.address], node,
+      ["Protocol", (one) => one.protocol + (one.tls ? " over TLS" : "") + (one.proxy ? ", behind a proxy" : "")],
+      ["Certificate", certificate],
+    ], listeners.sort((a, b) => node[1](a).localeCompare(node[1](b))), {label: "Listeners"}),
+    el("h2", "Bridges"), !bridges.length ? empty("No bridge is configured.") : table([
+      ["Bridge", (one) => one.name], node,
+      ["State", (one) => (one.up || one.troubles.length ? state(one.up, "up", "down", "bad") : el("span.state", "not connected"))],
+      ...["Sent", "Received", "Dropped"].map((title) => [title, (one) => count(one[title.toLowerCase()]), "number"]),
+      ["Trouble", (one) => one.troubles.join("; ") || "–"],
+    ], bridges, {label: "Bridges"})];
+  });
+}

@@ -1,0 +1,86 @@
+// Users, roles, tenants and tokens of the API.
+import {ask} from "./api.js";
+import {el, empty, table, to} from "./dom.js";
+import {action, actionColumn, reloading, state} from "./manage.js";
+
+const kName = {name: "name", title: "Name", required: true};
+const kRoles = {name: "roles", title: "Roles", hint: "With commas between them. Without one, only an ACL file limits a user."};
+const kClientId = {name: "client_id", title: "Client id", hint: "The only one that it may use; empty: any."};
+const kPassword = {name: "password", title: "Password", type: "password", hint: "Empty: Skald generates a secret, which is best for devices."};
+const kRules = {name: "rules", title: "Rules", rows: 6, required: true, placeholder: "allow publish sensors/%u/#",
+  hint: "One a line: allow or deny; publish, subscribe or all; a filter. The first that fits decides."};
+const kTokenRole = {name: "role", title: "Role", options: ["read", "watch", "operate", "disabled"].map((one) => [one, one])};
+
+const short = (name) => name.replace(/^default\/(?=[^/]*$)/, "");
+const enabled = (one) => state(!one.disabled, "enabled", "disabled");
+const source = (one) => (one.source === "file" ? "configuration" : "stored");
+const ifStored = (buttons) => actionColumn((one) => (one.source === "file" ? [] : buttons(one)));
+
+const remove = (noun, {name}, text, then) => action("Delete",
+  {title: `Delete ${short(name)}?`, text, kind: "danger", request: () => [`${noun}-delete`, {name}]}, then);
+
+function toggle(noun, {name, disabled}, then) {
+  const word = disabled ? "Enable" : "Disable";
+  return action(word, {title: `${word} ${short(name)}?`, request: () => [`${noun}-${word.toLowerCase()}`, {name}],
+    text: disabled ? "Its clients may connect again." : "Its clients are closed and kept out."}, then);
+}
+
+const adder = (word, operation, fields, then) =>
+  action(word, {kind: "primary", fields, request: (values) => [operation, values]}, then);
+
+/** For each list: the buttons above it, and its columns. */
+const kLists = {
+  users: (then) => [[
+    adder("Add user", "user-add", [{...kName, hint: "USER, or TENANT/USER"}, kPassword, kRoles, kClientId], then),
+    action("Import", {title: "Import users", fields: [
+      {name: "generate", title: "Each line is", options: [[false, "NAME:HASH"], [true, "a name, which gets a secret"]]},
+      {name: "lines", title: "Users", rows: 6, required: true, hint: "For more than some hundred: skald ctl user import FILE"},
+      kRoles], request: (values) => ["user-import", values]}, then),
+  ], [
+    ["User", (one) => short(one.name)], ["State", enabled], ["Logs in by", (one) => one.login],
+    ["Roles", (one) => one.roles.replaceAll(",", ", ") || "–"], ["Client id", (one) => one.client_id || "any"], ["Source", source],
+    ...ifStored((one) => [
+      action("Change", {title: `Change ${short(one.name)}`, fields: [{...kRoles, value: one.roles}, {...kClientId, value: one.client_id}],
+        request: ({roles, client_id}) => ["user-change", {name: one.name, roles: roles || "-", client_id: client_id || "-"}]}, then),
+      action("New secret", {text: `The clients of ${short(one.name)} are closed, and need the new one.`, fields: [kPassword],
+        request: ({password}) => ["user-change", {name: one.name, password, generate: !password}]}, then),
+      toggle("user", one, then), remove("user", one, "Its clients are closed.", then)]),
+  ]],
+  roles: (then) => [[adder("Set role", "role-set", [kName, kRules], then)], [
+    ["Role", (one) => one.name], ["Rules", (one) => el("code.payload.rules", one.rules.trim())],
+    ...actionColumn(({name, rules}) => [
+      action("Change", {title: `Change ${name}`, fields: [{...kRules, value: rules}],
+        request: (values) => ["role-set", {name, ...values}]}, then),
+      remove("role", {name}, "No user may have it.", then)]),
+  ]],
+  tenants: (then) => [[adder("Add tenant", "tenant-add", [kName], then)], [
+    ["Tenant", (one) => el("a", {href: to("users", {prefix: `${one.name}/`})}, one.name)], ["State", enabled], ["Source", source],
+    ...ifStored((one) => [toggle("tenant", one, then), remove("tenant", one, "Its sessions and messages stay.", then)]),
+  ]],
+  tokens: (then) => [[adder("Add token", "token-add", [kName, kTokenRole], then)], [
+    ["Token", (one) => one.name], ["Role", (one) => one.role], ["Source", source],
+    ...ifStored(({name, role}) => [
+      action("Change", {title: `Change ${name}`, fields: [{...kTokenRole, value: role}],
+        request: (values) => ["token-change", {name, ...values}]}, then),
+      remove("token", {name}, "It opens the API and this page no more.", then)]),
+  ]],
+};
+
+export function show(page, {list: wanted, prefix = "", after}, signal) {
+  const list = Object.hasOwn(kLists, wanted) ? wanted : "users";
+  const title = (name) => name[0].toUpperCase() + name.slice(1);
+  page.append(el("h1", title(list)), el("div.tabs", Object.keys(kLists).map((name) =>
+    el("a", {href: to("users", {list: name}), "aria-current": name === list && "page"}, title(name)))));
+  const field = el("input", {type: "search", value: prefix, "aria-label": "Name", placeholder: "Name begins with …"});
+  const search = list !== "tokens" && el("form", {role: "search", onsubmit: (event) => {
+    event.preventDefault();
+    location.hash = to("users", {list, prefix: field.value});
+  }}, field, el("button", "Search"));
+  reloading(page, signal, async (reload) => {
+    const answer = await ask(list, search ? {prefix, after, limit: 50} : {}, signal);
+    const rows = answer[list];
+    const [buttons, columns] = kLists[list](reload);
+    return [el("div.tools", buttons, search), rows.length ? table(columns, rows, {label: title(list)}) : empty(`No ${list}.`),
+      answer.more && el("p.count", el("a", {href: to("users", {list, prefix, after: rows.at(-1).name})}, "Next page"))];
+  });
+}

@@ -1,0 +1,283 @@
+#include "mqtt/auth/account_editor.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "config/api_token.h"
+#include "config/keys.h"
+#include "mqtt/auth/json.h"
+#include "mqtt/auth/role.h"
+
+namespace skald::auth {
+
+using records::Kind;
+
+namespace {
+
+constexpr std::size_t kEndedBansAtOnce = 100;
+constexpr const char* kOfFiles = "belongs to the node's configuration; change it there";
+
+Error about(const char* kind, std::string_view name, std::string_view what) {
+  return Error{std::string("the ") + kind + " \"" + config::escaped(name) + "\" " +
+               std::string(what)};
+}
+
+/// Names must survive lists, tables and the command line.
+bool is_plain_name(std::string_view name) {
+  return !name.empty() && name.size() <= AccountEditor::kTextMax && name.front() != ' ' &&
+         name.back() != ' ' &&
+         std::ranges::none_of(name, [](unsigned char c) { return c < ' ' || c == 0x7f; });
+}
+
+Result<UserEdit> parse_user_json(std::string_view line) {
+  const Json object = parse_json(line);
+  std::size_t known = 0;
+  const auto text = [&](const char* name) -> std::optional<std::string> {
+    const json_t* member = member_of(object.get(), name);
+    if (!json_is_string(member)) return std::nullopt;
+    ++known;
+    return std::string(text_of(member));
+  };
+  UserEdit edit{.login = text("name").value_or(""),
+                .hash = text("hash"),
+                .roles = text("roles"),
+                .client_id = text("client_id")};
+  if (const json_t* disabled = member_of(object.get(), "disabled"); json_is_boolean(disabled)) {
+    edit.disabled = json_is_true(disabled);
+    ++known;
+  }
+  if (!edit.login.empty() && known == json_object_size(object.get())) return edit;
+  return Error{
+      "a JSON object has the text \"name\", and may have the texts \"hash\", \"roles\" and "
+      "\"client_id\", and \"disabled\": true or false"};
+}
+
+}  // namespace
+
+Result<UserEdit> parse_user_line(std::string_view line, bool names_only) {
+  if (line.starts_with('{')) return parse_user_json(line);
+  const std::size_t colon = line.find(':');
+  if (names_only) {
+    if (colon == std::string_view::npos) return UserEdit{std::string(line)};
+    return Error{"a line is only a name when secrets are generated; one with a colon needs JSON"};
+  }
+  if (colon >= line.size() - 1) return Error{"write NAME:HASH, or a JSON object"};
+  return UserEdit{std::string(line.substr(0, colon)), std::string(line.substr(colon + 1))};
+}
+
+void AccountEditor::replace(const std::string& key, std::string value) {
+  changes_.push_back({key, std::move(value), std::string(table_.find(key))});
+}
+
+Status AccountEditor::erase(const std::string& key, const char* kind, std::string_view name) {
+  if (table_.find(key).empty()) return about(kind, name, "does not exist");
+  changes_.push_back({key});
+  return {};
+}
+
+// -- users and roles
+
+Result<Identity> AccountEditor::identity_of(const std::string& login) const {
+  if (!is_plain_name(login)) {
+    return Error{
+        "a user's name has 1 to 1024 bytes, no control characters, and no blanks around it"};
+  }
+  Result<Identity> identity = make_identity(claims_of_login(login));
+  if (!identity) return about("user", login, "cannot be: " + identity.error().message);
+  if (users_.by_login(login) != nullptr ||
+      users_.by_user(identity->tenant, identity->user) != nullptr) {
+    return about("user", login, kOfFiles);
+  }
+  return identity;
+}
+
+Status AccountEditor::set_user(const UserEdit& edit, Exists exists) {
+  const Result<Identity> who = identity_of(edit.login);
+  if (!who) return who.error();
+  if (!users_.has_tenant(who->tenant) && !is_tenant_of_files(who->tenant)) {
+    return about("tenant", who->tenant, "does not exist; `tenant add` makes it");
+  }
+  const auto wrong = [&edit](std::string_view what) { return about("user", edit.login, what); };
+  const std::string key = stored_user_key(who->tenant, who->user);
+  if (!users_set_.insert(key).second) return wrong("is named twice");
+  const std::optional<StoredUser> before = find_user(table_, who->tenant, who->user);
+  if (before && exists == Exists::no) return wrong("exists already");
+  if (!before && exists == Exists::yes) return wrong("does not exist");
+  if (edit.hash && edit.secret) return wrong("has either a password or a generated secret");
+
+  std::string hash;
+  if (edit.hash && !edit.hash->empty()) {
+    const Result<PasswordHash> parsed = PasswordHash::parse(*edit.hash);
+    if (!parsed) return wrong("is refused: " + parsed.error().message);
+    hash = parsed->text();
+  }
+  const std::string digest = edit.secret ? digest_of(*edit.secret) : "";
+  StoredUser user = before.value_or(StoredUser{});
+  if (edit.hash || edit.secret) {
+    user.hash = hash;
+    user.digest = digest;
+  }
+  if (edit.roles) user.roles = *edit.roles;
+  if (edit.client_id) user.client_id = *edit.client_id;
+  user.disabled = edit.disabled.value_or(user.disabled);
+  if (std::max(user.roles.size(), user.client_id.size()) > kTextMax) {
+    return wrong("has more than 1024 bytes of roles or of a client id");
+  }
+  for (const std::string_view role : pieces_of(edit.roles ? user.roles : "", ',')) {
+    if (table_.find(records::key_of(Kind::role, role)).empty()) {
+      return about("role", role, "does not exist; `role set` makes it");
+    }
+  }
+  replace(key, user.encode());
+  return {};
+}
+
+Status AccountEditor::delete_user(const std::string& login) {
+  const Result<Identity> who = identity_of(login);
+  return who ? erase(stored_user_key(who->tenant, who->user), "user", login) : Status(who.error());
+}
+
+Status AccountEditor::set_role(const std::string& name, const std::string& rules) {
+  if (!is_plain_name(name) || name == "-" || name.find(',') != std::string::npos) {
+    return Error{"a role's name has 1 to 1024 bytes, no comma, and no control characters"};
+  }
+  if (rules.size() > kRulesMax) return about("role", name, "has more than 64 KiB of rules");
+  if (const auto parsed = parse_role(rules); !parsed) return parsed.error();
+  changes_.push_back({records::key_of(Kind::role, name), rules});
+  return {};
+}
+
+Status AccountEditor::delete_role(const std::string& name) {
+  std::string_view holder;
+  table_.scan(records::key_of(Kind::user), {}, [&](std::string_view user, std::string_view value) {
+    const std::string_view roles = StoredUser::decode(value).roles;
+    if (roles.find(name) != roles.npos && std::ranges::count(pieces_of(roles, ','), name) > 0) {
+      holder = user;
+    }
+    return holder.empty();
+  });
+  if (!holder.empty()) return about("user", holder, "still has this role");
+  return erase(records::key_of(Kind::role, name), "role", name);
+}
+
+// -- tenants
+
+bool AccountEditor::is_tenant_of_files(const std::string& name) const {
+  return name == kDefaultTenant || users_.tenants_of_files().contains(name) ||
+         std::ranges::count(files_.tenants, name, &config::TenantOptions::name) > 0;
+}
+
+Status AccountEditor::add_tenant(const std::string& name) {
+  if (!is_tenant_name(name)) {
+    return Error{
+        "a tenant's name is 1 to 64 letters, digits, _, - or ., beginning with none of the last "
+        "two"};
+  }
+  const std::string key = records::key_of(Kind::tenant, name);
+  if (is_tenant_of_files(name) || !table_.find(key).empty()) {
+    return about("tenant", name, "exists already");
+  }
+  replace(key, std::string(kTenantEnabled));
+  return {};
+}
+
+Status AccountEditor::enable_tenant(const std::string& name, bool enabled) {
+  const std::string key = records::key_of(Kind::tenant, name);
+  if (table_.find(key).empty()) {
+    return about("tenant", name, is_tenant_of_files(name) ? kOfFiles : "was not added");
+  }
+  replace(key, std::string(enabled ? kTenantEnabled : kTenantDisabled));
+  return {};
+}
+
+Status AccountEditor::delete_tenant(const std::string& name) {
+  if (is_tenant_of_files(name)) return about("tenant", name, kOfFiles);
+  if (table_.has_prefix(stored_user_key(name, ""))) return about("tenant", name, "still has users");
+  table_.scan(records::key_of(Kind::limit, name + "/"), {}, [this](std::string_view limit, auto) {
+    changes_.push_back({records::key_of(Kind::limit, limit)});
+    return true;
+  });
+  return erase(records::key_of(Kind::tenant, name), "tenant", name);
+}
+
+// -- tokens
+
+Status AccountEditor::check_token_name(const std::string& name) const {
+  const auto is_named = [&name](const std::string& entry) { return entry.starts_with(name + " "); };
+  const bool is_stored = !table_.find(records::key_of(Kind::token, name)).empty();
+  if (is_stored || std::ranges::none_of(files_.admin.tokens, is_named)) return {};
+  return about("token", name, kOfFiles);
+}
+
+Status AccountEditor::set_token(const std::string& name, const std::string& role,
+                                std::string hash) {
+  if (!config::read_api_token(name + " read " + std::string(64, '0'))) {
+    return Error{"a token's name has up to 64 visible ASCII characters, and no spaces"};
+  }
+  if (Status free = check_token_name(name); !free) return free;
+  if (role != kTokenDisabled && std::ranges::count(config::kRoleNames, role) == 0) {
+    return Error{"a token's role is read, watch, operate or disabled"};
+  }
+  const std::string key = records::key_of(Kind::token, name);
+  const std::string_view before = table_.find(key);
+  if (before.empty() == hash.empty()) {
+    return about("token", name, before.empty() ? "does not exist" : "exists already");
+  }
+  if (hash.empty()) hash = before.substr(before.find(' ') + 1);
+  replace(key, role + " " + hash);
+  return {};
+}
+
+Status AccountEditor::delete_token(const std::string& name) {
+  if (name.find(' ') != std::string::npos) return about("token", name, "does not exist");
+  if (Status free = check_token_name(name); !free) return free;
+  return erase(records::key_of(Kind::token, name), "token", name);
+}
+
+// -- bans
+
+/// Completes the ban: without a tenant, a user is named as it logs in. `names` holds the texts.
+Result<std::string> AccountEditor::key_of(Ban& ban, Claims& names) const {
+  if (ban.kind == "address") {
+    if (!ban.tenant.empty()) return Error{"an address is banned in all tenants; name none"};
+    return ban.key();
+  }
+  if (ban.kind == "user" && ban.tenant.empty()) {
+    names = claims_of_login(ban.name);
+    if (const Account* account = users_.by_login(ban.name))
+      names.tenant = account->identity->tenant;
+    if (names.tenant) ban.tenant = *names.tenant;
+    ban.name = names.user;
+  }
+  if (ban.tenant.empty()) ban.tenant = kDefaultTenant;
+  if (!is_tenant_name(ban.tenant)) return about("tenant", ban.tenant, "cannot exist");
+  return ban.key();
+}
+
+Status AccountEditor::ban(Ban ban, std::uint64_t now_ms) {
+  Claims names;
+  const Result<std::string> key = key_of(ban, names);
+  if (!key) return key.error();
+  if (std::max(ban.name.size(), ban.reason.size()) > kTextMax) {
+    return Error{"the name and the reason of a ban have at most 1024 bytes each"};
+  }
+  // A ban in a mistyped tenant would protect nothing.
+  if (!ban.tenant.empty() && !users_.admits_unlisted() && !users_.has_tenant(ban.tenant) &&
+      !is_tenant_of_files(std::string(ban.tenant))) {
+    return about("tenant", ban.tenant, "does not exist");
+  }
+  table_.scan(records::key_of(Kind::ban), {}, [&](std::string_view name, std::string_view value) {
+    if (!Ban::decode(value).holds(now_ms)) replace(records::key_of(Kind::ban, name), "");
+    return changes_.size() < kEndedBansAtOnce;
+  });
+  changes_.push_back({*key, ban.encode()});
+  return {};
+}
+
+Status AccountEditor::unban(Ban ban) {
+  Claims names;
+  const Result<std::string> key = key_of(ban, names);
+  return key ? erase(*key, "ban of", ban.name) : Status(key.error());
+}
+
+}  // namespace skald::auth

@@ -1,0 +1,82 @@
+// Turns one command of an operator about users, roles, tenants, tokens or bans into changes of
+// records, or refuses it.
+//
+// Pure. A change that depends on the old value of its record names that value, so that it never
+// undoes the command of another node. Errors are for the operator, and show no secret and no hash.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include "config/options.h"
+#include "mqtt/auth/bans.h"
+#include "mqtt/auth/directory.h"
+#include "mqtt/records/command.h"
+
+namespace skald::auth {
+
+/// A field that is absent stays as it is.
+struct UserEdit {
+  std::string login;                    ///< "user" or "tenant/user"
+  std::optional<std::string> hash{};    ///< replaces a secret; empty: no password
+  std::optional<std::string> secret{};  ///< a generated one; replaces a hash
+  std::optional<std::string> roles{};   ///< with commas between them
+  std::optional<std::string> client_id{};
+  std::optional<bool> disabled{};
+};
+
+/// A line of a bulk import: "NAME:HASH", or a JSON object with the fields of UserEdit.
+/// `names_only`: a line that is no JSON is just a name.
+Result<UserEdit> parse_user_line(std::string_view line, bool names_only);
+
+/// In place of its role, in the record of a token: "ROLE HASH".
+inline constexpr std::string_view kTokenDisabled = "disabled";
+
+class AccountEditor {
+ public:
+  static constexpr std::size_t kTextMax = 1024;       ///< names, reasons, lists of roles
+  static constexpr std::size_t kRulesMax = 64 << 10;  ///< the text of a role
+  /// Whether the user must exist already.
+  enum class Exists : std::uint8_t { no, yes, maybe };
+
+  /// `users` has the records. Both outlive it.
+  AccountEditor(const Directory& users, const config::Options& files)
+      : users_(users), table_(*users.records()), files_(files) {}
+
+  Status set_user(const UserEdit& edit, Exists exists);
+  Status delete_user(const std::string& login);
+  Status set_role(const std::string& name, const std::string& rules);
+  /// Refused while a user has it.
+  Status delete_role(const std::string& name);
+  Status add_tenant(const std::string& name);
+  Status enable_tenant(const std::string& name, bool enabled);
+  /// With its limits. Refused while it has users.
+  Status delete_tenant(const std::string& name);
+  /// With a `hash` the token is new; without one its role changes.
+  Status set_token(const std::string& name, const std::string& role, std::string hash);
+  Status delete_token(const std::string& name);
+  /// Also erases some bans that have ended.
+  Status ban(Ban ban, std::uint64_t now_ms);
+  Status unban(Ban ban);
+
+  bool is_tenant_of_files(const std::string& name) const;
+  records::Changes take_changes() { return std::move(changes_); }
+
+ private:
+  Result<Identity> identity_of(const std::string& login) const;
+  Result<std::string> key_of(Ban& ban, Claims& names) const;
+  Status check_token_name(const std::string& name) const;
+  void replace(const std::string& key, std::string value);
+  Status erase(const std::string& key, const char* kind, std::string_view name);
+
+  const Directory& users_;
+  const records::Table& table_;
+  const config::Options& files_;
+  records::Changes changes_;
+  std::set<std::string> users_set_;  // their keys
+};
+
+}  // namespace skald::auth

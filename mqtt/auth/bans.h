@@ -1,0 +1,38 @@
+// Bans of client ids, users and networks, as their records (mqtt/records/table.h) have them.
+//
+// Pure. A question costs one look-up; for an address, two for each length of prefix that is in use.
+// Key: `c` or `u`, tenant, `/`, name; or `a`, u8 length of the prefix, the first address as IPv6.
+// Value: u8 version | varint until | bytes of each other field.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "config/base/result.h"
+#include "mqtt/records/table.h"
+
+namespace skald::auth {
+
+/// Its fields are views, usually into a table.
+struct Ban {
+  std::uint64_t until_ms = 0;  ///< since 1970; 0: for ever
+  std::string_view kind{};     ///< "client", "user" or "address"
+  std::string_view tenant{};   ///< empty for an address, which is banned in all tenants
+  std::string_view name{};     ///< the client id, the user, or "192.0.2.0/24"
+  std::string_view reason{};
+
+  /// A record that cannot be read gives a ban without an end.
+  static Ban decode(std::string_view value);
+  std::string encode() const;
+  /// The error says what is wrong with kind or name.
+  Result<std::string> key() const;
+  bool holds(std::uint64_t now_ms) const { return until_ms == 0 || now_ms < until_ms; }
+};
+
+/// `address`: numeric; anything else is in no network.
+bool is_address_banned(const records::Table& table, std::string_view address, std::uint64_t now_ms);
+bool is_client_banned(const records::Table& table, std::string_view tenant, std::string_view user,
+                      std::string_view client_id, std::uint64_t now_ms);
+
+}  // namespace skald::auth

@@ -1,0 +1,17 @@
+// The rules of a role: lines of `allow|deny ACTION FILTER`, of which the first that fits decides.
+//
+// Pure. The record of a role holds this text. docs/users.md lists the actions.
+#pragma once
+
+#include <string_view>
+#include <vector>
+
+#include "config/base/result.h"
+#include "mqtt/auth/rights.h"
+
+namespace skald::auth {
+
+/// At least one set. The error names the rule that is wrong.
+Result<std::vector<RuleSet>> parse_role(std::string_view text);
+
+}  // namespace skald::auth

@@ -1,0 +1,44 @@
+// A user that an operator has added at run time, as its record (mqtt/records/table.h) has it.
+//
+// Pure. Key: tenant, `/`, user. Value: u8 version | u8 disabled | bytes of each other field.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "mqtt/records/table.h"
+
+namespace skald::auth {
+
+/// Its fields are views, usually into a table.
+struct StoredUser {
+  bool disabled = false;
+  std::string_view hash{};       ///< as PasswordHash::text(); empty: it has no password
+  std::string_view digest{};     ///< digest_of() its generated secret; empty: it has none
+  std::string_view roles{};      ///< their names, with commas between them
+  std::string_view client_id{};  ///< the only one that it may use; empty: any
+
+  /// A record that cannot be read gives a user that is disabled.
+  static StoredUser decode(std::string_view value);
+  std::string encode() const;
+  /// Takes the same time wherever the digests differ.
+  bool has_secret(std::string_view secret) const;
+};
+
+std::string stored_user_key(std::string_view tenant, std::string_view user);
+std::optional<StoredUser> find_user(const records::Table& table, std::string_view tenant,
+                                    std::string_view user);
+/// SHA-256. A generated secret is random and long, so it needs neither a salt nor a slow hash.
+std::string digest_of(std::string_view secret);
+
+/// The values of a tenant's record. Any other one counts as disabled.
+inline constexpr std::string_view kTenantEnabled = "enabled";
+inline constexpr std::string_view kTenantDisabled = "disabled";
+
+/// The pieces between the separators, trimmed, without the empty ones.
+std::vector<std::string_view> pieces_of(std::string_view text, char separator);
+
+}  // namespace skald::auth

@@ -1,0 +1,169 @@
+#include "mqtt/mosquitto/dynamic_security.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <set>
+#include <utility>
+
+#include "config/base/text.h"
+#include "config/keys.h"
+#include "mqtt/auth/identity.h"
+#include "mqtt/auth/json.h"
+#include "mqtt/auth/role.h"
+
+namespace skald::mosquitto {
+
+namespace {
+
+using auth::member_of;
+
+constexpr const char* kDefaultsRole = "mosquitto-defaults";
+/// Mosquitto's kinds of rules, and ours. It asks literal subscriptions before patterns.
+constexpr std::pair<std::string_view, const char*> kAclTypes[] = {
+    {"publishClientSend", "publish"},
+    {"publishClientReceive", "receive"},
+    {"subscribeLiteral", "subscribe-literal"},
+    {"subscribePattern", "subscribe-pattern"}};
+
+std::string field_of(const json_t* object, const char* name) {
+  return std::string(auth::text_of(member_of(object, name)));
+}
+
+/// Lower ranks are asked first.
+json_int_t rank_of(const json_t* item, json_int_t usual = -1) {
+  const json_t* priority = member_of(item, "priority");
+  return ~(json_is_integer(priority) ? json_integer_value(priority) : usual);
+}
+
+std::vector<const json_t*> items_of(const json_t* object, const char* name) {
+  const json_t* list = member_of(object, name);
+  std::vector<const json_t*> items;
+  for (std::size_t i = 0; i < json_array_size(list); ++i) items.push_back(json_array_get(list, i));
+  return items;
+}
+
+std::string hash_of_client(const json_t* client) {
+  if (field_of(client, "password").empty()) return field_of(client, "encoded_password");  // 2.1
+  return "$7$" + std::to_string(json_integer_value(member_of(client, "iterations"))) + "$" +
+         field_of(client, "salt") + "$" + field_of(client, "password");
+}
+
+class SecurityReader {
+ public:
+  Result<DynamicSecurity> read(const json_t* file) {
+    add_defaults(member_of(file, "defaultACLAccess"));
+    for (const json_t* role : items_of(file, "roles")) {
+      if (const Status added = add_role(role); !added) {
+        return Error{"role " + config::escaped(field_of(role, "rolename")) + ": " +
+                     added.error().message};
+      }
+    }
+    for (const json_t* group : items_of(file, "groups")) {
+      for (const json_t* member : items_of(group, "clients")) {
+        groups_[field_of(member, "username")][{rank_of(member), field_of(group, "groupname")}] =
+            group;
+      }
+    }
+    for (const json_t* client : items_of(file, "clients")) add_client(client);
+    if (!field_of(file, "anonymousGroup").empty()) {
+      warnings_.insert(
+          "the anonymous group is left out: an ACL file has the rights of anonymous clients");
+    }
+    made_.warnings.assign(warnings_.begin(), warnings_.end());
+    return std::move(made_);
+  }
+
+ private:
+  void add_defaults(const json_t* defaults) {
+    for (const auto& [name, action] :
+         {kAclTypes[0], kAclTypes[1], {"subscribe", "subscribe-pattern"}}) {
+      const std::string verb = json_is_true(member_of(defaults, name.data())) ? "allow " : "deny ";
+      made_.roles[kDefaultsRole] += verb + action + " #\n" + verb + action + " $SYS/#\n";
+    }
+  }
+
+  Status add_role(const json_t* role) {
+    std::vector<const json_t*> acls = items_of(role, "acls");
+    std::ranges::stable_sort(acls, {}, [](const json_t* acl) { return rank_of(acl, 0); });
+    std::string rules;
+    for (const auto& [type, action] : kAclTypes) {
+      for (const json_t* acl : acls) {
+        if (field_of(acl, "acltype") != type) continue;
+        const std::string filter = field_of(acl, "topic");
+        if (trimmed(filter) != filter || filter.find('\n') != std::string::npos) {
+          return Error{"a topic has a line break, or blanks around it"};
+        }
+        if (filter.find("%c") != std::string::npos || filter.find("%u") != std::string::npos) {
+          warnings_.insert("%c and %u stand for client id and user, as from Mosquitto 2.1 on");
+        }
+        const std::string verb = json_is_true(member_of(acl, "allow")) ? "allow " : "deny ";
+        rules += verb + action + " " + filter + "\n";
+        // There, a pattern that begins with a wildcard also covers filters that begin with $.
+        if (type == "subscribePattern" && (filter == "#" || filter.starts_with('+'))) {
+          rules += verb + action + " $SYS" + (filter == "#" ? "/#" : filter.substr(1)) + "\n";
+        }
+      }
+    }
+    for (const json_t* acl : acls) {
+      const std::string type = field_of(acl, "acltype");
+      if (type.starts_with("unsubscribe")) {
+        if (!json_is_true(member_of(acl, "allow")))
+          warnings_.insert("clients may always unsubscribe");
+      } else if (std::ranges::none_of(kAclTypes,
+                                      [&](const auto& one) { return one.first == type; })) {
+        return Error{"the acltype " + config::escaped(type) + " is unknown"};
+      }
+    }
+    if (rules.empty()) return {};
+    if (const auto parsed = auth::parse_role(rules); !parsed) return parsed.error();
+    const bool is_new = made_.roles.emplace(field_of(role, "rolename"), rules).second;
+    return is_new ? Status() : Error{"its name is taken"};
+  }
+
+  /// Of a client or a group, each with a comma behind it. Roles without rules decide nothing.
+  std::string roles_of(const json_t* holder) const {
+    std::set<std::pair<json_int_t, std::string>> ranked;
+    for (const json_t* one : items_of(holder, "roles"))
+      ranked.emplace(rank_of(one), field_of(one, "rolename"));
+    std::string names;
+    for (const auto& [rank, name] : ranked) {
+      if (made_.roles.contains(name)) names += name + ",";
+    }
+    return names;
+  }
+
+  void add_client(const json_t* client) {
+    const std::string name = field_of(client, "username");
+    if (auth::claims_of_login(name).tenant) {
+      warnings_.insert("the client " + name + " is left out: a slash in a name chooses a tenant");
+      return;
+    }
+    std::string roles = roles_of(client);
+    for (const auto& [rank, group] : groups_[name]) roles += roles_of(group);
+    const auth::Json user(json_pack(
+        "{s:s,s:s,s:s,s:s,s:b}", "name", name.c_str(), "hash", hash_of_client(client).c_str(),
+        "roles", (roles + kDefaultsRole).c_str(), "client_id", field_of(client, "clientid").c_str(),
+        "disabled", int{json_is_true(member_of(client, "disabled"))}));
+    char* const line = json_dumps(user.get(), JSON_COMPACT);
+    made_.users.append(line).append("\n");
+    std::free(line);
+  }
+
+  DynamicSecurity made_;
+  std::set<std::string> warnings_;
+  /// By user; then by rank and name.
+  std::map<std::string, std::map<std::pair<json_int_t, std::string>, const json_t*>> groups_;
+};
+
+}  // namespace
+
+Result<DynamicSecurity> read_dynamic_security(std::string_view text) {
+  const auth::Json file = auth::parse_json(text);
+  if (!json_is_array(member_of(file.get(), "clients"))) {
+    return Error{
+        "not a file of the dynamic security plug-in: it is no JSON, or has no \"clients\""};
+  }
+  return SecurityReader().read(file.get());
+}
+
+}  // namespace skald::mosquitto

@@ -1,0 +1,25 @@
+// Translates the file of Mosquitto's dynamic security plug-in into roles and users.
+//
+// Pure. Each user gets its own roles, then those of its groups, in the order in which Mosquitto
+// asks them, and at last a role that holds the file's defaults. docs/users.md has the differences.
+#pragma once
+
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "config/base/result.h"
+
+namespace skald::mosquitto {
+
+struct DynamicSecurity {
+  std::map<std::string, std::string> roles;  ///< their rules (mqtt/auth/role.h), by name
+  std::string users;                         ///< lines for auth::parse_user_line()
+  std::vector<std::string> warnings;
+};
+
+/// The error names the client or role that cannot be taken, and shows no hash.
+Result<DynamicSecurity> read_dynamic_security(std::string_view text);
+
+}  // namespace skald::mosquitto

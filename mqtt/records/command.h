@@ -1,0 +1,43 @@
+// The command that changes operators' records, as it stands in the log of the dist range.
+//
+// u8 kCommandMark | be64 node | varint number, then for each change:
+// bytes key | bytes value | u8 is conditional | bytes expected. The reply is one byte, a Verdict.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "config/base/ids.h"
+#include "config/base/result.h"
+
+namespace skald::records {
+
+/// No command about routes begins with this byte.
+inline constexpr char kCommandMark = 'R';
+/// In the store, it stands before the key of each record. All routes sort behind it.
+inline constexpr std::string_view kStoredPrefix{"\0\0", 2};
+
+struct Change {
+  std::string key;
+  std::string value{};  ///< empty: the record is erased
+  /// The value that the record must have now; empty: it must not exist. Absent: any.
+  std::optional<std::string> expected{};
+};
+using Changes = std::vector<Change>;
+
+/// All of its changes take effect, or none.
+struct Command {
+  NodeId node;               ///< proposes one command at a time
+  std::uint64_t number = 0;  ///< grows with each command of that node
+  Changes changes;
+};
+
+enum class Verdict : char { done = 'd', conflict = 'c', full = 'f' };
+
+std::string encode_command(const Command& command);
+Result<Command> decode_command(std::string_view bytes);
+
+}  // namespace skald::records

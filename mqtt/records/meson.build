@@ -1,0 +1,4 @@
+records_lib = static_library('skald_records', files('command.cc', 'state.cc', 'table.cc'),
+  include_directories: root, implicit_include_directories: false, dependencies: [config],
+  override_options: units)
+records = declare_dependency(link_with: records_lib, dependencies: [config])

@@ -1,0 +1,72 @@
+// The records that operators have set, in memory: a sorted map of byte strings.
+//
+// A plain value. Records are packed into immutable pages, which copies of a table share. So a copy
+// costs one pointer for each page, and other threads may read it while the original changes.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace skald::records {
+
+/// The first byte of a key. The numbers are stored.
+enum class Kind : std::uint8_t { own, user, role, tenant, token, ban, limit, setting };
+
+struct KindInfo {
+  const char* name;  ///< for operators
+  std::size_t most;  ///< a constant, because replicas must agree on it
+};
+/// By Kind.
+inline constexpr std::array<KindInfo, 8> kKinds = {{{"own", 0},
+                                                    {"users", 2'000'000},
+                                                    {"roles", 100'000},
+                                                    {"tenants", 10'000},
+                                                    {"tokens", 1000},
+                                                    {"bans", 100'000},
+                                                    {"limits", 10'000},
+                                                    {"settings", 1000}}};
+
+inline std::string key_of(Kind kind, std::string_view name = {}) {
+  return std::string(1, static_cast<char>(kind)).append(name);
+}
+inline bool has_kind(std::string_view key) {
+  return !key.empty() && static_cast<std::uint8_t>(key[0]) < kKinds.size();
+}
+
+/// Views that it returns are valid until it changes.
+class Table {
+ public:
+  /// Returns whether to go on. `name` is the key without its kind.
+  using Visit = std::function<bool(std::string_view name, std::string_view value)>;
+
+  /// An empty value erases the record. Requires: has_kind(key).
+  void set(std::string_view key, std::string_view value);
+
+  /// Empty: there is no such record.
+  std::string_view find(std::string_view key) const;
+  /// Visits, in order, the records whose keys begin with `prefix` and are not below `from`.
+  void scan(std::string_view prefix, std::string_view from, const Visit& visit) const;
+  bool has_prefix(std::string_view prefix) const;
+  /// By name. For kinds with few records.
+  std::map<std::string, std::string> all(Kind kind) const;
+  std::size_t count(Kind kind) const { return counts_[static_cast<std::size_t>(kind)]; }
+  /// Requires: index < count(kind).
+  std::string_view value_at(Kind kind, std::size_t index) const;
+
+ private:
+  struct Page;
+
+  std::size_t page_of(std::string_view key) const;
+
+  std::vector<std::shared_ptr<const Page>> pages_;  // none is empty
+  std::array<std::size_t, kKinds.size()> counts_{};
+};
+using TableRef = std::shared_ptr<const Table>;
+
+}  // namespace skald::records

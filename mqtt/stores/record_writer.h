@@ -1,0 +1,52 @@
+// Commits changes of operators' records to the dist range, one command at a time.
+//
+// A part of the dist store's service. It repeats a command through changes of the leader, for
+// timing::kAwaitCommitsUs. The range answers when every node that serves sees the change.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+
+#include "kv/host/store.h"
+#include "mqtt/records/command.h"
+
+namespace skald::stores {
+
+class RecordWriter {
+ public:
+  static constexpr std::size_t kWaitingMax = 64;
+  /// The error is for the operator.
+  using Done = std::function<void(const Status&)>;
+
+  /// The references outlive it.
+  RecordWriter(host::Store& store, const host::Environment& clocks, NodeId node)
+      : store_(store), clocks_(clocks), node_(node) {}
+
+  /// Calls `done` once, now or later.
+  void write(records::Changes changes, Done done);
+  void tick();
+  /// The store has failed, and does not tick.
+  void give_up();
+  bool is_busy() const { return !waiting_.empty(); }
+
+ private:
+  struct Waiting {
+    records::Command command;  // its number is 0 until it is sent
+    Done done;
+    std::uint64_t until_us = 0;
+  };
+
+  void send();
+  void hear(const range::Reply& reply);
+  void finish(const Status& status);
+
+  host::Store& store_;
+  const host::Environment& clocks_;
+  const NodeId node_;
+  std::deque<Waiting> waiting_;
+  std::uint64_t last_number_ = 0;
+  std::uint64_t send_us_ = 0;  // when the first command is to be sent, or sent again
+};
+
+}  // namespace skald::stores

@@ -1,0 +1,97 @@
+"""Users and roles that mosquitto_ctrl has made have the same rights after `skald import`."""
+import getpass
+import glob
+import os
+import subprocess
+
+from tests.wire.harness import Skip, brokers, folder, have, main, memory
+from tools.testbed import Client, Node, Server, check, equal, free_ports
+from tools.testbed.packets import connect, publish, subscribe
+
+OWN = brokers(None)
+USERS = ("ann", "bob", "eve", "joe", "off", "bound", "writer")
+SETUP = """createRole all
+addRoleACL all publishClientSend # allow
+addRoleACL all subscribePattern # allow
+addClientRole writer all
+createRole home
+addRoleACL home publishClientSend home/# allow 1
+addRoleACL home publishClientSend home/door/# deny 2
+addRoleACL home publishClientSend home/door/bell allow 3
+addRoleACL home subscribePattern home/# allow 1
+addRoleACL home subscribePattern home/door/# deny 2
+addRoleACL home subscribeLiteral home/door/+ allow
+addRoleACL home subscribeLiteral home/+ deny
+addRoleACL home publishClientReceive home/door/lock deny
+createRole none
+addRoleACL none publishClientSend # deny
+addRoleACL none subscribePattern # deny
+createRole empty
+createGroup family
+createGroup guests
+addGroupRole family all 1
+addGroupRole family home 2
+addGroupRole guests none
+addClientRole ann home
+addGroupClient guests ann
+addGroupClient family bob 2
+addGroupClient guests bob 1
+addGroupClient family eve 1
+addGroupClient guests eve 2
+addClientRole joe empty
+disableClient off
+setClientId bound other"""
+TOPICS = ("home/a", "home/door/lock", "home/door/bell", "shop/a")
+FILTERS = (*TOPICS, "#", "home/#", "home/+", "home/door/+", "home/door/#", "+/a", "$SYS/none")
+
+
+def rights(port, name):
+    """The topics that the user may publish, subscribe to and receive; None: it is kept out."""
+    client, writer = Client(port), Client(port)
+    if client.ask(connect(name, user_name=name, password="sesame")).reason != 0:
+        return None
+    writer.ask(connect("w", user_name="writer", password="sesame"))
+    sends = [one for one in TOPICS if (client.ask(publish(one, "x", 1, 1)).reason or 0) < 0x80]
+    granted = [one for one in FILTERS if client.ask(subscribe(1, one)).data[-1] < 0x80]
+    got = set()
+    if granted:
+        for topic in (*TOPICS, "home/end"):
+            writer.ask(publish(topic, topic, 1, 1))
+        got = set(iter(lambda: client.next().payload, b"home/end"))
+    return sends, granted, got
+
+
+@OWN
+@memory(200)
+def test_the_same_rights_as_in_mosquitto():
+    plugins = glob.glob("/usr/lib/*/mosquitto_dynamic_security.so")
+    if not plugins:
+        raise Skip("the dynamic security plug-in is not installed")
+    with folder() as place:
+        port = free_ports(1)[0]
+        path, config, data = (os.path.join(place, one) for one in ("users.json", "conf", "data"))
+
+        def ctrl(*words):
+            subprocess.run([have("mosquitto_ctrl"), *words], check=True, capture_output=True,
+                           stdin=subprocess.DEVNULL, timeout=30)
+        ctrl("dynsec", "init", path, "admin", "sesame")
+        with open(config, "w", encoding="utf-8") as file:
+            file.write(f"user {getpass.getuser()}\nlistener {port} 127.0.0.1\n"
+                       f"plugin {plugins[0]}\nplugin_opt_config_file {path}\n")
+        with Server([have("mosquitto"), "-c", config], port) as old:
+            old.wait_until_it_listens()
+            for line in [f"createClient {name} -p sesame" for name in USERS] + SETUP.split("\n"):
+                ctrl("-h", "127.0.0.1", "-p", str(port), "-u", "admin", "-P", "sesame", "dynsec",
+                     *line.split())
+            before = {name: rights(port, name) for name in (*USERS, "admin", "nobody")}
+        check(len(set(map(str, before.values()))) >= 6, f"too few differences: {before}")
+        with Node(arguments=("--port", "0", "--data", data)) as node:
+            done = subprocess.run([Node.program, "import", path, "--data", data], text=True,
+                                  capture_output=True, check=False)
+            check("Imported: 8 users" in done.stderr, done.stderr)
+            for name, wanted in before.items():
+                equal(rights(node.port, name), wanted, name)
+
+
+if __name__ == "__main__":
+    raise SystemExit(main(globals()))

@@ -1,0 +1,20 @@
+// Brings many users into a running node, and through it into its cluster.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <string_view>
+
+#include "tools/operator.h"
+
+namespace skald::tools {
+
+/// Sends `lines` in pieces, each like `model`, and calls `saved` for each. The first wrong line
+/// ends it; the error says which lines are taken.
+Status import_users(std::string_view lines, admin::ImportUsers model, const AskFunction& ask,
+                    const std::function<void(const admin::Saved&)>& saved);
+
+/// `text`: the file of Mosquitto's dynamic security plug-in. Prints what was done.
+Status import_dynamic_security(std::string_view text, const std::string& data_dir);
+
+}  // namespace skald::tools
