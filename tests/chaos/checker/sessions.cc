@@ -1,6 +1,7 @@
 // Sessions over time, from outside: when must one exist, when must it not (I6, I7, I12), and which
 // connections overlap (I6). A moment that the client cannot know is kept as [earliest, latest].
 #include <algorithm>
+#include <utility>
 
 #include "tests/chaos/checker/model.h"
 
@@ -85,6 +86,11 @@ class Walk {
     const Event& e = model_.event(i);
     const bool doubt = clean_pending_ > 0 || e.time_us < clean_doubt_until_;
     const std::uint64_t eps = model_.options.eps_us;
+    const bool was_there =
+        sure_ && !doubt && (owner_ != kNone ? expiry_low_ > 0 : end_low_ > plus(e.time_us, eps));
+    // Of two CONNECTs that are open at once, either may have come first, whichever CONNACK did.
+    const bool may_be_first =
+        std::exchange(began_clean_, c.clean && !was_there) && c.connect < last_;
     if (c.clean) {
       report_.judge(Invariant::kOneSession);
       if (e.has(kSessionPresent)) {
@@ -92,9 +98,7 @@ class Walk {
                         {c.connect, i});
       }
     } else if (!e.has(kSessionPresent)) {
-      const bool must_exist =
-          sure_ && !doubt && (owner_ != kNone ? expiry_low_ > 0 : end_low_ > plus(e.time_us, eps));
-      if (must_exist) {
+      if (was_there && !may_be_first) {
         report_.judge(Invariant::kSubscription);
         report_.violate(Invariant::kSubscription, "the session is lost", {last_, c.connect, i});
       } else {
@@ -129,7 +133,10 @@ class Walk {
         down->time <= close + model_.options.eps_us + model_.options.request_us) {
       killed = std::min(killed, down->time);
     }
-    const std::uint64_t done = info.unanswered > 0 ? close + model_.options.request_us : close;
+    // A node that stands still hears of the end later.
+    const std::uint64_t heard =
+        std::max(close, model_.still_until(model_.event(info.close).connection, close, close));
+    const std::uint64_t done = plus(heard, info.unanswered > 0 ? model_.options.request_us : 0);
     if (killed == kForever) return done;
     return std::max(done, plus(model_.next_up(killed), model_.options.kill_grace_us));
   }
@@ -195,6 +202,8 @@ class Walk {
   SessionInfo& session_;
   std::uint32_t& incarnations_;
   std::uint32_t incarnation_ = kNone;
+  bool began_clean_ =
+      false;  // the last CONNACK was of a clean start, perhaps with no session before
   bool sure_ = false;
   bool maybe_ = false;
   std::uint32_t pending_ = 0;        // connects without an answer yet
