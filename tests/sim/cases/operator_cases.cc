@@ -177,13 +177,17 @@ Violation a_third_node_is_not_ready_while_the_second_is_silent() {
   return site.in_balance();
 }
 
-/// 448: the replacement cannot know which of two silent nodes is lost.
+/// 448: a new node has taken them.
 Violation a_node_that_lost_its_seats_in_a_silence_gets_those_of_a_dead_one() {
   Site site(5);
-  site[4].pause(20 * kSecond);
-  site.pass(3 * kSecond);
-  site.by.replace(site[5], false);
-  site.pass(20 * kSecond);
+  site.cut_off(4, true);
+  site.pass(2 * timing::kDeadUs);
+  site.cut(4, 6, true);
+  site.by.await_ready(site.by.add());
+  site.by.kill(site[5]);
+  site[5].is_retired = true;
+  site.pass(2 * timing::kDeadUs);
+  site.cut_off(4, false);
   return site.in_balance();
 }
 
