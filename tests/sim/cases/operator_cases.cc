@@ -160,7 +160,8 @@ Violation four_nodes_keep_three_voters_when_one_is_replaced() {
     for (int i = 0; i < 100; ++i, site.pass(100 * kMillisecond)) {
       if (dist_voters(site[number % 4 + 1]).size() > 3) return {"replacement", "five voters"};
     }
-    if (Violation found = site.in_balance(); !found.none()) return found;
+    site.by.await_balance(10 * kSecond);
+    if (!site.by.violation().none()) return site.by.violation();
   }
   return {};
 }
