@@ -554,6 +554,30 @@ const std::vector<Case> kBadCases = {
 120 pub c=2 m=2 t=a/b q=2 p=2
 121 deliver c=3 m=2 t=a/b q=2 p=9
 )")},
+    {"no will of a drained client that returns too late", "I8", setup(R"(
+100 connect c=3 id=d will=9 wt=a/b wq=1
+101 connack c=3
+200 close c=3 srv=1 rc=156
+60000 connect c=4 id=d
+60001 connack c=4
+90000 drained c=1 quiet=2000
+)")},
+    {"a session is lost right after its clean start", "I7", setup(R"(
+100 connect c=3 id=d clean=1 exp=600
+101 connack c=3
+102 connect c=4 id=d exp=600
+103 connack c=4
+104 close c=3
+)")},
+    {"a session outlives its expiry while another node stands still", "I12", setup(R"(
+100 connect c=3 id=d exp=1 n=2
+101 connack c=3
+150 still n=1
+200 close c=3
+5000 awake n=1
+5100 connect c=4 id=d exp=1 n=2
+5101 connack c=4 sp=1
+)")},
     {"an event comes twice", "I14", setup(R"(
 100 connect c=3 id=d pr=1
 101 connack c=3

@@ -9,6 +9,7 @@ namespace {
 
 constexpr std::uint8_t kShuttingDown = 0x8B;
 constexpr std::uint8_t kUseAnotherServer = 0x9C;
+constexpr std::uint64_t kDrainGrace = 30 * kSecond;  // inbox::kDrainGraceS
 
 enum class Expect : std::uint8_t { kMust, kMay, kMustNot };
 
@@ -116,7 +117,7 @@ class Wills {
     }
     // So does a drain. If the client stays away, the will is owed.
     if (info.close != kNone && model_.event(info.close).reason == kUseAnotherServer &&
-        next != kForever) {
+        next < plus(v.due, kDrainGrace)) {
       v.expect = Expect::kMay;
     }
     if (delay > 0) returned(index, v, delay, low);
