@@ -4,6 +4,7 @@ from CONNECT to its end, with each setting of presence and one persistent subscr
 import argparse
 import subprocess
 
+from tests.bench.across import until_idle
 from tools.testbed import Cluster, Node, check, elapse, until
 from tools.testbed.packets import Packet, puback
 
@@ -31,6 +32,7 @@ def measure(mode, args):
                 watcher.send(*(puback(Packet(one, 4).packet_id) for one in events))
                 owed -= len(events)
         check(load.returncode == 0, "skald bench has failed")
+        until_idle(cluster.nodes)
         return (sum(node.cpu_seconds() for node in cluster.nodes) - before) / connections * 1e6
 
 

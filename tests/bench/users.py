@@ -8,11 +8,13 @@ import base64
 import os
 import resource
 import statistics
+import subprocess
 import sys
 import time
 
+from tests.bench.across import until_idle
 from tests.wire.auth.stored_users_test import add, call, ctl, reason
-from tools.testbed import Client, Cluster, Node, equal, until
+from tools.testbed import Client, Cluster, Node, elapse, equal, until
 from tools.testbed.packets import connect
 
 
@@ -45,14 +47,14 @@ def bulk(cluster, count=200_000):
         return base64.b64encode(os.urandom(size)).decode()
 
     def show(when):
-        time.sleep(8)  # the stores flush when they are quiet
+        elapse(8)  # the stores flush when they are quiet
         print(f"bytes a user on each node, {when}:",
               *((node.memory() - old) // count for node, old in zip(cluster.nodes, before)))
     path = write(cluster, (f"device-{number * 7919 % count:07}:$7$101${noise(12)}${noise(64)}"
                            for number in range(count)))
     before, begun = [node.memory() for node in cluster.nodes], time.monotonic()
-    os.spawnl(os.P_WAIT, Node.program, "skald", "ctl", "--data", cluster.data(0), "user", "import",
-              path)
+    subprocess.run([Node.program, "ctl", "--data", cluster.data(0), "user", "import", path],
+                   check=True)
     print(f"{count} users in {time.monotonic() - begun:.1f} s")
     show("after the import")
     cluster.stop()
@@ -76,7 +78,7 @@ def storm(cluster, count=15_000):
         for client in clients:
             client.reset()
         until(lambda: all(node.descriptors() < 500 for node in cluster.nodes), "all are gone")
-        time.sleep(1)
+        until_idle(cluster.nodes)
     ratio = statistics.median(took[True]) / statistics.median(took[False])
     print(f"CPU seconds: anonymous {took[False]}, with secrets {took[True]}: {ratio:.2f} times")
 
