@@ -72,6 +72,13 @@ def counters(nodes, admin_ports):
     return sums
 
 
+def machine_ticks():
+    """(worked, stolen) since the boot. Stolen: a virtual CPU had work, but its host ran others."""
+    with open("/proc/stat", encoding="ascii") as file:
+        user, nice, system, _, _, irq, softirq, stolen = map(int, file.readline().split()[1:9])
+    return user + nice + system + irq + softirq, stolen
+
+
 def until_idle(nodes):
     """Returns when the nodes have done everything, also the work that they had put off."""
     before = 0
@@ -199,6 +206,7 @@ def main():
     programs = [("old", os.path.abspath(options.against))] if options.against else []
     programs.append(("new", Node.program))
     found, missed = collections.defaultdict(list), []
+    began = machine_ticks()
     for number in range(options.runs):
         run(programs[::-1] if number % 2 else programs, options, found)
     print(LINE.format("", "a second", "p50 us", "p99 us", "CPU us", "ratio", "wakes", *METRICS, ""))
@@ -212,6 +220,8 @@ def main():
                     show_threads(found[name, count, build], count)
             missed += [f"{name}, {where}: {miss}"
                        for miss in misses(name, count, found[name, count, "new"], old)]
+    worked, stolen = (now - before for now, before in zip(machine_ticks(), began))
+    print(f"steal time: {stolen / (worked + stolen):.0%} of the CPU that was wanted")
     print("\n".join(missed))
     return 1 if missed and options.gates else 0
 
