@@ -1,0 +1,60 @@
+# Three nodes behind HAProxy. See docs/containers.md.
+#   docker compose up -d
+#   docker compose exec node1 skald ctl user add alice
+name: skald-cluster
+
+x-skald: &skald
+  image: ${SKALD_IMAGE:-localhost/skald}
+  read_only: true
+  cap_drop: [ALL]
+  security_opt: ["no-new-privileges:true"]
+
+x-node: &node
+  <<: *skald
+  restart: unless-stopped
+  stop_grace_period: 35s
+  depends_on:
+    certificates: {condition: service_completed_successfully}
+
+services:
+  # Makes the certificates between the nodes, once.
+  certificates:
+    <<: *skald
+    entrypoint: [sh, -ec]
+    command:
+      - |
+        test -d nodes && exit
+        rm -rf new
+        skald cert --dir new --env Prod node1 node2 node3 >/dev/null
+        rm new/authority.key
+        mv new nodes
+    volumes: ["certificates:/var/lib/skald"]
+    healthcheck: {disable: true}
+
+  node1:
+    <<: *node
+    environment: {SKALD_NODE__NAME: node1}
+    volumes: ["data1:/var/lib/skald", "./config:/etc/skald:ro,z", "certificates:/certificates:ro"]
+  node2:
+    <<: *node
+    environment: {SKALD_NODE__NAME: node2}
+    volumes: ["data2:/var/lib/skald", "./config:/etc/skald:ro,z", "certificates:/certificates:ro"]
+  node3:
+    <<: *node
+    environment: {SKALD_NODE__NAME: node3}
+    volumes: ["data3:/var/lib/skald", "./config:/etc/skald:ro,z", "certificates:/certificates:ro"]
+
+  haproxy:
+    image: haproxy:lts
+    restart: unless-stopped
+    ports: ["1883:1883"]
+    volumes: ["./haproxy.cfg:/usr/local/etc/haproxy/haproxy.cfg:ro,z"]
+    read_only: true
+    cap_drop: [ALL]
+    security_opt: ["no-new-privileges:true"]
+
+volumes:
+  certificates:
+  data1:
+  data2:
+  data3:

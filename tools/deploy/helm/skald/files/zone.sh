@@ -1,0 +1,2 @@
+machine=$(kubernetes GET "nodes/$MACHINE")
+echo "$machine" | jq -r '.metadata.labels["topology.kubernetes.io/zone"] // ""' >/run/skald/zone

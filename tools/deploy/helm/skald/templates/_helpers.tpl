@@ -1,0 +1,97 @@
+{{/* Short enough for every suffix, and for the name in a node's certificate. */}}
+{{- define "skald.name" -}}
+{{- $name := ternary .Release.Name (print .Release.Name "-skald") (contains "skald" .Release.Name) -}}
+{{- if not (regexMatch "^[a-z][-a-z0-9]{0,49}$" $name) -}}
+{{- fail (print $name ": choose a shorter name for the release, with a letter first and no dots") -}}
+{{- end -}}
+{{- $name -}}
+{{- end }}
+
+{{/* A pod is reached at POD.DOMAIN. */}}
+{{- define "skald.domain" -}}
+{{ include "skald.name" . }}-nodes.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
+{{- end }}
+
+{{- define "skald.authoritySecret" -}}
+{{ .Values.authority.existingSecret | default (print (include "skald.name" .) "-authority") }}
+{{- end }}
+
+{{- define "skald.tokenSecret" -}}
+{{ .Values.apiToken.existingSecret | default (print (include "skald.name" .) "-token") }}
+{{- end }}
+
+{{- define "skald.selector" -}}
+app.kubernetes.io/name: skald
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end }}
+
+{{- define "skald.labels" -}}
+{{ include "skald.selector" . }}
+app.kubernetes.io/managed-by: {{ .Release.Service }}
+helm.sh/chart: {{ print .Chart.Name "-" .Chart.Version | replace "+" "_" }}
+{{- end }}
+
+{{/* Takes a list: the context, and the suffix of the name. Further labels may follow. */}}
+{{- define "skald.metadata" -}}
+name: {{ include "skald.name" (first .) }}{{ last . }}
+namespace: {{ (first .).Release.Namespace | quote }}
+labels: {{- include "skald.labels" (first .) | nindent 2 }}
+{{- end }}
+
+{{/* The fields that all containers share. */}}
+{{- define "skald.container" -}}
+{{- $repository := required "name the image: --set image.repository=REGISTRY/skald" .Values.image.repository -}}
+image: "{{ $repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+terminationMessagePolicy: FallbackToLogsOnError
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
+{{- end }}
+
+{{/* The fields that all pods share. */}}
+{{- define "skald.pod" -}}
+enableServiceLinks: false
+securityContext: {{ toJson .Values.podSecurityContext }}
+{{- range $key, $value := pick .Values "nodeSelector" "tolerations" "priorityClassName" }}
+{{- if $value }}
+{{ $key }}: {{ toJson $value }}
+{{- end }}
+{{- end }}
+{{- with .Values.image.pullSecrets }}
+imagePullSecrets:
+  {{- range . }}
+  - name: {{ quote . }}
+  {{- end }}
+{{- end }}
+{{- end }}
+
+{{/* The keys of a TOML table. Helm's toToml would write the integers of a values file as floats. */}}
+{{- define "skald.keys" -}}
+{{- range $key, $value := . }}
+{{- if not (kindIs "invalid" $value) }}
+{{ $key }} = {{ toRawJson $value }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* Takes a list: the path of a TOML table with its last dot, and the table. */}}
+{{- define "skald.toml" -}}
+{{- $path := first . }}
+{{- $plain := dict }}
+{{- $tables := "" }}
+{{- range $key, $value := last . }}
+  {{- $name := print $path (ternary $key (quote $key) (regexMatch "^[-\\w]+$" $key)) }}
+  {{- if kindIs "map" $value }}
+    {{- $tables = print $tables "\n\n[" $name "]" (include "skald.toml" (list (print $name ".") $value)) }}
+  {{- else if and (kindIs "slice" $value) (kindIs "map" (first $value)) }}
+    {{- range $value }}
+      {{- $tables = print $tables "\n\n[[" $name "]]" (include "skald.keys" .) }}
+    {{- end }}
+  {{- else }}
+    {{- $_ := set $plain $key $value }}
+  {{- end }}
+{{- end }}
+{{- include "skald.keys" $plain }}{{ $tables }}
+{{- end }}

@@ -1,0 +1,153 @@
+{{- $name := include "skald.name" . }}
+{{- if eq (int .Values.replicas) 2 }}{{ fail "replicas: two nodes survive no loss; take 1, or 3 and more" }}{{ end }}
+{{- $secrets := .Values.secrets }}
+{{- range .Values.listeners }}
+  {{- if and . .secret }}{{ $secrets = append $secrets .secret }}{{ end }}
+{{- end }}
+{{- $secrets = uniq $secrets }}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {{- include "skald.metadata" (list . "") | nindent 2 }}
+spec:
+  replicas: {{ .Values.replicas }}
+  serviceName: {{ $name }}-nodes
+  # The first pod is not ready before the others run.
+  podManagementPolicy: Parallel
+  selector:
+    matchLabels: {{- include "skald.selector" . | nindent 6 }}
+  template:
+    metadata:
+      labels: {{- include "skald.selector" . | nindent 8 }}
+        {{- with .Values.podLabels }}{{ toYaml . | nindent 8 }}{{ end }}
+      annotations:
+        # Nodes reload users, tenants and queues. Any other change restarts them one by one.
+        checksum/config: {{ list (omit .Values.config "user" "tenant" "queue") .Values.listeners .Values.bind | toJson | sha256sum | quote }}
+        kubectl.kubernetes.io/default-container: skald
+        {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
+    spec:
+      {{- include "skald.pod" . | nindent 6 }}
+      serviceAccountName: {{ $name }}
+      automountServiceAccountToken: false
+      terminationGracePeriodSeconds: {{ add .Values.stopSeconds 5 }}
+      {{- with .Values.affinity }}
+      affinity: {{ toJson . }}
+      {{- end }}
+      topologySpreadConstraints:
+        {{- range $key, $rule := dict "topology.kubernetes.io/zone" .Values.spread.zones "kubernetes.io/hostname" .Values.spread.machines }}
+        - topologyKey: {{ $key }}
+          maxSkew: 1
+          whenUnsatisfiable: {{ $rule }}
+          labelSelector:
+            matchLabels: {{- include "skald.selector" $ | nindent 14 }}
+        {{- end }}
+      initContainers:
+        - name: prepare
+          {{- include "skald.container" . | nindent 10 }}
+          command:
+            - sh
+            - -euc
+            - |
+              {{- .Files.Get "files/certificate.sh" | trim | nindent 14 }}
+              {{- if .Values.zoneFromNode }}
+              {{- print (.Files.Get "files/kubernetes.sh") (.Files.Get "files/zone.sh") | trim | nindent 14 }}
+              {{- end }}
+          env:
+            - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: MACHINE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
+          resources: {{ toJson .Values.resources }}
+          volumeMounts:
+            - {name: authority, mountPath: /etc/authority, readOnly: true}
+            - {name: prepared, mountPath: /run/skald}
+            {{- if .Values.zoneFromNode }}
+            - {name: account, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true}
+            {{- end }}
+      containers:
+        - name: skald
+          {{- include "skald.container" . | nindent 10 }}
+          command:
+            - sh
+            - -euc
+            - |
+              rm -f /var/lib/skald/restore.taken
+              {{- if .Values.zoneFromNode }}
+              export SKALD_NODE__ZONE="$(cat /run/skald/zone)"
+              {{- end }}
+              {{- if .Values.restore }}
+              {{- .Files.Get "files/restore.sh" | trim | nindent 14 }}
+              {{- end }}
+              exec skald node --config /etc/skald/skald.toml "$@"
+          env:
+            - {name: SKALD_NODE__NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - name: SKALD_NODE__ZONE
+              valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
+            - {name: SKALD_CLUSTER__HOST, value: "$(SKALD_NODE__NAME).{{ include "skald.domain" . }}"}
+            {{- with .Values.env }}{{ toYaml . | nindent 12 }}{{ end }}
+          ports:
+            - {name: cluster, containerPort: 7880}
+            - {name: admin, containerPort: 9883}
+            {{- range $key, $listener := .Values.listeners }}
+            {{- if $listener }}
+            - {name: {{ $key }}, containerPort: {{ $listener.port }}}
+            {{- end }}
+            {{- end }}
+          # A restore may take any time. /livez fails only for a thread that hangs, never for a
+          # node that catches up or has no majority.
+          startupProbe:
+            exec:
+              command:
+                - sh
+                - -c
+                - |
+                  {{- .Files.Get "files/started.sh" | trim | nindent 18 }}
+            periodSeconds: 2
+            timeoutSeconds: 15
+            failureThreshold: 1000000
+          livenessProbe:
+            httpGet: {path: /livez, port: admin, scheme: HTTPS}
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: {path: /readyz, port: admin, scheme: HTTPS}
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 2
+          # The Service drops the pod meanwhile, so clients that are sent away do not return to it.
+          lifecycle:
+            preStop: {exec: {command: [sleep, "3"]}}
+          resources: {{ toJson .Values.resources }}
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/skald}
+            - {name: config, mountPath: /etc/skald, readOnly: true}
+            - {name: prepared, mountPath: /run/skald, readOnly: true}
+            {{- range $index, $secret := $secrets }}
+            - {name: secret-{{ $index }}, mountPath: /etc/secrets/{{ $secret }}, readOnly: true}
+            {{- end }}
+      volumes:
+        - {name: prepared, emptyDir: {medium: Memory, sizeLimit: 1Mi}}
+        - {name: config, secret: {secretName: {{ $name }}-config, defaultMode: 288}}  # 0440
+        - {name: authority, secret: {secretName: {{ include "skald.authoritySecret" . }}, defaultMode: 288}}
+        {{- range $index, $secret := $secrets }}
+        - {name: secret-{{ $index }}, secret: {secretName: {{ quote $secret }}, defaultMode: 288}}
+        {{- end }}
+        {{- if .Values.zoneFromNode }}
+        - name: account
+          projected:
+            sources:
+              - serviceAccountToken: {path: token}
+              - configMap: {name: kube-root-ca.crt}
+        {{- end }}
+  # Claims outlast their pods, so that `kubectl scale --replicas 0` loses nothing. Only the Job of
+  # shrink.yaml deletes some.
+  volumeClaimTemplates:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        volumeMode: Filesystem
+        {{- with .Values.storage.className }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources: {requests: {storage: {{ quote .Values.storage.size }}}}

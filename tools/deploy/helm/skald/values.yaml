@@ -1,0 +1,96 @@
+# docs/containers.md explains how to install, scale, back up and restore.
+
+image:
+  repository: ""        # required: where you have pushed the image
+  tag: ""               # empty: the chart's appVersion
+  pullPolicy: IfNotPresent
+  pullSecrets: []       # names of Secrets
+
+# 1, or 3 to 32. Change it by `helm upgrade`, which removes nodes before their pods end.
+replicas: 3
+
+# Each is a port of the Service, and takes the keys of [[listener]] in docs/configuration.md.
+# `secret` names a Secret with tls.crt and tls.key; `nodePort` is for the Service.
+# `mqtt: null` removes the plain listener.
+listeners:
+  mqtt: {port: 1883}
+  # mqtts: {port: 8883, protocol: tls, secret: mqtt-example-org}
+
+# The configuration file (docs/configuration.md), written as YAML.
+config: {}
+  # mqtt: {max_packet_size: 262144}
+  # auth: {password_file: /etc/secrets/mqtt-users/passwords}
+
+# Names of Secrets. Their keys are the files /etc/secrets/NAME/KEY, which nodes reload by themselves.
+secrets: []
+
+# The authority that signs the certificates between nodes.
+authority:
+  existingSecret: ""    # with tls.crt and tls.key; empty: the chart makes one, and keeps it
+
+# The first token of the page and the API, with the role "operate".
+apiToken:
+  existingSecret: ""    # with the key `token`; empty: the chart makes one, and keeps it
+  sha256: ""            # of the token in existingSecret; `skald token` prints both
+
+# One volume for each node. Kubernetes refuses later changes of these.
+storage:
+  size: 10Gi
+  className: ""         # empty: the default class
+
+# A new cluster waits for a backup, and begins with it.
+restore: false
+
+service:
+  type: ClusterIP
+  annotations: {}
+  externalTrafficPolicy: ""     # Local keeps the addresses of clients
+  loadBalancerSourceRanges: []
+
+# From Kubernetes 1.35 on, a pod is told its zone. Before, it has to ask for its Node, for which the
+# chart makes a ClusterRole. Zones matter with four nodes or more.
+zoneFromNode: false
+
+# How strictly pods are spread: ScheduleAnyway or DoNotSchedule.
+spread:
+  zones: ScheduleAnyway
+  machines: ScheduleAnyway
+
+# A node ends within this time, and first sends its clients away little by little.
+stopSeconds: 30
+
+shrink:
+  clientsPerSecond: 500         # are sent away from a node before it is removed
+  timeoutSeconds: 280           # keep it below the --timeout of helm, which is 300 by default
+
+# These need the Prometheus Operator.
+serviceMonitor:
+  enabled: false
+  interval: 30s
+  labels: {}
+alertRules:
+  enabled: false
+  labels: {}
+
+# See docs/sizing.md. A limit on CPU makes a node stand still at times, so there is none.
+resources:
+  requests: {cpu: 250m, memory: 256Mi}
+
+# Where the platform chooses the user, set the three numbers to null.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 10001
+  runAsGroup: 10001
+  fsGroup: 10001
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+
+bind: 0.0.0.0           # "::" where pods have IPv6 addresses
+clusterDomain: cluster.local
+env: []                 # further variables of the node, as in a container
+podAnnotations: {}
+podLabels: {}
+nodeSelector: {}
+tolerations: []
+affinity: {}
+priorityClassName: ""
