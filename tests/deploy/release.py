@@ -1,0 +1,79 @@
+"""An installed chart, as its operator sees it."""
+import random
+
+from tools.testbed import check, elapse, equal, until
+
+from .control_plane import CHART
+from .machine import run
+
+PATIENCE = 300  # seconds for a rollout, as in helm
+
+
+class Release:
+    """Is called "skald", and has a namespace of its own."""
+
+    def __init__(self, kubelet, namespace):
+        self.kubelet, self.api, self.namespace = kubelet, kubelet.api, namespace
+        self.api.add_namespace(namespace)
+        self.sets = self.api.watch(self.path("statefulsets", "apis/apps"))
+
+    def path(self, rest, group="api"):
+        return f"/{group}/v1/namespaces/{self.namespace}/{rest}"
+
+    def helm(self, command, *words):
+        return run("helm", "-n", self.namespace, command, "skald", *words)
+
+    def install(self, *words):
+        self.helm("install", CHART, "--set", "image.repository=skald", *words)
+
+    def upgrade(self, *settings):
+        self.helm("upgrade", CHART, "--reset-then-reuse-values", "--set", ",".join(settings))
+
+    def set_secret(self, name, files):
+        self.api.set_secret(self.namespace, name, files)
+
+    def pod(self, number):
+        return self.kubelet.pod(self.namespace, f"skald-{number}")
+
+    def pods(self):
+        return [self.pod(n) for n in range(self.sets[self.namespace, "skald"]["spec"]["replicas"])]
+
+    def address(self):
+        """Where the Service leads a client."""
+        endpoints = self.kubelet.endpoints(self.namespace, "skald")
+        check(endpoints, "the Service has no pod that is ready")
+        _, address, ports = random.choice(endpoints)
+        return address, ports["mqtt"]
+
+    def wait_for(self, condition, what):
+        """Fails at once when a container crashes meanwhile."""
+        until(lambda: self.kubelet.crashes or condition() or elapse(0.3), what, PATIENCE)
+        equal(self.kubelet.crashes, [], "containers")
+
+    def wait(self, count):
+        """As `kubectl rollout status`. Then exactly these pods have to be the cluster."""
+        wanted = self.api.call("GET", self.path("statefulsets/skald", "apis/apps"))["metadata"]
+
+        def rolled_out():
+            status = self.sets.get((self.namespace, "skald"), {}).get("status", {})
+            return (status.get("observedGeneration") == wanted["generation"]
+                    and all(status.get(key) == count
+                            for key in ("replicas", "readyReplicas", "updatedReplicas"))
+                    and all(pod and pod.ready for pod in self.pods())
+                    and len(self.kubelet.endpoints(self.namespace, "skald")) == count)
+        self.wait_for(rolled_out, f"{count} pods are ready")
+        names = [f"skald-{number}" for number in range(count)]
+
+        def whole(pod):
+            status = pod.container.ctl("status")
+            return (sorted(node["name"] for node in status["nodes"]) == names
+                    and status["may_fail"] == min(2, (count - 1) // 2))
+        self.wait_for(lambda: all(map(whole, self.pods())) or elapse(1), f"the nodes are {names}")
+        self.wait_for(lambda: [f"data-{name}" for name in names] == sorted(
+            name for space, name in list(self.kubelet.claims) if space == self.namespace),
+            "only these pods have claims")
+
+    def uninstall(self):
+        pods = self.pods()
+        self.helm("uninstall")
+        self.wait_for(lambda: all(pod.reported[0] == "Succeeded" for pod in pods), "the pods end")
