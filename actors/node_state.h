@@ -30,6 +30,7 @@
 #include "actors/shared_in_memory_sessions.h"
 #include "actors/shared_receivers.h"
 #include "actors/shared_retained.h"
+#include "actors/sink/board.h"
 #include "actors/store/log_stats.h"
 #include "actors/tenant_usage.h"
 #include "balancers/cluster/ready.h"
@@ -112,6 +113,7 @@ struct NodeState {
   StuckTable stuck;
   LogStats log_stats;
   BridgeBoard bridges;
+  SinkBoard sinks;
   BalancerBoard balancers;
   Published<std::vector<admin::NodeStats>> stats;  // by the monitor: the last hour, then now
   admin::SocketCounters ctl;

@@ -50,6 +50,7 @@ struct Key {
 inline constexpr std::string_view kListenerSection = "listener";
 inline constexpr std::string_view kBridgeSection = "bridge";
 inline constexpr std::string_view kQueueSection = "queue";
+inline constexpr std::string_view kSinkSection = "sink";
 /// Holds the sections "store.dist", "store.inbox" and "store.retain".
 inline constexpr std::string_view kStoreSection = "store";
 /// A listener's address that stands for 127.0.0.1 and, if it exists, ::1. Clients may find either
@@ -65,7 +66,7 @@ std::span<const Key> keys();
 /// Null when there is none.
 const Key* find_key(std::string_view section, std::string_view name);
 bool is_section(std::string_view section);
-/// True for `[[listener]]`, `[[bridge]]` and `[[queue]]`, which may appear more than once.
+/// True for sections that may appear more than once, such as `[[listener]]`.
 bool is_repeated(std::string_view section);
 /// How many of them there are; 1 for other sections.
 std::size_t count_of(const Options& options, std::string_view section);

@@ -219,6 +219,55 @@ struct QueueOptions {
   bool operator==(const QueueOptions&) const = default;
 };
 
+enum class SinkType : std::uint8_t { http, postgresql, kafka };
+/// The body of a request: a JSON array, one JSON object a line, or the payload of one message.
+enum class SinkFormat : std::uint8_t { json, lines, payload };
+/// The key of a record in Kafka.
+enum class SinkKey : std::uint8_t { topic, client_id };
+enum class SinkSasl : std::uint8_t { plain, scram_sha_256, scram_sha_512 };
+
+/// One `[[sink]]`: a target outside that gets the messages of a filter.
+struct SinkOptions {
+  Place place{};
+  std::string name{};
+  std::string tenant{};  // empty: the default tenant
+  std::string filter{};
+  SinkType type = SinkType::http;
+  std::string url{};
+  std::string user{};
+  std::string password{};
+  std::string password_file{};
+  std::string ca_file{};
+  std::string certificate_file{};
+  std::string key_file{};
+  std::uint32_t batch_messages = 512;
+  std::uint32_t batch_bytes = 512 << 10;
+  std::uint32_t linger_ms = 20;
+  std::uint32_t timeout_ms = 30'000;
+  std::uint32_t retry_max_s = 10;
+  // Of its queue.
+  std::uint64_t max_bytes = 1 << 30;
+  std::uint32_t max_age_s = 0;
+  WhenFull when_full = WhenFull::refuse;
+  // HTTP
+  SinkFormat format = SinkFormat::json;
+  std::vector<std::string> headers{};
+  std::string headers_file{};
+  std::string signing_secret{};
+  std::string signing_secret_file{};
+  // PostgreSQL
+  std::string table = "mqtt_messages";
+  bool create_table = true;
+  std::string statement{};
+  // Kafka
+  std::string topic{};
+  SinkKey key = SinkKey::topic;
+  SinkSasl sasl = SinkSasl::plain;
+  std::vector<std::string> properties{};
+
+  bool operator==(const SinkOptions&) const = default;
+};
+
 enum class LogLevel : std::uint8_t { error, warning, notice, info, debug };
 enum class LogFormat : std::uint8_t { text, json };
 
@@ -295,6 +344,7 @@ struct Options {
   LogOptions log;
   std::vector<BridgeOptions> bridges;
   std::vector<QueueOptions> queues;
+  std::vector<SinkOptions> sinks;
   std::vector<UserOptions> users;
   std::vector<TenantOptions> tenants;  // by name
 

@@ -27,7 +27,7 @@ struct Setting {
   std::string origin;  // "node.toml:12"
   std::string section;
   std::string name;
-  /// Index of the `[[listener]]`, `[[bridge]]`, `[[queue]]`, `[[user]]` or `[tenant.<name>]`.
+  /// Index of the table among those of its section, such as `[[listener]]` or `[tenant.<name>]`.
   std::size_t listener = 0;
   SettingValue value;
   std::uint32_t line = 0;  // line in a file; errors are reported in this order
@@ -39,6 +39,7 @@ struct Settings {
   std::size_t listeners = 0;
   std::vector<std::string> bridges;  // the place of each `[[bridge]]`
   std::vector<std::string> queues;   // the place of each `[[queue]]`
+  std::vector<std::string> sinks;    // the place of each `[[sink]]`
   std::vector<std::string> users;    // the place of each `[[user]]`
   std::vector<std::string> tenants;  // names, by their place in the file
   std::vector<std::string> errors;

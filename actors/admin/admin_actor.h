@@ -106,6 +106,8 @@ class AdminActor final : public Pinned {
   std::vector<std::uint64_t> console_askers_;
   /// For passwords that come by HTTP, of which the monitor has Monitor::kQuestionsMax at a time.
   std::optional<Background> hasher_;
+  std::optional<Background> sink_tester_;
+  std::uint64_t sink_test_ = 0;  // its last asker
   // Gathered questions.
   admin::Gatherings gatherings_;
   OwnParts own_;

@@ -237,6 +237,11 @@ struct ListStats {
 };
 struct ListListeners {};
 struct ListBridges {};
+struct ListSinks {};
+struct TestSink {
+  std::string action = "test";
+  std::string name;
+};
 struct ListVersions {};
 struct ListWaits {
   std::uint64_t limit = kRowsUsual;
@@ -265,16 +270,18 @@ struct Kick {
 /// Opens the port of `skald console` on this machine; see console_gateway.h.
 struct OpenConsole {};
 
-using Question = std::variant<
-    Look, RemoveNode, DrainNode, TransferLeader, SplitRange, ListBalancers, SwitchBalancer,
-    TuneBalancer, RecoverRange, SkipEntry, ListCopies, CopyRange, ListClients, ShowClient,
-    ShowQueue, ShowRoute, ListRetained, FollowTopic, ReadTrace, Disconnect, EndSession, Publish,
-    OpenClient, ListActors, ListStats, ListWaits, ListLimits, SetLimit, SetLogLevel, SetFailPoints,
-    OpenConsole, ListListeners, ListSessions, MayStop, ListQueues, PeekQueue, DeclareQueue,
-    PurgeQueue, Requeue, UndeclareQueue, ListUsers, AddUser, ChangeUser, DisableUser, EnableUser,
-    DeleteUser, ImportUsers, ListRoles, SetRole, DeleteRole, ListTenants, AddTenant, DisableTenant,
-    EnableTenant, DeleteTenant, ListTokens, AddToken, ChangeToken, DeleteToken, ListBans, Ban,
-    Unban, Kick, ListBridges, ListVersions, SubscribeClient, UnsubscribeClient>;
+using Question =
+    std::variant<Look, RemoveNode, DrainNode, TransferLeader, SplitRange, ListBalancers,
+                 SwitchBalancer, TuneBalancer, RecoverRange, SkipEntry, ListCopies, CopyRange,
+                 ListClients, ShowClient, ShowQueue, ShowRoute, ListRetained, FollowTopic,
+                 ReadTrace, Disconnect, EndSession, Publish, OpenClient, ListActors, ListStats,
+                 ListWaits, ListLimits, SetLimit, SetLogLevel, SetFailPoints, OpenConsole,
+                 ListListeners, ListSessions, MayStop, ListQueues, PeekQueue, DeclareQueue,
+                 PurgeQueue, Requeue, UndeclareQueue, ListUsers, AddUser, ChangeUser, DisableUser,
+                 EnableUser, DeleteUser, ImportUsers, ListRoles, SetRole, DeleteRole, ListTenants,
+                 AddTenant, DisableTenant, EnableTenant, DeleteTenant, ListTokens, AddToken,
+                 ChangeToken, DeleteToken, ListBans, Ban, Unban, Kick, ListBridges, ListVersions,
+                 SubscribeClient, UnsubscribeClient, ListSinks, TestSink>;
 
 // -- answers --------------------------------------------------------------------------------------
 
@@ -610,6 +617,30 @@ struct Bridges {
   SKALD_RECORD(scope, bridges)
 };
 
+/// A sink. Its counters grow from its start on its node.
+struct SinkSeen {
+  std::string name{};
+  std::string tenant{};
+  std::string type{};
+  NodeId node{};  ///< runs it; 0: none
+  /// "running", "failing", "starting", "standby", or "removed": only its queue is left.
+  std::string state{};
+  std::string last_error{};
+  std::uint64_t last_error_ms = 0;  ///< since 1970
+  std::uint64_t delivered = 0;
+  std::uint64_t dead_letters = 0;
+  std::uint64_t failures = 0;
+  std::uint64_t lag_messages = 0;  ///< in its queue
+  std::uint64_t lag_s = 0;         ///< the age of the oldest one
+  SKALD_RECORD(name, tenant, type, node, state, last_error, last_error_ms, delivered, dead_letters,
+               failures, lag_messages, lag_s)
+};
+struct Sinks {
+  Scope scope;
+  std::vector<SinkSeen> sinks;
+  SKALD_RECORD(scope, sinks)
+};
+
 struct VersionSeen {
   NodeId node;
   std::string version;  ///< of Skald
@@ -726,6 +757,6 @@ struct Done {
 using Answer = std::variant<Refused, Picture, Done, Clients, ClientDetail, Queue, Route, Retained,
                             Actors, Balancers, Waits, ConsoleOpen, Stats, RangeCopy, Copies, Trace,
                             Limits, Listeners, Queues, QueueDetail, Users, Roles, Tenants, Tokens,
-                            Bans, Saved, Kicked, Bridges, Versions>;
+                            Bans, Saved, Kicked, Bridges, Versions, Sinks>;
 
 }  // namespace skald::admin

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "actors/admin/questions.h"
 #include "actors/bridge/board.h"
 #include "actors/monitor/stats.h"
 #include "actors/rpc/peer_stats.h"
@@ -71,6 +72,7 @@ struct NodeFacts {
   std::vector<PeerStats> peers;
   std::int64_t margin = 0;  // see cluster::Cluster::margin()
   std::map<std::string, BridgeStats> bridges;
+  std::vector<admin::SinkSeen> sinks;
   std::shared_ptr<const std::vector<cluster::RangeVoters>> voters;  // null: there is no cluster
   std::uint64_t filters = 0;
   std::uint64_t lines_dropped = 0;

@@ -33,6 +33,7 @@ enum class ClientKind : std::uint8_t {
   bridge,     ///< gets the retained messages again that its queue has not kept
   operator_,  ///< carries out a command, or shows a topic; may end the session of any user
   importer,   ///< `skald import`: begins the sessions of users, and fills their queues
+  sink,       ///< consumes the queue of a sink; its publishes are dead letters
 };
 
 /// The statements of a source about a client. Not validated yet.

@@ -41,6 +41,11 @@ class QueueAppends final : public ReceiverKind {
   void expect(std::uint64_t number, const mqtt::PublicationView& publication,
               session::Session& publisher);
   void forget_expected(std::uint64_t number);
+  /// Sinks are told who has published a will. `held`: its number, as in expect(); 0: it is handed
+  /// out now.
+  void name_will(const inbox::PublishWill& will, std::uint64_t held);
+  /// The publish of the workspace is a sink's dead letter (mqtt/sink/message.h).
+  void add_dead_letter(session::Session& sink);
   void send(const Outgoing& outgoing) override;
   void send_rest() override;
   void tick();
@@ -75,7 +80,14 @@ class QueueAppends final : public ReceiverKind {
     mqtt::TimeMs warn_ms = 0;   // of refusals: not before
     std::deque<Held> held;
   };
+  /// A publisher whose session may be gone when its message is handed out.
+  struct Author {
+    mqtt::Publisher publisher;
+    std::string client_id;
+    std::string user;
+  };
   struct Expected {
+    Author author;
     std::size_t bytes = 0;
     std::vector<Line*> lines;
   };
@@ -90,6 +102,7 @@ class QueueAppends final : public ReceiverKind {
   Line& line_of(std::string_view tenant, const dist::QueueReceiver& queue);
   std::uint64_t own_part(std::uint64_t room) const;
   void add(Line& line, const Outgoing& outgoing, std::size_t earlier);
+  mqtt::PublicationView for_sink(const Outgoing& outgoing);
   void count_on_way(Line& line, std::size_t bytes, session::Session* publisher);
   bool admits_copies(const Outgoing& outgoing, std::size_t queues);
   void submit(Line& line);
@@ -111,6 +124,9 @@ class QueueAppends final : public ReceiverKind {
   std::map<std::uint64_t, Block> blocks_;  // on their way, oldest first
   std::uint64_t last_block_ = 0;
   std::uint64_t given_up_ = 0;  // the last block that was overdue
+  Author author_;               // of the publish that is being handed out
+  std::uint64_t last_id_ = 0;   // see sink::Id
+  std::string properties_;      // of for_sink()
 };
 
 }  // namespace skald::broker
