@@ -25,6 +25,7 @@
 #include "actors/net/listeners.h"
 #include "actors/published.h"
 #include "actors/queue_memory.h"
+#include "actors/reload_board.h"
 #include "actors/rpc/network.h"
 #include "actors/shared_counters.h"
 #include "actors/shared_in_memory_sessions.h"
@@ -115,6 +116,7 @@ struct NodeState {
   BridgeBoard bridges;
   SinkBoard sinks;
   BalancerBoard balancers;
+  ReloadBoard reloads;
   Published<std::vector<admin::NodeStats>> stats;  // by the monitor: the last hour, then now
   admin::SocketCounters ctl;
   net::Expiries expiries;  // of the certificates of listeners and cluster
@@ -145,6 +147,7 @@ struct NodeState {
   Published<std::vector<cluster::RangeVoters>> voters;  // by the cluster actor
   std::atomic<std::int64_t> margin{0};                  // likewise: cluster::Cluster::margin()
   std::atomic<std::uint32_t> nodes{1};  // likewise: those that are connected, and this one
+  std::atomic<std::uint32_t> nodes_with_other_files{0};  // likewise
   SharedCounters counters;
   /// To other nodes; null: there is no cluster.
   Network* network = nullptr;

@@ -1,5 +1,5 @@
 // The checks of the cluster and its balancers that a sabotage build can switch off
-// (config/base/guard.h). They own 431 to 459, and run in the simulator's world `members`.
+// (config/base/guard.h). They own 431 to 459 and 750, and run in the simulator's world `members`.
 #pragma once
 
 #include "config/base/guard.h"
@@ -25,7 +25,8 @@ namespace skald::balancers {
   X(446, ReplacedRemoved, "the id that a node had before it lost its disk is removed",          \
     "left over")                                                                                \
   X(447, ThirdAwaited, "a third node is not ready while ranges have one voter", "readiness")    \
-  X(448, SeatedAnew, "a node that begins anew gets the seats of dead voters", "replacement")
+  X(448, SeatedAnew, "a node that begins anew gets the seats of dead voters", "replacement")    \
+  X(750, ZonesSpread, "the voters of a range are spread over the zones", "zones")
 
 SKALD_MAKE_GUARDS(SKALD_BALANCER_GUARDS)
 

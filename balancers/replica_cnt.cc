@@ -28,9 +28,20 @@ struct Picture {
   std::set<StoreId> leaving;
   std::set<StoreId> starting{};
   std::set<StoreId> replaced{};
+  std::map<StoreId, std::string_view> zones{};  ///< of the stores that have one
 
   std::size_t nodes() const { return silent_us.size() - leaving.size(); }
   bool is_dead(StoreId store) const { return silent_us.at(store) != 0; }
+
+  /// The other voters in the zone of `store`.
+  std::ptrdiff_t neighbours(StoreId store, const std::set<StoreId>& voters) const {
+    const auto own = zones.find(store);
+    if (own == zones.end()) return 0;
+    return std::ranges::count_if(voters, [&](StoreId voter) {
+      const auto other = zones.find(voter);
+      return voter != store && other != zones.end() && other->second == own->second;
+    });
+  }
 
   /// Stores that start first; then those that learn already: they have most of the data.
   void sort(std::vector<StoreId>& stores) const {
@@ -51,13 +62,19 @@ StoreId most_dispensable(const Picture& picture, const std::set<StoreId>& voters
   });
 }
 
-std::set<StoreId> choose_voters(const Picture& picture, std::uint32_t wanted) {
+/// The stores that could join `voters`, the best first.
+std::vector<StoreId> candidates_for(const Picture& picture, const std::set<StoreId>& voters) {
   std::vector<StoreId> candidates;
   for (const auto& [store, silent] : picture.silent_us) {
     const bool may = silent == 0 && !picture.leaving.contains(store);
-    if (may && !picture.now.voters.contains(store)) candidates.push_back(store);
+    if (may && !voters.contains(store)) candidates.push_back(store);
   }
   picture.sort(candidates);
+  return candidates;
+}
+
+std::set<StoreId> choose_voters(const Picture& picture, std::uint32_t wanted) {
+  const std::vector<StoreId> candidates = candidates_for(picture, picture.now.voters);
   std::set<StoreId> voters = picture.now.voters;
   std::size_t count = std::max(voters_wanted({}, picture.nodes()), voters.size());
   auto candidate = candidates.begin();
@@ -95,6 +112,25 @@ std::set<StoreId> choose_voters(const Picture& picture, std::uint32_t wanted) {
     voters.erase(most_dispensable(picture, voters));
   }
   return voters;
+}
+
+/// Moves seats from the zone with most voters to the one with fewest, for as long as that makes them
+/// more even. Among equals it moves the seat that costs least: a dead one, then one without a copy.
+void spread_over_zones(const Picture& picture, std::set<StoreId>& voters) {
+  for (;;) {
+    std::vector<StoreId> candidates = candidates_for(picture, voters);
+    if (candidates.empty() || voters.empty()) return;
+    const StoreId from = std::ranges::max(voters, {}, [&](StoreId voter) {
+      return std::tuple(picture.neighbours(voter, voters), picture.is_dead(voter),
+                        !picture.now.voters.contains(voter), rank(picture.range, voter));
+    });
+    const StoreId to = *std::ranges::min_element(candidates, {}, [&](StoreId store) {
+      return std::pair(picture.neighbours(store, voters), !picture.now.voters.contains(store));
+    });
+    if (picture.neighbours(to, voters) >= picture.neighbours(from, voters)) return;
+    voters.erase(from);
+    voters.insert(to);
+  }
 }
 
 std::set<StoreId> choose_learners(const Picture& picture, const std::set<StoreId>& voters,
@@ -159,6 +195,19 @@ bool survives_a_loss(const range::Descriptor& range, const ReplicaCount& wanted,
          (count < 3 ? count : std::max<std::size_t>(3, majority + 1));
 }
 
+std::string zone_with_majority(const range::Descriptor& range,
+                               const std::vector<StoreSeen>& stores) {
+  const std::set<StoreId> voters = standing_of(range).voters;
+  std::map<std::string, std::size_t> seats;
+  for (const StoreSeen& seen : stores) {
+    if (!seen.zone.empty()) seats[seen.zone] += voters.count(seen.store);
+  }
+  for (const auto& [zone, count] : seats) {
+    if (seats.size() >= 3 && 2 * count > voters.size()) return zone;
+  }
+  return {};
+}
+
 std::optional<range::ChangeReplicas> replica_cnt(const range::Descriptor& range,
                                                  const std::vector<StoreSeen>& stores,
                                                  const ReplicaCount& wanted) {
@@ -173,6 +222,7 @@ std::optional<range::ChangeReplicas> replica_cnt(const range::Descriptor& range,
     if (seen.starts && SKALD_GUARD(Guard::kSuccessorSeated)) picture.starting.insert(seen.store);
     if (seen.is_replaced && seen.silent_us != 0) picture.replaced.insert(seen.store);
     if (seen.leaves) picture.leaving.insert(seen.store);
+    if (!seen.zone.empty()) picture.zones[seen.store] = seen.zone;
   }
   spare_those_that_decline(picture, stores, wanted);
   // A member that was not heard of since this node started is dead, but not for long.
@@ -184,6 +234,7 @@ std::optional<range::ChangeReplicas> replica_cnt(const range::Descriptor& range,
   if (2 * alive <= picture.now.voters.size()) return std::nullopt;
   Standing next;
   next.voters = choose_voters(picture, wanted.voters);
+  if (SKALD_GUARD(Guard::kZonesSpread)) spread_over_zones(picture, next.voters);
   next.learners = choose_learners(picture, next.voters, wanted.learners);
   const auto will_live = static_cast<std::size_t>(std::ranges::count_if(
       next.voters, [&](const StoreId voter) { return !picture.is_dead(voter); }));

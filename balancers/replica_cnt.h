@@ -1,5 +1,6 @@
 // ReplicaCnt: brings the voters and learners of a range to the configured counts, gives the seat of
 // a dead voter to another store, and takes the replicas of a node that an operator removes.
+// It spreads the voters over the zones as evenly as the live stores allow.
 //
 // A pure function; all nodes come to the same answer, the store that leads the range acts. It never
 // proposes a configuration of two voters, nor one that live voters could not decide.
@@ -7,6 +8,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "balancers/view.h"
@@ -31,6 +33,11 @@ std::size_t voters_among(const range::Descriptor& range, const std::set<range::S
 /// configuration allow that. Only voters among `stores` count.
 bool survives_a_loss(const range::Descriptor& range, const ReplicaCount& wanted, std::size_t nodes,
                      const std::set<range::StoreId>& stores);
+
+/// The zone that has most of the range's voters although the stores are in three zones or more;
+/// empty: there is none.
+std::string zone_with_majority(const range::Descriptor& range,
+                               const std::vector<StoreSeen>& stores);
 
 /// The command for the range's leader; nothing if the range is as it should be, or cannot be
 /// changed now. `stores`: one for each node of the cluster, dead ones included.

@@ -36,6 +36,8 @@ struct StoreSeen {
   bool is_suspect = false;
   /// Another node has its address. Once it is dead, nobody waits for it: its seats go first.
   bool is_replaced = false;
+  /// `node.zone`. A store without one shares its fate with no other.
+  std::string zone{};
 };
 
 struct View {

@@ -22,6 +22,10 @@ struct NodeOptions {
   std::string data_dir;
   std::uint64_t disk_reserve_bytes = 256 << 20;
   std::uint64_t queue_memory_bytes = 0;
+  std::string zone;
+  std::string public_address;
+  std::uint32_t stop_grace_s = 0;
+  bool watch_files = true;
 
   bool operator==(const NodeOptions&) const = default;
 };

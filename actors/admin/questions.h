@@ -204,6 +204,14 @@ struct SkipEntry {
   std::uint64_t entry = 0;
 };
 
+/// A step of `skald ctl rebalance`: `node` asks the `count` clients that it has had for longest to
+/// use another server. With a count of 0 it only tells how many it has.
+struct MoveClients {
+  NodeId node;
+  std::uint64_t count = 0;
+  std::string to{};  ///< their Server Reference; empty: none
+};
+
 /// How far the log of each copy of a range goes.
 struct ListCopies {};
 
@@ -254,6 +262,10 @@ struct SetLimit {
   std::string name;
   std::string value;
 };
+struct CheckHealth {
+  bool live = false;
+};
+struct ReloadFiles {};
 struct SetLogLevel {
   std::string level;
 };
@@ -270,18 +282,17 @@ struct Kick {
 /// Opens the port of `skald console` on this machine; see console_gateway.h.
 struct OpenConsole {};
 
-using Question =
-    std::variant<Look, RemoveNode, DrainNode, TransferLeader, SplitRange, ListBalancers,
-                 SwitchBalancer, TuneBalancer, RecoverRange, SkipEntry, ListCopies, CopyRange,
-                 ListClients, ShowClient, ShowQueue, ShowRoute, ListRetained, FollowTopic,
-                 ReadTrace, Disconnect, EndSession, Publish, OpenClient, ListActors, ListStats,
-                 ListWaits, ListLimits, SetLimit, SetLogLevel, SetFailPoints, OpenConsole,
-                 ListListeners, ListSessions, MayStop, ListQueues, PeekQueue, DeclareQueue,
-                 PurgeQueue, Requeue, UndeclareQueue, ListUsers, AddUser, ChangeUser, DisableUser,
-                 EnableUser, DeleteUser, ImportUsers, ListRoles, SetRole, DeleteRole, ListTenants,
-                 AddTenant, DisableTenant, EnableTenant, DeleteTenant, ListTokens, AddToken,
-                 ChangeToken, DeleteToken, ListBans, Ban, Unban, Kick, ListBridges, ListVersions,
-                 SubscribeClient, UnsubscribeClient, ListSinks, TestSink>;
+using Question = std::variant<
+    Look, RemoveNode, DrainNode, TransferLeader, SplitRange, ListBalancers, SwitchBalancer,
+    TuneBalancer, RecoverRange, SkipEntry, ListCopies, CopyRange, ListClients, ShowClient,
+    ShowQueue, ShowRoute, ListRetained, FollowTopic, ReadTrace, Disconnect, EndSession, Publish,
+    OpenClient, ListActors, ListStats, ListWaits, ListLimits, SetLimit, SetLogLevel, SetFailPoints,
+    OpenConsole, ListListeners, ListSessions, MayStop, ListQueues, PeekQueue, DeclareQueue,
+    PurgeQueue, Requeue, UndeclareQueue, ListUsers, AddUser, ChangeUser, DisableUser, EnableUser,
+    DeleteUser, ImportUsers, ListRoles, SetRole, DeleteRole, ListTenants, AddTenant, DisableTenant,
+    EnableTenant, DeleteTenant, ListTokens, AddToken, ChangeToken, DeleteToken, ListBans, Ban,
+    Unban, Kick, ListBridges, ListVersions, SubscribeClient, UnsubscribeClient, ListSinks, TestSink,
+    MoveClients, CheckHealth, ReloadFiles>;
 
 // -- answers --------------------------------------------------------------------------------------
 
@@ -301,7 +312,11 @@ struct NodeSeen {
   EpochNumber epoch;            ///< ms since 1970 when it began to serve; 0: it does not
   bool leaves = false;          ///< an operator removes it
   bool drains = false;          ///< an operator drains it: see DrainNode
-  SKALD_RECORD(id, name, address, connected, silent_ms, epoch, leaves, drains)
+  std::string zone{};
+  bool reload_failed = false;  ///< its last reload has failed
+  bool other_files = false;    ///< its settings or users differ from those of the asked node
+  SKALD_RECORD(id, name, address, connected, silent_ms, epoch, leaves, drains, zone, reload_failed,
+               other_files)
 };
 
 /// A range, and this node's copy of it.
@@ -335,8 +350,9 @@ struct Picture {
   std::vector<std::string> balancers_off;    ///< "inbox.range_leader"; of this node
   std::vector<std::string> bridge_troubles;  ///< "cloud: down: ..."; of this node
   std::uint64_t may_fail = 0;                ///< more nodes, before a range loses its quorum
+  std::string reload_error{};                ///< why the last reload of this node has failed
   SKALD_RECORD(self, version, uptime_s, cluster, waits, nodes, ranges, balancers_off,
-               bridge_troubles, may_fail)
+               bridge_troubles, may_fail, reload_error)
 };
 
 /// A client and its session.
@@ -658,6 +674,15 @@ struct Kicked {
   SKALD_RECORD(scope, closed)
 };
 
+struct Moved {
+  Scope scope;
+  std::uint64_t closed = 0;   ///< connections
+  std::uint64_t clients = 0;  ///< that are left
+  bool is_ready = false;      ///< the node takes new clients
+  std::string public_address;
+  SKALD_RECORD(scope, closed, clients, is_ready, public_address)
+};
+
 /// Where `skald console` connects to.
 struct ConsoleOpen {
   std::uint64_t port = 0;   ///< on 127.0.0.1
@@ -757,6 +782,6 @@ struct Done {
 using Answer = std::variant<Refused, Picture, Done, Clients, ClientDetail, Queue, Route, Retained,
                             Actors, Balancers, Waits, ConsoleOpen, Stats, RangeCopy, Copies, Trace,
                             Limits, Listeners, Queues, QueueDetail, Users, Roles, Tenants, Tokens,
-                            Bans, Saved, Kicked, Bridges, Versions, Sinks>;
+                            Bans, Saved, Kicked, Bridges, Versions, Sinks, Moved>;
 
 }  // namespace skald::admin

@@ -126,7 +126,7 @@ void LoopActor::new_burst() {
   broker_.set_time(node_.clock.now_ms());
   broker_.set_disk(node_.state().disk_full, node_.state().cannot_commit);
   broker_.set_queues_full(node_.queue_memory.full());
-  broker_.set_drain(node_.state().drain_rate);
+  broker_.set_drain(node_.state().drain_rate, node_.state().is_leaving);
   broker_.new_burst();
 }
 

@@ -59,6 +59,8 @@ struct NodeFacts {
   std::uint64_t connections_max = 0;
   bool ready = false;
   bool disk_full = false;
+  bool reload_failed = false;
+  std::uint64_t nodes_with_other_files = 0;
   std::uint64_t queue_memory = 0;
   std::uint64_t queue_memory_max = 0;
   std::vector<std::pair<std::string, bool>> stores_failing;

@@ -23,6 +23,10 @@ std::string holds_key(StoreKind store) { return std::string("holds.") + store_na
 
 /// Of the entry that says whether a node has its seats: "yes" or "no".
 constexpr std::string_view kSeatedKey = "seated";
+/// Of the entries with `node.zone`, and with the arguments of set_files().
+constexpr std::string_view kZoneKey = "zone";
+constexpr std::string_view kFilesKey = "files";
+constexpr std::string_view kReloadKey = "reload";
 
 std::string title_of(const KnownNode& node) {
   return node.name + " (" + hex_id(node.node.value) + ")";
@@ -127,6 +131,7 @@ void Cluster::decide(const balancers::BootstrapPlan& plan) {
   status_.cluster = self_.cluster;
   peers_.set_cluster(self_.cluster);
   peers_changed_ = true;
+  if (!options_.node.zone.empty()) gossip_.set(kZoneKey, options_.node.zone);
   gossip_.set(holds_key(StoreKind::inbox), options_.inbox_store.hold_replicas ? "yes" : "no");
   gossip_.set(kSeatedKey, "no");
   const char* const how = status_.founds                 ? "founded by this node"
@@ -145,6 +150,12 @@ void Cluster::serve(bool serves) {
   if (serves || !SKALD_GUARD(Guard::kSeatedAnew)) return;
   status_.has_its_seats = false;
   gossip_.set(kSeatedKey, "no");
+}
+
+void Cluster::set_files(const std::string& digest, bool reload_failed) {
+  if (!status_.cluster) return;
+  gossip_.set(kFilesKey, digest);
+  gossip_.set(kReloadKey, reload_failed ? "failed" : "done");
 }
 
 /// To members, too, each time: a node that has missed it would not listen to this one's gossip.
@@ -298,9 +309,12 @@ bool Cluster::hears_quorums() const {
   return margin_of(landscapes_, heard) >= 0;
 }
 
-bool Cluster::starts(NodeId node) const {
-  const gossip::Entry* seated = gossip_.registry().find(node, kSeatedKey);
-  return seated != nullptr && seated->value == "no";
+bool Cluster::starts(NodeId node) const { return entry_of(node, kSeatedKey) == "no"; }
+
+/// Empty: the node has told none.
+std::string Cluster::entry_of(NodeId node, std::string_view key) const {
+  const gossip::Entry* entry = gossip_.registry().find(node, key);
+  return entry == nullptr ? std::string() : entry->value;
 }
 
 std::int64_t Cluster::margin(NodeId without) const {
@@ -352,6 +366,7 @@ void Cluster::balance() {
     view->names[view->self] = self_.name;
     for (const auto& [node, peer] : peers_.all()) view->names[store_of(node)] = peer.says.name;
     count_voters(store, *view);
+    warn_of_crowded_zone(store, *view);
     if (store == StoreKind::inbox) warn_if_not_spared(*view);
     ready_.views.emplace_back(store, std::move(view));
   }
@@ -384,7 +399,8 @@ std::vector<StoreSeen> Cluster::stores_seen(StoreKind of) const {
          .declines = holds != nullptr && holds->value == "no",
          .starts = starts(node),
          .is_suspect = silent == 0 && (has_successor || members.silent_us(node, now_us) != 0),
-         .is_replaced = has_successor});
+         .is_replaced = has_successor,
+         .zone = entry_of(node, kZoneKey)});
   }
   return stores;
 }
@@ -419,6 +435,22 @@ void Cluster::count_voters(StoreKind store, const balancers::View& view) {
   }
 }
 
+/// Only where ReplicaCnt has done all that it can.
+void Cluster::warn_of_crowded_zone(StoreKind store, const balancers::View& view) {
+  if (std::ranges::any_of(view.stores, &StoreSeen::is_suspect)) return;
+  const balancers::ReplicaCount wanted{view.settings.voter_count, view.settings.learner_count};
+  std::string crowded;
+  for (const auto& [id, range] : view.ranges()) {
+    std::string zone = balancers::zone_with_majority(range, view.stores);
+    if (zone.empty() || balancers::standing_of(range).is_changing) continue;
+    if (!balancers::replica_cnt(range, view.stores, wanted)) crowded = std::move(zone);
+  }
+  if (std::exchange(crowded_zones_[store], crowded) == crowded || crowded.empty()) return;
+  note(Level::warning,
+       "zone " + crowded + " has most voters of " + store_name(store) +
+           " ranges, so its loss would stop them; start or add nodes in the other zones");
+}
+
 void Cluster::warn_if_not_spared(const balancers::View& inboxes) {
   if (inboxes.settings.hold_replicas || !serves_) return;
   const std::size_t holders =
@@ -434,8 +466,11 @@ void Cluster::warn_if_not_spared(const balancers::View& inboxes) {
 std::vector<NodeSeen> Cluster::nodes() const {
   std::vector<NodeSeen> nodes;
   const auto add = [&](const KnownNode& known, bool is_connected, std::uint64_t silent_us) {
+    const std::string files = is_connected ? entry_of(known.node, kFilesKey) : "";
     nodes.push_back({known, is_connected, silent_us, removals_.has(known.node),
-                     controls_.drain_rate(known.node).has_value()});
+                     controls_.drain_rate(known.node).has_value(), entry_of(known.node, kZoneKey),
+                     is_connected && entry_of(known.node, kReloadKey) == "failed",
+                     !files.empty() && files != entry_of(self_.node, kFilesKey)});
   };
   const std::uint64_t now_us = environment_.now_us();
   add({self_.node, self_.endpoint, self_.name}, true, 0);

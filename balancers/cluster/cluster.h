@@ -34,6 +34,9 @@ struct NodeSeen {
   std::uint64_t silent_us = 0;
   bool leaves = false;
   bool drains = false;
+  std::string zone{};
+  bool reload_failed = false;
+  bool has_other_files = false;  ///< than this node
 };
 
 class Cluster {
@@ -53,6 +56,8 @@ class Cluster {
   void settle();
   /// False: its liveness epoch has ended. It may have lost seats, so it waits for them again.
   void serve(bool serves = true);
+  /// `digest`: of the settings and users that are in force, and that all nodes should share.
+  void set_files(const std::string& digest, bool reload_failed);
   Landscapes& landscapes() { return landscapes_; }
 
   // -- other nodes
@@ -92,11 +97,13 @@ class Cluster {
   bool inboxes_have_leaders() const;
   bool hears_quorums() const;
   bool starts(NodeId node) const;
+  std::string entry_of(NodeId node, std::string_view key) const;
 
   void balance();
   std::vector<balancers::StoreSeen> stores_seen(StoreKind of) const;
   std::vector<balancers::StoreSeen> stores_heard(StoreKind of) const;
   void count_voters(StoreKind store, const balancers::View& view);
+  void warn_of_crowded_zone(StoreKind store, const balancers::View& view);
   void warn_if_not_spared(const balancers::View& inboxes);
 
   void follow_drain();
@@ -120,7 +127,8 @@ class Cluster {
   landscape::NodeStatus status_;
   landscape::NodeStatus told_;
   std::string waits_for_;
-  std::set<std::string> conflicts_;  // that were logged
+  std::set<std::string> conflicts_;                 // that were logged
+  std::map<StoreKind, std::string> crowded_zones_;  // likewise
   bool is_settled_ = false;
   bool serves_ = false;
   bool has_slow_disk_ = false;  // as logged

@@ -101,7 +101,7 @@ void Broker::tick(std::uint64_t now_us) {
   overdue_.tick();
   nodes_.tick(now_us);
   remote_holds_.tick(now_us);
-  send_away(drain_.due(loop_.now_ms), "an operator drains the node");
+  send_away(drain_.due(loop_.now_ms), drain_.why());
   if (lease_.sends_clients_away())
     send_away(SIZE_MAX, "this node reaches no majority of its cluster");
 }
@@ -115,17 +115,35 @@ void Broker::tick_lease() {
   lease_.tick();
 }
 
+static bool may_be_sent_away(const Connection& client) {
+  const bool is_connected = client.session().state() == Session::State::connected;
+  return is_connected && !client.peer().own && !client.has_left();
+}
+
 /// Their persistent sessions go on elsewhere, and their wills wait for them as when the node stops.
 void Broker::send_away(std::size_t count, const char* why) {
   const ReasonCode reason = lease_.sends_clients_away() ? ReasonCode::server_shutting_down
                                                         : ReasonCode::use_another_server;
   for (std::size_t left = connections_.size(); left > 0 && count > 0;) {
     Connection& client = connections_.at(--left);
-    const bool is_connected = client.session().state() == Session::State::connected;
-    if (client.peer().own || !is_connected || client.has_left()) continue;
+    if (!may_be_sent_away(client)) continue;
     client.close(reason, End::shutting_down, why);
     --count;
   }
+}
+
+Broker::Moved Broker::move_clients(std::size_t count, std::string_view server) {
+  std::vector<std::pair<std::uint64_t, Connection*>> by_age;
+  for (Connection* client : connections_.all()) {
+    if (may_be_sent_away(*client)) by_age.emplace_back(client->session_id, client);
+  }
+  count = std::min(count, by_age.size());
+  std::ranges::partial_sort(by_age, by_age.begin() + static_cast<std::ptrdiff_t>(count));
+  for (std::size_t i = 0; i < count; ++i) {
+    by_age[i].second->close(ReasonCode::use_another_server, End::shutting_down,
+                            "an operator rebalances the cluster", server);
+  }
+  return {count, by_age.size() - count};
 }
 
 // -- connections

@@ -70,9 +70,16 @@ class Broker {
 
   /// An operator drains the node, or not: see Drain::set(). Clients of the node itself are let in
   /// and may stay.
-  void set_drain(std::uint32_t rate) { drain_.set(rate); }
+  void set_drain(std::uint32_t rate, bool node_stops = false) { drain_.set(rate, node_stops); }
   /// Closes up to `count` clients, so that they go to other nodes. `why`: a literal.
   void send_away(std::size_t count, const char* why);
+  struct Moved {
+    std::size_t closed = 0;
+    std::size_t left = 0;
+  };
+  /// Likewise, for a rebalance. It takes the oldest connections, so that a client that has come
+  /// back is the last to go again. `server`: their Server Reference; empty: none.
+  Moved move_clients(std::size_t count, std::string_view server);
 
   // -- for the connections of this loop -----------------------------------------------------------
 
@@ -92,7 +99,7 @@ class Broker {
   void add(Connection& connection);
   /// Dispatches and acknowledges the publication that the session has just received.
   void publish(Connection& from);
-  bool is_drained() const { return drain_.is_on(); }
+  const Drain& drain() const { return drain_; }
   /// The end of a session's read burst.
   void burst_done(Connection& from);
   /// SUBSCRIBE or UNSUBSCRIBE: the packet of the workspace.

@@ -12,13 +12,17 @@ namespace skald::node {
 namespace {
 
 constexpr std::size_t kStores = std::size(kStoreKinds);
+/// Clients a second. A node with few clients does not use up its grace.
+constexpr std::uint64_t kLeaveRateMin = 100;
 
 }  // namespace
 
 std::vector<std::string> why_not_ready(const State& state) {
   std::vector<std::string> why;
   if (state.disk_full) why.emplace_back("the disk is full");
-  if (state.is_drained()) why.emplace_back("an operator drains this node");
+  if (state.is_drained()) {
+    why.emplace_back(state.is_leaving ? "this node stops" : "an operator drains this node");
+  }
   if (state.readiness == Readiness::lacks_seats) {
     why.emplace_back(
         "this node waits for its seats and copies; `skald ctl ranges` shows them, and the log "
@@ -59,7 +63,7 @@ void Lifecycle::tick(std::uint64_t now_us, const Health& health) {
 
 void Lifecycle::on_status(const landscape::NodeStatus& status) {
   const bool is_decided = !std::exchange(status_, status).cluster && status.cluster;
-  state_.drain_rate = status.drain_rate.value_or(broker::Drain::kOff);
+  if (!state_.is_leaving) state_.drain_rate = status.drain_rate.value_or(broker::Drain::kOff);
   if (is_decided) decided();
   if (status.gives_up) steps_ = {Step::give_up};
   go_on();
@@ -119,6 +123,27 @@ void Lifecycle::clients_gone() {
   enter(Phase::waiting_for_ranges, kStores, 0);
   steps_.push_back(Step::end_loops);
   go_on();
+}
+
+/// The end of the grace is kept for the longest that stop() can wait, or half of a short one.
+void Lifecycle::leave(std::uint64_t grace_us, std::uint64_t clients) {
+  if (!start_.is_clustered || grace_us == 0 || clients == 0) return;
+  constexpr std::uint64_t kSecondUs = 1'000'000;
+  const std::uint64_t time_us =
+      grace_us - std::min(grace_us / 2, timing::kAwaitHandOverUs + timing::kAwaitCommitsUs);
+  const std::uint64_t rate = std::max(kLeaveRateMin, (clients * kSecondUs + time_us - 1) / time_us);
+  state_.is_leaving = true;
+  state_.drain_rate = static_cast<std::uint32_t>(rate);
+  left_us_ = now_us_ + clients * kSecondUs / rate;
+  notices_.push_back({Notice::Level::info, "sending " + std::to_string(clients) +
+                                               " clients to other nodes, " + std::to_string(rate) +
+                                               " a second"});
+}
+
+/// Clients gain nothing by staying at a node that cannot serve them.
+bool Lifecycle::has_left() const {
+  return now_us_ >= left_us_ || why_begin_anew() != nullptr ||
+         state_.readiness == Readiness::no_lease;
 }
 
 /// Clients of other nodes then wait for no election, and those here detach as usual.

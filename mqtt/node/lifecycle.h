@@ -65,6 +65,10 @@ class Lifecycle {
   void listens() { state_.phase = Phase::serving; }
   /// The other nodes have ended this epoch.
   void epoch_ended();
+  /// The process is to end within `grace_us`. Until has_left(), the node serves on and sends its
+  /// `clients` away, as in a drain that nobody stores; then the shell calls stop().
+  void leave(std::uint64_t grace_us, std::uint64_t clients);
+  bool has_left() const;
   /// Requires: state().has_loops(), and that no new clients come.
   void stop();
   void handed_over();
@@ -98,6 +102,7 @@ class Lifecycle {
   std::uint64_t now_us_ = 0;
   std::uint64_t leased_us_ = 0;  // when it last had all leases
   std::uint64_t led_us_ = 0;     // when most inbox ranges last had leaders
+  std::uint64_t left_us_ = 0;    // when the last client will have been sent away
   EpochNumber ended_;
   std::uint64_t stamp_us_ = 0;
   bool has_epoch_ended_ = false;

@@ -43,6 +43,8 @@ struct State {
   bool disk_full : 1 = false;
   /// The disk refuses writes, or the node stops without a majority. Nothing waits for a commit.
   bool cannot_commit : 1 = false;
+  /// It is told to stop, and drains itself first.
+  bool is_leaving : 1 = false;
   std::uint32_t drain_rate = broker::Drain::kOff;  ///< see broker::Drain::set()
 
   /// The actors of stores, and of loops, exist.

@@ -297,7 +297,7 @@ void Session::refuse(ReasonCode reason, End end, const char* why) {
   connect_->will.reset();
 }
 
-void Session::close(ReasonCode reason, End end, const char* why) {
+void Session::close(ReasonCode reason, End end, const char* why, std::string_view server) {
   if (state_ == State::closed) return;
   if (state_ == State::connecting) {
     refuse(reason, end, why);
@@ -312,6 +312,10 @@ void Session::close(ReasonCode reason, End end, const char* why) {
   codec::Disconnect disconnect;
   disconnect.reason = allowed_in(PacketType::disconnect, reason);
   if (*why != '\0' && request_problem_information_) disconnect.reason_string = why;
+  constexpr std::size_t kAroundServer = 9;  // bytes of the packet, at most
+  if (!server.empty() && server.size() + kAroundServer <= maximum_packet_size_) {
+    disconnect.server_reference.emplace(server);
+  }
   write_control(disconnect);
 }
 

@@ -168,7 +168,8 @@ class Session {
   void subscribed(std::uint16_t packet_id, std::vector<codec::ReasonCode> reasons);
   void unsubscribed(std::uint16_t packet_id, std::vector<codec::ReasonCode> reasons);
   /// Server-side end: DISCONNECT for v5 (when it knows the reason), then closed.
-  void close(codec::ReasonCode reason, End end, const char* why = "");
+  /// `server`: its Server Reference; empty: none.
+  void close(codec::ReasonCode reason, End end, const char* why = "", std::string_view server = {});
   /// The socket is gone.
   void connection_lost(End end = End::connection_closed, const char* why = "");
 

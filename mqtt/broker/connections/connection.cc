@@ -381,8 +381,9 @@ ClientTransport::Written Connection::write_some(std::uint64_t rate) {
 
 // -- the end
 
-void Connection::close(codec::ReasonCode reason, End end, const char* why) {
-  session_.close(reason, end, why);
+void Connection::close(codec::ReasonCode reason, End end, const char* why,
+                       std::string_view server) {
+  session_.close(reason, end, why, server);
   if (!processing_) linger();
 }
 

@@ -83,7 +83,8 @@ class Connection {
   /// Its publishes may go on.
   void released();
   /// DISCONNECT with `reason` (v5), flush, end.
-  void close(codec::ReasonCode reason, session::End end, const char* why = "");
+  void close(codec::ReasonCode reason, session::End end, const char* why = "",
+             std::string_view server = {});
   /// The HTTP service gives no answer about a packet: the end, without an ack, so that the client
   /// sends it again.
   void close_without_rights();

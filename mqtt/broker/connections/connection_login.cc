@@ -49,9 +49,8 @@ void Connection::on_connect() {
 
 void Connection::log_in() {
   if (peer_.own) return on_verdict({.reason = codec::ReasonCode::success, .identity = peer_.own});
-  if (broker_.is_drained()) {
-    return refuse(codec::ReasonCode::use_another_server, End::server_busy,
-                  "an operator drains the node");
+  if (broker_.drain().is_on()) {
+    return refuse(codec::ReasonCode::use_another_server, End::server_busy, broker_.drain().why());
   }
   if (close_if_revoked()) return;  // its handshake may have begun before the last reload
   std::optional<std::string> certified_user;

@@ -1,4 +1,4 @@
-// The pace at which a loop asks its clients to leave while an operator drains the node.
+// The pace at which a loop asks its clients to leave while the node is drained, or stops.
 //
 // Pure. A part of the loop's broker, which chooses the clients and closes their connections.
 #pragma once
@@ -21,7 +21,12 @@ class Drain {
   explicit Drain(std::uint16_t loops) : loops_(loops) {}
 
   /// Clients a second that are to leave the node. 0: it takes no new ones, and the others may stay.
-  void set(std::uint32_t rate) { rate_ = rate; }
+  void set(std::uint32_t rate, bool node_stops = false) {
+    rate_ = rate;
+    node_stops_ = node_stops;
+  }
+  /// For clients and the log.
+  const char* why() const { return node_stops_ ? "the node stops" : "an operator drains the node"; }
   bool is_on() const { return rate_ != kOff; }
 
   /// How many clients of this loop are to leave now. To be called on every tick. After a standstill
@@ -41,6 +46,7 @@ class Drain {
 
   const std::uint64_t loops_;
   std::uint32_t rate_ = kOff;
+  bool node_stops_ = false;
   std::uint64_t owed_ = 0;  // clients, times 1000 and the number of loops
   mqtt::TimeMs last_ms_ = 0;
 };

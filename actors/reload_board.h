@@ -1,0 +1,54 @@
+// Reloads of the node's files: the operators that wait for one, and the outcome of the last one.
+//
+// Any thread; the main thread reloads.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <mutex>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace skald::actors {
+
+class ReloadBoard {
+ public:
+  static constexpr std::size_t kAskersMax = 64;
+
+  struct Outcome {
+    std::string digest;  ///< of the files that are in force; see actors/watched_files.h
+    std::string error;   ///< empty: the last reload has succeeded
+    std::vector<std::string> needs_restart;  ///< changed keys that are not in force
+  };
+  /// Called on the main thread.
+  using Asker = std::function<void(const Outcome&)>;
+
+  /// False: kAskersMax wait already.
+  bool ask(Asker asker) {
+    const std::lock_guard lock(mutex_);
+    if (askers_.size() == kAskersMax) return false;
+    askers_.push_back(std::move(asker));
+    return true;
+  }
+  std::vector<Asker> take_askers() {
+    const std::lock_guard lock(mutex_);
+    return std::exchange(askers_, {});
+  }
+
+  void set(Outcome outcome) {
+    const std::lock_guard lock(mutex_);
+    outcome_ = std::move(outcome);
+  }
+  Outcome outcome() const {
+    const std::lock_guard lock(mutex_);
+    return outcome_;
+  }
+
+ private:
+  mutable std::mutex mutex_;
+  std::vector<Asker> askers_;
+  Outcome outcome_;
+};
+
+}  // namespace skald::actors
