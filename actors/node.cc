@@ -36,7 +36,9 @@
 #include "actors/store/node_files.h"
 #include "actors/store/open_stores.h"
 #include "actors/store/store_actor.h"
+#include "config/changes.h"
 #include "config/file.h"
+#include "config/keys.h"
 #include "kv/store/data_directory.h"
 #include "kv/store/files.h"
 #include "kv/timing.h"
@@ -64,11 +66,14 @@ int ended(int exit_code) {
 
 class Node {
  public:
-  explicit Node(const config::Options& options)
-      : capacity_(capacity_for(options)),
+  Node(const config::Loaded& config, WatchedFiles& watched)
+      : capacity_(capacity_for(config.options)),
+        watched_(watched),
         system_(configure(config_, capacity_.workers)),
         core_(system_, mail()) {
-    state_.options = options;
+    state_.options = config.options;
+    watched_.watch(config.options, config.options);
+    state_.reloads.set({digest_of_files(config), {}, {}});
     state_.epoch = {NodeId{random_u64()}, EpochNumber{state_.clock.now_ms()}};
     state_.seed = random_u64();
     state_.records.publish(std::make_shared<const records::Table>());
@@ -115,33 +120,34 @@ class Node {
     return await_service();
   }
 
-  /// Takes all settings that can change without a restart, or none of them when anything is wrong.
-  /// Returns when it holds everywhere.
-  void reload(const Reload& read) {
-    auto config = read();
-    auto users = config ? load_users(config->options) : Result<auth::DirectoryRef>(config.error());
-    if (!users) {
-      log_errors("reload: the old configuration is kept: ", users.error().message);
-      return;
-    }
-    if (const Status renewed = certificates_.renew(config->options); !renewed) {
-      log_errors("reload: the old configuration is kept: ", renewed.error().message);
-      return;
-    }
-    log_warnings(config->warnings);
-    log_waiting_for_restart(state_.options, config->options);
-    const NewRules rules{std::move(*users),
-                         std::make_shared<const config::Options>(std::move(config->options))};
-    set_log_level(rules.options->log.level);
-    log_warnings(rules.users->warnings());
-    core_.send(monitor_, rules);
-    rules_.set(rules.users, rules.options);
-    bridges_.set(*rules.options, state_.acceptor);
-    spdlog::info("reload: {} users, {} tenants", rules.users->size(),
-                 rules.options->tenants.size());
-    // Its listeners are those of the start.
-    log_who_is_let_in(*rules.users->with(state_.records.newest()), state_.options);
+  /// Whether an operator has asked for a reload, or a file has changed.
+  bool wants_reload() {
+    reload_askers_ = state_.reloads.take_askers();
+    if (!reload_askers_.empty()) return true;
+    if (!state_.options.node.watch_files) return false;
+    const std::string file = watched_.changed(Clock::monotonic_us());
+    if (!file.empty()) spdlog::info("{} has changed", config::escaped(file));
+    return !file.empty();
   }
+
+  void reload(const Reload& read) {
+    Result<ReloadBoard::Outcome> outcome = take_files(read);
+    if (!outcome) log_errors("reload: the old configuration is kept: ", outcome.error().message);
+    state_.reloads.set(outcome ? *outcome
+                               : ReloadBoard::Outcome{
+                                     state_.reloads.outcome().digest, outcome.error().message, {}});
+    for (const auto& asker : std::exchange(reload_askers_, {})) asker(state_.reloads.outcome());
+  }
+
+  /// The node is told to end: it sends its clients away until has_left().
+  void leave() {
+    std::uint64_t clients = 0;
+    for (const auto& count : state_.connections) clients += count;
+    const std::uint64_t grace_us = state_.options.node.stop_grace_s * std::uint64_t{1'000'000};
+    lifecycle_->leave(grace_us, clients);
+    state_.lifecycle = lifecycle_->state();
+  }
+  bool has_left() const { return lifecycle_->has_left(); }
 
   bool is_alive() const { return state_.is_alive(); }
 
@@ -203,6 +209,35 @@ class Node {
   }
 
  private:
+  /// Takes all settings that can change without a restart, or none of them when anything is wrong.
+  /// Returns when it holds everywhere.
+  Result<ReloadBoard::Outcome> take_files(const Reload& read) {
+    watched_.note();
+    auto config = read();
+    if (!config) return config.error();
+    watched_.watch(state_.options, config->options);
+    auto users = load_users(config->options);
+    if (!users) return users.error();
+    if (const Status renewed = certificates_.renew(config->options); !renewed)
+      return renewed.error();
+    log_warnings(config->warnings);
+    log_waiting_for_restart(state_.options, config->options);
+    ReloadBoard::Outcome outcome{
+        digest_of_files(*config), {}, config::waiting_for_restart(state_.options, config->options)};
+    const NewRules rules{std::move(*users),
+                         std::make_shared<const config::Options>(std::move(config->options))};
+    set_log_level(rules.options->log.level);
+    log_warnings(rules.users->warnings());
+    core_.send(monitor_, rules);
+    rules_.set(rules.users, rules.options);
+    bridges_.set(*rules.options, state_.acceptor);
+    spdlog::info("reload: {} users, {} tenants", rules.users->size(),
+                 rules.options->tenants.size());
+    // Its listeners are those of the start.
+    log_who_is_let_in(*rules.users->with(state_.records.newest()), state_.options);
+    return outcome;
+  }
+
   Status await_service() {
     for (;; core_.take_mail(std::chrono::milliseconds(20))) {
       if (Status done = go_on(); !done || state_.state().has_loops()) return done;
@@ -329,7 +364,8 @@ class Node {
     start_monitor();
     Result<cluster::Start> start = membership_.emplace(state_, *data_).read();
     if (!start) return start.error();
-    lifecycle_.emplace(node::Start{true, start->self.cluster, data_->in_use()});
+    lifecycle_.emplace(
+        node::Start{true, start->self.cluster, data_->in_use(), state_.options.cluster.time_scale});
     auto network = open_network(system_, state_.options, state_.epoch.node, state_.clock,
                                 state_.counters, certificates_.of_cluster());
     if (!network) return network.error();
@@ -443,6 +479,7 @@ class Node {
     if (!monitor_) start_monitor();
     state_.waits_for.set({});
     for (auto& loop : loops_) loop->start();
+    log_how_to_let_in(*rules_.configured().users->with(state_.records.newest()), state_.options);
     lifecycle_->listens();
     state_.lifecycle = lifecycle_->state();
     for (const net::ListeningSocket& socket : std::exchange(sockets_, {})) {
@@ -485,6 +522,7 @@ class Node {
   }
 
   const Capacity capacity_;
+  WatchedFiles& watched_;
   NodeFiles files_;
   std::unique_ptr<store::DataDirectory> data_;  // absent: everything in memory
   caf::actor_system_config config_;
@@ -503,6 +541,7 @@ class Node {
   bool is_stopping_ = false;
   bool are_clients_gone_ = false;
   std::uint64_t rules_version_ = 0;
+  std::vector<ReloadBoard::Asker> reload_askers_;
   CertificatesInForce certificates_{state_};
   DiskWatch disk_watch_;
   QueueWatch queue_watch_;
@@ -513,17 +552,25 @@ class Node {
   Bridges bridges_{system_, state_, core_};
 };
 
-/// Serves until a signal ends it.
+/// Serves until a signal ends it, and its clients have left. A second signal cuts that short.
 Status serve(Node& node, const Reload& reload, ServiceManager& manager) {
-  for (;;) {
+  for (bool is_leaving = false; !is_leaving || !node.has_left();) {
     if (const char* why = node.why_begin_anew()) {
       spdlog::warn("closing all clients, to begin anew: {}", why);
       if (Status again = node.begin_anew(); !again) return again;
     }
     const int signal =
         next_signal(std::chrono::milliseconds(until_beat_us(timing::kClusterTickMs) / 1000 + 1));
-    if (signal == SIGTERM || signal == SIGINT) return {};
-    if (signal == SIGHUP) {
+    if (signal == SIGTERM || signal == SIGINT) {
+      if (std::exchange(is_leaving, true)) break;
+      manager.stopping();
+      spdlog::info("stopping");
+      node.leave();
+      continue;
+    }
+    if (signal == SIGHUP && is_leaving) {
+      reopen_log();
+    } else if (signal == SIGHUP || (signal == 0 && !is_leaving && node.wants_reload())) {
       manager.reloading();
       reopen_log();
       node.reload(reload);
@@ -542,11 +589,13 @@ Status serve(Node& node, const Reload& reload, ServiceManager& manager) {
     write_last_lines();
     std::abort();
   }
+  return {};
 }
 
 }  // namespace
 
-int run_node(const config::Loaded& config, const Reload& reload, const Supervision& supervision) {
+int run_node(const config::Loaded& config, const Reload& reload, WatchedFiles& files,
+             const Supervision& supervision) {
   hold_signals();
   const config::Options& options = config.options;
   if (const Status logs = start_logging(options.log, options.node.name); !logs) {
@@ -557,7 +606,7 @@ int run_node(const config::Loaded& config, const Reload& reload, const Supervisi
   Clock::set_time_scale(options.cluster.time_scale);
   ServiceManager manager(supervision);
   for (;;) {
-    Node node(options);
+    Node node(config, files);
     if (const Status started = node.start(); !started) {
       if (node.left_own_cluster() && node.stop_waiting()) continue;
       log_errors("", started.error().message);
@@ -571,8 +620,6 @@ int run_node(const config::Loaded& config, const Reload& reload, const Supervisi
       log_errors("", served.error().message);
       std::_Exit(ended(1));
     }
-    manager.stopping();
-    spdlog::info("stopping");
     if (!node.stop()) {
       spdlog::critical("did not stop in time");
       write_last_lines();

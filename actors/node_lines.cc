@@ -56,4 +56,16 @@ void log_who_is_let_in(const auth::Directory& users, const config::Options& opti
   }
 }
 
+void log_how_to_let_in(const auth::Directory& users, const config::Options& options) {
+  if (users.size() > 0 || users.admits_unlisted() || users.admits_anonymous(false)) return;
+  const auto refuses_all = [](const config::Listener& listener) {
+    return !config::is_loopback(listener.bind) && listener.anonymous == config::Anonymous::standard;
+  };
+  if (std::ranges::none_of(options.listeners, refuses_all)) return;
+  spdlog::warn(
+      "clients of other machines are refused, because there is no user yet. To add one, run `skald "
+      "ctl user add NAME` where this node runs; for a container: `docker exec -it CONTAINER skald "
+      "ctl user add NAME`");
+}
+
 }  // namespace skald::actors

@@ -19,4 +19,8 @@ void log_waiting_for_restart(const config::Options& running, const config::Optio
 /// if there are users, and no listener that other machines can reach.
 void log_who_is_let_in(const auth::Directory& users, const config::Options& options);
 
+/// Says how to let clients in, if a listener is open to other machines and refuses all of them.
+/// `users`: with the stored ones.
+void log_how_to_let_in(const auth::Directory& users, const config::Options& options);
+
 }  // namespace skald::actors

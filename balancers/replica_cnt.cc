@@ -114,8 +114,9 @@ std::set<StoreId> choose_voters(const Picture& picture, std::uint32_t wanted) {
   return voters;
 }
 
-/// Moves seats from the zone with most voters to the one with fewest, for as long as that makes them
-/// more even. Among equals it moves the seat that costs least: a dead one, then one without a copy.
+/// Moves seats from the zone with most voters to the one with fewest, for as long as that makes
+/// them more even. Among equals it moves the seat that costs least: a dead one, then one without a
+/// copy.
 void spread_over_zones(const Picture& picture, std::set<StoreId>& voters) {
   for (;;) {
     std::vector<StoreId> candidates = candidates_for(picture, voters);

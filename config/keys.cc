@@ -85,7 +85,7 @@ constexpr Needs kReload = Needs::reload;
 // clang-format off
 constexpr Key kKeys[] = {
   {"node", "name", in<kNode, &N::name>, 1, 255, "",
-   "name of this node in its log and metrics", {}},
+   "name of this node in its log and metrics; `{name}` in paths and addresses stands for it", {}},
   {"node", "loops", in<kNode, &N::loops>, 0, 1024, "",
    "event loops that serve connections; 0 = one per core", {}},
   {"node", "workers", in<kNode, &N::workers>, 0, 1024, "",
@@ -101,6 +101,17 @@ constexpr Key kKeys[] = {
    "memory for the queues of all sessions together; beyond it, only connected sessions get "
    "new messages; 0 = a quarter of the machine's memory",
    {}},
+  {"node", "zone", in<kNode, &N::zone>, 0, 64, "",
+   "zone, rack or room of this node; the voters of each range are spread over the zones; empty = "
+   "none", {}},
+  {"node", "public_address", in<kNode, &N::public_address>, 0, 259, "",
+   "host:port at which clients reach this very node; `skald ctl rebalance` names it to v5 clients "
+   "as Server Reference; empty = none", {}},
+  {"node", "stop_grace_s", in<kNode, &N::stop_grace_s>, 0, 3600, "s",
+   "time that a node of a cluster may take from SIGTERM to its end, in which it sends its clients "
+   "away little by little; 0 = all at once", {}},
+  {"node", "watch_files", in<kNode, &N::watch_files>, 0, 1, "",
+   "reload when the configuration file changes, or a file that it names", {}},
 
   {"listener", "bind", in_listener<&Listener::bind>, 1, kMaxSocketPath, "",
    "IPv4 or IPv6 address; `0.0.0.0` or `::` for all; `localhost`: 127.0.0.1 and, if there is, ::1; "

@@ -44,6 +44,7 @@ class Faults {
   }
 
   /// Without configuration anonymous clients are let in on loopback only (design.md section 5).
+  /// A data directory may have stored users; until it does, strangers are refused.
   void check_address(const Listener& listener) {
     const auto meets = [&listener](const Listener& other) {
       return overlap(listener.bind, listener.port, other.bind, other.port);
@@ -51,12 +52,12 @@ class Faults {
     const bool is_path = is_socket_path(listener.bind);
     if (listener.bind != kLocalhost && !is_address(listener.bind) && !is_path) {
       add("bind", "must be an IPv4 or IPv6 address, localhost, or the path of a unix socket");
-    } else if (!is_loopback(listener.bind) && !says_who(options_, listener)) {
+    } else if (!is_loopback(listener.bind) && !says_who(options_, listener) &&
+               options_.node.data_dir.empty()) {
       add("bind",
           "is open to others and nothing says who they may be; add a [[user]] or a [auth] "
           "password_file, token_file or http_url, set [mqtt] allow_anonymous = true to let anyone "
-          "in, or bind to "
-          "localhost");
+          "in, set [node] data_dir and use `skald ctl user add`, or bind to localhost");
     } else if (std::any_of(options_.listeners.data(), options_.listeners.data() + at_, meets)) {
       add(is_path ? "bind" : "port",
           is_path ? "another listener uses this path" : "another listener uses this port");

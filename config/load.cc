@@ -22,6 +22,7 @@ namespace skald::config {
 namespace {
 
 constexpr std::string_view kEnvironmentPrefix = "SKALD_";
+constexpr std::string_view kNameMark = "{name}";
 
 std::string lower(std::string_view text) {
   std::string out(text);
@@ -184,7 +185,7 @@ class Loader {
     if (separator == std::string::npos) {
       // Not an error: Kubernetes gives each container SKALD_PORT, SKALD_SERVICE_HOST and more when
       // a Service is called "skald".
-      ignored_.push_back(name);
+      if (name != "SKALD_CONFIG") ignored_.push_back(name);  // that one names the file
       return;
     }
     std::string section = path.substr(0, separator);
@@ -231,7 +232,9 @@ class Loader {
   }
 
   Result<Loaded> finish() {
+    fill_in_name();
     // Rules between keys are checked only when each key is valid by itself.
+    if (errors_.empty()) check_public_address();
     if (errors_.empty()) check_listeners();
     if (errors_.empty()) check_bridges();
     if (errors_.empty()) check_queues();
@@ -254,6 +257,37 @@ class Loader {
   }
 
  private:
+  /// So that all nodes can have the same file.
+  void fill_in_name() {
+    Options& options = loaded_.options;
+    std::vector<std::string*> texts = {&options.node.data_dir,
+                                       &options.node.public_address,
+                                       &options.cluster.host,
+                                       &options.cluster.bind,
+                                       &options.cluster.certificate_file,
+                                       &options.cluster.key_file,
+                                       &options.admin.certificate_file,
+                                       &options.admin.key_file,
+                                       &options.log.file};
+    for (Listener& listener : options.listeners) {
+      texts.push_back(&listener.certificate_file);
+      texts.push_back(&listener.key_file);
+    }
+    for (std::string* text : texts) {
+      for (std::size_t at = 0; (at = text->find(kNameMark, at)) != std::string::npos;
+           at += options.node.name.size()) {
+        text->replace(at, kNameMark.size(), options.node.name);
+      }
+    }
+  }
+
+  void check_public_address() {
+    const std::string& address = loaded_.options.node.public_address;
+    if (address.empty() || parse_endpoint(address, Listener{}.port)) return;
+    errors_.push_back(origin_of("node", "public_address") + ": [node] public_address = " +
+                      quoted(address) + ": must be a host, or host:port");
+  }
+
   /// Writes one line, however many variables there are.
   void warn_of_ignored() {
     if (ignored_.empty()) return;

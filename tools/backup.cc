@@ -1,5 +1,7 @@
 #include "tools/backup.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <chrono>
 #include <csignal>
@@ -13,6 +15,7 @@
 #include "actors/entropy.h"
 #include "config/base/hex.h"
 #include "kv/range/backup_file.h"
+#include "kv/store/files.h"
 #include "mqtt/records/command.h"
 #include "tools/new_file.h"
 
@@ -44,17 +47,19 @@ Result<admin::RangeCopy> without_routes(admin::RangeCopy page) {
 
 class Backup {
  public:
-  Backup(const AskFunction& ask, NewFile& file, std::uint64_t bytes_per_second)
+  /// `file`: null for standard output.
+  Backup(const AskFunction& ask, NewFile* file, std::uint64_t bytes_per_second)
       : ask_(ask), file_(file), bytes_per_second_(bytes_per_second) {}
 
   Status run() {
     if (Status s = open_copies(); !s) return s;
     if (Status s = write_ranges(); !s) return s;
     if (Status s = write_records(); !s) return s;
-    if (Status s = file_.write(writer_.end()); !s) return s;
-    return file_.finish();
+    if (Status s = write(writer_.end()); !s) return s;
+    return file_ != nullptr ? file_->finish() : Status();
   }
   std::size_t ranges() const { return copies_.size(); }
+  std::uint64_t bytes() const { return bytes_; }
 
  private:
   struct Copy {
@@ -63,6 +68,14 @@ class Backup {
   };
 
   using Marks = std::map<RangeId, std::uint64_t>;
+
+  Status write(std::string_view bytes) {
+    bytes_ += bytes.size();
+    if (file_ != nullptr) return file_->write(bytes);
+    store::PosixFileSystem files;
+    const int failed = store::write_fully(files, STDOUT_FILENO, bytes);
+    return failed < 0 ? Status(store::io_error("standard output", "write", failed)) : Status();
+  }
 
   Result<admin::RangeCopy> ask(const admin::CopyRange& question) const {
     return admin::expect<admin::RangeCopy>(ask_(question));
@@ -172,7 +185,7 @@ class Backup {
 
   Status write_ranges() {
     for (const auto& [id, copy] : copies_) {
-      if (Status s = file_.write(writer_.add(copy.head)); !s) return s;
+      if (Status s = write(writer_.add(copy.head)); !s) return s;
     }
     return {};
   }
@@ -193,14 +206,14 @@ class Backup {
         }
         if (!page->records.empty()) {
           const range::BackupRecords block{copy->head.number, std::move(page->records)};
-          if (Status s = file_.write(writer_.add(block)); !s) return s;
+          if (Status s = write(writer_.add(block)); !s) return s;
         }
         copy->question.from = std::move(page->next);
         if (copy->question.from.empty()) {
           close(*copy);
           copy = nullptr;
         }
-        const std::chrono::duration<double> due(static_cast<double>(file_.bytes()) /
+        const std::chrono::duration<double> due(static_cast<double>(bytes_) /
                                                 static_cast<double>(bytes_per_second_));
         std::this_thread::sleep_until(begun + std::chrono::duration_cast<Steady::duration>(due));
       }
@@ -222,7 +235,8 @@ class Backup {
   }
 
   const AskFunction& ask_;
-  NewFile& file_;
+  NewFile* const file_;
+  std::uint64_t bytes_ = 0;
   const std::uint64_t bytes_per_second_;
   std::uint64_t number_ = actors::random_u64();
   std::optional<Marks> marks_;  // from before the first of copies_ was asked for
@@ -237,22 +251,31 @@ int back_up(const std::string& file, std::uint64_t megabytes, bool json, const A
     std::fputs("skald ctl: the name of the file is empty\n", stderr);
     return 1;
   }
+  const bool is_piped = file == "-";
+  if (is_piped && isatty(STDOUT_FILENO) == 1) {
+    std::fputs(
+        "skald ctl: a terminal would damage the backup; redirect the output, and run `exec` "
+        "without -t\n",
+        stderr);
+    return 1;
+  }
   for (const int signal : {SIGINT, SIGTERM, SIGHUP}) {
-    std::signal(signal, [](int) { interrupted = 1; });
+    if (!is_piped) std::signal(signal, [](int) { interrupted = 1; });
   }
   NewFile made(file);
-  Status done = made.create();
-  Backup backup(ask, made, megabytes * kMegabyte);
+  Status done = is_piped ? Status() : made.create();
+  Backup backup(ask, is_piped ? nullptr : &made, megabytes * kMegabyte);
   if (done) done = backup.run();
   if (!done) {
     std::fprintf(stderr, "skald ctl: %s\n", done.error().message.c_str());
     return 1;
   }
-  const auto bytes = static_cast<unsigned long long>(made.bytes());
+  const auto bytes = static_cast<unsigned long long>(backup.bytes());
+  std::FILE* const out = is_piped ? stderr : stdout;
   if (json) {
-    std::printf("{\"ranges\": %zu, \"bytes\": %llu}\n", backup.ranges(), bytes);
+    std::fprintf(out, "{\"ranges\": %zu, \"bytes\": %llu}\n", backup.ranges(), bytes);
   } else {
-    std::printf("%s: %zu ranges, %llu bytes\n", file.c_str(), backup.ranges(), bytes);
+    std::fprintf(out, "%s: %zu ranges, %llu bytes\n", file.c_str(), backup.ranges(), bytes);
   }
   return 0;
 }

@@ -283,8 +283,9 @@ CLI::App* add_console_command(CLI::App& app, ConsoleArguments& arguments) {
   CLI::App* console =
       app.add_subcommand("console", "inspect and steer a running node, line by line");
   console->require_subcommand(0, 1);
-  console->add_option("--data", arguments.data, "data directory of a node on this machine")
-      ->required();
+  console->add_option("--data", arguments.data,
+                      "data directory of a node on this machine; without it, as "
+                      "SKALD_NODE__DATA_DIR or SKALD_CONFIG say");
   console->add_flag("--json", arguments.command.json, "print JSON");
   console->fallthrough();  // --json may stand behind the command
   add_commands(*console, arguments.command);

@@ -39,6 +39,8 @@ extern char** environ;  // NOLINT: POSIX names it so
 
 namespace {
 
+constexpr const char* kConfigVariable = "SKALD_CONFIG";
+
 struct NodeArguments {
   std::optional<std::string> config;
   std::optional<std::string> port;
@@ -50,7 +52,8 @@ struct NodeArguments {
 
 void add_node_command(CLI::App& app, NodeArguments& arguments) {
   CLI::App* node = app.add_subcommand("node", "serve MQTT clients");
-  node->add_option("--config", arguments.config, "TOML file; every key has a default");
+  node->add_option("--config", arguments.config, "TOML file; every key has a default")
+      ->envname(kConfigVariable);
   node->add_option("--port", arguments.port, "listen on localhost:PORT only");
   node->add_option("--data", arguments.data,
                    "directory for all state; without it, everything is in memory");
@@ -86,6 +89,27 @@ skald::Result<skald::config::Loaded> load(const NodeArguments& arguments) {
     }
   }
   return loaded;
+}
+
+/// Without `--data`, finds the directory as a node with this environment would. The file is read
+/// only if it must be: a mistake in it is not to fail a health check. False after a complaint.
+bool find_data(std::string& data) {
+  if (!data.empty()) return true;
+  if (const char* directory = std::getenv("SKALD_NODE__DATA_DIR")) data = directory;
+  if (!data.empty() && data.find('{') == std::string::npos) return true;
+  NodeArguments node;
+  if (const char* file = std::getenv(kConfigVariable); file != nullptr && *file != '\0')
+    node.config = file;
+  const auto loaded = load(node);
+  if (!loaded) std::fprintf(stderr, "%s\n", loaded.error().message.c_str());
+  data = loaded ? loaded->options.node.data_dir : std::string();
+  if (data.empty()) {
+    std::fputs(
+        "--data is required, unless SKALD_NODE__DATA_DIR or the file in SKALD_CONFIG names the "
+        "data directory\n",
+        stderr);
+  }
+  return !data.empty();
 }
 
 /// False after a complaint.
@@ -133,6 +157,7 @@ skald::actors::Supervision supervision() {
 void merge_freed_memory_at_once() { mallopt(M_MXFAST, 0); }
 
 int run_node(const NodeArguments& arguments) {
+  skald::actors::WatchedFiles files(arguments.config.value_or(""));
   const auto loaded = load(arguments);
   if (!loaded) {
     std::fprintf(stderr, "%s\n", loaded.error().message.c_str());
@@ -185,7 +210,7 @@ int run_node(const NodeArguments& arguments) {
   if (arguments.restore && !restore(*arguments.restore, loaded->options)) return 1;
   merge_freed_memory_at_once();
   return skald::actors::run_node(
-      *loaded, [&arguments] { return load(arguments); }, supervision());
+      *loaded, [&arguments] { return load(arguments); }, files, supervision());
 }
 
 /// Opens /dev/null for missing standard streams. A new file gets the lowest free descriptor; if a
@@ -247,7 +272,9 @@ int main(int argc, char** argv) {
   if (cert_command->parsed()) return skald::tools::run_cert(cert);
   if (token_command->parsed()) return skald::tools::run_token(token);
   if (import_command->parsed()) return skald::tools::run_import(import);
-  if (ctl_command->parsed()) return skald::tools::run_ctl(ctl);
-  if (console_command->parsed()) return skald::tools::run_console(console);
+  if (ctl_command->parsed()) return find_data(ctl.data) ? skald::tools::run_ctl(ctl) : 1;
+  if (console_command->parsed()) {
+    return find_data(console.data) ? skald::tools::run_console(console) : 1;
+  }
   return run_node(node);
 }

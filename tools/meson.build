@@ -4,6 +4,6 @@ skald_sources = files('backup.cc', 'cert.cc', 'certificate_chain.cc', 'certifica
   'console.cc', 'ctl.cc', 'import.cc', 'import_state.cc', 'line_reader.cc',
   'local_client.cc', 'main.cc', 'new_file.cc', 'operator.cc', 'passwd.cc', 'password_file.cc',
   'private_node.cc', 'service_user.cc', 'sqlite_file.cc', 'token.cc', 'trace.cc',
-  'import_users.cc')
+  'import_users.cc', 'rebalance.cc')
 skald_dependencies = [actors, auth, mosquitto, config, bench, dependency('CLI11'),
   dependency('libedit'), dependency('sqlite3'), jansson, crypto]

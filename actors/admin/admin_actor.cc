@@ -14,6 +14,7 @@
 #include "actors/admin/known_tenants.h"
 #include "actors/admin/tenant_limits.h"
 #include "actors/logging.h"
+#include "actors/monitor/health.h"
 #include "config/base/assert.h"
 #include "mqtt/auth/directory.h"
 #include "mqtt/dist/route_snapshot.h"
@@ -182,6 +183,28 @@ void AdminActor::handle(std::uint64_t asker, admin::Look&) {
 }
 
 template <>
+void AdminActor::handle(std::uint64_t asker, admin::CheckHealth& question) {
+  std::string why = !question.live ? why_not_ready(node_) : node_.is_alive() ? "" : kPartIsSilent;
+  if (why.empty()) return answer(asker, admin::Done{"ok"});
+  why.pop_back();
+  answer(asker, admin::Refused{std::move(why)});
+}
+
+template <>
+void AdminActor::handle(std::uint64_t asker, admin::ReloadFiles&) {
+  if (node_.state().is_leaving) return answer(asker, admin::Refused{"this node stops"});
+  const auto tell = [self = address(), asker](const ReloadBoard::Outcome& outcome) {
+    Commanded done{asker, admin::Refused{"the old configuration is kept: " + outcome.error}};
+    if (outcome.error.empty()) {
+      std::string& text = done.answer.emplace<admin::Done>().text = "reloaded";
+      for (const std::string& key : outcome.needs_restart) text += "; needs a restart: " + key;
+    }
+    caf::anon_send(caf::actor_cast<caf::actor>(self), std::move(done));
+  };
+  if (!node_.reloads.ask(tell)) answer(asker, admin::Refused{"too many reloads wait already"});
+}
+
+template <>
 void AdminActor::handle(std::uint64_t asker, admin::OpenClient&) {
   answer(asker, admin::Refused{"only programs on the node's machine can do this, in a tenant"});
 }
@@ -311,8 +334,11 @@ void AdminActor::complete() {
   picture_.self = node_.epoch.node;
   picture_.version = SKALD_VERSION;
   picture_.uptime_s = (Clock::monotonic_us() - started_us_) / kUsPerS;
+  picture_.reload_error = node_.reloads.outcome().error;
   if (picture_.nodes.empty()) {
     picture_.nodes.push_back({picture_.self, node_.options.node.name, {}, true, 0, {}});
+    picture_.nodes.back().zone = node_.options.node.zone;
+    picture_.nodes.back().reload_failed = !picture_.reload_error.empty();
   }
   add_epochs(epochs_);
   std::ranges::stable_sort(picture_.ranges, {}, &admin::RangeSeen::store);
@@ -363,8 +389,9 @@ std::vector<std::string> AdminActor::waits() const {
   if (node_.state().is_drained()) {
     std::uint64_t connections = 0;
     for (const auto& count : node_.connections) connections += count;
-    what.push_back("an operator drains this node; connections that are left: " +
-                   std::to_string(connections));
+    const std::string why =
+        node_.state().is_leaving ? "this node stops" : "an operator drains this node";
+    what.push_back(why + "; connections that are left: " + std::to_string(connections));
   }
   const auto leaderless = std::ranges::count(picture_.ranges, NodeId{}, &admin::RangeSeen::leader);
   if (leaderless > 0) {

@@ -4,6 +4,7 @@
 #include "actors/admin/descriptor.h"
 #include "actors/admin/units.h"
 #include "actors/admin/views.h"
+#include "config/endpoint.h"
 
 namespace skald::admin {
 
@@ -124,6 +125,19 @@ const std::vector<Descriptor> kClusterQuestions = {
     .details = "Its change is lost.", .role = config::Role::operate, .handler = kNamedStore,
     .parameters = [](SkipEntry& q) { return range_parameters(q, {
       {"entry", &q.entry, {}, "its index: one more than the range's `applied`", kRequired}}); }},
+
+  DescriptorOf<MoveClients, Moved>{
+    .name = "move_clients", .handler = {Handler::parts, Handler::loops, Handler::named},
+    .parameters = [](MoveClients& q) -> Parameters { return {
+      {"node", &q.node}, {"count", &q.count}, {"to", &q.to}}; },
+    .check = [](MoveClients& q) {
+      const bool fits = q.to.empty() || config::parse_endpoint(q.to, 1);
+      return fits ? Status() : Status(Error{"`to` must be a host, or host:port"}); },
+    .merge = [](Moved& to, Moved& from, const MoveClients&) {
+      to.closed += from.closed;
+      to.clients += from.clients;
+      to.is_ready = from.is_ready;
+      to.public_address = from.public_address; }},
 
   DescriptorOf<ListCopies, Copies>{
     .name = "copies",

@@ -168,6 +168,18 @@ const std::vector<Descriptor> kNodeQuestions = {
       {"name", &q.name, "name", "as in the configuration: TotalConnections, say", kRequired},
       {"value", &q.value, {}, "a number, or \"true\" or \"false\""}}; }},
 
+  // Without a role: HTTP has /readyz and /livez.
+  DescriptorOf<CheckHealth>{
+    .name = "health", .help = "whether the node is ready; if not, the exit code is 1",
+    .handler = {.needs = Handler::nothing},
+    .parameters = [](CheckHealth& q) -> Parameters { return {
+      {"live", &q.live, "--live", "fail only if the node hangs, and needs a restart"}}; }},
+
+  DescriptorOf<ReloadFiles>{
+    .name = "reload", .help = "let the node read its configuration, users and certificates anew",
+    .details = "It is refused if a file is wrong; then nothing changes.",
+    .role = config::Role::operate},
+
   DescriptorOf<SetLogLevel>{
     .name = "log", .help = "set the log level of the node, until its next reload",
     .role = config::Role::operate, .handler = kThisProcess,

@@ -177,17 +177,33 @@ std::string status_text(const Picture& picture) {
   for (const std::string& name : picture.balancers_off) {
     line("balancer", config::escaped(name) + " is switched off");
   }
+  if (!picture.reload_error.empty()) {
+    const std::string first = picture.reload_error.substr(0, picture.reload_error.find('\n'));
+    line("reload", "has failed, the old configuration is kept: " + config::escaped(first));
+  }
+  std::vector<NodeId> failed, differing;
+  for (const NodeSeen& node : picture.nodes) {
+    if (node.reload_failed && node.id != picture.self) failed.push_back(node.id);
+    if (node.other_files) differing.push_back(node.id);
+  }
+  if (!failed.empty()) line("reload", "has failed on " + names_of(picture, failed));
+  if (!differing.empty())
+    line("files", "settings or users differ on " + names_of(picture, differing));
   for (const std::string& what : picture.bridge_troubles) line("bridge", config::escaped(what));
   return text;
 }
 
 std::string nodes_text(const Picture& picture) {
   Rows rows = {{"NODE", "ID", "ADDRESS", "STATE", "SERVES SINCE (UTC)"}};
+  const bool has_zones =
+      std::ranges::any_of(picture.nodes, [](const NodeSeen& node) { return !node.zone.empty(); });
+  if (has_zones) rows.back().emplace_back("ZONE");
   for (const NodeSeen& node : picture.nodes) {
     const bool serves = node.epoch && is_reached(picture, node);
     rows.push_back({name_of(picture, node.id), hex_id(node.id.value),
                     node.address.empty() ? "-" : config::escaped(node.address),
                     state_of(picture, node), serves ? time_text(node.epoch.value) : "-"});
+    if (has_zones) rows.back().push_back(or_dash(node.zone));
   }
   return table(rows);
 }

@@ -106,6 +106,8 @@ void ClusterActor::close() {
 
 void ClusterActor::tick() {
   tenant_news_.tell(cluster_.gossip(), node_.clock.now_ms());
+  const ReloadBoard::Outcome reload = node_.reloads.outcome();
+  cluster_.set_files(reload.digest, !reload.error.empty());
   cluster_.tick();
   carry_out();
 }
@@ -139,7 +141,7 @@ ClusterSeen ClusterActor::look(LookWanted wanted) {
   for (const cluster::NodeSeen& one : cluster_.nodes()) {
     seen.nodes.push_back({one.known.node, one.known.name, one.known.endpoint, one.is_connected,
                           one.silent_us / 1000 * Clock::time_scale(), EpochNumber{}, one.leaves,
-                          one.drains});
+                          one.drains, one.zone, one.reload_failed, one.has_other_files});
   }
   return seen;
 }
@@ -206,7 +208,11 @@ void ClusterActor::carry_out(std::function<void(const Status&)> then) {
   if (ready.voters) {
     node_.voters.publish(std::make_shared<const std::vector<cluster::RangeVoters>>(*ready.voters));
   }
-  if (ready.margin) node_.margin = *ready.margin;
+  if (ready.margin) {
+    node_.margin = *ready.margin;
+    node_.nodes_with_other_files = static_cast<std::uint32_t>(
+        std::ranges::count(cluster_.nodes(), true, &cluster::NodeSeen::has_other_files));
+  }
   node_.nodes = static_cast<std::uint32_t>(cluster_.peers().connected().size() + 1);
   const gossip::Gossip& gossip = cluster_.gossip();
   if (ready.registry_changed)

@@ -283,6 +283,21 @@ admin::Part LoopSurvey::part(const admin::Kick& command, const std::string& resu
   return {std::move(kicked), std::move(next)};
 }
 
+/// Each loop takes an equal part. The rest falls to other loops each second, because some may have
+/// no clients.
+template <>
+admin::Part LoopSurvey::part(const admin::MoveClients& command, const std::string&) {
+  const std::size_t loops = node_.connections.size();
+  const std::size_t turn = (loop_ + broker_.now_ms() / 1000) % loops;
+  const auto [closed, left] = broker_.move_clients((command.count + turn) / loops, command.to);
+  return {admin::Moved{{},
+                       closed,
+                       left,
+                       node::why_not_ready(node_.state()).empty(),
+                       node_.options.node.public_address},
+          {}};
+}
+
 template <>
 admin::Part LoopSurvey::part(const admin::Disconnect& command, const std::string& resume) {
   admin::Answer answer = admin::Refused{};

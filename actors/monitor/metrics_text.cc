@@ -399,6 +399,12 @@ void add_voters(const NodeFacts& facts, Families& out) {
             "how many more nodes may fail before a range loses its quorum; below 0: one has",
             false);
   if (facts.voters) out.number({}, static_cast<double>(facts.margin));
+  out.gauge("skald_reload_failed",
+            "1 while the last reload has failed, and older files are in force",
+            facts.reload_failed ? 1 : 0);
+  out.gauge("skald_nodes_with_other_files",
+            "connected nodes whose settings or users differ from those of this node",
+            facts.nodes_with_other_files);
 }
 
 void add_peers(const NodeFacts& facts, Families& out) {

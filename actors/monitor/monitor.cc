@@ -10,6 +10,7 @@
 
 #include "actors/clock.h"
 #include "actors/connection_log.h"
+#include "actors/monitor/health.h"
 #include "config/base/assert.h"
 
 namespace skald::actors {
@@ -18,7 +19,6 @@ namespace {
 
 constexpr std::uint64_t kUsPerSecond = 1'000'000;
 /// After this time without an answer from a loop, clients are better served by another node.
-constexpr std::uint64_t kNotReadyUs = 5 * kUsPerSecond;
 constexpr std::uint64_t kQuestionUs = 60 * kUsPerSecond;
 
 /// Reads /proc/self, which never waits for a disk.
@@ -302,24 +302,14 @@ void Monitor::publish_sys() {
 }
 
 std::string Monitor::not_ready() const {
+  if (!node_.state().has_loops()) return why_not_ready(node_);
   std::string why;
-  if (!node_.state().has_loops()) {
-    const std::string what = node_.waits_for.get();
-    return what.empty() ? "starting\n" : what + "\n";
-  }
   for (std::size_t i = 0; i < failing_.size(); ++i) {
     if (failing_[i])
       why += std::string("store ") + store_name(kStoreKinds[i]) + ": cannot write to its disk\n";
   }
-  for (const std::string& one : node::why_not_ready(node_.state())) {
-    why += one + "\n";
-  }
-  const std::uint64_t answered = node_.answered_us.load(std::memory_order_relaxed);
-  if (round_ == 0 || (round_ == 1 && awaited_ > 0)) {
-    why += "starting\n";
-  } else if (Clock::monotonic_us() - answered > kNotReadyUs) {
-    why += "a loop or a store does not answer\n";
-  }
+  why += why_not_ready(node_);
+  if (round_ == 0 || (round_ == 1 && awaited_ > 0)) why += "starting\n";
   return why;
 }
 
@@ -330,7 +320,7 @@ http::Response Monitor::metrics_or_health(std::string_view path) {
   };
   if (path == "/livez") {
     const bool is_alive = node_.is_alive();
-    return text(is_alive ? 200 : 503, is_alive ? "ok\n" : "a loop or a store does not answer\n");
+    return text(is_alive ? 200 : 503, is_alive ? "ok\n" : kPartIsSilent);
   }
   const std::string why = not_ready();
   if (path == "/readyz") return text(why.empty() ? 200 : 503, why.empty() ? "ok\n" : why);
@@ -357,6 +347,8 @@ NodeFacts Monitor::facts(bool ready) const {
     facts.certificates.emplace_back(expiry.file, expiry.at_s);
   }
   facts.ready = ready;
+  facts.reload_failed = !node_.reloads.outcome().error.empty();
+  facts.nodes_with_other_files = node_.nodes_with_other_files;
   facts.disk_full = node_.state().disk_full;
   facts.queue_memory = node_.queue_memory.kept;
   facts.queue_memory_max = node_.queue_memory.max;

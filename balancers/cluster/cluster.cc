@@ -131,7 +131,7 @@ void Cluster::decide(const balancers::BootstrapPlan& plan) {
   status_.cluster = self_.cluster;
   peers_.set_cluster(self_.cluster);
   peers_changed_ = true;
-  if (!options_.node.zone.empty()) gossip_.set(kZoneKey, options_.node.zone);
+  gossip_.set(kZoneKey, options_.node.zone);  // an empty one, too: it replaces that of last time
   gossip_.set(holds_key(StoreKind::inbox), options_.inbox_store.hold_replicas ? "yes" : "no");
   gossip_.set(kSeatedKey, "no");
   const char* const how = status_.founds                 ? "founded by this node"
@@ -238,11 +238,16 @@ bool Cluster::ranges_have_voters() const {
 }
 
 /// Empty: nothing. It plans as the leaders of the ranges do. A node that is neither heard nor dead
-/// may soon be either, so it plans for both.
+/// may soon be either, so it plans for both. It also plans without zones: a seat that falls free
+/// because this node starts may go to another zone, and is awaited all the same.
 std::string Cluster::lacks_for_seats() const {
   for (const StoreKind store : kStoreKinds) {
     if (!SKALD_GUARD(Guard::kSeatsAwaited)) break;
-    std::vector<StoreSeen> outcomes[] = {stores_heard(store), stores_seen(store)};
+    std::vector<std::vector<StoreSeen>> outcomes = {stores_heard(store), stores_seen(store)};
+    for (const std::size_t with_zones : {0U, 1U}) {
+      outcomes.push_back(outcomes[with_zones]);
+      for (StoreSeen& seen : outcomes.back()) seen.zone.clear();
+    }
     for (std::vector<StoreSeen>& stores : outcomes) {
       for (StoreSeen& seen : stores) seen.is_suspect = false;
     }

@@ -130,11 +130,12 @@ void Lifecycle::leave(std::uint64_t grace_us, std::uint64_t clients) {
   if (!start_.is_clustered || grace_us == 0 || clients == 0) return;
   constexpr std::uint64_t kSecondUs = 1'000'000;
   const std::uint64_t time_us =
-      grace_us - std::min(grace_us / 2, timing::kAwaitHandOverUs + timing::kAwaitCommitsUs);
+      grace_us - std::min(grace_us / 2,
+                          (timing::kAwaitHandOverUs + timing::kAwaitCommitsUs) * start_.time_scale);
   const std::uint64_t rate = std::max(kLeaveRateMin, (clients * kSecondUs + time_us - 1) / time_us);
   state_.is_leaving = true;
   state_.drain_rate = static_cast<std::uint32_t>(rate);
-  left_us_ = now_us_ + clients * kSecondUs / rate;
+  left_us_ = now_us_ + clients * kSecondUs / rate / start_.time_scale;
   notices_.push_back({Notice::Level::info, "sending " + std::to_string(clients) +
                                                " clients to other nodes, " + std::to_string(rate) +
                                                " a second"});

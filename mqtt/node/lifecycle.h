@@ -38,8 +38,9 @@ enum class Step : std::uint8_t {
 /// The node as it starts.
 struct Start {
   bool is_clustered = false;
-  ClusterId cluster;        ///< that its data belongs to; 0: none
-  bool has_stores = false;  ///< its data directory was in use
+  ClusterId cluster;             ///< that its data belongs to; 0: none
+  bool has_stores = false;       ///< its data directory was in use
+  std::uint32_t time_scale = 1;  ///< the times of tick() pass so much slower than real ones
 };
 
 /// The surroundings that a shell looks at, five times a second.
@@ -65,8 +66,8 @@ class Lifecycle {
   void listens() { state_.phase = Phase::serving; }
   /// The other nodes have ended this epoch.
   void epoch_ended();
-  /// The process is to end within `grace_us`. Until has_left(), the node serves on and sends its
-  /// `clients` away, as in a drain that nobody stores; then the shell calls stop().
+  /// The process is to end within `grace_us` of real time. Until has_left(), the node serves on and
+  /// sends its `clients` away, as in a drain that nobody stores; then the shell calls stop().
   void leave(std::uint64_t grace_us, std::uint64_t clients);
   bool has_left() const;
   /// Requires: state().has_loops(), and that no new clients come.

@@ -6,6 +6,7 @@
 #include <sstream>
 
 #include "balancers/balancer.h"
+#include "balancers/replica_cnt.h"
 #include "config/base/random.h"
 #include "tests/balancers/scene.h"
 
@@ -130,6 +131,65 @@ BOOST_AUTO_TEST_CASE(balancers_come_to_rest) {
   }
   BOOST_TEST(ranges > 2 * kRanges);
   BOOST_TEST_MESSAGE("at most " << most << " commands after an event, and " << ranges << " ranges");
+}
+
+/// Whether the live nodes allow voters of which no zone has most.
+bool could_survive_a_zone(const Scene& scene, std::size_t voters) {
+  std::map<std::string, std::size_t> alive;
+  std::size_t seats = 0;
+  for (const auto& [node, silent] : scene.silent_us) {
+    if (silent == 0 && ++alive[scene.zones.at(node)] <= voters / 2) ++seats;
+  }
+  return seats >= voters;
+}
+
+BOOST_AUTO_TEST_CASE(at_rest_no_zone_has_a_majority_that_can_be_avoided) {
+  std::size_t judged = 0;
+  for (std::uint64_t seed = 1; seed <= seeds() / 5; ++seed) {
+    config::Options options;
+    options.inbox_store.voter_count = seed % 2 == 0 ? 0 : 3;
+    const std::vector<Balancer> balancers = balancers_of(StoreKind::inbox, options);
+    Random random(seed);
+    const auto any_zone = [&random] { return std::to_string(random.below(3)); };
+    Scene scene;
+    for (std::uint64_t node = 1; node <= 20; ++node) scene.zones[node] = any_zone();
+    for (std::uint64_t node = random.between(3, 7); node > 0; --node) scene.silent_us[node] = 0;
+    for (std::uint64_t id = 1; id <= kRanges; ++id) {
+      scene.ranges[id] = {{1}, {}, 1, 1, {}, 1, key(id * kKeys), key((id + 1) * kKeys)};
+    }
+    for (int event = 0; event < 12; ++event) {
+      settle(scene, balancers);
+      for (const auto& [id, range] : scene.ranges) {
+        if (range.leader == 0 || !could_survive_a_zone(scene, range.voters.size())) continue;
+        std::map<std::string, std::size_t> seats;
+        for (const std::uint64_t voter : range.voters) {
+          BOOST_REQUIRE(2 * ++seats[scene.zones.at(voter)] < range.voters.size());
+        }
+        ++judged;
+      }
+      change(scene, random);
+      if (const std::uint64_t node = random.between(1, 20); node < 5)
+        scene.zones[node] = any_zone();
+      elect(scene);
+    }
+  }
+  BOOST_TEST(judged > seeds());
+}
+
+BOOST_AUTO_TEST_CASE(a_zone_with_most_voters_is_named_if_there_are_three) {
+  Scene scene;
+  scene.zones = {{1, "a"}, {2, "a"}, {3, "a"}, {4, "b"}, {5, "c"}};
+  for (const auto& [node, zone] : scene.zones) scene.silent_us[node] = 0;
+  scene.ranges[1] = {{1, 2, 3, 4, 5}, {}, 1};
+  const auto named = [&scene] {
+    const View view = scene.look();
+    return zone_with_majority(view.ranges().begin()->second, view.stores);
+  };
+  BOOST_TEST(named() == "a");
+  scene.zones[5] = "b";
+  BOOST_TEST(named() == "");
+  scene.zones[1] = "c";
+  BOOST_TEST(named() == "");
 }
 
 }  // namespace

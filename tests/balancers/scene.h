@@ -31,6 +31,7 @@ class Scene {
   std::map<std::uint64_t, Range> ranges;
   std::map<std::uint64_t, std::uint64_t> silent_us;  ///< by node
   Stores drained;
+  std::map<std::uint64_t, std::string> zones;  ///< by node
   /// Range and store: in the configuration, but not there.
   std::set<std::pair<std::uint64_t, std::uint64_t>> missing;
 
@@ -52,6 +53,7 @@ class Scene {
     look_as(view, self);
     for (const auto& [store, silent] : silent_us) {
       view.stores.push_back({range::StoreId{store}, silent, false, drained.contains(store)});
+      if (zones.contains(store)) view.stores.back().zone = zones.at(store);
     }
     return view;
   }

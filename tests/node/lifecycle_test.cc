@@ -61,6 +61,31 @@ BOOST_AUTO_TEST_CASE(a_stop_without_a_majority_gives_up_commits_and_does_not_bla
   BOOST_TEST(!lifecycle.state().disk_full);
 }
 
+BOOST_AUTO_TEST_CASE(clients_leave_at_a_pace_that_keeps_time_for_the_stop) {
+  constexpr std::uint64_t kSecond = 1'000'000;
+  const std::uint32_t rows[][5] = {{60, 50'000, 1, 1000, 50},
+                                   {10, 50'000, 1, 10'000, 5},
+                                   {60, 200, 1, 100, 2},
+                                   {60, 40'000, 2, 1000, 20}};
+  for (const auto& [grace_s, clients, time_scale, rate, seconds] : rows) {
+    Lifecycle lifecycle({true, {}, false, time_scale});
+    lifecycle.leave(grace_s * kSecond, clients);
+    lifecycle.on_status(of_cluster(1, false));  // no operator drains it
+    BOOST_CHECK(lifecycle.state().drain_rate == rate);
+    lifecycle.tick(seconds * kSecond - 1, {});
+    BOOST_TEST(!lifecycle.has_left());
+    lifecycle.tick(seconds * kSecond, {});
+    BOOST_TEST(lifecycle.has_left());
+  }
+  Lifecycle alone({});
+  alone.leave(60 * kSecond, 50'000);
+  BOOST_TEST(alone.has_left());
+  Lifecycle cut_off({true, {}, false});
+  cut_off.leave(60 * kSecond, 50'000);
+  cut_off.tick(timing::kUnreadyUs, {.leases_until_us = 0});
+  BOOST_TEST(cut_off.has_left());
+}
+
 BOOST_AUTO_TEST_CASE(a_low_disk_keeps_nothing_more_but_still_commits) {
   Lifecycle lifecycle({});
   lifecycle.tick(0, {.disk_is_low = true});

@@ -99,6 +99,20 @@ groups:
         annotations:
           summary: "The certificate {{ $labels.file }} of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
           description: "Renew it, and reload the node."
+      - alert: SkaldReloadFailed
+        expr: skald_reload_failed == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} refuses its new files, and would not start with them"
+          description: "`skald ctl reload` on the node says what is wrong."
+      - alert: SkaldFilesDiffer
+        expr: skald_nodes_with_other_files > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "Other nodes have other settings or users than {{ $labels.instance }}"
+          description: "`skald ctl status` names them. Give all nodes the same files."
       - alert: SkaldBridgeDown
         expr: max by (bridge) (skald_bridge_up) == 0
         for: 5m

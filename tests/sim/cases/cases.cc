@@ -92,6 +92,7 @@ constexpr ScriptedCase kWithClients[] = {
     SKALD_CASE(four_nodes_keep_three_voters_when_one_is_replaced, 442),
     SKALD_CASE(a_third_node_is_not_ready_while_the_second_is_silent, 447),
     SKALD_CASE(a_node_that_lost_its_seats_in_a_silence_gets_those_of_a_dead_one, 448),
+    SKALD_CASE(the_loss_of_one_of_three_zones_costs_no_quorum, 750),
     SKALD_CASE(a_node_on_an_old_copy_of_its_directory_is_never_heard, 461),
     SKALD_CASE(a_node_on_an_old_copy_of_its_directory_is_never_heard, 462),
     SKALD_CASE(a_broken_link_kills_no_node, 463),

@@ -115,6 +115,7 @@ Violation a_new_node_at_the_address_of_a_dead_one_gets_its_seats();
 Violation four_nodes_keep_three_voters_when_one_is_replaced();
 Violation a_third_node_is_not_ready_while_the_second_is_silent();
 Violation a_node_that_lost_its_seats_in_a_silence_gets_those_of_a_dead_one();
+Violation the_loss_of_one_of_three_zones_costs_no_quorum();
 Violation a_voter_that_is_away_for_some_seconds_keeps_its_seat();
 Violation a_broken_link_kills_no_node();
 Violation a_replica_whose_members_are_all_gone_is_removed();

@@ -192,6 +192,22 @@ Violation a_node_that_lost_its_seats_in_a_silence_gets_those_of_a_dead_one() {
   return site.in_balance();
 }
 
+/// 750: the founders are in two zones, and the third zone comes later.
+Violation the_loss_of_one_of_three_zones_costs_no_quorum() {
+  Site site(2, 0, true, 3);
+  MqttNode& late = site.cluster.add();
+  late.is_retired = true;
+  site.by.await_ready(site.by.add());
+  late.is_retired = false;
+  site.by.start(late);
+  site.by.await_ready(late);
+  for (const std::size_t of_first_zone : {1U, 4U}) site.by.kill(site[of_first_zone]);
+  site.pass(2 * timing::kUnreadyUs);
+  const auto margin = [](cluster::Cluster& cluster) { return std::to_string(cluster.margin()); };
+  if (late.is_ready() && *late.command(margin) == "0") return site.by.violation();
+  return {"zones", "a range has lost its quorum with one zone"};
+}
+
 /// 440
 Violation a_voter_that_is_away_for_some_seconds_keeps_its_seat() {
   Site site(4);

@@ -41,8 +41,10 @@ MqttCluster::MqttCluster(const MqttNodeOptions& options, const NetworkOptions& n
 
 MqttNode& MqttCluster::add() {
   const NodeId id{nodes.size() + 1};
+  MqttNodeOptions own = options_;
+  if (own.zones > 0) own.config.node.zone = std::to_string(id.value % own.zones);
   return *nodes.emplace_back(
-      std::make_unique<MqttNode>(id, options_, *this, scheduler_, trace_, random_.fork()));
+      std::make_unique<MqttNode>(id, own, *this, scheduler_, trace_, random_.fork()));
 }
 
 std::vector<MqttNode*> MqttCluster::in_use() const {
@@ -119,7 +121,7 @@ void MqttNode::crash() {
 }
 
 void MqttNode::stop() {
-  control_->stop([this] { crash(); });
+  control_->leave([this] { crash(); });
 }
 
 Result<std::string> MqttNode::command(const Command& command) {

@@ -66,6 +66,7 @@ struct MqttNodeOptions {
   Micros clock_skew = 0;            // between the wall clocks of two nodes, at most
   /// A filter whose topics end in the numbers of their messages: see MqttNode::on_drop.
   std::string traced{};
+  std::uint32_t zones = 0;  ///< new nodes take them in turn
 
   void set_voter_count(std::uint32_t count) {
     for (auto* store : {&config.dist_store, &config.inbox_store, &config.retain_store}) {
@@ -200,7 +201,8 @@ class MqttNode final : private broker::Shared {
   /// Its loops have ended, and a new epoch follows. Without this function the node goes on with the
   /// old one, as if its main thread were held up.
   std::function<void()> on_begin_anew;
-  Micros chunk_delay = 0;   ///< of each chunk of a snapshot of inboxes for it
+  Micros chunk_delay = 0;  ///< of each chunk of a snapshot of inboxes for it
+  const std::string& zone() const { return options_.config.node.zone; }
   std::string address;      ///< from its next start on
   bool is_retired = false;  ///< no client is sent to it
 

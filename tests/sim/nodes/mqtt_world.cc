@@ -389,6 +389,10 @@ void change_members(MqttOptions& options) {
   options.node.work_time = random.one_in(2) ? 0 : random.between(10, 200);
   if (random.one_in(4)) options.slow_sync = random.between(20, 300) * kMillisecond;
   if (random.one_in(2)) options.group_size = random.between(4, 60);
+  if (options.seed % 8 == 0 || options.seed % 8 == 3) {  // none of regression_seeds.txt
+    options.node.zones = 3;
+    config.node.stop_grace_s = 10;
+  }
   if (!random.one_in(5) || options.seed >= kFirstSeedOfGroups) return;
   options.loads = {};
   options.node.traced = kOfFullQueues;
@@ -404,6 +408,7 @@ std::string describe(const MqttOptions& options) {
   if (options.seed >= kFirstSeedOfPresence) text += " presence events";
   if (!options.node.traced.empty()) text += " full queues";
   for (const Change change : options.changes) text += std::string(", ") + name_of(change);
+  if (options.node.zones > 0) text += ", zones";
   if (options.slow_sync > 0) text += ", a slow disk";
   if (options.group_size > 3) text += ", groups of " + std::to_string(options.group_size);
   text += ", " + std::to_string(options.crashes) + " crashes";

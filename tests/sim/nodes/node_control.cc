@@ -56,6 +56,15 @@ void MqttNode::Control::tell_lifecycle(std::function<void(node::Lifecycle&)> inp
   });
 }
 
+void MqttNode::Control::leave(Letter then) {
+  if (node_.serves_) {
+    lifecycle_.leave(node_.options_.config.node.stop_grace_s * kSecond, node_.sockets_.size());
+  }
+  if (lifecycle_.has_left()) return stop(std::move(then));
+  state_ = lifecycle_.state();
+  after_leaving_ = std::move(then);
+}
+
 void MqttNode::Control::stop(Letter then) {
   if (on_stopped_) return;
   on_stopped_ = std::move(then);
@@ -76,6 +85,7 @@ void MqttNode::Control::go_on() {
     if (!step) break;
     take(*step);
   }
+  if (after_leaving_ && lifecycle_.has_left()) stop(std::exchange(after_leaving_, {}));
   if (node_.serves_ && node_.on_begin_anew && lifecycle_.why_begin_anew() != nullptr) {
     say(lifecycle_.why_begin_anew());
     node_.serves_ = false;

@@ -29,7 +29,8 @@ class MqttNode::Control final : public MqttLinks::End, private cluster::Environm
   void tell_cluster(std::function<void(cluster::Cluster&)> input);
   /// An operator's command: it runs at once.
   Result<std::string> command(const Command& command);
-  void stop(Letter then);
+  /// As after SIGTERM.
+  void leave(Letter then);
   /// The process ends, because its data directory is an old copy.
   void end_as_outdated();
 
@@ -61,6 +62,7 @@ class MqttNode::Control final : public MqttLinks::End, private cluster::Environm
   }
   bool are_settings_current() const override;
 
+  void stop(Letter then);
   void go_on();
   void take(node::Step step);
   void keep_counters();
@@ -81,6 +83,7 @@ class MqttNode::Control final : public MqttLinks::End, private cluster::Environm
   std::set<NodeId> connected_;
   std::set<NodeId> gone_;
   bool is_refused_as_removed_ = false;
+  Letter after_leaving_;  // for stop()
   Letter on_stopped_;
 };
 

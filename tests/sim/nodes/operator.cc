@@ -1,6 +1,7 @@
 #include "tests/sim/nodes/operator.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "balancers/cluster/cluster.h"
@@ -17,6 +18,19 @@ std::string only_has_voters(const range::Descriptor& range) {
     text += " " + std::to_string(voter.value);
   }
   return text;
+}
+
+/// No zone with a spare node has two voters fewer than another.
+bool is_spread(const range::Descriptor& range, const std::vector<MqttNode*>& members) {
+  const auto voters = balancers::standing_of(range).voters;
+  std::map<std::string, std::size_t> seats;
+  std::size_t most = 0;
+  for (const MqttNode* node : members) {
+    most = std::max(most, seats[node->zone()] += voters.count(store_of(node->id())));
+  }
+  return std::ranges::all_of(members, [&](const MqttNode* node) {
+    return voters.contains(store_of(node->id())) || seats[node->zone()] + 1 >= most;
+  });
 }
 
 /// Balancers leave a range without a known leader alone, and no new node starts.
@@ -181,6 +195,7 @@ std::string Operator::imbalance() const {
           title(*node) + ": " + store_name(store) + " range " + std::to_string(range.id.value);
       if (balancers::standing_of(range).is_changing) return name + " is changing";
       if (balancers::voters_among(range, stores) < wanted) return name + only_has_voters(range);
+      if (!is_spread(range, members())) return name + " is not spread over the zones";
       for (const range::Replica& replica : range.replicas) {
         const auto there = cluster_.node(node_of(replica.store)).replicas();
         if (stores.contains(replica.store) &&

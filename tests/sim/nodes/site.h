@@ -8,8 +8,9 @@ namespace skald::sim {
 
 struct Site : broker::World {
   /// `voter_count`: 0 follows the number of nodes.
-  explicit Site(std::uint32_t nodes, std::uint32_t voter_count = 0, bool starts = true)
-      : World(options_of(nodes, voter_count)) {
+  explicit Site(std::uint32_t nodes, std::uint32_t voter_count = 0, bool starts = true,
+                std::uint32_t zones = 0)
+      : World(options_of(nodes, voter_count, zones)) {
     if (!starts) return;
     for (MqttNode* one : by.members()) by.start(*one);
     SKALD_ASSERT(in_balance().none());
@@ -26,8 +27,9 @@ struct Site : broker::World {
   Operator by{cluster, stage, scheduler, Random(1)};
 
  private:
-  static MqttNodeOptions options_of(std::uint32_t nodes, std::uint32_t voter_count) {
-    MqttNodeOptions options{.nodes = nodes, .voters = 0, .balances = true};
+  static MqttNodeOptions options_of(std::uint32_t nodes, std::uint32_t voter_count,
+                                    std::uint32_t zones) {
+    MqttNodeOptions options{.nodes = nodes, .voters = 0, .balances = true, .zones = zones};
     options.set_voter_count(voter_count);
     return options;
   }

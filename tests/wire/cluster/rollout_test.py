@@ -1,0 +1,92 @@
+"""A rolling update: SIGTERM with a grace, `rebalance`, and files that reach nodes one by one."""
+import json
+import sys
+import time
+
+from tests.wire.admin.ctl_test import READY, ctl
+from tests.wire.cluster.weather_test import metrics
+from tests.wire.harness import brokers, main, memory
+from tools.testbed import Cluster, check, equal, until
+from tools.testbed.ports import free_ports
+from tools.testbed.roamers import Roamers
+
+CLIENTS = 300
+
+
+class Zoned(Cluster):
+    """Nodes in three zones, with public addresses that outlast a restart."""
+
+    def __init__(self, count, loops=2):
+        super().__init__(count, loops, admin=True, start=False)
+        self.public = free_ports(count)
+        for config, port in zip(self.configs, self.public):
+            config.write(port=port)
+
+    def start(self, index, *arguments, env=None):
+        return super().start(index, *arguments, env={
+            "node.zone": "abc"[index % 3], "node.stop_grace_s": 30,
+            "node.public_address": f"127.0.0.1:{self.public[index]}", **(env or {})})
+
+
+def check_sigterm_is_paced(cluster, roamers):
+    node, began = cluster.nodes[2], time.monotonic()
+    node.process.terminate()
+    until(lambda: cluster.readyz(2) == (503, "this node stops\n"), "it is not ready")
+    equal(node.ended(30), 0, "exit code")
+    roamers.wait()
+    times = [at - began for at, reason in roamers.told if reason == 0x9C]
+    check(len(times) > CLIENTS / 2, f"{len(times)} were told to use another server")
+    check(times[CLIENTS // 2] > 0.5, "half of the clients have left at once")
+    cluster.start(2)
+    cluster.wait_until_ready()  # no drain is left
+
+
+def check_rebalance(cluster, roamers):
+    equal(roamers.counts()[2], 0, "clients of the node that was restarted")
+    done = json.loads(ctl(cluster.data(0), "--json", "rebalance", "--rate", "200"))
+    roamers.wait()
+    check(all(90 <= count <= 110 for count in roamers.counts()), roamers.counts())
+    check(done["closed"] <= 120, f"with a Server Reference, each client moves once: {done}")
+
+
+def check_files_are_compared(cluster):
+    def shows(index, name, value):
+        until(lambda: (name, value) in metrics(cluster, index), f"{name} is {value}", READY)
+    check("differ" not in ctl(cluster.data(0), "status"), "names and addresses count")
+    tenant = "[tenant.a]\nTotalConnections = 5\n"
+    cluster.configs[1].write(preamble=tenant)
+    cluster.configs[2].write(preamble="[mqt]\nx = 1\n")
+    shows(0, "skald_nodes_with_other_files", "1")
+    shows(2, "skald_reload_failed", "1")
+    for line in ("differ on node2\n", "has failed on node3\n"):
+        until(lambda line=line: line in ctl(cluster.data(0), "status"), line)
+    for index in (0, 2):
+        cluster.configs[index].write(preamble=tenant)
+        ctl(cluster.data(index), "reload")
+    shows(0, "skald_nodes_with_other_files", "0")
+    shows(2, "skald_reload_failed", "0")
+
+
+@brokers(None)
+@memory(400)
+def test_a_rolling_update():
+    with Zoned(3) as cluster:
+        cluster.start(0).wait_for_log("cluster: waiting")
+        check("waiting" in ctl(cluster.data(0), "health", fails=True), "why it is not ready")
+        ctl(cluster.data(0), "health", "--live")
+        cluster.start(1)
+        cluster.start(2)
+        cluster.wait_until_ready()
+        cluster.wait()
+        equal([one["zone"] for one in json.loads(ctl(cluster.data(0), "--json", "nodes"))],
+              ["a", "b", "c"])
+        with Roamers(CLIENTS, cluster.public, first=cluster.public[2]) as roamers:
+            check_sigterm_is_paced(cluster, roamers)
+            check_rebalance(cluster, roamers)
+            check_files_are_compared(cluster)
+            equal(json.loads(ctl(cluster.data(0), "--json", "retained", "#"))["messages"], [],
+                  "wills")
+
+
+if __name__ == "__main__":
+    sys.exit(main(globals()))
