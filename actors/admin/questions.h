@@ -395,7 +395,8 @@ struct QueuedMessage {
   std::string payload;            ///< its beginning
   std::uint64_t received_ms = 0;  ///< since 1970
   std::uint64_t expires_ms = 0;   ///< since 1970; 0: never
-  SKALD_RECORD(seq, topic, qos, bytes, payload, received_ms, expires_ms)
+  std::string dead_letter_reason{};
+  SKALD_RECORD(seq, topic, qos, bytes, payload, received_ms, expires_ms, dead_letter_reason)
 };
 struct Queue {
   Scope scope;
