@@ -58,7 +58,7 @@ void decode_all(std::string_view bytes) {
   decode_as_each<Answer, Claims, Header, Segment, Returned, Consumer, Recent>(bytes);
   if (Claims claims; decode(bytes, claims)) take_all(claims);
   const std::optional<Origin> origin = origin_of(bytes);
-  if (origin && as_dead_letter(origin->properties, origin->name) != bytes)
+  if (origin && as_dead_letter(origin->properties, origin->name, origin->reason) != bytes)
     fuzz::fault("a wrong origin");
   if (const auto read = inbox::decode_command(bytes);
       read && !inbox::decode_command(inbox::encode_command(*read)))
