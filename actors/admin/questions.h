@@ -204,6 +204,14 @@ struct SkipEntry {
   std::uint64_t entry = 0;
 };
 
+/// A step of `skald ctl rebalance`: `node` asks the `count` clients that it has had for longest to
+/// use another server. With a count of 0 it only tells how many it has.
+struct MoveClients {
+  NodeId node;
+  std::uint64_t count = 0;
+  std::string to{};  ///< their Server Reference; empty: none
+};
+
 /// How far the log of each copy of a range goes.
 struct ListCopies {};
 
@@ -237,6 +245,11 @@ struct ListStats {
 };
 struct ListListeners {};
 struct ListBridges {};
+struct ListSinks {};
+struct TestSink {
+  std::string action = "test";
+  std::string name;
+};
 struct ListVersions {};
 struct ListWaits {
   std::uint64_t limit = kRowsUsual;
@@ -249,6 +262,10 @@ struct SetLimit {
   std::string name;
   std::string value;
 };
+struct CheckHealth {
+  bool live = false;
+};
+struct ReloadFiles {};
 struct SetLogLevel {
   std::string level;
 };
@@ -274,7 +291,8 @@ using Question = std::variant<
     PurgeQueue, Requeue, UndeclareQueue, ListUsers, AddUser, ChangeUser, DisableUser, EnableUser,
     DeleteUser, ImportUsers, ListRoles, SetRole, DeleteRole, ListTenants, AddTenant, DisableTenant,
     EnableTenant, DeleteTenant, ListTokens, AddToken, ChangeToken, DeleteToken, ListBans, Ban,
-    Unban, Kick, ListBridges, ListVersions, SubscribeClient, UnsubscribeClient>;
+    Unban, Kick, ListBridges, ListVersions, SubscribeClient, UnsubscribeClient, ListSinks, TestSink,
+    MoveClients, CheckHealth, ReloadFiles>;
 
 // -- answers --------------------------------------------------------------------------------------
 
@@ -294,7 +312,11 @@ struct NodeSeen {
   EpochNumber epoch;            ///< ms since 1970 when it began to serve; 0: it does not
   bool leaves = false;          ///< an operator removes it
   bool drains = false;          ///< an operator drains it: see DrainNode
-  SKALD_RECORD(id, name, address, connected, silent_ms, epoch, leaves, drains)
+  std::string zone{};
+  bool reload_failed = false;  ///< its last reload has failed
+  bool other_files = false;    ///< its settings or users differ from those of the asked node
+  SKALD_RECORD(id, name, address, connected, silent_ms, epoch, leaves, drains, zone, reload_failed,
+               other_files)
 };
 
 /// A range, and this node's copy of it.
@@ -328,8 +350,9 @@ struct Picture {
   std::vector<std::string> balancers_off;    ///< "inbox.range_leader"; of this node
   std::vector<std::string> bridge_troubles;  ///< "cloud: down: ..."; of this node
   std::uint64_t may_fail = 0;                ///< more nodes, before a range loses its quorum
+  std::string reload_error{};                ///< why the last reload of this node has failed
   SKALD_RECORD(self, version, uptime_s, cluster, waits, nodes, ranges, balancers_off,
-               bridge_troubles, may_fail)
+               bridge_troubles, may_fail, reload_error)
 };
 
 /// A client and its session.
@@ -388,7 +411,8 @@ struct QueuedMessage {
   std::string payload;            ///< its beginning
   std::uint64_t received_ms = 0;  ///< since 1970
   std::uint64_t expires_ms = 0;   ///< since 1970; 0: never
-  SKALD_RECORD(seq, topic, qos, bytes, payload, received_ms, expires_ms)
+  std::string dead_letter_reason{};
+  SKALD_RECORD(seq, topic, qos, bytes, payload, received_ms, expires_ms, dead_letter_reason)
 };
 struct Queue {
   Scope scope;
@@ -610,6 +634,30 @@ struct Bridges {
   SKALD_RECORD(scope, bridges)
 };
 
+/// A sink. Its counters grow from its start on its node.
+struct SinkSeen {
+  std::string name{};
+  std::string tenant{};
+  std::string type{};
+  NodeId node{};  ///< runs it; 0: none
+  /// "running", "failing", "starting", "standby", or "removed": only its queue is left.
+  std::string state{};
+  std::string last_error{};
+  std::uint64_t last_error_ms = 0;  ///< since 1970
+  std::uint64_t delivered = 0;
+  std::uint64_t dead_letters = 0;
+  std::uint64_t failures = 0;
+  std::uint64_t lag_messages = 0;  ///< in its queue
+  std::uint64_t lag_s = 0;         ///< the age of the oldest one
+  SKALD_RECORD(name, tenant, type, node, state, last_error, last_error_ms, delivered, dead_letters,
+               failures, lag_messages, lag_s)
+};
+struct Sinks {
+  Scope scope;
+  std::vector<SinkSeen> sinks;
+  SKALD_RECORD(scope, sinks)
+};
+
 struct VersionSeen {
   NodeId node;
   std::string version;  ///< of Skald
@@ -625,6 +673,15 @@ struct Kicked {
   Scope scope;
   std::uint64_t closed = 0;  ///< connections
   SKALD_RECORD(scope, closed)
+};
+
+struct Moved {
+  Scope scope;
+  std::uint64_t closed = 0;   ///< connections
+  std::uint64_t clients = 0;  ///< that are left
+  bool is_ready = false;      ///< the node takes new clients
+  std::string public_address;
+  SKALD_RECORD(scope, closed, clients, is_ready, public_address)
 };
 
 /// Where `skald console` connects to.
@@ -726,6 +783,6 @@ struct Done {
 using Answer = std::variant<Refused, Picture, Done, Clients, ClientDetail, Queue, Route, Retained,
                             Actors, Balancers, Waits, ConsoleOpen, Stats, RangeCopy, Copies, Trace,
                             Limits, Listeners, Queues, QueueDetail, Users, Roles, Tenants, Tokens,
-                            Bans, Saved, Kicked, Bridges, Versions>;
+                            Bans, Saved, Kicked, Bridges, Versions, Sinks, Moved>;
 
 }  // namespace skald::admin

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "actors/admin/questions.h"
 #include "actors/bridge/board.h"
 #include "actors/monitor/stats.h"
 #include "actors/rpc/peer_stats.h"
@@ -58,6 +59,8 @@ struct NodeFacts {
   std::uint64_t connections_max = 0;
   bool ready = false;
   bool disk_full = false;
+  bool reload_failed = false;
+  std::uint64_t nodes_with_other_files = 0;
   std::uint64_t queue_memory = 0;
   std::uint64_t queue_memory_max = 0;
   std::vector<std::pair<std::string, bool>> stores_failing;
@@ -71,6 +74,7 @@ struct NodeFacts {
   std::vector<PeerStats> peers;
   std::int64_t margin = 0;  // see cluster::Cluster::margin()
   std::map<std::string, BridgeStats> bridges;
+  std::vector<admin::SinkSeen> sinks;
   std::shared_ptr<const std::vector<cluster::RangeVoters>> voters;  // null: there is no cluster
   std::uint64_t filters = 0;
   std::uint64_t lines_dropped = 0;
