@@ -68,7 +68,7 @@ def without_configuration(image, network):
     check("Uid:\t10001" in status and "CapEff:\t0000000000000000" in status, status)
     check(b"Read-only" in node.attempt("touch", "/tmp/a").stderr, "the root can be written")
     check("user add" in node.log, f"the log does not say how to let clients in: {node.log}")
-    check(not retain(host.address, None), "an anonymous client is let in")
+    check(host.refuses_anonymous_clients(), "an anonymous client is let in")
     password = node.add_user("alice")
     check(retain(host.address, password), "the user is refused")
     with open(f"{image.folder}/backup", "wb") as file:
@@ -121,7 +121,7 @@ def compose_one(image, network):
     project = Project(image, network, "one")
     node = project.up("skald")
     wait_until_healthy(image, node)
-    check(not retain(project.hosts["skald"].address, None), "an anonymous client is let in")
+    check(project.hosts["skald"].refuses_anonymous_clients(), "an anonymous client is let in")
     check(retain(project.hosts["skald"].address, node.add_user("alice")), "the user is refused")
     stop(node)
 

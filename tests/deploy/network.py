@@ -5,7 +5,7 @@ import struct
 import threading
 import time
 
-from .machine import run, write
+from .machine import attempt, run, write
 
 GATEWAY = "10.244.0.1"  # the test itself
 
@@ -21,6 +21,12 @@ class Host:
             f"link add eth0 type veth peer name {self.link} netns 1\nlink set lo up\n"
             f"address add {self.address}/24 dev eth0\nlink set eth0 up\n"))
         run("ip", "link", "set", self.link, "master", "hosts", "up")
+
+    def refuses_anonymous_clients(self):
+        """Also on loopback, from where a sidecar brings them."""
+        return all("not authorised" in attempt("nsenter", f"--net={self.namespace}",
+                                               "mosquitto_pub", "-h", to, "-t", "a", "-n").stderr
+                   for to in (self.address, "127.0.0.1"))
 
     def remove(self):
         run("ip", "link", "delete", self.link)

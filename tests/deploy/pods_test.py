@@ -98,8 +98,7 @@ class Story:
         self.release.install()
         self.release.wait(3)
         equal(len({ZONES[pod.spec["nodeName"]] for pod in self.release.pods()}), 3, "zones")
-        stranger = attempt("mosquitto_pub", "-h", self.release.address()[0], "-t", "a", "-n")
-        check("not authorised" in stranger.stderr, f"an anonymous client: {stranger.stderr}")
+        check(self.release.pod(0).host.refuses_anonymous_clients(), "an anonymous client is let in")
         self.load = Load(self.release.address, self.release.pod(0).container.add_user("load"))
 
     def rolling_update(self):

@@ -2,7 +2,8 @@
 # the second pod is ready, and it joins that instead.
 cd /var/lib/skald
 trap 'exit 0' TERM
-if grep -qs founding node/CLUSTER; then rm -r node; fi  # a restore was interrupted
+# After an interrupted restore the node would empty its directory, too, but then begin from nothing.
+if grep -qs '^skald-cluster founding ' node/CLUSTER; then rm -r node; fi
 if [ "${SKALD_NODE__NAME##*-}" = 0 ] && [ ! -d node/log ]; then
   echo "waiting for a backup in /var/lib/skald/restore: see \`helm get notes\`"
   second=${SKALD_NODE__NAME%-0}-1.${SKALD_CLUSTER__HOST#*.}

@@ -52,7 +52,8 @@ data:
   {{- end }}
 {{- end }}
 {{- if .Values.config.listener }}{{ fail "config.listener: use `listeners`" }}{{ end }}
-{{- $config := mergeOverwrite (deepCopy .Values.config) $own (dict "listener" $listeners) }}
+{{- /* With a password file, clients on loopback have to log in, too. A sidecar makes all look so. */}}
+{{- $config := mergeOverwrite (dict "auth" (dict "password_file" "/dev/null")) (deepCopy .Values.config) $own (dict "listener" $listeners) }}
 {{- $_ := set $config.admin "tokens" (append ($config.admin.tokens | default list) (print "helm operate " $hash)) }}
 apiVersion: v1
 kind: Secret

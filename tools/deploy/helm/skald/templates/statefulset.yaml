@@ -20,8 +20,8 @@ spec:
       labels: {{- include "skald.selector" . | nindent 8 }}
         {{- with .Values.podLabels }}{{ toYaml . | nindent 8 }}{{ end }}
       annotations:
-        # Nodes reload users, tenants and queues. Any other change restarts them one by one.
-        checksum/config: {{ list (omit .Values.config "user" "tenant" "queue") .Values.listeners .Values.bind | toJson | sha256sum | quote }}
+        # Nodes reload the sections that are omitted here. Any other change restarts them one by one.
+        checksum/config: {{ list (omit .Values.config "user" "tenant" "queue" "bridge" "sink") .Values.listeners .Values.bind | toJson | sha256sum | quote }}
         kubectl.kubernetes.io/default-container: skald
         {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
