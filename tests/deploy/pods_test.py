@@ -43,6 +43,8 @@ def lint():
     image = ["--set", "image.repository=skald"]
     for values in ([], FULL):
         run("helm", "lint", "--strict", CHART, *image, *values)
+    digits = run("helm", "template", CHART, *image, "-f", "-", input="image: {tag: 1234567}")
+    check('"skald:1234567"' in digits, "a tag of digits is changed")
     for setting, words in MISTAKES.items():
         done = attempt("helm", "template", CHART, *image, "--set", setting)
         check(done.returncode != 0 and words in done.stderr, f"{setting}: {done.stderr}")

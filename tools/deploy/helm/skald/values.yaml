@@ -2,7 +2,7 @@
 
 image:
   repository: ""        # required: where you have pushed the image
-  tag: ""               # empty: the chart's appVersion
+  tag: ""               # empty: the chart's appVersion; with a digest: VERSION@sha256:...
   pullPolicy: IfNotPresent
   pullSecrets: []       # names of Secrets
 
@@ -45,6 +45,7 @@ service:
   type: ClusterIP
   annotations: {}
   externalTrafficPolicy: ""     # Local keeps the addresses of clients
+  loadBalancerClass: ""
   loadBalancerSourceRanges: []
 
 # From Kubernetes 1.35 on, a pod is told its zone. Before, it has to ask for its Node, for which the

@@ -38,10 +38,10 @@ namespace: {{ (first .).Release.Namespace | quote }}
 labels: {{- include "skald.labels" (first .) | nindent 2 }}
 {{- end }}
 
-{{/* The fields that all containers share. */}}
+{{/* The fields that all containers share. toJson writes a tag of digits without an exponent. */}}
 {{- define "skald.container" -}}
 {{- $repository := required "name the image: --set image.repository=REGISTRY/skald" .Values.image.repository -}}
-image: "{{ $repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+image: "{{ $repository }}:{{ .Values.image.tag | default .Chart.AppVersion | toJson | trimAll `"` }}"
 imagePullPolicy: {{ .Values.image.pullPolicy }}
 terminationMessagePolicy: FallbackToLogsOnError
 securityContext:
