@@ -1,6 +1,7 @@
 #include "actors/watched_files.h"
 
 #include <openssl/sha.h>
+#include <spdlog/spdlog.h>
 #include <sys/stat.h>
 
 #include <chrono>
@@ -26,6 +27,8 @@ FileStamp stamp_of_file(const std::string& path) {
   return {static_cast<std::int64_t>(file.st_ino), file.st_size, file.st_ctim.tv_sec,
           file.st_ctim.tv_nsec};
 }
+
+std::int64_t size_in(const FileStamp& stamp) { return stamp[1]; }
 
 bool names_a_file(const config::Key& key) { return key.name.ends_with("_file"); }
 
@@ -91,6 +94,16 @@ std::string WatchedFiles::changed(std::uint64_t now_us) {
   if (!can_reload_ || passed < std::chrono::seconds(1)) return {};
   seen_us_ = now_us;
   const Stamps before = std::exchange(seen_, look());
+  // Its writer may be slow, and a configuration without users or an ACL file lets more clients in.
+  for (const auto& [path, stamp] : seen_) {
+    if (stamp == FileStamp{} || size_in(stamp) > 0 || size_in(noted_.at(path)) == 0) continue;
+    if (before != seen_) {
+      spdlog::warn(
+          "{} is empty now, so nothing is reloaded; if that is meant, run `skald ctl reload`",
+          config::escaped(path));
+    }
+    return {};
+  }
   if (before != seen_) return {};
   for (const auto& [path, stamp] : seen_) {
     if (noted_.at(path) != stamp) return path;

@@ -18,7 +18,6 @@ namespace skald::actors {
 namespace {
 
 constexpr std::uint64_t kUsPerSecond = 1'000'000;
-/// After this time without an answer from a loop, clients are better served by another node.
 constexpr std::uint64_t kQuestionUs = 60 * kUsPerSecond;
 
 /// Reads /proc/self, which never waits for a disk.

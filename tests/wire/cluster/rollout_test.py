@@ -71,8 +71,9 @@ def check_files_are_compared(cluster):
 @memory(400)
 def test_a_rolling_update():
     with Zoned(3) as cluster:
-        cluster.start(0).wait_for_log("cluster: waiting")
-        check("waiting" in ctl(cluster.data(0), "health", fails=True), "why it is not ready")
+        cluster.start(0)
+        until(lambda: cluster.seeds[1] in ctl(cluster.data(0), "health", fails=True),
+              "it names a node that it waits for")
         ctl(cluster.data(0), "health", "--live")
         cluster.start(1)
         cluster.start(2)

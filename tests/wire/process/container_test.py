@@ -70,6 +70,10 @@ def test_swapped_files_are_reloaded():
             until(lambda: "has failed" not in ctl(data, "status"), "the failure is over")
             check(shown_certificate(node.port) != first, "the old certificate is shown")
             equal(node.logged("needs a restart"), [], "keys of the environment stay")
+            project(place, {**second, "users": ""})
+            node.wait_for_log("users is empty now")
+            elapse(2)
+            check("alice" in ctl(data, "users"), "an emptied file was reloaded")
 
 
 @OWN
