@@ -291,7 +291,8 @@ class Node {
         Clock::cluster_us(),
         {.leases_until_us = std::min(state_.act_until_us(), state_.serve_until(StoreKind::retain)),
          .disk_fails = (log_writer_ && log_writer_->failing()) || state_.stores_failing > 0,
-         .disk_is_low = disk_watch_.is_low(state_.options.node)});
+         .disk_is_low = disk_watch_.is_low(state_.options.node),
+         .quorums_stay = state_.margin >= 0});
     for (const Notice& notice : lifecycle_->take_notices()) log_notice(notice);
     state_.lifecycle = lifecycle_->state();
   }

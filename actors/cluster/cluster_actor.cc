@@ -79,6 +79,7 @@ caf::behavior ClusterActor::make_behavior() {
           [this](LookWanted wanted) { return look(wanted); },
           [this](const OperatorCommand& wanted) { command(wanted); },
           [this](HandOver) {
+            cluster_.leave();
             tenant_news_.leave(cluster_.gossip(), node_.clock.now_ms());
             carry_out();
             return HandedOver{};
@@ -108,6 +109,7 @@ void ClusterActor::tick() {
   tenant_news_.tell(cluster_.gossip(), node_.clock.now_ms());
   const ReloadBoard::Outcome reload = node_.reloads.outcome();
   cluster_.set_files(reload.digest, !reload.error.empty());
+  if (node_.state().is_leaving) cluster_.leave();
   cluster_.tick();
   carry_out();
 }

@@ -23,6 +23,8 @@ std::string holds_key(StoreKind store) { return std::string("holds.") + store_na
 
 /// Of the entry that says whether a node has its seats: "yes" or "no".
 constexpr std::string_view kSeatedKey = "seated";
+/// Likewise, whether it is about to stop.
+constexpr std::string_view kStopsKey = "stops";
 /// Of the entries with `node.zone`, and with the arguments of set_files().
 constexpr std::string_view kZoneKey = "zone";
 constexpr std::string_view kFilesKey = "files";
@@ -83,6 +85,7 @@ void Cluster::tick() {
     if (lacks.empty()) gossip_.set(kSeatedKey, "yes");
   }
   status_.inboxes_have_leaders = inboxes_have_leaders();
+  if (entry_of(self_.node, kStopsKey) == "yes") ready_.margin = margin();
   if (serves_ && now_us - balanced_us_ < timing::kBalanceUs) return;
   balanced_us_ = now_us;
   balance();
@@ -132,6 +135,7 @@ void Cluster::decide(const balancers::BootstrapPlan& plan) {
   peers_.set_cluster(self_.cluster);
   peers_changed_ = true;
   gossip_.set(kZoneKey, options_.node.zone);  // an empty one, too: it replaces that of last time
+  gossip_.set(kStopsKey, "no");
   gossip_.set(holds_key(StoreKind::inbox), options_.inbox_store.hold_replicas ? "yes" : "no");
   gossip_.set(kSeatedKey, "no");
   const char* const how = status_.founds                 ? "founded by this node"
@@ -151,6 +155,8 @@ void Cluster::serve(bool serves) {
   status_.has_its_seats = false;
   gossip_.set(kSeatedKey, "no");
 }
+
+void Cluster::leave() { gossip_.set(kStopsKey, "yes"); }
 
 void Cluster::set_files(const std::string& digest, bool reload_failed) {
   if (!status_.cluster) return;
@@ -327,11 +333,13 @@ std::int64_t Cluster::margin(NodeId without) const {
   able.insert(self_.node);
   std::erase_if(able, [&](NodeId node) {
     const bool cannot_write = landscapes_.has_slow_disk(node) && !landscapes_.has_caught_up(node);
-    // Gossip may still have the entries of the node's previous process.
+    // Gossip may still have the entries of the node's previous process. A node that stops does not
+    // wait for that: in a fast rolling update it would close all its clients at once.
     const bool has_just_come =
-        node != self_.node &&
+        node != self_.node && entry_of(self_.node, kStopsKey) != "yes" &&
         environment_.now_us() - peers_.connected_us(node) < 2 * timing::kGossipRoundUs;
-    return node == without || starts(node) || cannot_write || has_just_come;
+    return node == without || starts(node) || cannot_write || has_just_come ||
+           entry_of(node, kStopsKey) == "yes";
   });
   return margin_of(landscapes_, able);
 }

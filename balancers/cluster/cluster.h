@@ -56,6 +56,8 @@ class Cluster {
   void settle();
   /// False: its liveness epoch has ended. It may have lost seats, so it waits for them again.
   void serve(bool serves = true);
+  /// It is about to stop, so no margin() counts on it any more.
+  void leave();
   /// `digest`: of the settings and users that are in force, and that all nodes should share.
   void set_files(const std::string& digest, bool reload_failed);
   Landscapes& landscapes() { return landscapes_; }

@@ -141,9 +141,10 @@ void Lifecycle::leave(std::uint64_t grace_us, std::uint64_t clients) {
                                                " a second"});
 }
 
-/// Clients gain nothing by staying at a node that cannot serve them.
+/// Clients gain nothing by staying at a node that cannot serve them. When most nodes stop together,
+/// their sessions must detach while there still is a majority.
 bool Lifecycle::has_left() const {
-  return now_us_ >= left_us_ || why_begin_anew() != nullptr ||
+  return now_us_ >= left_us_ || !health_.quorums_stay || why_begin_anew() != nullptr ||
          state_.readiness == Readiness::no_lease;
 }
 

@@ -48,6 +48,7 @@ struct Health {
   std::uint64_t leases_until_us = ~std::uint64_t{0};  ///< the first of all its leases to end
   bool disk_fails = false;
   bool disk_is_low = false;
+  bool quorums_stay = true;  ///< when the nodes that are about to stop have gone
 };
 
 class Lifecycle {

@@ -63,6 +63,7 @@ void MqttNode::Control::leave(Letter then) {
   if (lifecycle_.has_left()) return stop(std::move(then));
   state_ = lifecycle_.state();
   after_leaving_ = std::move(then);
+  tell_cluster([](cluster::Cluster& cluster) { cluster.leave(); });
 }
 
 void MqttNode::Control::stop(Letter then) {
@@ -78,7 +79,8 @@ void MqttNode::Control::go_on() {
   if (cluster_) keep_counters();
   for (;;) {
     lifecycle_.tick(now_us(), {.leases_until_us = std::min(node_.leases().act_until_us,
-                                                           node_.leases().retain_until_us)});
+                                                           node_.leases().retain_until_us),
+                               .quorums_stay = !after_leaving_ || cluster_->margin() >= 0});
     for (const Notice& notice : lifecycle_.take_notices()) say(notice.text);
     state_ = lifecycle_.state();
     const std::optional<node::Step> step = lifecycle_.next_step();

@@ -3,7 +3,7 @@ import json
 import sys
 import time
 
-from tests.wire.admin.ctl_test import READY, ctl
+from tests.wire.admin.ctl_test import READY, ask, ctl
 from tests.wire.cluster.weather_test import metrics
 from tests.wire.harness import brokers, main, memory
 from tools.testbed import Cluster, check, equal, until
@@ -29,9 +29,11 @@ class Zoned(Cluster):
 
 
 def check_sigterm_is_paced(cluster, roamers):
+    until(lambda: ask(cluster.data(2), "status")["may_fail"] == 1, "one node may stop")
     node, began = cluster.nodes[2], time.monotonic()
     node.process.terminate()
     until(lambda: cluster.readyz(2) == (503, "this node stops\n"), "it is not ready")
+    until(lambda: ask(cluster.data(0), "status")["may_fail"] == 0, "nobody counts on it")
     equal(node.ended(30), 0, "exit code")
     roamers.wait()
     times = [at - began for at, reason in roamers.told if reason == 0x9C]
@@ -67,6 +69,15 @@ def check_files_are_compared(cluster):
     shows(2, "skald_reload_failed", "0")
 
 
+def check_a_stop_of_all_is_not_paced(cluster):
+    """Otherwise the fullest node would outlast its majority."""
+    clients = [[node.client() for _ in range(250)] for node in cluster.nodes]
+    for node in cluster.nodes:
+        node.process.terminate()
+    closed_at_once = sum(client.next().reason == 0x8B for client in clients[0])
+    check(closed_at_once > 50, f"only {closed_at_once} clients were closed at once")
+
+
 @brokers(None)
 @memory(400)
 def test_a_rolling_update():
@@ -87,6 +98,7 @@ def test_a_rolling_update():
             check_files_are_compared(cluster)
             equal(json.loads(ctl(cluster.data(0), "--json", "retained", "#"))["messages"], [],
                   "wills")
+        check_a_stop_of_all_is_not_paced(cluster)
 
 
 if __name__ == "__main__":

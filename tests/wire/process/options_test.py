@@ -58,7 +58,7 @@ ALWAYS = {
     "import": "--data",
     "ctl": "--json --tenant --address --seconds --qos --retain --yes --rates --ordered "
            "--max-bytes --max-age-s --when-full --max-deliveries --dead-letters "
-           "--here --roles --role --client-id --reason",
+           "--here --roles --role --client-id --reason --live",
     "bench": "--host --port --mqtt-version --source --prefix --clean-start --keep-alive --no-delay "
              "--connect-rate --connect-burst --connect-timeout --threads --broker-pid --json "
              "--quiet",
