@@ -70,6 +70,10 @@ def test_swapped_files_are_reloaded():
             until(lambda: "has failed" not in ctl(data, "status"), "the failure is over")
             check(shown_certificate(node.port) != first, "the old certificate is shown")
             equal(node.logged("needs a restart"), [], "keys of the environment stay")
+            project(place, {**second, "users": ""})
+            node.wait_for_log("users is empty now")
+            elapse(2)
+            check("alice" in ctl(data, "users"), "an emptied file was reloaded")
 
 
 @OWN
@@ -97,6 +101,8 @@ def test_ctl_finds_its_node_and_pipes_a_backup():
             equal(skald("ctl", "health", **variables).stdout, b"ok\n")
             equal(skald("ctl", "publish", "a", "kept", "--retain", SKALD_CONFIG=f"{place}/none",
                         SKALD_NODE__DATA_DIR=f"{place}/one").returncode, 0, "by the directory")
+            project(place, {"toml": Path(place, "toml").read_text("utf-8") + "lops = 1\n"})
+            equal(skald("ctl", "health", **variables).stdout, b"ok\n", "with a mistake in the file")
             backup = skald("ctl", "backup", "-", **variables)
             check(f" {len(backup.stdout)} bytes".encode() in backup.stderr, backup.stderr)
         Path(place, "backup").write_bytes(backup.stdout)
