@@ -51,5 +51,6 @@ stores_lib = static_library('skald_stores',
   override_options: ['unity=on', 'unity_size=100'], cpp_args: '-DCAF_ENABLE_TYPE_ID_CHECKS',
   dependencies: actors_dependencies)
 subdir('rpc')
-actors = declare_dependency(link_with: [actors_lib, stores_lib, rpc_lib, node_schema_lib],
+subdir('sink')
+actors = declare_dependency(link_with: [actors_lib, stores_lib, rpc_lib, node_schema_lib, sinks_lib],
   dependencies: [actors_dependencies, gossip, capnp_rpc])

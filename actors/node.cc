@@ -30,6 +30,7 @@
 #include "actors/rpc/open_network.h"
 #include "actors/rules_in_force.h"
 #include "actors/signals.h"
+#include "actors/sink/sinks.h"
 #include "actors/store/background.h"
 #include "actors/store/disk_watch.h"
 #include "actors/store/log_writer.h"
@@ -137,6 +138,7 @@ class Node {
     core_.send(monitor_, rules);
     rules_.set(rules.users, rules.options);
     bridges_.set(*rules.options, state_.acceptor);
+    sinks_.set(*rules.options, sink_host());
     spdlog::info("reload: {} users, {} tenants", rules.users->size(),
                  rules.options->tenants.size());
     // Its listeners are those of the start.
@@ -215,6 +217,7 @@ class Node {
 
   /// The order is the design: no new clients, then the clients, then the actors that they need.
   bool stop_clients(void (node::Lifecycle::*why)()) {
+    sinks_.stop();
     std::vector<caf::actor> all = bridges_.actors();
     if (!stop_and_wait(all) || !stop_and_wait(observers()) || !core_.end(all)) return false;
     if (!stop_and_wait({state_.acceptor})) return false;
@@ -472,7 +475,18 @@ class Node {
     core_.watch(state_.acceptor);
     loops_ = std::move(loops);
     bridges_.set(rules_.options(), state_.acceptor);
+    sinks_.set(rules_.options(), sink_host());
     tell_of({state_.epoch, state_.loop_actors, state_.route_keeper});
+  }
+
+  /// The node that runs the bridges of a cluster also runs its sinks.
+  SinkHost sink_host() {
+    return {&state_.sinks,
+            [this] { return state_.network == nullptr || state_.bridges.run_here(); },
+            [acceptor = state_.acceptor](int fd, const std::string& tenant) {
+              caf::anon_send(acceptor,
+                             OwnClient{fd, auth::own_identity(auth::ClientKind::sink, tenant)});
+            }};
   }
 
   void tell_of(const NodeServes& serves) {
@@ -511,6 +525,7 @@ class Node {
   std::optional<Membership> membership_;
   std::unique_ptr<Network> network_;
   Bridges bridges_{system_, state_, core_};
+  Sinks sinks_;
 };
 
 /// Serves until a signal ends it.

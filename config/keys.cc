@@ -7,6 +7,7 @@
 #include "config/base/utf8.h"
 #include "config/limits.h"
 #include "config/queues.h"
+#include "config/sinks.h"
 
 namespace skald::config {
 namespace {
@@ -45,6 +46,13 @@ Field in_queue(Options& options, std::size_t queue) {
   return field_of(options.queues[queue].*kField);
 }
 
+/// Likewise.
+template <auto kField>
+Field in_sink(Options& options, std::size_t sink) {
+  if (options.sinks.size() <= sink) options.sinks.resize(sink + 1);
+  return field_of(options.sinks[sink].*kField);
+}
+
 using N = NodeOptions;
 using M = MqttOptions;
 using A = AuthOptions;
@@ -53,6 +61,7 @@ using C = ClusterOptions;
 using S = StoreOptions;
 using B = BridgeOptions;
 using Q = QueueOptions;
+using K = SinkOptions;
 using G = LogOptions;
 constexpr auto kNode = &Options::node;
 constexpr auto kMqtt = &Options::mqtt;
@@ -77,6 +86,9 @@ constexpr std::string_view kClientCertificate[] = {"no", "optional", "required"}
 constexpr std::string_view kUserFrom[] = {"connect", "common_name", "dns_name", "email", "uri"};
 constexpr std::string_view kAnonymous[] = {"default", "allow", "always", "unrestricted"};
 constexpr std::string_view kBridgeProtocols[] = {"newest", "5", "3.1.1"};
+constexpr std::string_view kSinkFormats[] = {"json", "lines", "payload"};
+constexpr std::string_view kSinkKeys[] = {"topic", "client_id"};
+constexpr std::string_view kSinkSasl[] = {"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"};
 constexpr std::string_view kLevels[] = {"error", "warning", "notice", "info", "debug"};
 constexpr std::string_view kFormats[] = {"text", "json"};
 
@@ -467,6 +479,65 @@ constexpr Key kKeys[] = {
    "name of the `[[queue]]` of the same tenant that gets such messages; empty = they are dropped "
    "and counted", {}, kReload},
 
+  {"sink", "name", in_sink<&K::name>, 0, kMaxQueueNameBytes, "",
+   "letters, digits, `_`, `-` and `.`; its queues are `sink:NAME` and `dead:NAME`", {}, kReload},
+  {"sink", "tenant", in_sink<&K::tenant>, 0, 64, "",
+   "tenant of its publishers; empty = the default tenant", {}, kReload},
+  {"sink", "filter", in_sink<&K::filter>, 0, kMaxQueueFilterBytes, "",
+   "topic filter of the messages that it takes; its queue keeps the first one", {}, kReload},
+  {"sink", "type", in_sink<&K::type>, 0, 0, "", "kind of its target", kSinkTypes, kReload},
+  {"sink", "url", in_sink<&K::url>, 0, 4096, "",
+   "`http[s]://host/path`, `postgresql://user@host/database` or `kafka[s]://host:port,...`",
+   {}, kReload, Secret::in_url},
+  {"sink", "user", in_sink<&K::user>, 0, 1024, "", "user at the target", {}, kReload},
+  {"sink", "password", in_sink<&K::password>, 0, 4096, "", "the user's password",
+   {}, kReload, Secret::whole},
+  {"sink", "password_file", in_sink<&K::password_file>, 0, kMaxPath, "", "file with that password",
+   {}, kReload},
+  {"sink", "ca_file", in_sink<&K::ca_file>, 0, kMaxPath, "",
+   "PEM file of the authorities that the target's certificate is checked with", {}, kReload},
+  {"sink", "certificate_file", in_sink<&K::certificate_file>, 0, kMaxPath, "",
+   "PEM file of the certificate that the sink shows; empty = none", {}, kReload},
+  {"sink", "key_file", in_sink<&K::key_file>, 0, kMaxPath, "",
+   "PEM file of its key; empty = in `certificate_file`", {}, kReload},
+  {"sink", "batch_messages", in_sink<&K::batch_messages>, 1, 1024, "",
+   "most messages in one request or transaction", {}, kReload},
+  {"sink", "batch_bytes", in_sink<&K::batch_bytes>, 1, 16 << 20, "bytes",
+   "most bytes of messages in one; a larger message goes alone", {}, kReload},
+  {"sink", "linger_ms", in_sink<&K::linger_ms>, 0, 60'000, "ms",
+   "a batch that is not full leaves so long after the one before at the earliest", {}, kReload},
+  {"sink", "timeout_ms", in_sink<&K::timeout_ms>, 100, 3'600'000, "ms",
+   "a batch without an answer for so long is sent again", {}, kReload},
+  {"sink", "retry_max_s", in_sink<&K::retry_max_s>, 1, 3600, "s", "longest pause between two tries",
+   {}, kReload},
+  {"sink", "max_bytes", in_sink<&K::max_bytes>, kMinQueueBytes, kMaxQueueBytes, "bytes",
+   "size at which each of its queues is full", {}, kReload},
+  {"sink", "max_age_s", in_sink<&K::max_age_s>, 0, 4'294'967'295, "s",
+   "as in `[[queue]]`; dead letters stay", {}, kReload},
+  {"sink", "when_full", in_sink<&K::when_full>, 0, 0, "", "as in `[[queue]]`", kWhenFull, kReload},
+  {"sink", "format", in_sink<&K::format>, 0, 0, "",
+   "HTTP: a JSON array, one JSON object a line, or one request for each payload",
+   kSinkFormats, kReload},
+  {"sink", "headers", in_sink<&K::headers>, 0, 32, "Name: value", "HTTP: further headers",
+   {}, kReload, Secret::in_header},
+  {"sink", "headers_file", in_sink<&K::headers_file>, 0, kMaxPath, "",
+   "HTTP: file with further headers, one a line", {}, kReload},
+  {"sink", "signing_secret", in_sink<&K::signing_secret>, 0, 4096, "",
+   "HTTP: key of the header `Skald-Signature`; empty = none", {}, kReload, Secret::whole},
+  {"sink", "signing_secret_file", in_sink<&K::signing_secret_file>, 0, kMaxPath, "",
+   "HTTP: file with that key", {}, kReload},
+  {"sink", "table", in_sink<&K::table>, 1, 127, "", "PostgreSQL: the table", {}, kReload},
+  {"sink", "create_table", in_sink<&K::create_table>, 0, 1, "",
+   "PostgreSQL: create it if it is missing", {}, kReload},
+  {"sink", "statement", in_sink<&K::statement>, 0, 65535, "",
+   "PostgreSQL: your own SQL in place of `table`; it reads each batch from `messages`",
+   {}, kReload},
+  {"sink", "topic", in_sink<&K::topic>, 0, 249, "", "Kafka: the topic", {}, kReload},
+  {"sink", "key", in_sink<&K::key>, 0, 0, "", "Kafka: the key of each record", kSinkKeys, kReload},
+  {"sink", "sasl", in_sink<&K::sasl>, 0, 0, "", "Kafka: how `user` logs in", kSinkSasl, kReload},
+  {"sink", "properties", in_sink<&K::properties>, 0, 32, "name: value",
+   "Kafka: further settings of librdkafka", {}, kReload, Secret::in_header},
+
   {"log", "level", in<kLog, &G::level>, 0, 0, "",
    "least important level that is written", kLevels, kReload},
   {"log", "format", in<kLog, &G::format>, 0, 0, "",
@@ -512,11 +583,13 @@ bool is_section(std::string_view section) {
 }
 
 bool is_repeated(std::string_view section) {
-  return section == kListenerSection || section == kBridgeSection || section == kQueueSection;
+  return section == kListenerSection || section == kBridgeSection || section == kQueueSection ||
+         section == kSinkSection;
 }
 
 std::size_t count_of(const Options& options, std::string_view section) {
   if (section == kListenerSection) return options.listeners.size();
+  if (section == kSinkSection) return options.sinks.size();
   if (section == kQueueSection) return options.queues.size();
   return section == kBridgeSection ? options.bridges.size() : 1;
 }

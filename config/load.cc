@@ -17,6 +17,7 @@
 #include "config/nearest.h"
 #include "config/queues.h"
 #include "config/setting.h"
+#include "config/sinks.h"
 
 namespace skald::config {
 namespace {
@@ -159,6 +160,9 @@ class Loader {
     }
     for (const std::string& place : settings.queues) {
       loaded_.options.queues.emplace_back().place.text = place;
+    }
+    for (const std::string& place : settings.sinks) {
+      loaded_.options.sinks.emplace_back().place.text = place;
     }
     AccountTables accounts(settings, errors_);
     loaded_.options.users = std::move(accounts.users);
@@ -339,6 +343,11 @@ class Loader {
     for (std::size_t i = 0; i < options.queues.size(); ++i) {
       if (const auto fault = fault_in_file(options, i)) {
         add_fault(kQueueSection, i, options.queues[i].place, fault->key, fault->what);
+      }
+    }
+    for (std::size_t i = 0; i < options.sinks.size(); ++i) {
+      if (const auto fault = fault_of_sink(options, i)) {
+        add_fault(kSinkSection, i, options.sinks[i].place, fault->key, fault->what);
       }
     }
   }

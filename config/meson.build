@@ -12,7 +12,7 @@ config_lib = static_library('skald_config',
         'queues.cc', 'toml_file.cc', 'toml_scan.cc', 'toml_syntax.cc',
         'mosquitto/bridge.cc', 'mosquitto/broker.cc',
         'mosquitto/file.cc', 'mosquitto/listener.cc', 'mosquitto/logins.cc', 'mosquitto/options.cc',
-        'mosquitto/plugin.cc', 'mosquitto/result.cc', 'mosquitto/translate.cc'),
+        'mosquitto/plugin.cc', 'mosquitto/result.cc', 'mosquitto/translate.cc', 'sinks.cc'),
   include_directories: root, implicit_include_directories: false, dependencies: [base],
   override_options: units)
 config = declare_dependency(link_with: config_lib, dependencies: [base])

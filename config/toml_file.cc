@@ -17,6 +17,7 @@
 #include "config/limits.h"
 #include "config/queues.h"
 #include "config/setting.h"
+#include "config/sinks.h"
 #include "config/toml_scan.h"
 #include "config/toml_syntax.h"
 
@@ -72,6 +73,8 @@ class Collector {
         settings_.bridges = repeated(section, node, "other broker", kMaxBridges);
       } else if (section == kQueueSection) {
         settings_.queues = repeated(section, node, "queue", kMaxQueueTables);
+      } else if (section == kSinkSection) {
+        settings_.sinks = repeated(section, node, "target", kMaxSinks);
       } else if (section == kUserSection) {
         users(node);
       } else if (section == kTenantSection) {
@@ -81,9 +84,10 @@ class Collector {
       } else if (const toml::table* table = node.as_table()) {
         section_of(section, *table, 0);
       } else if (node.is_array_of_tables()) {
-        fail(node, "[[" + section +
-                       "]]: only [[listener]], [[bridge]], [[queue]] and [[user]] may appear "
-                       "more than once");
+        fail(node,
+             "[[" + section +
+                 "]]: only [[listener]], [[bridge]], [[queue]], [[sink]] and [[user]] may appear "
+                 "more than once");
       } else if (find_bifromq_name("", section) != nullptr) {
         add(name.source(), "", section, 0, value_of(node));
       } else {

@@ -131,7 +131,11 @@ int perform(const Command&, Question& question, const Invocation& call) {
 }
 
 int perform(const Command&, admin::Look&, const Invocation& call) {
-  return print(call.json ? admin::json_of(call.picture) : admin::status_text(call.picture));
+  if (call.json) return print(admin::json_of(call.picture));
+  const int status = print(admin::status_text(call.picture));
+  const auto sinks = admin::expect<admin::Sinks>(call.ask(admin::ListSinks{}));
+  if (!sinks || sinks->sinks.empty()) return status;
+  return print("\n" + admin::descriptor_of(admin::ListSinks{}).view(*sinks, call.picture));
 }
 
 void add_words(Command& command, admin::DrainNode& drain) {

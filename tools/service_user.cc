@@ -29,6 +29,10 @@ std::set<std::string> files_of(const config::Options& options) {
   for (const config::BridgeOptions& bridge : options.bridges) {
     files.insert({bridge.ca_file, bridge.ca_dir, bridge.certificate_file, bridge.key_file});
   }
+  for (const config::SinkOptions& sink : options.sinks) {
+    files.insert({sink.ca_file, sink.certificate_file, sink.key_file, sink.password_file,
+                  sink.headers_file, sink.signing_secret_file});
+  }
   files.erase("");
   return files;
 }

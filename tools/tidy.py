@@ -31,7 +31,7 @@ OWN_TIMES = [f"actors/{name}" for name in (
     "admin/*", "api/*", "bridge/*", "http/*", "monitor/*", "net/*", "connection_log.*",
     "core_actors.cc", "logging.cc", "node_state.h", "rules_in_force.cc", "loop/loop_survey.cc",
     "cluster/balancer_library.cc", "store/log_writer.cc", "store/store_survey.cc",
-    "authenticator.cc")]
+    "authenticator.cc", "sink/*")]
 
 Ban = collections.namedtuple("Ban", "rule pattern where but instead")
 # Patterns are searched line by line, with comments and the insides of strings blanked.

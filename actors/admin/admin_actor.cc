@@ -14,6 +14,7 @@
 #include "actors/admin/known_tenants.h"
 #include "actors/admin/tenant_limits.h"
 #include "actors/logging.h"
+#include "actors/sink/sinks.h"
 #include "config/base/assert.h"
 #include "mqtt/auth/directory.h"
 #include "mqtt/dist/route_snapshot.h"
@@ -109,6 +110,7 @@ caf::behavior AdminActor::make_behavior() {
 
 void AdminActor::close() {
   hasher_.reset();
+  sink_tester_.reset();
   console_.reset();
   internal_clients_.clear();
   askers_.clear();
@@ -210,6 +212,20 @@ void AdminActor::handle(std::uint64_t asker, admin::SetLimit& command) {
       command.value.empty() ? "again what the configuration says" : command.value + " on all nodes";
   commit(asker, {{records::key_of(records::Kind::limit, name), command.value}},
          admin::Done{command.name + " of the tenant " + command.tenant + " is " + now});
+}
+
+template <>
+void AdminActor::handle(std::uint64_t asker, admin::TestSink& command) {
+  if (askers_.contains(sink_test_))
+    return answer(asker, admin::Refused{"another test of a sink is under way"});
+  sink_test_ = asker;
+  if (!sink_tester_) sink_tester_.emplace().start();
+  sink_tester_->submit([self = caf::actor_cast<caf::actor>(ctrl()), asker, name = command.name,
+                        options = node_.tenant_rules.newest()->options] {
+    const Result<std::string> words = test_sink(*options, name);
+    caf::anon_send(self, words ? Commanded{asker, admin::Done{*words}}
+                               : Commanded{asker, admin::Refused{words.error().message}});
+  });
 }
 
 /// Opening takes some hundredths of a second, on a thread of its own.

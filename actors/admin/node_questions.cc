@@ -78,6 +78,44 @@ std::string bridges_text(const Bridges& answer, const Picture& picture) {
   return table(rows) + below(answer.scope, picture, false);
 }
 
+std::string sinks_text(const Sinks& answer, const Picture& picture) {
+  if (answer.sinks.empty()) return "There is no sink.\n" + below(answer.scope, picture, false);
+  Rows rows = {{"SINK", "TYPE", "NODE", "STATE", "LAG", "OLDEST", "DELIVERED", "DEAD"}};
+  std::string notes;
+  for (const SinkSeen& one : answer.sinks) {
+    rows.push_back({one.name, or_dash(one.type), one.node ? name_of(picture, one.node) : "-",
+                    one.state, std::to_string(one.lag_messages), duration_text(one.lag_s),
+                    std::to_string(one.delivered), std::to_string(one.dead_letters)});
+    if (one.state == "removed") {
+      notes +=
+          one.name +
+          ": no node has this sink, but its queue goes on filling; `undeclare sink:" + one.name +
+          "` deletes it\n";
+    } else if (one.state == "standby") {
+      notes += one.name + ": no node runs it; give all nodes the same [[sink]]\n";
+    } else if (!one.last_error.empty()) {
+      notes += one.name + ": last error, " + time_text(one.last_error_ms) +
+               " UTC: " + config::escaped(one.last_error) + "\n";
+    }
+  }
+  return table(rows) + notes + below(answer.scope, picture, false);
+}
+
+/// One row for each sink: the state from the node that runs it, the lag from its queue's leader.
+void merge_sinks(Sinks& to, Sinks& from, const ListSinks&) {
+  join(to.sinks, from.sinks, [](const SinkSeen& one) {
+    return std::tuple(one.name, one.tenant, !one.node, one.type.empty());
+  });
+  for (SinkSeen& one : std::exchange(to.sinks, {})) {
+    if (to.sinks.empty() || to.sinks.back().name != one.name ||
+        to.sinks.back().tenant != one.tenant)
+      to.sinks.push_back(one);
+    SinkSeen& row = to.sinks.back();
+    row.lag_messages = std::max(row.lag_messages, one.lag_messages);
+    row.lag_s = std::max(row.lag_s, one.lag_s);
+  }
+}
+
 std::string versions_text(const Versions& answer, const Picture& picture) {
   Rows rows = {{"NODE", "VERSION"}};
   for (const VersionSeen& one : answer.nodes)
@@ -143,6 +181,22 @@ const std::vector<Descriptor> kNodeQuestions = {
       const auto key = [](const BridgeSeen& one) { return std::tie(one.name, one.node); };
       join(to.bridges, from.bridges, key); },
     .view = bridges_text},
+
+  DescriptorOf<ListSinks, Sinks>{
+    .name = "sinks", .help = "the sinks: their states, lags and last errors",
+    .role = config::Role::read,
+    .handler = {Handler::parts, Handler::own | Handler::inbox, Handler::all},
+    .merge = merge_sinks, .view = sinks_text},
+
+  DescriptorOf<TestSink>{
+    .name = "sink", .help = "`sink test NAME`: try the target of a sink from this node",
+    .role = config::Role::operate,
+    .parameters = [](TestSink& q) -> Parameters { return {
+      {"action", &q.action, "action", "always test"},
+      {"name", &q.name, "name", "of the sink", kRequired}}; },
+    .check = [](TestSink& q) -> Status {
+      if (q.action != "test") return Error{"the only action is `sink test NAME`"};
+      return {}; }},
 
   DescriptorOf<ListVersions, Versions>{
     .name = "versions", .help = "the release of Skald that each node runs",

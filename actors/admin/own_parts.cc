@@ -155,6 +155,15 @@ admin::Part OwnParts::part(std::uint64_t, const admin::ListBridges&) {
 }
 
 template <>
+admin::Part OwnParts::part(std::uint64_t, const admin::ListSinks&) {
+  admin::Sinks found{{}, node_.sinks.all()};
+  for (admin::SinkSeen& one : found.sinks) {
+    if (one.state != "standby") one.node = node_.epoch.node;
+  }
+  return {std::move(found), {}};
+}
+
+template <>
 admin::Part OwnParts::part(std::uint64_t, const admin::ListVersions&) {
   return {admin::Versions{{}, {{node_.epoch.node, SKALD_VERSION}}}, {}};
 }

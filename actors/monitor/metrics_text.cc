@@ -8,6 +8,8 @@
 #include <limits>
 #include <utility>
 
+#include "config/sinks.h"
+
 namespace skald::actors {
 
 namespace {
@@ -463,6 +465,33 @@ void add_process(const NodeFacts& facts, Families& out) {
   }
 }
 
+void add_sinks(const NodeFacts& facts, const QueuesReport& queues, Families& out) {
+  using admin::SinkSeen;
+  out.begin("skald_sink_up", "1 while the sink runs on this node, and its last try has not failed",
+            false);
+  for (const SinkSeen& one : facts.sinks)
+    out.value({{"sink", one.name}}, one.state == "running" ? 1 : 0);
+  const auto count = [&](const char* name, const char* help, std::uint64_t SinkSeen::*field) {
+    out.begin(name, help, true);
+    for (const SinkSeen& one : facts.sinks) out.value({{"sink", one.name}}, one.*field);
+  };
+  count("skald_sink_delivered_total", "messages that the target has confirmed",
+        &SinkSeen::delivered);
+  count("skald_sink_dead_letters_total", "messages that the target will never take",
+        &SinkSeen::dead_letters);
+  count("skald_sink_failures_total", "tries that failed, and are repeated", &SinkSeen::failures);
+  const auto lag = [&](const char* name, const char* help, bool in_seconds) {
+    out.begin(name, help, false);
+    for (const admin::QueueSeen& one : queues.listed) {
+      if (!one.name.starts_with(config::kSinkQueue)) continue;
+      out.value({{"tenant", one.tenant}, {"sink", one.name.substr(config::kSinkQueue.size())}},
+                in_seconds ? one.oldest_age_s : one.waiting + one.claimed);
+    }
+  };
+  lag("skald_sink_lag_messages", "messages in the sink's queue, on the node that leads it", false);
+  lag("skald_sink_lag_seconds", "age of the oldest one", true);
+}
+
 void add_bridges(const NodeFacts& facts, Families& out) {
   out.begin("skald_bridge_up", "1 while the bridge is connected to the other broker", false);
   for (const auto& [name, bridge] : facts.bridges) {
@@ -623,6 +652,7 @@ std::string metrics_text(const NodeSummary& summary, const NodeFacts& facts) {
   add_process(facts, out);
   add_tenants(summary, out);
   add_queues(summary.queues, out);
+  add_sinks(facts, summary.queues, out);
   add_limited(summary, facts, out);
   return out.text();
 }

@@ -371,6 +371,7 @@ NodeFacts Monitor::facts(bool ready) const {
                   logins.key_fetches,     logins.key_fetch_failures};
   if (node_.state().has_loops() && node_.network != nullptr) facts.peers = node_.network->stats();
   facts.bridges = node_.bridges.all();
+  facts.sinks = node_.sinks.all();
   std::uint64_t any = 0;
   facts.margin = node_.margin;
   facts.voters = node_.voters.newer(any);

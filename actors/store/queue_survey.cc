@@ -8,7 +8,9 @@
 #include "config/base/hex.h"
 #include "config/base/utf8.h"
 #include "config/queues.h"
+#include "config/sinks.h"
 #include "mqtt/publication_codec.h"
+#include "mqtt/queue/dead_letter.h"
 #include "mqtt/queue/names.h"
 #include "mqtt/share/chooser.h"
 #include "mqtt/stores/inbox_replica.h"
@@ -137,6 +139,8 @@ std::vector<admin::QueuedMessage> first_messages(const LedQueue& one, std::size_
     row.seq = offset + 1;
     row.qos = static_cast<std::uint64_t>(message->info().qos);
     describe(*message, row);
+    if (const auto origin = queue::origin_of(message->properties()))
+      row.dead_letter_reason = whole_characters(origin->reason, admin::kPayloadShown);
   }
   return rows;
 }
@@ -161,6 +165,20 @@ admin::Part part(host::Store& store, const admin::ListQueues& question, const st
                           one.name().starts_with(question.prefix) &&
                           Key(*one.tenant, one.name()) > Key(question.after_tenant, question.after);
     if (is_asked) found.queues.push_back(describe_queue(store, one));
+  });
+  return {std::move(found), std::move(next)};
+}
+
+admin::Part part(host::Store& store, const admin::ListSinks&, const std::string& resume) {
+  admin::Sinks found;
+  std::string next = each_queue(store, resume, [&](const LedQueue& one) {
+    if (!one.name().starts_with(config::kSinkQueue)) return;
+    const admin::QueueSeen seen = describe_queue(store, one);
+    found.sinks.push_back({.name = seen.name.substr(config::kSinkQueue.size()),
+                           .tenant = seen.tenant,
+                           .state = "removed",
+                           .lag_messages = seen.waiting + seen.claimed,
+                           .lag_s = seen.oldest_age_s});
   });
   return {std::move(found), std::move(next)};
 }

@@ -12,6 +12,8 @@ namespace skald::actors {
 
 admin::Part part(host::Store& store, const admin::ListQueues& question, const std::string& resume);
 admin::Part part(host::Store& store, const admin::PeekQueue& question, const std::string& resume);
+/// The lag of sinks.
+admin::Part part(host::Store& store, const admin::ListSinks& question, const std::string& resume);
 /// The queues of a topic, and those of their members that loops do not list.
 admin::Part part(host::Store& store, const admin::ShowRoute& question, const std::string& resume);
 

@@ -259,6 +259,8 @@ void Broker::session_over(Connection& connection) {
 
 void Broker::publish(Connection& from) {
   Session& session = from.session();
+  if (from.identity()->kind == auth::ClientKind::sink) [[unlikely]]
+    return appends_.add_dead_letter(session);
   mqtt::PublicationView& publication = loop_.workspace.publication;
   const auth::Decision right = loop_.rights.decide(from.access(), auth::Action::publish,
                                                    session.client_id(), publication.topic);

@@ -1,4 +1,4 @@
-broker_dependencies = [config, store, range, route, landscape, liveness, auth, bridge, dist,
+broker_dependencies = [config, store, range, route, landscape, liveness, auth, bridge, sink, dist,
   inbox, retain, dispatch, session, tenant, trace]
 broker_sources = files('sessions/attachments.cc', 'broker.cc', 'connections/connection.cc',
   'connections/connection_login.cc', 'connections/connections.cc', 'connections/stalled_clients.cc',

@@ -35,6 +35,8 @@ constexpr std::pair<std::string_view, std::string_view> kOfBridges[] = {
     {"name", "b"}, {"addresses", "far"}, {"topics", "x"}};
 
 bool is_needed(const Key& key) {
+  if (key.section == kSinkSection)
+    return key.name == "name" || key.name == "filter" || key.name == "url";
   if (key.section == kQueueSection) return key.name == "name" || key.name == "filter";
   return key.section == kBridgeSection &&
          std::any_of(std::begin(kOfBridges), std::end(kOfBridges),
@@ -78,6 +80,12 @@ void check_value(const Key& key, const std::string& value, bool accepted) {
       text.append("\nname = 'q'\nfilter = 'x'");
       by_variable.environment.emplace_back("SKALD_QUEUE__NAME", "q");
       by_variable.environment.emplace_back("SKALD_QUEUE__FILTER", "x");
+    }
+    if (key.section == kSinkSection) {
+      text.append("\nname = 's'\nfilter = 'x'\nurl = 'http://far'");
+      by_variable.environment.emplace_back("SKALD_SINK__NAME", "s");
+      by_variable.environment.emplace_back("SKALD_SINK__FILTER", "x");
+      by_variable.environment.emplace_back("SKALD_SINK__URL", "http://far");
     }
     if (key.name == "time_scale") {
       text.append("\nport = 7880\n[node]\ndata_dir = \"data\"");
@@ -182,10 +190,11 @@ const Case kBadFiles[] = {
      "node.toml:3: unknown section [mqqt] (for max_inflight); did you mean [mqtt]?"},
     {"empty unknown section", "[elsewhere]",
      "node.toml:1: unknown section [elsewhere]; sections are node, listener, mqtt, auth, admin, "
-     "cluster, store.dist, store.inbox, store.retain, bridge, queue, log, user, tenant"},
+     "cluster, store.dist, store.inbox, store.retain, bridge, queue, sink, log, user, tenant"},
     {"key outside of sections", "port = 1", "node.toml:1: port: a key must be inside a [section]"},
     {"a section twice as array", "[[mqtt]]\n",
-     "node.toml:1: [[mqtt]]: only [[listener]], [[bridge]], [[queue]] and [[user]] may appear "
+     "node.toml:1: [[mqtt]]: only [[listener]], [[bridge]], [[queue]], [[sink]] and [[user]] may "
+     "appear "
      "more than once"},
     {"one listener as table", "[listener]\nport = 1",
      "node.toml:1: listener: write [[listener]], once for each address"},
@@ -251,7 +260,7 @@ const Case kBadFiles[] = {
      "node.toml:4: [node] loops = -1: must be an integer from 0 to 1024\n"
      "node.toml:6: [log] format = \"xml\": must be one of \"text\" \"json\"\n"
      "node.toml:8: unknown section [x] (for y); sections are node, listener, mqtt, auth, admin, "
-     "cluster, store.dist, store.inbox, store.retain, bridge, queue, log, user, tenant"},
+     "cluster, store.dist, store.inbox, store.retain, bridge, queue, sink, log, user, tenant"},
 };
 
 BOOST_AUTO_TEST_CASE(bad_files_are_refused_with_the_reason) {

@@ -4,7 +4,9 @@
 
 #include <algorithm>
 
+#include "config/limits.h"
 #include "mqtt/broker/connections/connection.h"
+#include "mqtt/queue/types.h"
 #include "mqtt/tenant/limits.h"
 
 namespace skald::broker {
@@ -16,6 +18,12 @@ using session::Session;
 namespace {
 
 absl::string_view key(std::string_view tenant) { return {tenant.data(), tenant.size()}; }
+
+/// A sink must get all that its queue has taken, whatever its tenant allows to clients.
+constexpr session::Limits kSinkLimits{.max_packet_size = codec::kMaxVarint,
+                                      .max_inflight = queue::kMaxCredit,
+                                      .max_topic_levels = config::kMaxTopicLevels + 2,
+                                      .output_high_water_bytes = 1 << 20};
 
 }  // namespace
 
@@ -48,6 +56,8 @@ const session::Limits& TenantLimits::of(std::string_view tenant) const {
 }
 
 ReasonCode TenantLimits::enter(Connection& connection) {
+  if (connection.identity()->kind == auth::ClientKind::sink)
+    return connection.session().use_limits(kSinkLimits);
   const std::string& tenant = connection.identity()->tenant;
   const ReasonCode reason = connection.session().use_limits(of(tenant));
   if (reason != ReasonCode::success || connection.identity()->is_own()) return reason;
@@ -69,6 +79,7 @@ bool TenantLimits::has_place(const Connection& connection) {
 
 void TenantLimits::renew(Session& session) {
   const session::Limits& before = session.limits();
+  if (&before == &kSinkLimits) return;
   const session::Limits& now = of(session.tenant());
   const session::Limits*& renewed = renewed_[{&before, &now}];
   if (renewed == nullptr) renewed = keep(session::limits_after(before, now));

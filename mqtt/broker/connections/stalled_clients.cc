@@ -13,6 +13,8 @@ void StalledClients::tick() {
 }
 
 void StalledClients::look_at(Connection& connection) {
+  // A sink says itself why it waits.
+  if (connection.peer().own && connection.peer().own->kind == auth::ClientKind::sink) return;
   const bool was_stalled = connection.stall.is_stalled();
   const Session& session = connection.session();
   const bool is_new = connection.stall.look(session.stalled_at());

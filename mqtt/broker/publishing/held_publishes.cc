@@ -128,9 +128,11 @@ void HeldPublishes::publish_will(RangeId range, const inbox::PublishWill& will) 
   if (limits.publisher_properties)
     add_publisher_properties(publication, will.name.client_id, will.user, properties);
   if (publication.info.retain) {
-    own_[hold_.hold(kWillSession | ++last_will_, publication.share(), {})] = publish;
-    return;
+    const std::uint64_t number = hold_.hold(kWillSession | ++last_will_, publication.share(), {});
+    own_[number] = publish;
+    return parts_.appends.name_will(will, number);
   }
+  parts_.appends.name_will(will, 0);
   parts_.publishes.hand_out(publication, nullptr, publish);
   if (loop_.dispatch.has_batches()) loop_.send_batches(nullptr);
 }

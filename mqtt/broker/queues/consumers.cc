@@ -260,7 +260,9 @@ void Consumers::tick() {
     consumer->tick();
     Session& session = consumer->session();
     Client& client = clients_.at(session.number);
-    if (consumer->blocks_order()) {
+    // A sink waits for its target as long as it takes, and holds up no other consumer.
+    if (consumer->blocks_order() &&
+        Connection::of(session).identity()->kind != auth::ClientKind::sink) {
       Connection::of(session).close(codec::ReasonCode::quota_exceeded, session::End::quota,
                                     "it holds up an ordered queue: nothing acknowledged for 60 s");
     } else if (!consumer->is_idle() || client.working.contains(number)) {

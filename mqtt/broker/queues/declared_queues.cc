@@ -4,6 +4,7 @@
 
 #include "config/keys.h"
 #include "config/queues.h"
+#include "config/sinks.h"
 #include "mqtt/broker/connections/timing_wheel.h"
 #include "mqtt/queue/names.h"
 
@@ -16,6 +17,10 @@ namespace {
 
 std::string declared_id(const QueueOptions& wanted) {
   return queue::id_of(wanted.name, config::filter_of(wanted));
+}
+
+std::string table_of(const QueueOptions& queue) {
+  return queue.name.find(':') == std::string::npos ? "[[queue]]" : "[[sink]]";
 }
 
 queue::Settings settings_of(const QueueOptions& wanted) {
@@ -87,8 +92,10 @@ void DeclaredQueues::submit(const QueueOptions& wanted, bool may_found, const To
                            [told, error = other_filter(*first)](const Answer&) { told(error); });
     }
     told("the queue " + wanted.name + " takes " +
-         (wanted.filter.empty() ? "dead letters only" : wanted.filter) + "; workers subscribe to " +
-         queue::alias_of(wanted.name));
+         (wanted.filter.empty() ? "dead letters only" : wanted.filter) +
+         (wanted.name.starts_with(config::kSinkQueue)
+              ? ""
+              : "; workers subscribe to " + queue::alias_of(wanted.name)));
   };
   calls_.manage(tenant, id, queue::Declare{settings_of(wanted), may_found}, answered);
 }
@@ -96,7 +103,7 @@ void DeclaredQueues::submit(const QueueOptions& wanted, bool may_found, const To
 // -- the file
 
 void DeclaredQueues::set(const config::Options& options) {
-  file_ = options.queues;
+  file_ = config::all_queues(options);
   is_due_ = true;
 }
 
@@ -126,14 +133,14 @@ void DeclaredQueues::declare_of_file(const QueueOptions& wanted) {
   if (loop_.index != 0 && !is_awaited) return;
   ++of_file_;
   if (is_awaited) ++missing_;
-  const std::string place = wanted.place.text.empty() ? "environment" : wanted.place.text;
+  const std::string place =
+      (wanted.place.text.empty() ? "environment" : wanted.place.text) + ": " + table_of(wanted);
   submit(wanted, true, [this, is_new, is_awaited, place](const Result<std::string>& result) {
     --of_file_;
     if (is_awaited) --missing_;
     if (loop_.index != 0 || (result && !is_new)) return;
-    loop_.ready.notices.push_back(
-        {result ? Notice::Level::info : Notice::Level::error,
-         place + ": [[queue]]: " + (result ? *result : result.error().message)});
+    loop_.ready.notices.push_back({result ? Notice::Level::info : Notice::Level::error,
+                                   place + ": " + (result ? *result : result.error().message)});
   });
 }
 
@@ -161,8 +168,8 @@ bool DeclaredQueues::admit(Told& told) {
 Status DeclaredQueues::check_not_in_file(std::string_view tenant, const std::string& id) const {
   for (const QueueOptions& one : file_) {
     if (config::tenant_of(one) != tenant || declared_id(one) != id) continue;
-    return Error{"the configuration declares the queue " + one.name +
-                 "; change or remove its [[queue]] there, and reload"};
+    return Error{"the configuration declares the queue " + one.name + "; change or remove its " +
+                 table_of(one) + " there, and reload"};
   }
   return {};
 }

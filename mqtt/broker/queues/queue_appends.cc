@@ -2,8 +2,12 @@
 
 #include <algorithm>
 
+#include "config/base/random.h"
+#include "mqtt/broker/connections/connection.h"
+#include "mqtt/publication_codec.h"
 #include "mqtt/queue/block.h"
 #include "mqtt/queue/guards.h"
+#include "mqtt/sink/envelope.h"
 #include "mqtt/topic/topic.h"
 
 namespace skald::broker {
@@ -106,7 +110,11 @@ void QueueAppends::add(Line& line, const Outgoing& outgoing, std::size_t earlier
     line.append.once.push_back({static_cast<std::uint32_t>(line.messages.size()), publisher,
                                 info.sequence, outgoing.done_below});
   }
-  queue::add_message(line.append, outgoing.publication);
+  if (sink::is_sink_queue(line.id)) {
+    queue::add_message(line.append, for_sink(outgoing));
+  } else {
+    queue::add_message(line.append, outgoing.publication);
+  }
   Message& message = line.messages.emplace_back();
   message.reserved = static_cast<std::uint32_t>(reserved.value_or(0));
   message.is_told = info.qos != codec::QoS::at_most_once;
@@ -119,6 +127,55 @@ void QueueAppends::add(Line& line, const Outgoing& outgoing, std::size_t earlier
   gathered_bytes_ += bytes;
   count_on_way(line, bytes, outgoing.publisher);
   if (queue::is_full(line.append)) submit(line);
+}
+
+/// The copy has an envelope, and QoS 1 whatever the publish had: the sink acknowledges each message.
+mqtt::PublicationView QueueAppends::for_sink(const Outgoing& outgoing) {
+  if (last_id_ == 0) {
+    // Ids leave the node. The sum of two mixes does not show the seed, which also keys hash tables.
+    const std::uint64_t seed = loop_.node.seed;
+    last_id_ =
+        Random(seed + loop_.now_ms).next() + Random(~seed ^ loop_.node.epoch.number.value).next();
+  }
+  mqtt::PublicationView copy = outgoing.publication;
+  const sink::Id id(loop_.now_ms, loop_.index, ++last_id_);
+  sink::Envelope envelope{id.text(), copy.info.stamp_ms, static_cast<std::uint8_t>(copy.info.qos),
+                          copy.info.retain};
+  if (outgoing.publisher != nullptr) {
+    envelope.client_id = outgoing.publisher->client_id();
+    envelope.user = Connection::of(*outgoing.publisher).identity()->user;
+  } else if (author_.publisher == copy.info.publisher) {
+    envelope.client_id = author_.client_id;
+    envelope.user = author_.user;
+  }
+  properties_.clear();
+  sink::put_envelope(properties_, envelope);
+  copy.properties = properties_.append(copy.properties);
+  copy.info.qos = codec::QoS::at_least_once;
+  return copy;
+}
+
+void QueueAppends::name_will(const inbox::PublishWill& will, std::uint64_t held) {
+  (held == 0 ? author_ : expected_[held].author) = {will.publication->info().publisher,
+                                                    will.name.client_id, will.user};
+}
+
+void QueueAppends::add_dead_letter(session::Session& sink) {
+  const mqtt::PublicationView& carrier = loop_.workspace.publication;
+  const dist::QueueReceiver* queue = loop_.dispatch.declared(sink.tenant(), carrier.topic);
+  Reader reader(carrier.payload);
+  mqtt::PublicationView letter;
+  if (queue == nullptr || loop_.disk_full || !mqtt::read_publication(reader, letter))
+    return open_.refuse(sink, ReasonCode::quota_exceeded, "the dead letter cannot be stored");
+  letter.info = carrier.info;
+  letter.tenant = carrier.tenant;
+  // With an envelope, a message of an older release can be requeued.
+  sink::Envelope envelope;
+  if (auto rest = letter.properties; !sink::take_envelope(rest, envelope))
+    letter = for_sink({letter});
+  const std::uint64_t publish = open_.open(open_.defer(sink));
+  add(line_of(letter.tenant, *queue), {letter, nullptr, publish}, 0);
+  open_.answered(publish, ReasonCode::no_matching_subscribers);
 }
 
 void QueueAppends::count_on_way(Line& line, std::size_t bytes, session::Session* publisher) {
@@ -135,6 +192,10 @@ void QueueAppends::expect(std::uint64_t number, const mqtt::PublicationView& pub
                           session::Session& publisher) {
   for (const dist::QueueReceiver* queue : loop_.dispatch.queues_for(publication)) {
     Expected& expected = expected_[number];
+    if (sink::is_sink_queue(queue->queue)) {
+      expected.author = {publication.info.publisher, publisher.client_id(),
+                         Connection::of(publisher).identity()->user};
+    }
     expected.bytes = ClientPublish::credit_for(publication.size_bytes());
     expected.lines.push_back(&line_of(publication.tenant, *queue));
     count_on_way(*expected.lines.back(), expected.bytes, &publisher);
@@ -144,6 +205,7 @@ void QueueAppends::expect(std::uint64_t number, const mqtt::PublicationView& pub
 void QueueAppends::forget_expected(std::uint64_t number) {
   const auto expected = expected_.extract(number);
   if (!expected) return;
+  author_ = std::move(expected.mapped().author);
   for (Line* line : expected.mapped().lines) line->on_way -= expected.mapped().bytes;
 }
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "config/keys.h"
+#include "config/sinks.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/guards.h"
 #include "mqtt/broker/subscriptions/sys_topic.h"
@@ -239,6 +240,9 @@ ReasonCode Subscriptions::judge_queue(Connection& from, std::string& filter) {
     loop_.stats.refused(EventKind::sub_action_disallow, session.tenant(), from, filter + why);
     return reason;
   };
+  if (parsed.group.starts_with(config::kSinkQueue) &&
+      from.identity()->kind != auth::ClientKind::sink)
+    return refuse(ReasonCode::not_authorized, ":only_a_sink_reads_its_queue");
   const dist::QueueReceiver* declared = loop_.dispatch.declared(session.tenant(), parsed.group);
   if (declared == nullptr || (!is_short && declared->queue != queue::id_of(filter))) {
     if (!filter.starts_with(topic::kQueue)) return ReasonCode::success;

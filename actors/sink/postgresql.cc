@@ -1,0 +1,236 @@
+// PostgreSQL as the target of a sink: one statement for each batch, with an array for each column.
+#include <libpq-fe.h>
+#include <poll.h>
+#include <strings.h>
+
+#include <algorithm>
+#include <array>
+
+#include "actors/sink/target.h"
+#include "config/base/coding.h"
+#include "mqtt/sink/json.h"
+
+namespace skald::actors {
+namespace {
+
+/// docs/sinks.md shows it.
+constexpr const char* kTableColumns =
+    " (id uuid PRIMARY KEY, time timestamptz NOT NULL, topic text NOT NULL, client_id text NOT "
+    "NULL,"
+    " username text NOT NULL, qos smallint NOT NULL, retain boolean NOT NULL, properties jsonb,"
+    " payload bytea NOT NULL, payload_json jsonb)";
+constexpr const char* kColumnNames =
+    " id, time, topic, client_id, username, qos, retain, properties, payload, payload_json";
+constexpr const char* kWithMessages =
+    "WITH messages AS (SELECT id::uuid, time, topic, client_id, username, qos, retain,"
+    " nullif(properties, '{}')::jsonb AS properties, payload,"
+    " CASE WHEN is_json THEN convert_from(payload, 'UTF8')::jsonb END AS payload_json"
+    " FROM (SELECT unnest($1::text[]), unnest($2::timestamptz[]), unnest($3::text[]), "
+    "unnest($4::text[]), unnest($5::text[]),"
+    " unnest($6::int2[]), unnest($7::bool[]), unnest($8::text[]), unnest($9::bytea[]), "
+    "unnest($10::bool[]))"
+    " AS m (id, time, topic, client_id, username, qos, retain, properties, payload, is_json))";
+/// Of the elements of those parameters.
+constexpr std::array<Oid, 10> kElementTypes = {25, 1184, 25, 25, 25, 21, 16, 25, 17, 16};
+constexpr std::uint64_t kYear2000 = 946'684'800'000;  // ms since 1970; PostgreSQL counts from there
+
+/// In the binary format of array_recv().
+std::vector<std::string> arrays_of(const sink::Batch& batch, bool has_unicode) {
+  std::vector<std::string> arrays;
+  for (const Oid type : kElementTypes) {
+    std::string& array = arrays.emplace_back();
+    for (const Oid word : {1U, 0U, type, static_cast<Oid>(batch.size()), 1U}) put_be32(array, word);
+  }
+  const auto flag = [](bool on) { return std::string_view(on ? "\1" : "\0", 1); };
+  for (const sink::Message* one : batch) {
+    std::string time, qos, properties;
+    put_be64(time, (one->time_ms - kYear2000) * 1000);
+    put_be16(qos, one->qos);
+    sink::put_properties_json(properties, *one);
+    const bool fits = has_unicode ||
+                      (one->payload.find("\\u") == std::string_view::npos &&
+                       std::ranges::all_of(one->payload, [](unsigned char c) { return c < 0x80; }));
+    const std::string_view row[] = {one->id,           time,
+                                    one->topic,        one->client_id,
+                                    one->user,         qos,
+                                    flag(one->retain), properties,
+                                    one->payload,      flag(fits && sink::is_jsonb(one->payload))};
+    for (std::size_t i = 0; i < arrays.size(); ++i) {
+      put_be32(arrays[i], static_cast<std::uint32_t>(row[i].size()));
+      arrays[i].append(row[i]);
+    }
+  }
+  return arrays;
+}
+
+class PostgresqlTarget final : public Target {
+ public:
+  ~PostgresqlTarget() override { PQfinish(link_); }
+
+ private:
+  static bool is_ok(const Outcome& outcome) { return outcome.kind == Outcome::Kind::taken; }
+
+  Outcome deliver(const sink::Batch& batch) override {
+    if (link_ == nullptr) {
+      if (const Outcome opened = open(); !is_ok(opened)) return failed(opened.why);
+    }
+    if (batch.empty()) {
+      return {.why = "PostgreSQL takes the login, and " +
+                     (options().statement.empty() ? "rows for the table " + options().table
+                                                  : "the statement")};
+    }
+    const char* encoding = PQparameterStatus(link_, "server_encoding");
+    const Outcome outcome = run(
+        statement(), arrays_of(batch, encoding != nullptr && std::string_view(encoding) == "UTF8"));
+    const bool lacks_value = outcome.kind == Outcome::Kind::refused && state_ == "23502";
+    return lacks_value && !is_ok(check_columns()) ? failed(outcome.why) : outcome;
+  }
+
+  /// A further column with NOT NULL that no default or trigger fills would refuse every message.
+  Outcome check_columns() {
+    if (!options().statement.empty()) return {};
+    const Outcome outcome =
+        run("SELECT attname FROM pg_attribute WHERE attrelid = '" + options().table +
+            "'::regclass AND attnum > 0 AND attnotnull AND NOT atthasdef AND attidentity = '' AND "
+            "attname <> ALL ('{" +
+            kColumnNames +
+            "}') AND NOT EXISTS (SELECT FROM pg_trigger WHERE tgrelid = attrelid AND NOT "
+            "tgisinternal)");
+    if (value_.empty()) return outcome;
+    return failed("the column " + value_ + " of " + options().table +
+                  " is NOT NULL, and needs a default");
+  }
+
+  std::string statement() const {
+    const std::string& own = options().statement;
+    if (own.empty()) {
+      return kWithMessages + (" INSERT INTO " + options().table) + " (" + kColumnNames +
+             ") SELECT * FROM messages ON CONFLICT (id) DO NOTHING";
+    }
+    const std::string text = own.substr(std::min(own.find_first_not_of(" \t\r\n"), own.size()));
+    return kWithMessages +
+           (strncasecmp(text.c_str(), "with", 4) == 0 ? "," + text.substr(4) : " " + text);
+  }
+
+  /// A statement that fails without rows fails for all messages.
+  Outcome open() {
+    Outcome outcome = connect();
+    if (!is_ok(outcome)) return outcome;
+    // A confirmed row must survive a crash of the server. A statement that was given up must end.
+    outcome =
+        run("SELECT set_config('synchronous_commit', "
+            "replace(current_setting('synchronous_commit'), 'off', 'local'), false), "
+            "set_config('statement_timeout', '" +
+            std::to_string(options().timeout_ms) + "', false)");
+    if (is_ok(outcome)) outcome = run(statement(), arrays_of({}, true));
+    if (is_ok(outcome)) return check_columns();
+    if (state_ == "42P10" && options().statement.empty())
+      outcome.why += "; the column id must be the primary key";
+    if (state_ != "42P01" || !options().create_table || !options().statement.empty())
+      return outcome;
+    return run("CREATE TABLE IF NOT EXISTS " + options().table + kTableColumns);
+  }
+
+  Outcome connect() {
+    const config::SinkOptions& o = options();
+    // The URL overrides the keys before "dbname". Empty values count as absent.
+    const char* const keys[] = {"application_name",
+                                "target_session_attrs",
+                                "sslmode",
+                                "dbname",
+                                "user",
+                                "password",
+                                "sslrootcert",
+                                "sslcert",
+                                "sslkey",
+                                "client_encoding",
+                                nullptr};
+    const char* const values[] = {"skald",
+                                  "read-write",
+                                  o.ca_file.empty() ? "" : "verify-full",
+                                  o.url.c_str(),
+                                  o.user.c_str(),
+                                  o.password.c_str(),
+                                  o.ca_file.c_str(),
+                                  o.certificate_file.c_str(),
+                                  (o.key_file.empty() ? o.certificate_file : o.key_file).c_str(),
+                                  "UTF8",
+                                  nullptr};
+    // The library's own words about a malformed URL would repeat it.
+    PQconninfoOption* const parsed = PQconninfoParse(o.url.c_str(), nullptr);
+    if (parsed == nullptr)
+      return failed("`url` is malformed, or has a parameter that libpq does not know");
+    PQconninfoFree(parsed);
+    link_ = PQconnectStartParams(keys, values, 1);
+    PQsetNoticeProcessor(
+        link_, [](void*, const char*) {}, nullptr);
+    for (auto step = PGRES_POLLING_WRITING; step != PGRES_POLLING_OK; step = PQconnectPoll(link_)) {
+      if (PQstatus(link_) == CONNECTION_BAD) return broken();
+      if (!await(step == PGRES_POLLING_READING ? POLLIN : POLLOUT)) return timed_out();
+    }
+    return PQsetnonblocking(link_, 1) == 0 ? Outcome{} : broken();
+  }
+
+  bool await(short events) const {
+    for (pollfd socket{PQsocket(link_), events, 0}; may_wait();) {
+      if (socket.fd < 0 || poll(&socket, 1, kSliceMs) > 0) return true;
+    }
+    return false;
+  }
+
+  /// It is committed only when the last result has come.
+  Outcome run(const std::string& sql, const std::vector<std::string>& arrays = {}) {
+    std::vector<const char*> values;
+    std::vector<int> sizes;
+    for (const std::string& array : arrays) {
+      values.push_back(array.data());
+      sizes.push_back(static_cast<int>(array.size()));
+    }
+    const std::vector<int> binary(arrays.size(), 1);
+    if (PQsendQueryParams(link_, sql.c_str(), static_cast<int>(arrays.size()), nullptr,
+                          values.data(), sizes.data(), binary.data(), 0) == 0)
+      return broken();
+    value_.clear();
+    for (Outcome outcome;;) {
+      for (int unsent; (unsent = PQflush(link_)) != 0 || PQisBusy(link_) != 0;) {
+        if (unsent >= 0 && !await(unsent > 0 ? POLLIN | POLLOUT : POLLIN)) return timed_out();
+        if (unsent < 0 || PQconsumeInput(link_) == 0) return broken();
+      }
+      PGresult* const result = PQgetResult(link_);
+      if (result == nullptr) return PQtransactionStatus(link_) == PQTRANS_IDLE ? outcome : broken();
+      const ExecStatusType status = PQresultStatus(result);
+      if (status != PGRES_COMMAND_OK && status != PGRES_TUPLES_OK) outcome = outcome_of(result);
+      if (PQntuples(result) > 0 && PQnfields(result) > 0) value_ = PQgetvalue(result, 0, 0);
+      PQclear(result);
+      if (outcome.kind == Outcome::Kind::failed) return outcome;
+    }
+  }
+
+  Outcome outcome_of(const PGresult* error) {
+    const auto field = [error](int name) {
+      const char* text = PQresultErrorField(error, name);
+      return std::string(text == nullptr ? "" : text);
+    };
+    state_ = field(PG_DIAG_SQLSTATE);
+    if (state_.empty()) return broken();
+    // Cardinality, data, constraints, check options, limits, and RAISE in a trigger.
+    constexpr std::string_view kOfRows[] = {"21", "22", "23", "44", "54", "P0"};
+    const bool lacks_partition = state_ == "23514" && field(PG_DIAG_CONSTRAINT_NAME).empty();
+    const bool is_of_rows =
+        std::ranges::count(kOfRows, state_.substr(0, 2)) > 0 && !lacks_partition;
+    return {is_of_rows ? Outcome::Kind::refused : Outcome::Kind::failed,
+            "PostgreSQL: " + field(PG_DIAG_MESSAGE_PRIMARY) + " (" + state_ + ")"};
+  }
+
+  Outcome broken() const { return failed(std::string("PostgreSQL: ") + PQerrorMessage(link_)); }
+
+  PGconn* link_ = nullptr;
+  std::string state_;  // SQLSTATE of the last error
+  std::string value_;  // the first one that the last statement has returned
+};
+
+}  // namespace
+
+std::unique_ptr<Target> make_postgresql_target() { return std::make_unique<PostgresqlTarget>(); }
+
+}  // namespace skald::actors

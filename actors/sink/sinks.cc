@@ -1,0 +1,41 @@
+#include "actors/sink/sinks.h"
+
+#include <algorithm>
+
+#include "actors/sink/sink_thread.h"
+#include "config/base/utf8.h"
+#include "config/keys.h"
+
+namespace skald::actors {
+
+void Sinks::set(const config::Options& options, const SinkHost& host) {
+  auto ending = std::exchange(all_, {});
+  for (const config::SinkOptions& wanted : options.sinks) {
+    const auto running = ending.find(wanted.name);
+    if (running != ending.end() && running->second->has(wanted))
+      all_.insert(ending.extract(running));
+  }
+  for (const auto& [name, sink] : ending) sink->begin_stop();
+  for (const auto& [name, sink] : ending) sink->finish_stop();
+  for (const config::SinkOptions& wanted : options.sinks) {
+    if (!all_.contains(wanted.name))
+      (all_[wanted.name] = std::make_shared<SinkThread>(wanted, host))->start();
+  }
+}
+
+Result<std::string> test_sink(const config::Options& options, const std::string& name) {
+  const auto found = std::ranges::find(options.sinks, name, &config::SinkOptions::name);
+  if (found == options.sinks.end())
+    return Error{"this node has no sink " + config::quoted(name) + "; `sinks` lists them"};
+  config::SinkOptions brief = *found;
+  brief.timeout_ms = std::min(brief.timeout_ms, 4000U);
+  auto target = Target::make(brief, [] { return true; });
+  if (!target) return target.error();
+  const sink::Outcome outcome = (*target)->test();
+  const std::string words =
+      config::escaped(whole_characters(outcome.why, sink::Sink::kReasonBytes));
+  if (outcome.kind != sink::Outcome::Kind::taken) return Error{words};
+  return words;
+}
+
+}  // namespace skald::actors

@@ -1,0 +1,43 @@
+// The sinks of a node (docs/sinks.md): one thread for each, and none without them.
+//
+// Used from the main thread only.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "actors/sink/board.h"
+#include "config/base/result.h"
+#include "config/options.h"
+
+namespace skald::actors {
+
+class SinkThread;
+
+/// The node as a sink's thread sees it. Any thread may call these.
+struct SinkHost {
+  SinkBoard* board = nullptr;
+  std::function<bool()> runs_here;
+  /// The node serves this socket as the client of a sink.
+  std::function<void(int fd, const std::string& tenant)> serve;
+};
+
+class Sinks {
+ public:
+  ~Sinks() { stop(); }
+
+  /// Starts new sinks, ends removed ones, and restarts changed ones.
+  void set(const config::Options& options, const SinkHost& host);
+  /// Afterwards no thread uses its SinkHost.
+  void stop() { set({}, {}); }
+
+ private:
+  std::map<std::string, std::shared_ptr<SinkThread>> all_;
+};
+
+/// Tries the target of a sink, and says in words how it went. Blocks for up to 5 s; any thread.
+Result<std::string> test_sink(const config::Options& options, const std::string& name);
+
+}  // namespace skald::actors

@@ -1,0 +1,105 @@
+#include "actors/sink/target.h"
+
+#include <algorithm>
+#include <sstream>
+#include <vector>
+
+#include "actors/clock.h"
+#include "config/base/text.h"
+#include "config/file.h"
+#include "config/secret.h"
+#include "config/sinks.h"
+
+namespace skald::actors {
+namespace {
+
+/// A library or a server may repeat these in an error.
+std::vector<std::string> secrets_of(const config::SinkOptions& options) {
+  std::vector<std::string> all = {options.password, options.signing_secret};
+  const std::string url = options.url.substr(options.url.find("://") + 3);
+  if (const std::size_t at = url.find('@'), colon = url.find(':'); at != url.npos && colon < at)
+    all.push_back(url.substr(colon + 1, at - colon - 1));
+  std::istringstream query(url.substr(std::min(url.find('?'), url.size())));
+  for (std::string one; std::getline(query, one, '&');) {
+    const std::string value = one.substr(one.find('=') + 1);
+    if (config::looks_secret(one) || value.size() >= 16) all.push_back(value);
+  }
+  for (const auto* list : {&options.headers, &options.properties}) {
+    for (const std::string& one : *list) {
+      const std::string value = one.substr(one.find_last_of(": ") + 1);
+      if (config::looks_secret(one) || value.size() >= 6) all.push_back(value);
+    }
+  }
+  // Hiding a password that is also the user's name would give it away.
+  std::erase_if(all, [&](const std::string& one) {
+    return one.size() < 4 || one == options.user || url.starts_with(one + ":");
+  });
+  return all;
+}
+
+}  // namespace
+
+Result<config::SinkOptions> with_secrets(config::SinkOptions options) {
+  std::string headers;
+  for (const auto& [path, text] : {std::pair(&options.password_file, &options.password),
+                                   {&options.signing_secret_file, &options.signing_secret},
+                                   {&options.headers_file, &headers}}) {
+    if (path->empty()) continue;
+    const Result<config::ConfigFile> file = config::read_config_file(*path, 64 << 10);
+    if (!file) return file.error();
+    *text = file->text.substr(0, file->text.find_last_not_of("\r\n") + 1);
+    if (text->empty()) return Error{*path + ": the file is empty"};
+  }
+  std::istringstream lines(headers);
+  for (std::string line; std::getline(lines, line);) {
+    if (trimmed(line).empty()) continue;
+    if (!config::is_http_header(options.headers.emplace_back(trimmed(line))))
+      return Error{options.headers_file + ": each line must be \"Name: value\""};
+  }
+  return options;
+}
+
+Result<std::unique_ptr<Target>> Target::make(const config::SinkOptions& options,
+                                             std::function<bool()> is_wanted) {
+  Result<config::SinkOptions> whole = with_secrets(options);
+  if (!whole) return whole.error();
+  std::unique_ptr<Target> target = options.type == config::SinkType::http ? make_http_target()
+                                   : options.type == config::SinkType::kafka
+                                       ? make_kafka_target()
+                                       : make_postgresql_target();
+  target->options_ = std::move(*whole);
+  target->is_wanted_ = std::move(is_wanted);
+  return target;
+}
+
+sink::Outcome Target::send(const sink::Batch& batch) {
+  return in_time([&] { return deliver(batch); });
+}
+
+sink::Outcome Target::test() {
+  return in_time([this] { return examine(); });
+}
+
+/// Also makes its words one line without secrets.
+sink::Outcome Target::in_time(const std::function<Outcome()>& work) {
+  until_us_ = Clock::monotonic_us() + std::uint64_t{1000} * options_.timeout_ms;
+  Outcome outcome = work();
+  if (outcome.kind == Outcome::Kind::taken) return outcome;
+  std::string& why = outcome.why;
+  for (const std::string& secret : secrets_of(options_)) {
+    for (std::size_t at = 0; (at = why.find(secret, at)) != why.npos; at += config::kHidden.size())
+      why.replace(at, secret.size(), config::kHidden);
+  }
+  std::istringstream words(std::exchange(why, {}));
+  for (std::string word; words >> word;) why.append(why.empty() ? "" : " ").append(word);
+  return outcome;
+}
+
+bool Target::may_wait() const { return Clock::monotonic_us() < until_us_ && is_wanted_(); }
+
+sink::Outcome Target::timed_out() const {
+  return failed("the target has not answered within " + std::to_string(options_.timeout_ms) +
+                " ms");
+}
+
+}  // namespace skald::actors

@@ -1,0 +1,141 @@
+#include "config/sinks.h"
+
+#include <algorithm>
+
+#include "config/accounts.h"
+#include "config/keys.h"
+
+namespace skald::config {
+namespace {
+
+/// By SinkType.
+constexpr std::string_view kSinkSchemes[][2] = {
+    {"http://", "https://"}, {"postgresql://", "postgres://"}, {"kafka://", "kafkas://"}};
+constexpr std::pair<std::string_view, SinkType> kKeysOfOneType[] = {
+    {"format", SinkType::http},
+    {"headers", SinkType::http},
+    {"headers_file", SinkType::http},
+    {"signing_secret", SinkType::http},
+    {"signing_secret_file", SinkType::http},
+    {"table", SinkType::postgresql},
+    {"create_table", SinkType::postgresql},
+    {"statement", SinkType::postgresql},
+    {"topic", SinkType::kafka},
+    {"key", SinkType::kafka},
+    {"sasl", SinkType::kafka},
+    {"properties", SinkType::kafka}};
+
+/// True for letters, digits and `others`, at least one.
+bool is_word_with(std::string_view text, std::string_view others) {
+  return !text.empty() && std::ranges::all_of(text, [others](char c) {
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
+           others.find(c) != std::string_view::npos;
+  });
+}
+
+std::string sink_type_text(SinkType type) {
+  return "type = " + quoted(kSinkTypes[static_cast<std::size_t>(type)]);
+}
+
+std::optional<QueueFault> fault_of_sink_access(const SinkOptions& sink) {
+  const auto& [plain, other] = kSinkSchemes[static_cast<std::size_t>(sink.type)];
+  if (!sink.url.starts_with(plain) && !sink.url.starts_with(other)) {
+    return QueueFault{"url", "must begin with " + std::string(plain) + " or " + std::string(other) +
+                                 " for " + sink_type_text(sink.type)};
+  }
+  if (std::ranges::any_of(sink.url, [](unsigned char c) { return c <= ' '; }))
+    return QueueFault{"url", "must not have blanks or control characters"};
+  // Libraries would take a part of such a password for the host, and repeat it in their errors.
+  const std::string rest = sink.url.substr(sink.url.find("://") + 3);
+  if (const std::size_t at = rest.rfind('@'); at != rest.npos && rest.find_first_of("/?#@") < at)
+    return QueueFault{
+        "url",
+        "has an @ behind /, ?, # or @; write these as %2F, %3F, %23 and %40, or use `password`"};
+  if (sink.type == SinkType::kafka && !is_word_with(rest, "_-.:,[]"))
+    return QueueFault{"url", "must only name brokers, as in kafka://host:9092,other:9092"};
+  if (!sink.password.empty() && !sink.password_file.empty())
+    return QueueFault{"password_file", "cannot be set together with password"};
+  if (!sink.key_file.empty() && sink.certificate_file.empty())
+    return QueueFault{"key_file", "has no effect without certificate_file"};
+  if (sink.type == SinkType::postgresql) return std::nullopt;
+  if (sink.user.empty() && !(sink.password + sink.password_file).empty())
+    return QueueFault{"user", "is missing for the password"};
+  if (sink.url.starts_with(plain) && !(sink.ca_file + sink.certificate_file).empty())
+    return QueueFault{"url", "must begin with " + std::string(other) + " to use certificates"};
+  return std::nullopt;
+}
+
+std::optional<QueueFault> fault_of_sink_target(const SinkOptions& sink) {
+  const Options defaults;
+  Options alone;
+  alone.sinks = {sink};
+  for (const auto& [key, type] : kKeysOfOneType) {
+    if (type != sink.type && !has_same_value(*find_key(kSinkSection, key), alone, defaults, 0))
+      return QueueFault{key, "is only for " + sink_type_text(type)};
+  }
+  if (!std::ranges::all_of(sink.headers, is_http_header))
+    return QueueFault{"headers", "each must be one line of \"Name: value\""};
+  if (!sink.signing_secret.empty() && !sink.signing_secret_file.empty())
+    return QueueFault{"signing_secret_file", "cannot be set together with signing_secret"};
+  if (!is_word_with(sink.table, "_."))
+    return QueueFault{"table", "must be TABLE or SCHEMA.TABLE, of letters, digits and _"};
+  if (!sink.statement.empty() && sink.table != SinkOptions{}.table)
+    return QueueFault{"table", "has no effect with a statement"};
+  if (sink.type == SinkType::kafka && !is_word_with(sink.topic, "_-."))
+    return QueueFault{"topic", "must be a topic of Kafka: letters, digits, _, - and ."};
+  for (const std::string& one : sink.properties) {
+    const std::size_t colon = one.find(':');
+    if (colon == one.npos || !is_word_with(one.substr(0, colon), "._"))
+      return QueueFault{"properties", "each must be \"name: value\""};
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+QueueOptions queue_of(const SinkOptions& sink) {
+  // Ordered, so that a node that takes over gets nothing past the claims of the one before.
+  return {.place = sink.place,
+          .name = std::string(kSinkQueue) + sink.name,
+          .tenant = sink.tenant,
+          .filter = sink.filter,
+          .ordered = true,
+          .max_bytes = sink.max_bytes,
+          .max_age_s = sink.max_age_s,
+          .when_full = sink.when_full};
+}
+
+std::vector<QueueOptions> all_queues(const Options& options) {
+  std::vector<QueueOptions> all = options.queues;
+  for (const SinkOptions& sink : options.sinks) {
+    all.push_back({.place = sink.place,
+                   .name = std::string(kSinkDeadQueue) + sink.name,
+                   .tenant = sink.tenant,
+                   .max_bytes = sink.max_bytes,
+                   .when_full = sink.when_full});
+    all.push_back(queue_of(sink));
+  }
+  return all;
+}
+
+bool is_http_header(std::string_view line) {
+  const std::size_t colon = line.find(':');
+  return colon != line.npos && is_word_with(line.substr(0, colon), "-_.") &&
+         std::ranges::none_of(line, [](unsigned char c) { return c < ' '; });
+}
+
+std::optional<QueueFault> fault_of_sink(const Options& options, std::size_t index) {
+  const SinkOptions& sink = options.sinks[index];
+  QueueOptions queue = queue_of(sink);
+  queue.name = sink.name;
+  if (auto fault = fault_of(queue)) return fault;
+  if (&*std::ranges::find(options.sinks, sink.name, &SinkOptions::name) != &sink)
+    return QueueFault{"name", "another sink has this name"};
+  if (sink.filter.empty()) return QueueFault{"filter", "is missing; \"#\" takes all topics"};
+  if (!is_tenant_key(tenant_of(queue)))
+    return QueueFault{"tenant", "must be a tenant's name: letters, digits, _, - and ."};
+  if (auto fault = fault_of_sink_access(sink)) return fault;
+  return fault_of_sink_target(sink);
+}
+
+}  // namespace skald::config

@@ -1,0 +1,32 @@
+// Sinks (docs/sinks.md): the rules for `[[sink]]`, and the queues that come with one.
+//
+// Pure.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "config/options.h"
+#include "config/queues.h"
+
+namespace skald::config {
+
+inline constexpr std::size_t kMaxSinks = 64;
+/// By SinkType.
+inline constexpr std::string_view kSinkTypes[] = {"http", "postgresql", "kafka"};
+/// With the sink's name behind them, the names of its queues. No `[[queue]]` can have a colon.
+inline constexpr std::string_view kSinkQueue = "sink:";
+inline constexpr std::string_view kSinkDeadQueue = "dead:";
+
+QueueOptions queue_of(const SinkOptions& sink);
+/// Those of `[[queue]]`, and two for each sink.
+std::vector<QueueOptions> all_queues(const Options& options);
+
+/// True for "Name: value".
+bool is_http_header(std::string_view line);
+/// The first fault of one `[[sink]]`. It repeats no secret.
+std::optional<QueueFault> fault_of_sink(const Options& options, std::size_t index);
+
+}  // namespace skald::config

@@ -1,0 +1,52 @@
+#include "mqtt/sink/envelope.h"
+
+#include <algorithm>
+#include <charconv>
+
+#include "mqtt/queue/dead_letter.h"
+
+namespace skald::sink {
+
+Id::Id(std::uint64_t now_ms, std::uint16_t loop, std::uint64_t counter) {
+  char* at = text_;
+  const auto put = [&](std::uint64_t bits, int digits) {
+    if (at != text_) *at++ = '-';
+    while (digits-- > 0) *at++ = "0123456789abcdef"[bits >> (4 * digits) & 15];
+  };
+  put(now_ms >> 16, 8);
+  put(now_ms, 4);
+  put(0x7000U | (loop & 0xFFFU), 4);
+  put(0x8000U | (counter >> 48 & 0x3FFFU), 4);
+  put(counter, 12);
+}
+
+void put_envelope(std::string& properties, const Envelope& envelope) {
+  char text[Id::kSize + 32];
+  char* at = std::copy_n(envelope.id.data(), Id::kSize, text);
+  *at++ = ' ';
+  at = std::to_chars(at, at + 20, envelope.time_ms).ptr;
+  for (const char c :
+       {' ', static_cast<char>('0' + envelope.qos), ' ', envelope.retain ? '1' : '0'})
+    *at++ = c;
+  queue::put_user_property(properties, "$sink", {text, at});
+  queue::put_user_property(properties, "$client", envelope.client_id);
+  queue::put_user_property(properties, "$user", envelope.user);
+}
+
+bool take_envelope(std::string_view& properties, Envelope& envelope) {
+  Reader reader(properties);
+  const std::string_view text = queue::read_user_property(reader, "$sink");
+  const std::string_view client_id = queue::read_user_property(reader, "$client");
+  const std::string_view user = queue::read_user_property(reader, "$user");
+  if (!reader.ok() || text.size() < Id::kSize + 6) return false;
+  envelope = {.id = text.substr(0, Id::kSize),
+              .qos = static_cast<std::uint8_t>(text[text.size() - 3] & 3),
+              .retain = text.back() == '1',
+              .client_id = client_id,
+              .user = user};
+  std::from_chars(&text[Id::kSize + 1], &text.back(), envelope.time_ms);
+  properties = reader.rest();
+  return true;
+}
+
+}  // namespace skald::sink

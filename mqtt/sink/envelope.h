@@ -1,0 +1,47 @@
+// The facts about a message that its sink needs and MQTT does not carry.
+//
+// The publisher's loop puts them in front of the properties of the copy for a sink's queue, as three
+// user properties: `$sink` ("ID TIME QOS RETAIN"), `$client` and `$user`. Their place makes them
+// trustworthy: the publisher's own come behind. So the id is stored with the message, and stays the
+// same at each try, in a backup and as a dead letter. It depends on no counter that a restore or
+// `recover` could turn back.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "config/base/coding.h"
+
+namespace skald::sink {
+
+/// True for the id (mqtt/queue/names.h) of a sink's queue.
+inline bool is_sink_queue(std::string_view id) { return id.starts_with("$share/sink:"); }
+
+/// A UUID of version 7 (RFC 9562): the time, then the loop, then a counter that begins at a random
+/// number whenever a loop begins.
+class Id {
+ public:
+  static constexpr std::size_t kSize = 36;
+
+  Id(std::uint64_t now_ms, std::uint16_t loop, std::uint64_t counter);
+  std::string_view text() const { return {text_, kSize}; }
+
+ private:
+  char text_[kSize];
+};
+
+struct Envelope {
+  std::string_view id{};
+  std::uint64_t time_ms = 0;  ///< since 1970, when the node received the message
+  std::uint8_t qos = 0;
+  bool retain = false;
+  std::string_view client_id{};  ///< empty: the broker has published it
+  std::string_view user{};       ///< empty: anonymous
+};
+
+void put_envelope(std::string& properties, const Envelope& envelope);
+/// Takes it from the head of `properties`. False, and nothing changes: there is none.
+bool take_envelope(std::string_view& properties, Envelope& envelope);
+
+}  // namespace skald::sink

@@ -1,0 +1,93 @@
+// One sink (docs/sinks.md): a client of its own node that consumes the sink's queue.
+//
+// It acknowledges a message when the target has confirmed it, or when the queue of dead letters has
+// it. It stores nothing: when its connection ends, the queue gives the rest to the next one. Its
+// client id is the same on all nodes, so a node that takes over ends the connection before.
+//
+// Pure. Its shell connects while wants_node(), moves bytes, and takes each batch to the target.
+// Times are in ms since 1970, and never go back.
+//
+// Bound: queue::kMaxCredit messages; it reads no more while it holds two batches of bytes.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "config/base/notice.h"
+#include "mqtt/client/client.h"
+#include "mqtt/sink/batcher.h"
+
+namespace skald::sink {
+
+struct Stats {
+  std::uint64_t delivered = 0;
+  std::uint64_t dead_letters = 0;
+  std::uint64_t failures = 0;
+  std::string last_error;
+  std::uint64_t last_error_ms = 0;
+};
+
+class Sink {
+ public:
+  static constexpr std::uint64_t kReconnectMs = 250;
+  /// So many connections may end before their SUBACK without an error: a new queue needs a moment.
+  static constexpr std::uint32_t kQuietTries = 12;
+  /// After so many dead letters in a row the fault is hardly theirs, and the state is "failing".
+  /// The sink goes on all the same. Otherwise one device could stop it for all others.
+  static constexpr std::uint32_t kSuspiciousRun = 10;
+  static constexpr std::uint64_t kLogEveryMs = 10'000;
+  static constexpr std::size_t kReasonBytes = 500;
+
+  /// `options` outlive it.
+  Sink(const config::SinkOptions& options, std::uint64_t seed)
+      : options_(options), batcher_(options, seed) {}
+
+  // The connection to the node.
+  bool wants_node(std::uint64_t now_ms) const { return now_ms >= connect_ms_; }
+  void connected();
+  /// It has ended, or is to end. Then output() has the last bytes for it.
+  void close(const std::string& why, std::uint64_t now_ms);
+  bool is_connected() const { return is_connected_; }
+  bool reads() const { return batcher_.bytes() < 2 * std::size_t{options_.batch_bytes}; }
+  /// Returns the bytes that it has taken.
+  std::size_t received(std::string_view in, std::uint64_t now_ms);
+  std::string& output() { return client_.output(); }
+
+  // The target; see Batcher.
+  std::uint64_t due_ms() const;
+  std::optional<Batch> next(std::uint64_t now_ms);
+  void answered(const Outcome& outcome, std::uint64_t now_ms);
+
+  /// "starting", "running" or "failing".
+  const char* state() const;
+  const Stats& stats() const { return stats_; }
+  std::vector<Notice> take_notices() { return std::exchange(notices_, {}); }
+
+ private:
+  void on_event(const client::Event& event, std::uint64_t now_ms);
+  void send_dead_letter(const Message& message, const std::string& why, std::uint64_t now_ms);
+  void on_dead_letter_ack(const client::Event& ack, std::uint64_t now_ms);
+  void note_error(std::string text, std::uint64_t now_ms);
+  std::string queue() const;
+  std::string dead_queue() const;
+
+  const config::SinkOptions& options_;
+  Batcher batcher_;
+  client::Client client_{"the sink"};
+  bool is_connected_ = false;
+  bool is_subscribed_ = false;
+  bool target_fails_ = false;
+  bool is_dead_queue_full_ = false;
+  std::uint32_t tries_ = 0;       // connections since the last SUBACK
+  std::uint32_t refused_ = 0;     // dead letters since the last delivery
+  std::uint64_t connect_ms_ = 0;  // not before
+  std::uint64_t log_ms_ = 0;      // likewise
+  bool has_warned_ = false;       // of a failure that has not ended
+  Stats stats_;
+  std::vector<Notice> notices_;
+};
+
+}  // namespace skald::sink
