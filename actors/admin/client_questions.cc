@@ -183,10 +183,14 @@ std::string below_sessions(const Scope& scope, const Picture& picture, bool more
 
 std::string messages_table(const std::vector<QueuedMessage>& messages) {
   Rows rows = {{"NUMBER", "TOPIC", "QOS", "SIZE", "RECEIVED (UTC)", "EXPIRES", "PAYLOAD"}};
+  std::string reasons;
   for (const QueuedMessage& one : messages) {
     add_message(one, rows.emplace_back(1, std::to_string(one.seq)));
+    if (!one.dead_letter_reason.empty())
+      reasons +=
+          "dead letter " + std::to_string(one.seq) + ": " + or_dash(one.dead_letter_reason) + "\n";
   }
-  return table(rows);
+  return table(rows) + reasons;
 }
 
 // clang-format off

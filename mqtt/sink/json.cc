@@ -5,6 +5,7 @@
 
 #include "config/base/hex.h"
 #include "config/base/utf8.h"
+#include "mqtt/auth/base64.h"
 
 namespace skald::sink {
 namespace {
@@ -42,17 +43,7 @@ bool put_quoted(std::string& out, std::string_view text) {
 }
 
 void put_quoted_base64(std::string& out, std::string_view bytes) {
-  constexpr std::string_view kDigits =
-      "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-  out += '"';
-  for (std::size_t at = 0; at < bytes.size(); at += 3) {
-    const std::string_view group = bytes.substr(at, 3);
-    std::uint32_t bits = 0;
-    for (std::size_t i = 0; i < group.size(); ++i) bits |= (group[i] & 0xFFU) << (16 - 8 * i);
-    for (std::size_t i = 0; i < 4; ++i)
-      out += i <= group.size() ? kDigits[bits >> (18 - 6 * i) & 63] : '=';
-  }
-  out += '"';
+  out.append("\"").append(auth::base64(bytes, true)).append("\"");
 }
 
 class JsonbCheck {

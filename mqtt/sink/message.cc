@@ -13,7 +13,7 @@ Message::Message(std::string_view body) : bytes_(body) {
   packet_id = packet.be16();
   encoded_ = packet.bytes();
   payload = packet.rest();
-  // The encoder puts the expiry before or behind the forwarded properties. It is not passed on.
+  // The encoder puts the expiry before the forwarded properties. It is not passed on.
   constexpr char kExpiry = 0x02;
   constexpr std::size_t kExpiryBytes = 5;
   if (encoded_.starts_with(kExpiry)) encoded_.remove_prefix(kExpiryBytes);
@@ -33,9 +33,6 @@ Message::Message(std::string_view body) : bytes_(body) {
     } else if (name == Name::payload_format_indicator) {
       properties.push_back(
           {Property::Kind::text, "payload_format", reader.u8() != 0 ? "utf-8" : "bytes"});
-    } else {
-      encoded_.remove_suffix(reader.rest().size() + 1);
-      break;
     }
   }
 }
