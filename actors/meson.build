@@ -53,5 +53,6 @@ stores_lib = static_library('skald_stores',
   dependencies: actors_dependencies)
 subdir('rpc')
 subdir('sink')
-actors = declare_dependency(link_with: [actors_lib, stores_lib, rpc_lib, node_schema_lib, sinks_lib],
+actors = declare_dependency(link_with: [actors_lib, stores_lib, rpc_lib, node_schema_lib,
+                                        sinks_lib],
   dependencies: [actors_dependencies, gossip, capnp_rpc])

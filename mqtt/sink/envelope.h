@@ -1,6 +1,6 @@
 // The facts about a message that its sink needs and MQTT does not carry.
 //
-// The publisher's loop puts them in front of the properties of the copy for a sink's queue, as three
+// The publisher's loop puts them before the properties of the copy for a sink's queue, as three
 // user properties: `$sink` ("ID TIME QOS RETAIN"), `$client` and `$user`. Their place makes them
 // trustworthy: the publisher's own come behind. So the id is stored with the message, and stays the
 // same at each try, in a backup and as a dead letter. It depends on no counter that a restore or

@@ -31,7 +31,7 @@ class Message : public Envelope {
 
   std::size_t size() const { return bytes_.size(); }
   /// The payload of the publish by which a sink stores this as a dead letter: a publication
-  /// (mqtt/publication_codec.h). The topic of that publish is the name of the queue of dead letters.
+  /// (mqtt/publication_codec.h). The topic of that publish names the queue of dead letters.
   std::string as_dead_letter(std::string_view queue, std::string_view reason) const;
 
   std::uint16_t packet_id = 0;

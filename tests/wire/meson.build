@@ -25,6 +25,7 @@ wire_tests = {
             'declared_queues_test'],
   'clients': ['stock_test', 'transports_test', 'browser_test', 'client_patterns_test'],
   'bridges': ['bridge_test', 'bridge_interop_test'],
+  'sinks': ['sinks_test'],
   'migration': ['import_test', 'import_database_test', 'dynamic_security_test'],
 }
 foreach subject, names : wire_tests

@@ -113,6 +113,26 @@ groups:
         annotations:
           summary: "Other nodes have other settings or users than {{ $labels.instance }}"
           description: "`skald ctl status` names them. Give all nodes the same files."
+      - alert: SkaldSinkDown
+        expr: max by (sink) (skald_sink_up) == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The sink {{ $labels.sink }} delivers nothing"
+          description: "`skald ctl sinks` says why. When its queue is full, publishes are refused."
+      - alert: SkaldSinkLags
+        expr: max by (sink) (skald_sink_lag_seconds) > 300
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The sink {{ $labels.sink }} is {{ $value | humanizeDuration }} behind"
+          description: "Its target is away or too slow, or the sink was removed and its queue was not."
+      - alert: SkaldSinkDeadLetters
+        expr: sum by (sink) (increase(skald_sink_dead_letters_total[15m])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The target of the sink {{ $labels.sink }} refuses messages"
+          description: "`skald ctl peek dead:{{ $labels.sink }}` shows them, with the reasons."
       - alert: SkaldBridgeDown
         expr: max by (bridge) (skald_bridge_up) == 0
         for: 5m

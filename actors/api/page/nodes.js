@@ -1,4 +1,4 @@
-// The nodes with their versions and drains, their listeners, and their bridges.
+// The nodes with their versions and drains, their listeners, bridges and sinks.
 import {ask} from "./api.js";
 import {missing} from "./clients.js";
 import {el, empty, table} from "./dom.js";
@@ -29,8 +29,8 @@ function certificate({certificate_ends_ms: ends}) {
 export function show(page, _, signal) {
   page.append(el("h1", "Nodes"));
   reloading(page, signal, async (reload) => {
-    const [status, versions, {listeners}, {bridges}] =
-      await Promise.all(["status", "versions", "listeners", "bridges"].map((name) => ask(name, {}, signal)));
+    const [status, versions, {listeners}, {bridges}, {sinks}] =
+      await Promise.all(["status", "versions", "listeners", "bridges", "sinks"].map((name) => ask(name, {}, signal)));
     const node = ["Node", (one) => nodeName(status, one.node)];
     return [missing(versions.scope, status), table([
       ["Node", (one) => nodeName(status, one.id)], ["State", nodeState], ["Address", (one) => one.address || "–"],
@@ -48,6 +48,14 @@ export function show(page, _, signal) {
       ["State", (one) => (one.up || one.troubles.length ? state(one.up, "up", "down", "bad") : el("span.state", "not connected"))],
       ...["Sent", "Received", "Dropped"].map((title) => [title, (one) => count(one[title.toLowerCase()]), "number"]),
       ["Trouble", (one) => one.troubles.join("; ") || "–"],
-    ], bridges, {label: "Bridges"})];
+    ], bridges, {label: "Bridges"}),
+    el("h2", "Sinks"), !sinks.length ? empty("No sink is configured.") : table([
+      ["Sink", (one) => one.name], ["Type", (one) => one.type || "–"],
+      ["Node", (one) => (["standby", "removed"].includes(one.state) ? "–" : node[1](one))],
+      ["State", (one) => state(one.state === "running", one.state, one.state, one.state === "failing" ? "bad" : "warn")],
+      ["Lag", (one) => `${count(one.lag_messages)} (${duration(one.lag_s)})`, "number"],
+      ["Delivered", (one) => count(one.delivered), "number"], ["Dead letters", (one) => count(one.dead_letters), "number"],
+      ["Last error", (one) => (one.last_error ? `${time(one.last_error_ms)}: ${one.last_error}` : "–")],
+    ], sinks, {label: "Sinks"})];
   });
 }

@@ -34,7 +34,7 @@ function speeds(nodes) {
 const sum = (nodes, value) => nodes.reduce((all, node) => all + (value(node) ?? 0), 0);
 
 /** [text, link] of everything that an operator should look at, the worst first. */
-function troubles(status, stats, waits) {
+function troubles(status, stats, waits, sinks) {
   const found = [];
   const name = (id) => nodeName(status, id);
   const alive = new Set(status.nodes.filter((node) => node.connected || node.id === status.self).map((n) => n.id));
@@ -68,6 +68,10 @@ function troubles(status, stats, waits) {
     found.push(["warn", `${wait.name} has waited for ${duration(wait.waits_ms / 1000)}: ${wait.reason}`, link]);
   }
   for (const trouble of status.bridge_troubles) found.push(["warn", `Bridge ${trouble}`]);
+  for (const sink of sinks.filter((one) => !["running", "starting"].includes(one.state))) {
+    const why = sink.state === "failing" ? sink.last_error : "no node runs it";
+    found.push(["warn", `Sink ${sink.name} is ${plural(sink.lag_messages, "message")} behind: ${why}`, to("nodes")]);
+  }
   for (const balancer of status.balancers_off) found.push(["note", `The balancer ${balancer} is switched off.`]);
   return found;
 }
@@ -224,13 +228,13 @@ export function show(page, _, signal) {
   const look = async () => {
     try {
       const history = Date.now() - askedAt > 2 * kStepMs;  // also after the browser has slept
-      const [status, stats, waits] = await Promise.all([ask("status", {}, signal),
+      const [status, stats, waits, {sinks}] = await Promise.all([ask("status", {}, signal),
         ifItServes(ask("stats", {history}, signal), {nodes: []}),
-        ifItServes(ask("waits", {limit: 5}, signal), {waits: []})]);
+        ifItServes(ask("waits", {limit: 5}, signal), {waits: []}), ifItServes(ask("sinks", {}, signal), {sinks: []})]);
       askedAt = Date.now();
       stats.nodes = remember(stats.nodes);
       speeds(stats.nodes);
-      parts.top.replaceChildren(attention(troubles(status, stats, waits)));
+      parts.top.replaceChildren(attention(troubles(status, stats, waits, sinks)));
       parts.numbers.replaceChildren(tiles(stats.nodes));
       parts.nodes.replaceChildren(nodeTable(status, stats));
       const shown = points();

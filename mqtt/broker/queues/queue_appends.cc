@@ -132,7 +132,7 @@ void QueueAppends::add(Line& line, const Outgoing& outgoing, std::size_t earlier
 /// The copy has an envelope, and QoS 1 whatever the publish had: the sink acknowledges each message.
 mqtt::PublicationView QueueAppends::for_sink(const Outgoing& outgoing) {
   if (last_id_ == 0) {
-    // Ids leave the node. The sum of two mixes does not show the seed, which also keys hash tables.
+    // Ids leave the node. The sum of two mixes hides the seed, which also keys hash tables.
     const std::uint64_t seed = loop_.node.seed;
     last_id_ =
         Random(seed + loop_.now_ms).next() + Random(~seed ^ loop_.node.epoch.number.value).next();
@@ -174,8 +174,16 @@ void QueueAppends::add_dead_letter(session::Session& sink) {
   if (auto rest = letter.properties; !sink::take_envelope(rest, envelope))
     letter = for_sink({letter});
   const std::uint64_t publish = open_.open(open_.defer(sink));
-  add(line_of(letter.tenant, *queue), {letter, nullptr, publish}, 0);
-  open_.answered(publish, ReasonCode::no_matching_subscribers);
+  queue::Append append = begin(queue->incarnation);
+  // The message only moves. Otherwise a backlog that fills its node or tenant could never drain.
+  append.room = queue::Append::Room::any;
+  queue::add_message(append, letter);
+  calls_.call(
+      sink.tenant(), queue->queue, std::move(append), [this, publish](const Answer& answer) {
+        const bool is_stored =
+            answer.result == Answer::Result::done && (!answer.refuses || answer.left_out.empty());
+        open_.answered(publish, is_stored ? ReasonCode::success : ReasonCode::quota_exceeded);
+      });
 }
 
 void QueueAppends::count_on_way(Line& line, std::size_t bytes, session::Session* publisher) {

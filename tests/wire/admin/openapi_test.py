@@ -128,9 +128,10 @@ def manage(api):
     api.command("ban", kind="client", name="a", seconds=600)
     equal(api.call("kick", kind="tenant", name="shop").closed, 0)
     for name, count in (("users", 3), ("roles", 1), ("tenants", 2), ("tokens", 2), ("bans", 1),
-                        ("bridges", 0)):
+                        ("bridges", 0), ("sinks", 0)):
         equal(len(getattr(api.call(name), name)), count, name)
     check(api.call("versions").nodes[0].version, "a version")
+    api.refused("sink", name="none")
     api.command("unban", kind="client", name="a")
     for noun, name in (("user", "shop/bob"), ("tenant", "shop")):
         for verb in ("disable", "enable", "delete"):

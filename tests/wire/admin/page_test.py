@@ -189,7 +189,8 @@ def submit(page, word, picture=None, **values):
 @OWN
 def test_users_bans_and_nodes():
     bridge = (f'[[bridge]]\nname = "cloud"\naddresses = ["127.0.0.1:{free_ports(1)[0]}"]\n'
-              'topics = ["up/# out 1"]\n')
+              'topics = ["up/# out 1"]\n'
+              '[[sink]]\nname = "hook"\nfilter = "out"\nurl = "http://127.0.0.1:1"\n')
     with Served(more=bridge) as broker, Chromium() as page:
         log_in(page, broker, broker.token)
         page.run("location.hash = '#/users?list=roles'")
@@ -210,7 +211,7 @@ def test_users_bans_and_nodes():
             page.size(width)
             for view, text in (("users", "meter-7"), ("users?list=roles", "%u/config"),
                                ("users?list=tenants", "shop"), ("users?list=tokens", "grafana"),
-                               ("nodes", "cloud"), ("bans", HOSTILE)):
+                               ("nodes", "cloud"), ("nodes", "failing"), ("bans", HOSTILE)):
                 page.run(f"location.hash = '#/{view}'")
                 page.until(f"document.body.innerText.includes({text!r})")
                 keep(page, f"{width}-{view.split('=')[-1]}")

@@ -1,0 +1,187 @@
+// The core of a sink between a queue and a target that is slow and fails, by seeds.
+#define BOOST_TEST_MODULE sink
+#include "mqtt/sink/sink.h"
+
+#include <boost/test/unit_test.hpp>
+#include <set>
+
+#include "config/sinks.h"
+#include "mqtt/publication_codec.h"
+#include "mqtt/queue/dead_letter.h"
+#include "mqtt/sink/batcher.h"
+#include "mqtt/sink/envelope.h"
+#include "mqtt/sink/json.h"
+#include "mqtt/sink/message.h"
+
+namespace skald::sink {
+namespace {
+
+using codec::PacketType;
+using Kind = Outcome::Kind;
+
+/// Message n has the packet id n, and one of three topics.
+class World {
+ public:
+  static constexpr std::uint16_t kCount = 300;
+
+  explicit World(std::uint64_t seed) : random_(seed) {
+    for (std::uint16_t n = 1; n <= kCount; ++n) {
+      queue_.insert(n);
+      if (random_.one_in(2 + seed % 100)) bad_.insert(n);
+    }
+  }
+
+  void run() {
+    for (int steps = 0; !queue_.empty(); ++steps, now_ms_ += random_.below(50)) {
+      BOOST_REQUIRE(steps < 1'000'000);
+      if (sink_.is_connected() && random_.one_in(200)) sink_.close("a takeover", now_ms_);
+      if (!sink_.is_connected() && sink_.wants_node(now_ms_)) {
+        in_.clear();
+        wire_.clear();
+        sent_ = kCount;
+        sink_.connected();
+      }
+      if (random_.one_in(2)) be_the_node();
+      if (sink_.reads()) {
+        const std::size_t size = random_.below(wire_.size() + 1);
+        in_ += wire_.substr(0, size);
+        wire_.erase(0, size);
+        in_.erase(0, sink_.received(in_, now_ms_));
+      }
+      if (const auto batch = sink_.next(now_ms_)) {
+        const Outcome outcome = be_the_target(*batch);
+        sink_.answered(outcome, now_ms_);
+      }
+    }
+    BOOST_REQUIRE(dead_ == bad_);
+    BOOST_REQUIRE(arrived_.size() + dead_.size() == kCount);
+  }
+
+ private:
+  void be_the_node() {
+    const std::string out = std::exchange(sink_.output(), {});
+    for (std::string_view rest = out; !rest.empty();) {
+      const codec::Frame frame = codec::next_frame(rest, 1 << 20).frame;
+      rest.remove_prefix(frame.bytes.size());
+      if (frame.type() == PacketType::connect) wire_.append("\x20\3\0\0\0", 5);
+      if (frame.type() == PacketType::publish) store_dead_letter(Message(frame.body));
+      if (frame.type() == PacketType::subscribe) {
+        wire_.append("\x90\4\0\1\0\1", 6);
+        sent_ = 0;
+      } else if (frame.type() == PacketType::puback) {
+        const std::uint16_t n = Reader(frame.body).be16();
+        BOOST_REQUIRE(arrived_.contains(n) || dead_.contains(n));
+        BOOST_REQUIRE(queue_.erase(n) == 1);
+      }
+    }
+    for (auto at = queue_.upper_bound(sent_); at != queue_.end() && !random_.one_in(20); ++at) {
+      std::string properties;
+      put_envelope(properties, {Id(0, 0, *at).text(), now_ms_});
+      codec::PublishHead head;
+      head.topic = std::string_view("abc").substr(*at % 3, 1);
+      head.forward_properties = properties;
+      head.packet_id = sent_ = *at;
+      head.qos = codec::QoS::at_least_once;
+      codec::encode_publish_head(head, *at, codec::Version::v5, wire_);
+      wire_.append(*at, 'x');
+    }
+  }
+
+  void store_dead_letter(const Message& carrier) {
+    Reader reader(carrier.payload);
+    mqtt::PublicationView letter;
+    BOOST_REQUIRE(mqtt::read_publication(reader, letter));
+    BOOST_REQUIRE(queue::origin_of(letter.properties).value().reason == "bad");
+    const bool is_full = random_.one_in(10);
+    if (!is_full) dead_.insert(static_cast<std::uint16_t>(letter.payload.size()));
+    put_be16(wire_.append("\x40\3"), carrier.packet_id);
+    put_u8(wire_, is_full ? 0x97 : 0);
+  }
+
+  /// As Kafka does, it may take the topics without a bad message. Its answer may be lost.
+  Outcome be_the_target(const Batch& batch) {
+    BOOST_REQUIRE(now_ms_ >= not_before_ms_ && batch.size() <= options_.batch_messages);
+    now_ms_ += random_.below(random_.one_in(20) ? 60'000 : 10);
+    if (random_.one_in(40)) back_ms_ = now_ms_ + random_.below(20'000);
+    if (now_ms_ < back_ms_) {
+      const std::uint64_t pause_ms = random_.one_in(3) ? 3000 : 0;
+      not_before_ms_ = now_ms_ + std::max(pause_ms, Batcher::kFirstPauseMs / 2);
+      return {Kind::failed, "away", pause_ms};
+    }
+    std::set<std::string_view> spoiled;
+    std::size_t bytes = 0;
+    for (const Message* one : batch) {
+      if (bad_.contains(one->packet_id)) spoiled.insert(one->topic);
+      bytes += one->size();
+    }
+    BOOST_REQUIRE(batch.size() == 1 || bytes <= options_.batch_bytes);
+    if (batch.size() > bears_) return {Kind::refused, "too many"};
+    Outcome outcome{spoiled.empty() ? Kind::taken : Kind::refused, "bad"};
+    if (!spoiled.empty() && random_.one_in(2)) return outcome;
+    for (const Message* one : batch) {
+      const std::uint16_t n = one->packet_id;
+      BOOST_REQUIRE(one->id == Id(0, 0, n).text());
+      outcome.taken.push_back(!spoiled.contains(one->topic));
+      if (outcome.taken.back() && arrived_.insert(n).second)
+        BOOST_REQUIRE(std::exchange(last_[n % 3], n) < n);
+    }
+    return random_.one_in(10) ? Outcome{Kind::failed, "no answer"} : outcome;
+  }
+
+  Random random_;
+  const config::SinkOptions options_{
+      .name = "s",
+      .filter = "#",
+      .batch_messages = static_cast<std::uint32_t>(random_.between(1, 64)),
+      .batch_bytes = static_cast<std::uint32_t>(random_.between(1, 10'000)),
+      .retry_max_s = 2};
+  const std::size_t bears_ = random_.between(1, 64);
+  Sink sink_{options_, random_.next()};
+  std::set<std::uint16_t> queue_, bad_, arrived_, dead_;
+  std::uint16_t sent_ = kCount;
+  std::uint16_t last_[3] = {};
+  std::string wire_, in_;
+  std::uint64_t now_ms_ = 0, back_ms_ = 0, not_before_ms_ = 0;
+};
+
+BOOST_AUTO_TEST_CASE(good_messages_arrive_in_order_and_only_bad_ones_are_dead_letters) {
+  for (std::uint64_t seed = 0; seed < 500; ++seed) {
+    BOOST_TEST_CONTEXT("seed " << seed) World(seed).run();
+  }
+}
+
+BOOST_AUTO_TEST_CASE(an_id_is_a_uuid_of_version_7) {
+  // RFC 9562, A.6
+  BOOST_TEST(Id(0x017F22E279B0, 0xCC3, 0x18C4DC0C0C07398F).text() ==
+             "017f22e2-79b0-7cc3-98c4-dc0c0c07398f");
+}
+
+BOOST_AUTO_TEST_CASE(json_is_whole_and_not_too_deep) {
+  const std::string text = R"({"a":[-1.5e+3,true,{}],"b":"\ud83d\ude00\n"})";
+  for (std::size_t size = 0; size <= text.size(); ++size)
+    BOOST_TEST(is_jsonb(text.substr(0, size)) == (size == text.size()));
+  for (const int levels : {64, 65})
+    BOOST_TEST(is_jsonb(std::string(levels, '[') + std::string(levels, ']')) == (levels == 64));
+}
+
+BOOST_AUTO_TEST_CASE(a_wrong_key_is_named) {
+  using O = config::SinkOptions;
+  const auto fault = [](std::string O::*field, const char* value) {
+    config::Options options;
+    options.sinks = {{.name = "a", .filter = "#", .url = "http://far"},
+                     {.name = "b", .filter = "#", .url = "http://far"}};
+    options.sinks[1].*field = value;
+    return config::fault_of_sink(options, 1).value_or(config::QueueFault{}).key;
+  };
+  BOOST_TEST(fault(&O::url, "https://bob:secret@far/in") == "");
+  BOOST_TEST(fault(&O::url, "https://bob:sec/ret@far") == "url");
+  BOOST_TEST(fault(&O::url, "postgresql://far") == "url");
+  BOOST_TEST(fault(&O::ca_file, "ca.pem") == "url");
+  BOOST_TEST(fault(&O::name, "a") == "name");
+  BOOST_TEST(fault(&O::filter, "") == "filter");
+  BOOST_TEST(fault(&O::table, "readings") == "table");
+  BOOST_TEST(fault(&O::password, "secret") == "user");
+}
+
+}  // namespace
+}  // namespace skald::sink

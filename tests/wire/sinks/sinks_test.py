@@ -1,0 +1,210 @@
+"""Sinks to a real PostgreSQL and a real HTTP server. Kafka and long trials: ./dev sinks."""
+import contextlib
+import functools
+import glob
+import hmac
+import json
+import pathlib
+import re
+import sys
+import time
+import urllib.parse
+import uuid
+
+from tests.sink.real import cases
+from tests.sink.real.cases import Sinking, arrived, numbers, send
+from tests.sink.real.targets import PASSWORD, Http, Postgresql, output
+from tests.sink.real.trials import campaign
+from tests.wire.auth.auth_test import user as user_table
+from tests.wire.certificates import Authority
+from tests.wire.harness import brokers, have, main, memory
+from tools.testbed import ROOT, Node, check, equal, until
+from tools.testbed.packets import disconnect, prop, publish, subscribe, user
+
+OWN = brokers(None)
+SERVERS = contextlib.ExitStack()
+
+
+@functools.cache
+def started(kind):
+    return SERVERS.enter_context(kind())
+
+
+def fresh(kind):
+    started(kind).clear()
+    return started(kind)
+
+
+@OWN
+def test_the_five_minutes_of_the_document():
+    have("mosquitto_pub")
+    target = started(Postgresql)
+    text = pathlib.Path(ROOT, "docs/sinks.md").read_text(encoding="utf-8")
+    blocks = re.findall(r"```\w*\n(.*?)```", text.replace(":5432", f":{target.port}"), re.DOTALL)
+    prepare, file, start, test, sensor, query, printed = blocks[:7]
+
+    def shell(lines):
+        lines = lines.replace("sudo -u postgres ", "").replace("skald ctl", '"$0" ctl')
+        return output("sh", "-ec", lines, Node.program, env=target.environment, cwd=target.place)
+    shell(prepare)
+    pathlib.Path(target.place, "skald.toml").write_text(file, encoding="utf-8")
+    with Node(arguments=(*start.split()[2:], "--port", "0"), cwd=target.place) as node:
+        check("takes the login" in shell(test), "the test")
+        shell(sensor.replace("1883", str(node.port)))
+        until(lambda: shell(query).split() == printed.split(), "the row")
+    target.clear()
+    at = next(n for n, block in enumerate(blocks) if "statement =" in block)
+    target.sql(blocks[at - 1])
+    with Sinking(target, statement=blocks[at].split('"""')[1]) as node:
+        send(node, [b'{"celsius": 3}', b'{"celsius": "cold"}'])
+        node.until(delivered=1, dead_letters=1)
+        equal(target.sql("SELECT room, celsius FROM temperatures"), ["0|3"])
+
+
+@OWN
+@memory(100)
+def test_one_bad_message_among_a_thousand():
+    for kind in (Http, Postgresql):
+        cases.bad_messages(started(kind))
+
+
+@OWN
+def test_a_fault_of_all_messages_drops_none():
+    for kind in (Http, Postgresql):
+        cases.faults_of_all(started(kind))
+
+
+@OWN
+@memory(100)
+def test_a_target_that_hangs():
+    for kind in (Http, Postgresql):
+        cases.hanging(started(kind), 4)
+
+
+@OWN
+def test_ids_are_never_used_again():
+    cases.restored(started(Postgresql))
+
+
+@OWN
+@memory(200)
+def test_another_node_takes_over():
+    campaign(fresh(Postgresql), 6000, ["node", "target"])
+
+
+@OWN
+def test_a_message_goes_out_as_it_is():
+    target = fresh(Http)
+    with Sinking(target, more=user_table("bob", "secret"), format="lines",
+                 signing_secret="the-key", headers=["X-Site: north"]) as node:
+        for retain in (False, True):
+            client = node.client("meter", user_name="bob", password="secret",
+                                 will=("in/will", b"gone", 1, retain, b""))
+            client.send(publish("in/é", b"\xff\0", retain=retain, properties=(
+                user("$sink", "forged") + prop(2, 600) + prop(3, "a/b") + prop(9, b"\1"))),
+                disconnect(reason=4))
+            node.until(delivered=2 + 2 * retain)
+    got = [json.loads(line) for _, body in target.requests() for line in body.splitlines()]
+    equal([uuid.UUID(one).version for one in {one.pop("id") for one in got}], [7] * 4, "ids")
+    check(all(abs(one.pop("time") / 1000 - time.time()) < 600 for one in got), "times")
+    equal(sorted(got, key=lambda one: (one["retain"], one["qos"])), [
+        {"client_id": "meter", "username": "bob", "retain": retain, **rest}
+        for retain in (False, True) for rest in (
+            {"topic": "in/é", "qos": 0, "payload_base64": "/wA=", "properties": {
+                "content_type": "a/b", "correlation_data": "AQ==",
+                "user_properties": [["$sink", "forged"]]}},
+            {"topic": "in/will", "qos": 1, "payload": "gone", "properties": {}})])
+    headers, body = target.requests()[0]
+    stamp, mac = re.fullmatch(r"t=(\d+),v1=(\w+)", headers["Skald-Signature"]).groups()
+    equal(mac, hmac.new(b"the-key", f"{stamp}.".encode() + body, "sha256").hexdigest())
+    equal(headers["X-Site"], "north")
+
+
+@OWN
+def test_bare_payloads_are_repeated_after_a_pause():
+    target, payloads = fresh(Http), [b"once-408", b"once-429", b"once-503", b"", b"\0\xff"]
+    with Sinking(target, format="payload") as node:
+        began = time.monotonic()
+        send(node, payloads)
+        node.client().send(publish("in/a b%é", b"last"))
+        node.until(delivered=6, failures=3, dead_letters=0)
+        check(time.monotonic() - began >= 1, "Retry-After")
+    equal([body for _, body in target.requests()], [*payloads, b"last"])
+    equal(urllib.parse.unquote(target.requests()[-1][0]["Skald-Topic"]), "in/a b%é")
+
+
+@OWN
+def test_json_that_postgresql_takes():
+    target = fresh(Postgresql)
+    good = [b"21.5", b' {"a" : [1e999, null, -0.0]}\n', '"é\\ud83d\\ude00\\/"'.encode(), b"[]"]
+    other = [b"", b"on", b"01", b"1.", b"[1,]", b'{"a"}', b"{1:2}", b'"\\u0000"', b'"\\ud83d"',
+             b'"\xff"', b'"\n"', b"1e999999", b"NaN", b"1 2", b"1\0"]
+    with Sinking(target, table="public.made") as node:
+        send(node, good + other)
+        node.until(delivered=len(good + other))
+    equal(target.sql("SELECT payload, payload_json IS NULL FROM made ORDER BY id"),
+          [f"\\x{one.hex()}|{'tf'[one in good]}" for one in good + other])
+    equal(target.sql("SELECT DISTINCT qos, retain, abs(extract(epoch FROM now() - time)) < 600 "
+                     "FROM made"), ["1|f|t"])
+
+
+@OWN
+def test_tls_and_a_password_from_a_file():
+    with Http(tls=True) as https:
+        for target in (https, fresh(Postgresql)):
+            file = pathlib.Path(target.place, "password")
+            keys = dict(zip(("certificate_file", "key_file"), target.authority.sign("sink")),
+                        password="", password_file=str(file))
+            with Sinking(target, **keys, ca_file=Authority(target.place, "other").file) as node:
+                send(node, [b"1"])
+                node.until(str(file), state="failing")
+                file.write_text(PASSWORD + "\n", encoding="ascii")
+                node.until("certificate", state="failing")
+                node.change(**keys, ca_file=target.authority.file)
+                node.drained()
+                equal(arrived(target), [1])
+
+
+@OWN
+def test_a_full_queue_of_dead_letters_loses_nothing():
+    target = fresh(Postgresql)
+    with Sinking(target, max_bytes=1024) as node:
+        count = 0
+        while node.sink()["state"] != "failing":
+            count += send(node, [b"forbidden"]).count(0)
+        node.until("takes no more")
+        target.sql("ALTER TABLE mqtt_messages DROP CONSTRAINT polite")
+        node.drained()
+        node.ctl("requeue", "dead:out")
+        until(lambda: len(target.rows()) == count, "all of them")
+
+
+@OWN
+def test_a_reload_ends_and_starts_it_and_no_client_takes_its_messages():
+    target = fresh(Http)
+    with Sinking(target, more="[tenant.default]\nMaximumQoS = 0\n") as node:
+        def threads():
+            return [pathlib.Path(name).read_text(encoding="ascii")
+                    for name in glob.glob(f"/proc/{node.pid}/task/*/comm")].count("sink\n")
+        node.until(state="running")
+        equal(threads(), 1)
+        node.config.write(preamble=node.more)
+        node.ctl("reload")
+        equal(threads(), 0)
+        client = node.client()
+        equal(client.ask(subscribe(1, "$queue/sink:out", "$share/sink:out/in/#")).codes, [0x87] * 2)
+        client.send(*(publish("in/a", one) for one in numbers(0, 10)))
+        node.until(state="removed", lag_messages=10)
+        node.change()
+        node.drained()
+        equal(arrived(target), list(range(10)))
+        node.change(filter="other")
+        node.until("another filter", state="failing")
+        node.ctl("undeclare", "sink:out", "--yes")
+        node.ctl("reload")
+        node.until(state="running")
+
+
+if __name__ == "__main__":
+    with SERVERS:
+        sys.exit(main(globals()))
