@@ -129,7 +129,7 @@ void QueueAppends::add(Line& line, const Outgoing& outgoing, std::size_t earlier
   if (queue::is_full(line.append)) submit(line);
 }
 
-/// The copy has an envelope, and QoS 1 whatever the publish had: the sink acknowledges each message.
+/// The copy has an envelope, and always QoS 1, so that the sink acknowledges each message.
 mqtt::PublicationView QueueAppends::for_sink(const Outgoing& outgoing) {
   if (last_id_ == 0) {
     // Ids leave the node. The sum of two mixes hides the seed, which also keys hash tables.
