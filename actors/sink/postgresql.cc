@@ -202,7 +202,7 @@ class PostgresqlTarget final : public Target {
       if (status != PGRES_COMMAND_OK && status != PGRES_TUPLES_OK) outcome = outcome_of(result);
       if (PQntuples(result) > 0 && PQnfields(result) > 0) value_ = PQgetvalue(result, 0, 0);
       PQclear(result);
-      if (outcome.kind == Outcome::Kind::failed) return outcome;
+      if (PQstatus(link_) == CONNECTION_BAD) return broken();
     }
   }
 

@@ -1,5 +1,7 @@
 #include "actors/sink/sinks.h"
 
+#include <spdlog/spdlog.h>
+
 #include <algorithm>
 
 #include "actors/sink/sink_thread.h"
@@ -20,6 +22,13 @@ void Sinks::set(const config::Options& options, const SinkHost& host) {
   for (const config::SinkOptions& wanted : options.sinks) {
     if (!all_.contains(wanted.name))
       (all_[wanted.name] = std::make_shared<SinkThread>(wanted, host))->start();
+  }
+  for (const auto& [name, sink] : ending) {
+    if (all_.contains(name) || host.board == nullptr) continue;
+    spdlog::warn(
+        "sink {0} has ended, but its queue goes on filling, and refuses publishes when it is full; "
+        "`skald ctl undeclare sink:{0}` deletes it",
+        name);
   }
 }
 

@@ -30,8 +30,7 @@ void Sink::close(const std::string& why, std::uint64_t now_ms) {
   is_connected_ = is_subscribed_ = false;
   const bool lasts = ++tries_ > kQuietTries;
   if (lasts) note_error(why, now_ms);
-  connect_ms_ = now_ms + (lasts || is_dead_queue_full_ ? std::uint64_t{1000} * options_.retry_max_s
-                                                       : kReconnectMs);
+  connect_ms_ = now_ms + (lasts || is_dead_queue_full_ ? 8 * kReconnectMs : kReconnectMs);
 }
 
 std::size_t Sink::received(std::string_view in, std::uint64_t now_ms) {
@@ -61,8 +60,8 @@ void Sink::on_event(const Event& event, std::uint64_t now_ms) {
     close("its own node" + event.why, now_ms);
   } else if (event.reason == codec::ReasonCode::topic_filter_invalid) {
     close(
-        "its queue is missing or has another filter; go back to that filter, or drop the queue by "
-        "`undeclare " +
+        "its queue is missing or has another filter; restart with that filter, or drop the queue "
+        "by `undeclare " +
             queue() + "` and reload",
         now_ms);
   } else if (codec::is_error(event.reason)) {
