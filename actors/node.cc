@@ -217,6 +217,8 @@ class Node {
     auto config = read();
     if (!config) return config.error();
     watched_.watch(state_.options, config->options);
+    if (const Status kept = config::check_sink_filters(rules_.options(), config->options); !kept)
+      return kept.error();
     auto users = load_users(config->options);
     if (!users) return users.error();
     if (const Status renewed = certificates_.renew(config->options); !renewed)

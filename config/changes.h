@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "config/base/result.h"
 #include "config/options.h"
 
 namespace skald::config {
@@ -17,5 +18,8 @@ std::vector<std::string> waiting_for_restart(const Options& running, const Optio
 
 /// Nodes talk TLS by both configurations, so a reload takes the certificate files of `wanted`.
 bool keeps_node_tls(const Options& running, const Options& wanted);
+
+/// An error if a sink gets another filter, which its queue cannot follow.
+Status check_sink_filters(const Options& running, const Options& wanted);
 
 }  // namespace skald::config

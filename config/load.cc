@@ -109,8 +109,12 @@ bool assign(const Key& key, const Field& field, const SettingValue& value) {
   }
   if (auto* const* target = std::get_if<std::string*>(&field)) {
     const std::optional<std::string> text = as_text(value);
-    const bool fits = text && is_clean_text(*text) && std::ssize(*text) >= key.min &&
-                      std::ssize(*text) <= key.max;
+    std::string line = text.value_or("");
+    if (key.name == "statement")  // SQL may have several lines
+      std::ranges::replace_if(
+          line, [](char c) { return c == '\n' || c == '\r' || c == '\t'; }, ' ');
+    const bool fits =
+        text && is_clean_text(line) && std::ssize(*text) >= key.min && std::ssize(*text) <= key.max;
     if (fits) **target = *text;
     return fits;
   }

@@ -8,6 +8,8 @@
 namespace skald::config {
 namespace {
 
+/// A message that just fits into its queue must also fit as a dead letter.
+constexpr std::uint64_t kRoomForReason = 4096;
 /// By SinkType.
 constexpr std::string_view kSinkSchemes[][2] = {
     {"http://", "https://"}, {"postgresql://", "postgres://"}, {"kafka://", "kafkas://"}};
@@ -79,6 +81,9 @@ std::optional<QueueFault> fault_of_sink_target(const SinkOptions& sink) {
     return QueueFault{"signing_secret_file", "cannot be set together with signing_secret"};
   if (!is_word_with(sink.table, "_."))
     return QueueFault{"table", "must be TABLE or SCHEMA.TABLE, of letters, digits and _"};
+  if (sink.statement.find("$1") != std::string::npos &&
+      sink.statement.find("messages") == std::string::npos)
+    return QueueFault{"statement", "has no parameters; write INSERT ... SELECT ... FROM messages"};
   if (!sink.statement.empty() && sink.table != SinkOptions{}.table)
     return QueueFault{"table", "has no effect with a statement"};
   if (sink.type == SinkType::kafka && !is_word_with(sink.topic, "_-."))
@@ -111,7 +116,7 @@ std::vector<QueueOptions> all_queues(const Options& options) {
     all.push_back({.place = sink.place,
                    .name = std::string(kSinkDeadQueue) + sink.name,
                    .tenant = sink.tenant,
-                   .max_bytes = sink.max_bytes,
+                   .max_bytes = sink.max_bytes + kRoomForReason,
                    .when_full = sink.when_full});
     all.push_back(queue_of(sink));
   }

@@ -133,6 +133,9 @@ int perform(const Command&, Question& question, const Invocation& call) {
 int perform(const Command&, admin::Look&, const Invocation& call) {
   if (call.json) return print(admin::json_of(call.picture));
   const int status = print(admin::status_text(call.picture));
+  // Only a node with sinks asks the other nodes, because one that stands still delays the answer.
+  const auto own = admin::expect<admin::Actors>(call.ask(admin::ListActors{}));
+  if (!own || std::ranges::count(own->actors, "sink", &admin::ActorSeen::kind) == 0) return status;
   const auto sinks = admin::expect<admin::Sinks>(call.ask(admin::ListSinks{}));
   if (!sinks || sinks->sinks.empty()) return status;
   return print("\n" + admin::descriptor_of(admin::ListSinks{}).view(*sinks, call.picture));

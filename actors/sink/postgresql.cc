@@ -63,6 +63,15 @@ std::vector<std::string> arrays_of(const sink::Batch& batch, bool has_unicode) {
   return arrays;
 }
 
+/// The list of this key, such as "a,b,c", with its first entry moved to the end so many times.
+std::string rotated(const PQconninfoOption* option, std::string_view key, std::size_t times) {
+  while (option->keyword != key) ++option;
+  std::string list = option->val == nullptr ? "" : option->val;
+  for (times %= std::ranges::count(list, ',') + 1; times > 0; --times)
+    list = list.substr(list.find(',') + 1) + "," + list.substr(0, list.find(','));
+  return list;
+}
+
 class PostgresqlTarget final : public Target {
  public:
   ~PostgresqlTarget() override { PQfinish(link_); }
@@ -133,6 +142,16 @@ class PostgresqlTarget final : public Target {
 
   Outcome connect() {
     const config::SinkOptions& o = options();
+    // The library's own words about a malformed URL would repeat it.
+    PQconninfoOption* const parsed = PQconninfoParse(o.url.c_str(), nullptr);
+    if (parsed == nullptr)
+      return failed("`url` is malformed, or has a parameter that libpq does not know");
+    // Unless it blocks, libpq never gives up on a silent host. So each try begins with another one.
+    thread_local std::size_t tries = 0;
+    const std::string hosts = rotated(parsed, "host", tries);
+    const std::string addresses = rotated(parsed, "hostaddr", tries);
+    const std::string ports = rotated(parsed, "port", tries++);
+    PQconninfoFree(parsed);
     // The URL overrides the keys before "dbname". Empty values count as absent.
     const char* const keys[] = {"application_name",
                                 "target_session_attrs",
@@ -144,6 +163,9 @@ class PostgresqlTarget final : public Target {
                                 "sslcert",
                                 "sslkey",
                                 "client_encoding",
+                                "host",
+                                "hostaddr",
+                                "port",
                                 nullptr};
     const char* const values[] = {"skald",
                                   "read-write",
@@ -155,12 +177,10 @@ class PostgresqlTarget final : public Target {
                                   o.certificate_file.c_str(),
                                   (o.key_file.empty() ? o.certificate_file : o.key_file).c_str(),
                                   "UTF8",
+                                  hosts.c_str(),
+                                  addresses.c_str(),
+                                  ports.c_str(),
                                   nullptr};
-    // The library's own words about a malformed URL would repeat it.
-    PQconninfoOption* const parsed = PQconninfoParse(o.url.c_str(), nullptr);
-    if (parsed == nullptr)
-      return failed("`url` is malformed, or has a parameter that libpq does not know");
-    PQconninfoFree(parsed);
     link_ = PQconnectStartParams(keys, values, 1);
     PQsetNoticeProcessor(
         link_, [](void*, const char*) {}, nullptr);

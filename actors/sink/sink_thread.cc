@@ -34,6 +34,7 @@ std::uint64_t SinkThread::now_ms() const { return boot_ms_ + Clock::monotonic_us
 // -- the main thread
 
 void SinkThread::start() {
+  card_.emplace("sink " + options_.name).ran("sink", 0);
   report();
   thread_ = std::thread([self = shared_from_this()] { self->run(); });
 }
@@ -53,6 +54,7 @@ void SinkThread::finish_stop() {
   const std::lock_guard lock(mutex_);
   host_->board->drop(options_.name);
   host_.reset();
+  card_.reset();
 }
 
 // -- its own thread

@@ -12,6 +12,7 @@
 #include <string>
 #include <thread>
 
+#include "actors/loop/actor_card.h"
 #include "actors/sink/sinks.h"
 #include "actors/sink/target.h"
 #include "mqtt/sink/sink.h"
@@ -49,6 +50,7 @@ class SinkThread : public std::enable_shared_from_this<SinkThread> {
   std::mutex mutex_;
   std::optional<SinkHost> host_;                    // guarded by mutex_
   std::atomic<std::uint64_t> stop_ms_{UINT64_MAX};  // when it gives up its last batch
+  std::optional<ActorCard> card_;                   // from start to stop
   std::promise<void> ended_;
   std::thread thread_;
   // Of the thread.

@@ -22,7 +22,7 @@ std::vector<std::string> secrets_of(const config::SinkOptions& options) {
   std::istringstream query(url.substr(std::min(url.find('?'), url.size())));
   for (std::string one; std::getline(query, one, '&');) {
     const std::string value = one.substr(one.find('=') + 1);
-    if (config::looks_secret(one) || value.size() >= 16) all.push_back(value);
+    if (config::looks_secret(one) || options.type == config::SinkType::http) all.push_back(value);
   }
   for (const auto* list : {&options.headers, &options.properties}) {
     for (const std::string& one : *list) {

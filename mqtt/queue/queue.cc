@@ -6,6 +6,7 @@
 #include "mqtt/queue/codec.h"
 #include "mqtt/queue/guards.h"
 #include "mqtt/queue/names.h"
+#include "mqtt/sink/envelope.h"
 
 namespace skald::queue {
 namespace {
@@ -221,7 +222,8 @@ void Queue::end_consumer(Consumer& consumer, std::uint64_t sent_up_to, bool keep
       consumer.claims.push_back(claim);
     } else if (qos == QoS::at_least_once ? SKALD_GUARD(Guard::kSentReturn)
                                          : !SKALD_GUARD(Guard::kSentStays)) {
-      try_again(claim.offset, true);
+      // No message ends a sink, so none of its messages is claimed alone afterwards.
+      try_again(claim.offset, !sink::is_sink_queue(id_));
     } else {
       backlog_.finish(claim.offset, &Counters::dropped_in_doubt);  // [MQTT-4.8.2-5]
     }

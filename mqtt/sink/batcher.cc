@@ -47,7 +47,9 @@ Batcher::Settled Batcher::answered(const Outcome& outcome, std::uint64_t now_ms)
     retry_ms_ = now_ms + std::max(random_.between(pause_ms_ / 2, pause_ms_),
                                   std::min(outcome.retry_after_ms, kRetryAfterMaxMs));
   }
-  if (sent_ > 0) size_ = is_taken ? std::min(2 * size_, most_) : (sent_ + 1) / 2;
+  if (sent_ > 0 && !is_taken) size_ = (sent_ + 1) / 2;
+  // After a slow answer, a batch of twice the size could time out.
+  if (is_taken && now_ms - sent_ms_ < options_.timeout_ms / 3) size_ = std::min(2 * size_, most_);
   Settled settled;
   for (std::size_t i = 0; i < sent_; ++i) {
     const bool has_arrived = is_taken || (i < outcome.taken.size() && outcome.taken[i]);

@@ -1,5 +1,7 @@
 #include "mqtt/sink/message.h"
 
+#include <algorithm>
+
 #include "mqtt/codec/types.h"
 #include "mqtt/publication_codec.h"
 #include "mqtt/queue/dead_letter.h"
@@ -16,7 +18,8 @@ Message::Message(std::string_view body) : bytes_(body) {
   // The encoder puts the expiry before the forwarded properties. It is not passed on.
   constexpr char kExpiry = 0x02;
   constexpr std::size_t kExpiryBytes = 5;
-  if (encoded_.starts_with(kExpiry)) encoded_.remove_prefix(kExpiryBytes);
+  if (encoded_.starts_with(kExpiry))
+    encoded_.remove_prefix(std::min(kExpiryBytes, encoded_.size()));
   std::string_view rest = encoded_;
   take_envelope(rest, *this);
   for (Reader reader(rest); !reader.rest().empty();) {

@@ -113,6 +113,19 @@ void write_proxy(const std::filesystem::path& root) {
   proxy.add(start + "\x21\x11\0\x13\xc0\0\2\7\n\0\0\1\xdd\xd5\7[\3\0\4abcd"s);
 }
 
+void write_sink(const std::filesystem::path& root) {
+  using namespace std::string_literals;
+  Corpus sink(root, "sink");
+  sink.add(R"({"a":[-1.5e+3,true,null],"b":"\ud83d\ude00\n"})");
+  std::string properties;
+  queue::put_user_property(properties, "$sink", std::string(36, '0') + " 17 1 0");
+  for (const char* name : {"$client", "$user", "own"})
+    queue::put_user_property(properties, name, "x");
+  std::string body = "\0\1t\0\1"s;
+  put_bytes(body, properties);
+  sink.add(body + "payload");
+}
+
 /// Masked with zeros, so that the payload is legible.
 void write_websocket(const std::filesystem::path& root) {
   using namespace std::string_literals;
@@ -145,6 +158,7 @@ int main(int argc, char** argv) {
   skald::fuzz::write_filter(argv[1]);
   skald::fuzz::write_queue(argv[1]);
   skald::fuzz::write_rights(argv[1]);
+  skald::fuzz::write_sink(argv[1]);
   skald::fuzz::write_proxy(argv[1]);
   skald::fuzz::write_websocket(argv[1]);
   return 0;

@@ -165,7 +165,7 @@ void QueueAppends::add_dead_letter(session::Session& sink) {
   const dist::QueueReceiver* queue = loop_.dispatch.declared(sink.tenant(), carrier.topic);
   Reader reader(carrier.payload);
   mqtt::PublicationView letter;
-  if (queue == nullptr || loop_.disk_full || !mqtt::read_publication(reader, letter))
+  if (queue == nullptr || !mqtt::read_publication(reader, letter))
     return open_.refuse(sink, ReasonCode::quota_exceeded, "the dead letter cannot be stored");
   letter.info = carrier.info;
   letter.tenant = carrier.tenant;
@@ -175,7 +175,7 @@ void QueueAppends::add_dead_letter(session::Session& sink) {
     letter = for_sink({letter});
   const std::uint64_t publish = open_.open(open_.defer(sink));
   queue::Append append = begin(queue->incarnation);
-  // The message only moves. Otherwise a backlog that fills its node or tenant could never drain.
+  // The message only moves. Otherwise a backlog that fills its disk or tenant could never drain.
   append.room = queue::Append::Room::any;
   queue::add_message(append, letter);
   calls_.call(

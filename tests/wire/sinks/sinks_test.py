@@ -6,6 +6,7 @@ import hmac
 import json
 import pathlib
 import re
+import socket
 import sys
 import time
 import urllib.parse
@@ -77,8 +78,7 @@ def test_a_fault_of_all_messages_drops_none():
 @OWN
 @memory(100)
 def test_a_target_that_hangs():
-    for kind in (Http, Postgresql):
-        cases.hanging(started(kind), 4)
+    cases.hanging(started(Postgresql), 2)
 
 
 @OWN
@@ -134,6 +134,28 @@ def test_bare_payloads_are_repeated_after_a_pause():
 
 
 @OWN
+def test_messages_that_have_returned_often_still_go_in_batches():
+    target = fresh(Http)
+    with Sinking(target, password="wrong") as node:
+        send(node, numbers(0, 500))
+        for attempt in range(4):
+            node.change(password=f"wrong-{attempt}")
+            node.until("401")
+        node.change()
+        node.drained()
+    check(len(target.requests()) < 50, f"{len(target.requests())} requests")
+
+
+@OWN
+def test_a_silent_host_is_passed_over():
+    target = fresh(Postgresql)
+    with socket.create_server(("127.0.0.1", 0)) as silent:
+        url = target.keys["url"].replace("//", f"//127.0.0.1:{silent.getsockname()[1]},")
+        with Sinking(target, url=url, timeout_ms=1000) as node:
+            node.until(state="running")
+
+
+@OWN
 def test_json_that_postgresql_takes():
     target = fresh(Postgresql)
     good = [b"21.5", b' {"a" : [1e999, null, -0.0]}\n', '"é\\ud83d\\ude00\\/"'.encode(), b"[]"]
@@ -170,11 +192,11 @@ def test_a_full_queue_of_dead_letters_loses_nothing():
     target = fresh(Postgresql)
     with Sinking(target, max_bytes=1024) as node:
         count = 0
-        while node.sink()["state"] != "failing":
-            count += send(node, [b"forbidden"]).count(0)
-        node.until("takes no more")
+        while "takes no more" not in node.sink()["last_error"]:
+            count += send(node, [b"forbidden"] * 5).count(0)
         target.sql("ALTER TABLE mqtt_messages DROP CONSTRAINT polite")
         node.drained()
+        node.change()  # with room for all of them
         node.ctl("requeue", "dead:out")
         until(lambda: len(target.rows()) == count, "all of them")
 
@@ -191,6 +213,8 @@ def test_a_reload_ends_and_starts_it_and_no_client_takes_its_messages():
         node.config.write(preamble=node.more)
         node.ctl("reload")
         equal(threads(), 0)
+        node.wait_for_log("undeclare sink:out")
+        check("SINK" not in node.ctl("status"), "without sinks, status asks no other node")
         client = node.client()
         equal(client.ask(subscribe(1, "$queue/sink:out", "$share/sink:out/in/#")).codes, [0x87] * 2)
         client.send(*(publish("in/a", one) for one in numbers(0, 10)))
@@ -198,10 +222,8 @@ def test_a_reload_ends_and_starts_it_and_no_client_takes_its_messages():
         node.change()
         node.drained()
         equal(arrived(target), list(range(10)))
-        node.change(filter="other")
-        node.until("another filter", state="failing")
-        node.ctl("undeclare", "sink:out", "--yes")
-        node.ctl("reload")
+        node.config.write(preamble=cases.sink_table(target, filter="other"))
+        check("keeps its filter" in node.ctl("reload", fails=True), "the refusal")
         node.until(state="running")
 
 

@@ -1,0 +1,18 @@
+// A message of a sink with its envelope, its JSON, and the check for jsonb.
+#include <cstddef>
+#include <cstdint>
+
+#include "mqtt/sink/json.h"
+#include "tests/fuzz/fault.h"
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  using namespace skald;
+  const std::string_view bytes(reinterpret_cast<const char*>(data), size);
+  if (sink::is_jsonb(bytes) && sink::is_jsonb(std::string(bytes) + "]"))
+    fuzz::fault("JSON has an end too many");
+  std::string json;
+  sink::put_json(json, sink::Message(bytes));
+  if (json.find("\\u0000") == std::string::npos && !sink::is_jsonb(json))
+    fuzz::fault("a message is no JSON");
+  return 0;
+}
