@@ -17,6 +17,7 @@
 #include "config/nearest.h"
 #include "config/queues.h"
 #include "config/setting.h"
+#include "config/sinks.h"
 
 namespace skald::config {
 namespace {
@@ -108,8 +109,12 @@ bool assign(const Key& key, const Field& field, const SettingValue& value) {
   }
   if (auto* const* target = std::get_if<std::string*>(&field)) {
     const std::optional<std::string> text = as_text(value);
-    const bool fits = text && is_clean_text(*text) && std::ssize(*text) >= key.min &&
-                      std::ssize(*text) <= key.max;
+    std::string line = text.value_or("");
+    if (key.name == "statement")  // SQL may have several lines
+      std::ranges::replace_if(
+          line, [](char c) { return c == '\n' || c == '\r' || c == '\t'; }, ' ');
+    const bool fits =
+        text && is_clean_text(line) && std::ssize(*text) >= key.min && std::ssize(*text) <= key.max;
     if (fits) **target = *text;
     return fits;
   }
@@ -160,6 +165,9 @@ class Loader {
     }
     for (const std::string& place : settings.queues) {
       loaded_.options.queues.emplace_back().place.text = place;
+    }
+    for (const std::string& place : settings.sinks) {
+      loaded_.options.sinks.emplace_back().place.text = place;
     }
     AccountTables accounts(settings, errors_);
     loaded_.options.users = std::move(accounts.users);
@@ -373,6 +381,11 @@ class Loader {
     for (std::size_t i = 0; i < options.queues.size(); ++i) {
       if (const auto fault = fault_in_file(options, i)) {
         add_fault(kQueueSection, i, options.queues[i].place, fault->key, fault->what);
+      }
+    }
+    for (std::size_t i = 0; i < options.sinks.size(); ++i) {
+      if (const auto fault = fault_of_sink(options, i)) {
+        add_fault(kSinkSection, i, options.sinks[i].place, fault->key, fault->what);
       }
     }
   }
