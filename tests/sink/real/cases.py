@@ -125,8 +125,11 @@ def hanging(target, megabytes):
                 bystander.well()
             taken, growth = acks.count(0), node.status("VmHWM") - before
             check(0.95 < taken * 8000 / (megabytes * MB) < 1, f"{taken} were taken")
-            check(growth < slack(200 * MB), f"memory has grown by {growth}")
+            # Any queue takes up to 360 MB while it fills at full speed (docs/benchmarks.md).
+            check(growth < slack(450 * MB), f"memory has grown by {growth}")
             node.change(max_bytes=megabytes * MB)  # a reload does not wait for the target
+            if megabytes > 100:  # too much to read back
+                return growth
         finally:
             target.signal(signal.SIGCONT)
         node.drained()

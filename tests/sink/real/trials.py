@@ -4,7 +4,7 @@ kills   300,000 messages on three nodes, while the sink's node and the target ar
         each, and the target is once away for two minutes; for PostgreSQL also restores
 bad     one bad message among 1,000; faults of all messages, a wrong password for a minute; and
         what only Kafka has
-hang    a target stands still while 512 MB fill the queue
+hang    a target stands still while 1 GiB fills the queue
 speed   CPU and rate beside a consumer in Python; not among the default trials
 """
 import argparse
@@ -148,7 +148,7 @@ def bad(target):
 
 
 def hang(target):
-    return f"acks until the queue was full; memory grew by {cases.hanging(target, 512) >> 20} MB"
+    return f"acks until the queue was full; memory grew by {cases.hanging(target, 1024) >> 20} MB"
 
 
 def measure(servers, count, wait):
