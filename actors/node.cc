@@ -40,11 +40,13 @@
 #include "config/changes.h"
 #include "config/file.h"
 #include "config/keys.h"
+#include "config/sinks.h"
 #include "kv/store/data_directory.h"
 #include "kv/store/files.h"
 #include "kv/timing.h"
 #include "mqtt/auth/load_directory.h"
 #include "mqtt/node/lifecycle.h"
+#include "mqtt/queue/names.h"
 
 namespace skald::actors {
 
@@ -234,12 +236,34 @@ class Node {
     core_.send(monitor_, rules);
     rules_.set(rules.users, rules.options);
     bridges_.set(*rules.options, state_.acceptor);
+    await_queues_of_sinks(*rules.options);
     sinks_.set(*rules.options, sink_host());
     spdlog::info("reload: {} users, {} tenants", rules.users->size(),
                  rules.options->tenants.size());
     // Its listeners are those of the start.
     log_who_is_let_in(*rules.users->with(state_.records.newest()), state_.options);
     return outcome;
+  }
+
+  /// A publish that follows the answer to a reload must not miss a sink that the reload has added.
+  void await_queues_of_sinks(const config::Options& options) {
+    const std::uint64_t until_us = Clock::cluster_us() + timing::kGatherUs;
+    dispatch::ReceiverTries tries;
+    std::uint64_t version = 0;
+    for (const config::SinkOptions& sink : options.sinks) {
+      const config::QueueOptions wanted = config::queue_of(sink);
+      const auto is_declared = [&] {
+        state_.receivers.refresh(tries, version);
+        return tries.routes.find(config::tenant_of(wanted), queue::alias_of(wanted.name)) !=
+               nullptr;
+      };
+      while (!is_declared() && Clock::cluster_us() < until_us)
+        core_.take_mail(std::chrono::milliseconds(20));
+      if (!is_declared())
+        spdlog::warn(
+            "sink {}: its queue is not declared yet, so messages miss it; `status` tells why",
+            sink.name);
+    }
   }
 
   Status await_service() {

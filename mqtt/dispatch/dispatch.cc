@@ -6,6 +6,7 @@
 #include "config/base/assert.h"
 #include "config/base/random.h"
 #include "config/filters.h"
+#include "mqtt/sink/envelope.h"
 
 namespace skald::dispatch {
 
@@ -214,10 +215,14 @@ void Dispatch::find_receivers(MatchEntry& entry, std::string_view tenant, std::s
 /// The same groups for every publication, on every loop: the first by name. Declared queues come
 /// before all others, so that no client can push them out with groups of its own.
 void Dispatch::limit_groups(MatchEntry& entry) const {
-  const std::size_t most = last_tenant_.fan_out.max_groups;
-  if (most == 0 || entry.groups.size() <= most) return;
-  std::ranges::sort(entry.groups, {}, [](const SharedTarget& one) {
-    return std::pair(!(one.group->queue && one.group->queue->declared), one.id);
+  if (last_tenant_.fan_out.max_groups == 0) return;
+  // Sinks do not count: they must get all that is acknowledged.
+  const auto is_sink = [](const SharedTarget& one) { return sink::is_sink_queue(one.id); };
+  const std::size_t most =
+      last_tenant_.fan_out.max_groups + std::ranges::count_if(entry.groups, is_sink);
+  if (entry.groups.size() <= most) return;
+  std::ranges::sort(entry.groups, {}, [&is_sink](const SharedTarget& one) {
+    return std::tuple(!is_sink(one), !(one.group->queue && one.group->queue->declared), one.id);
   });
   entry.groups_left_out = static_cast<std::uint32_t>(entry.groups.size() - most);
   entry.groups.resize(most);

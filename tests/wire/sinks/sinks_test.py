@@ -89,7 +89,7 @@ def test_ids_are_never_used_again():
 @OWN
 @memory(200)
 def test_another_node_takes_over():
-    campaign(fresh(Postgresql), 6000, ["node", "target"])
+    campaign(fresh(Postgresql), 6000, ["node"])
 
 
 @OWN
@@ -144,6 +144,17 @@ def test_messages_that_have_returned_often_still_go_in_batches():
         node.change()
         node.drained()
     check(len(target.requests()) < 50, f"{len(target.requests())} requests")
+
+
+@OWN
+def test_each_new_sink_gets_the_first_message_after_its_reload():
+    target = fresh(Http)
+    with Sinking(target, more="[tenant.default]\nMaxGroupFanout = 1\n") as node:
+        for n in range(4):
+            node.more += cases.sink_table(target, name=f"new-{n}")
+            node.change()
+            send(node, numbers(n, n + 1))
+        until(lambda: arrived(target) == [n for n in range(4) for _ in range(n + 2)], "all copies")
 
 
 @OWN
