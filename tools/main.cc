@@ -18,6 +18,7 @@
 #include "actors/fail_points.h"
 #include "actors/net/node_certificates.h"
 #include "actors/node.h"
+#include "actors/sink/target.h"
 #include "actors/store/restore.h"
 #include "config/cluster_check.h"
 #include "config/file.h"
@@ -174,6 +175,18 @@ skald::actors::Supervision supervision() {
 /// After a million routes were freed, that call held up Raft's ticks for 0.7 s.
 void merge_freed_memory_at_once() { mallopt(M_MXFAST, 0); }
 
+/// The node starts all the same.
+void warn_of_sinks(const skald::config::Options& options) {
+  for (const skald::config::SinkOptions& one : options.sinks) {
+    const auto warn = [&one](const std::string& what) {
+      std::fprintf(stderr, "warning: sink %s: %s\n", one.name.c_str(),
+                   skald::config::escaped(what).c_str());
+    };
+    if (const auto whole = skald::actors::with_secrets(one); !whole) warn(whole.error().message);
+    if (options.node.data_dir.empty()) warn("without [node] data_dir, a restart loses its queue");
+  }
+}
+
 int run_node(const NodeArguments& arguments) {
   skald::actors::WatchedFiles files(arguments.config.value_or(""));
   const auto loaded = load(arguments);
@@ -196,6 +209,7 @@ int run_node(const NodeArguments& arguments) {
         std::fprintf(stderr, "warning: %s\n", opened.error().message.c_str());
       }
     }
+    warn_of_sinks(loaded->options);
     const auto unreadable = skald::tools::unreadable_for_service(loaded->options);
     for (const std::string& line : unreadable) {
       std::fprintf(stderr, "%s\n", skald::config::escaped(line).c_str());

@@ -150,6 +150,21 @@ BOOST_AUTO_TEST_CASE(good_messages_arrive_in_order_and_only_bad_ones_are_dead_le
   }
 }
 
+BOOST_AUTO_TEST_CASE(batches_grow_again_after_an_outage_of_a_target_that_is_always_slow) {
+  const config::SinkOptions options;
+  Batcher batcher(options, 1);
+  for (int i = 0; i < 1000; ++i)
+    batcher.add(std::make_unique<Message>(std::string_view("\0\1t\0\1\0", 6)));
+  std::vector<std::size_t> sizes;
+  for (std::uint64_t now_ms = 0; sizes.size() < 20; now_ms += options.timeout_ms) {
+    sizes.push_back(batcher.next(now_ms).value().size());
+    batcher.answered({sizes.size() <= 10 ? Outcome::Kind::failed : Outcome::Kind::taken},
+                     now_ms + options.timeout_ms / 2);
+  }
+  BOOST_TEST(sizes[10] == 1U);
+  BOOST_TEST(sizes.back() == 10U);
+}
+
 BOOST_AUTO_TEST_CASE(an_id_is_a_uuid_of_version_7) {
   // RFC 9562, A.6
   BOOST_TEST(Id(0x017F22E279B0, 0xCC3, 0x18C4DC0C0C07398F).text() ==

@@ -7,6 +7,7 @@ import json
 import pathlib
 import re
 import socket
+import subprocess
 import sys
 import time
 import urllib.parse
@@ -158,6 +159,14 @@ def test_each_new_sink_gets_the_first_message_after_its_reload():
 
 
 @OWN
+def test_check_warns_of_a_missing_secret_and_data_directory():
+    table = ("[[sink]]\nname = 's'\nfilter = 's'\nurl = 'http://127.0.0.1:1'\n"
+             "headers_file = 'missing'\n")
+    said = subprocess.run([Node.program, "node", "--check", "--config", "/dev/stdin"], input=table,
+                          capture_output=True, text=True, check=True).stderr
+    check("sink s: missing" in said and "sink s: without [node] data_dir" in said, said)
+
+
 def test_a_silent_host_is_passed_over():
     target = fresh(Postgresql)
     with socket.create_server(("127.0.0.1", 0)) as silent:
