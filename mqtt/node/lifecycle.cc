@@ -14,6 +14,10 @@ namespace {
 constexpr std::size_t kStores = std::size(kStoreKinds);
 /// Clients a second. A node with few clients does not use up its grace.
 constexpr std::uint64_t kLeaveRateMin = 100;
+constexpr std::uint32_t kLeaveRateAll = 100'000'000;
+/// A node that leaves votes for at least so long. In that time nodes that stop together hear of each
+/// other, and detach their sessions.
+constexpr std::uint64_t kLeaveUs = 6 * timing::kGossipRoundUs;
 
 }  // namespace
 
@@ -58,6 +62,10 @@ std::optional<Step> Lifecycle::next_step() {
 void Lifecycle::tick(std::uint64_t now_us, const Health& health) {
   now_us_ = now_us;
   health_ = health;
+  if (state_.is_leaving && !health.quorums_stay) {  // no majority will be left for later detaches
+    state_.drain_rate = kLeaveRateAll;
+    left_us_ = std::min(left_us_, now_us + kLeaveUs);
+  }
   go_on();
 }
 
@@ -127,7 +135,7 @@ void Lifecycle::clients_gone() {
 
 /// The end of the grace is kept for the longest that stop() can wait, or half of a short one.
 void Lifecycle::leave(std::uint64_t grace_us, std::uint64_t clients) {
-  if (!start_.is_clustered || grace_us == 0 || clients == 0) return;
+  if (!start_.is_clustered || grace_us == 0) return;
   constexpr std::uint64_t kSecondUs = 1'000'000;
   const std::uint64_t time_us =
       grace_us - std::min(grace_us / 2,
@@ -135,16 +143,16 @@ void Lifecycle::leave(std::uint64_t grace_us, std::uint64_t clients) {
   const std::uint64_t rate = std::max(kLeaveRateMin, (clients * kSecondUs + time_us - 1) / time_us);
   state_.is_leaving = true;
   state_.drain_rate = static_cast<std::uint32_t>(rate);
-  left_us_ = now_us_ + clients * kSecondUs / rate / start_.time_scale;
+  left_us_ = now_us_ + std::max(clients * kSecondUs / rate / start_.time_scale,
+                                std::min(kLeaveUs, time_us / start_.time_scale));
   notices_.push_back({Notice::Level::info, "sending " + std::to_string(clients) +
                                                " clients to other nodes, " + std::to_string(rate) +
                                                " a second"});
 }
 
-/// Clients gain nothing by staying at a node that cannot serve them. When most nodes stop together,
-/// their sessions must detach while there still is a majority.
+/// Clients gain nothing by staying at a node that cannot serve them.
 bool Lifecycle::has_left() const {
-  return now_us_ >= left_us_ || !health_.quorums_stay || why_begin_anew() != nullptr ||
+  return now_us_ >= left_us_ || why_begin_anew() != nullptr ||
          state_.readiness == Readiness::no_lease;
 }
 

@@ -63,10 +63,9 @@ BOOST_AUTO_TEST_CASE(a_stop_without_a_majority_gives_up_commits_and_does_not_bla
 
 BOOST_AUTO_TEST_CASE(clients_leave_at_a_pace_that_keeps_time_for_the_stop) {
   constexpr std::uint64_t kSecond = 1'000'000;
-  const std::uint32_t rows[][5] = {{60, 50'000, 1, 1000, 50},
-                                   {10, 50'000, 1, 10'000, 5},
-                                   {60, 200, 1, 100, 2},
-                                   {60, 40'000, 2, 1000, 20}};
+  const std::uint32_t rows[][5] = {{60, 50'000, 1, 1000, 50}, {10, 50'000, 1, 10'000, 5},
+                                   {60, 400, 1, 100, 4},      {60, 0, 1, 100, 3},
+                                   {2, 0, 1, 100, 1},         {60, 40'000, 2, 1000, 20}};
   for (const auto& [grace_s, clients, time_scale, rate, seconds] : rows) {
     Lifecycle lifecycle({true, {}, false, time_scale});
     lifecycle.leave(grace_s * kSecond, clients);

@@ -69,13 +69,24 @@ def check_files_are_compared(cluster):
     shows(2, "skald_reload_failed", "0")
 
 
-def check_a_stop_of_all_is_not_paced(cluster):
-    """Otherwise the fullest node would outlast its majority."""
-    clients = [[node.client() for _ in range(250)] for node in cluster.nodes]
-    for node in cluster.nodes:
-        node.process.terminate()
-    closed_at_once = sum(client.next().reason == 0x8B for client in clients[0])
-    check(closed_at_once > 50, f"only {closed_at_once} clients were closed at once")
+@brokers(None)
+@memory(400)
+def test_a_stop_of_all_nodes():
+    """The two empty nodes must vote until the full one has detached its sessions."""
+    with Zoned(3) as cluster:
+        cluster.start_all()
+        cluster.wait_until_ready()
+        with Roamers(2 * CLIENTS, cluster.public, first=cluster.public[0]) as roamers:
+            for node in cluster.nodes:
+                node.process.terminate()
+            equal([node.ended(30) for node in cluster.nodes], [0, 0, 0], "exit codes")
+            cluster.start_all()
+            roamers.wait()
+            check_no_wills(cluster)
+
+
+def check_no_wills(cluster):
+    equal(len(json.loads(ctl(cluster.data(0), "--json", "retained", "#"))["messages"]), 0, "wills")
 
 
 @brokers(None)
@@ -96,9 +107,7 @@ def test_a_rolling_update():
             check_sigterm_is_paced(cluster, roamers)
             check_rebalance(cluster, roamers)
             check_files_are_compared(cluster)
-            equal(json.loads(ctl(cluster.data(0), "--json", "retained", "#"))["messages"], [],
-                  "wills")
-        check_a_stop_of_all_is_not_paced(cluster)
+            check_no_wills(cluster)
 
 
 if __name__ == "__main__":
