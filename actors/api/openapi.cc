@@ -16,8 +16,11 @@ namespace {
 json_t* text(std::string_view value) { return json_stringn(value.data(), value.size()); }
 
 json_t* object_schema(json_t* properties, json_t* required) {
-  return json_pack("{s:s,s:o,s:o}", "type", "object", "properties", properties, "required",
-                   required);
+  json_t* const schema =
+      json_pack("{s:s,s:o,s:o}", "type", "object", "properties", properties, "required", required);
+  if (json_array_size(required) == 0)
+    json_object_del(schema, "required");  // OpenAPI 3.0 forbids []
+  return schema;
 }
 
 /// As admin::json_of() prints it.

@@ -141,7 +141,7 @@ def operations(document):
                 required = [one["name"] for one in about["parameters"] if one["required"]]
             else:
                 body = about["requestBody"]["content"]["application/json"]["schema"]
-                required = body["required"]
+                required = body.get("required", [])
             yield about["operationId"], method.upper(), {name: SAMPLES[name] for name in required}
 
 
