@@ -389,7 +389,7 @@ void change_members(MqttOptions& options) {
   options.node.work_time = random.one_in(2) ? 0 : random.between(10, 200);
   if (random.one_in(4)) options.slow_sync = random.between(20, 300) * kMillisecond;
   if (random.one_in(2)) options.group_size = random.between(4, 60);
-  if (options.seed % 8 == 0 || options.seed % 8 == 3) {  // none of regression_seeds.txt
+  if (options.seed % 8 == 0 || options.seed % 8 == 3) {
     options.node.zones = 3;
     config.node.stop_grace_s = 10;
   }
