@@ -49,9 +49,10 @@ int status_of(const Desk::Reply& reply) { return reply.response ? reply.response
 BOOST_AUTO_TEST_SUITE(desk)
 
 /// Programs on the node's machine ask these. `fail` must not be reachable from the network.
-BOOST_AUTO_TEST_CASE(all_questions_but_five_are_operations) {
-  BOOST_TEST(operations().size() == std::variant_size_v<admin::Question> - 5);
-  for (const std::string name : {"open_console", "copy_range", "copies", "open_client", "fail"}) {
+BOOST_AUTO_TEST_CASE(all_questions_but_seven_are_operations) {
+  BOOST_TEST(operations().size() == std::variant_size_v<admin::Question> - 7);
+  for (const std::string name :
+       {"open_console", "copy_range", "copies", "open_client", "fail", "health", "move_clients"}) {
     BOOST_REQUIRE(admin::find_descriptor(name) != nullptr);
     for (const char* method : {"GET", "POST"}) {
       BOOST_TEST(status_of(desk_with_tokens().take(request(method, "/api/" + name, kOperator))) ==

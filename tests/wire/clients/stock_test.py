@@ -64,7 +64,11 @@ class Subscriber:
     def __exit__(self, *_):
         if self.process.poll() is None:
             self.process.terminate()
-        self.process.wait(PATIENCE)
+        try:
+            self.process.wait(2)
+        except subprocess.TimeoutExpired:  # mosquitto_sub does not always end
+            self.process.kill()
+            self.process.wait()
         self.reader.join(PATIENCE)
 
 

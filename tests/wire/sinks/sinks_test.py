@@ -167,6 +167,7 @@ def test_check_warns_of_a_missing_secret_and_data_directory():
     check("sink s: missing" in said and "sink s: without [node] data_dir" in said, said)
 
 
+@OWN
 def test_a_silent_host_is_passed_over():
     target = fresh(Postgresql)
     with socket.create_server(("127.0.0.1", 0)) as silent:
