@@ -15,8 +15,8 @@ constexpr std::size_t kStores = std::size(kStoreKinds);
 /// Clients a second. A node with few clients does not use up its grace.
 constexpr std::uint64_t kLeaveRateMin = 100;
 constexpr std::uint32_t kLeaveRateAll = 100'000'000;
-/// A node that leaves votes for at least so long. In that time nodes that stop together hear of each
-/// other, and detach their sessions.
+/// A node that leaves votes for at least so long. In that time nodes that stop together hear of
+/// each other, and detach their sessions.
 constexpr std::uint64_t kLeaveUs = 6 * timing::kGossipRoundUs;
 
 }  // namespace
