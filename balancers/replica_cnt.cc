@@ -84,11 +84,6 @@ std::set<StoreId> choose_voters(const Picture& picture, std::uint32_t wanted) {
     return std::tuple(picture.leaving.contains(voter), picture.replaced.contains(voter),
                       picture.silent_us.at(voter));
   });
-  // Before a death is noticed, its replacement may take the seat of a live voter for the sake of
-  // the zones. That voter must then get the dead one's seat as soon as the replacement would have.
-  const bool may_have_displaced = std::ranges::any_of(picture.starting, [&](StoreId store) {
-    return voters.contains(store) && picture.zones.contains(store) && !picture.is_dead(store);
-  });
   for (const StoreId voter : by_need) {
     const bool leaves = picture.leaving.contains(voter);
     if (leaves) {
@@ -97,10 +92,9 @@ std::set<StoreId> choose_voters(const Picture& picture, std::uint32_t wanted) {
     }
     if (candidate == candidates.end()) continue;
     const bool learns = picture.now.learners.contains(*candidate);
-    const bool is_urgent = may_have_displaced || picture.starting.contains(*candidate);
-    const std::uint64_t patience_us = is_urgent ? 1
-                                      : learns  ? timing::kToLearnerUs
-                                                : timing::kToNewCopyUs;
+    const std::uint64_t patience_us = picture.starting.contains(*candidate) ? 1
+                                      : learns                              ? timing::kToLearnerUs
+                                                                            : timing::kToNewCopyUs;
     const bool may_return = picture.silent_us.at(voter) < patience_us &&
                             (!picture.is_dead(voter) || SKALD_GUARD(Guard::kDeadAwaited));
     if (!leaves && !picture.replaced.contains(voter) && may_return) continue;
@@ -135,6 +129,9 @@ void spread_over_zones(const Picture& picture, std::set<StoreId>& voters) {
       return std::pair(picture.neighbours(store, voters), !picture.now.voters.contains(store));
     });
     if (picture.neighbours(to, voters) >= picture.neighbours(from, voters)) return;
+    // A store that starts may replace a voter whose death is not noticed yet. It needs that seat.
+    const bool displaces = picture.now.voters.contains(from) && !picture.is_dead(from);
+    if (displaces && picture.starting.contains(to) && !picture.now.voters.contains(to)) return;
     voters.erase(from);
     voters.insert(to);
   }

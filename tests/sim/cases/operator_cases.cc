@@ -201,6 +201,7 @@ Violation the_loss_of_one_of_three_zones_costs_no_quorum() {
   late.is_retired = false;
   site.by.start(late);
   site.by.await_ready(late);
+  site.pass(10 * kSecond);  // seats of live voters move only to a node that is ready
   for (const std::size_t of_first_zone : {1U, 4U}) site.by.kill(site[of_first_zone]);
   site.pass(2 * timing::kUnreadyUs);
   const auto margin = [](cluster::Cluster& cluster) { return std::to_string(cluster.margin()); };
