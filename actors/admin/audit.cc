@@ -9,7 +9,9 @@ namespace skald::admin {
 std::string audit_text(Question question) {
   constexpr std::size_t kShownMax = 1024;
   const Descriptor& descriptor = descriptor_of(question);
-  if (!descriptor.is_command()) return {};
+  const auto* level = std::get_if<RaiseLevel>(&question);
+  const bool only_shows_level = level != nullptr && level->to == 0;
+  if (!descriptor.is_command() || only_shows_level) return {};
   std::string text = descriptor.name;
   for (const Parameter& one : descriptor.parameters(question)) {
     const auto shown = [&one]<class T>(const T* value) -> std::string {

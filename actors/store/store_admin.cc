@@ -57,6 +57,10 @@ admin::Answer for_operator(range::Outcome outcome, bool is_split) {
   if (outcome == range::Outcome::kInvalid && is_split) {
     return admin::Refused{"this range is too narrow to be split"};
   }
+  if (outcome == range::Outcome::kBusy || outcome == range::Outcome::kNotLeader ||
+      outcome == range::Outcome::kStaleEpoch || outcome == range::Outcome::kNewerEpoch) {
+    return admin::Refused{"the range is busy, or is changing its leader or members; try again"};
+  }
   return admin::Refused{std::string("the range's leader refuses: ") + range::describe(outcome)};
 }
 

@@ -18,11 +18,12 @@ def equal(got, wanted, what=""):
 
 
 def until(condition, what, patience=PATIENCE):
-    """Polls for something that the broker does not announce on a socket."""
+    """Polls for something that the broker does not announce on a socket, and returns it."""
     deadline = time.monotonic() + patience
-    while not condition():
+    while not (result := condition()):
         check(time.monotonic() < deadline, f"not within {patience} s: {what}")
         time.sleep(0.01)
+    return result
 
 
 def elapse(seconds):

@@ -10,7 +10,6 @@ from tests.wire.harness import brokers, folder, main, memory
 from tests.wire.process.node_test import run
 from tools.testbed import PATIENCE, Cluster, Node, check, elapse, equal, until
 from tools.testbed.packets import prop, puback, publish, subscribe
-from tools.testbed.checks import WireError
 
 OWN = brokers(None)
 READY = 3 * PATIENCE
@@ -24,18 +23,15 @@ def ctl(data, *arguments, fails=False):
     return error if fails else out
 
 
-def retry(*arguments):
-    """Like ctl(), but repeats a command that a busy range refuses."""
-    answers = []
-
-    def is_accepted():
-        try:
-            answers.append(ctl(*arguments))
-        except WireError as error:
-            check("refuses: busy" in str(error), str(error))
-        return answers
-    until(is_accepted, "the range is no longer busy")
-    return answers[0]
+def manage(data, *arguments):
+    """Like ctl(), for split and transfer. Tries again while a balancer changes the range."""
+    def answer():
+        code, out, error = run("ctl", "--data", data, *arguments)
+        if "leads the range already" in error:
+            return error
+        check(code == 0 or "try again" in error, f"{arguments}: {out}{error}")
+        return code == 0 and out
+    return until(answer, "the range accepts the command", READY)
 
 
 def ask(data, what):
@@ -231,10 +227,11 @@ def test_a_leader_is_transferred():
     with Cluster() as cluster:
         until(lambda: cluster.has_voters(3), "three voters", READY)
         check("no range" in ctl(cluster.data(0), "transfer", "ffff", "node2", fails=True), "range")
+        ctl(cluster.data(0), "balancer", "inbox.range_leader", "off")  # it would undo a transfer
         for place in (0, 4, 9):  # dist, inbox, retain
             one = ask(cluster.data(1), "ranges")[place]
             target = next(node for node in one["voters"] if node != one["leader"])
-            ctl(cluster.data(1), "transfer", one["id"], target)
+            manage(cluster.data(1), "transfer", one["id"], target)
             until(lambda place=place, target=target:
                   ask(cluster.data(2), "ranges")[place]["leader"] == target, "it leads", READY)
         until(lambda: goes_on(cluster.nodes), "service goes on", READY)
@@ -276,7 +273,7 @@ def test_ranges_are_split_under_load():
 
         def split_all():
             for one in ask(cluster.data(0), "ranges")[1:9]:
-                check("has been split" in retry(cluster.data(0), "split", one["id"]), "split")
+                check("has been split" in manage(cluster.data(0), "split", one["id"]), "split")
         with futures.ThreadPoolExecutor(sessions + 1) as pool:
             sent = [pool.submit(send, publisher, number)
                     for number, (publisher, _) in enumerate(flows)]
@@ -382,7 +379,7 @@ def test_a_balancer_is_switched_off_on_all_nodes():
         def move(to):
             for one in ask(cluster.data(0), "ranges")[1:9]:
                 if one["leader"] != to:
-                    ctl(cluster.data(0), "transfer", one["id"], to)
+                    manage(cluster.data(0), "transfer", one["id"], to)
 
         def led(node):
             return sum(one["leader"] == node for one in ask(cluster.data(0), "ranges")[1:9])

@@ -164,11 +164,13 @@ def test_tokens_and_the_audit_line():
             ctl(data, "token", "change", "robot", role)
             equal(broker.call("POST", "user-delete", token, name="bob")[0], status)
         stream.answer.read()  # it ends
+        ctl(data, "level")
         ctl(data, "token", "delete", "robot")
         broker.wait_for_log('audit: token-delete name="robot" by skald ctl')
         for line in (r'user-add name="bob" password=\(hidden\).* token "robot" from 127.0.0.1',
                      'refused or not confirmed: user-add name="eve"', "ban .*two.*lines"):
             check(broker.logged("audit: " + line), line)
+        check(not broker.logged("audit: level"), "showing the level is not audited")
         for hidden in ("sesame", "$argon2", secret, token):
             check(hidden not in shown + "".join(broker.log), "a secret is shown")
 

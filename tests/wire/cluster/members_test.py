@@ -5,9 +5,8 @@ import os
 import shutil
 import sys
 
-from tests.wire.admin.ctl_test import READY, ask, ctl
+from tests.wire.admin.ctl_test import READY, ask, ctl, manage
 from tests.wire.harness import MB, brokers, folder, main, memory
-from tests.wire.process.node_test import run
 from tests.wire.storage.disk_test import SmallDisk
 from tools.testbed import Cluster, Node, check, elapse, equal, until
 from tools.testbed.packets import disconnect, puback, publish
@@ -232,9 +231,8 @@ def inbox_ranges(data):
 
 
 def split_every_range(data):
-    """A range refuses while its leader changes."""
     for count, one in enumerate(inbox_ranges(data), 9):
-        until(lambda: run("ctl", "--data", data, "split", one["id"])[0] == 0, "a split", READY)
+        manage(data, "split", one["id"])
         until(lambda: len(inbox_ranges(data)) >= count, "its child", READY)
 
 
