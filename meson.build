@@ -19,10 +19,16 @@ if get_option('fuzz')
   add_project_link_arguments('-fsanitize=address,undefined', language: 'cpp')
 endif
 # Each target is compiled as one unit, because headers and templates cost more than our own code
-# (docs/development.md). In such a unit, GCC treats sources as headers, and takes moved variants for
-# uninitialised.
+# (docs/development.md). In such a unit, GCC treats sources as headers.
+large_unit = []
 if get_option('unity') == 'on' and cpp.get_id() == 'gcc'
-  add_project_arguments('-Wno-subobject-linkage', '-Wno-maybe-uninitialized', language: 'cpp')
+  add_project_arguments('-Wno-subobject-linkage', language: 'cpp')
+  # In large units, GCC wrongly reports moved variants as uninitialised. The places differ by
+  # version and options, so only the build that CI runs keeps the warning, for all other units.
+  large_unit = ['-Wno-maybe-uninitialized']
+  if get_option('optimization') != '2' or cpp.version().version_compare('>=13')
+    add_project_arguments(large_unit, language: 'cpp')
+  endif
 endif
 root = include_directories('.')
 

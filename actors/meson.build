@@ -36,7 +36,7 @@ actors_lib = static_library('skald_actors', fail_point_sources,
         'store/log_writer.cc', 'store/open_stores.cc', 'token_checker.cc',
         'watched_files.cc'),
   include_directories: root, implicit_include_directories: false,
-  cpp_args: '-DCAF_ENABLE_TYPE_ID_CHECKS',
+  cpp_args: ['-DCAF_ENABLE_TYPE_ID_CHECKS', large_unit],
   dependencies: actors_dependencies)
 stores_lib = static_library('skald_stores',
   files('cluster/balancer_actor.cc', 'cluster/balancer_library.cc', 'cluster/cluster_actor.cc',
@@ -46,7 +46,7 @@ stores_lib = static_library('skald_stores',
         'store/restore.cc', 'store/store_actor.cc', 'store/store_admin.cc',
         'store/store_backup.cc', 'store/store_setup.cc', 'store/store_survey.cc'),
   include_directories: root, implicit_include_directories: false,
-  cpp_args: '-DCAF_ENABLE_TYPE_ID_CHECKS',
+  cpp_args: ['-DCAF_ENABLE_TYPE_ID_CHECKS', large_unit],
   dependencies: actors_dependencies)
 subdir('rpc')
 subdir('sink')

@@ -11,4 +11,5 @@ commands_dependencies = [spdlog, auth, mosquitto, config, bench, dependency('CLI
   dependency('libedit'), dependency('sqlite3'), jansson, crypto]
 commands = declare_dependency(dependencies: commands_dependencies,
   link_whole: static_library('skald_commands', commands_sources, include_directories: root,
-    implicit_include_directories: false, dependencies: commands_dependencies))
+    implicit_include_directories: false, dependencies: commands_dependencies,
+    cpp_args: large_unit))

@@ -8,7 +8,7 @@ admin_lib = static_library('skald_admin', admin_schema[0],
         'gathering.cc', 'json.cc', 'node_questions.cc', 'queue_questions.cc', 'recovery.cc',
         'socket.cc', 'trace_marks.cc', 'trace_view.cc', 'units.cc', 'views.cc',
         'account_edits.cc', 'account_lists.cc', 'account_questions.cc', 'audit.cc'),
-  include_directories: root, implicit_include_directories: false,
+  include_directories: root, implicit_include_directories: false, cpp_args: large_unit,
   dependencies: [config, auth, codec, capnp_dep, jansson, libevent])
 admin = declare_dependency(link_with: [admin_lib, admin_schema_lib],
   dependencies: [config, auth, codec, libevent])
