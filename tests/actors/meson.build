@@ -1,4 +1,3 @@
-# All but actors_caf do without CAF: ThreadSanitizer runs them too.
 keep_leaders_off = shared_module('keep_leaders_off', '../../tools/examples/keep_leaders_off.c',
   include_directories: include_directories('../../balancers'), name_prefix: '')
 bad_balancer = shared_module('bad_balancer', 'bad_balancer.cc',
@@ -7,21 +6,22 @@ test('actors_caf', executable('actors_caf_test', files('balancer_library_test.cc
     'core_actors_test.cc', 'light_actor_test.cc', 'log_writer_test.cc', 'relay.cc',
     'rpc_test.cc', 'rpc_tls_test.cc', 'store_cluster_test.cc', '../../tools/certificates.cc'),
   include_directories: root, implicit_include_directories: false,
-  dependencies: [actors, crypto, boost_test]), suite: 'caf', timeout: 300,
+  dependencies: [actors, crypto, boost_test]), timeout: 300,
   env: ['KEEP_LEADERS_OFF=node2', 'BALANCERS=' + meson.current_build_dir()],
   depends: [keep_leaders_off, bad_balancer])
 test('wire-commands_under_faults', python,
   args: [files('../wire/cluster/commands_under_faults_test.py'), skald_program],
-  suite: ['wire', 'caf'], timeout: 600,
+  suite: 'wire', timeout: 600,
   env: python_env + {'BAD_BALANCER': 'throw', 'BAD_BALANCER_LIBRARY': bad_balancer.full_path()},
   depends: bad_balancer)
 test('published_threads', executable('published_threads_test', files('published_threads_test.cc'),
-  include_directories: root, implicit_include_directories: false, dependencies: [base, threads]))
+  include_directories: root, implicit_include_directories: false, dependencies: [base, threads]),
+  suite: 'threads')
 test('retained_threads', executable('retained_threads_test', files('retained_threads_test.cc'),
-  include_directories: root, implicit_include_directories: false, dependencies: [retain, threads]))
+  include_directories: root, implicit_include_directories: false, dependencies: [retain, threads]),
+  suite: 'threads')
 test('receivers_threads', executable('receivers_threads_test', files('receivers_threads_test.cc'),
   include_directories: root, implicit_include_directories: false,
-  dependencies: [dispatch, session_testing, threads]))
+  dependencies: [dispatch, session_testing, threads]), suite: 'threads')
 test('last_lines', executable('last_lines_test', files('last_lines_test.cc'),
-  include_directories: root, implicit_include_directories: false, dependencies: [actors]),
-  suite: 'caf')
+  include_directories: root, implicit_include_directories: false, dependencies: [actors]))

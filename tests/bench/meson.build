@@ -6,7 +6,8 @@ executable('plain_broker', 'plain_broker.cc', include_directories: root,
   dependencies: test_broker)
 test('bench', executable('bench_test', 'parts_test.cc', 'faulty_broker_test.cc',
   '../../tools/bench/cli.cc',
-  include_directories: root, dependencies: [bench, test_broker, boost_test]), timeout: 120)
+  include_directories: root, dependencies: [bench, test_broker, boost_test]), timeout: 120,
+  suite: 'threads')
 # ./dev bench kv
 executable('kv_bench', 'kv_bench.cc', '../range/cluster.cc', '../sim/stores/kv_machine.cc',
   include_directories: root, dependencies: [range], build_by_default: false)

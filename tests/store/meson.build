@@ -3,5 +3,5 @@ store_test = executable('store_test',
         'data_workload.cc', 'fault_file_system.cc', 'log_store_test.cc', 'log_workload.cc',
         'crash_recovery_test.cc'),
   include_directories: root, dependencies: [store, boost_test_optimised, threads])
-test('store', store_test, timeout: 300)
+test('store', store_test, timeout: 300, suite: 'threads')
 executable('bench_store', files('bench_store.cc'), include_directories: root, dependencies: [store])

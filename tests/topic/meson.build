@@ -3,10 +3,9 @@ topic_test = executable('topic_test',
   include_directories: root, dependencies: [topic, boost_test])
 test('topic', topic_test)
 
-# Of its own: it is what ThreadSanitizer is for.
 topic_threads_test = executable('topic_threads_test', files('snapshot_threads_test.cc'),
   include_directories: root, dependencies: [topic, threads])
-test('topic_threads', topic_threads_test)
+test('topic_threads', topic_threads_test, suite: 'threads')
 
 trie_bench = executable('trie_bench', files('trie_bench.cc'), build_by_default: false,
   include_directories: root, dependencies: [topic, dist])

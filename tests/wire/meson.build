@@ -34,7 +34,7 @@ foreach subject, names : wire_tests
   foreach name : names
     test('wire-' + name.split('_test')[0], python, env: python_env, timeout: 600,
       priority: name in waiting ? 1 : 0,
-      args: [files(subject / name + '.py'), skald_program], suite: ['wire', 'caf'])
+      args: [files(subject / name + '.py'), skald_program], suite: 'wire')
   endforeach
 endforeach
 
@@ -53,4 +53,4 @@ slow_disk = shared_module('slow_disk', 'storage/slow_disk.cc', name_prefix: '',
   dependencies: dependency('dl'))
 test('wire-slow_disk', python, env: python_env,
   args: [files('storage/slow_disk_test.py'), skald_program], depends: slow_disk,
-  suite: ['wire', 'caf'], timeout: 300)
+  suite: 'wire', timeout: 300)
