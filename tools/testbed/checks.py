@@ -19,10 +19,11 @@ def equal(got, wanted, what=""):
 
 def until(condition, what, patience=PATIENCE):
     """Polls for something that the broker does not announce on a socket, and returns it."""
-    deadline = time.monotonic() + patience
+    began = time.monotonic()
     while not (result := condition()):
-        check(time.monotonic() < deadline, f"not within {patience} s: {what}")
-        time.sleep(0.01)
+        waited = time.monotonic() - began
+        check(waited < patience, f"not within {patience} s: {what}")
+        time.sleep(min(0.01 + waited / 10, 0.15))  # many conditions start a process
     return result
 
 
