@@ -140,7 +140,8 @@ bool Acceptor::accept_one(int fd, std::vector<AcceptedSockets>& by_loop) {
   return true;
 }
 
-/// Out of file descriptors or memory: a level-triggered listener would spin. Try again in a second.
+/// Stops accepting for a second when file descriptors or memory have run out. Otherwise the
+/// level-triggered listener would fire in a busy loop.
 void Acceptor::pause_accepting() {
   spdlog::warn("cannot accept connections: {}; trying again in 1 s", std::strerror(errno));
   for (Listening& to : listening_) event_del(to.accept_event);

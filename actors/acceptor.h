@@ -48,7 +48,7 @@ class Acceptor final : public Pinned {
   NodeState& node_;
   std::vector<Listening> listening_;
   event* resume_event_ = nullptr;
-  // For the node's internal clients: plain MQTT, no address.
+  // The listener settings for clients that the node itself runs: plain MQTT, without an address.
   std::shared_ptr<net::Listener> for_own_;
   std::uint64_t next_stranger_line_us_ = 0;
   std::uint64_t last_number_ = 0;  // the last broker::Peer::number assigned

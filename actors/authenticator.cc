@@ -45,7 +45,8 @@ void count(AuthCounters& counters, LoginResult result) {
   if (result == LoginResult::unavailable) spdlog::error("cannot verify a password: out of memory?");
 }
 
-/// Records a missing or unusable answer. Logs at most once per kLineMs for all loops together.
+/// Records that an HTTP service gave no usable answer. Logs at most once per kLineMs in the whole
+/// process.
 void note_failure(NodeState& node, const char* key, const http::Client::Response& response) {
   constexpr std::uint64_t kLineMs = 10'000;
   static std::atomic<std::uint64_t> next_line_ms{0};
@@ -61,7 +62,8 @@ void note_failure(NodeState& node, const char* key, const http::Client::Response
   spdlog::warn("[auth] {}: {}", key, what);
 }
 
-/// `done` is called on the thread of the HTTP client.
+/// Sends the request to the HTTP service. `request.done` is normally called on the HTTP client's
+/// thread.
 void post(AuthenticatorState& state, http::Client::Request request) {
   // A reload may have removed the service.
   if (request.url.empty()) return request.done({.error = "it is no longer configured"});
@@ -172,7 +174,8 @@ caf::behavior authenticator(Authenticator* self, NodeState* node) {
   SKALD_ASSERT(getentropy(secret.data(), secret.size()) == 0);
   self->state.scheduler = std::make_unique<auth::LoginScheduler>(
       options_of(node->options), node->seed, secret, [node](std::string_view tenant) {
-        // Only check the quota here. It is spent when the client is admitted.
+        // Spending 0 only checks the tenant's connect rate limit. The connection is counted later,
+        // when the client is admitted.
         return node->usage.spend(tenant, config::TenantKey::total_connect_per_second, 0,
                                  node->clock.now_ms());
       });

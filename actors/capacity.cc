@@ -29,8 +29,8 @@ std::uint64_t raise_descriptor_limit() {
   return limit.rlim_cur;
 }
 
-/// The folders of the process's cgroup and of its ancestors, whose limits also apply. Covers cgroup
-/// v2, and `controller` in v1 (cgroups(7)).
+/// Returns the folders of the process's cgroup and of all its ancestors, because their limits apply
+/// too. Supports cgroup v1 and v2 (cgroups(7)). `controller` selects the hierarchy in v1.
 std::vector<std::filesystem::path> control_groups(const std::string& controller) {
   std::vector<std::filesystem::path> folders;
   std::ifstream groups("/proc/self/cgroup");

@@ -1,4 +1,4 @@
-// How much of this machine a node uses.
+// The threads, connections and queue space that a node may use on this machine.
 #pragma once
 
 #include <cstddef>

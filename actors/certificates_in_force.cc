@@ -15,7 +15,9 @@ Status CertificatesInForce::begin() {
   if (!of_cluster) return of_cluster.error();
   of_cluster_ = std::move(*of_cluster);
   note_expiries();
-  look();  // Warn now, because an expired certificate may keep the node waiting for other nodes.
+  // Warn of expiry right away. With an expired certificate, other nodes refuse this one, and
+  // startup may never finish.
+  look();
   return {};
 }
 
@@ -35,7 +37,8 @@ void CertificatesInForce::look() {
   node_.expiries.warn(static_cast<std::int64_t>(node_.clock.now_ms() / 1000));
 }
 
-/// Uses the node name and env from startup, even if `wanted` changes them.
+/// Loads the certificates for connections to other nodes. They must match the `node.name` and
+/// `cluster.env` that the node started with, even if `wanted` has new values.
 Result<net::NodeCertificates> CertificatesInForce::read_of_cluster(
     const config::Options& wanted) const {
   const config::Options& running = node_.options;

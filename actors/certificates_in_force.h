@@ -20,7 +20,8 @@ class CertificatesInForce {
   /// `node` must outlive this object.
   explicit CertificatesInForce(NodeState& node) : node_(node) {}
 
-  /// Makes the node's listeners and reads all certificates. Errors name section, key and file.
+  /// Creates the node's listeners and reads all certificates. An error message names the setting
+  /// and the file at fault.
   Status begin();
   /// Reloads the certificates from their files, either all or none. Requires: in a cluster, the
   /// network is open.

@@ -1,10 +1,13 @@
 // Node time (design.md section 4): the wall clock at startup plus the CLOCK_BOOTTIME elapsed since
 // then.
 //
-// Later jumps of the wall clock do not move node time. It never falls behind the newest stored
-// time, because a machine without a clock battery may start in 1970. A starting node adopts the
-// time of the nodes that already serve, because the deadlines in their ranges use that time. The
-// broker reads clocks only here.
+// Node time ignores later jumps of the wall clock. It is adjusted in two cases before the node
+// serves:
+// * It is advanced to the newest stored time stamp, because a machine without a clock battery may
+//   start in 1970.
+// * It adopts the time of the nodes that already serve, because stored deadlines are based on their
+//   time.
+// The broker reads clocks only here.
 #pragma once
 
 #include <atomic>

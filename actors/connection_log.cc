@@ -165,8 +165,8 @@ void ConnectionLog::ended(mqtt::TimeMs now_ms, const broker::Connection& connect
 void ConnectionLog::refused(mqtt::TimeMs now_ms, EventKind kind, std::string_view tenant,
                             const broker::Connection& connection, std::string_view what) {
   const bool by_limits = kind == EventKind::out_of_tenant_resource;
-  // Log a refused subscription at the default level. It is rare, and explains why a device gets
-  // nothing: clients often ignore their SUBACK.
+  // Log a refused subscription at the default level. Clients often ignore their SUBACK, so this
+  // line may be the only hint why a device gets no messages. Such refusals are rare.
   const bool subscription = kind == EventKind::sub_action_disallow;
   const auto level = by_limits      ? config::LogLevel::warning
                      : subscription ? config::LogLevel::notice
@@ -179,7 +179,8 @@ void ConnectionLog::refused(mqtt::TimeMs now_ms, EventKind kind, std::string_vie
                {{"tenant", escaped(tenant)},
                 {"client_id", escaped(connection.session().client_id())},
                 {"address", connection.peer().address},
-                // Limit names are ours; topics come from the client and need escaping.
+                // `what` is either the name of a limit, which is safe, or a topic from the client,
+                // which must be escaped.
                 {"what", by_limits ? std::string(what) : escaped(what)}});
 }
 

@@ -1,4 +1,5 @@
-// Log lines about connections. They look like Mosquitto's, which fail2ban filters match.
+// Log lines about connections. They follow Mosquitto's format, so that existing fail2ban filters
+// match them.
 //
 // Values that clients choose (ids, user names, topics) are cut at 256 bytes; white space, control
 // characters, brackets, single quotes and backslashes are written as \xNN. So a client cannot forge
@@ -23,7 +24,7 @@ std::string escaped(std::string_view text);
 /// Logs a new connection, up to kLinesPerSecond a second. Call on the connection's loop.
 void log_connection(const broker::Peer& from);
 
-/// The events of one loop's broker: counts them, and writes them to the log.
+/// Counts and logs the events of one loop's broker.
 class ConnectionLog final : public broker::Journal {
  public:
   void accepted(mqtt::TimeMs now_ms, const broker::Connection& connection, std::string_view user,

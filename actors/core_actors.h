@@ -33,9 +33,9 @@ class CoreActors {
     main_->send(to, std::move(message));
   }
 
-  /// Handles one message; returns false if none arrives within `patience`. Polls the steady clock,
-  /// because CAF's timeouts follow the wall clock: setting that back would block the main thread,
-  /// which also handles signals.
+  /// Handles one message, or returns false if none arrives within `patience`. It polls instead of
+  /// using CAF's timeouts, which follow the wall clock. If that clock were set back, the main
+  /// thread would block and stop handling signals.
   template <class... Handlers>
   bool take_mail(std::chrono::milliseconds patience, Handlers... handlers) {
     const auto until = std::chrono::steady_clock::now() + patience;

@@ -19,11 +19,11 @@ namespace skald::actors {
 #ifdef SKALD_FAIL_POINTS
 /// Fail points that `words` does not name are switched off. On an Error, nothing changes.
 Status set_fail_points(const std::string& words);
-/// Whether the next frame for this port is to be refused. Any thread.
+/// True if the next frame for this port should be refused. Thread-safe.
 bool refuses_frame(int port);
 /// The extra delay of frames for this port. Called on the RPC thread.
 int delay_ms(int port);
-/// Waits for FailPoint::apply_ms.
+/// Sleeps for the time set in FailPoint::apply_ms.
 void delay_apply();
 #else
 inline Status set_fail_points(const std::string&) {

@@ -22,7 +22,7 @@ namespace {
 
 constexpr std::size_t kQueuedLinesMax = 8192;
 constexpr auto kWhenFull = spdlog::async_overflow_policy::overrun_oldest;
-/// How long the exiting process waits for a slow reader of the log.
+/// The time for which an exiting process waits for a slow reader of the log.
 constexpr std::chrono::seconds kLastLinesGrace{3};
 /// In JSON format, an event's message begins with its fields, enclosed in this character. Fields
 /// are escaped, so they never contain it.
@@ -47,7 +47,8 @@ spdlog::level::level_enum level_of(config::LogLevel level) {
   return spdlog::level::info;
 }
 
-/// Prints the level by its name in `log.level`, because spdlog's names mean different levels.
+/// Prints the level under the name that the setting `log.level` uses. spdlog's own level names do
+/// not match ours.
 class LevelName final : public spdlog::custom_flag_formatter {
  public:
   void format(const spdlog::details::log_msg& message, const std::tm&,
@@ -75,8 +76,9 @@ void append_json(std::string_view text, Out& out) {
   }
 }
 
-/// Formats the message; in JSON, as a string followed by the event's fields. Every line passes
-/// through here, so untrusted text cannot start a new line or control the operator's terminal.
+/// Formats and escapes the message. In JSON format, it also appends the event's fields. Every line
+/// passes through here, so untrusted text cannot start a new line or control the operator's
+/// terminal.
 class Message final : public spdlog::custom_flag_formatter {
  public:
   void format(const spdlog::details::log_msg& message, const std::tm&,
@@ -110,8 +112,8 @@ std::unique_ptr<spdlog::formatter> make_formatter() {
   return formatter;
 }
 
-/// A sink that fulfils reached() when it is flushed. The flush goes through the log queue, so this
-/// shows that all earlier lines are written. Flush it only once.
+/// A sink that signals, through reached(), that all earlier log lines are written. It signals when
+/// it is flushed, because a flush waits in the same queue as the lines. Flush it only once.
 class Mark final : public spdlog::sinks::base_sink<spdlog::details::null_mutex> {
  public:
   std::future<void> reached() { return reached_.get_future(); }

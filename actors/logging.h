@@ -27,7 +27,7 @@ struct LineField {
 /// Lines that were lost because the queue was full or the disk refused them.
 std::uint64_t lines_dropped();
 bool is_logged(LineLevel level);
-/// Logs `text`; in JSON, also the kind and the fields.
+/// Logs `text`. In JSON format, the line also has the kind and the fields.
 void log_event(LineLevel level, std::string_view kind, std::string_view text,
                std::initializer_list<LineField> fields);
 /// Thread-safe.

@@ -100,8 +100,8 @@ using broker::Vouched;
 /// handled.
 struct FeedMore {};
 
-/// Loop actor or route keeper -> store: requests on the sender's command channel. The store answers
-/// with RangeReplies, matched by request id.
+/// Loop actor or route keeper -> store: an ordered batch of requests to ranges. The store answers
+/// with RangeReplies, which carry the ids of the requests.
 struct RangeRequests {
   std::vector<route::Router::Request> requests;
 };
@@ -120,7 +120,7 @@ struct LogSynced {
 };
 /// Disk thread -> store: the store's part of the log (LogWriter::read).
 struct LogRead {
-  std::shared_ptr<Result<range::HostStart>> found;  ///< null if this answers a fetch
+  std::shared_ptr<Result<range::HostStart>> found;  ///< null in a reply to LogWriter::fetch()
   store::ReplicaKey key{};
   std::vector<raft::Entry> entries{};
 };
@@ -128,8 +128,8 @@ struct LogRead {
 struct DataFlushed {
   Status status;
 };
-/// Background -> store: compaction or garbage collection of a piece of the data has finished.
-/// `worth` is the interval that should be compacted as a result.
+/// Background thread -> store: one step of compaction or garbage collection has finished. If
+/// `worth` is set, that key interval is now worth compacting.
 struct DataTidied {
   Status status;
   std::optional<store::Garbage> worth;
@@ -167,13 +167,15 @@ struct BootstrapPlanned {
 };
 /// Node -> cluster: the cluster id is stored in the data directory and may be announced.
 struct ClusterSettled {};
-/// Store -> cluster: the store's announcement, sent once a second and when its ranges have changed.
+/// Store -> cluster: describes the store and its ranges. Sent once a second, and whenever the
+/// ranges change.
 struct StoreAnnounced {
   StoreKind store = StoreKind::dist;
   landscape::StoreAnnouncement says;
   std::map<RangeId, range::LoadReport> loads{};  ///< loads of the inbox ranges that the store leads
 };
-/// Cluster -> store: the current view of this kind of store, and its ranges, on all nodes.
+/// Cluster -> store: the latest information about the stores of the same kind on all nodes, and
+/// about their ranges.
 struct StoresSeen {
   std::shared_ptr<const landscape::Landscape> landscape;
 };
@@ -205,7 +207,7 @@ struct ClusterSeen {
 struct RangesSeen {
   std::uint64_t round = 0;
   std::vector<admin::RangeSeen> ranges;
-  std::vector<LivenessEpoch> epochs;  // as known to the dist range
+  std::vector<LivenessEpoch> epochs;  // the nodes' epochs, as recorded in the dist range
 };
 
 /// Admin -> cluster, store, first loop: a command of an operator. Answered by Commanded.
@@ -218,8 +220,9 @@ struct Commanded {
   std::uint64_t asker = 0;
   admin::Answer answer;
 };
-/// Admin, cluster -> dist store: an operator's changes. `admin` gets `done` once they are in effect
-/// on all nodes, or a refusal on failure.
+/// Admin or cluster -> dist store: commit an operator's changes to the records. Once they are in
+/// effect on all nodes, the store sends the answer `done` to `admin`. On failure it sends a
+/// refusal.
 struct RecordsWanted {
   records::Changes changes;
   caf::actor_addr admin;
@@ -267,22 +270,22 @@ struct ConsoleOpened {
 struct HandOver {};
 struct HandedOver {};
 
-/// Node -> store, cluster: the node has begun to serve in this liveness epoch, with these loop
-/// actors and this route keeper. Until this arrives, the store holds back its messages for those
-/// actors. Epoch number 0 means that the node has stopped serving.
+/// Node -> store, cluster: the node has begun to serve in this liveness epoch. Carries the
+/// addresses of the loop actors and the route keeper; until it arrives, the store holds back its
+/// messages for them. An epoch number of 0 means that the node has stopped serving.
 struct NodeServes {
   LivenessEpoch epoch;
   std::vector<caf::actor> loop_actors;
   caf::actor route_keeper;
 };
 
-/// Dist store -> loop actors: the nodes with these liveness epochs have lost their serve lease (the
-/// permission to match publishes against their copy of the routes).
+/// Dist store -> loop actors: these nodes have lost their serve lease, so they may no longer route
+/// publishes with their copy of the routes. Each node is identified by its liveness epoch.
 struct EpochsLapsed {
   std::vector<LivenessEpoch> epochs;
 };
 
-/// Inbox store -> route keeper: routes of an ended session. Answered to the store by IntentsDone.
+/// Inbox store -> route keeper: remove the routes of an ended session. Answered by IntentsDone.
 struct EndedRoutes {
   RangeId range;
   inbox::RemoveRoutes remove;
@@ -292,8 +295,8 @@ struct EndedRoutes {
 struct Handover {
   std::shared_ptr<const dispatch::LoopBatch> batch;
 };
-/// Loop actor -> loop actor: returns the flow-control credit that the receiver spent on its
-/// Handover batches.
+/// Loop actor -> loop actor: gives flow-control credit back to a loop that has sent Handover
+/// batches, so that it can send more.
 struct CreditReturn {
   std::vector<dispatch::Credit> credits;
 };

@@ -54,7 +54,8 @@ namespace {
 
 caf::actor_system_config& configure(caf::actor_system_config& config, std::size_t workers) {
   config.add_message_types<caf::id_block::skald>();
-  // The default `stealing` policy polls: 33 % of a core at 100 messages/s (design.md section 3).
+  // Avoid the default `stealing` policy. It polls, which costs 33 % of a core at 100 messages/s
+  // (design.md section 3).
   config.set("scheduler.policy", caf::atom("sharing"));
   config.set("scheduler.max-threads", workers);
   config.set("scheduler.max-throughput", std::size_t{64});
@@ -124,7 +125,7 @@ class Node {
     return await_service();
   }
 
-  /// Whether an operator has asked for a reload, or a file has changed.
+  /// True if an operator has asked for a reload, or a file has changed.
   bool wants_reload() {
     reload_askers_ = state_.reloads.take_askers();
     if (!reload_askers_.empty()) return true;
@@ -161,7 +162,8 @@ class Node {
 
   /// Ends the few actors that already run while a starting node waits for its cluster.
   bool stop_waiting() {
-    // Keeps a late ClusterNews from writing members into the emptied data directory.
+    // Destroy the membership first. Otherwise a late ClusterNews message could make it write the
+    // member list into the data directory, which has just been emptied.
     membership_.reset();
     std::vector<caf::actor> running = observers();
     running.push_back(state_.cluster);
@@ -224,8 +226,8 @@ class Node {
   }
 
  private:
-  /// Applies all settings that can change without a restart, or none of them on any error. Returns
-  /// when they are in effect on the whole node.
+  /// Applies the reloaded settings, except those that need a restart. On an error, nothing changes.
+  /// Returns once the settings are in effect on the whole node.
   Result<ReloadBoard::Outcome> take_files(const Reload& read) {
     watched_.note();
     auto config = read();
@@ -330,7 +332,8 @@ class Node {
   void watch() {
     // watch_counters() writes a file, so skip it during a stop: a hung disk would block the stop.
     if (network_ && !is_stopping_) membership_->watch_counters();
-    // look() is not called during a stop, but a Detach may wait for a route request to be retried.
+    // Keep the route keeper ticking during a stop, when look() no longer does so. A closing session
+    // may be waiting for the route keeper to retry a request.
     if (is_stopping_) caf::anon_send(state_.route_keeper, Tick{});
     lifecycle_->tick(
         Clock::cluster_us(),
@@ -455,9 +458,9 @@ class Node {
   /// The actors that run as soon as the control loop starts.
   std::vector<caf::actor> observers() const { return {monitor_, state_.admin}; }
 
-  /// If the error means that the disk refuses writes, waits a second and returns true, so that the
-  /// caller retries. A cluster node must not exit in that case: the service manager would take the
-  /// exit for unusable data, and not restart the node.
+  /// If `error` means that the disk refuses writes, waits a second and returns true, so that the
+  /// caller retries. A cluster node must not exit in this case. The service manager would conclude
+  /// that the data is unusable, and would not restart the node.
   bool wait_for_disk(const Error& error) {
     if (!store::is_refusal_of_disk(error) || told_to_end()) return false;
     if (state_.waits_for.set("waiting for a disk that accepts writes")) {
@@ -492,8 +495,9 @@ class Node {
   }
 
   void begin_epoch() {
-    // Advance the clock to the time stamp of the newest stored command. A range's time never goes
-    // back, so a lagging clock would freeze it, and nothing would expire until the clock caught up.
+    // Advance the clock to the time stamp of the newest stored command. Time in a range never goes
+    // backwards. If our clock were behind, the range's time would stand still, and nothing would
+    // expire until the clock caught up.
     const std::uint64_t behind_us = state_.clock.not_before(lifecycle_->newest_stamp_us());
     if (behind_us > 1'000'000) {
       spdlog::warn(
@@ -576,7 +580,7 @@ class Node {
   const Capacity capacity_;
   WatchedFiles& watched_;
   NodeFiles files_;
-  std::unique_ptr<store::DataDirectory> data_;  // absent: everything in memory
+  std::unique_ptr<store::DataDirectory> data_;  // null if the node keeps all data in memory
   caf::actor_system_config config_;
   caf::actor_system system_;
   NodeState state_;

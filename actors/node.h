@@ -23,10 +23,10 @@ using Reload = std::function<Result<config::Loaded>()>;
 /// Serves with `config` on the calling thread until SIGTERM or SIGINT. Returns the exit code: 0
 /// after an orderly stop, 1 if the node could not start.
 ///
-/// SIGHUP, `skald ctl reload` or a change in `files` calls `reload` and applies its users,
-/// permissions, tenants, limits and log level; on any error all old settings stay. SIGRTMIN reopens
-/// the log file. A service manager is told when the node serves, reloads and stops, and that it is
-/// alive.
+/// The configuration is reloaded on SIGHUP, on `skald ctl reload`, and when one of `files` changes.
+/// The node then calls `reload`, and applies the new users, permissions, tenants, limits and log
+/// level. On any error, it keeps all old settings. SIGRTMIN reopens the log file. The node reports
+/// its state to the service manager, if there is one.
 int run_node(const config::Loaded& config, const Reload& reload, WatchedFiles& files,
              const Supervision& supervision = {});
 

@@ -15,12 +15,12 @@ void log_errors(std::string_view before, const std::string& text);
 void log_warnings(const std::vector<std::string>& lines);
 /// Logs changed keys that need a restart.
 void log_waiting_for_restart(const config::Options& running, const config::Options& wanted);
-/// Logs a notice if anonymous clients may connect, since they will be locked out once the first
-/// user is configured. Warns if there are users, but no listener that other machines can reach.
+/// Logs whether anonymous clients may connect. Also warns if users are configured but all listeners
+/// are on loopback addresses.
 void log_who_is_let_in(const auth::Directory& users, const config::Options& options);
 
-/// Logs how to admit clients if a listener is open to other machines but refuses all clients.
-/// `users` includes the stored users.
+/// If a public listener would refuse every client, logs advice on how to let clients in. `users`
+/// must include the stored users.
 void log_how_to_let_in(const auth::Directory& users, const config::Options& options);
 
 }  // namespace skald::actors

@@ -60,7 +60,8 @@ class InternedNames {
   absl::node_hash_set<std::string> names_;
 };
 
-/// A session::StuckMessages that all loops share, because a client may reconnect to another loop.
+/// Tracks messages that make a client disconnect each time they are delivered. All loops share this
+/// table, because the client may reconnect to another loop.
 class StuckTable {
  public:
   void ended(const inbox::Name& name, inbox::Incarnation birth, inbox::Seq seq) {
@@ -95,7 +96,8 @@ class WaitsFor {
   std::string what_;
 };
 
-/// Users and tenants as configured. Limits that operators have changed override `options`.
+/// The users and tenants from the configuration. `options` does not include the limits that
+/// operators have changed at run time, which take precedence.
 struct TenantRules {
   auth::DirectoryRef users;
   std::shared_ptr<const config::Options> options;
@@ -124,26 +126,27 @@ struct NodeState {
   net::Expiries expiries;  // when the certificates of listeners and cluster expire
   TenantUsage usage;
   Published<TenantRules> tenant_rules;  // published by the main thread
-  // Operators' records, published by the dist store. Never null.
+  // The users, bans and other records that operators have stored. Published by the dist store;
+  // never null.
   Published<records::Table> records;
-  /// Retained usage of each tenant that this node has stats for. The monitor publishes it once a
-  /// second.
+  /// Each known tenant's usage of retained messages. The monitor publishes it once a second.
   Published<std::map<std::string, retain::StateMachine::Usage>> retained_use;
   InternedNames tenants;
   SharedReceivers receivers;
-  /// The newest ended liveness epoch of each node, as far as this node's dist replica knows.
+  /// For each node, the latest liveness epoch (period of service) that has ended, according to this
+  /// node's replica of the dist range.
   Published<std::map<NodeId, EpochNumber>> ended_epochs;
   SharedInMemorySessions in_memory_sessions;  // only used without a cluster
   SharedRetained retained;
   /// Open connections per loop. The acceptor picks the loop with the fewest.
   std::vector<std::atomic<std::uint64_t>> connections;
   std::atomic<std::uint64_t> connections_refused{0};  // refused because of connections_max
-  /// When all loops and stores last answered the monitor, by CLOCK_BOOTTIME. Initially the start
-  /// time.
+  /// The time at which all loops and stores last answered the monitor, by CLOCK_BOOTTIME. Initially
+  /// the start time.
   std::atomic<std::uint64_t> answered_us{Clock::monotonic_us()};
 
-  /// The node's lifecycle state, written by the main thread. Each actor address below is set before
-  /// this state reports that the actor exists.
+  /// The node's lifecycle state, written by the main thread. An actor address below is safe to read
+  /// once this state says that the actor exists.
   std::atomic<node::State> lifecycle{};
   node::State state() const { return lifecycle; }
   std::atomic<unsigned> stores_failing{0};  // stores whose data is not open
@@ -159,9 +162,10 @@ struct NodeState {
   /// The network to other nodes; null without a cluster.
   Network* network = nullptr;
   WaitsFor waits_for;  // empty while clients are served
-  /// Lease deadlines, by Clock::cluster_us(). This node's copies of routes and retained messages
-  /// count as current until serve_until_us, and its liveness epoch is valid until epoch_until_us.
-  /// Loops check act_until_us() after each socket read.
+  /// The times at which this node's leases expire, by Clock::cluster_us():
+  /// * serve_until_us: until then, its copies of routes and retained messages count as current.
+  /// * epoch_until_us: until then, its liveness epoch is valid.
+  /// Loops check the leases after each socket read, with act_until_us().
   std::array<std::atomic<std::uint64_t>, 4> serve_until_us{};  // by StoreKind; dist and retain
   std::atomic<std::uint64_t> epoch_until_us{0};
 
@@ -190,8 +194,8 @@ struct NodeState {
     return serve_until_us[static_cast<std::size_t>(store)].load(std::memory_order_acquire);
   }
   bool has_lease() const { return Clock::cluster_us() < act_until_us(); }
-  /// The ranges of each store when the node began to serve. Senders of commands start from these,
-  /// and learn of later changes from the stores' replies.
+  /// The ranges of each store at the time when the node began to serve. Actors use them as their
+  /// initial routing table for commands, and learn of later changes from the stores' replies.
   std::array<std::vector<range::Descriptor>, 4> ranges;
 };
 

@@ -22,7 +22,8 @@ class Published {
     version_.fetch_add(1, std::memory_order_release);
   }
 
-  /// The newest snapshot if it is newer than `version`, which is then updated; null otherwise.
+  /// If there is a snapshot newer than `version`, returns it and updates `version`. Otherwise
+  /// returns null.
   std::shared_ptr<const T> newer(std::uint64_t& version) const {
     if (version_.load(std::memory_order_acquire) == version) return nullptr;
     const std::lock_guard lock(mutex_);

@@ -1,10 +1,12 @@
 // The part of this machine's memory that the queues of all sessions may take.
 //
-// A persistent session's messages are on disk, with a few bytes of each in memory; without a data
-// directory they are entirely in memory. Inbox ranges report their usage periodically, so a burst
-// may overshoot the limit between reports. Above the limit, only connected sessions with a short
-// queue get messages (inbox::Insert::only_passing). Transient sessions queue on their loop; the
-// loops split a second budget of the same size (session::Workspace::queued_bytes_max).
+// Messages for persistent sessions are on disk, and take only a few bytes of memory each. Without a
+// data directory they are entirely in memory. Inbox ranges report their usage periodically, so a
+// burst may overshoot the limit. Above the limit, only connected sessions with a short queue get
+// messages (inbox::Insert::only_passing).
+//
+// Messages for transient sessions are queued on the loops. They have a separate budget of the same
+// size, which is divided among the loops (session::Workspace::queued_bytes_max).
 #pragma once
 
 #include <atomic>

@@ -1,4 +1,5 @@
-// Reloads of the node's files: the operators that wait for one, and the outcome of the last one.
+// Tracks the operators that are waiting for a configuration reload, and the outcome of the last
+// reload.
 //
 // Thread-safe. The main thread performs the reloads.
 #pragma once

@@ -1,5 +1,5 @@
-// The shell of broker::RouteKeeper (mqtt/broker/subscriptions/route_keeper.h): one for the node, on
-// CAF's workers.
+// The actor that runs broker::RouteKeeper (mqtt/broker/subscriptions/route_keeper.h). There is one
+// per node, on CAF's worker threads.
 #pragma once
 
 #include <caf/event_based_actor.hpp>

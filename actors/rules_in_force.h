@@ -17,7 +17,7 @@ class RulesInForce {
   /// `node` and `core` must outlive this object.
   RulesInForce(NodeState& node, CoreActors& core) : node_(node), core_(core) {}
 
-  /// Adopts the startup rules, with which the loops also begin.
+  /// Initializes the rules from the startup configuration. The loops start with the same rules.
   void begin();
   /// Applies the rules of a reload. Returns when they are in effect on the whole node.
   void set(auth::DirectoryRef users, std::shared_ptr<const config::Options> options);
@@ -26,8 +26,8 @@ class RulesInForce {
   /// Reads and applies the limits that operators have changed. Call it a few times a second while
   /// the node serves.
   void look();
-  /// Sends the current rules to the loops and the authenticator, without waiting. Newly created
-  /// ones need this, because they begin with the startup rules.
+  /// Sends the current rules to the loops and the authenticator, without waiting. Call it after
+  /// creating those actors, because they start with the rules from the node's startup.
   void tell();
   NewRules configured() const { return {users_, options_}; }
   const config::Options& options() const { return *options_; }

@@ -39,8 +39,8 @@ void ServiceManager::alive() {
   tell("WATCHDOG=1");
 }
 
-/// The message is silently lost if nobody listens, so the node does not depend on the service
-/// manager.
+/// Sends `state` to the service manager without blocking. Errors are ignored, so that the node
+/// keeps running even if nobody listens.
 void ServiceManager::tell(std::string_view state) {
   if (fd_ < 0) return;
   sockaddr_un to{};

@@ -17,7 +17,7 @@ class SharedCounters {
     const std::lock_guard lock(mutex_);
     return counters_;
   }
-  /// Calls change(gossip::Counters&).
+  /// Calls `change` with a mutable reference to the counters, while holding the lock.
   template <class Change>
   void change(Change change) {
     const std::lock_guard lock(mutex_);

@@ -46,7 +46,8 @@ class SharedRetained {
     version_.fetch_add(1, std::memory_order_release);
   }
 
-  /// The newest messages if they are newer than `version`, which is then updated; null otherwise.
+  /// If the messages have changed since `version`, returns a snapshot and updates `version`.
+  /// Otherwise returns null.
   std::shared_ptr<const retain::RetainSnapshot> newer(std::uint64_t& version) const {
     if (version_.load(std::memory_order_acquire) == version) return nullptr;
     std::shared_ptr<const retain::Messages> messages;

@@ -9,8 +9,8 @@ namespace {
 sigset_t held() {
   sigset_t signals;
   sigemptyset(&signals);
-  // Operators may send SIGRTMIN, SIGUSR1 or SIGUSR2 as they do to other brokers. Unless blocked,
-  // these would kill the process.
+  // Also block SIGRTMIN, SIGUSR1 and SIGUSR2, which kill the process by default. Operators may send
+  // them out of habit, because other brokers use them.
   for (const int signal : {SIGTERM, SIGINT, SIGHUP,  //
                            SIGRTMIN, SIGUSR1, SIGUSR2}) {
     sigaddset(&signals, signal);

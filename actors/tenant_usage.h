@@ -1,9 +1,10 @@
-// How much each tenant uses of its tenant-wide limits, shared by all loops and stores of this node.
+// Tracks each tenant's usage against its tenant-wide limits. Shared by all loops and stores of this
+// node.
 //
-// Wraps the pure counters (mqtt/tenant/usage.h) in a lock. It is called when a connection or
-// subscription begins or ends. Publishes call it only for tenants with limits on publishing, so
-// other tenants never take the lock on the hot path. Inbox ranges report their stored amounts only
-// while some tenant limits them.
+// Wraps the counters of mqtt/tenant/usage.h in a lock. It is called when a connection or
+// subscription begins or ends. A publish takes the lock only if its tenant has a limit on
+// publishing. Inbox ranges report how much they store only if some tenant has a limit on stored
+// data.
 #pragma once
 
 #include <algorithm>

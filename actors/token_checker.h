@@ -18,7 +18,8 @@ namespace skald::actors {
 
 inline const auth::LoginAnswer kTokensBusy{auth::ServiceResult::failed, "too many tokens to check"};
 
-/// Handles TokenCheck, KeysFetched, NewRules and Tick; answers the loop that asked with Vouched.
+/// Handles TokenCheck, KeysFetched, NewRules and Tick. Sends the result of each check to the
+/// requesting loop as a Vouched message.
 struct TokenCheckerState {
   static inline const char* name = "token checker";
 

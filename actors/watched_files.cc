@@ -20,7 +20,8 @@ namespace {
 
 using FileStamp = std::array<std::int64_t, 4>;
 
-/// All zeros if the path is not a regular file. Uses the inode's ctime, which `cp -p` cannot set.
+/// Returns all zeros if the path is not a regular file. The stamp includes the inode's ctime, which
+/// changes even when `cp -p` preserves the modification time.
 FileStamp stamp_of_file(const std::string& path) {
   struct stat file {};
   if (stat(path.c_str(), &file) != 0 || !S_ISREG(file.st_mode)) return {};
@@ -32,7 +33,7 @@ std::int64_t size_in(const FileStamp& stamp) { return stamp[1]; }
 
 bool names_a_file(const config::Key& key) { return key.name.ends_with("_file"); }
 
-/// The name and path of each key that refers to a file.
+/// Returns (key name, file path) for each configuration key that refers to a file.
 std::vector<std::pair<std::string_view, std::string>> files_named_in(config::Options options) {
   std::vector<std::pair<std::string_view, std::string>> files;
   for (const config::Key& key : config::keys()) {

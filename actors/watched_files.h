@@ -1,5 +1,5 @@
-// Detects changes in the files that a reload reads, and computes a digest by which nodes compare
-// them.
+// Detects changes to the files that a configuration reload reads. Also computes a digest, so that
+// nodes can check that they have the same files.
 //
 // Used on the main thread. It polls stat(), which follows symbolic links. So it notices a swapped
 // link at any depth (Kubernetes, certbot), and works on network file systems.

@@ -23,11 +23,11 @@ namespace skald::balancers {
 struct Balancer {
   std::string name;  ///< as in the configuration
   bool is_enabled = true;
-  /// How long a command must stay in the plan before it is sent.
+  /// A command is sent only after the balancer has kept proposing it for this long.
   std::uint64_t patience_us = 0;
   std::function<std::vector<Command>(const View&)> plan;
-  /// Plug-ins only: why plan() has failed permanently; empty while it works. Read it on the thread
-  /// of plan().
+  /// For plug-ins only: the error that has permanently disabled plan(), or empty while it works.
+  /// Read it on the thread that calls plan().
   std::shared_ptr<const std::string> failure = nullptr;
 };
 

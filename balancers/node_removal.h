@@ -22,8 +22,8 @@ namespace skald::balancers {
 
 using Ranges = std::map<RangeId, range::Descriptor>;
 
-/// Explains to the operator why the store's ranges cannot do without its node; empty if they can.
-/// `stores`: as for replica_cnt().
+/// Returns the reason why the store's node cannot be removed, worded for the operator. Empty if it
+/// can be removed. `stores` has one entry per node, including dead nodes.
 std::string why_not_removed(range::StoreId store, const std::vector<StoreSeen>& stores,
                             const Ranges& ranges);
 

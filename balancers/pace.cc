@@ -9,8 +9,8 @@ namespace skald::balancers {
 
 namespace {
 
-/// Whether two commands ask for the same change. Ignores the range's epoch, which differs after
-/// each change, and the key of a split, which moves with the range's load.
+/// True if two commands ask for the same change. The range's epoch is ignored, because it differs
+/// after each change. A split's key is ignored too, because it moves with the range's load.
 bool is_same_request(const Command& a, const Command& b) {
   const auto* one = std::get_if<range::SplitAt>(&a.body);
   const auto* other = std::get_if<range::SplitAt>(&b.body);

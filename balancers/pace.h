@@ -1,12 +1,13 @@
 // Paces a balancer's commands: one at a time per range, and only after the command has been in the
 // plan for a while.
 //
-// Plans are based on gossip, which is always slightly stale. `patience_us` waits out transient
-// states, such as an election or a snapshot transfer. If a command is still planned after it was
-// carried out, its wait doubles each time.
+// Plans are based on gossip, which is always slightly stale. So a command is delayed by
+// `patience_us`, to let transient states such as an election or a snapshot transfer pass. If the
+// balancer keeps proposing a command that was already sent, it is repeated with exponential
+// backoff.
 //
-// Pure. There is one per balancer and store, with at most one entry for each range that is led
-// here.
+// Pure. There is one Pace per balancer and store. It keeps at most one entry for each range that
+// this node leads.
 #pragma once
 
 #include <cstdint>

@@ -36,8 +36,8 @@ bool is_recent(const BootstrapView& view, const Peer& peer) {
   return view.now_us - peer.heard_us < timing::kFoundingAnswerUs;
 }
 
-/// The node whose cluster to join: the first seed that has a cluster, otherwise any recently heard
-/// peer that has one. Null if there is none.
+/// Returns the peer whose cluster this node should join, or null if no peer has a cluster. Prefers
+/// the first seed that has one, and falls back to any peer that we have heard from recently.
 const Introduction* cluster_to_join(const BootstrapView& view) {
   for (const std::string& seed : view.self.seeds) {
     const Peer* peer = find(view, seed);
@@ -51,7 +51,8 @@ const Introduction* cluster_to_join(const BootstrapView& view) {
 
 BootstrapPlan wait(std::string for_what) { return {Action::kWait, {}, std::move(for_what), {}}; }
 
-/// Founds a cluster after a delay, in which an existing cluster may still call this node.
+/// Founds a cluster, but only after a delay that gives an existing cluster time to contact this
+/// node.
 BootstrapPlan found_later(const BootstrapView& view) {
   if (view.now_us - view.started_us >= timing::kWaitForCallUs) return {Action::kFound, {}, {}, {}};
   return wait("no cluster has contacted this node yet; founding one " +

@@ -1,8 +1,9 @@
-// Whether this node founds a cluster, joins one, or waits (design.md section 6, "Founding").
+// Decides whether this node founds a cluster, joins one, or waits (design.md section 6,
+// "Founding").
 //
 // A pure function of the nodes' introductions, called on every tick. Among nodes that know each
-// other, at most one founds the cluster: the node with `bootstrap`, otherwise the first seed of a
-// list on which all seeds agree.
+// other, at most one founds the cluster. The founder is the node that has `bootstrap` set. If there
+// is none, it is the first seed, provided that all seeds have the same seed list.
 //
 // A node that founded a cluster alone and has no client data (`yields`) is treated as if it had no
 // cluster. If it is chosen as the founder, it keeps its existing cluster.
@@ -39,7 +40,7 @@ struct BootstrapPlan {
     kFound,   ///< found a new cluster, or keep this node's own
     kJoin,    ///< join `cluster`
     kStay,    ///< the node's cluster is already settled
-    kGiveUp,  ///< waiting cannot help; `waits_for` names the keys to change
+    kGiveUp,  ///< waiting cannot help; `waits_for` names the settings to fix
   };
 
   Action action = Action::kWait;

@@ -21,9 +21,9 @@ struct SplitLimits {
 
 std::vector<Command> range_split(const View& view, const SplitLimits& limits);
 
-/// The id of the new range that a split of `range` creates. A split raises `boundary_ver`, so each
-/// split gets a different id, while a repeated command gets the same id and creates no second
-/// child.
+/// Returns the id of the new range that a split of `range` creates. Every split raises
+/// `boundary_ver`, so successive splits get different ids. A retried command gets the same id, so
+/// it cannot create a second range.
 RangeId child_of(RangeId range, std::uint64_t boundary_ver);
 
 }  // namespace skald::balancers

@@ -8,8 +8,8 @@
 namespace skald::balancers {
 
 Rebalance::Step Rebalance::step(const std::vector<std::uint64_t>& clients) {
-  // Give up after this many moves per node without progress. If clients pick nodes at random, that
-  // happens by chance with a probability of about 10^-8.
+  // Give up after this many moves per node without progress. If clients reconnect to random nodes,
+  // the risk of giving up through mere bad luck is about 10^-8.
   constexpr std::uint64_t kInVainPerNode = 20;
   const std::uint64_t nodes = clients.size();
   const std::uint64_t present = std::accumulate(clients.begin(), clients.end(), std::uint64_t{0});
@@ -22,8 +22,9 @@ Rebalance::Step Rebalance::step(const std::vector<std::uint64_t>& clients) {
   const auto [fewest, most] = std::ranges::minmax(clients);
   if (most * nodes <= all + slack && fewest * nodes + slack >= all) return {Outcome::even};
 
-  // `share` is the target number of clients per node: the mean, rounded up at first. Once no node
-  // exceeds that, round down; otherwise one node could stay short by the sum of all the rounding.
+  // `share` is the target number of clients per node. It starts as the mean, rounded up. Once no
+  // node is above that, switch to rounding down. Otherwise all nodes but one could sit just above
+  // the mean, leaving the last one far below it.
   const std::uint64_t rounded_up = (all + nodes - 1) / nodes;
   const std::uint64_t share = most > rounded_up || away > 0 ? rounded_up : all / nodes;
   std::uint64_t lack = 0;
@@ -43,7 +44,8 @@ void Rebalance::sent_away(std::uint64_t count) {
   if (count > 0) idle_ms_ = 0;
 }
 
-/// Moves clients from the fullest node to the others, in proportion to their room.
+/// Plans moves from the fullest node to the other nodes. The further a node is below `share`, the
+/// more clients it gets.
 std::vector<Rebalance::Move> Rebalance::plan(std::vector<std::uint64_t> clients,
                                              std::uint64_t share) {
   referred_.resize(clients.size());

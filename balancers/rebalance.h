@@ -1,7 +1,8 @@
 // Spreads client connections evenly over the nodes: the logic of `skald ctl rebalance`.
 //
-// Pure; tools/rebalance.h is its shell. A node cannot move a client, only ask it to leave, and a
-// load balancer may send it back to a full node. So each step plans anew from the current counts.
+// Pure; tools/rebalance.h does the I/O. A node cannot move a client. It can only ask the client to
+// leave, and a load balancer may then send the client back to a full node. So each step makes a new
+// plan from the current counts.
 #pragma once
 
 #include <cstddef>
@@ -13,7 +14,7 @@ namespace skald::balancers {
 class Rebalance {
  public:
   static constexpr std::uint64_t kStepMs = 200;
-  /// How long to wait for moved clients to reconnect.
+  /// The time to wait for moved clients to reconnect.
   static constexpr std::uint64_t kPatienceMs = 30'000;
 
   enum class Outcome : std::uint8_t {
@@ -50,12 +51,12 @@ class Rebalance {
   std::uint64_t credit_ = 0;  // rate budget, in thousandths of a client
   std::uint64_t total_ = 0;   // number of clients before the first move
   std::uint64_t moved_ = 0;
-  // Measures progress: the lowest value so far of the summed shortfall of all nodes below the mean
-  // client count.
+  // The smallest imbalance seen so far, used to detect progress. The imbalance adds up how far each
+  // node is below the mean number of clients.
   std::uint64_t least_lack_ = ~std::uint64_t{0};
   std::uint64_t returned_by_then_ = 0;
   std::uint64_t idle_ms_ = 0;
-  std::vector<std::uint64_t> referred_;  // clients referred to each node
+  std::vector<std::uint64_t> referred_;  // number of clients redirected to each node
 };
 
 }  // namespace skald::balancers

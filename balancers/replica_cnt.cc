@@ -24,7 +24,9 @@ std::uint64_t rank(RangeId range, StoreId store) {
 struct Picture {
   RangeId range;
   Standing now;
-  std::map<StoreId, std::uint64_t> silent_us;  ///< has an entry for every member and node
+  /// The time for which each store has been silent; 0 if it is alive. Has an entry for every node
+  /// and for every member of the range.
+  std::map<StoreId, std::uint64_t> silent_us;
   std::set<StoreId> leaving;
   std::set<StoreId> starting{};
   std::set<StoreId> replaced{};
@@ -79,8 +81,8 @@ std::set<StoreId> choose_voters(const Picture& picture, std::uint32_t wanted) {
   std::set<StoreId> voters = picture.now.voters;
   std::size_t count = std::max(voters_wanted({}, picture.nodes()), voters.size());
   auto candidate = candidates.begin();
-  // There may be too few candidates, so replace voters by urgency. The longest-silent voter is the
-  // least likely to return.
+  // There may not be enough candidates, so replace the most urgent voters first. Among dead voters,
+  // start with the one that has been silent longest, as it is the least likely to return.
   std::vector<StoreId> by_need(voters.begin(), voters.end());
   std::ranges::stable_sort(by_need, std::greater(), [&](StoreId voter) {
     return std::tuple(picture.leaving.contains(voter), picture.replaced.contains(voter),
@@ -116,9 +118,9 @@ std::set<StoreId> choose_voters(const Picture& picture, std::uint32_t wanted) {
   return voters;
 }
 
-/// Swaps voters in the zone with most voters for stores in the zone with fewest, as long as that
-/// improves the balance. It prefers to drop a dead voter, then one that is only planned and does
-/// not vote yet.
+/// Moves voters from the zone that has the most to the zone that has the fewest, as long as that
+/// improves the balance. Dead voters are moved first, followed by voters that exist only in the
+/// plan so far.
 void spread_over_zones(const Picture& picture, std::set<StoreId>& voters) {
   for (;;) {
     std::vector<StoreId> candidates = candidates_for(picture, voters);
@@ -131,8 +133,8 @@ void spread_over_zones(const Picture& picture, std::set<StoreId>& voters) {
       return std::pair(picture.neighbours(store, voters), !picture.now.voters.contains(store));
     });
     if (picture.neighbours(to, voters) >= picture.neighbours(from, voters)) return;
-    // Do not swap a live voter for a starting store. That store may be the replacement for a voter
-    // whose death is not noticed yet, and must stay free to take its place.
+    // Do not replace a live voter with a store that is just starting. That store may have been
+    // started to replace a voter whose death we have not noticed yet, so keep it available.
     const bool displaces = picture.now.voters.contains(from) && !picture.is_dead(from);
     if (displaces && picture.starting.contains(to) && !picture.now.voters.contains(to)) return;
     voters.erase(from);
@@ -161,9 +163,10 @@ bool are_enough(std::ptrdiff_t stores, const ReplicaCount& wanted) {
   return stores >= std::max<std::ptrdiff_t>(3, wanted.voters);
 }
 
-/// Marks stores with `hold_replicas = false` as leaving, if enough other stores exist. If such a
-/// store is a voter, only live stores count, because they must take over. The same applies if its
-/// node is starting, because it must not become ready while the range could not survive a failure.
+/// Marks stores with `hold_replicas = false` as leaving, if there are enough other stores to hold
+/// the replicas. Dead stores normally count towards that number, except in two cases:
+/// * The store to be marked is a voter. Only a live store can take over its vote.
+/// * Its node is starting. The node must not become ready until the range can survive a failure.
 void spare_those_that_decline(Picture& picture, const std::vector<StoreSeen>& stores,
                               const ReplicaCount& wanted) {
   const auto willing = std::ranges::count_if(stores, is_willing);
@@ -220,9 +223,9 @@ std::optional<range::ChangeReplicas> replica_cnt(const range::Descriptor& range,
                                                  const std::vector<StoreSeen>& stores,
                                                  const ReplicaCount& wanted) {
   Picture picture{range.id, standing_of(range), {}, {}};
-  // Plan nothing while a store is suspect (silent, but not declared dead); that is resolved within
-  // seconds. Making it a voter could block the range for a minute, and planning without it could
-  // remove voters needlessly.
+  // Plan nothing while a store is suspect (silent, but not yet declared dead). We will know within
+  // seconds whether it is alive. Making that store a voter could block the range for a minute, and
+  // treating it as dead could remove voters needlessly.
   const bool is_unsure =
       std::ranges::any_of(stores, &StoreSeen::is_suspect) && SKALD_GUARD(Guard::kSuspectAwaited);
   if (picture.now.is_changing || is_unsure) return std::nullopt;
@@ -234,7 +237,7 @@ std::optional<range::ChangeReplicas> replica_cnt(const range::Descriptor& range,
     if (!seen.zone.empty()) picture.zones[seen.store] = seen.zone;
   }
   spare_those_that_decline(picture, stores, wanted);
-  // A member not heard from since this node started counts as having only just died.
+  // If we have not heard from a member since this node started, treat it as if it had just died.
   for (const range::Replica& member : range.replicas) {
     picture.silent_us.try_emplace(member.store, 1);
   }

@@ -3,7 +3,8 @@
 // zones as evenly as the live stores allow.
 //
 // A pure function. All nodes compute the same plan, and the store that leads the range acts on it.
-// It never proposes two voters, or a configuration that the live voters could not commit.
+// It never proposes a configuration with exactly two voters, nor one that the live voters could not
+// commit.
 #pragma once
 
 #include <cstdint>
@@ -24,16 +25,16 @@ struct ReplicaCount {
   std::int32_t learners = -1;  ///< -1: all other nodes
 };
 
-/// How many voters a range should have in a cluster of `nodes` nodes.
+/// The number of voters that a range should have in a cluster of `nodes` nodes.
 std::size_t voters_wanted(const ReplicaCount& wanted, std::size_t nodes);
-/// How many stores should hold replicas, including dead ones. Stores with `hold_replicas = false`
-/// are left out only if enough others remain: at least three, and at least the configured number of
-/// voters.
+/// The number of stores, dead or alive, that should hold replicas. Stores that are configured with
+/// `hold_replicas = false` are excluded if enough other stores remain. "Enough" means three, or the
+/// configured number of voters if that is higher.
 std::size_t holders_of(const std::vector<StoreSeen>& stores, const ReplicaCount& wanted);
 std::size_t voters_among(const range::Descriptor& range, const std::set<range::StoreId>& stores);
-/// Whether the range survives the loss of any one node, counting only voters in `stores`. If
-/// `wanted` and the number of live `nodes` allow fewer than three voters, that smaller number is
-/// enough.
+/// True if the range can survive the loss of any one node. Only voters in `stores` are counted. If
+/// the range is meant to have fewer than three voters (see voters_wanted()), it is enough that it
+/// has them all.
 bool survives_a_loss(const range::Descriptor& range, const ReplicaCount& wanted, std::size_t nodes,
                      const std::set<range::StoreId>& stores);
 

@@ -23,8 +23,9 @@ namespace skald::balancers {
 struct StoreSeen {
   range::StoreId store;
   std::uint64_t silent_us = 0;  ///< 0: the store is alive
-  /// An operator is removing the node, so other stores replace it as a voter at once. If there are
-  /// none, the number of voters falls to the count wanted for the remaining nodes.
+  /// True if an operator is removing the node. Another store then replaces it as a voter at once.
+  /// If no store is available, the range shrinks to the number of voters that suits the remaining
+  /// nodes.
   bool leaves = false;
   /// The store should lead no range, because its node is being drained or its disk is slow.
   bool drains = false;
@@ -36,8 +37,8 @@ struct StoreSeen {
   /// The node is silent or replaced, but not yet declared dead (SWIM 4.2). ReplicaCnt plans no
   /// change while any store is suspect.
   bool is_suspect = false;
-  /// Another node has taken over this node's address. Once this node is declared dead, it is the
-  /// first voter to be replaced, without the usual delay.
+  /// True if another node has taken over this store's address. Once the store is declared dead, it
+  /// is replaced as a voter without the usual delay, and ahead of other dead voters.
   bool is_replaced = false;
   /// `node.zone`. A store without a zone is its own failure domain.
   std::string zone{};
@@ -58,8 +59,8 @@ struct View {
   bool is_alive(range::StoreId store) const;
   /// Returns 0 if no leader is known.
   range::StoreId leader_of(RangeId range) const;
-  /// The leader of the range with the first key. For inboxes, that node runs the bridges of the
-  /// cluster.
+  /// The leader of the first range in key order. The node that leads the first inbox range runs the
+  /// cluster's bridges.
   range::StoreId leader_of_first() const;
   const std::map<RangeId, range::Descriptor>& ranges() const {
     return landscape->routes().ranges();
@@ -73,8 +74,9 @@ struct MembershipRequest {
   bool operator==(const MembershipRequest&) const = default;
 };
 
-/// A command for the leader of a range; only MembershipRequest goes to the local replica instead.
-/// The epoch ensures that the command runs once, and not on a range that has changed since.
+/// A command for the leader of a range. The exception is MembershipRequest, which goes to the local
+/// replica. The range epoch ensures that the command runs only once, and only if the range has not
+/// changed since the command was planned.
 struct Command {
   RangeId range;
   range::Epoch epoch;

@@ -30,7 +30,7 @@ struct BridgeTopic {
   bool operator==(const BridgeTopic&) const = default;
 };
 
-/// The error says what is wrong, without the line itself.
+/// The error message describes the problem, but does not quote the line.
 Result<BridgeTopic> parse_bridge_topic(std::string_view line);
 
 struct BridgeFault {

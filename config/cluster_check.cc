@@ -51,7 +51,8 @@ class Check {
     }
     check_certificate();
     for (const std::string& seed : cluster_.seed_endpoints) {
-      // A missing port defaults to the node's own; for this check any default will do.
+      // A seed without a port uses this node's port. Only the syntax matters here, so pass 1 as a
+      // dummy default.
       if (parse_endpoint(seed, 1)) continue;
       fail("seed_endpoints", quoted(seed), "must be host:port");
     }

@@ -13,7 +13,7 @@ namespace skald::config {
 /// valid by itself.
 void check_cluster(Loaded& loaded, std::vector<std::string>& errors);
 
-/// Whether this node is the one that founds a new cluster. Requires: check_cluster() has passed.
+/// True if this node is the one that founds a new cluster. Requires: check_cluster() has passed.
 bool is_founder(const ClusterOptions& cluster);
 
 }  // namespace skald::config

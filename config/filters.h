@@ -7,13 +7,13 @@
 
 namespace skald::config {
 
-/// The prefix of the topics that report clients' connects and disconnects (docs/presence.md). Only
-/// filters and permission rules that spell out this prefix match them, so `$SYS/#` gives only the
-/// node's stats.
+/// The prefix of the topics that report clients' connects and disconnects (docs/presence.md). A
+/// filter or permission rule matches these topics only if it spells out the prefix. For example,
+/// `$SYS/#` does not match them.
 inline constexpr std::string_view kPresenceRoot = "$SYS/brokers/";
 constexpr bool names_presence(std::string_view text) { return text.starts_with(kPresenceRoot); }
 
-/// Why `filter` is not a valid topic filter; empty if it is valid.
+/// Returns the reason why `filter` is not a valid topic filter, or an empty string if it is valid.
 inline std::string filter_problem(const std::string& filter) {
   constexpr std::size_t kMaxFilterBytes = 65'535;
   if (filter.empty()) return "names no topic";

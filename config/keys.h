@@ -1,7 +1,7 @@
 // The table that describes every key. All code that handles keys is derived from it.
 //
-// Pure data. The default of a key is its field's initial value in config/options.h, its type that
-// of the field. Numbers are integers in [min, max]; text may be any UTF-8 of at most `max` bytes.
+// Pure data. Each key takes its type and default value from its field in config/options.h. Numbers
+// are integers in [min, max]. Text may be any UTF-8 of at most `max` bytes.
 #pragma once
 
 #include <cstddef>
@@ -17,7 +17,8 @@
 
 namespace skald::config {
 
-/// A choice is stored as its index in Key::choices, in an enum of one byte.
+/// The field of a key that takes one of several fixed words. It is a one-byte enum whose value is
+/// the word's index in Key::choices.
 struct ChoiceField {
   unsigned char* value = nullptr;
 };
@@ -54,8 +55,8 @@ inline constexpr std::string_view kQueueSection = "queue";
 inline constexpr std::string_view kSinkSection = "sink";
 /// The parent of the sections "store.dist", "store.inbox" and "store.retain".
 inline constexpr std::string_view kStoreSection = "store";
-/// A listener's address that stands for 127.0.0.1 and, if it exists, ::1. Clients may resolve this
-/// name to either address.
+/// A listener with this address binds to 127.0.0.1, and also to ::1 if available, because clients
+/// may resolve "localhost" to either.
 inline constexpr std::string_view kLocalhost = "localhost";
 /// These sections are not in the table; see config/accounts.h.
 inline constexpr std::string_view kUserSection = "user";
@@ -69,7 +70,7 @@ const Key* find_key(std::string_view section, std::string_view name);
 bool is_section(std::string_view section);
 /// True for sections that may appear more than once, such as `[[listener]]`.
 bool is_repeated(std::string_view section);
-/// How many tables a repeated section has; 1 for other sections.
+/// The number of tables in a repeated section such as `[[listener]]`; 1 for other sections.
 std::size_t count_of(const Options& options, std::string_view section);
 /// The section's TOML header, such as "[mqtt]" or "[[listener]]".
 std::string title_of(std::string_view section);

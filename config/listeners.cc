@@ -43,9 +43,9 @@ class Faults {
     faults_.push_back({at_, key, std::move(what)});
   }
 
-  /// By default, anonymous clients are admitted on loopback only (design.md section 5). With a data
-  /// directory, a public listener needs no configured users: users can be stored later, and until
-  /// then remote clients are refused.
+  /// By default, anonymous clients are admitted on loopback only (design.md section 5), so a public
+  /// listener needs some way to log in. A node with a data directory is exempt, because operators
+  /// can add users at run time. Until they do, remote clients are refused.
   void check_address(const Listener& listener) {
     const auto meets = [&listener](const Listener& other) {
       return overlap(listener.bind, listener.port, other.bind, other.port);

@@ -24,9 +24,9 @@ std::vector<ListenerFault> faults_of_listeners(const Options& options);
 
 /// True if `bind` is the path of a unix socket.
 bool is_socket_path(const std::string& bind);
-/// Whether only clients on this machine can reach the address.
+/// True if only clients on this machine can reach the address.
 bool is_loopback(const std::string& bind);
-/// Whether two listening addresses conflict. `::` takes IPv4 connections too.
+/// True if two listening addresses conflict. Note that `::` accepts IPv4 connections too.
 bool overlap(const std::string& a, std::uint16_t port_a, const std::string& b,
              std::uint16_t port_b);
 

@@ -313,8 +313,8 @@ class Loader {
     return title_of(setting.section) + " ";
   }
 
-  /// Warns and returns true if the setting is for a BifroMQ balancer that is accepted but not
-  /// configurable here.
+  /// Some BifroMQ balancer settings are accepted, but have no effect in Skald. For such a setting,
+  /// adds a warning and returns true.
   bool is_without_effect(const Setting& setting) {
     const bool of_store = setting.section.starts_with(std::string(kStoreSection) + ".");
     std::string_view why;
@@ -361,7 +361,8 @@ class Loader {
     }
   }
 
-  /// Reports an error at the key's file and line, or at those of its `table` if the key is not set.
+  /// Reports an error with the file and line of the key. If the key is not set, uses the location
+  /// of the enclosing `table`.
   void add_fault(std::string_view section, std::size_t index, const Place& table,
                  std::string_view key, const std::string& what) {
     std::string place = origin_of(section, key, index);

@@ -42,8 +42,8 @@ struct LoadRequest {
   std::optional<std::string> port;
 };
 
-/// Origin of the value of "section.key" or "listener[0].key". Keys that are missing here have their
-/// default.
+/// Maps a key, such as "section.key" or "listener[0].key", to the place where it was set. Keys that
+/// are not in the map have their default value.
 using Origins = std::map<std::string, std::string>;
 
 struct Loaded {
@@ -59,11 +59,11 @@ Result<Loaded> load(const LoadRequest& request);
 std::string find_data_dir(std::string_view file_text,
                           const std::vector<std::pair<std::string, std::string>>& environment);
 
-/// The effective configuration as TOML; each line names its origin. It loads to the same Options,
-/// except for secrets, which are hidden (config/secret.h).
+/// Prints the effective configuration as TOML, with the origin of each value. Loading the output
+/// gives the same Options, except that secrets are hidden (config/secret.h).
 std::string print_config(const Loaded& loaded);
 
-/// Where the key's value comes from: "node.toml:12", or "default".
+/// Returns the place where the key was set, such as "node.toml:12", or "default".
 std::string origin_of(const Origins& origins, std::string_view section, std::string_view key,
                       std::size_t listener = 0);
 

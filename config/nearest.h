@@ -11,7 +11,8 @@ namespace skald::config {
 /// A hint for an unknown key: "; did you mean max_inflight?", or the section that has this key.
 /// Empty if no key is similar.
 std::string nearest_key(std::string_view section, std::string_view name);
-/// A hint for a synonym of a choice, or empty. For `protocol = "websockets"` it suggests "ws".
+/// If `value` is a synonym of an allowed value, returns a hint that names the allowed one. For
+/// example, it suggests "ws" for `protocol = "websockets"`. Otherwise returns an empty string.
 std::string nearest_choice(std::string_view name, std::string_view value);
 /// The most similar section, or the list of all sections.
 std::string nearest_section(std::string_view section);

@@ -1,7 +1,7 @@
 // A list of networks, as an operator writes them: "10.0.0.0/8 192.168.1.7 ::1".
 //
-// Pure. An IPv4 network also contains the IPv4-mapped IPv6 addresses, which a listener on `::`
-// sees.
+// Pure. An IPv4 network also matches its addresses in IPv4-mapped IPv6 form, because that is how a
+// listener on `::` sees IPv4 clients.
 #pragma once
 
 #include <array>
@@ -17,7 +17,7 @@ class Networks {
   /// The error names the invalid entry.
   static Result<Networks> parse(std::string_view text);
 
-  /// `address`: numeric, IPv4 or IPv6; anything else is in no network.
+  /// Returns false if `address` is not a numeric IPv4 or IPv6 address.
   bool contains(std::string_view address) const;
 
   using Bits = std::array<unsigned char, 16>;  // an IPv6 address

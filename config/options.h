@@ -30,7 +30,7 @@ struct NodeOptions {
   bool operator==(const NodeOptions&) const = default;
 };
 
-/// The protocol between the socket and MQTT.
+/// The transport over which a listener speaks MQTT.
 enum class Protocol : std::uint8_t { tcp, tls, ws, wss };
 constexpr bool has_tls(Protocol protocol) {
   return protocol == Protocol::tls || protocol == Protocol::wss;
@@ -39,12 +39,12 @@ constexpr bool has_websocket(Protocol protocol) {
   return protocol == Protocol::ws || protocol == Protocol::wss;
 }
 
-/// Whether a TLS client must present a certificate.
+/// Controls whether a TLS client must present a certificate.
 enum class ClientCertificate : std::uint8_t { no, optional, required };
-/// Where the user name of a client comes from: its CONNECT, or its certificate.
+/// The source of a client's user name: its CONNECT packet, or a field of its certificate.
 enum class UserFrom : std::uint8_t { connect, common_name, dns_name, email, uri };
 
-/// Whether a listener admits clients that do not log in:
+/// Controls whether a listener admits clients that do not log in:
 /// * standard: as `[mqtt] allow_anonymous` says.
 /// * allow: yes.
 /// * always: yes, and every client is anonymous, whatever name and password it sends.
@@ -113,7 +113,8 @@ struct MqttOptions {
   bool operator==(const MqttOptions&) const = default;
 };
 
-/// The treatment of a session when another user of the tenant connects with its client id.
+/// The action to take when a client connects with a client id whose session belongs to another user
+/// of the same tenant.
 enum class ForeignSession : std::uint8_t { refuse, replace };
 
 /// `[auth]`: logins. Users are in `[[user]]` tables and in the password file.
@@ -151,14 +152,15 @@ struct Place {
   bool operator==(const Place&) const { return true; }
 };
 
-/// One `[[user]]`. If none of the three lists is set, the ACL file applies; without that file the
-/// user may do everything. If any list is set, a missing list allows nothing, except that `receive`
-/// defaults to `subscribe`.
+/// One `[[user]]`, with three optional permission lists.
+/// * If no list is set, the ACL file applies. Without an ACL file, the user may do everything.
+/// * Otherwise an unset list allows nothing. The exception is `receive`, which defaults to
+///   `subscribe`.
 struct UserOptions {
   Place place;
   std::string name;      // "user" or "tenant/user"
   std::string password;  // a hash, not the clear text
-  std::string tenant;    // empty: from the name, or the default tenant
+  std::string tenant;    // if empty, derived from the user name, or else the default tenant
   std::optional<std::vector<std::string>> publish;
   std::optional<std::vector<std::string>> subscribe;
   std::optional<std::vector<std::string>> receive;
@@ -182,8 +184,8 @@ struct BridgeOptions {
   Place place;
   std::string name;
   std::string tenant;                  // empty: the default tenant
-  std::vector<std::string> addresses;  // config/endpoint.h; tried in turn
-  std::vector<std::string> topics;     // config/bridges.h
+  std::vector<std::string> addresses;  // "host:port" (config/endpoint.h); tried in turn
+  std::vector<std::string> topics;     // for the syntax, see config/bridges.h
   BridgeProtocol protocol = BridgeProtocol::newest;
   std::string client_id;  // empty: the bridge's name
   std::string user;
@@ -209,7 +211,7 @@ struct BridgeOptions {
   bool operator==(const BridgeOptions&) const = default;
 };
 
-/// What a full queue does with a new message.
+/// The way in which a full queue handles a new message.
 enum class WhenFull : std::uint8_t { refuse, drop_newest, drop_oldest };
 
 /// A declared queue, from a `[[queue]]` table or from `skald ctl declare`.
@@ -229,7 +231,8 @@ struct QueueOptions {
 };
 
 enum class SinkType : std::uint8_t { http, postgresql, kafka };
-/// The body of a request: a JSON array, one JSON object per line, or the payload of one message.
+/// The format of an HTTP sink's request body: a JSON array, one JSON object per line, or the
+/// payload of one message.
 enum class SinkFormat : std::uint8_t { json, lines, payload };
 /// The key of a record in Kafka.
 enum class SinkKey : std::uint8_t { topic, client_id };
@@ -295,7 +298,7 @@ struct AdminOptions {
   std::uint16_t port = 0;
   std::string certificate_file;  // empty: plain HTTP only
   std::string key_file;
-  std::vector<std::string> tokens;  // config/api_token.h
+  std::vector<std::string> tokens;  // "NAME ROLE HASH"; see config/api_token.h
   std::uint16_t sys_interval_s = 10;
   std::string tenant;  // the operators' tenant
 
@@ -306,10 +309,10 @@ struct AdminOptions {
 struct ClusterOptions {
   std::string env = "Test";
   std::string host = "127.0.0.1";
-  std::string bind;  // empty: `host`
+  std::string bind;  // defaults to `host` if empty
   std::uint16_t port = 0;
   std::string domain_name;
-  std::vector<std::string> seed_endpoints;  // config/endpoint.h
+  std::vector<std::string> seed_endpoints;  // "host:port"; see config/endpoint.h
   bool bootstrap = false;
   std::string certificate_file;  // set together with key_file and authority_file
   std::string key_file;
@@ -317,12 +320,13 @@ struct ClusterOptions {
   std::string revoked_file;
   bool trusted_network = false;
   std::uint32_t time_scale = 1;
-  std::vector<std::string> balancer_libraries;  // balancers/skald_balancer.h
+  std::vector<std::string> balancer_libraries;  // plug-ins; see balancers/skald_balancer.h
 
   bool operator==(const ClusterOptions&) const = default;
 };
 
-/// `[store.dist]`, `[store.inbox]`, `[store.retain]`: copies of each range (design.md section 6).
+/// `[store.dist]`, `[store.inbox]`, `[store.retain]`: the replication and balancing of a store's
+/// ranges (design.md section 6).
 struct StoreOptions {
   std::uint32_t voter_count = 0;
   std::int32_t learner_count = -1;

@@ -25,7 +25,8 @@ std::string queue_filter_problem(const std::string& filter) {
   return filter_problem(filter);
 }
 
-/// The first queue in the tenant of `beside` whose `field` equals `name`, or null.
+/// Returns the first queue whose `field` equals `name`, or null. Searches only the tenant that the
+/// queue `beside` belongs to.
 const QueueOptions* find_queue(const Options& options, const QueueOptions& beside,
                                const std::string& name,
                                std::string QueueOptions::*field = &QueueOptions::name) {

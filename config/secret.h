@@ -1,4 +1,4 @@
-// The parts of a setting that no output, log line or error may repeat.
+// Hides the secret parts of settings, which must never appear in output, logs or errors.
 //
 // Pure. Key::secret (config/keys.h) says which part of each key is secret.
 #pragma once

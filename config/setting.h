@@ -1,5 +1,5 @@
-// One value for one key, not checked yet. Readers of sources pass these to
-// config::load.
+// A raw, unvalidated value for one configuration key. The parser of each configuration source
+// passes these to config::load.
 #pragma once
 
 #include <cstddef>
@@ -15,7 +15,7 @@ namespace skald::config {
 struct Untyped {
   std::string text;
 };
-/// A TOML value of a type that no key has.
+/// A TOML value whose type is not valid for any key.
 struct Unusable {
   std::string shown;
 };
@@ -45,7 +45,8 @@ struct Settings {
   std::vector<std::string> errors;
 };
 
-/// In config/toml_file.cc. Puts syntax errors, and values that cannot be a setting, into `errors`.
+/// Parses a TOML file. Syntax errors and values that cannot be a setting are reported in the
+/// result's `errors`. Defined in config/toml_file.cc.
 Settings read_toml(const std::string& file_name, const std::string& text);
 
 }  // namespace skald::config

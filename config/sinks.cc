@@ -8,8 +8,8 @@
 namespace skald::config {
 namespace {
 
-/// Extra room in the dead-letter queue, so that a message that just fits into the sink's queue
-/// still fits with its reason added.
+/// The dead-letter queue is this much larger than the sink's queue. A dead letter also carries the
+/// reason for its failure, and even the largest message must still fit with that added.
 constexpr std::uint64_t kRoomForReason = 4096;
 /// Indexed by SinkType.
 constexpr std::string_view kSinkSchemes[][2] = {
@@ -101,8 +101,8 @@ std::optional<QueueFault> fault_of_sink_target(const SinkOptions& sink) {
 }  // namespace
 
 QueueOptions queue_of(const SinkOptions& sink) {
-  // The queue is ordered, so that a node that takes over the sink cannot deliver newer messages
-  // ahead of those that the previous node still holds unacknowledged.
+  // The queue is ordered to keep messages in sequence when the sink moves to another node.
+  // Otherwise the new node could overtake messages that the old node has not acknowledged yet.
   return {.place = sink.place,
           .name = std::string(kSinkQueue) + sink.name,
           .tenant = sink.tenant,

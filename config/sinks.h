@@ -16,8 +16,8 @@ namespace skald::config {
 inline constexpr std::size_t kMaxSinks = 64;
 /// Indexed by SinkType.
 inline constexpr std::string_view kSinkTypes[] = {"http", "postgresql", "kafka"};
-/// A sink's queues are named by these prefixes plus the sink's name. No `[[queue]]` can collide,
-/// because its name cannot have a colon.
+/// The name of a sink's queue is one of these prefixes plus the sink's name. It cannot collide with
+/// the name of a `[[queue]]`, which may not contain a colon.
 inline constexpr std::string_view kSinkQueue = "sink:";
 inline constexpr std::string_view kSinkDeadQueue = "dead:";
 

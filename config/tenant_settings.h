@@ -14,7 +14,7 @@
 
 namespace skald::config {
 
-/// In the order of the table.
+/// Must be in the same order as the rows of tenant_rows().
 enum class TenantKey : std::uint8_t {
   mqtt3_enabled,
   mqtt4_enabled,
@@ -129,7 +129,7 @@ class TenantSettings {
   TenantProfile profile() const { return profile_; }
   std::int64_t get(TenantKey key) const { return values_[static_cast<std::size_t>(key)]; }
   bool is_set(TenantKey key) const { return get(key) != 0; }
-  /// Requires: within the limits of the row.
+  /// Requires: `value` is within the limits that the key's TenantRow gives.
   void set(TenantKey key, std::int64_t value) { values_[static_cast<std::size_t>(key)] = value; }
 
   bool operator==(const TenantSettings&) const = default;

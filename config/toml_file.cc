@@ -1,5 +1,6 @@
-// toml++ 3.3 and 3.4 assert on some malformed files (`[[(`) that they would reject properly a
-// moment later. With NDEBUG, those assertions would become optimizer assumptions.
+// Disable the assertions of toml++. Versions 3.3 and 3.4 assert on some malformed input, such as
+// `[[(`, that they would otherwise reject properly. NDEBUG must be off too, because it turns those
+// assertions into optimizer assumptions.
 #undef NDEBUG
 #define TOML_ASSERT(condition) static_cast<void>(0)
 #define TOML_EXCEPTIONS 0
@@ -28,7 +29,7 @@ std::string place(const std::string& file, const toml::source_region& region) {
   return file + ":" + std::to_string(region.begin.line);
 }
 
-/// The value as the file might spell it.
+/// Formats the value in TOML syntax.
 std::string shown(const toml::node& node) {
   if (node.is_table()) return "a table";
   if (node.is_array()) return "an array";

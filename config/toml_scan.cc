@@ -63,8 +63,8 @@ class Scanner {
     return byte == 0x7f || (byte < 0x20 && byte != '\t' && !ends_line);
   }
 
-  /// A string can begin only as a key, a part of a key, or a value. Elsewhere the parser would read
-  /// past its closing quote.
+  /// True if a string may start here, as a key, a part of a dotted key, or a value. Anywhere else,
+  /// the parser would read past the string's closing quote.
   bool may_open_string() const {
     return std::string_view("\n=[{,.").find(last_) != std::string_view::npos;
   }
@@ -106,7 +106,7 @@ class Scanner {
       at_ += 2;
     } else if (rest().starts_with(quote_)) {
       at_ += quote_.size();
-      // Up to two quotes before the closing three belong to the string.
+      // A multi-line string may end in four or five quotes. The extra ones are part of its content.
       for (int i = 0; i < 2 && quote_.size() == 3 && rest().starts_with(quote_[0]); ++i) ++at_;
       quote_ = {};
     } else {

@@ -1,9 +1,9 @@
 // Prepares a TOML file for the parser: returns the same file in ASCII, or why it is rejected.
 //
-// toml++ 3.3 and 3.4 have undefined behaviour at characters beyond ASCII in unexpected places:
-// their table of white space ends in __builtin_unreachable (found by tests/fuzz/config_fuzz). So
-// the parser never sees such characters: in "..." they become escapes, in comments question marks,
-// and elsewhere they are rejected. Line numbers stay the same.
+// toml++ 3.3 and 3.4 have undefined behaviour when a non-ASCII character appears in an unexpected
+// place: their check for white space hits __builtin_unreachable (found by tests/fuzz/config_fuzz).
+// So we keep such characters from the parser. They are escaped in "..." strings, replaced by
+// question marks in comments, and rejected elsewhere. Line numbers stay the same.
 #pragma once
 
 #include <cstddef>
@@ -23,7 +23,7 @@ struct ScannedToml {
   std::string ascii;                   // for the parser; set if there is no problem
 };
 
-/// Does not otherwise check the syntax.
+/// Converts `text` to ASCII. This is not a full syntax check; that is left to the parser.
 ScannedToml scan_toml(std::string_view text);
 
 }  // namespace skald::config

@@ -14,8 +14,9 @@ namespace skald::config {
 std::string about_syntax(const std::string& text, std::uint32_t line_number,
                          std::string_view description);
 
-/// Replaces the line by spaces. Returns false if the line is not an assignment, or if its value is
-/// a multi-line string, an array or an inline table, on which later lines may depend.
+/// Replaces the line by spaces if it is a simple assignment, and returns false otherwise. A line
+/// whose value is a multi-line string, an array or an inline table is kept, because later lines may
+/// depend on it.
 bool blank_line(std::string& text, std::uint32_t line_number);
 
 }  // namespace skald::config

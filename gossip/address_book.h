@@ -38,8 +38,8 @@ class AddressBook {
   std::vector<config::Endpoint> due(std::uint64_t now_us,
                                     const std::function<bool(NodeId)>& is_connected);
   void called(const config::Endpoint& address, Outcome outcome, NodeId node, std::uint64_t now_us);
-  /// Called when `node` was removed from the cluster. Stops dialling the addresses where it
-  /// answered, and also `address` unless another node has answered there.
+  /// Stops dialling a node that was removed from the cluster. Forgets every address at which it has
+  /// answered. Also forgets `address`, unless another node has answered there.
   void forget(NodeId node, const config::Endpoint& address);
 
  private:
@@ -50,7 +50,7 @@ class AddressBook {
     NodeId node;  // the node that last answered there
     std::uint64_t failures = 0;
     std::uint64_t next_us = 0;
-    std::uint64_t answered_us = 0;  // last answer, or when the entry was added
+    std::uint64_t answered_us = 0;  // time of the last answer; initially the time of creation
   };
 
   std::uint64_t jitter(std::uint64_t us) { return random_.between(us / 2, us); }

@@ -2,10 +2,10 @@
 // already seen a newer state of that node. Its replicas have forgotten votes and acks, so they must
 // never vote again (Raft 5.2, 5.4.1; design.md section 6).
 //
-// Each directory has a counter that goes up when its node begins to serve, and each minute from
-// then on. It is synced before it is announced, and every node keeps the highest value of each
-// other node. Only a serving node increments it, so an outdated directory cannot catch up by
-// restarts.
+// Each data directory has a counter. The node increments it when it begins to serve, and then once
+// a minute. The new value is synced to disk and then announced, and the other nodes remember the
+// highest value that they have seen. Only a serving node increments its counter, so an outdated
+// directory cannot catch up through repeated restarts.
 //
 // A pure value, sent in the handshake between nodes (Hello). It tracks at most kCountedMax nodes.
 #pragma once
@@ -30,7 +30,7 @@ struct Counters {
     bool operator==(const Seen&) const = default;
   };
 
-  std::uint64_t at_start = 0;  ///< the count at process start; 0: a release without counters
+  std::uint64_t at_start = 0;  ///< the count at process start; 0 if the release has no counters
   std::uint64_t count = 0;
   std::map<NodeId, Seen> seen;
 
@@ -43,8 +43,8 @@ struct Counters {
     if (theirs.count > known.count) known = {theirs.count, process};
   }
 
-  /// True if `process` runs on an outdated data directory: the count that it found there at startup
-  /// is below one that another process of the same `node` has announced.
+  /// True if `process` of `node` runs on an outdated data directory. That is the case if it started
+  /// with a lower count than another run of the same node has announced.
   bool outdates(NodeId node, std::uint64_t process, const Counters& theirs) const {
     const auto known = seen.find(node);
     return theirs.at_start != 0 && known != seen.end() && known->second.process != process &&

@@ -8,7 +8,7 @@
 namespace skald::gossip {
 namespace {
 
-/// The registry key for the set of nodes that a node hears.
+/// Under this registry key, each node publishes the set of nodes that it has recently heard from.
 constexpr std::string_view kHears = "hears";
 
 }  // namespace

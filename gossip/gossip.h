@@ -23,7 +23,8 @@
 namespace skald::gossip {
 
 struct Message {
-  /// The versions that the sender has, as a request for newer entries. Empty: no request.
+  /// The versions that the sender already has. If this is not empty, the receiver replies with any
+  /// newer entries.
   Digest digest;
   bool asks = false;  ///< also requests the receiver's digest
   std::vector<Delta> deltas;

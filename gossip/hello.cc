@@ -84,8 +84,8 @@ std::vector<Difference> differences(const Hello& ours, const Hello& theirs) {
          "has other users, permissions or tenants than this node: clients are treated differently "
          "on the two until their configurations agree"});
   }
-  // A hello that was delayed, by the network or a stall, makes its sender's clock look behind. So
-  // only the node whose own clock is behind reports the difference.
+  // Report the difference only if the peer's clock is ahead of ours. If it seems to be behind, its
+  // hello may merely have been delayed.
   const std::uint64_t ms = theirs.clock_ms > ours.clock_ms ? apart(ours, theirs) : 0;
   if (ms > timing::kMaxClockDifferenceMs * ours.time_scale) {
     found.push_back({"clock", "has a clock that is " + std::to_string(ms) +

@@ -1,7 +1,7 @@
 // The first message between two nodes, and the decision whether they may talk.
 //
-// A pure value and a pure function. Both nodes judge by the same two hellos, so that each can tell
-// its own operator why there is no connection.
+// A pure value and a pure function. Both nodes decide from the same two hellos, so both can log the
+// reason for a refused connection.
 #pragma once
 
 #include <cstdint>
@@ -52,21 +52,25 @@ struct Verdict {
   std::string reason;  ///< if refused: the reason, worded for our log
 };
 
-/// Whether nodes with these hellos may talk. Symmetric except for the wording.
+/// Decides whether two nodes may talk to each other. Both nodes reach the same verdict; only its
+/// wording differs.
 Verdict judge_hello(const Hello& ours, const Hello& theirs);
 
-/// True if `witness` has seen a newer data directory of `node` than `node` has now.
+/// True if `node` runs on an outdated data directory, because `witness` has already seen a newer
+/// state of it.
 bool is_outdated(const Hello& node, const Hello& witness);
 
-/// Whether we should adopt the other node's time: it already serves, we do not, and the clocks
-/// differ by more than timing::kMaxClockDifferenceMs times the time scale.
+/// True if this node should adopt the other node's time. A node that does not serve yet adopts the
+/// time of a serving node if their clocks are too far apart. The limit is
+/// timing::kMaxClockDifferenceMs times the time scale.
 bool takes_time_of(const Hello& ours, const Hello& theirs);
 
 /// Every node's certificate contains this DNS name. The common name identifies the node.
 inline constexpr char kNodeDnsName[] = "node.skald";
 /// The common name of a node's certificate, such as "Test/node1".
 std::string common_name(const std::string& env, const std::string& node);
-/// Why the common name `certified` does not match the node in `theirs`; empty if it matches.
+/// Checks that `certified`, the common name in the peer's certificate, matches the peer's hello.
+/// Returns an error message, or an empty string if it matches.
 std::string judge_common_name(const std::string& certified, const Hello& theirs);
 
 /// A difference between two nodes that does not prevent a connection, but that an operator should

@@ -8,7 +8,8 @@
 namespace skald::gossip {
 namespace {
 
-/// `self` and all nodes that it hears directly or transitively.
+/// Returns the live nodes: `self`, the nodes that it hears from, the nodes that they hear from, and
+/// so on.
 Nodes alive(NodeId self, const std::map<NodeId, Nodes>& hears) {
   Nodes alive = {self};
   std::vector<NodeId> to_ask = {self};

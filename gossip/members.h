@@ -1,8 +1,9 @@
-// Which nodes of the cluster are alive.
+// Tracks which nodes of the cluster are alive.
 //
-// Each node announces which others it hears. A node is alive while we or another live node hear it.
-// So a broken link between two nodes kills neither, and a node that only dead nodes heard is dead.
-// (Connections form a full mesh, so the indirect probes of SWIM 4.1 are not needed.)
+// Each node announces which nodes it hears from. A node counts as alive while this node or any
+// other live node hears from it. So one broken link does not make a node look dead. Reports from
+// dead nodes are ignored. (Connections form a full mesh, so the indirect probes of SWIM 4.1 are not
+// needed.)
 //
 // Pure. Keeps one entry for each node passed to update().
 #pragma once
@@ -24,9 +25,9 @@ class Members {
  public:
   explicit Members(NodeId self) : self_(self) {}
 
-  /// `hears` maps each node to the nodes that it reports hearing; our own entry is current. If a
-  /// member has never been heard since our start, its silence counts from the first call that
-  /// includes it.
+  /// `hears` maps each node to the nodes that it reports hearing from. This node's own entry must
+  /// be up to date. For a member that nobody has heard from since we started, silence is measured
+  /// from the first call that includes it.
   void update(const std::map<NodeId, Nodes>& hears, std::uint64_t now_us);
 
   /// Time since any live node last heard `node`; 0 if it is heard now. Unknown nodes count as

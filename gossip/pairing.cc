@@ -19,10 +19,11 @@ bool Pairing::answered(std::uint64_t pair) {
 
 bool Pairing::called(std::uint64_t pair) {
   if (calling_ != 0 && goes_first_) return false;
-  // The other node dials only when it has no connections to us. So if it also dialled the current
-  // connections, it has lost them, and we replace them. If we dialled them, keep them: this request
-  // may be a delayed one from before they existed, and if they are really broken, our pings will
-  // detect that.
+  // A node dials us only when it has no connections to us. If we still have some, the outcome
+  // depends on who opened them:
+  // * The other node did. It must have lost them since, so replace them.
+  // * We did. This request may be older than our connections, so keep them. If they are really
+  //   broken, our pings will detect that.
   if (pair_ != 0 && ours_) return false;
   calling_ = 0;
   pair_ = pair;

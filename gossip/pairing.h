@@ -1,4 +1,4 @@
-// Which connections two nodes keep when each of them dials the other.
+// Decides which connections to keep when two nodes dial each other.
 //
 // A pair is the two connections (control and bulk) that one node has dialled. The dialler chooses
 // the pair's id. Each node holds one Pairing for each other node, and both settle on the same pair
@@ -38,7 +38,7 @@ class Pairing {
   bool goes_first_;
   std::uint64_t calling_ = 0;
   std::uint64_t pair_ = 0;
-  bool ours_ = false;  // we have dialled pair_
+  bool ours_ = false;  // true if this node opened the current connections
 };
 
 }  // namespace skald::gossip

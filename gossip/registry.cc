@@ -25,8 +25,8 @@ Delta Registry::set(std::string_view key, std::string value) {
   return delta;
 }
 
-/// Makes room by evicting a forgotten node if necessary. Such nodes are kept only so that gossip
-/// does not bring them back.
+/// Returns true if there is room for another node, evicting a forgotten node if necessary.
+/// Forgotten nodes are only tombstones that keep gossip from bringing them back.
 bool Registry::has_room() {
   if (nodes_.size() < kNodesMax) return true;
   const auto gone =

@@ -31,7 +31,8 @@ struct Entry {
   bool operator==(const Entry&) const = default;
 };
 
-/// The entries of `node` that are newer than `after`; if not all fit, the oldest of them.
+/// The entries of `node` that are newer than version `after`. If they do not all fit, the oldest
+/// are sent first.
 struct Delta {
   NodeId node;
   Version after = 0;
@@ -67,9 +68,9 @@ class Registry {
   /// The entries that the sender of a digest lacks, up to about `bytes_max`. The rest follows when
   /// it asks again.
   std::vector<Delta> missing_from(const Digest& theirs, std::size_t bytes_max) const;
-  /// If a peer knows a higher version of our entries than we have, that version dates from before a
-  /// restart, when our clock was ahead. Peers would ignore our changes, so this renumbers our
-  /// entries above it and returns true.
+  /// Checks whether a peer knows a higher version of our own entries than we do. That happens if
+  /// our clock was set back across a restart, and it would make peers ignore our changes. If so,
+  /// renumbers our entries above that version and returns true.
   bool heard_digest(const Digest& theirs);
 
   /// Returns null if `node` has no such entry.

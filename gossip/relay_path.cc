@@ -11,8 +11,8 @@ void RelayPath::choose(std::uint64_t now_us) {
   std::erase_if(answered_us_,
                 [&](const auto& one) { return now_us - one.second > timing::kRelayFreshUs; });
   if (answered_us_.contains(via_)) return;
-  // Changing the relay may lose frames, so report a gap to the other node. Local users need no
-  // notice, because they see the relay change.
+  // Frames may be lost when we switch relays, so tell the other node. Code on this node needs no
+  // notification, because it can see that the relay has changed.
   if (via_) gap_ = now_us;
   const auto latest =
       std::ranges::max_element(answered_us_, {}, [](auto& one) { return one.second; });
@@ -20,9 +20,9 @@ void RelayPath::choose(std::uint64_t now_us) {
 }
 
 bool RelayPath::relayed(NodeId via, std::optional<std::uint64_t> silent_us, std::uint64_t now_us) {
-  // Ignore the data if the direct connection has answered recently. Without a connection, ignore it
-  // if a relay is already chosen: data proves only one direction, so only answers to probes keep a
-  // relay in use.
+  // Do not switch to this relay if the direct connection has answered recently. If there is no
+  // direct connection, do not switch if we already have a relay. Incoming data shows only that one
+  // direction works, so it must not keep a relay in use; only answered probes do that.
   if (silent_us ? *silent_us < timing::kRelayDoubtUs : static_cast<bool>(via_)) return false;
   answered(via, now_us);
   choose(now_us);

@@ -1,10 +1,11 @@
-// Every timeout of the cluster, with the relations between them as checks (design.md section 4).
+// All timeouts of the cluster, and static_asserts that check the relations between them (design.md
+// section 4).
 //
 // The suffix of a name is its unit. A tick is a Raft tick of kTickMs. This file includes nothing of
 // Skald, so gossip/ may use it, too. Deadlines that a client sees are in docs/waits.md.
 //
-// All times are in cluster time, which runs `cluster.time_scale` times slower than the clock. The
-// shells scale the time and the ticks that they give to cores (actors/clock.h).
+// The setting `cluster.time_scale` stretches all of these times by the same factor. The actors do
+// this by slowing down the clock and the ticks that they pass on (actors/clock.h).
 #pragma once
 
 #include <cstdint>
@@ -22,8 +23,8 @@ inline constexpr std::uint32_t kSnapshotTicks = 200;
 inline constexpr std::uint32_t kCatchUpTicks = 1200;
 inline constexpr std::uint32_t kTrialTicks = 60;
 inline constexpr std::uint32_t kAskMembershipTicks = 40;
-/// How long a replica puts off an incoming snapshot while a pending split of a local range may give
-/// it the same data.
+/// A new replica postpones incoming snapshots for up to this long if its parent range is about to
+/// split on this store. The split would provide the same data without a transfer.
 inline constexpr std::uint64_t kAwaitSplitTicks = 100;
 /// Without an ack, a snapshot's sender resends its chunks after kSnapshotRetryUs, and gives up
 /// after kSnapshotGiveUpUs.
@@ -33,8 +34,8 @@ inline constexpr std::uint64_t kSnapshotGiveUpUs = 30'000'000;
 inline constexpr std::uint64_t kSnapshotIdleUs = 20'000'000;
 /// A leader keeps log entries for a follower that it has heard within this time.
 inline constexpr std::uint32_t kHoldLogTicks = 400;
-/// A disk is slow when its syncs have been far slower than those of a quorum of the others for this
-/// long (kv/range/slow_disk.h). The verdict expires after kForgetSlowDiskTicks without a slow
+/// A disk counts as slow once it has synced far more slowly than the other replicas' disks for this
+/// long (kv/range/slow_disk.h). It counts as normal again after kForgetSlowDiskTicks without a slow
 /// write.
 inline constexpr std::uint32_t kSlowDiskTicks = 100;
 inline constexpr std::uint32_t kForgetSlowDiskTicks = 1200;
@@ -43,54 +44,59 @@ inline constexpr std::uint32_t kForgetSlowDiskTicks = 1200;
 
 inline constexpr std::uint64_t kServeLeaseUs = 1'000'000;
 inline constexpr std::uint32_t kLeaseReportTicks = 4;
-/// When less than this is left of its serve lease, an idle store sends its lease requests at once
-/// instead of batching them.
+/// An idle store normally batches its lease requests. It sends them at once if its serve lease
+/// expires within this time.
 inline constexpr std::uint64_t kLeaseMarginUs = 450'000;
 inline constexpr std::uint64_t kLivenessUs = 3'000'000;
 inline constexpr std::uint64_t kRenewUs = 200'000;
-/// If the leader that tracks node liveness sees a longer gap between ticks, its process was paused.
-/// It then ends no liveness epoch for this long, because renewals may be waiting unread.
+/// The leader that tracks node liveness assumes that its process was paused if two ticks are
+/// further apart than this. It then waits equally long before it ends any node's liveness epoch,
+/// because renewals may be waiting unread.
 inline constexpr std::uint64_t kLedgerStandstillUs = 500'000;
 /// The retry interval of the command that begins or ends an epoch.
 inline constexpr std::uint64_t kLivenessRetryUs = 500'000;
-/// How long the dist leader's list of nodes without a serve lease (liveness::Lapsed) stays valid.
-/// The leader resends the list before it expires.
+/// The leader of the routing (dist) range announces which nodes have no serve lease
+/// (liveness::Lapsed). Each announcement is valid for this long, and is repeated before it expires.
 inline constexpr std::uint64_t kLapsedUs = 3 * kRenewUs;
-/// While its node has no serve lease, an event loop stops holding back other nodes' frames after
-/// kHoldFramesMs, refuses new clients after kRefuseClientsMs, and disconnects all clients after
-/// kSendClientsAwayMs.
+/// When a node loses its serve lease, its event loops react in stages:
+/// * For the first kHoldFramesMs, they delay frames from other nodes.
+/// * After kRefuseClientsMs, they refuse new clients.
+/// * After kSendClientsAwayMs, they disconnect all clients.
 inline constexpr std::uint64_t kHoldFramesMs = 400;
 inline constexpr std::uint64_t kRefuseClientsMs = 700;
 inline constexpr std::uint64_t kSendClientsAwayMs = 7000;
-/// How long a stopping node waits for its clients' commands to commit.
+/// A stopping node waits up to this long for its clients' commands to commit.
 inline constexpr std::uint64_t kAwaitCommitsUs = 5'000'000;
 
 // -- Stores
 
 /// After this many ticks without work, a store enters idle mode.
 inline constexpr std::uint32_t kIdleTicks = 20;
-/// The tick interval in idle mode: without a cluster, in a cluster, and while the network is idle,
-/// too.
+/// An idle store ticks every kIdleAloneMs on a standalone node, and every kIdleInClusterMs in a
+/// cluster. If the network is idle, too, it ticks every kIdleNetworkMs.
 inline constexpr std::uint64_t kIdleAloneMs = 200;
 inline constexpr std::uint64_t kIdleInClusterMs = kHeartbeatTicks * kTickMs;
 inline constexpr std::uint64_t kIdleNetworkMs = 2 * kIdleInClusterMs;
-/// The time budget of a store's round. Once it is spent, no further step begins.
+/// The time budget for one iteration of a store's loop. Work that has not begun by then waits for
+/// the next iteration.
 inline constexpr std::uint64_t kStoreRoundUs = 10'000;
 inline constexpr std::uint64_t kAnnounceMs = 1000;
 /// A router retries a refused request after kRequestRetryUs. An unanswered request times out after
 /// kRequestTimeoutUs.
 inline constexpr std::uint64_t kRequestRetryUs = 200'000;
 inline constexpr std::uint64_t kRequestTimeoutUs = 2'000'000;
-/// A store gives up a forwarded request when the other node has been silent for kStalledPeerUs,
-/// when a former leader has not answered within kFormerLeaderMs, and after kPassedOnMs in any case.
+/// Timeouts for a request that a store has forwarded to another node:
+/// * kStalledPeerUs applies if that node is completely silent.
+/// * kFormerLeaderMs applies if that node's store no longer leads any range.
+/// * kPassedOnMs applies in all other cases.
 inline constexpr std::uint64_t kStalledPeerUs = 700'000;
 inline constexpr std::uint64_t kFormerLeaderMs = 200;
 inline constexpr std::uint64_t kPassedOnMs = 10'000;
-/// After this time without an answer, an inbox leader repeats its order to close a connection that
-/// has lost its session.
+/// When a connection loses its session, the leader of the inbox range orders the connection closed.
+/// It repeats the order after this long without an answer.
 inline constexpr std::uint64_t kEvictAgainUs = 1'000'000;
-/// After this time, the consumer of a queue asks again for messages that were assigned to it
-/// (claims) but have not arrived. The delay doubles up to the maximum.
+/// If messages assigned to a queue's consumer have not arrived after this time, the consumer
+/// requests them again. The delay doubles with each retry, up to the maximum.
 inline constexpr std::uint64_t kFetchClaimsAgainMs = 200;
 inline constexpr std::uint64_t kFetchClaimsAgainMaxMs = 1600;
 /// At shutdown, a store waits up to kHandOverMs for other stores to take over its leaderships, and
@@ -118,15 +124,15 @@ inline constexpr std::uint64_t kStuckUs = 2'000'000;
 /// The interval at which non-urgent frames and answers are sent. An idle network skips every other
 /// tick.
 inline constexpr std::uint64_t kNetworkTickMs = 100;
-/// The network's tick follows the stores' ticks by this much, so that their heartbeats leave at
-/// once.
+/// The network ticks this long after the stores do, so that it sends their new heartbeats right
+/// away.
 inline constexpr std::uint64_t kNetworkBehindMs = 1;
 /// A tick that is late by more than this means that the process was paused.
 inline constexpr std::uint64_t kNetworkJitterMs = 10;
 /// The network is idle after this long without a bulk frame in either direction.
 inline constexpr std::uint64_t kNetworkIdleUs = 1'000'000;
-/// A connection that is quiet for this long is pinged. A node's silence is measured on the control
-/// channel.
+/// A connection is pinged after it has been quiet for this long. Only the control connection is
+/// used to decide whether a node is silent.
 inline constexpr std::uint64_t kPingControlUs = 200'000;
 inline constexpr std::uint64_t kPingBulkUs = 1'000'000;
 /// When two processes claim the same node id, the earlier one counts as alive if it has answered
@@ -134,17 +140,18 @@ inline constexpr std::uint64_t kPingBulkUs = 1'000'000;
 inline constexpr std::uint64_t kAnsweredRecentlyUs = 500'000;
 /// A connection is closed after this long without an answer.
 inline constexpr std::uint64_t kConnectionSilenceUs = 5'000'000;
-/// The time limit for dialling a node and establishing both connections (control and bulk), and for
-/// an incoming connection to open a link.
+/// The time limit for setting up both connections (control and bulk) to another node. It also
+/// limits the setup of an incoming connection.
 inline constexpr std::uint64_t kConnectUs = 3'000'000;
 inline constexpr std::uint64_t kAcceptAgainMs = 100;
-/// How long a stopping node waits for its last frames to leave.
+/// A stopping node waits up to this long for its last frames to be sent.
 inline constexpr std::uint64_t kFarewellUs = 1'000'000;
 /// The interval at which domain names are resolved again.
 inline constexpr std::uint64_t kResolveUs = 5'000'000;
-/// Delays before an address is dialled again (gossip/address_book.h): the first retry, the longest
-/// backoff, after a refusal, and when the address led back to this node. The last two are long,
-/// because those cases persist until an operator acts or the address moves.
+/// Delays before an address is dialled again (gossip/address_book.h). The normal backoff grows from
+/// kCallAgainUs to kCallAgainMaxUs. kCallRefusedUs applies if the peer refused this node, and
+/// kCallItselfUs if the address turned out to be this node's own. These two are long, because a
+/// quick retry would not help.
 inline constexpr std::uint64_t kCallAgainUs = 50'000;
 inline constexpr std::uint64_t kCallAgainMaxUs = 2'000'000;
 inline constexpr std::uint64_t kCallRefusedUs = 5'000'000;
@@ -174,31 +181,34 @@ inline constexpr std::uint64_t kRelayRepeatUs = 500'000;
 inline constexpr std::uint64_t kClusterTickMs = 200;
 inline constexpr std::uint64_t kIntroduceUs = 1'000'000;
 inline constexpr std::uint64_t kGossipRoundUs = 500'000;
-/// A stopping node keeps voting for at least this long, so that nodes that stop together hear of
-/// each other and can still detach their sessions.
+/// A stopping node keeps voting in Raft for at least this long. If several nodes stop at once, this
+/// gives them time to learn of each other's shutdown and to detach their sessions.
 inline constexpr std::uint64_t kLeaveUs = 6 * kGossipRoundUs;
-/// A node reports that it hears another node for this long after the last sign of life.
+/// A node reports a peer as alive for this long after it last heard from the peer.
 inline constexpr std::uint64_t kHeardUs = 1'000'000;
 /// A node that no other node has heard is dead after kDeadUs, and forgotten after kForgetNodeUs.
 inline constexpr std::uint64_t kDeadUs = 4'000'000;
 inline constexpr std::uint64_t kForgetNodeUs = 7 * 24 * 3'600'000'000ULL;
-/// Answers older than this do not count towards founding a cluster.
+/// When a node decides whether to found a cluster, it ignores other nodes' answers that are older
+/// than this.
 inline constexpr std::uint64_t kFoundingAnswerUs = 5'000'000;
 /// A node that may found a cluster by itself first waits this long for an existing cluster to
 /// connect to it.
 inline constexpr std::uint64_t kWaitForCallUs = 10'000'000;
-/// A new node that knows only a domain name gives up after this time if no node under that name
-/// belongs to a cluster or founds one.
+/// A new node that finds its peers by a domain name waits this long for one of them to have a
+/// cluster. Then it gives up.
 inline constexpr std::uint64_t kFindFounderUs = 2 * kWaitForCallUs;
-/// A node turns unready when, for this long, it has had no lease or most inbox ranges have had no
-/// leader.
+/// A node reports "not ready" once it has had no lease for this long, or once most inbox ranges
+/// have had no leader for this long.
 inline constexpr std::uint64_t kUnreadyUs = 3'000'000;
 /// After this time, a new cluster serves even if its ranges still have too few voters.
 inline constexpr std::uint64_t kWaitForVotersUs = 10'000'000;
 inline constexpr std::uint64_t kBalanceUs = 1'000'000;
-/// How long the cause must persist before a balancer acts. In order: moving a leader, splitting a
-/// range, removing a member whose store no longer has the replica, and checking whether a replica
-/// that no range lists was removed.
+/// A balancer acts only after the reason has persisted for some time:
+/// * kMoveLeaderUs before it moves a leader.
+/// * kSplitUs before it splits a range.
+/// * kUnreachableUs before it removes a member whose store has lost the replica.
+/// * kRedundantUs before it checks whether an unlisted replica has been removed.
 inline constexpr std::uint64_t kMoveLeaderUs = 2'000'000;
 inline constexpr std::uint64_t kSplitUs = 10'000'000;
 inline constexpr std::uint64_t kUnreachableUs = 15'000'000;
@@ -206,19 +216,20 @@ inline constexpr std::uint64_t kRedundantUs = 5'000'000;
 /// The first and the longest delay before a balancer repeats a command (balancers/pace.h).
 inline constexpr std::uint64_t kBalanceAgainUs = 5'000'000;
 inline constexpr std::uint64_t kBalanceAgainMaxUs = 600'000'000;
-/// A dead voter is replaced by a learner after kToLearnerUs or, if there is none, by a new replica
-/// after kToNewCopyUs.
+/// A dead voter is replaced by an existing learner after kToLearnerUs. If the range has no learner,
+/// a new replica is created after kToNewCopyUs.
 inline constexpr std::uint64_t kToLearnerUs = 10'000'000;
 inline constexpr std::uint64_t kToNewCopyUs = 300'000'000;
-/// How long a removed node that has no replicas left is given to close its clients and connections.
+/// Once a removed node has given up its last replica, it has this long to close its clients and
+/// connections.
 inline constexpr std::uint64_t kPartingUs = 10'000'000;
-/// The interval at which a node increments the counter that reveals an outdated copy of its data
-/// directory (gossip/counters.h).
+/// A node increments a counter in its data directory at this interval. The counter reveals when a
+/// node starts from an outdated copy of the directory (gossip/counters.h).
 inline constexpr std::uint64_t kCountDirectoryUs = 60'000'000;
-/// How long an operator's query waits for the partial answers of this node and the others.
+/// An operator's query waits up to this long for the answers of all nodes.
 inline constexpr std::uint64_t kGatherUs = 3'000'000;
-/// The stamps of a restored cluster begin this long after the newest stamp in its backup. Otherwise
-/// a new stamp could equal an old one from a node whose clock was ahead.
+/// After a restore, timestamps start this far beyond the newest one in the backup. Otherwise the
+/// cluster could reuse a timestamp that a node with a fast clock had already issued.
 inline constexpr std::uint64_t kRestoreAheadUs = 1'000'000;
 
 // -- Relations

@@ -1,5 +1,5 @@
-// The checks that protect the guarantees of presence (docs/presence.md), and that a sabotage build
-// can switch off; see kv/raft/guards.h. They have the numbers 600 to 649.
+// Safety checks for presence events (docs/presence.md), numbered 600 to 649. A test build can
+// switch each one off; see kv/raft/guards.h.
 #pragma once
 
 #include "kv/raft/guards.h"

@@ -1,8 +1,9 @@
 // A publication: one message on its way from a publisher to its receivers.
 //
-// PublicationView borrows the bytes of a read burst and costs nothing. Publication owns a copy in
-// one allocation; it is immutable and reference counted. `share` makes it, once, only when a queue,
-// another loop, or a large payload that is written by reference must keep the message.
+// PublicationView points into the input buffer and copies nothing. Publication owns a copy in a
+// single allocation, and is immutable and reference counted. share() creates that copy on demand:
+// when the message is queued, passed to another loop, or has a large payload that is written by
+// reference.
 #pragma once
 
 #include <atomic>
@@ -15,7 +16,8 @@
 
 namespace skald::mqtt {
 
-/// Milliseconds of node time (design.md section 4): wall clock at start plus CLOCK_BOOTTIME since.
+/// Node time in milliseconds (design.md section 4): the wall clock at startup, plus the time
+/// elapsed since then on CLOCK_BOOTTIME.
 using TimeMs = std::uint64_t;
 
 /// The publisher of a publication. Receivers deduplicate by (publisher, sequence).
@@ -26,20 +28,22 @@ struct Publisher {
   bool operator==(const Publisher&) const = default;
 };
 
-/// The publisher id of a client, the same on every node. Despite the name, transient sessions use
-/// it, too. Its node field is a nonzero hash of tenant and client id. Its epoch number is 0, which
-/// no real node uses. persistent_publisher() adds `birth` to tell a session from earlier ones of
-/// that client. The id is stored and sent, so the hash must never change.
+/// Returns an id for a publishing client that is the same on every node. Despite the name,
+/// transient sessions use it, too.
+///
+/// The id is packed into a LivenessEpoch: `node` is a nonzero hash of tenant and client id, and
+/// `number` is 0, which no real epoch uses. It is stored and sent, so the hash must never change.
+/// persistent_publisher() adds `birth` to distinguish the client's successive sessions.
 LivenessEpoch persistent_epoch(std::string_view tenant, std::string_view client_id);
 inline Publisher persistent_publisher(std::string_view tenant, std::string_view client_id,
                                       std::uint64_t birth) {
   return {persistent_epoch(tenant, client_id), birth};
 }
 
-/// Presence messages come from pseudo-publishers. Client names are hashed into 256 buckets, each
-/// with one publisher for events and one for retained states. Nodes send a publisher's messages in
-/// order and without gaps, so a receiver drops any whose sequence number is not above the last one
-/// it accepted.
+/// Presence messages have no real publisher, so they use synthetic publisher ids with this epoch.
+/// Clients are hashed into 256 buckets. Each bucket has one publisher for events and one for
+/// retained states. Each publisher's messages are sent in order and without gaps, so a receiver can
+/// deduplicate by remembering only the last sequence number.
 inline constexpr LivenessEpoch kPresenceEpoch{NodeId{~std::uint64_t{0}}, EpochNumber{0}};
 inline constexpr std::size_t kPresencePublishers = 512;
 constexpr Publisher presence_publisher(std::uint8_t hash_byte, bool of_states) {
@@ -51,10 +55,10 @@ inline bool is_presence(const Publisher& publisher) { return publisher.epoch == 
 struct PublicationInfo {
   Publisher publisher;
   std::uint64_t sequence = 0;  // counts within the publisher's session
-  // Its position among all retained publishes (retain::Reply::first_number); 0: not stored as
-  // retained.
+  // The position of this publish in the order of all retained publishes
+  // (retain::Reply::first_number); 0 if it was not retained.
   std::uint64_t retain_number = 0;
-  TimeMs stamp_ms = 0;   // when it was received
+  TimeMs stamp_ms = 0;   // the time at which the broker received it
   TimeMs expiry_ms = 0;  // deadline; 0: never
   codec::QoS qos = codec::QoS::at_most_once;
   bool retain = false;
@@ -126,15 +130,15 @@ class Publication {
   PublicationInfo info_;
 };
 
-/// A publication whose bytes belong to somebody else, for the duration of one call.
+/// A non-owning view of a publication, valid for the duration of one call.
 struct PublicationView {
   PublicationInfo info;
   std::string_view tenant;
   std::string_view topic;
   std::string_view properties;  // forwarded unaltered, encoded (codec::PublishView)
   std::string_view payload;
-  /// The PUBLISH packet that it arrived in, if that can be forwarded with a new first byte and
-  /// packet id; empty otherwise.
+  /// The original PUBLISH packet, if it can be forwarded by changing only its first byte and packet
+  /// id. Otherwise empty.
   std::string_view frame;
   // Offset of the packet id in `frame`; 0 for QoS 0, which has none.
   std::uint32_t frame_packet_id_offset = 0;

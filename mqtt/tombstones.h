@@ -1,10 +1,12 @@
 // Tombstones keep a late or repeated command from undoing a newer one. Each key has a number, and
 // commands up to that number are outdated.
 //
-// A part of a state machine. Each key is a record of its own. Value: u8 version (1) | varint
-// number. The number is an incarnation or a publisher's sequence number; both grow with time.
-// Tombstones have no expiry time, but only recent ones matter: a command is late by seconds at
-// most, because ranges reject commands from an ended liveness epoch.
+// This class is part of a state machine, and stores one record per key. The record's value is: u8
+// version (1) | varint number. The number is an incarnation or a publisher's sequence number; both
+// grow with time.
+//
+// Tombstones do not expire, but only recent ones matter. A command can be only seconds late,
+// because ranges reject commands from an ended liveness epoch.
 //
 // Bound: kMax keys, and kBytesMax in total. Beyond that, the tombstone with the lowest number is
 // forgotten, and a command that it would have blocked takes effect.

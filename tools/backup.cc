@@ -33,8 +33,8 @@ constexpr std::uint64_t kMegabyte = 1 << 20;
 
 volatile std::sig_atomic_t interrupted = 0;
 
-/// Keeps only operators' records, which come first in the dist range. The routes that follow them
-/// are rebuilt by a restore.
+/// Removes the routes from a page of the dist range, because a restore rebuilds them. Keeps the
+/// records that operators have created (users, roles and so on), which sort before the routes.
 Result<admin::RangeCopy> without_routes(admin::RangeCopy page) {
   const std::string all = std::exchange(page.records, {});
   const auto found = range::read_records(all);
@@ -48,7 +48,7 @@ Result<admin::RangeCopy> without_routes(admin::RangeCopy page) {
 
 class Backup {
  public:
-  /// `file`: null for standard output.
+  /// If `file` is null, the backup goes to standard output.
   Backup(const AskFunction& ask, NewFile* file, std::uint64_t bytes_per_second)
       : ask_(ask), file_(file), bytes_per_second_(bytes_per_second) {}
 
@@ -127,9 +127,9 @@ class Backup {
                        : "ranges are being split"};
   }
 
-  /// Reads a change counter (mark) from the leader of each inbox range. Equal marks before and
-  /// after opening the copies show that no message finished moving between ranges meanwhile
-  /// (mqtt/stores/backup_pause.h).
+  /// Reads a change counter ("mark") from the leader of each inbox range. The caller does this
+  /// before and after opening the copies. If the marks are equal, no message finished moving
+  /// between ranges in that time (mqtt/stores/backup_pause.h).
   Result<Marks> take_marks(const std::vector<admin::RangeSeen>& ranges) const {
     if (std::ranges::any_of(ranges, [](const auto& one) { return !one.leader; })) {
       return Error{"some ranges have no leader"};
@@ -176,8 +176,8 @@ class Backup {
     return {};
   }
 
-  /// True if the copies cover all keys exactly. They do not if the node has yet to learn of a
-  /// range, or if one was split meanwhile.
+  /// True if the copies cover every key exactly once. This fails if the node does not know all
+  /// ranges yet, or if a range has just been split.
   bool is_whole() const {
     std::map<std::string, std::vector<range::Boundary>> boundaries;
     for (const auto& [id, copy] : copies_) {
@@ -226,7 +226,8 @@ class Backup {
     return {};
   }
 
-  /// An answer from another node may be lost; the same page can be asked for again.
+  /// Reads one page, with retries. An answer from another node may be lost, and it is safe to
+  /// request the same page again.
   Result<admin::RangeCopy> read(admin::CopyRange& question) const {
     question.max_bytes = kPageBytes;
     for (int tried = 1;; ++tried) {

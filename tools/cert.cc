@@ -20,7 +20,7 @@ int complain(const std::string& problem) {
   return 1;
 }
 
-/// Never overwrites a file, because it may be the only copy of an authority's key.
+/// Writes a new file. Never overwrites an existing file, which may be the only copy of a CA's key.
 Status write_new(const std::string& path, const std::string& text, mode_t mode) {
   const int fd = open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
   if (fd < 0) return Error{path + ": " + std::strerror(errno)};

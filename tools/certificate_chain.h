@@ -7,10 +7,10 @@
 
 namespace skald::tools {
 
-/// Returns the file that holds `certificate` together with its intermediate certificates. Mosquitto
-/// takes the intermediates from its `cafile` (here `authority`), but Skald needs the whole chain in
-/// one file, such as a `fullchain.pem` in the same folder. If that file is needed and missing, the
-/// error explains how to make it.
+/// Returns the file that holds `certificate` together with its intermediate certificates, such as a
+/// `fullchain.pem` in the same folder. Skald needs the whole chain in one file, whereas Mosquitto
+/// takes the intermediates from its `cafile` (passed as `authority`). If no suitable file exists,
+/// the error explains how to create one.
 Result<std::string> chain_file(const std::string& certificate, const std::string& authority);
 
 }  // namespace skald::tools

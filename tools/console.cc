@@ -198,8 +198,9 @@ void run_line(const std::string& line, bool json, const AskFunction& ask, int& r
   if (arguments.run) result = run_operator(arguments, ask, "");
 }
 
-/// Tab completions for the commands about limits. The first argument completes to the tenants that
-/// have limits. If `takes_limit`, the second completes to the names of limits.
+/// Returns tab completions for the commands that manage limits. For the first argument, offers the
+/// tenants that have limits. For the second, offers the names of the limits if `takes_limit` is
+/// set.
 std::vector<std::string> limit_words(const std::string& before, bool takes_limit,
                                      const AskFunction& ask) {
   std::istringstream all(before);

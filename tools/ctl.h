@@ -26,7 +26,8 @@ int run_ctl(const CtlArguments& arguments);
 /// Connects to the admin socket (actors/admin/socket.h) of the node that uses the data directory
 /// `data`. Returns the file descriptor.
 Result<int> connect_to_node(const std::string& data);
-/// Blocks. Returns false if the connection has ended, or has accepted no data for a minute.
+/// Blocks until all bytes are sent. Returns false if the connection closes, or accepts no data for
+/// a minute.
 bool send_all(int fd, std::string_view bytes);
 /// Sends the question to the node that runs with this data directory.
 Result<admin::Answer> ask_by_socket(const std::string& data, admin::Question question);

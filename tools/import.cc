@@ -145,9 +145,9 @@ Status check(const std::string& name, const old::Translation& made) {
   return {};
 }
 
-/// Writes the translated configuration. It may hold a bridge's password, so it is never
-/// world-readable. An existing file is renamed to FILE.old, and the new file inherits its owner,
-/// its group and their permissions.
+/// Writes the translated configuration. The file is never world-readable, because it may contain a
+/// bridge's password. An existing file is renamed to FILE.old. The new file then gets the same
+/// owner and group, with the same permissions for both.
 Status write_file(const std::string& path, const std::string& text) {
   struct stat before {};
   const bool replaces = stat(path.c_str(), &before) == 0;

@@ -6,7 +6,7 @@
 
 namespace skald::tools {
 
-/// Empty: the option was not given.
+/// The arguments of `skald import`. An empty field means that the option was not given.
 struct ImportArguments {
   std::string file;
   std::string out;

@@ -32,8 +32,8 @@ using mosquitto::QueuedMessage;
 using mosquitto::StoredMessage;
 using mosquitto::StoredSession;
 
-/// How many sessions are imported in parallel, so that one disk sync serves several of them. Must
-/// be below admin::Socket::kConnectionsMax, because they connect through that socket.
+/// The number of sessions imported in parallel, so that they can share disk syncs. Each uses a
+/// connection to the admin socket, so this must be below admin::Socket::kConnectionsMax.
 constexpr std::size_t kAtOnce = 12;
 /// Limits on unanswered packets per connection.
 constexpr std::size_t kSubscribesOpen = 100;
@@ -58,7 +58,7 @@ struct Counts {
   std::size_t refused = 0;  // messages and subscriptions
   std::size_t newer = 0;    // retained messages skipped because the node has one for the topic
   std::size_t met = 0;      // sessions whose client has already connected to the node
-  std::size_t clean = 0;    // the part of `met` whose session at the node is transient
+  std::size_t clean = 0;    // sessions counted in `met` that are transient on the node
 
   void add(const Counts& other) {
     for (const auto count : {&Counts::sessions, &Counts::subscriptions, &Counts::queued,
@@ -111,8 +111,8 @@ class StateMover {
   Status run() {
     if (Status done = publish_retained(); !done) return done;
     if (Status done = at_once(&StateMover::move); !done) return done;
-    // Resend the QoS 2 publishes that await PUBREL last, so that they reach the imported
-    // subscriptions.
+    // Finally, resend the QoS 2 publishes that still await PUBREL. This step comes last so that
+    // they reach the imported subscriptions.
     if (Status done = each(&StateMover::send_again, 0, 1); !done) return done;
     for (const auto& [id, session] : database_.sessions) counts_.expired += expiry_of(session) == 0;
     return {};
@@ -171,7 +171,7 @@ class StateMover {
     return nullptr;
   }
 
-  /// Returns null if operators have added no user of this name.
+  /// Looks up a user that an operator has added. Returns null if there is none with this name.
   auth::IdentityRef stored_user(const std::string& login) const {
     const auto identity = auth::make_identity(auth::claims_of_login(login));
     const auto found = admin::expect<admin::Users>(
@@ -200,8 +200,8 @@ class StateMover {
     return identity != nullptr ? identity : users_.anonymous();
   }
 
-  /// Connects as the session's client. It receives at most one message and does not acknowledge it,
-  /// so the message stays queued.
+  /// Connects in place of the session's real client. This connection receives at most one message
+  /// and never acknowledges it, so all messages stay queued.
   LocalClient open(const std::string& id, const StoredSession& session) const {
     codec::Connect connect;
     connect.version = codec::Version::v5;

@@ -1,5 +1,6 @@
-// Moves retained messages, sessions, subscriptions and queued messages from Mosquitto's database
-// into a node: the one that serves the data directory, or a private one (private_node.h).
+// Imports retained messages, sessions, subscriptions and queued messages from Mosquitto's database.
+// The target is the node that runs on the data directory. If none is running, a temporary node is
+// started (private_node.h).
 //
 // The import uses MQTT, so that the node keeps all its promises. Except for filling the queues, it
 // does only what clients could do:
@@ -16,8 +17,8 @@
 
 namespace skald::tools {
 
-/// `options` are those of the node that serves, or will serve, the data directory. The sessions are
-/// assigned to its users. Prints what was done.
+/// Imports the database, and prints a summary. `options` is the configuration of the target node.
+/// Each session is assigned to the matching user of that node, or else to the anonymous user.
 Status import_state(const mosquitto::Database& database, const config::Options& options);
 
 }  // namespace skald::tools

@@ -15,8 +15,8 @@ namespace skald::tools {
 Status import_users(std::string_view lines, admin::ImportUsers model, const AskFunction& ask,
                     const std::function<void(const admin::Saved&)>& saved);
 
-/// Imports `text`, the content of the file of Mosquitto's dynamic security plug-in. Prints what was
-/// done.
+/// Imports the configuration of Mosquitto's dynamic security plug-in from `text`, and prints a
+/// summary.
 Status import_dynamic_security(std::string_view text, const std::string& data_dir);
 
 }  // namespace skald::tools

@@ -102,9 +102,9 @@ skald::Result<skald::config::Loaded> load(const NodeArguments& arguments) {
   return loaded;
 }
 
-/// If `data` is empty (no `--data`), sets it to the data directory that a node would use with the
-/// same environment variables. Tolerates mistakes in the configuration file, so that they do not
-/// fail a health check by `skald ctl`. Returns false after printing an error.
+/// If `--data` was not given, sets `data` to the directory that a node would use in the same
+/// environment. Errors in the configuration file are tolerated, so that they cannot break a health
+/// check that runs `skald ctl`. If no directory is found, prints an error and returns false.
 bool find_data(std::string& data) {
   if (!data.empty()) return true;
   NodeArguments node;
@@ -127,7 +127,7 @@ bool find_data(std::string& data) {
   return !data.empty();
 }
 
-/// Returns false after printing an error.
+/// Restores a backup. On failure, prints an error and returns false.
 bool restore(const std::string& file, const skald::config::Options& options) {
   const std::string& data_dir = options.node.data_dir;
   if (!skald::config::is_founder(options.cluster)) {
@@ -154,8 +154,8 @@ bool restore(const std::string& file, const skald::config::Options& options) {
   return true;
 }
 
-/// Reads the variables by which systemd tells a service whom to notify: sd_notify(3),
-/// sd_watchdog_enabled(3).
+/// Reads systemd's environment variables for readiness and watchdog notifications. See sd_notify(3)
+/// and sd_watchdog_enabled(3).
 skald::actors::Supervision supervision() {
   skald::actors::Supervision found;
   if (const char* socket = std::getenv("NOTIFY_SOCKET")) found.socket = socket;
@@ -252,7 +252,8 @@ void keep_standard_streams() {
   if (fd >= 0) close(fd);
 }
 
-/// Returns true after reporting an unknown command. CLI11 would say only that a command is missing.
+/// If `word` is an unknown command, prints an error and returns true. CLI11's own message would
+/// only say that a command is missing.
 bool is_unknown_command(const CLI::App& app, std::string_view word) {
   std::string commands;
   for (const CLI::App* command : app.get_subcommands([](const CLI::App*) { return true; })) {

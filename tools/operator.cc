@@ -270,8 +270,8 @@ int perform(const Command& command, admin::ListQueues& list, const Invocation& c
   return print(admin::rates_text(*before, *now, passed.count(), call.picture));
 }
 
-/// The node replaces all settings of the queue, so send the current values of those that the
-/// operator has not named.
+/// DeclareQueue replaces all settings of a queue. So fill in the current value of each setting that
+/// the operator has left out.
 int perform(const Command& command, admin::DeclareQueue& declare, const Invocation& call) {
   const auto found = admin::expect<admin::QueueDetail>(
       call.ask(admin::PeekQueue{declare.tenant, declare.name, 1}));

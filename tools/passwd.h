@@ -17,7 +17,7 @@ struct PasswdArguments {
   bool remove = false;
   bool pbkdf2 = false;
   bool scram = false;
-  std::optional<std::uint32_t> memory_kib;  // an Argon2id cost, like `passes`
+  std::optional<std::uint32_t> memory_kib;  // Argon2id's memory cost
   std::optional<std::uint32_t> passes;
 };
 

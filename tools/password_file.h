@@ -12,7 +12,7 @@
 
 namespace skald::tools {
 
-/// Checks if a password file can contain `user`.
+/// Checks that `user` is a valid name for a password file entry.
 Status check_file_name(const std::string& user);
 /// True if Mosquitto can read the file: it has users, and Mosquitto supports all their hash
 /// formats. Mosquitto would drop a user with any other hash.

@@ -26,7 +26,7 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr auto kPoll = 20ms;
-constexpr int kStartPolls = 3000;  // a minute
+constexpr int kStartPolls = 3000;  // these polls take one minute in total
 
 bool serves(const std::string& data_dir) {
   const Result<admin::Answer> answer = ask_by_socket(data_dir, admin::Look{});

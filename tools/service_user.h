@@ -19,8 +19,9 @@ std::vector<std::string> unreadable_for_service(const config::Options& options);
 /// The group of the user `skald`; absent if we are not root, or if there is no such user.
 std::optional<gid_t> group_of_service();
 
-/// The user who should own the files that we create in a data directory: the directory's owner, or
-/// the user `skald` if the directory does not exist yet. Unless we are root, the files stay ours.
+/// The user who should own the files that we create in a data directory. This is the directory's
+/// owner, or `skald` if the directory does not exist yet. Ownership is changed only when we run as
+/// root.
 struct FutureOwner {
   bool known = false;
   uid_t user = 0;

@@ -12,8 +12,8 @@ namespace skald::tools {
 /// The first bytes of every SQLite database.
 inline constexpr std::string_view kSqliteMagic("SQLite format 3\0", 16);
 
-/// A damaged file is read as far as it goes (Database::damage). Fails if it has none of Mosquitto's
-/// tables.
+/// Reads the database. If the file is damaged, returns the readable part and sets Database::damage.
+/// Fails if the file has none of Mosquitto's tables.
 Result<mosquitto::Database> read_sqlite(const std::string& path);
 
 }  // namespace skald::tools

@@ -21,7 +21,7 @@ constexpr int kAskAgainMs = 200;
 
 volatile sig_atomic_t stop_asked = 0;
 
-/// While it exists, Ctrl-C ends the trace and not the program: the console goes on.
+/// While this object exists, Ctrl-C stops only the trace, so the console keeps running.
 class Interrupts {
  public:
   Interrupts() {

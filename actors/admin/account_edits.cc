@@ -30,7 +30,7 @@ std::optional<std::string> wanted_text(const std::string& parameter) {
   return parameter == "-" ? "" : parameter;
 }
 
-/// One overload for each command.
+/// A visitor with one overload for each account command.
 struct Edits {
   auth::AccountEditor& editor;
   std::uint64_t now_ms;

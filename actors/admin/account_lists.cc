@@ -1,4 +1,5 @@
-// Implements the questions of accounts.h. No answer contains a hash.
+// Implements the read-only queries of accounts.h. Their answers never contain the hash of a
+// password or token.
 #include <map>
 
 #include "actors/admin/accounts.h"
@@ -10,15 +11,15 @@ namespace skald::admin {
 
 namespace {
 
-/// Builds one page of a list sorted by name: the first rows whose names follow NamePage::after.
-/// Rows may come from both configuration files and stored records.
+/// Builds one page of a list that is sorted by name. The page starts after the name
+/// NamePage::after. Rows may come from both configuration files and stored records.
 template <class Row>
 class PageOfNames {
  public:
   explicit PageOfNames(NamePage page) : page_(std::move(page)) {}
 
-  /// If two rows have the same name, the first is kept. Returns false if the page has no room for
-  /// later names.
+  /// Adds the row if it belongs on this page. Returns false if the page is full and the row sorts
+  /// after its end. If two rows have the same name, the first is kept.
   bool add(Row row) {
     const std::string name = row.name;
     if (name <= page_.after || !name.starts_with(page_.prefix)) return true;

@@ -1,6 +1,7 @@
 // The questions and commands about users, roles, tenants, tokens and bans, and their answers.
 //
-// A part of questions.h. Their descriptors in account_questions.cc explain the fields.
+// This file is a part of questions.h. The fields are explained by the descriptors in
+// account_questions.cc.
 #pragma once
 
 #include <cstdint>

@@ -1,7 +1,8 @@
 // Answers operators' questions and commands about users, roles, tenants, tokens and bans
 // (admin::Handler::records), using the node's configuration files and stored records.
 //
-// Pure, except that it generates secrets. auth::AccountEditor defines the rules.
+// These functions are pure, except that they generate random secrets. auth::AccountEditor decides
+// which edits are valid.
 #pragma once
 
 #include <cstdint>
@@ -20,10 +21,11 @@ struct Accounts {
   std::uint64_t now_ms = 0;  ///< since 1970
 };
 
-/// Returns nullopt if the question is a command.
+/// Answers a read-only question. Returns nullopt for a command; see edit_accounts().
 std::optional<Answer> list_accounts(const Question& question, const Accounts& accounts);
-/// The answer is valid once `changes` are committed. If it is Refused, there are no changes.
-/// Requires: a password in the command has been replaced by its hash.
+/// Computes the `changes` that carry out the command. Send the returned answer only after they are
+/// committed. A refused command produces no changes.
+/// Requires: any password in the command has been replaced by its hash.
 Answer edit_accounts(const Question& command, const Accounts& accounts, records::Changes& changes);
 
 /// Returns the command's user fields if they contain a clear-text password; otherwise null.

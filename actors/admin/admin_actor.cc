@@ -139,8 +139,8 @@ void AdminActor::tick() {
                 [now_us](const auto& one) { return now_us - one.second.since_us > kForgetUs; });
 }
 
-/// If the question is a valid OpenClient, hands the asker's connection to the acceptor as an MQTT
-/// client and returns true. Otherwise returns false, and leaves the answer or refusal to handle().
+/// Turns an admin socket connection into an MQTT connection, by handing it to the acceptor. Returns
+/// false and does nothing unless the question is a valid OpenClient.
 bool AdminActor::lend(std::uint64_t asker, const Result<admin::Question>& question) {
   const auto* open = question ? std::get_if<admin::OpenClient>(&*question) : nullptr;
   if (open == nullptr || !node_.state().has_loops() || !may_be_tenant(open->tenant)) return false;
@@ -163,7 +163,8 @@ void AdminActor::asked(const Result<admin::Question>& question, const char* by,
   carry_out(asker, question);
 }
 
-/// Logs the command before it takes effect, because it may never be answered.
+/// Writes the command to the audit log. This happens before the command runs, so that it is logged
+/// even if it is never answered.
 void AdminActor::audit(std::uint64_t asker, const admin::Question& question,
                        const std::string& by) {
   const std::string what = admin::audit_text(question);
@@ -175,7 +176,7 @@ std::uint64_t AdminActor::add(std::function<void(admin::Answer)> reply, bool is_
   return last_asker_;
 }
 
-// -- the questions of admin::Handler::admin
+// -- the questions that the admin actor answers itself
 
 template <class Question>
 void AdminActor::handle(std::uint64_t asker, Question&) {
@@ -356,8 +357,8 @@ void AdminActor::look() {
   round_us_ = Clock::monotonic_us();
   picture_ = {};
   epochs_.clear();
-  // Until the stores are open, the actors' addresses are still being set, so answer without asking
-  // them.
+  // The addresses of the other actors are not safe to read until the stores are open. Until then,
+  // answer without asking those actors.
   if (!node_.state().has_stores()) return complete();
   std::vector<caf::actor> whom;
   if (node_.cluster) whom.push_back(node_.cluster);
@@ -391,8 +392,8 @@ void AdminActor::complete() {
   if (!waiting_.empty()) look();
 }
 
-/// Fills in each node's liveness epoch in picture_. First adds the nodes that appear only as voters
-/// or learners of a range.
+/// Records in picture_ when each node began to serve (its liveness epoch). Also adds any voters and
+/// learners that are missing from the list of nodes.
 void AdminActor::add_epochs(const std::vector<LivenessEpoch>& epochs) {
   auto& nodes = picture_.nodes;
   const auto find = [&nodes](NodeId node) -> admin::NodeSeen& {
@@ -445,7 +446,8 @@ std::vector<std::string> AdminActor::waits() const {
   return what;
 }
 
-/// Ignores unknown askers, because other actors may still answer while this node stops.
+/// Sends the answer to the asker. An unknown asker is ignored, because late answers may still
+/// arrive while this node stops.
 void AdminActor::answer(std::uint64_t asker, admin::Answer answer) {
   auto found = askers_.extract(asker);
   if (found.empty()) return;

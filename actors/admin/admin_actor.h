@@ -1,11 +1,12 @@
 // Answers operators' questions. They arrive from `skald ctl`, `skald console`, the HTTP API and
 // other nodes, and are forwarded to the actors that have the data.
 //
-// There is one admin actor per node, pinned to the control loop. Concurrent status requests (Look)
-// share one answer (Picture), which costs one message to the cluster actor and to each store. The
-// answer reports actors that did not reply within kPatienceUs. Other answers are gathered in small
-// parts from loops, stores and nodes (gathering.h); own_parts.h has the parts that this actor
-// contributes.
+// There is one admin actor per node, pinned to the control loop. For a status request (Look), it
+// queries the cluster actor and each store, and reports any that do not reply within kPatienceUs.
+// Concurrent status requests share one answer (Picture).
+//
+// Other answers are collected in small parts from loops, stores and nodes (gathering.h). The admin
+// actor's own contributions are in own_parts.h.
 //
 // Limits: kFromPeersMax questions from other nodes; see also admin::Socket and ConsoleGateway.
 #pragma once
@@ -62,7 +63,7 @@ class AdminActor final : public Pinned {
   void audit(std::uint64_t asker, const admin::Question& question, const std::string& by);
   std::uint64_t add(std::function<void(admin::Answer)> reply, bool is_peer = false);
   void carry_out(std::uint64_t asker, Result<admin::Question> question);
-  /// Specialised for each question of admin::Handler::admin.
+  /// Specialised for each question that the admin actor answers itself (admin::Handler::admin).
   template <class Question>
   void handle(std::uint64_t asker, Question& question);
   void use_records(std::uint64_t asker, admin::Question question);
@@ -92,8 +93,8 @@ class AdminActor final : public Pinned {
   std::optional<Ticker> ticker_;
   std::map<std::uint64_t, Asker> askers_;
   std::uint64_t last_asker_ = 0;
-  // Numbers the rounds in which we query the cluster actor and the stores for the node's status
-  // (Picture).
+  // The number of the current round. In each round, we ask the cluster actor and the stores for
+  // their status.
   std::uint64_t round_ = 0;
   std::uint64_t round_us_ = 0;         // when the round began
   std::size_t awaited_ = 0;            // answers still missing in this round
@@ -108,8 +109,8 @@ class AdminActor final : public Pinned {
   std::unique_ptr<ConsoleGateway> console_;
   std::optional<admin::Answer> console_open_;
   std::vector<std::uint64_t> console_askers_;
-  /// Hashes passwords that arrive by HTTP. The monitor passes on at most Monitor::kQuestionsMax at
-  /// a time.
+  /// Hashes passwords that arrive by HTTP. Its queue is bounded, because the monitor forwards at
+  /// most Monitor::kQuestionsMax requests at a time.
   std::optional<Background> hasher_;
   std::optional<Background> sink_tester_;
   std::uint64_t sink_test_ = 0;  // the asker of the latest sink test

@@ -61,7 +61,8 @@ void read_value(schema::Value::Reader from, T& value) {
   }
 }
 
-/// Replaces Cap'n Proto's error text for corrupt bytes, which does not help an operator.
+/// Decodes a message. For corrupt bytes it returns our own error text, because Cap'n Proto's would
+/// not help an operator.
 template <class Schema, class T>
 Result<T> decode_message(std::string_view bytes, auto read) {
   Result<Result<T>> found = wire::read_message<Schema>(

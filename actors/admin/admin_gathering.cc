@@ -35,7 +35,8 @@ NodeId named_node(const admin::Question& question) {
       question);
 }
 
-/// A question that names a store goes only to that store.
+/// True if the store of this kind should get the question. A question that names a store goes only
+/// to that store.
 bool is_for(const admin::Question& question, StoreKind kind) {
   return std::visit(
       [kind](const auto& one) {
@@ -108,7 +109,8 @@ void AdminActor::carry_out_gatherings() {
 
 // -- other nodes
 
-/// Listening starts late, because the network is created after this actor.
+/// Starts listening for frames from other nodes. This cannot happen when the actor starts, because
+/// the network is created later.
 void AdminActor::listen() {
   if (!node_.state().has_stores()) return;
   listening_ = true;

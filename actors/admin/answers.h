@@ -1,8 +1,8 @@
 // The answers to operators' questions and commands (questions.h), as plain structs.
 //
-// **Which nodes an answer covers.** Any node can be asked. If a question involves other nodes, its
-// answer has a Scope, which names the nodes that did not reply. All other answers give the view of
-// the asked node.
+// **Scope.** An operator can ask any node. Some answers are collected from several nodes; these
+// have a Scope, which lists the nodes that did not reply. All other answers show only what the
+// asked node knows.
 //
 // **Pages.** An answer has at most `limit` rows (kRowsMax if `limit` is 0 or above kRowsMax),
 // sorted by key. If `more` is set, ask again with `after` set to the last key.
@@ -50,7 +50,7 @@ struct Scope {
 struct NodeSeen {
   NodeId id;
   std::string name;     ///< empty if the asked node has not heard from this node since starting
-  std::string address;  ///< its address for other nodes; empty: unknown, or no cluster
+  std::string address;  ///< the address that other nodes dial; empty if unknown
   bool connected = false;
   std::uint64_t silent_ms = 0;  ///< if not connected: time since it was last heard
   EpochNumber epoch;            ///< when the node began to serve, in ms since 1970; 0: not serving
@@ -107,7 +107,7 @@ struct Picture {
   std::vector<std::string> bridge_troubles;  ///< on this node, such as "cloud: down: ..."
   std::uint64_t may_fail = 0;  ///< how many more nodes may fail before a range loses its quorum
   std::string reload_error{};  ///< why the last reload of this node has failed
-  std::uint64_t level = 1;     ///< the level of the cluster (docs/upgrades.md)
+  std::uint64_t level = 1;     ///< the cluster's data format version (docs/upgrades.md)
   std::uint64_t supported_level = 1;  ///< the highest level that this release supports
   std::vector<SettingSeen> balancer_settings{};
   SKALD_RECORD(self, version, uptime_s, cluster, waits, nodes, ranges, balancers_off,
@@ -118,19 +118,19 @@ struct Picture {
 struct ClientSeen {
   ClientName name;
   std::string user;        ///< empty: anonymous
-  bool connected = false;  ///< if false, the fields up to `state` are empty
+  bool connected = false;  ///< if false, the fields from `node` to `state` are empty
   NodeId node;             ///< the node that has the connection
   std::string address;     ///< "192.0.2.7:41234"
   std::string version;     ///< MQTT version: "3.1", "3.1.1" or "5"
   std::uint64_t keep_alive_s = 0;
-  std::uint64_t silent_ms = 0;     ///< since its last packet
+  std::uint64_t silent_ms = 0;     ///< time since the client's last packet
   std::uint64_t unsent_bytes = 0;  ///< output that the socket has not taken yet
   std::uint64_t in_flight = 0;     ///< QoS 1 and 2 messages that it has not acknowledged
   std::string state;               ///< a remark, if any: "takes messages too slowly"
   bool persistent = false;         ///< the session outlives the connection
   std::uint64_t expires_s = 0;     ///< session expiry interval; 4294967295: never
   std::uint64_t subscriptions = 0;
-  std::uint64_t queued = 0;  ///< messages that wait for it
+  std::uint64_t queued = 0;  ///< messages queued for the client
   std::uint64_t queued_bytes = 0;
   std::uint64_t since_ms = 0;  ///< time of connect or disconnect, since 1970; 0: unknown
   std::string last_reason;     ///< why the last connection of a persistent session ended
@@ -166,7 +166,7 @@ struct QueuedMessage {
   std::uint64_t seq = 0;
   std::string topic;
   std::uint64_t qos = 0;
-  std::uint64_t bytes = 0;        ///< of the payload
+  std::uint64_t bytes = 0;        ///< payload size
   std::string payload;            ///< may be truncated
   std::uint64_t received_ms = 0;  ///< since 1970
   std::uint64_t expires_ms = 0;   ///< since 1970; 0: never
@@ -196,7 +196,7 @@ struct QueueDrops {
 /// Message counts since the queue was created.
 struct QueueCounts {
   std::uint64_t appended = 0;
-  std::uint64_t settled = 0;   ///< finished by consumers
+  std::uint64_t settled = 0;   ///< messages that consumers have finished with
   std::uint64_t returned = 0;  ///< sent to a consumer, then returned to the queue
   std::uint64_t refused = 0;   ///< rejected for lack of room; publishers were told
   std::uint64_t repeated = 0;  ///< resent by their publishers and deduplicated
@@ -218,8 +218,8 @@ struct QueueSeen {
   std::string dead_letters;
   std::uint64_t waiting = 0;       ///< messages that no consumer holds
   std::uint64_t claimed = 0;       ///< messages that consumers hold
-  std::uint64_t bytes = 0;         ///< of waiting and claimed messages
-  std::uint64_t oldest_age_s = 0;  ///< among waiting and claimed messages
+  std::uint64_t bytes = 0;         ///< total size of waiting and claimed messages
+  std::uint64_t oldest_age_s = 0;  ///< age of the oldest waiting or claimed message
   std::uint64_t consumers = 0;     ///< consumers that currently take messages
   QueueCounts counts;
   QueueDrops dropped;
@@ -235,7 +235,7 @@ struct Queues {
 };
 
 struct ConsumerSeen {
-  std::string client;  ///< client id; empty for the queue's own consumer of dead letters
+  std::string client;  ///< client id; empty for the internal consumer that moves dead letters
   std::string state;   ///< a description such as "connected" or "away"
   NodeId node{};       ///< the node that has the connection
   std::uint64_t qos = 0;
@@ -257,8 +257,8 @@ struct ReceiverSeen {
   std::string filter;  ///< the matching filter
   std::string group;   ///< the shared group, if any; one member gets the message
   std::string way;     ///< "connected", "through its queue", or why the message is not delivered
-  /// The node that the client is connected to. 0 if the client is offline, or if that node is
-  /// recorded only in the client's session.
+  /// The node that the client is connected to. 0 if the client is offline, or if the route does not
+  /// tell its node.
   NodeId node;
   std::uint64_t qos = 0;
   bool no_local = false;  ///< the No Local option
@@ -275,7 +275,7 @@ struct RetainedMessage {
   std::string tenant;
   std::string topic;
   std::uint64_t qos = 0;
-  std::uint64_t bytes = 0;        ///< of the payload
+  std::uint64_t bytes = 0;        ///< payload size
   std::string payload;            ///< may be truncated
   std::uint64_t received_ms = 0;  ///< since 1970
   std::uint64_t expires_ms = 0;   ///< since 1970; 0: never
@@ -334,8 +334,9 @@ struct Waits {
   SKALD_RECORD(scope, waits, more)
 };
 
-/// Counters run from the start of the process. Summed over all nodes, each client, session and
-/// queued message counts once. Every node counts all retained messages.
+/// The stats of one node. Counters start at 0 when the process starts. Clients, sessions and queued
+/// messages are each counted by one node only, so they can be summed over the cluster. Retained
+/// messages cannot, because every node counts all of them.
 struct NodeStats {
   NodeId node;
   std::uint64_t measured_ms = 0;  ///< since 1970
@@ -421,7 +422,7 @@ struct Sinks {
 
 struct VersionSeen {
   NodeId node;
-  std::string version;  ///< of Skald
+  std::string version;  ///< Skald's version
   SKALD_RECORD(node, version)
 };
 struct Versions {
@@ -445,7 +446,7 @@ struct Moved {
   SKALD_RECORD(scope, closed, clients, is_ready, public_address)
 };
 
-/// Where `skald console` connects to.
+/// The port and the certificate that `skald console` needs to connect.
 struct ConsoleOpen {
   std::uint64_t port = 0;   ///< on 127.0.0.1
   std::string certificate;  ///< path of a file that only the node's user can read
@@ -454,7 +455,7 @@ struct ConsoleOpen {
 
 /// One page of a range's backup. The fields match range::BackupRange and range::BackupRecords.
 struct RangeCopy {
-  bool open = false;  ///< if false, the other fields are empty: ask again
+  bool open = false;  ///< false: the copy is not ready yet, so ask again
   std::uint64_t stamp_us = 0;
   std::uint64_t level = 0;
   std::string start;
@@ -462,7 +463,8 @@ struct RangeCopy {
   std::string end;  ///< valid only if `bounded`
   std::string records;
   std::string next;  ///< `from` of the next page; empty at the end
-  /// Changes whenever a message may have finished moving to another range. The backup then retries
+  /// A counter that changes whenever a message may have moved from this range to another. A backup
+  /// that sees it change starts over, because it could miss that message
   /// (mqtt/stores/backup_pause.h).
   std::uint64_t mark = 0;
   SKALD_RECORD(open, stamp_us, level, start, bounded, end, records, next, mark)
@@ -475,8 +477,8 @@ struct CopySeen {
   RangeId range;
   bool led = false;            ///< the copy is the leader or follows one
   std::uint64_t conf_ver = 0;  ///< the newest configuration that it has applied
-  std::uint64_t term = 0;      ///< of the last entry of its log
-  std::uint64_t last = 0;      ///< index of that entry
+  std::uint64_t term = 0;      ///< term of the last log entry
+  std::uint64_t last = 0;      ///< index of the last log entry
   SKALD_RECORD(node, store, range, led, conf_ver, term, last)
 };
 struct Copies {
@@ -496,7 +498,7 @@ struct TraceLine {
   std::uint64_t packet_id = 0;
   std::string topic;  ///< a topic, or the filter of a subscription
   std::uint64_t qos = 0;
-  std::uint64_t bytes = 0;  ///< of the payload
+  std::uint64_t bytes = 0;  ///< payload size
   std::string reason;       ///< an explanation, if any
   SKALD_RECORD(at_ms, node, client, event, packet, packet_id, topic, qos, bytes, reason)
 };
@@ -515,10 +517,10 @@ struct LimitSeen {
   std::string tenant;
   std::string name;
   std::uint64_t value = 0;
-  std::uint64_t configured = 0;  ///< on the node that was asked
+  std::uint64_t configured = 0;  ///< the value configured on the asked node
   bool changed = false;          ///< an operator has overridden the configured value
-  /// Whether `used` is valid. Usage is counted only for tenant-wide totals, and for most totals
-  /// only while a limit is set.
+  /// True if `used` is valid. Usage is tracked only for limits on a tenant's totals. Most of these
+  /// totals are not tracked until their limit is set.
   bool counted = false;
   std::uint64_t used = 0;  ///< cluster-wide; for a rate: the demand in the last second
   SKALD_RECORD(tenant, name, value, configured, changed, counted, used)
@@ -532,8 +534,8 @@ struct Limits {
 
 /// The question was not understood, or cannot be answered.
 struct Refused {
-  /// When a command goes to many actors, those that it does not concern also answer Refused. This
-  /// prefix of `reason` marks a real refusal by the responsible actor.
+  /// A prefix of `reason` which marks a real refusal. It is needed for commands that go to many
+  /// actors, because actors that are not responsible for the command answer Refused, too.
   static constexpr const char* kNotDone = "not done: ";
 
   std::string reason;

@@ -32,7 +32,8 @@ Status check_filter(const std::string& filter) {
   return fits ? Status() : Error{"invalid topic filter"};
 }
 
-/// Merges two rows about one client: its loop reports the connection, its inbox the session.
+/// Merges two rows about the same client. One comes from the loop that has its connection, and the
+/// other from the inbox store that has its session.
 void add(ClientSeen& to, ClientSeen& from) {
   if (std::pair(from.connected, !from.version.empty()) >
       std::pair(to.connected, !to.version.empty()))
@@ -308,7 +309,8 @@ const std::vector<Descriptor> kClientQuestions = {
       join(to.lines, from.lines, &TraceLine::at_ms);
       to.left_out += from.left_out;
       to.busy |= from.busy;
-      // Start from the request's read positions, so that nodes that do not reply keep theirs.
+      // Start from the read positions in the request, so that a node's position is not lost if that
+      // node does not reply.
       TraceMarks marks(to.next.empty() ? q.after : to.next);
       marks.add(TraceMarks(from.next));
       to.next = marks.text(); }},

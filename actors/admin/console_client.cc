@@ -20,8 +20,8 @@ namespace {
 constexpr std::chrono::seconds kConnectPatience{5};
 constexpr std::chrono::seconds kAnswerPatience{30};
 
-/// The console's actor system. Its destructor would hang during a hung connection attempt, so the
-/// connecting thread shares ownership of it.
+/// The console's actor system. Destroying it blocks while a connection attempt hangs. The
+/// connecting thread therefore shares ownership, so that the caller can give up without blocking.
 struct System {
   explicit System(const std::string& certificate) { configure_console(config, certificate); }
 

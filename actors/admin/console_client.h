@@ -1,4 +1,4 @@
-// The other side of ConsoleGateway: how `skald console` asks a node.
+// The client with which `skald console` sends questions to a node's ConsoleGateway.
 #pragma once
 
 #include <cstdint>

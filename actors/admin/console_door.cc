@@ -37,7 +37,7 @@ class Guest;
 /// The open connections, oldest first.
 using Guests = std::list<Guest*>;
 
-/// How CAF reads and writes a TLS connection.
+/// The policy class that CAF uses to read and write a TLS connection.
 class Tls {
  public:
   explicit Tls(session_ptr session) : session_(std::move(session)) {}
@@ -74,7 +74,8 @@ class Guest final : public caf::io::scribe {
     ::shutdown(stream_.fd(), SHUT_RDWR);
   }
 
-  /// Data that arrives through TLS proves that the peer has our certificate.
+  /// Marks the peer as authenticated. Data can only arrive after the TLS handshake, in which the
+  /// peer had to present our certificate.
   bool consume(caf::execution_unit* unit, const void* data, std::size_t size) override {
     is_stranger_ = false;
     return scribe::consume(unit, data, size);
@@ -89,8 +90,8 @@ class Guest final : public caf::io::scribe {
   std::vector<char>& wr_buf() override { return stream_.wr_buf(); }
   std::vector<char>& rd_buf() override { return stream_.rd_buf(); }
   void flush() override { stream_.flush(this); }
-  /// Also shuts the socket down. CAF alone would wait for the peer to close, which would delay the
-  /// end of the actor system.
+  /// Closes the connection at once. By default, CAF waits for the peer to close it, which would
+  /// delay the shutdown of the actor system.
   void graceful_shutdown() override {
     stream_.graceful_shutdown();
     ::shutdown(stream_.fd(), SHUT_RDWR);
@@ -129,8 +130,8 @@ class Doorman final : public network::doorman_impl {
   }
 
  private:
-  /// Whether to accept a new connection. If necessary, evicts the oldest unauthenticated
-  /// connection.
+  /// Returns true if a new connection may be accepted. Makes room if necessary, by closing the
+  /// oldest unauthenticated connection.
   bool is_welcome() {
     const std::uint64_t now_us = Clock::monotonic_us();
     if (now_us - second_us_ > kSecondUs) {

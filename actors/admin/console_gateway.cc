@@ -25,8 +25,8 @@ namespace {
 
 constexpr int kNiceness = 10;
 
-/// Passes answers to the gateway from threads that do not know whether its actor system still
-/// exists.
+/// A thread-safe handle for sending answers to the gateway. After close() it drops them, so senders
+/// need not know whether the gateway still exists.
 struct Way {
   std::mutex mutex;
   caf::actor gateway;
@@ -59,7 +59,7 @@ class Gateway final : public caf::event_based_actor {
 
   /// A console sends a question with a number. The answer carries the same number.
   caf::behavior make_behavior() override {
-    // A console that ends, or sends an exit, must not end the gateway.
+    // Ignore exit messages, so that a console cannot terminate the gateway.
     set_exit_handler([](const caf::exit_msg&) {});
     set_default_handler(caf::drop);
     return {[this](std::uint64_t id, std::string& question) {

@@ -36,7 +36,7 @@ class ConsoleGateway {
 
   /// Called on another thread, with a question and a function for its answer.
   using Asked = std::function<void(std::string question, std::function<void(std::string)> answer)>;
-  /// Called once, on another thread: ConsoleOpen or Refused.
+  /// Called once, on another thread, with ConsoleOpen on success or Refused on failure.
   using Opened = std::function<void(admin::Answer)>;
 
   /// `counters` must outlive this object.

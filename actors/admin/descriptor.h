@@ -31,7 +31,7 @@ struct Parameter {
   std::string_view word{};
   const char* help = "";
   bool required = false;          ///< required in the HTTP API
-  std::string_view if_empty{};    ///< the node replaces an empty value by this
+  std::string_view if_empty{};    ///< the default that the node uses for an empty value
   std::pair<int, int> between{};  ///< range allowed on the command line; unset: any
   bool is_client = false;         ///< the console completes it with client ids
   bool is_secret = false;         ///< the log does not show it
@@ -47,21 +47,23 @@ Parameter limit_parameter(std::uint64_t& limit);
 struct Handler {
   enum Way : std::uint8_t {
     admin,       ///< AdminActor::handle()
-    cluster,     ///< the cluster actor, by an OperatorCommand
-    store,       ///< the store named by the question's `store`, by an OperatorCommand
-    first_loop,  ///< LoopSurvey::obey(), by an OperatorCommand
+    cluster,     ///< the cluster actor, which gets an OperatorCommand
+    store,       ///< the store that the question names, which gets an OperatorCommand
+    first_loop,  ///< the first loop, in LoopSurvey::obey()
     parts,       ///< merged from the answers of `actors` on `nodes` (gathering.h)
     records,     ///< accounts.h; the dist store commits the changes
     stream,      ///< the monitor, for as long as an HTTP client listens
   };
-  /// Bit flags. If the question has a `store` field, the other stores are not asked.
+  /// Bit flags for the actors to ask. If the question has a `store` field, only that one of the
+  /// three stores is asked.
   enum Actor : unsigned {
     own = 1,    ///< OwnParts::part()
     loops = 2,  ///< LoopSurvey::part()
     inbox = 4,  ///< part() in actors/store/store_survey.cc
     stores = 8  ///< as `inbox`, but for all three stores
   };
-  /// Which nodes answer: the asked node, the node in the question's `node` field, or all.
+  /// The nodes that answer: the asked node, the node named in the question's `node` field, or all
+  /// nodes.
   enum Nodes : std::uint8_t { asked, named, all };
   /// The startup stage that the node must have reached to answer.
   enum Needs : std::uint8_t { nothing, open_stores, service };
@@ -75,20 +77,21 @@ struct Handler {
 /// Describes a question of type `Q`, whose answer is an `A` or a Refused.
 template <class Q, class A = Done>
 struct DescriptorOf {
-  const char* name;  ///< used as the command, as the HTTP path after "/api/", and between nodes
+  /// The name on the command line, in the HTTP path after "/api/", and between nodes.
+  const char* name;
   std::string_view help{};     ///< one line; empty: an internal question, not offered to operators
   std::string_view details{};  ///< sentences for the OpenAPI document
-  /// The lowest role that a token needs; `operate` makes the request a POST. Absent: not in the
-  /// HTTP API.
+  /// The lowest role that an API token needs for this question. Questions that need `operate` use
+  /// POST. If unset, the HTTP API does not offer the question.
   std::optional<config::Role> role{};
   Handler handler{};
   /// All fields of the question.
   std::function<Parameters(Q&)> parameters = [](Q&) { return Parameters(); };
   /// Validates the question on the node, before any actor gets it. May fill in fields.
   std::function<Status(Q&)> check = [](Q&) { return Status(); };
-  /// Merges one actor's partial answer into the whole; the `more` flag is merged automatically. If
-  /// this function is unset, a single actor gives the whole answer. If that actor never replies,
-  /// the answer is Refused with the reason `unanswered`.
+  /// Merges one actor's partial answer into the whole. The `more` flag is merged automatically.
+  /// Leave this unset if a single actor gives the whole answer. If that actor does not reply, the
+  /// question is refused with the text in `unanswered`.
   std::function<void(A& whole, A& part, const Q&)> merge{};
   const char* unanswered = "the node has not answered";
   /// Formats the answer as text for people, taking node names from the Picture. Not needed if the
@@ -124,7 +127,7 @@ struct Descriptor : DescriptorOf<Question, Answer> {
     };
   }
 
-  /// Whether `skald ctl` and `skald console` offer this question as a command.
+  /// True if `skald ctl` and `skald console` offer this question as a command.
   bool is_typed() const { return !help.empty() && handler.way != Handler::stream; }
   bool is_command() const { return role == config::Role::operate; }
   std::string_view method() const { return is_command() ? "POST" : "GET"; }
@@ -138,7 +141,8 @@ const Descriptor& descriptor_of(const Question& question);
 /// Returns null if no descriptor has this name.
 const Descriptor* find_descriptor(std::string_view name);
 
-/// Fills in Parameter::if_empty, and checks the question. The error is for the operator.
+/// Gives empty parameters their defaults (Parameter::if_empty), and validates the question. The
+/// error is worded for the operator.
 Status prepare(Question& question);
 
 /// Helper for `merge`: moves the rows of `from` into `to`, sorted by key. Drops rows beyond the

@@ -9,8 +9,8 @@ namespace skald::admin {
 
 namespace {
 
-/// Adds `part` to `whole`. When all nodes are asked, a Refused usually means only that the question
-/// does not concern its sender. So it is ignored unless its reason begins with Refused::kNotDone.
+/// Adds `part` to `whole`. When all nodes are asked, those that are not responsible answer Refused,
+/// and we ignore that. A real refusal is recognized by the prefix Refused::kNotDone.
 void merge(Answer& whole, Answer part, const Question& question) {
   const Descriptor& descriptor = descriptor_of(question);
   if (descriptor.merge) {
@@ -21,7 +21,7 @@ void merge(Answer& whole, Answer part, const Question& question) {
   }
 }
 
-/// The answer if no actor contributes a part.
+/// Returns the initial answer, into which the actors' parts are merged.
 Answer nothing_of(const Question& question) {
   const Descriptor& descriptor = descriptor_of(question);
   if (!descriptor.merge) return Refused{descriptor.unanswered};

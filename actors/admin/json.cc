@@ -13,8 +13,8 @@ namespace skald::admin {
 
 namespace {
 
-/// Makes a JSON string. Truncating a payload to kPayloadShown bytes may split a UTF-8 character, so
-/// for a value of that size, drop up to three trailing bytes until it is valid.
+/// Makes a JSON string. A value of exactly kPayloadShown bytes may be a payload that was cut in the
+/// middle of a UTF-8 character. In that case, the incomplete character is dropped.
 json_t* make_text(const std::string& value) {
   const std::size_t loose = value.size() == kPayloadShown ? 3 : 0;
   for (std::size_t cut = 0; cut <= loose; ++cut) {

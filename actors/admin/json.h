@@ -8,12 +8,12 @@
 
 namespace skald::admin {
 
-/// Indented, with a line break at the end. Ids are strings of 16 hexadecimal digits, as in the log;
-/// an id of 0 is null.
+/// Returns indented JSON that ends with a line break. Ids are written as strings of 16 hexadecimal
+/// digits, as in the log. An id of 0 becomes null.
 std::string json_of(Answer answer);
 std::string json_of(std::vector<NodeSeen> nodes);
 std::string json_of(std::vector<RangeSeen> ranges);
-/// On one line, without a line break.
+/// Returns JSON on a single line, without a line break at the end.
 std::string json_line_of(RetainedMessage message);
 std::string json_line_of(TraceLine line);
 

@@ -1,8 +1,8 @@
 // Checks whether a tenant that an operator names exists.
 //
-// A node permanently keeps the name and stats of each tenant that has had a client. Some operator
-// requests run through an internal client, so without this check a mistyped tenant name would stay
-// forever. Thread-safe.
+// The check keeps mistyped tenant names from staying forever. Some operator requests connect an
+// internal client to the tenant, and a node never forgets a tenant that has had a client.
+// Thread-safe.
 #pragma once
 
 #include <string>
@@ -12,12 +12,13 @@
 
 namespace skald::actors {
 
-/// Succeeds if the tenant is the default one (or empty), has a configuration section or users, or
-/// this node has seen its clients or data. The error lists the known tenants.
+/// Succeeds if this node knows the tenant from its configuration, users, clients or data. The
+/// default tenant (or an empty name) always exists. The error lists the known tenants.
 Status check_tenant_exists(const std::string& tenant, const NodeState& node);
 
-/// Like check_tenant_exists(), but also succeeds if a token or an HTTP service could name the
-/// tenant later. So operators can prepare its limits and retained messages.
+/// Like check_tenant_exists(), but accepts any valid name if clients can log in by token or HTTP
+/// service, because such logins can introduce new tenants. This lets operators set up a tenant's
+/// limits and retained messages in advance.
 Status check_tenant_may_exist(const std::string& tenant, const NodeState& node);
 
 }  // namespace skald::actors

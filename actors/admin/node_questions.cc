@@ -224,7 +224,8 @@ const std::vector<Descriptor> kNodeQuestions = {
       {"name", &q.name, "name", "name of the limit, such as TotalConnections", kRequired},
       {"value", &q.value, {}, "a number, or \"true\" or \"false\""}}; }},
 
-  // No role, so not in the HTTP API: HTTP has /readyz and /livez instead.
+  // This command has no `role`, which keeps it out of the HTTP API. HTTP clients use /readyz and
+  // /livez instead.
   DescriptorOf<CheckHealth>{
     .name = "health", .help = "whether the node is ready; if not, the exit code is 1",
     .handler = {.needs = Handler::nothing},
@@ -242,7 +243,8 @@ const std::vector<Descriptor> kNodeQuestions = {
     .parameters = [](SetLogLevel& q) -> Parameters { return {
       {"level", &q.level, "level", "error, warning, notice, info or debug", kRequired}}; }},
 
-  // No role, because this command must not be reachable from the network.
+  // This command must not be reachable from the network. Leaving out `role` keeps it out of the
+  // HTTP API.
   DescriptorOf<SetFailPoints>{
     .name = "fail", .help = "test builds only: replace the faults injected into the node",
     .handler = kThisProcess,

@@ -17,7 +17,8 @@ namespace skald::actors {
 
 namespace {
 
-constexpr std::size_t kStepsAtOnce = 10'000;  // retained-tree steps per call: about 1 ms
+// Steps through the retained messages per call (about 1 ms).
+constexpr std::size_t kStepsAtOnce = 10'000;
 constexpr std::uint64_t kLongUs = 1'000'000;
 
 /// Describes, for the operator, whether a message on the question's topic would reach the
@@ -69,8 +70,8 @@ admin::Part OwnParts::part(std::uint64_t number, const admin::ListRetained& ques
   return {std::move(found), walk->second.done() ? "" : "go on"};
 }
 
-/// Lists the persistent sessions that match the topic; every node has all their routes. The other
-/// receivers are reported by the loops and queues.
+/// Lists the persistent sessions that subscribe to the topic. One node can list them all, because
+/// every node has their routes. The other receivers are reported by the loops and queues.
 template <>
 admin::Part OwnParts::part(std::uint64_t, const admin::ShowRoute& question) {
   admin::Route found;

@@ -1,7 +1,8 @@
 // The admin actor's own part of the answers to operators, taken from tables and snapshots that any
 // thread may read.
 //
-// Runs on the control loop. A call takes a few milliseconds at most, and returns where to resume.
+// Runs on the control loop. A call works for a few milliseconds at most, and returns the position
+// at which the next call continues.
 #pragma once
 
 #include <cstdint>
@@ -32,7 +33,7 @@ class OwnParts {
     std::uint64_t since_us = 0;  // when the actor stopped handling its waiting messages
   };
 
-  /// Specialised for each question of admin::Handler::own.
+  /// Specialised for each question that this class helps to answer (admin::Handler::own).
   template <class Question>
   admin::Part part(std::uint64_t number, const Question& question);
 

@@ -90,7 +90,7 @@ struct OpenClient {
   std::string tenant{};
   std::string user{};                 ///< the owner of the new session; empty: anonymous
   std::string queue{};                ///< if set, publishes go into the queue of this client id
-  std::uint64_t subscription_id = 0;  ///< given to the messages in `queue`; 0: none
+  std::uint64_t subscription_id = 0;  ///< subscription identifier for the queued messages; 0: none
 };
 
 // -- about declared queues and shared groups: queue_questions.cc ----------------------------------
@@ -195,9 +195,9 @@ struct MoveClients {
 struct ListCopies {};
 
 /// Reads one page of a range's backup from `node`, the range's leader. All requests with the same
-/// `copy` id read the same snapshot. It dates from the first answer with RangeCopy::open set, and
-/// includes everything acknowledged before then. The snapshot is released by a request with
-/// `closes`, or after a minute without reads.
+/// `copy` id read the same snapshot. The snapshot includes everything that was acknowledged before
+/// the first answer with RangeCopy::open set. It is released when a request sets `closes`, or after
+/// a minute without reads.
 struct CopyRange {
   NodeId node;
   std::string store;

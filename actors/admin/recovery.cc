@@ -10,8 +10,9 @@ namespace skald::admin {
 
 std::vector<RecoverRange> copies_to_go_on(const std::vector<RangeSeen>& lost,
                                           const std::vector<CopySeen>& copies) {
-  // Rank copies by generation before term and index. Each recovery starts a new generation, so a
-  // copy from an earlier recovery must win over copies that missed it.
+  // Compare generations first, then term and index. Each recovery starts a new generation. So if
+  // the range was recovered before, copies that took part in that recovery win over those that
+  // missed it.
   const auto progress = [](const CopySeen& copy) {
     const range::Epoch epoch{copy.conf_ver, 0};
     return std::tuple(epoch.generation(), copy.term, copy.last, ~copy.node.value);

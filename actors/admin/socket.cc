@@ -46,7 +46,7 @@ Result<int> Socket::listen_in(const std::string& data_dir) {
   if (!address) return address.error();
   unlink(address->sun_path);  // an earlier process may have left the file
   const int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-  // chmod() is early enough: nobody can connect before listen().
+  // It is safe to call chmod() after bind(), because nobody can connect before listen().
   const bool listens =
       fd >= 0 && bind(fd, reinterpret_cast<const sockaddr*>(&*address), sizeof *address) == 0 &&
       chmod(address->sun_path, 0600) == 0 && listen(fd, kBacklog) == 0;
@@ -165,7 +165,8 @@ int Socket::hand_over(std::uint64_t asker, const std::string& bytes) {
   if (found == connections_.end()) return -1;
   const int fd = fcntl(bufferevent_getfd(found->second.events), F_DUPFD_CLOEXEC, 0);
   close(asker);
-  // Nothing was sent before, so the frame fits into the socket's buffer.
+  // A single send() is enough. This is the first output on the connection, so the socket's buffer
+  // has room.
   const std::string frame = framed(bytes);
   if (fd < 0 ||
       send(fd, frame.data(), frame.size(), MSG_NOSIGNAL) == static_cast<ssize_t>(frame.size())) {

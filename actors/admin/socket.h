@@ -56,7 +56,7 @@ class Socket {
 
   /// Resumes accepting after file descriptors have run out. Call it once a second.
   void tick();
-  /// Nothing happens if the asker has gone.
+  /// Sends the answer. Does nothing if the asker has disconnected.
   void answer(std::uint64_t asker, const std::string& bytes);
   /// Sends the answer, and returns the connection's descriptor for the caller to own. Returns -1 if
   /// the asker has gone or descriptors have run out.

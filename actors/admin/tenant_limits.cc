@@ -37,8 +37,8 @@ Used used_by_all(NodeState& node) {
   for (const tenant::Usage::Limited& one : node.usage.limited(config::kMaxTenants)) {
     used[{one.tenant, one.total}] = one.used_by_all;
   }
-  // Take the usage of retained messages from the retain range, which counts them because it
-  // enforces their limits.
+  // The usage of retained messages comes from the retain range. That range already counts them in
+  // order to enforce their limits.
   if (const auto retained = node.retained_use.newest()) {
     for (const auto& [tenant, use] : *retained) {
       used[{tenant, TenantKey::total_retain_topics}] = use.messages;

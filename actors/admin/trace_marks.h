@@ -1,4 +1,5 @@
-// The position of a trace's reader on each loop of each node (ReadTrace::after, Trace::next).
+// Records how far an operator has read a trace, separately for each loop of each node. Passed as
+// text in ReadTrace::after and Trace::next.
 //
 // A pure value. Its text is for programs only: "NODE.LOOP.NUMBER", joined by "_".
 #pragma once

@@ -11,14 +11,13 @@ namespace skald::admin {
 
 namespace {
 
-constexpr std::size_t kIdDigits = 4;  // the shortest prefix that counts as an id
+constexpr std::size_t kIdDigits = 4;  // minimum length of an abbreviated id
 
 bool is_reached(const Picture& picture, const NodeSeen& node) {
   return node.connected || node.id == picture.self;
 }
 
-/// Whether at most half of the range's voters are reachable. Always false if this node has no copy
-/// of the range.
+/// True if this node has a copy of the range, but cannot reach a majority of its voters.
 bool lacks_quorum(const Picture& picture, const RangeSeen& range) {
   const auto alive = std::ranges::count_if(picture.nodes, [&](const NodeSeen& node) {
     return is_reached(picture, node) && std::ranges::count(range.voters, node.id) > 0;

@@ -1,4 +1,5 @@
-// A Picture as text for people: aligned tables, with names instead of ids. Pure functions.
+// Formats the cluster's status (Picture) as aligned tables, with names instead of ids. Pure
+// functions.
 #pragma once
 
 #include <string>
@@ -20,10 +21,10 @@ std::string ranges_text(const Picture& picture);
 std::string or_dash(const std::string& text);
 /// The first row has the titles. Numbers are aligned to the right.
 std::string table(const Rows& rows);
-/// The footer of a table, which says what is missing from it.
+/// Returns a table's footer, which tells the operator if rows are missing.
 std::string below(const Scope& scope, const Picture& picture, bool more);
-// In client_questions.cc.
-/// Like below(), for answers that include sessions or queues from the inbox ranges.
+// Like below(), but also warns that sessions are missing if an inbox range has no leader. Defined
+// in client_questions.cc.
 std::string below_sessions(const Scope& scope, const Picture& picture, bool more);
 std::string messages_table(const std::vector<QueuedMessage>& messages);
 
@@ -35,8 +36,8 @@ Result<RangeSeen> find_range(const Picture& picture, std::string_view word);
 
 /// The ranges that have a copy on this node and too few live voters to elect a leader.
 std::vector<RangeSeen> ranges_without_quorum(const Picture& picture);
-/// True if a range lost most of its voters so recently that it still names a leader.
-/// ranges_without_quorum() is then incomplete.
+/// True if a range has just lost its quorum, but still reports a leader. ranges_without_quorum()
+/// does not list such a range yet.
 bool is_losing_quorum(const Picture& picture);
 
 /// The node's name, or its id if that is all that is known.

@@ -21,8 +21,8 @@ namespace {
 constexpr const char* kJson = "application/json";
 constexpr std::string_view kBytes = "application/octet-stream";
 constexpr std::string_view kBearer = "bearer ";
-/// Larger answers are refused, because up to http::Server::kConnectionsMax of them may wait for
-/// slow readers.
+/// Larger answers are refused. This bounds memory use, because each HTTP connection may buffer a
+/// whole answer for a slow reader.
 constexpr std::size_t kAnswerMax = 4 << 20;
 
 Response json_response(int status, std::string text) {
@@ -55,8 +55,8 @@ Result<admin::Question> read(const admin::Descriptor& operation, const Request& 
   }
   Result<admin::Question> question = question_of(operation, arguments);
   if (question &&
-      // Validate a stream request here, because it bypasses the admin actor, which validates all
-      // others.
+      // The admin actor normally validates requests. Stream requests bypass it, so validate them
+      // here.
       operation.handler.way == admin::Handler::stream) {
     if (const Status fits = operation.check(*question); !fits) return fits.error();
   }
@@ -70,7 +70,8 @@ Response forbidden(const config::ApiToken& token, const admin::Descriptor& opera
                             std::string(config::name_of(*operation.role)));
 }
 
-/// Clears payloads anywhere in an answer, so that a newly added question cannot leak them.
+/// Clears every `payload` field in an answer, at any depth. This is generic so that answer types
+/// added later cannot leak payloads.
 template <class T>
 void drop_payloads(T& value) {
   if constexpr (requires { value.payload; }) value.payload.clear();

@@ -34,14 +34,14 @@ class Desk {
   /// Requires: `tokens` are valid entries of `[admin] tokens`.
   explicit Desk(const std::vector<std::string>& tokens) { set_tokens(tokens); }
   void set_tokens(const std::vector<std::string>& tokens);
-  /// Loads the API tokens from `table`. If the table may be stale (`is_current` is false), they get
-  /// only the role `read`, because they may have been revoked since.
+  /// Loads the API tokens from `table`. If `is_current` is false, the table may still list revoked
+  /// tokens, so its tokens get only the role `read`.
   void set_records(const records::Table& table, bool is_current);
 
   /// Requires: the path begins with kRoot.
   Reply take(const Request& request) const;
-  /// Whether a token with this hash exists and has at least this role. Needed to recheck streams
-  /// that outlast a reload.
+  /// True if a token with this hash exists and has at least this role. Used to recheck open streams
+  /// after the tokens have changed.
   bool grants(std::string_view hash, config::Role role) const;
 
  private:
@@ -58,7 +58,7 @@ Response response_to(admin::Answer answer, config::Role role);
 /// The HTTP header, including its line break, that tells the operators' web page which role its
 /// token has.
 std::string role_header(config::Role role);
-/// {"error": {"code": ..., "message": ...}}
+/// Builds a response with the body {"error": {"code": ..., "message": ...}}.
 Response error_response(int status, std::string_view code, std::string_view message);
 
 }  // namespace skald::api

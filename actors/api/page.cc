@@ -8,7 +8,8 @@ namespace skald::api {
 
 namespace {
 
-/// Forbids resources from other hosts, inline code, and turning text into markup.
+/// The page's Content Security Policy. It forbids inline code and resources from other hosts, and
+/// keeps scripts from inserting strings as HTML.
 constexpr const char* kPolicy =
     "Content-Security-Policy: default-src 'none'; script-src 'self'; style-src 'self'; "
     "img-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'none'; "

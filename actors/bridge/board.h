@@ -57,8 +57,8 @@ class BridgeBoard {
     for (const auto& [name, stats] : stats_) all.append(name).push_back('/');
     return all;
   }
-  /// Records whether this node runs the cluster's bridges. If not, `node` runs them, and `names` is
-  /// that node's names().
+  /// Records which node runs the cluster's bridges. If it is another node, `node` is its name, and
+  /// `names` lists the bridges configured there, in the format of names().
   void set_runner(bool is_here, std::string node, std::string names) {
     const std::lock_guard lock(mutex_);
     run_here_ = is_here;
@@ -66,8 +66,8 @@ class BridgeBoard {
     names_of_runner_ = std::move(names);
   }
   bool run_here() const { return run_here_; }
-  /// Returns the name of the node that runs the cluster's bridges if `bridge` is not configured
-  /// there. Otherwise returns an empty string.
+  /// One node runs all bridges of a cluster. If that node's configuration lacks `bridge`, returns
+  /// the node's name. Otherwise returns an empty string.
   std::string runner_without(const std::string& bridge) const {
     const std::lock_guard lock(mutex_);
     const bool knows = names_of_runner_.find('/' + bridge + '/') != std::string::npos;

@@ -12,8 +12,8 @@ namespace skald::actors {
 namespace {
 
 constexpr timeval kTick{0, 100'000};
-/// Maximum reads per side before other bridges get their turn. A socket with more input fires
-/// again.
+/// The maximum number of reads on each connection before other bridges get their turn. If input is
+/// left, the socket's event fires again.
 constexpr int kTurns = 16;
 
 }  // namespace
@@ -95,8 +95,8 @@ void BridgeActor::settle() {
   }
 }
 
-/// Opens or closes this side's connection, as the core wants. Returns true if its state has
-/// changed.
+/// Opens or closes the local or remote connection, as core_ requests. Returns true if the
+/// connection's state has changed.
 bool BridgeActor::connect_or_close(Side side) {
   Plug& plug = *plugs_[side];
   const Plug::State before = plug.state();

@@ -1,4 +1,4 @@
-// The shell of a client::OperatorTask: its connection to the local node. Used on one loop.
+// Runs a client::OperatorTask over an MQTT connection to the local node. Use it on one loop only.
 #pragma once
 
 #include <functional>
@@ -13,8 +13,8 @@ class OperatorClient {
  public:
   using Done = std::function<void(const Result<std::string>&)>;
 
-  /// `done` may be null. It is called once, not by the constructor, and must not destroy the
-  /// client.
+  /// `done` is an optional callback for the task's result. It is called at most once, and never
+  /// from this constructor. It must not destroy the client.
   OperatorClient(event_base* base, const caf::actor& acceptor, const std::string& tenant,
                  client::OperatorTask::Request request, Done done);
 

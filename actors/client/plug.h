@@ -48,7 +48,8 @@ class Plug {
 
   /// Reads once, about 64 KiB at most, and appends the bytes to `in`.
   void read(std::string& in);
-  /// Takes all of `out`. Takes nothing if bytes from an earlier call are still unsent.
+  /// Sends the bytes of `out`, and empties it. Leaves `out` untouched while bytes from an earlier
+  /// call are still unsent.
   void write(std::string& out);
   std::size_t unsent() const { return sending_.size() - sent_; }
   /// Sets whether on_event is called when there is something to read.
@@ -71,7 +72,7 @@ class Plug {
   std::string host_;
   Lookup lookup_;
   std::vector<SocketAddress> addresses_;  // not tried yet
-  int fd_ = -1;                           // until the transport owns the socket
+  int fd_ = -1;                           // the socket, until transport_ takes it over
   std::shared_ptr<SSL_CTX> trust_;
   std::unique_ptr<net::Transport> transport_;
   net::TlsLayer* tls_ = nullptr;  // the TLS layer of transport_

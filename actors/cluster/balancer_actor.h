@@ -1,5 +1,6 @@
-// The balancers' actors. Each examines the nodes' reports and sends its commands to the replicas of
-// this node. The actor of RangeBootstrap sends its plan to the cluster actor instead.
+// The actors that run the balancers. Each one examines the reports of all nodes, and sends commands
+// to this node's replicas. The exception is the actor for RangeBootstrap, which sends its plan to
+// the cluster actor.
 //
 // Pinned to the control loop; the cluster actor creates and ends these actors. The code in
 // balancers/ decides which commands they send, and when.

@@ -28,7 +28,7 @@ using range::StoreId;
 using Balance = decltype(&skald_balance);
 using Wanted = Result<std::optional<Command>>;
 
-/// How long the control loop waits for a call that it has just started.
+/// After starting a library call, the control loop waits at most this long for the result.
 constexpr std::chrono::milliseconds kWaitForCall{20};
 
 /// The state of one library for one kind of store.
@@ -130,9 +130,9 @@ Wanted ask(Balance balance, const View& view, const std::string& kind) {
   return std::optional<Command>{std::move(*wanted)};
 }
 
-/// Starts a call of the library, or collects the answer of the running call. A late answer does no
-/// harm: its command carries the range's version (epoch) as the library saw it, and is refused if
-/// the range has changed since.
+/// Starts a call of the library, or collects the result of the running call. A late result is
+/// harmless. Its command carries the version (epoch) of the range that the library saw, so the
+/// range refuses it if it is outdated.
 Wanted ask_or_collect(Library& library, const View& view) {
   const bool begins = !library.call.valid();
   if (begins) {

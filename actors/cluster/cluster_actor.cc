@@ -33,8 +33,8 @@ caf::behavior ClusterActor::make_behavior() {
   });
   const auto self = caf::actor_cast<caf::actor>(ctrl());
   for (const Port port : {Port::cluster, Port::gossip}) node_.network->listen(port, self);
-  // Until the loops take over the delivery ports, listen on them here, so that hear() can reject
-  // messages meant for an earlier run of this node.
+  // Other nodes may still send publishes that are meant for an earlier run of this node. Listen on
+  // the delivery ports until the loops take them over, so that hear() can reject those publishes.
   for (std::uint16_t channel = 0; channel < kDeliveryChannels; ++channel) {
     node_.network->listen(port_of_loop(channel), self);
   }
@@ -125,9 +125,9 @@ Status ClusterActor::hear(const PeerFrames& frames, const std::string& bytes) {
     const Result<gossip::Message> message = decode_gossip(bytes);
     if (!message) return message.error();
     cluster_.hear(frames.from, *message);
-    // The frame is from a delivery port. While this node has no liveness epoch (period of service),
-    // a delivery must be for an ended epoch, so tell the sender. Once it has one, the delivery may
-    // be valid and must not be rejected.
+    // The frame carries publishes for our clients. If this node is not serving yet, they must be
+    // meant for an earlier run (liveness epoch), so tell the sender that this run is over. Once the
+    // node has an epoch, they may be valid and must not be rejected.
   } else if (!node_.state().has_epoch()) {
     const Result<wire::LoopFrame> frame = wire::decode_loop_frame(bytes);
     const auto* batch = frame ? std::get_if<wire::DeliveryBatch>(&*frame) : nullptr;
@@ -200,7 +200,7 @@ void ClusterActor::command(const OperatorCommand& wanted) {
       });
 }
 
-// -- the Ready ------------------------------------------------------------------------------------
+// -- carrying out the output of Cluster (its Ready) -----------------------------------------------
 
 void ClusterActor::carry_out(std::function<void(const Status&)> then) {
   cluster::Ready ready = cluster_.take_ready();
@@ -249,8 +249,9 @@ void ClusterActor::show(StoreKind store, const std::shared_ptr<const balancers::
   }
 }
 
-/// Assigns the bridges to the leader of the first inbox range. Each node also gossips the names of
-/// its configured bridges, so that the others can detect a bridge that this leader does not have.
+/// Decides which node runs the bridges: the leader of the first inbox range. Also gossips the names
+/// of this node's bridges. That lets each node notice if one of its bridges is missing from the
+/// leader's configuration.
 void ClusterActor::place_bridges(const balancers::View& inboxes) {
   constexpr std::string_view kKey = "bridges";
   if (node_.state().has_loops()) cluster_.gossip().set(kKey, node_.bridges.names());

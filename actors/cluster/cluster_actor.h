@@ -1,9 +1,9 @@
-// The shell of the Cluster core (balancers/cluster/cluster.h), and the owner of the balancers'
+// Does the I/O for the cluster logic in balancers/cluster/cluster.h, and owns the balancers'
 // actors.
 //
-// There is one per node, pinned to the control loop. It decodes the frames of other nodes, and
-// carries out the core's Ready: frames go to the network, views to the balancers, news to the main
-// thread.
+// There is one per node, pinned to the control loop. It decodes frames from other nodes and passes
+// them to Cluster. It then distributes Cluster's output (Ready): frames go to the network, views to
+// the balancers, and membership news to the main thread.
 #pragma once
 
 #include <cstdint>
@@ -35,7 +35,7 @@ class ClusterActor final : public Pinned, private cluster::Environment {
   struct Balancer {
     StoreKind store;
     std::string name;                            ///< "inbox.range_leader"
-    std::shared_ptr<const std::string> failure;  ///< why the balancer has failed, if it has
+    std::shared_ptr<const std::string> failure;  ///< the reason, if the balancer has failed
     caf::actor actor;
   };
 
@@ -62,8 +62,8 @@ class ClusterActor final : public Pinned, private cluster::Environment {
   ClusterSeen look(LookWanted wanted);
   Result<std::string> run(const admin::Question& command);
   void command(const OperatorCommand& wanted);
-  /// Performs the core's pending work (its Ready). `then` is called once the main thread has
-  /// applied and stored any resulting ClusterNews.
+  /// Carries out the pending output of cluster_. If that produces ClusterNews, `then` is called
+  /// after the main thread has applied and stored the news.
   void carry_out(std::function<void(const Status&)> then = nullptr);
   void show(StoreKind store, const std::shared_ptr<const balancers::View>& view);
   void place_bridges(const balancers::View& inboxes);

@@ -16,8 +16,9 @@ namespace skald::actors {
 
 namespace {
 
-// The values of STATE in the file COUNTERS. Its first line is "skald-counters STATE COUNT",
-// followed by a line "NODE COUNT PROCESS" for each other node. Numbers are hexadecimal.
+// The COUNTERS file begins with the line "skald-counters STATE COUNT", followed by a line "NODE
+// COUNT PROCESS" for each other node. Numbers are hexadecimal. These constants are the possible
+// values of STATE.
 constexpr const char* kCurrent = "current";
 constexpr const char* kOutdated = "outdated";
 
@@ -101,7 +102,8 @@ Status Membership::read_counters(const std::vector<landscape::KnownNode>& remove
 void Membership::watch_counters() {
   if (const std::string proof = node_.counters.outdated(); !proof.empty()) {
     write_counters(counters_->get(),
-                   // Persist this state: after a restart, no peer may be left to detect it again.
+                   // Record on disk that the directory is outdated. After a restart, the peers that
+                   // could detect this may be gone.
                    kOutdated);
     spdlog::critical("{}", outdated(proof).message);
     write_last_lines();

@@ -20,8 +20,8 @@ class Membership {
   /// `node` and `data` must outlive this object.
   Membership(NodeState& node, store::DataDirectory& data) : node_(node), data_(data) {}
 
-  /// Call it before the network opens. After an Error, which is worded for the operator, the node
-  /// must not start.
+  /// Reads the stored membership. Call it before the network opens. If it fails, the node must not
+  /// start; the error is worded for the operator.
   Result<cluster::Start> read();
   /// Stores the members and the removed nodes. Fails only if a removal cannot be stored.
   Status keep(const cluster::News& news);

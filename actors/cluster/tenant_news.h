@@ -1,9 +1,10 @@
 // Exchanges the tenants' resource usage with the other nodes, so that limits apply cluster-wide.
 //
-// Each node publishes its usage as an entry in the gossip registry. So a lost message only causes a
-// delay, and a node of an earlier release keeps the entry without reading it. An unreachable node's
-// usage no longer counts, because its clients are moving to other nodes and need the quota there.
-// Owned by the cluster actor.
+// Each node publishes its usage as an entry in the gossip registry, so a lost message only delays
+// an update. Nodes of earlier releases store the entry but ignore it.
+//
+// The usage of an unreachable node is not counted, because its clients are reconnecting to other
+// nodes and need the quota there. Owned by the cluster actor.
 #pragma once
 
 #include <cstdint>

@@ -12,10 +12,10 @@ namespace skald::actors::http {
 
 namespace {
 
-/// How long a request may stay queued beyond its timeout while the service keeps answering others.
-/// After that, the MQTT client has probably given up.
+/// The extra time that a request may stay queued after its timeout, provided that the service is
+/// still answering other requests. After that, the MQTT client has probably given up.
 constexpr std::uint64_t kInLineMs = 30'000;
-constexpr int kWakeMs = 200;  // how often queued requests are checked
+constexpr int kWakeMs = 200;  // interval between checks of the queued requests
 
 std::uint64_t now_ms() { return Clock::monotonic_us() / 1000; }
 

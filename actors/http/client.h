@@ -24,7 +24,7 @@ struct curl_slist;
 
 namespace skald::actors::http {
 
-/// For metrics. Any thread reads them.
+/// Counters for metrics. Any thread may read them.
 struct Counters {
   std::atomic<std::uint64_t> requests{0};  // requests sent
   std::atomic<std::uint64_t> failures{0};  // the service gave no answer, or an unusable one
@@ -37,7 +37,8 @@ struct Counters {
 class Client {
  public:
   struct Options {
-    // Per request. Also limits the wait in the queue while the service is silent.
+    // The timeout of one request. If the service is not answering, it also limits the time that a
+    // request waits in the queue.
     std::uint32_t timeout_ms = 3000;
     std::uint32_t requests = 32;   // concurrent requests of each kind
     std::uint32_t remember_s = 0;  // cache time for status 200 and 204

@@ -141,8 +141,8 @@ void Server::on_accept(evutil_socket_t listener, short, void* self) noexcept {
   }
 }
 
-/// Closes the oldest unauthenticated connection of the address that has most of them. So a flood
-/// evicts only its own connections.
+/// At the connection limit, finds the address with the most unauthenticated connections, and closes
+/// the oldest of them. So a flood from one address evicts only its own connections.
 void Server::make_room() {
   if (connections_.size() < kConnectionsMax) return;
   ++counters_.displaced;

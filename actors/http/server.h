@@ -60,10 +60,10 @@ class Server {
 
   /// Resumes accepting after file descriptors have run out. Call it once a second.
   void tick();
-  /// Nothing happens if the peer has gone.
+  /// Sends the response to request `number`. Does nothing if the peer has disconnected.
   void answer(std::uint64_t number, const Response& response);
-  /// Begins an endless response: its text is the first piece, and stream() sends the others.
-  /// `ended` is called once, when the peer has gone or does not read for kAnswerPatience.
+  /// Begins a streaming response. The body of `response` is sent first, and stream() sends more.
+  /// `ended` is called once, when the peer disconnects or has read nothing for kAnswerPatience.
   void begin_stream(std::uint64_t number, const Response& response, std::function<void()> ended);
   /// Sends the next piece. Drops it and returns false if the peer has gone, or more than kStreamMax
   /// bytes are still unsent.

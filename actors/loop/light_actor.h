@@ -1,5 +1,5 @@
-// A small actor, for thousands of sessions. It runs only on its loop, like Pinned ones, and
-// supports CAF's handles, links, monitors and messages.
+// An actor with a small memory footprint, so that each session can have one. Like a Pinned actor,
+// it runs only on its loop. It supports CAF's handles, links, monitors and messages.
 //
 // It lacks an event_based_actor's state for behaviours, requests, streams and timeouts, which takes
 // 850 bytes per actor. It understands exit messages and CAF's identity requests, bounces other
@@ -55,7 +55,7 @@ class LightActor : public caf::local_actor, public caf::resumable {
   void intrusive_ptr_release_impl() override;
 
   Loop* loop_;
-  // Guarded by mtx_. Null while no message is waiting and the actor is not scheduled on the loop.
+  // Allocated only while messages are waiting or the actor is scheduled to run. Guarded by mtx_.
   std::unique_ptr<Mailbox> mailbox_;
 };
 

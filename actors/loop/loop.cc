@@ -90,7 +90,8 @@ void Loop::run() {
   while (running_) {
     run_jobs();
     if (client_ != nullptr) client_->on_round();
-    // With NONBLOCK alone, the call would not return while any socket is ready.
+    // Always pass EVLOOP_ONCE. With EVLOOP_NONBLOCK alone, the call would keep running as long as
+    // any socket is ready.
     event_base_loop(base_, EVLOOP_ONCE | (jobs_.empty() ? 0 : EVLOOP_NONBLOCK));
   }
   current_loop = nullptr;

@@ -42,7 +42,7 @@ class Loop final : public caf::execution_unit {
   /// running. The pinned actors must have ended. Do not call this on the loop's own thread.
   void stop();
 
-  /// Takes over one reference to `job`, as CAF's schedulers do. Any thread.
+  /// Schedules `job` and takes over one reference to it, as CAF's schedulers do. Thread-safe.
   void exec_later(caf::resumable* job) override;
 
   /// Calls `send`, then immediately runs the actors that its messages woke, ahead of all queued

@@ -1,9 +1,9 @@
-// The actor of one loop: the address that other actors write to, and the shell of the loop's
-// broker (mqtt/broker/broker.h).
+// The actor that wraps one loop's broker (mqtt/broker/broker.h). Other actors reach the broker by
+// sending messages to it.
 //
-// It passes the time, the newest shared snapshots, actor messages and ticks to the broker, and ends
-// each round of the loop. The broker's output goes to other actors in batches: one message per
-// receiving actor for each input.
+// It feeds the broker with the time, the newest shared snapshots, actor messages and ticks. It also
+// finishes each round of the loop. The broker's output is batched, so that one input causes only
+// one message to each receiving actor.
 #pragma once
 
 #include <event2/event.h>
@@ -65,9 +65,9 @@ class LoopActor final : public Pinned, private Loop::Client, private broker::Sha
   std::uint64_t silent_us(NodeId node) const override;
   EpochNumber ended(NodeId node) const override;
 
-  /// Passes another actor's message to the broker, and sends the output without waiting for the end
-  /// of the round. So a new subscription gets its retained messages before anything that its client
-  /// published afterwards.
+  /// Passes another actor's message to the broker, and sends the output at once instead of at the
+  /// end of the round. This ensures that a client gets the retained messages for a new subscription
+  /// before any message that it published after subscribing.
   template <class What>
   void input(What&& what) {
     new_burst();

@@ -34,7 +34,7 @@ std::string text_of(const broker::Peer& peer) {
   return (v6 ? "[" + peer.address + "]" : peer.address) + ":" + std::to_string(peer.port);
 }
 
-/// Why the session is waiting; empty if it waits only for its client.
+/// Describes what the session is waiting for. Empty if it waits only for its client.
 std::string wait_of(const Session& session) {
   if (session.subscribing()) return "its subscription is not known to all nodes yet";
   if (session.publish_blocked()) return "a receiver of its messages, or their storage, is slow";
@@ -69,8 +69,8 @@ admin::Answer answer_of(codec::ReasonCode code, bool subscribes) {
 
 }  // namespace
 
-/// Iterates backwards, so that no connection is missed if one closes between calls: its slot is
-/// filled with the last connection, which was already visited.
+/// Iterates backwards, so that no connection is missed if another closes between calls. Closing
+/// moves the last connection into the freed slot, and we have already visited the last one.
 template <class Visit>
 std::string LoopSurvey::each(const std::string& resume, Visit visit) {
   broker::Connections& all = broker_.connections();
@@ -173,7 +173,7 @@ admin::Part LoopSurvey::part(const admin::ShowQueue& question, const std::string
     if (!is_called(connection, question.name) || connection.session().persistent()) return;
     found.found = true;
     const std::size_t most = question.after + admin::rows_of(question.limit) + 1;
-    std::uint64_t number = 0;  // queue position, as these messages have no other number
+    std::uint64_t number = 0;  // position in the queue, used in place of a sequence number
     connection.session().visit_queued(most,
                                       [&](const mqtt::Publication& publication, codec::QoS qos) {
                                         if (++number <= question.after) return;
@@ -275,8 +275,8 @@ admin::Part LoopSurvey::part(const admin::Kick& command, const std::string& resu
   return {std::move(kicked), std::move(next)};
 }
 
-/// Each loop redirects an equal share of `command.count` clients. The remainder of the division
-/// goes to different loops each second, so that it does not always fall to a loop without clients.
+/// Redirects this loop's share of `command.count` clients. If the count does not divide evenly, the
+/// loops take turns with the remainder. Otherwise it might always go to a loop without clients.
 template <>
 admin::Part LoopSurvey::part(const admin::MoveClients& command, const std::string&) {
   const std::size_t loops = node_.connections.size();

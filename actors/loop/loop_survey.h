@@ -1,5 +1,5 @@
-// One loop's part of the answers to operators: its clients, their waits, and the receivers of a
-// topic.
+// Answers operators' questions about one loop: which clients it has, what they are waiting for, and
+// which of them would receive a topic.
 //
 // Runs on the loop. Each call scans at most kAtOnce connections and returns where to resume, so
 // even a question about a hundred thousand clients does not stall the loop.
@@ -28,7 +28,8 @@ class LoopSurvey {
   LoopSurvey(broker::Broker& broker, const NodeState& node, std::uint16_t loop)
       : broker_(broker), node_(node), loop_(loop) {}
 
-  /// Calls `done` once. The call is deferred only if the question changes subscriptions.
+  /// Computes this loop's part of an answer, and passes it to `done`. That happens before look()
+  /// returns, unless the question changes subscriptions.
   void look(const PartWanted& wanted, const std::function<void(admin::Part)>& done);
   /// Carries out a command of admin::Handler::first_loop. `done` is called at once or later.
   void obey(const admin::Question& command, std::function<void(admin::Answer)> done);
@@ -39,7 +40,7 @@ class LoopSurvey {
   std::string each(const std::string& resume, Visit visit);
   admin::ClientSeen describe(const broker::Connection& connection) const;
 
-  /// Specialised for each question of admin::Handler::loops.
+  /// Specialised for each question that the loops answer (admin::Handler::loops).
   template <class Question>
   admin::Part part(const Question& question, const std::string& resume);
 

@@ -16,14 +16,15 @@ class RemoteJobs {
   RemoteJobs(const RemoteJobs&) = delete;
   RemoteJobs& operator=(const RemoteJobs&) = delete;
 
-  /// Takes over one reference to `job`. Any thread.
+  /// Queues `job` and takes over one reference to it. Thread-safe.
   void push(caf::resumable* job);
-  /// Makes take() return false, which ends the unit. Thread-safe.
+  /// Makes take() return false, which tells the receiving thread to stop. Thread-safe.
   void stop();
 
   /// Watch this descriptor edge-triggered. It fires when take() has something to do.
   int fd() const { return fd_; }
-  /// Moves the jobs to the end of `jobs`, with their references; false after stop().
+  /// Appends the queued jobs to `jobs`. The caller takes over their references. Returns false after
+  /// stop().
   bool take(std::deque<caf::resumable*>& jobs);
 
  private:

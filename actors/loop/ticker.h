@@ -18,14 +18,15 @@
 
 namespace skald::actors {
 
-/// Microseconds until a Ticker with `period_ms` would fire next, if its ticks were shifted by
-/// `behind_ms`. Always above 0. Lets threads without a Loop wake together with the tickers.
+/// Lets a thread without a Loop wake together with the tickers. Returns the microseconds until the
+/// next tick of a Ticker with `period_ms`, which is always above 0. `behind_ms` shifts all ticks by
+/// that time.
 std::uint64_t until_beat_us(std::uint64_t period_ms, std::uint64_t behind_ms = 0);
 
 class Ticker {
  public:
-  /// If a busy loop misses ticks, they are skipped, and the loop gets a whole period to read its
-  /// input before the next tick. `tick` must not throw.
+  /// Calls `tick` every `period_ms`; it must not throw. Ticks that a busy loop misses are skipped.
+  /// The loop then gets a whole period to read its input before the next tick.
   Ticker(event_base* base, std::uint64_t period_ms, std::function<void()> tick);
   ~Ticker();
   Ticker(const Ticker&) = delete;

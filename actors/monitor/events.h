@@ -42,7 +42,7 @@ class EventLog {
   /// Counts the event without a line.
   void count(EventKind kind) { ++counts_[static_cast<std::size_t>(kind)]; }
   const EventCounts& counts() const { return counts_; }
-  /// Logs how many lines were suppressed in past seconds. Call once a second.
+  /// Logs the number of lines that the rate limit has suppressed. Call it once a second.
   void tell_left_out(std::uint64_t now_ms);
 
  private:

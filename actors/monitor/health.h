@@ -1,4 +1,4 @@
-// The answers of `/readyz`, `/livez` and `skald ctl health`. Any thread.
+// The answers of `/readyz`, `/livez` and `skald ctl health`. Thread-safe.
 #pragma once
 
 #include <cstdint>

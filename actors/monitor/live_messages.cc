@@ -49,8 +49,8 @@ void LiveMessages::end_revoked(const api::Desk& desk) {
   for (const std::uint64_t number : revoked) server_.end_stream(number);
 }
 
-/// Besides the keep-alives, ends each stream whose internal MQTT client has ended. That happens
-/// when the node refuses the client or stops, or an operator disconnects it.
+/// Sends keep-alives, and closes each stream whose internal MQTT client has ended, for example
+/// because an operator has disconnected it.
 void LiveMessages::tick() {
   const bool is_time = ++ticks_ % kSilentTicks == 0;
   std::vector<std::uint64_t> ended;

@@ -1,7 +1,7 @@
 // Streams live MQTT messages to clients of the HTTP API.
 //
 // Each stream is an OperatorClient that subscribes to a filter. Used on the control loop. There are
-// at most kStreamsMax streams. Messages that a reader is too slow for are dropped and counted.
+// at most kStreamsMax streams. If a reader is too slow, its messages are dropped and counted.
 #pragma once
 
 #include <cstdint>

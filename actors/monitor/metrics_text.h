@@ -53,7 +53,7 @@ struct ProcessStats {
 
 /// Inputs for the metrics that do not come from the reports of loops and stores.
 struct NodeFacts {
-  std::string node;  // its name
+  std::string node;  // the node's name
   std::uint64_t uptime_s = 0;
   std::uint64_t connections_refused = 0;
   std::uint64_t connections_max = 0;

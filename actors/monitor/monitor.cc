@@ -147,8 +147,8 @@ void Monitor::publish_stats() {
   const ProcessStats process = process_stats();
   constexpr std::uint64_t kStepS = 10;
   constexpr std::size_t kReadings = 3600 / kStepS + 2;
-  // Thin the history to one reading per kStepS: the new reading replaces the last one if that is
-  // less than kStepS after its predecessor.
+  // Keep one reading every kStepS seconds, plus the newest. So if the last two readings are less
+  // than kStepS apart, drop the last before adding the new one.
   if (history_.size() > 1 && history_.back().uptime_s < history_.end()[-2].uptime_s + kStepS)
     history_.pop_back();
   if (history_.size() == kReadings) history_.erase(history_.begin());
@@ -176,8 +176,8 @@ void Monitor::publish_stats() {
   node_.retained_use.publish(std::move(retained));
 }
 
-/// Estimates, by majority vote, which of the tenant's clients lost the most messages to a full
-/// queue since the last round. Empty if there is no candidate.
+/// Returns the id of the tenant's client that probably lost the most messages to a full queue since
+/// the last round. This is an estimate (session::MostAffected). Empty if there is no candidate.
 std::string Monitor::most_affected(std::string_view tenant) const {
   const session::MostAffected* found = nullptr;
   for (const LoopReport& loop : loops_) {
@@ -286,8 +286,8 @@ void Monitor::publish_sys() {
     const bool is_new = !sys_.contains(name);
     if (!due && !is_new) continue;
     Sys& sys = sys_[name];
-    // A new tenant's load averages start from zero. Its traffic so far counts towards the next
-    // interval that ends.
+    // A new tenant gets its values at once, even in the middle of an interval. Its load averages
+    // then stay at zero until the interval ends.
     const SysValues values = sys_values(name, tenant, sys, due ? passed_ms : 0);
     mqtt::PublicationInfo info;
     info.stamp_ms = node_.clock.now_ms();

@@ -30,7 +30,7 @@ namespace skald::actors {
 
 class Monitor final : public Pinned {
  public:
-  /// Limit on API questions that are open at the admin actor.
+  /// The maximum number of API requests that may wait for an answer from the admin actor.
   static constexpr std::size_t kQuestionsMax = 16;
 
   /// `http`: where to serve HTTP, if at all.
@@ -89,7 +89,7 @@ class Monitor final : public Pinned {
   std::vector<bool> failing_;  // by store
   NodeSummary summary_;
   std::vector<admin::NodeStats> history_;       // the last hour's readings, then the current one
-  std::shared_ptr<const std::string> metrics_;  // as of metrics_round_
+  std::shared_ptr<const std::string> metrics_;  // cached metrics text, built in metrics_round_
   std::uint64_t metrics_round_ = 0;
   bool metrics_ready_ = false;
   EventLog events_;

@@ -58,8 +58,9 @@ std::optional<http::Response> Monitor::follow(std::uint64_t number,
 }
 
 void Monitor::follow_stored_tokens() {
-  // Check the lease before reading the records. Otherwise a lease obtained in between would make
-  // stale records look current.
+  // The records are known to be current only while this node holds its lease. Check the lease
+  // first. In the opposite order, we could read stale records, then obtain the lease, and wrongly
+  // trust them.
   const bool is_current = node_.state().has_loops() && node_.has_lease();
   desk_.set_records(*node_.records.newest(), is_current);
   if (live_) live_->end_revoked(desk_);

@@ -25,7 +25,7 @@ using broker::LoopLoad;
 using broker::LoopReport;
 using broker::TenantStats;
 
-/// Monitor -> loop actor, store: answered by the report with the same round.
+/// Monitor -> loop actor, store: asks for stats. The reply carries the same round number.
 struct ReportWanted {
   std::uint64_t round = 0;
 };
@@ -34,7 +34,7 @@ struct StoreLoad {
   std::uint64_t ranges = 0;
   std::uint64_t asks = 0;  // requests not answered yet
   std::uint64_t routes = 0;
-  std::uint64_t intents = 0;       // work that inbox ranges still owe to other ranges
+  std::uint64_t intents = 0;       // pending work that inbox ranges have recorded for other ranges
   std::uint64_t memory_bytes = 0;  // memtables, or all data of an in-memory store
   std::uint64_t unflushed_bytes = 0;
   std::uint64_t disk_bytes = 0;

@@ -31,8 +31,9 @@ struct SysNode {
 
 class SysTopics {
  public:
-  /// The present values. `passed_ms`: time since the end of the last interval; 0 if no interval
-  /// ends now, and load averages stay the same. `node`: null for a tenant.
+  /// Returns the current $SYS values. At the end of a reporting interval, pass its length as
+  /// `passed_ms` to update the load averages; otherwise pass 0. `node` is null for the values of a
+  /// single tenant.
   SysValues values(const TenantSummary& tenant, const SysNode* node, std::uint64_t uptime_s,
                    std::uint64_t passed_ms);
 

@@ -33,9 +33,9 @@ void read_end(Certificates& read) {
 
 void configure(SSL_CTX* context) {
   SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
-  // Send no session tickets. A client that publishes and leaves does not read them. Closing with
-  // unread data resets the connection, and the broker would lose the bytes that it has not read
-  // yet.
+  // Send no session tickets. A client that publishes and disconnects at once would leave them
+  // unread. Closing a socket with unread data causes a TCP reset, which could make the broker lose
+  // the client's last publishes.
   SSL_CTX_set_num_tickets(context, 0);
   SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_options(context, SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION |

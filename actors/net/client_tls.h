@@ -12,10 +12,10 @@
 namespace skald::actors::net {
 
 struct TrustFiles {
-  std::string ca_file;           // if this and ca_dir are empty: the system's authorities
+  std::string ca_file;           // if this and ca_dir are empty, the system's CAs are trusted
   std::string ca_dir;            // a directory of CA certificates, prepared by `openssl rehash`
   std::string certificate_file;  // empty: present no client certificate
-  std::string key_file;          // empty: in certificate_file
+  std::string key_file;          // empty: the key is in certificate_file
 };
 
 /// Builds a context for TlsLayer from the current files. The error names the file.

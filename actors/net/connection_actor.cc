@@ -68,8 +68,8 @@ void ConnectionActor::on_writable(evutil_socket_t, short, void* self) noexcept {
 void ConnectionActor::read() {
   const broker::Connection::Space space = connection_.space();
   const net::Io io = transport_.read(space.at, space.size);
-  // Refresh the snapshot of subscriptions after the read, so that these publishes match every
-  // subscription that was acknowledged before they were sent.
+  // Refresh the snapshot of subscriptions after reading, not before. A publish must reach every
+  // subscription that was acknowledged before the client sent the publish.
   loop_actor_.new_burst();
   const bool ends_flow = io.size > 0 && io.size <= kAckMax && is_last_ack(space.at[0]);
   if (!announced_ && (io.size > 0 || *transport_.failure() != '\0')) [[unlikely]]

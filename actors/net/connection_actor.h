@@ -39,7 +39,7 @@ class ConnectionActor final : public LightActor, private broker::ClientTransport
   void announce();
   void serve_transport();
 
-  // broker::ClientTransport
+  // Implementation of broker::ClientTransport.
   Written write(const session::Output::Piece* pieces, std::size_t count) override;
   void await_room() override;
   void watch(bool reading) override;

@@ -1,4 +1,5 @@
-// Sends a layer's encoded bytes at once. The layer keeps the bytes that the socket does not accept.
+// A helper with which the TLS and WebSocket layers send their encoded bytes, and buffer those that
+// the socket does not accept.
 #pragma once
 
 #include <string>
@@ -11,8 +12,8 @@ namespace skald::actors::net {
 /// a client that does not read.
 inline constexpr std::size_t kUnsentMax = 128 * 1024;
 
-/// Sends `unsent`, left by an earlier call, and then `encoded`, which is emptied. Bytes that
-/// `below` does not accept remain in `unsent`.
+/// Sends the bytes left over in `unsent`, followed by `encoded`. Afterwards `encoded` is empty, and
+/// `unsent` holds the bytes that `below` did not accept.
 Io::Status send_encoded(Transport& below, std::string& encoded, std::string& unsent);
 
 }  // namespace skald::actors::net

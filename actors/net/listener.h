@@ -30,19 +30,20 @@ class Listener {
 
   /// Builds the transport layers for a new connection. Thread-safe.
   Transport open(int fd) const;
-  /// The certificates for a new connection; null without TLS. Any thread.
+  /// The certificates for a new connection; null without TLS. Thread-safe.
   std::shared_ptr<SSL_CTX> context() const;
-  /// Whether this peer is a trusted proxy, which may report its client's address.
+  /// True if this peer is a trusted proxy, which may report its client's address.
   bool is_proxy(const Peer& peer) const;
-  /// Whether the newest revocation lists contain a certificate of this connection's client.
-  /// Requires: `transport` comes from open(). Call it on the connection's thread.
+  /// True if the newest revocation lists revoke a certificate in this client's chain. Call it on
+  /// the connection's thread.
+  /// Requires: `transport` comes from open().
   bool revokes(const Transport& transport) const;
 
   /// Reads the current certificate files. Without TLS the result is empty.
   Result<Certificates> read_certificates() const;
   /// Sets the certificates for new connections.
   void use(Certificates certificates);
-  /// When the certificate expires, in seconds since 1970; 0 without TLS.
+  /// The certificate's expiry time, in seconds since 1970; 0 without TLS.
   std::int64_t certificate_ends_s() const;
 
  private:

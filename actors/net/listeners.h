@@ -16,8 +16,8 @@ namespace skald::actors::net {
 
 class Listeners {
  public:
-  /// Reads the certificates. Call it once, before any other function. Errors name section, key and
-  /// file.
+  /// Creates the listeners and reads their certificates. Call it once, before any other function.
+  /// An error message names the setting and the file at fault.
   Status make(const config::Options& options);
   /// Binds and listens for MQTT clients.
   Result<std::vector<ListeningSocket>> open();

@@ -41,8 +41,8 @@ void set_inherited_options(int fd) {
   set_int(fd, IPPROTO_TCP, TCP_KEEPCNT, kProbes);
 }
 
-/// Whether no process listens on this socket file. A killed process leaves its file behind, which
-/// may be replaced.
+/// True if no process listens on this socket file, so that we may replace it. A killed process
+/// leaves such a file behind.
 bool is_abandoned(const sockaddr_un& address) {
   const int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
   const int connected = connect(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address);

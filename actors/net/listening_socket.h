@@ -18,13 +18,14 @@ struct ListeningSocket {
   std::shared_ptr<const Listener> listener;  // null if the socket is for other nodes
 };
 
-/// "127.0.0.1:1883", or the path.
+/// Returns a name such as "127.0.0.1:1883", or the path of a Unix socket.
 std::string name_of(const ListeningSocket& socket);
 
 /// Binds to a numeric address and listens. The error names the address.
 Result<ListeningSocket> listen_on(const std::string& address, std::uint16_t port,
                                   std::uint32_t backlog);
-/// The sockets of a `[[listener]]`: two for config::kLocalhost.
+/// Opens the sockets of a `[[listener]]`. config::kLocalhost gets one for IPv4 and, if available,
+/// one for IPv6.
 Result<std::vector<ListeningSocket>> open_listener(const std::shared_ptr<Listener>& listener);
 /// Closes the socket, and removes the file of a unix socket.
 void close_listening(const ListeningSocket& socket);

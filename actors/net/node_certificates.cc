@@ -30,9 +30,9 @@ Result<ChainCheck> check_chain(X509* certificate, STACK_OF(X509) * intermediates
   return Error{X509_verify_cert_error_string(X509_STORE_CTX_get_error(check.get()))};
 }
 
-/// True if an authority in `chain` has signed one of the revocation lists. Matching names prove
-/// nothing: all authorities from `skald cert` have the same name, and another authority's list
-/// would revoke nothing.
+/// True if an authority in `chain` has signed one of the revocation lists. It checks the signature
+/// and not just the issuer's name, because all authorities created by `skald cert` have the same
+/// name. A list from the wrong authority would revoke nothing.
 bool has_list_of(const STACK_OF(X509) * chain, X509_STORE_CTX* check) {
   bool found = false;
   for (int i = 0; i < sk_X509_num(chain); ++i) {

@@ -22,9 +22,9 @@ struct NodeCertificates {
   std::vector<Expiry> expiries;      ///< expiry of the node's certificate and of its authority
 };
 
-/// The certificate must have `common_name`. Fails if other nodes would refuse the certificate. Its
-/// dates are not checked, because a wrong clock must not prevent a start or reload. The error names
-/// key and file.
+/// Loads this node's certificates. Fails if other nodes would refuse them, or if the common name is
+/// not `common_name`. Validity dates are not checked, because a wrong clock must not prevent a
+/// start or reload. The error names the setting and the file.
 Result<NodeCertificates> load_node_certificates(const config::ClusterOptions& cluster,
                                                 const std::string& common_name);
 

@@ -1,4 +1,4 @@
-// Where a client comes from.
+// The network address of a client.
 #pragma once
 
 #include <sys/socket.h>
@@ -27,18 +27,18 @@ Peer peer_of_ipv6(const void* address, std::uint16_t port);
 /// Parses a value of X-Forwarded-For: `address`, `address:port` or `[address]:port`.
 std::optional<Peer> peer_of_text(std::string_view text);
 
-/// Returns the client behind a trusted `proxy`; `told` is the client address that the proxy
-/// reported, if any. The client counts as local only if both addresses are loopback, because a
-/// loopback address reported by a remote proxy means the proxy's machine.
+/// Returns the address of the client behind a trusted `proxy`. `told` is the address that the proxy
+/// reported, if any. The client counts as local only if both addresses are loopback: when a remote
+/// proxy reports 127.0.0.1, the client is on the proxy's machine, not on ours.
 Peer client_behind(const Peer& proxy, const std::optional<Peer>& told);
 
-/// The facts about a client that its connection knows before CONNECT. Each layer adds what it has
-/// learnt.
+/// Information about a client that is known before its CONNECT. Each transport layer (PROXY, TLS,
+/// WebSocket) adds its part.
 struct Introduction {
   Peer peer;
   bool from_proxy = false;  // the socket's peer is a trusted proxy
-  /// The user that the client's certificate names. Absent: the user comes from CONNECT. Empty: the
-  /// certificate names no user, so the client is refused.
+  /// The user name from the client's certificate. If nullopt, the name in CONNECT is used instead.
+  /// An empty string means that the certificate lacks a name, and the client is refused.
   std::optional<std::string> user;
   const ssl_st* tls = nullptr;  // lives as long as the connection; null: it has no TLS
 };

@@ -20,9 +20,9 @@ Status load_revocations(const std::string& file, SSL_CTX* context);
 /// An OpenSSL verify callback that refuses revoked certificates.
 int refuse_revoked(int verified, X509_STORE_CTX* check);
 
-/// Whether the lists of `context`, which may be newer than the connection, revoke a certificate in
-/// the peer's chain. False until the peer has presented a chain. Checks no signature, so it is fast
-/// enough to run on all connections of a loop.
+/// True if the revocation lists in `context` revoke a certificate in the peer's chain. The lists
+/// may have been reloaded since the handshake. False if the peer has not presented a chain yet. No
+/// signatures are checked, so this is fast enough to run on all connections of a loop.
 bool is_revoked(const SSL* connection, SSL_CTX* context);
 
 }  // namespace skald::actors::net

@@ -17,11 +17,12 @@ namespace skald::actors::net {
 
 namespace {
 
-/// Limit on the bytes that one write() encrypts. So a large payload waits as plain text, which its
-/// receivers share, instead of an encrypted copy per connection.
+/// The maximum number of bytes that one write() encrypts. This saves memory: the rest of a large
+/// payload stays in the plain-text buffer that all receivers share, instead of being copied for
+/// each connection.
 constexpr std::size_t kEncryptedAtOnce = 64 * 1024;
 
-/// Shared by all connections of a loop; holds nothing between two calls.
+/// Scratch buffers that all connections of a loop share. They keep no data between calls.
 struct Workspace {
   char received[64 * 1024];
   char

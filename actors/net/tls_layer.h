@@ -1,4 +1,4 @@
-// TLS between the socket and the session: OpenSSL, driven by us.
+// The TLS layer between the socket and the session, based on OpenSSL.
 //
 // OpenSSL works on per-thread buffers, never on the socket. So a read burst costs one recv()
 // however many records it holds, and a write of the session costs one send(). A connection keeps

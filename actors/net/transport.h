@@ -77,15 +77,15 @@ class Transport {
   }
   /// True if the client has closed its side, and all its input has been read.
   bool has_ended() const;
-  /// Why a layer has aborted the connection; empty if none has.
+  /// The reason why a layer has aborted the connection; empty if none has.
   const char* failure() const { return layer_ == nullptr ? "" : layer_->failure(); }
   /// Lets the layers send their closing messages, if that is possible without blocking.
   void say_goodbye() {
     if (layer_ != nullptr) layer_->say_goodbye();
   }
 
-  /// Sends the TCP acknowledgement that the kernel would delay by 40 ms. A client that writes a
-  /// packet in pieces waits for it before it sends the next one (Nagle's algorithm).
+  /// Sends a TCP ACK now, which the kernel would otherwise delay by 40 ms. A client that writes a
+  /// packet in pieces waits for this ACK before it sends the next piece (Nagle's algorithm).
   void acknowledge();
   /// Enables TCP keepalive, for cases where nothing else would detect a vanished client.
   void probe_when_idle();

@@ -12,11 +12,12 @@ namespace skald::actors::net {
 
 namespace {
 
-/// Limit on the bytes that one write() puts into a frame; see TlsLayer.
+/// The maximum payload of an outgoing frame. It limits how much of a large message one write()
+/// copies.
 constexpr std::size_t kFrameMax = 64 * 1024;
 constexpr std::uint8_t kFinal = 0x80;
 
-/// Shared by all connections of a loop; holds nothing between two calls.
+/// Scratch buffers that all connections of a loop share. They keep no data between calls.
 struct FrameSpace {
   char received[64 * 1024];
   std::string frames;  // encoded frames to be sent
@@ -27,7 +28,7 @@ FrameSpace& frame_space() {
   return *kept;
 }
 
-/// The head of a frame to a client: never masked [RFC 6455, 5.1].
+/// Appends a frame header. Frames from a server are never masked [RFC 6455, 5.1].
 void append_head(std::string& frames, std::uint8_t opcode, std::size_t size) {
   frames += static_cast<char>(kFinal | opcode);
   if (size < 126) {
@@ -137,7 +138,8 @@ std::size_t WebSocketLayer::unwrap(char* at) {
   return given;
 }
 
-/// Checks the rules that wslay leaves to its user. Returns false if the connection has ended.
+/// Validates a frame header against the protocol rules that wslay does not check. Returns false if
+/// the connection has ended.
 bool WebSocketLayer::begin_frame(const wslay_frame_iocb& frame) {
   constexpr std::size_t kMaskSize = 4;
   const std::size_t length_size = frame.payload_length < 126       ? 1
@@ -161,7 +163,7 @@ bool WebSocketLayer::begin_frame(const wslay_frame_iocb& frame) {
   return phase_ == Phase::open;
 }
 
-/// The payload of a control frame is in `partial_`: 125 bytes at most.
+/// Handles a control frame. Its payload, at most 125 bytes, is in `partial_`.
 void WebSocketLayer::take_control(std::uint8_t opcode) {
   const std::string payload = std::exchange(partial_, {});
   std::string& frames = frame_space().frames;

@@ -24,7 +24,8 @@ std::string_view take_until(std::string_view& text, std::string_view separator) 
   return taken;
 }
 
-/// Calls `each` with the values of a header, which may come several times or be a list, in order.
+/// Calls `each` with every value of a header, in order. The header may be repeated, and may hold a
+/// comma-separated list.
 template <class Each>
 void each_value(std::string_view headers, std::string_view name, Each each) {
   while (!headers.empty()) {
@@ -88,8 +89,8 @@ bool is_relayed(std::string_view headers) {
       kOfProxies, [headers](std::string_view name) { return has_header(headers, name); });
 }
 
-/// True for origins like "http://localhost:8080" or "http://127.0.0.1". False for "null", which a
-/// page of any site can have.
+/// True for origins like "http://localhost:8080" or "http://127.0.0.1". False for the origin
+/// "null", because any web site can make a browser send that.
 bool is_local_origin(std::string_view origin) {
   take_until(origin, "://");
   if (const std::optional<Peer> host = peer_of_text(origin)) return host->loopback;
@@ -162,7 +163,8 @@ WebSocketAnswer answer_head(std::string_view head, const WebSocketRules& rules) 
 WebSocketAnswer answer_request(std::string_view bytes, const WebSocketRules& rules) {
   const std::size_t end = bytes.substr(0, kRequestMax).find(kHeadEnd);
   if (end == std::string_view::npos) {
-    // Refuse at once if the bytes cannot begin a request, as with a plain MQTT client.
+    // Refuse at once if the bytes cannot be the start of a GET request. This happens when a plain
+    // MQTT client connects to this port.
     if (!bytes.substr(0, 4).starts_with(std::string_view("GET ").substr(0, bytes.size()))) {
       return refuse("400 Bad Request", "not a WebSocket request");
     }
@@ -172,9 +174,9 @@ WebSocketAnswer answer_request(std::string_view bytes, const WebSocketRules& rul
   }
   const std::string_view head = bytes.substr(0, end);
   WebSocketAnswer answer = answer_head(head, rules);
-  // Treat the request as plain HTTP, which is not logged, only if it has neither header. A
-  // misconfigured proxy drops Upgrade but keeps Sec-WebSocket-Key, and operators should see that in
-  // the log.
+  // Plain HTTP requests are not logged. A request with only one of these headers does not count as
+  // plain, because operators should see it: a misconfigured proxy drops Upgrade but keeps
+  // Sec-WebSocket-Key.
   answer.plain_http = !has_header(head, "Upgrade") && !has_header(head, "Sec-WebSocket-Key");
   return answer;
 }

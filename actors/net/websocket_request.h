@@ -33,9 +33,8 @@ struct WebSocketAnswer {
   /// The accepted request has a header that HTTP proxies add, so the socket's peer is not the
   /// client.
   bool relayed = false;
-  /// The accepted request comes from a web page that was served by another machine and is not
-  /// listed in `origins`. That page controls the connection, even if the browser runs on this
-  /// machine.
+  /// True if the connection was opened by a web page from another machine, and `origins` does not
+  /// list that page. Such a client is not really local, even if the browser runs on this machine.
   bool foreign_page = false;
 };
 

@@ -46,7 +46,7 @@ class BufferedStream final : public kj::AsyncIoStream {
   static constexpr std::size_t kInBytes = 16 << 10;
   /// Writes up to this size are copied and complete at once.
   static constexpr std::size_t kSmallBytes = 4 << 10;
-  /// With more than this buffered, every write waits.
+  /// While more than this many bytes are buffered, even small writes wait until they are sent.
   static constexpr std::size_t kGatheredBytes = 256 << 10;
 
   void flush_by(kj::Promise<void> flushing);

@@ -10,7 +10,7 @@ using Outcome = gossip::AddressBook::Outcome;
 
 Call::Call(Caller& caller, const config::Endpoint& address, std::uint64_t now_us)
     : caller_(caller), address_(address), begun_us_(now_us), running_(kj::READY_NOW) {
-  // Defer the start, so that the caller has stored this call before it can end.
+  // Defer the start. Otherwise this Call could end before its owner has stored it.
   running_ =
       kj::evalLater([this] { return caller_.network().parseAddress(address_.host, address_.port); })
           .then([this](kj::Own<kj::NetworkAddress> resolved) {
@@ -70,8 +70,8 @@ kj::Promise<void> Call::greeted(Channel channel, schema::Handshake::HelloResults
     return kj::READY_NOW;
   }
   result_.outcome = Outcome::met;
-  // Stop if the two connections to this node already exist or are being opened, either through
-  // another address or because it dialled us.
+  // Stop if we are already connected or connecting to this node. We may have reached it at another
+  // address, or it may have dialled us.
   if (!peer->pairing().is_idle()) return kj::READY_NOW;
   peer_ = peer;
   pair_ = caller_.new_pair();

@@ -23,7 +23,7 @@ namespace skald::actors {
 struct CallResult {
   gossip::AddressBook::Outcome outcome = gossip::AddressBook::Outcome::failed;
   NodeId node;
-  std::string reason;       // if refused or failed
+  std::string reason;       // set if the attempt was refused or has failed
   bool is_removed = false;  // refused, because an operator has removed the caller
 };
 
@@ -41,7 +41,8 @@ class Call {
     virtual Peer* meet(const gossip::Hello& theirs, const Connection& connection,
                        CallResult& result) = 0;
     virtual std::uint64_t new_pair() = 0;
-    /// Called once per call, unless the call is destroyed first. The call may then be discarded.
+    /// Reports the result of a connection attempt, after which `call` may be discarded. Not called
+    /// if the Call is destroyed before it ends.
     virtual void ended(Call& call, const CallResult& result) = 0;
   };
 

@@ -25,7 +25,7 @@ struct Stream {
 /// The error message, without the library's source locations.
 std::string brief(const kj::Exception& exception);
 
-/// "10.0.0.7:41852", or "unknown".
+/// Returns an address such as "10.0.0.7:41852", or "unknown".
 std::string remote_address(kj::AsyncIoStream& stream);
 
 class Connection {
@@ -37,8 +37,9 @@ class Connection {
 
   /// Requires: this node has dialled the connection.
   schema::Handshake::Client handshake();
-  /// Fulfilled when the connection has ended. A failed call does not prove that, because other
-  /// failures throw the same type of exception.
+  /// Returns a promise that is fulfilled when the connection ends. Use it to detect a disconnect.
+  /// The exception of a failed RPC call is not reliable for that, because other failures have the
+  /// same type.
   kj::Promise<void> ended() { return network_.onDisconnect(); }
   const std::string& remote() const { return stream_.remote; }
   /// Returns null without TLS.

@@ -38,7 +38,7 @@ class ConnectionManager::HandshakeServer final : public schema::Handshake::Serve
     const gossip::Hello ours = board_.ours();
     write_hello(ours, context.getResults().initHello());
     if (found->second.peer != nullptr) return kj::READY_NOW;
-    // Word the reason from the viewpoint of the other node's operator.
+    // The other node's operator will read the refusal, so word it from that node's point of view.
     const std::string reason = judge_hello(theirs, ours).reason;
     context.getResults().setRefused(reason.empty() ? result.reason : reason);
     context.getResults().setRemoved(board_.removed_.contains(theirs.node));
@@ -178,8 +178,8 @@ Peer* ConnectionManager::meet(const gossip::Hello& theirs, const Connection& con
     result.outcome = Outcome::itself;
     return nullptr;
   }
-  // Refuse a second process with the id of a node that is still connected. This cannot be a mere
-  // restart, because then the old connection would have broken before the new process dialled.
+  // Refuse a second process that uses the id of a connected node. If that node had simply
+  // restarted, its old connection would already be broken.
   const auto known = peers_.find(theirs.node);
   if (known != peers_.end() && known->second.peer->hello().process != theirs.process &&
       known->second.peer->is_alive()) {
@@ -217,7 +217,7 @@ Peer* ConnectionManager::peer_of(const gossip::Hello& theirs) {
   return peer;
 }
 
-/// Checks whether the two nodes may still talk after one of their hellos has changed.
+/// Rechecks that we may stay connected to this peer. Called when its hello or ours has changed.
 void ConnectionManager::judge(Peer& peer, const gossip::Hello& theirs) {
   const gossip::Verdict verdict = judge_hello(hello_, theirs);
   if (verdict.kind != gossip::Verdict::Kind::refuse) {
@@ -271,8 +271,8 @@ void ConnectionManager::learn(const gossip::Hello& theirs) {
   gossip::Hello now = hello_;
   now.clock_ms = clock_.now_ms();
   for (const gossip::Difference& one : differences(now, theirs)) {
-    // Warn once per node and kind of difference. The text cannot serve as the key, because its
-    // numbers change with each hello.
+    // Warn only once for each node and kind of difference. Deduplicate by `one.topic`, because the
+    // text contains numbers that change with each hello.
     if (is_news(std::to_string(theirs.node.value).append(one.topic), "")) {
       spdlog::warn("cluster: {} {}", describe(theirs), one.text);
     }
@@ -304,8 +304,8 @@ void ConnectionManager::accept() {
         accept();
       },
       [this](kj::Exception&& exception) {
-        // Retry later, for example when descriptors have run out. The library's own server would
-        // stop silently here.
+        // Accepting can fail temporarily, for example when file descriptors run out, so retry
+        // later. Cap'n Proto's own server would silently stop accepting.
         spdlog::warn("cluster: cannot accept a connection: {}", brief(exception));
         kj::Timer& timer = loop().io().provider->getTimer();
         tasks_->add(
@@ -385,8 +385,8 @@ void ConnectionManager::tick() {
   if (!domains_.empty() && now_us >= resolve_us_) {
     for (const auto& [host, domain] : domains_) resolve(domain);
   }
-  // Resend our hello once this node's time is fixed, because nodes that are still starting may have
-  // to adopt that time.
+  // Resend our hello once this node's clock has settled. Nodes that are still starting may need to
+  // set their clocks from it.
   hello_changed_ |= clock_.is_settled() != had_epoch_;
   if (std::exchange(hello_changed_, false)) {
     const gossip::Hello now = ours();

@@ -35,8 +35,9 @@ class ConnectionManager final : public KjPinned,
   /// Limit on incoming connections that are still in their handshake; further ones are closed.
   static constexpr std::size_t kMaxGuests = 256;
 
-  /// `clock` and `counters` must outlive this actor, which sets the clock before the node serves.
-  /// Without `tls`, anybody who reaches the port is trusted as a node.
+  /// `clock` and `counters` must outlive this actor. Until the node serves, the actor may set
+  /// `clock` to the time of other nodes. Without `tls`, anybody who reaches the port is trusted as
+  /// a node.
   ConnectionManager(caf::actor_config& config, Clock& clock, SharedCounters& counters,
                     gossip::Hello hello, std::shared_ptr<Lines> lines,
                     kj::Own<kj::ConnectionReceiver> receiver, std::shared_ptr<SSL_CTX> tls,
@@ -63,7 +64,7 @@ class ConnectionManager final : public KjPinned,
     caf::actor handle;  // keeps the peer alive
   };
 
-  // Call::Caller
+  // Implementation of Call::Caller.
   kj::Network& network() override { return loop().io().provider->getNetwork(); }
   gossip::Hello ours() override;
   kj::Promise<Stream> secure(Stream stream) override;
@@ -97,7 +98,7 @@ class ConnectionManager final : public KjPinned,
 
   Clock& clock_;
   SharedCounters& counters_;
-  bool had_epoch_ = false;  // has_epoch of the last hello that we announced
+  bool had_epoch_ = false;  // the clock had settled when we last announced our hello
   gossip::Hello hello_;
   std::shared_ptr<SSL_CTX> tls_;
   std::shared_ptr<Lines> lines_;

@@ -6,7 +6,7 @@
 namespace skald::actors {
 namespace {
 
-/// Limited, because names from another node appear in our log.
+/// Strings from another node are truncated to this length, because they appear in our log.
 constexpr std::size_t kMaxTextBytes = 255;
 constexpr std::size_t kMaxMembers = 1000;
 

@@ -7,8 +7,8 @@
 namespace skald::actors {
 
 void write_hello(const gossip::Hello& hello, schema::Hello::Builder to);
-/// Throws like Cap'n Proto's readers. Use it in call handlers, where the exception goes to the
-/// remote caller.
+/// Throws on malformed input, as Cap'n Proto's readers do. Use it in RPC handlers, where the
+/// exception goes to the remote caller.
 gossip::Hello read_hello(schema::Hello::Reader from);
 
 }  // namespace skald::actors

@@ -17,8 +17,8 @@ namespace {
 
 thread_local const KjLoop* current_loop = nullptr;
 
-/// How many events run before the sockets are polled. With KJ's default of no limit, two busy peers
-/// delay timers by seconds.
+/// The number of events that run before the sockets are polled again. With KJ's default of no
+/// limit, two busy peers delay timers by seconds.
 constexpr unsigned kBusyPollInterval = 64;
 
 /// Routes the library's log messages to our log.
@@ -120,8 +120,8 @@ void KjLoop::run_jobs() {
 }
 
 void KjLoop::tick() {
-  // Cap the step of awake_us_. If this tick is late, other nodes' messages from that time are still
-  // unread, so the delay must not count as their silence.
+  // Advance awake_us_ by about one tick at most. If this thread was stalled, it has not read the
+  // other nodes' messages yet, and those nodes must not time out because of that.
   const std::uint64_t now_us = Clock::cluster_us();
   awake_us_ +=
       std::min(now_us - ticked_us_, (timing::kNetworkTickMs + timing::kNetworkJitterMs) * 1000);

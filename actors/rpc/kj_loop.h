@@ -7,9 +7,9 @@
 // thread does not run. With KJ's own timers, a process that was paused would conclude that all
 // other nodes had been silent.
 //
-// In idle mode the loop skips every other tick. Each tick still advances awake_us() by only about
-// kNetworkTickMs, so timeouts stretch too, and peers that answer at the slower idle pace do not
-// look silent.
+// In idle mode, the loop ticks half as often. Each tick still advances awake_us() by only about
+// kNetworkTickMs, so all timeouts get longer. This gives idle peers, which answer more slowly,
+// enough time.
 #pragma once
 
 #include <kj/async-io.h>
@@ -46,7 +46,7 @@ class KjLoop final : public caf::execution_unit, private kj::TaskSet::ErrorHandl
   /// Ends the thread. The pinned actors must have ended. Do not call this on the loop's own thread.
   void stop();
 
-  /// Takes over one reference to `job`, as CAF's schedulers do. Any thread.
+  /// Schedules `job` and takes over one reference to it, as CAF's schedulers do. Thread-safe.
   void exec_later(caf::resumable* job) override;
 
   /// A clock that stops while the thread does not run. Thread-safe.

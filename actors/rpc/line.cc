@@ -9,7 +9,8 @@
 namespace skald::actors {
 namespace {
 
-/// The overhead of a frame in a message; bounds how many small frames go in one.
+/// The bytes that each frame adds to an RPC message besides its contents. Counting them limits the
+/// number of small frames per message.
 constexpr std::size_t kFrameOverhead = 32;
 
 }  // namespace
@@ -39,8 +40,8 @@ bool Line::add(Channel channel, Waiting waiting) {
     const std::lock_guard lock(mutex_);
     Queue& to = queue(channel);
     if (!connected_) return false;
-    // Compare only the bytes already waiting with the window, so that a frame larger than the
-    // window can still be sent.
+    // Do not count the new frame against the window. Otherwise a frame larger than the window could
+    // never be sent.
     if (to.stats.waiting_bytes >= windows_[static_cast<std::size_t>(channel)] ||
         waiting.frame.size() > kMaxFrameBytes || refuses_frame(static_cast<int>(waiting.port))) {
       ++to.stats.refused;

@@ -1,7 +1,7 @@
 // The thread-safe part of a peer: the frame queues for one other node, and their stats.
 //
-// While there is no direct connection, frames go through the line of a relay node
-// (gossip/relay_path.h).
+// While there is no direct connection, frames are queued on the Line of a third node, which relays
+// them (gossip/relay_path.h).
 //
 // Each channel has a window that limits the bytes queued or not yet acknowledged. Frames beyond the
 // window are refused, because the library itself would queue without a limit.
@@ -54,7 +54,7 @@ class Line {
   bool is_connected() const;
   /// True if the node is connected directly or through a relay.
   bool is_reached() const;
-  /// When the node last answered, directly or through a relay.
+  /// The time of the node's last answer, whether direct or relayed.
   std::uint64_t heard_us() const { return heard_us_.load(std::memory_order_relaxed); }
   PeerStats stats() const;
 
@@ -63,13 +63,15 @@ class Line {
   void set_peer(caf::actor peer);
   /// A disconnect drops the queued frames.
   void set_connected(bool connected, const std::string& name);
-  /// Sets the line of the relay, or null for none. Returns true if the relay has changed.
+  /// Routes this Line's frames through `way`, the Line of a relay node. Null means no relay.
+  /// Returns true if the relay has changed.
   bool set_way(std::shared_ptr<Line> way);
   void set_heard(std::uint64_t awake_us) { heard_us_.store(awake_us, std::memory_order_relaxed); }
   void set_round_trip(std::uint64_t us);
   /// The peer actor calls this on receiving FramesWait, so that the next send() wakes it again.
   void noticed();
-  /// Frames for one call: whole ones, or a piece of a large one. Empty when nothing waits.
+  /// Removes and returns the data for one RPC call: either whole frames, or a piece of a large
+  /// frame. Empty if nothing is queued.
   std::vector<Piece> take(Channel channel, std::size_t max_bytes);
   /// Called when the other node has acknowledged bytes from take().
   void answered(Channel channel, std::uint64_t bytes);

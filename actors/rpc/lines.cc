@@ -12,8 +12,8 @@
 namespace skald::actors {
 namespace {
 
-/// A listener that polls collect() is woken anyway when this many messages are waiting, because it
-/// may have stopped polling.
+/// A listener that polls collect() is normally not woken. Once this many messages are waiting, we
+/// wake it in case it has stopped polling.
 constexpr std::size_t kMaxPiled = 1000;
 
 /// Counts a message's bytes as unhandled for as long as the message exists.
@@ -151,8 +151,8 @@ void Lines::set_connected(Line& line, const PeerChanged& change, const std::stri
   line.set_connected(change.connected, name);
   for (const auto& [port, listener] : listeners_) {
     // When a direct connection replaces a relay, report a disconnect first, so that listeners
-    // resend. Frames still on the relay may arrive after newer ones, and receivers refuse frames
-    // that are out of order.
+    // resend their frames. This is needed because new frames may overtake those still at the relay,
+    // and receivers refuse frames that are out of order.
     if (had_relay) caf::anon_send(listener.actor, PeerChanged{change.node, false});
     caf::anon_send(listener.actor, change);
   }

@@ -22,7 +22,7 @@ namespace skald::actors {
 
 class Lines {
  public:
-  /// Further nodes are refused.
+  /// The maximum number of other nodes. Any further nodes are refused.
   static constexpr std::size_t kMaxNodes = 1000;
 
   explicit Lines(const std::array<std::uint64_t, kChannels>& windows) : windows_(windows) {}
@@ -53,8 +53,8 @@ class Lines {
   void deliver(NodeId from, Port port, std::vector<std::string> frames, bool may_wait = false);
   /// Updates the line and notifies all listeners.
   void set_connected(Line& line, const PeerChanged& change, const std::string& name);
-  /// Sets the relay to `node` (`via` 0: none). If that is a change, notifies all listeners and
-  /// returns true.
+  /// Makes `via` the relay for `node`; 0 means no relay. If the relay has changed, notifies all
+  /// listeners and returns true.
   bool set_way(NodeId node, NodeId via);
   /// Called when the relay to `node` has lost frames. Notifies all listeners as if the relay had
   /// changed.
@@ -76,7 +76,7 @@ class Lines {
   };
   struct Listener {
     caf::actor actor;
-    std::shared_ptr<Pile> pile;  // null: not lazy
+    std::shared_ptr<Pile> pile;  // null unless the listener polls collect()
   };
 
   Listener listener(Port port) const;

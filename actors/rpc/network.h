@@ -1,4 +1,4 @@
-// How one node reaches the others: encoded frames over connections that may break.
+// The interface through which a node sends frames to other nodes, over connections that may break.
 //
 // A frame is the bytes of one Cap'n Proto message. The sending thread encodes it and the receiving
 // actor decodes it; the RPC thread only carries it. Every pair of nodes has two connections, one
@@ -43,9 +43,9 @@ enum class Port : std::uint16_t {
   loops = 16,        ///< the first of the loops' ports: see port_of_loop
 };
 
-/// The port for publishes to clients of the other node, and for their answers. Each loop has its
-/// delivery channels (mqtt/wire/delivery_channel.h) and talks to the loop with the same number,
-/// modulo the number of loops.
+/// Returns the port of a delivery channel (mqtt/wire/delivery_channel.h), which carries publishes
+/// to another node's clients, and the answers. On each node, channel N is served by loop N modulo
+/// the number of loops.
 constexpr Port port_of_loop(std::uint16_t channel) {
   return static_cast<Port>(static_cast<std::uint16_t>(Port::loops) + channel);
 }
@@ -63,9 +63,10 @@ struct PeerFrames {
 };
 
 /// Network -> every listening actor: `node` has become reachable or unreachable. Frames in flight
-/// may be lost. When the path changes or a relay has lost frames, "unreachable" and "reachable"
-/// arrive back to back. A stopped process causes no such message at first; see silent_us(). A new
-/// listener is told of the nodes that are already reachable.
+/// may have been lost.
+/// * If the path changes or a relay loses frames, "unreachable" is followed at once by "reachable".
+/// * A frozen node is not reported right away; use silent_us() to detect it.
+/// * A new listener gets this message for each node that is already reachable.
 struct PeerChanged {
   NodeId node;
   bool connected = false;
@@ -75,22 +76,24 @@ class Network {
  public:
   virtual ~Network() = default;
 
-  /// Thread-safe; never blocks. Drops the frame and returns false if the node is unreachable or its
-  /// send queue is full. The second case is counted.
+  /// Queues a frame for the node. Thread-safe; never blocks. Drops the frame and returns false if
+  /// the node is unreachable or its send queue is full. Drops due to a full queue are counted in
+  /// the stats.
   virtual bool send(NodeId to, Channel channel, Port port, std::string frame) = 0;
   /// Like send(), for a small frame that may be delayed by up to timing::kNetworkTickMs on each
   /// node. Such frames are batched, because each separate message wakes threads on both nodes.
   virtual bool send_soon(NodeId to, Port port, std::string frame) {
     return send(to, Channel::control, port, std::move(frame));
   }
-  /// True if all nodes answer and the bulk channels have been quiet for a second. Then frames of
-  /// send_soon() wait twice as long, and a lazy listener may collect half as often. Thread-safe.
+  /// True if all nodes answer and the bulk channels have been quiet for a second. In this mode,
+  /// send_soon() delays frames twice as long, and listeners may call collect() half as often.
+  /// Thread-safe.
   virtual bool in_idle_mode() const { return false; }
   /// From now on frames for `port` go to `actor`; those that came before are dropped.
   virtual void listen(Port port, caf::actor actor) = 0;
-  /// Like listen(), for an actor that calls collect() on each of its ticks, and on each PeerFrames
-  /// or PeerChanged. Only urgent frames or a large backlog wake the actor, with an empty
-  /// PeerFrames.
+  /// Like listen(), but the actor polls for its frames. It must call collect() on each of its
+  /// ticks, and whenever it gets PeerFrames or PeerChanged. The network wakes it, with an empty
+  /// PeerFrames, only for urgent frames or a large backlog.
   virtual void listen_lazily(Port port, caf::actor actor) { listen(port, std::move(actor)); }
   /// The frames for the lazy listener on `port` since its last collect(), in order.
   virtual std::vector<PeerFrames> collect(Port port) {
@@ -106,8 +109,8 @@ class Network {
   /// clusters, and both sides log why. The default does nothing, because test networks hold only
   /// one cluster.
   virtual void set_cluster(std::uint64_t cluster) { static_cast<void>(cluster); }
-  /// Announces the new value of the counter by which other nodes detect an outdated copy of this
-  /// node's data directory (gossip/counters.h).
+  /// Tells the other nodes that this node's counter has advanced. They use the counter to detect
+  /// whether this node later starts from an outdated data directory (gossip/counters.h).
   virtual void counted() {}
   /// Called when `node` was removed from the cluster. Ends all connections to it, and stops
   /// dialling its `endpoint`.

@@ -14,9 +14,9 @@
 
 namespace skald::actors {
 
-/// Listens, and begins to dial the seeds. Fails if the port is taken. `tls` may be null. `clock`
-/// and `counters` must outlive the network; the clock adopts the time of nodes that serve. The
-/// destructor says goodbye to all nodes, which takes a second at most.
+/// Starts listening and dialling the seeds. Fails if the port is taken. `tls` may be null. `clock`
+/// and `counters` must outlive the network, which may set `clock` to the time of nodes that already
+/// serve. Destroying the network says goodbye to all nodes, which takes a second at most.
 Result<std::unique_ptr<Network>> open_network(caf::actor_system& system,
                                               const config::Options& options, NodeId node,
                                               Clock& clock, SharedCounters& counters,

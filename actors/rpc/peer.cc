@@ -20,17 +20,17 @@ constexpr std::uint64_t kPingAfterUs[kChannels] = {timing::kPingControlUs, timin
 /// and are later batched into larger calls. Each pending call costs the library a few KB.
 constexpr std::size_t kCallsUnderWay = 64;
 constexpr std::size_t kBytesUnderWay = 8 << 20;
-/// Limits on the incoming calls whose answers are held back. These answers leave with our next
-/// call, or with the frames that are not urgent.
+/// We delay our answers to incoming calls, in order to send them with our next call or at the next
+/// tick. Once this many calls or bytes are unanswered, we answer at once.
 constexpr std::size_t kUnansweredCalls = 8;
 constexpr std::size_t kUnansweredBytes = 128 << 10;
 /// Back-pressure: while the actors' mailboxes hold more bytes than this, bulk calls are not
 /// answered.
 constexpr std::uint64_t kUnhandledBytes = 256 << 20;
 
-/// Whether the RPC message references the piece's bytes instead of copying them. The piece must be
-/// large, and a whole number of Cap'n Proto words, as encoded messages are. Each referenced piece
-/// adds a segment; the static_assert keeps a call below the limit of 512.
+/// True if the RPC message should point to the piece's bytes instead of copying them. That requires
+/// a large piece whose size is a multiple of a Cap'n Proto word. Each such piece adds a segment to
+/// the message. The static_assert ensures that a call stays below the limit of 512 segments.
 bool is_written_in_place(const Line::Piece& piece) {
   constexpr std::size_t kLargeBytes = 4 << 10;
   static_assert(Peer::kCallBytes / kLargeBytes < 500);
@@ -77,8 +77,8 @@ struct Arrived {
 
 }  // namespace
 
-/// The RPC object that the other node calls. It holds the id of its connection Pair instead of a
-/// pointer, because it may outlive the Pair until the end of the event loop turn.
+/// The RPC object that the other node calls. It refers to its Pair of connections by id, not by
+/// pointer, because the Pair may be destroyed first.
 class Peer::LinkServer final : public schema::Link::Server {
  public:
   LinkServer(Peer& peer, Channel channel, std::uint64_t pair)
@@ -242,7 +242,7 @@ void Peer::ping(Channel channel) {
           line_->set_round_trip(Clock::monotonic_us() - begin_us);
         }
       },
-      // Ignore the failure: the connection reports its own end.
+      // Ignore a failed ping. A broken connection is detected separately.
       [](kj::Exception&&) {}));
 }
 
@@ -302,7 +302,8 @@ void Peer::push(Channel channel, std::vector<Line::Piece> taken) {
     keep(pair, channel, kj::mv(response));
   };
   auto failed = [this, pair](kj::Exception&& exception) {
-    // Frames have been lost, so close the connections to make the loss visible.
+    // The frames of this call may be lost. Close both connections, because a disconnect is how
+    // senders learn that they have to resend.
     lose(pair, exception.getType() == kj::Exception::Type::DISCONNECTED
                    ? "the connection ended"
                    : "it refused a message: " + brief(exception));

@@ -1,4 +1,5 @@
-// One other node: its pair of connections, the calls on them, and whether it still answers.
+// Manages the two connections to one other node. It makes the RPC calls on them, and checks that
+// the node still answers.
 //
 // A CAF actor pinned to the RPC thread. Senders write to its Line and wake it with one message per
 // burst; one RPC call then carries all queued frames. The connection manager, on the same thread,
@@ -35,9 +36,10 @@ class Peer final : public KjPinned, private kj::TaskSet::ErrorHandler {
   struct Reports {
     /// The other node has sent a changed hello.
     std::function<void(Peer&)> told;
-    /// The other node has relayed frames of a third one. Called before they are delivered.
+    /// Called when the peer has relayed frames from the node `from` to us, before they are
+    /// delivered.
     std::function<void(Peer&, NodeId from)> relayed;
-    /// The other node (`from`) has sent a frame for a third one.
+    /// Called when the peer (`from`) asks us to relay a frame to the node `to`.
     std::function<void(Channel, Port, std::string frame, NodeId to, NodeId from)> pass_on;
   };
 
@@ -92,9 +94,9 @@ class Peer final : public KjPinned, private kj::TaskSet::ErrorHandler {
   using PushResponse = capnp::Response<schema::Link::PushResults>;
   using Pieces = std::list<std::vector<Line::Piece>>;
   struct ChannelLink {
-    /// The payloads of the calls in flight, kept until each call is answered. The connection sends
-    /// them without copying, even after a call has failed, so they are declared first to outlive
-    /// it.
+    /// The payloads of the calls in flight, kept until each call is answered. `connection` sends
+    /// directly from these buffers, and may do so even after a call has failed. So this member is
+    /// declared first, to outlive `connection`.
     Pieces pieces;
     kj::Own<Connection> connection;
     schema::Link::Client link = nullptr;
@@ -104,8 +106,8 @@ class Peer final : public KjPinned, private kj::TaskSet::ErrorHandler {
     std::size_t bytes = 0;  // in flight
     bool is_full = false;   // frames wait until a call is answered
     std::string partial;    // the pieces of a large frame received so far
-    // Answers in both directions are held back until the next call, because each separate message
-    // wakes the other node.
+    // We delay answering the other node's calls, and confirming its answers, until our next call.
+    // Each separate message would wake that node.
     std::vector<kj::Own<kj::PromiseFulfiller<void>>> unanswered;  // the other node's calls
     std::size_t unanswered_bytes = 0;
     /// Responses to our calls. Releasing one tells the other node that it may forget the call.
@@ -118,8 +120,8 @@ class Peer final : public KjPinned, private kj::TaskSet::ErrorHandler {
     bool is_leaving = false;  // the other node has said goodbye
     std::uint64_t since_us = 0;
     std::array<ChannelLink, kChannels> channel_links;
-    /// Frames that arrived before our second connection was set up, because the other node finished
-    /// its setup first. connected() delivers them.
+    /// Frames that arrived before both connections were ready on our side. That happens when the
+    /// other node finishes its setup first. connected() delivers them.
     std::vector<std::pair<Source, std::vector<std::string>>> early;
     // Answers withheld until the actors' mailboxes have room.
     std::vector<kj::Own<kj::PromiseFulfiller<void>>> held;
@@ -148,7 +150,7 @@ class Peer final : public KjPinned, private kj::TaskSet::ErrorHandler {
   void ping(Channel channel);
   void say_farewell();
   Pair* answered(Channel channel, std::uint64_t pair);
-  // Calls from the other node.
+  // The following functions handle calls from the other node.
   Pair* current(std::uint64_t pair) {
     return pair_ != nullptr && pair_->id == pair ? pair_.get() : nullptr;
   }

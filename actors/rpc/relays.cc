@@ -14,11 +14,12 @@ namespace {
 /// A frame of Port::relay consists of one of these tags and a node id.
 constexpr std::uint8_t kQuestion = 1;  // probes a path; the id is the relay's
 constexpr std::uint8_t kAnswer = 2;    // answers a probe; the id is the relay's
-/// The next two kinds also have a number after the node id. Older releases ignore them because of
-/// the extra bytes.
-// The id is the relay's; the number is gossip::RelayPath::Step::gap.
+/// Tells the destination that some of our relayed frames may have been lost. The id is the relay's.
+/// It is followed by a number that identifies the loss (gossip::RelayPath::Step::gap). Older
+/// releases ignore kGap and kLoss frames because of this extra number.
 constexpr std::uint8_t kGap = 3;
-// Sent by a relay that may have lost frames. The id is their destination; the number is 0.
+// Sent by a relay to tell the sender that frames may have been lost. The id is the destination of
+// those frames. It is followed by the number 0.
 constexpr std::uint8_t kLoss = 4;
 
 std::string frame_of(std::uint8_t kind, NodeId node, std::uint64_t number = 0) {

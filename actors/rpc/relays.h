@@ -1,5 +1,5 @@
-// Finds relays to nodes without a direct connection (gossip/relay_path.h), and sets them on the
-// lines. Also acts as the relay between two other nodes.
+// Finds a relay for each node that we cannot reach directly (gossip/relay_path.h), and routes that
+// node's frames through it. Also relays frames between other nodes.
 //
 // Owned by the connection manager and used on the RPC thread.
 #pragma once
@@ -30,7 +30,7 @@ class Relays {
   /// Call it every kNetworkTickMs with the nodes that we may talk to. Returns the nodes that answer
   /// through a relay but not directly; the caller should close their direct connections.
   std::vector<NodeId> tick(const Silence& nodes, std::uint64_t now_us);
-  /// Handles relay questions and answers from other nodes.
+  /// Handles the frames of Port::relay: path probes, their answers, and notices of lost frames.
   void hear(const PeerFrames& frames, std::uint64_t now_us);
   /// Called when frames from `node` have arrived through the relay `via` (see
   /// gossip::RelayPath::relayed()). Calls `end_connection` if the direct connection to `node` has
@@ -38,8 +38,8 @@ class Relays {
   void relayed(NodeId node, NodeId via, std::optional<std::uint64_t> silent_us,
                std::uint64_t now_us, const std::function<void()>& end_connection);
 
-  /// Relays a frame from `from` if `to` is connected and its window has room. The first frame after
-  /// a possible loss triggers a loss notice to `from`.
+  /// Relays a frame from the node `from` to the node `to`, provided that `to` is connected and its
+  /// send queue has room. If earlier frames may have been lost, also notifies `from`.
   void pass_on(Channel channel, Port port, std::string frame, NodeId to, NodeId from);
   /// Notes that relayed frames from or to `node` may have been lost.
   void connection_changed(NodeId node);
@@ -51,8 +51,8 @@ class Relays {
 
   const std::shared_ptr<Lines> lines_;
   std::map<NodeId, gossip::RelayPath> relays_;
-  /// The (from, to) pairs for which we have relayed every frame since we last warned `from` of a
-  /// possible loss. Relaying for any other pair triggers a new warning.
+  /// The (from, to) pairs that have lost no frame here since our last loss notice to `from`. When
+  /// we relay a frame for a pair that is not in this set, we send a notice and add the pair.
   std::set<std::pair<NodeId, NodeId>> unbroken_;
 };
 

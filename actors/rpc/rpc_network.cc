@@ -14,15 +14,16 @@
 namespace skald::actors {
 namespace {
 
-/// FNV-1a, which is the same on all nodes and releases. It is only used to warn operators of
-/// differences.
+/// Hashes with FNV-1a, which gives the same result on all nodes and releases. The hash serves only
+/// to warn operators when the nodes' configurations differ.
 std::uint64_t digest(const std::string& text) {
   std::uint64_t hash = 0xcbf29ce484222325;
   for (const char c : text) hash = (hash ^ static_cast<unsigned char>(c)) * 0x100000001b3;
   return hash;
 }
 
-/// Ignores where each user is defined, because that may differ between the nodes' files.
+/// Hashes the configured accounts. The file location of each user's definition is left out, because
+/// it may differ between nodes.
 std::uint64_t digest_of_accounts(config::Options options) {
   for (config::UserOptions& user : options.users) user.place = {};
   return digest(config::print_accounts(options));

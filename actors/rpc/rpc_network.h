@@ -32,7 +32,7 @@ struct RpcOptions {
   gossip::Hello hello;
   /// The node's clock, which must outlive the network. If null, the network uses its own.
   Clock* clock = nullptr;
-  SharedCounters* counters = nullptr;  ///< same rules as for `clock`
+  SharedCounters* counters = nullptr;  ///< must outlive the network; if null, it uses its own
   /// Limits on the bytes queued or in flight to one node, by Channel.
   std::array<std::uint64_t, kChannels> windows = {16 << 20, 64 << 20};
 };

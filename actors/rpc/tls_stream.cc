@@ -79,7 +79,8 @@ class TlsStream final : public kj::AsyncIoStream {
  private:
   static constexpr std::size_t kReadBytes = 64 << 10;
 
-  /// `to` already holds `got` bytes. A result below `min` means the end of the stream.
+  /// Continues a read that has already put `got` bytes into `to`. A result below `min` means that
+  /// the stream has ended.
   kj::Promise<std::size_t> read_on(kj::byte* to, std::size_t got, std::size_t min,
                                    std::size_t max) {
     ERR_clear_error();

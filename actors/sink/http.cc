@@ -24,8 +24,8 @@ std::string header_value(std::string_view text) {
   return out;
 }
 
-/// True if the error status would apply to any batch: every status outside 4xx, and the listed
-/// ones. Other 4xx statuses blame the messages in this batch.
+/// True if the error status is unrelated to the batch's contents, so that any batch would fail.
+/// This holds for the 4xx statuses listed here, and for all statuses outside 4xx.
 bool is_about_all(long status) {
   constexpr long kStatuses[] = {401, 402, 403, 404, 405, 406, 407, 408, 410, 411,
                                 414, 415, 417, 421, 423, 425, 426, 428, 429, 499};
@@ -98,8 +98,9 @@ class HttpTarget final : public Target {
   }
 
   curl_slist* headers_of(const sink::Batch& batch, const std::string& body) const {
-    // Indexed by SinkFormat. The publisher's content type is not used: if the server rejected it
-    // with 415, that would count as an outage, and one message would block the sink.
+    // The content types, indexed by SinkFormat. We do not pass on the publisher's content type,
+    // because the server might reject it with 415. That status counts as an outage, so a single
+    // message would block the sink.
     constexpr const char* kTypes[] = {"application/json", "application/x-ndjson",
                                       "application/octet-stream"};
     std::vector<std::string> all = options().headers;
@@ -157,9 +158,9 @@ class HttpTarget final : public Target {
     set(CURLOPT_NOSIGNAL, 1L);
     set(CURLOPT_USERAGENT, "skald");
     set(CURLOPT_PROXY, "");  // a proxy from the environment must not see credentials
-    // For a large body, skip the first header (the empty "Expect:"), so that curl sends "Expect:
-    // 100-continue". Otherwise a server that refuses the body may close during the upload, and we
-    // would miss its 413.
+    // For a large body, let curl send "Expect: 100-continue", by skipping our first header, which
+    // suppresses it. Otherwise a server that finds the body too large may close during the upload,
+    // and we would never see its 413.
     if (body.size() > (1 << 20)) set(CURLOPT_HTTPHEADER, headers->next);
     answer_.clear();
     curl_multi_add_handle(multi_, easy_);

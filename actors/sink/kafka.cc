@@ -11,9 +11,9 @@ namespace {
 
 using KafkaSettings = std::vector<std::pair<std::string, std::string>>;
 
-/// The sink's guarantees depend on these settings. The huge linger time and sizes make librdkafka
-/// send only when we flush, and only one record batch per partition. With several, Kafka could
-/// refuse one and accept the next, which would reorder messages.
+/// The sink's guarantees depend on these settings. The linger time and the size limits are huge, so
+/// that librdkafka sends only when we flush, with one record batch per partition. If there were
+/// several batches, Kafka could refuse one and accept the next, which would reorder messages.
 const KafkaSettings kFixedSettings = {{"acks", "-1"},
                                       {"linger.ms", "900000"},
                                       {"message.timeout.ms", "0"},

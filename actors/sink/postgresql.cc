@@ -122,7 +122,8 @@ class PostgresqlTarget final : public Target {
            (strncasecmp(text.c_str(), "with", 4) == 0 ? "," + text.substr(4) : " " + text);
   }
 
-  /// Connects, and tries the statement with no rows. If that fails, it would fail for all messages.
+  /// Connects, and runs the statement with no rows, to find errors that do not depend on any
+  /// message.
   Outcome open() {
     Outcome outcome = connect();
     if (!is_ok(outcome)) return outcome;
@@ -148,14 +149,15 @@ class PostgresqlTarget final : public Target {
     PQconninfoOption* const parsed = PQconninfoParse(o.url.c_str(), nullptr);
     if (parsed == nullptr)
       return failed("`url` is malformed, or has a parameter that libpq does not know");
-    // In non-blocking mode libpq never gives up on a silent host, so each attempt starts with
-    // another host.
+    // Rotate the list of hosts on each attempt. In non-blocking mode, libpq would wait forever for
+    // a first host that does not respond, and never try the others.
     thread_local std::size_t tries = 0;
     const std::string hosts = rotated(parsed, "host", tries);
     const std::string addresses = rotated(parsed, "hostaddr", tries);
     const std::string ports = rotated(parsed, "port", tries++);
     PQconninfoFree(parsed);
-    // The URL overrides the keys before "dbname". Empty values count as absent.
+    // Order matters: the URL is passed as "dbname", and overrides the keys listed before it. libpq
+    // ignores empty values.
     const char* const keys[] = {"application_name",
                                 "target_session_attrs",
                                 "sslmode",
@@ -236,8 +238,8 @@ class PostgresqlTarget final : public Target {
     };
     state_ = field(PG_DIAG_SQLSTATE);
     if (state_.empty()) return broken();
-    // The SQLSTATE classes that a row can cause: cardinality, data, constraints, check options,
-    // limits, and RAISE in a trigger.
+    // The SQLSTATE classes of errors that a single bad row can cause: cardinality, data,
+    // constraints, check options, limits, and RAISE in a trigger.
     constexpr std::string_view kOfRows[] = {"21", "22", "23", "44", "54", "P0"};
     const bool lacks_partition = state_ == "23514" && field(PG_DIAG_CONSTRAINT_NAME).empty();
     const bool is_of_rows =

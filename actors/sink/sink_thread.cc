@@ -96,8 +96,8 @@ void SinkThread::connect() {
   core_.connected();
 }
 
-/// Waits briefly for the node to close its end first. Otherwise a write of the node could fail, and
-/// the last acks could be lost.
+/// Closes the socket to the node, after waiting briefly for the node to close its end. If we closed
+/// first, the node could get a write error and miss our last acks.
 void SinkThread::hang_up() {
   if (fd_ < 0) return;
   write();

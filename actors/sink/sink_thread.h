@@ -1,4 +1,5 @@
-// The shell of one sink (mqtt/sink/sink.h): a socket pair to its own node, and its target.
+// Does the I/O for one sink, whose logic is in mqtt/sink/sink.h. It reads messages from the local
+// node through a socket pair, and sends them to the target.
 //
 // A sink has its own thread instead of an actor on a loop, because the targets' libraries block in
 // name lookups and at shutdown. So a hung target delays nothing else.

@@ -30,7 +30,8 @@ std::vector<std::string> secrets_of(const config::SinkOptions& options) {
       if (config::looks_secret(one) || value.size() >= 6) all.push_back(value);
     }
   }
-  // Do not redact a password that equals the user name, because the redacted name would reveal it.
+  // Do not redact a password that equals the user name. The user name would be masked too, and a
+  // reader could infer the password from that.
   std::erase_if(all, [&](const std::string& one) {
     return one.size() < 4 || one == options.user || url.starts_with(one + ":");
   });

@@ -32,7 +32,7 @@ class Target {
   Outcome test();
 
  protected:
-  /// A target waits for no longer than this before it asks may_wait() again.
+  /// The longest time that a target may block between two checks of may_wait().
   static constexpr int kSliceMs = 50;
 
   virtual Outcome deliver(const sink::Batch& batch) = 0;

@@ -8,9 +8,9 @@
 
 namespace skald::actors {
 
-/// Reports low space while a reserve is still free: stores need room to flush, and clients' acks
-/// must still be able to free space. The threshold has hysteresis; otherwise every message could
-/// flip the state.
+/// True if free space has fallen below the configured reserve. The reserve lets the stores still
+/// flush, and record the acks that free up space. The threshold has hysteresis; otherwise every
+/// message could flip the state.
 bool DiskWatch::is_low(const config::NodeOptions& options) {
   const std::string& directory = options.data_dir;
   if (directory.empty()) return false;

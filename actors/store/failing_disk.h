@@ -1,4 +1,5 @@
-// The real file system with the faults that fail points switch on. Only test builds have it.
+// A wrapper around the real file system that injects faults, controlled by fail points. Only test
+// builds have it.
 //
 // With FailPoint::power, unsynced bytes stay in this process. So kill -9 loses them, as a power
 // failure loses the page cache. This is milder than a real power failure: file names are durable at

@@ -1,7 +1,10 @@
-// Passes a store's log writes to the disk thread. Some must wait for a flush of the data
-// (HostReady::flush: a snapshot, or a replica that is created or destroyed). A flush can take
-// seconds, so it runs on its own thread, and later writes queue behind it in order. The ranges only
-// see a slow sync; their ticks, leases and liveness epochs continue.
+// Passes a store's log writes to the disk thread, and holds them back while the store's data is
+// being flushed.
+//
+// Some writes require such a flush first (HostReady::flush): those for a snapshot, or for creating
+// or destroying a replica. A flush can take seconds, so it runs on its own thread, and later writes
+// queue behind it in order. To the ranges this looks like a slow sync; their ticks, leases and
+// liveness epochs continue.
 //
 // Owned by the store actor and called on its thread. The limits of LogWriter apply here, too.
 #pragma once

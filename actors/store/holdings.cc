@@ -39,9 +39,9 @@ Result<bool> has_records(StoreKind kind, store::DataStore& data) {
   return false;
 }
 
-/// Whether the log entry may hold data worth keeping. In the dist store that is an operator's
-/// command. In the other stores it is a client's command, recognised by the sending node in its
-/// `channel`.
+/// True if the log entry may hold data worth keeping. In the dist store, only operators' commands
+/// count. In the other stores, only clients' commands count; their `channel` field names the node
+/// that sent them.
 bool may_keep(StoreKind kind, const store::LogEntry& entry) {
   if (entry.kind != static_cast<std::uint8_t>(raft::EntryKind::kCommand)) return false;
   const auto command = range::decode_command(entry.data);

@@ -25,7 +25,7 @@ struct LogStats {
   std::atomic<std::uint64_t> garbage{0};  // entries truncated but not yet deleted
   // Size of the memtable, or of the whole in-memory log.
   std::atomic<std::uint64_t> memory_bytes{0};
-  std::atomic<std::uint64_t> disk_bytes{0};  // roughly
+  std::atomic<std::uint64_t> disk_bytes{0};  // approximate size of the log on disk
 
   void note_sync(std::uint64_t us) {
     std::size_t bucket = 0;

@@ -20,13 +20,13 @@ constexpr std::chrono::milliseconds kIdleAfter{200};
 constexpr std::chrono::seconds kMeasureEvery{1};
 constexpr std::size_t kGroupBytesMax = 16 << 20;
 constexpr std::uint64_t kEntriesAtOnce = 10'000;
-/// Bytes written between compactions, which free the disk space of deleted entries: when idle, and
-/// under steady load.
+/// A compaction frees the disk space of deleted entries. It is due after this many bytes have been
+/// written. The first threshold applies when the log is idle, the second under steady load.
 constexpr std::uint64_t kCompactIdleBytes = 4 << 20;
 constexpr std::uint64_t kCompactBusyBytes = 256 << 20;
 constexpr std::chrono::seconds kCompactBusyAfter{60};
 
-/// Bytes of an entry in addition to its command.
+/// A log entry counts as the size of its command plus this overhead.
 constexpr std::size_t kEntryExtraBytes = 64;
 
 std::size_t weight(const store::WriteSet& set) {
@@ -38,7 +38,7 @@ std::size_t weight(const store::WriteSet& set) {
   return bytes;
 }
 
-/// True if `more` only continues the entries of `write`.
+/// True if `more` simply continues where `write` ends, so that the two can be merged.
 bool continues(const store::ReplicaWrite& write, const store::ReplicaWrite& more) {
   if (write.remove || more.remove || more.restart_at || more.meta) return false;
   if (write.truncate_to && !more.entries.empty() && write.entries.empty()) return false;
@@ -190,7 +190,7 @@ void LogWriter::measure() {
   stats_.disk_bytes.store(size.disk_bytes, std::memory_order_relaxed);
 }
 
-/// Returns false if the node stops while the disk still refuses writes.
+/// Retries the write until it succeeds. Returns false if the node stops first.
 bool LogWriter::write_until_done(const store::WriteSet& set) {
   noted_ = false;
   Status written = append(set);
@@ -236,13 +236,13 @@ void LogWriter::finish(const std::deque<Job>& done) {
   }
 }
 
-/// Called when there is nothing to write. Records that the last write was completed, so that its
-/// loss can be detected later, and deletes truncated entries.
+/// Called when there is nothing to write. Marks the last write as complete, so that we can tell
+/// later if the disk has lost it. Also deletes truncated entries.
 void LogWriter::idle() {
   noted_ = true;
   measured_at_ = {};
   measure();
-  if (!log_->note_idle()) return;  // the next write meets the error and handles it
+  if (!log_->note_idle()) return;  // the next write will hit the same error and handle it
   if (!log_->collect_garbage(kEntriesAtOnce)) return;
   noted_ = log_->counters().garbage_entries == 0;
   if (noted_) maybe_compact(true);
@@ -262,7 +262,7 @@ void LogWriter::maybe_compact(bool idle) {
   compacted_deletes_ = now.deleted_entries;
   compacted_at_ = time;
   background_.submit([this] {
-    static_cast<void>(log_->compact());  // the next write reports a failure
+    static_cast<void>(log_->compact());  // if this fails, the next write reports it
     malloc_trim(0);                      // return the freed memtable to the OS
     {
       const std::lock_guard lock(mutex_);

@@ -4,11 +4,12 @@
 // WriteSet and one synced write, and sends LogSynced to each submitter. More changes collect during
 // the sync, so the busier the node, the more acks share a sync.
 //
-// A failed write (full or broken disk) poisons the log store. The thread then reopens the store and
-// retries the write once a second until it succeeds. Meanwhile nothing is acked, and proposals are
-// refused as overloaded once enough are pending. Writing entries is idempotent. A failure during
-// idle work also poisons the store. The next write or read then reopens it; reads must do so,
-// because the waiting store may never write.
+// After a failed write (full or broken disk), the log is unusable until it is reopened. The thread
+// reopens it and retries the write once a second, which is safe because writes are idempotent.
+// Meanwhile nothing is acked, and once enough proposals are pending, new ones are refused.
+//
+// A failure during idle-time cleanup also makes the log unusable. The next write or read then
+// reopens it. A read cannot leave that to the next write, because there may never be one.
 //
 // Bounds: the queue is bounded by the ranges' limits of uncommitted bytes (raft/options.h).
 #pragma once
@@ -88,8 +89,8 @@ class LogWriter {
   // This and the next members are used only by the disk thread. `noted_` is true if nothing was
   // written since LogStore::note_idle().
   bool noted_ = true;
-  // The log's count of written bytes at the last compaction. It starts low to trigger an early
-  // compaction, because an earlier process may have left many deleted entries.
+  // The total bytes written to the log at the time of the last compaction. The initial value forces
+  // an early compaction, because a previous run may have left many deleted entries.
   std::uint64_t compacted_bytes_;
   std::uint64_t compacted_deletes_ = 0;
   std::chrono::steady_clock::time_point compacted_at_{};
@@ -97,8 +98,8 @@ class LogWriter {
   std::thread thread_;
 };
 
-/// Merges `more` into `set` and returns true, unless their changes for some replica cannot be
-/// combined. A WriteSet may hold only one ReplicaWrite per replica.
+/// Merges `more` into `set`. A WriteSet holds only one ReplicaWrite per replica, so this returns
+/// false if two writes to the same replica cannot be combined.
 bool merge(store::WriteSet& set, store::WriteSet& more);
 
 }  // namespace skald::actors

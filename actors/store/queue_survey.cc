@@ -29,7 +29,7 @@ constexpr const char* kStageWords[] = {"connected",
                                        "dead letters go to their queue",
                                        "dead letters go back"};
 
-/// A queue in a range that is led here. Its pointers are valid until the store's next command.
+/// A queue in a range that this node leads. The pointers are valid until the store's next command.
 struct LedQueue {
   host::Replica* replica;
   const std::string* tenant;
@@ -146,8 +146,8 @@ std::vector<admin::QueuedMessage> first_messages(const LedQueue& one, std::size_
   return rows;
 }
 
-/// The queue's metric label. A group's filter is replaced by a hash, because anybody can read
-/// /metrics without a token, so it must not reveal topics.
+/// Returns the queue's label for metrics. A shared group's topic filter is replaced by its hash:
+/// /metrics needs no token, so it must not reveal topics.
 std::string label_of(const LedQueue& one) {
   if (one.is_declared()) return std::string(one.name());
   const std::string& id = one.state->id();
@@ -222,8 +222,8 @@ admin::Part part(host::Store& store, const admin::ShowRoute& question, const std
                               : "into the group's queue, except QoS 0",
             store.node(), codec::QoS::exactly_once);
     for (const auto& [id, consumer] : one.state->consumers()) {
-      // List only members of ordered groups and those that subscribed by queue name. The others
-      // also get QoS 0 directly, so the loops of their connections list them.
+      // List a member only if its group is ordered or it subscribed by queue name. Any other member
+      // also has a direct route for QoS 0, so the event loop of its connection already lists it.
       if (consumer.stage == queue::Stage::active && (is_oshare || consumer.member.by_name)) {
         add_row(consumer.member.client_id, "connected", id.epoch.node, consumer.qos);
       }

@@ -1,6 +1,6 @@
-// Answers the questions of operators and the monitor about the queues in the inbox ranges led here.
-// Called on the store's thread. Listings scan up to kQueuesAtOnce queues per call, and return where
-// to resume.
+// Answers queries from operators and the monitor about the queues in the inbox ranges that this
+// node leads. Runs on the store's thread. A listing scans up to kQueuesAtOnce queues per call, and
+// returns the position at which to resume.
 #pragma once
 
 #include <string>
@@ -15,7 +15,8 @@ admin::Part part(host::Store& store, const admin::ListQueues& question, const st
 admin::Part part(host::Store& store, const admin::PeekQueue& question, const std::string& resume);
 /// Reports the lag of sinks.
 admin::Part part(host::Store& store, const admin::ListSinks& question, const std::string& resume);
-/// Lists the queues that match a topic, and those queue members that the loops do not list.
+/// Lists the queues that match a topic, and their members. Omits members that the event loops
+/// already report.
 admin::Part part(host::Store& store, const admin::ShowRoute& question, const std::string& resume);
 
 QueuesReport report_queues(host::Store& store);

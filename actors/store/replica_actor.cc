@@ -33,7 +33,7 @@ void ReplicaActor::step(const range::Inputs& inputs) {
       continue;
     command_ = ", last command: " + range::describe(command->request);
   }
-  if (ticked) show();  // only on ticks, because it costs a lock and a string
+  if (ticked) show();  // not on every input, because show() locks and formats a string
 }
 
 void ReplicaActor::show() {

@@ -1,8 +1,8 @@
 // The actor of one replica: it owns the replica's core (kv/host/replica.h), and steps it with the
 // ticks, Raft messages, requests and commands in its mailbox.
 //
-// Pinned to the thread of its store, which creates and ends it, and gathers the results of all
-// replicas into one group commit.
+// It runs on the thread of its store. The store starts and stops the actor, and combines the writes
+// of all replicas into one group commit.
 #pragma once
 
 #include <memory>
@@ -31,7 +31,8 @@ class ReplicaActor final : public Pinned {
 
   std::shared_ptr<host::Replica> replica_;
   std::string command_;  // describes the last command of a balancer or operator
-  std::tuple<const char*, raft::Term, raft::Index, std::string> shown_;  // what the ActorCard shows
+  // The values that this actor's status line (ActorCard) currently shows.
+  std::tuple<const char*, raft::Term, raft::Index, std::string> shown_;
 };
 
 }  // namespace skald::actors

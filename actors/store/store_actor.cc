@@ -66,7 +66,7 @@ caf::behavior StoreActor::make_behavior() {
             hear(frames);
           },
           [this](const PeerChanged& change) {
-            collect();  // first handle the frames from before the change
+            collect();  // first handle the frames that arrived before the connection changed
             store_.on_peer(change.node, change.connected);
           },
           [this](const StoresSeen& seen) { store_.see(seen.landscape); },

@@ -1,10 +1,13 @@
-// The shell of one store of this node (mqtt/stores/service.h), on its own loop without sockets.
+// The actor that runs one store of this node (mqtt/stores/service.h) and does its I/O. It has its
+// own event loop, which serves no sockets.
 //
-// It turns messages, frames and timer ticks into inputs of the core, and carries out the core's
-// output (Ready): log writes go to the disk thread (log_writer.h), slow work on the data to
-// Background, frames to the network. Replies are batched into one message per requesting actor and
-// round, and inputs into one per replica (replica_actor.h). The replicas run within the store's
-// round, before it gathers their results.
+// It feeds messages, frames and timer ticks to the store's core, and carries out the core's output
+// (Ready). Log writes go to the disk thread (log_writer.h), slow work goes to Background, and
+// frames go to the network.
+//
+// Messages are batched. In each round, a requesting actor gets all its replies in one message, and
+// a replica (replica_actor.h) gets all its inputs in one. The replicas run during that round, and
+// the store then collects their results.
 #pragma once
 
 #include <caf/actor.hpp>
@@ -73,7 +76,7 @@ class StoreActor final : public Pinned, private Loop::Client {
   std::vector<caf::actor> askers_;  // requesting actors, indexed by host::Asker
   std::map<LivenessEpoch, caf::actor> ends_asked_by_;
   caf::actor hands_over_for_;
-  bool is_failing_ = false;  // whether NodeState::stores_failing counts this store
+  bool is_failing_ = false;  // true while NodeState::stores_failing counts this store
 };
 
 }  // namespace skald::actors

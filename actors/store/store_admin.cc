@@ -29,9 +29,9 @@ void add_members(const range::Descriptor& descriptor, admin::RangeSeen& to) {
   }
 }
 
-/// During a joint configuration, reports the voters from Raft instead of the descriptor. Raft uses
-/// a configuration as soon as it is logged, but the descriptor changes only when it is applied. If
-/// the new voters are lost, that never happens, and `skald ctl recover` must still see them.
+/// During a joint configuration, takes the voters from Raft instead of the range's descriptor. The
+/// descriptor is updated only when the change is applied, which never happens if the new voters
+/// have died. `skald ctl recover` needs to see them even then.
 void add_pending_voters(const range::Range& range, admin::RangeSeen& to) {
   const raft::Config& config = range.raft().config();
   if (!config.joint()) return;
@@ -145,8 +145,9 @@ void run_command(stores::Service& service, const admin::Question& command,
                                 balancers::child_of(split->range, split->boundary_ver)});
 }
 
-/// Two operators may run this on two nodes at once. Both choose the same copy (admin/recovery.h),
-/// so the second command finds that the range has a leader.
+/// It is safe for two operators to run this on different nodes at once. Both choose the same
+/// replica to recover from (admin/recovery.h), so the second command finds that the range already
+/// has a leader.
 admin::Answer recover_range(host::Store& store, const admin::RecoverRange& command,
                             const std::string& node_name) {
   if (store.host() == nullptr) return admin::Refused{kCannotWrite};

@@ -1,4 +1,5 @@
-// A store's part of the answers to operators and to the monitor. Called on the store's thread.
+// Handles queries and commands that operators and the monitor send to a store. Runs on the store's
+// thread.
 #pragma once
 
 #include <functional>
@@ -9,7 +10,7 @@
 
 namespace skald::actors {
 
-/// All ranges of this kind, wherever they are, in the order of their keys.
+/// Lists the ranges of this kind of store across the whole cluster, in key order.
 RangesSeen look_at_ranges(stores::Service& service, LookWanted wanted);
 /// Runs `skald ctl transfer`, `split` or `skip`. `done` is called once, immediately or later.
 void run_command(stores::Service& service, const admin::Question& command,
@@ -23,10 +24,10 @@ admin::Answer recover_range(host::Store& store, const admin::RecoverRange& comma
 /// Answers any question except admin::CopyRange (store_backup.h).
 admin::Part survey_store(host::Store& store, const std::string& node_name,
                          const PartWanted& wanted);
-/// Finds the session whose subscription the command changes, if its client is offline and its range
-/// is led here.
+/// Finds the offline session whose subscription the command changes. Looks only in ranges that this
+/// node leads.
 std::optional<broker::AwaySession> find_away(host::Store& store, const admin::Question& command);
-/// The store's report, without the stats that only the store actor knows.
+/// Builds the store's report for the monitor. The store actor adds its own stats afterwards.
 StoreReport report_of(stores::Service& service);
 
 }  // namespace skald::actors

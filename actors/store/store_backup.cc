@@ -26,9 +26,9 @@ admin::RangeCopy describe_copy(const range::BackupRange& head) {
 
 }  // namespace
 
-/// Before opening a copy, the leader confirms its leadership with the voters, because the copy must
-/// include everything acknowledged so far. Until then the answer has `open` unset, and the backup
-/// tool asks again.
+/// A backup must include everything acknowledged so far, so this node first has the voters confirm
+/// that it still leads. Until they have, the answer's `open` field is unset and the backup tool
+/// asks again.
 admin::Part StoreBackups::answer(const admin::CopyRange& question) {
   const range::RangeCopies::Key key{question.copy, question.range};
   if (question.closes) {
@@ -73,7 +73,8 @@ admin::Part StoreBackups::answer(const admin::CopyRange& question) {
   return {admin::RangeCopy{}, {}};
 }
 
-/// If opening fails, the next question retries, or finds that another node leads.
+/// A failure is only logged. The backup tool's next request either retries, or finds that another
+/// node now leads the range.
 void StoreBackups::open(const range::RangeCopies::Key& key) {
   const range::Range* range = store_.find(key.second);
   if (range == nullptr) return;

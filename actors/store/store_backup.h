@@ -17,7 +17,7 @@ class StoreBackups {
   explicit StoreBackups(host::Store& store) : store_(store), copies_(store.data()) {}
 
   admin::Part answer(const admin::CopyRange& question);
-  /// Closes copies that nobody reads any more.
+  /// Closes the snapshots that no backup is reading any more.
   void tick();
   std::size_t size() const { return copies_.size(); }
 

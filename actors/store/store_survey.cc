@@ -64,9 +64,9 @@ admin::Part part(host::Store& store, const admin::ListClients& question,
       if (session.inbox == nullptr || question.state == (session.online() ? "away" : "connected"))
         return true;
       admin::ClientSeen one = describe_stored(session);
-      // When sorting by queue size, also mark online clients as connected here. That fact normally
-      // comes from the loop's row for the client, but that row has no queue size and may be cut
-      // from the page.
+      // Normally the `connected` flag comes from the row that the client's event loop reports. That
+      // row has no queue size, so it may miss the page when the list is sorted by queue size. In
+      // that case, set the flag here too.
       one.connected = session.online() && !question.sort.empty();
       if (one.connected) one.node = session.epoch->epoch.node;
       if (fits(question, one)) found.clients.push_back(std::move(one));
@@ -167,7 +167,8 @@ void add_stats(StoreKind kind, range::Range& range, StoreReport& to) {
     for (const auto& [tenant, usage] : machine.usages()) add(to.inboxes[tenant], usage);
     to.load.intents += machine.outbox_size() + machine.evictions().size();
     std::vector<inbox::Expired> expired = machine.take_expired();
-    // Only the leader reports the rest, so that the cluster counts each session once.
+    // Only the leader adds to `to.led` and `to.expired`, so that the cluster counts each session
+    // once.
     if (!range.leads_up_to_date()) return;
     for (const auto& [tenant, usage] : machine.usages()) add(to.led, usage);
     std::ranges::move(expired, std::back_inserter(to.expired));

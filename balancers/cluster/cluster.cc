@@ -21,12 +21,13 @@ constexpr std::uint64_t kDrainRateMax = 100'000;
 /// The registry key that says whether a node holds replicas of that store: "yes" or "no".
 std::string holds_key(StoreKind store) { return std::string("holds.") + store_name(store); }
 
-/// The gossip key that says whether a node has become a voter in all ranges where it should be one:
-/// "yes" or "no".
+/// Under this gossip key, a node publishes "yes" once it is a voter in all ranges that need it as
+/// one, and "no" before that.
 constexpr std::string_view kSeatedKey = "seated";
 /// The registry key that says whether a node is about to stop.
 constexpr std::string_view kStopsKey = "stops";
-/// The registry keys for `node.zone` and for the arguments of set_files().
+/// The gossip keys for a node's zone, the digest of its configuration files, and the result of its
+/// last reload.
 constexpr std::string_view kZoneKey = "zone";
 constexpr std::string_view kFilesKey = "files";
 constexpr std::string_view kReloadKey = "reload";
@@ -73,7 +74,7 @@ void Cluster::tick() {
   }
   if (has_news_ || now_us - introduced_us_ >= timing::kIntroduceUs) introduce();
   if (!status_.cluster) return;
-  // A node that was removed while offline learns of its removal only by being refused.
+  // If this node was removed while offline, it finds out only when a peer refuses its connection.
   if (environment_.is_refused_as_removed() && SKALD_GUARD(Guard::kRefusalRemoves)) {
     learn_removals({{self_.node, self_.endpoint, self_.name}});
   }
@@ -173,9 +174,9 @@ void Cluster::set_files(const std::string& digest, bool reload_failed) {
   gossip_.set(kReloadKey, reload_failed ? "failed" : "done");
 }
 
-/// Sends this node's Introduction (its name, address and cluster id) to all connected nodes, even
-/// known members. A node that missed the earlier ones does not know us as a member, and would
-/// ignore our gossip.
+/// Sends this node's Introduction (its name, address and cluster id) to all connected nodes. That
+/// includes known members: a node that missed our earlier introductions ignores our gossip until it
+/// gets one.
 void Cluster::introduce() {
   introduced_us_ = environment_.now_us();
   ready_.is_urgent |= std::exchange(has_news_, false);
@@ -188,7 +189,8 @@ void Cluster::on_peer(NodeId node, bool connected) {
   peers_.set_connected(node, connected);
   has_news_ |= connected;
   ready_.registry_changed |= !connected;
-  if (!connected && removals_.has(node)) part_from_removed();  // before it reconnects
+  // Try to cut off a removed node now, before it can reconnect.
+  if (!connected && removals_.has(node)) part_from_removed();
 }
 
 void Cluster::hear(const Introduction& says) {
@@ -206,8 +208,8 @@ void Cluster::hear(NodeId from, const gossip::Message& message) {
 
 // -- levels ---------------------------------------------------------------------------------------
 
-/// Returns false if either node's release does not support the data format version (level) of the
-/// other's cluster. If this node is the older one, it gives up and exits.
+/// Returns false if this node or the peer runs a release that is too old for the cluster's data
+/// format version (level). If this node's release is too old, the node exits.
 bool Cluster::fits_level(const Introduction& says) {
   const auto belongs_to = [](const Introduction& node, const Introduction& member) {
     return member.cluster && !member.yields &&
@@ -256,7 +258,8 @@ Result<LevelVerdict> Cluster::check_level(std::uint64_t wanted) const {
 
 // -- readiness ------------------------------------------------------------------------------------
 
-/// What this node still waits for when its stores are open but their ranges need other nodes.
+/// Explains to the operator why this node cannot serve yet. Used once its stores are open, while
+/// their ranges wait for other nodes.
 std::string Cluster::missing() const {
   if (removals_.has(self_.node)) {
     return "an operator has removed this node from its cluster; to use it again, empty " +
@@ -282,8 +285,8 @@ std::string Cluster::missing() const {
   return "waiting for the ranges of the cluster" + silent + gaps;
 }
 
-/// Whether all ranges have enough voters to serve. At first the founder is the only voter, so an
-/// acknowledged message would not survive the loss of its disk.
+/// True if all ranges have enough voters for this node to start serving. A new cluster has a single
+/// voter, and losing that one disk would lose acknowledged messages.
 ///
 /// Voters that this node has never met are not counted: one of them may be the dead node that this
 /// node replaces. Counting it would let this node serve too early, and the operator might then stop
@@ -308,12 +311,13 @@ bool Cluster::ranges_have_voters() const {
   });
 }
 
-/// Why this node is not yet ready as a voter; empty once it votes in all ranges where it should.
+/// Returns the reason why this node is not ready yet. Returns an empty string once it is a voter in
+/// all ranges that need it as one.
 ///
-/// Predicts the membership changes that the ranges' leaders will plan, and waits if any makes this
-/// node a voter. Suspect nodes are tried both as alive and as dead. Each case is also tried without
-/// zones, so that we still wait when our start triggers a change that picks a node in another zone
-/// instead.
+/// To find those ranges, it predicts the membership changes that their leaders will plan. The node
+/// must wait if any prediction makes it a voter. There are four predictions: with suspect nodes
+/// counted as alive or as dead, each with and without zones. Ignoring zones covers the case where
+/// our start triggers a change, but a node in another zone becomes the new voter.
 std::string Cluster::lacks_for_seats() const {
   for (const StoreKind store : kStoreKinds) {
     if (!SKALD_GUARD(Guard::kSeatsAwaited)) break;
@@ -348,15 +352,15 @@ std::string Cluster::lacks_for_seats() const {
   if (!landscapes_.has_caught_up(self_.node)) {
     return "this node serves; it is ready when its copies have caught up";
   }
-  // Check quorums separately: replica_cnt() plans nothing for a range without a quorum, so the loop
-  // above would take that range for complete.
+  // Check quorums separately. replica_cnt() plans nothing for a range without a quorum, so the loop
+  // above wrongly concludes that such a range is fine.
   if (hears_quorums()) return {};
   return "this node serves; it is ready when it reaches a quorum of each range";
 }
 
-/// Whether a range still has a single voter although the cluster has three nodes. A range grows
-/// from one voter to three in a single step, so a silent third node keeps this node from voting.
-/// This node must not report ready then; otherwise an operator might stop the only voter.
+/// True if a range still has a single voter although the cluster has three nodes. A range grows
+/// from one voter to three in a single step, so this node cannot become a voter while the third
+/// node is silent. If this node reported ready meanwhile, an operator might stop the only voter.
 bool Cluster::awaits_a_third() const {
   const auto staying =
       std::ranges::count_if(stores_seen(StoreKind::dist), [this](const StoreSeen& seen) {
@@ -404,8 +408,9 @@ std::int64_t Cluster::margin(NodeId without) const {
   std::erase_if(able, [&](NodeId node) {
     const bool cannot_write = landscapes_.has_slow_disk(node) && !landscapes_.has_caught_up(node);
     // Do not count a newly connected node, because gossip may still show its state from before a
-    // restart. Skip this rule while we are stopping: in a fast rolling update it would make the
-    // margin negative, and we would close all clients at once instead of gradually.
+    // restart.
+    // Make an exception while this node is stopping. Otherwise a fast rolling update would look
+    // like a loss of quorum, and we would disconnect all clients at once instead of gradually.
     const bool has_just_come =
         node != self_.node && entry_of(self_.node, kStopsKey) != "yes" &&
         environment_.now_us() - peers_.connected_us(node) < 2 * timing::kGossipRoundUs;
@@ -510,8 +515,9 @@ void Cluster::count_voters(StoreKind store, const balancers::View& view) {
     return balancers::voters_wanted(count, balancers::holders_of(stores, count));
   };
   const std::size_t most = wanted_with(view.stores);
-  // Report more than three wanted voters only if live nodes or existing voters justify it.
-  // Otherwise dead nodes that were replaced but never removed would raise the number to five.
+  // The wanted number of voters grows with the number of nodes. Dead nodes that were replaced but
+  // never removed must not raise it to five. So report more than three only if there are enough
+  // live nodes, or the range already has that many voters.
   const std::size_t least = std::max<std::size_t>(3, wanted_with(heard));
   for (const auto& [id, range] : view.ranges()) {
     if (view.leader_of(id) != view.self) continue;
@@ -567,7 +573,7 @@ std::vector<NodeSeen> Cluster::nodes() const {
         is_connected ? environment_.silent_us(node) : now_us - peer.heard_us);
   }
   for (const KnownNode& member : peers_.members()) {
-    // A member that was never heard has been silent at least since our start.
+    // We have not heard from this member since we started, so report our uptime as its silence.
     if (!peers_.all().contains(member.node)) add(member, false, now_us - started_us_);
   }
   for (NodeSeen& one : nodes) {
@@ -615,7 +621,7 @@ void Cluster::follow_drain() {
                     : "this node takes clients again: no other node could take them");
 }
 
-/// Whether some other node can take the clients of `node`.
+/// True if some other node can take the clients of `node`.
 bool Cluster::has_refuge_from(NodeId node) const {
   const auto takes = [&](NodeId one) {
     return one != node && !controls_.drain_rate(one) && !removals_.has(one);
@@ -671,25 +677,25 @@ void Cluster::learn_removals(const std::vector<KnownNode>& nodes) {
   ready_.news.removed = removals_.all();
 }
 
-/// Removes the old id of a node that has lost its disk and returned with a new id, but the same
-/// name and address. Its peers do this, because they still know the old id. They wait until the new
-/// node has become a voter wherever it should.
+/// A node that has lost its disk returns with the same name and address, but a new id. This
+/// function runs on its peers, which still know the old id, and removes that id from the cluster.
+/// It first waits until the new node has become a voter in all ranges that need it.
 void Cluster::remove_replaced() {
-  // Leave half of the limit for removals by operators.
+  // The list of removed nodes has a size limit. Reserve half of it for removals by operators.
   if (removals_.all().size() >= landscape::kRemovedMax / 2) return;
   for (const KnownNode& member : peers_.members()) {
     const NodeId next = peers_.successor_of(member.node);
     if (!next || peers_.find(next).name != member.name || removals_.has(member.node)) continue;
     const bool is_seated = gossip_.registry().find(next, kSeatedKey) != nullptr && !starts(next);
-    // In a cluster of two, do not wait for the new node to become ready. It takes its old id for a
-    // silent third node and waits for it, so it stays unready until that id is removed.
+    // In a cluster of two, waiting for the new node would deadlock. The new node mistakes its old
+    // id for a silent third node, and does not become ready until that id is removed.
     const bool is_awaited =
         peers_.members_heard().size() == 1 &&
         std::ranges::all_of(landscapes_.ranges(StoreKind::dist), [](const auto& range) {
           return balancers::standing_of(range.second).voters.size() == 1;
         });
-    // Also require a long silence, because gossip reports a node that has only just joined as dead,
-    // too.
+    // Gossip also reports a node as dead when it has only just joined. So check in addition that
+    // the node has been silent for a long time.
     const std::uint64_t now_us = environment_.now_us();
     const bool is_dead =
         gossip_.members().is_dead(member.node, now_us) &&

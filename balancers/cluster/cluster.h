@@ -1,5 +1,6 @@
-// The cluster as one node sees it: founds or joins it, gossips with its members, carries out their
-// removal and drain, tells when this node may begin to serve, and makes the balancers' views.
+// One node's view of the cluster. This class founds or joins the cluster, gossips with the other
+// members, and removes and drains nodes. It also decides when this node may start serving, and
+// builds the input for the balancers.
 //
 // A pure core, one per node; the cluster actor and the simulator are its shells. After each input
 // the shell carries out take_ready(). Errors are worded as answers to operators' commands.
@@ -57,14 +58,14 @@ class Cluster {
   /// Call it once the cluster id is stored in the data directory. The id is not announced earlier,
   /// because a crash could undo it.
   void settle();
-  /// Records whether this node serves clients. Pass false when its liveness epoch has ended: ranges
-  /// may have replaced it as a voter, so it is not ready until it votes in them again.
+  /// Records whether this node serves clients. Pass false when its liveness epoch has ended. Other
+  /// nodes may then have replaced it as a voter, so it reports not ready until it is a voter again.
   void serve(bool serves = true);
   /// Announces that this node is about to stop, so that no node counts it towards a quorum in
   /// margin().
   void leave();
-  /// Gossips a digest of the settings and users in effect, so that nodes can detect differing
-  /// configuration files, and whether the last reload failed.
+  /// Gossips a digest of this node's settings and users, so that nodes can detect differing
+  /// configuration files. Also gossips whether the last reload failed.
   void set_files(const std::string& digest, bool reload_failed);
   Landscapes& landscapes() { return landscapes_; }
 
@@ -76,13 +77,13 @@ class Cluster {
 
   // -- operators
 
-  /// The shell must store Ready::news before it passes the answer on.
+  /// The caller must write Ready::news to disk before it answers the operator.
   Result<std::string> remove(NodeId node);
   /// `rate` is in clients per second; nullopt ends the drain.
   Result<std::string> drain(NodeId node, std::optional<std::uint64_t> rate);
-  /// How many more nodes, besides `without`, may fail before a range loses its quorum. Negative if
-  /// a range has already lost it. Only nodes that answer, are ready, can write and are not stopping
-  /// count as available.
+  /// Returns how many more nodes may fail before a range loses its quorum, assuming that the node
+  /// `without` is already down. Negative if a quorum is already lost. A node also counts as down if
+  /// it is silent, not ready, unable to write, or stopping.
   std::int64_t margin(NodeId without = {}) const;
   /// Returns an Error if the cluster would not survive a stop of `node` now.
   Result<std::string> may_stop(NodeId node) const;
@@ -148,7 +149,7 @@ class Cluster {
   bool has_slow_disk_ = false;  // the state that was last logged
   bool is_spared_ = true;  // false once we have warned that hold_replicas = false has no effect
   bool has_news_ = true;   // send self_ to the peers at once
-  bool peers_changed_ = false;  // since RangeBootstrap last ran
+  bool peers_changed_ = false;  // a peer has changed since RangeBootstrap last ran
   std::uint64_t introduced_us_ = 0;
   std::uint64_t balanced_us_ = 0;
 };

@@ -148,8 +148,9 @@ const std::string* Controls::find(const std::string& name) const {
 }
 
 void Controls::follow() {
-  // Ask whether the settings are current before reading them. The store publishes the settings
-  // first and its lease second, so the reverse order could take stale settings for current.
+  // The order matters: first ask whether the settings are current, then read them. The store
+  // publishes new settings before it marks them as current. If we read first, we could mistake
+  // stale settings for current ones.
   knows_settings_ |= environment_.are_settings_current();
   const Settings before = std::exchange(settings_, environment_.settings());
   if (before != settings_) take_numbers();

@@ -35,8 +35,8 @@ class Controls {
   bool is_on(const std::string& balancer) const;
   std::vector<std::string> switched_off() const;
   Result<std::string> switch_balancer(const std::string& balancer, bool on);
-  /// Switches a balancer off on this node only, until it restarts; `on` undoes that. This needs no
-  /// commit, so it works without a quorum.
+  /// Switches a balancer off on this node only, until the node restarts or this is called with `on`
+  /// set. It needs no commit, so it works without a quorum.
   Result<std::string> switch_here(const std::string& balancer, bool on);
   /// Without `setting` and `value`, only reports the current values. An empty `value` restores the
   /// configured one.
@@ -66,7 +66,7 @@ class Controls {
   std::optional<Change> take_change() { return std::exchange(change_, std::nullopt); }
   /// Applies the committed settings.
   void follow();
-  /// True once the settings have been up to date at some time since this node started.
+  /// True if this node has seen up-to-date settings at least once since it started.
   bool knows_settings() const { return knows_settings_; }
 
  private:

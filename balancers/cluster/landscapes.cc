@@ -91,8 +91,8 @@ bool Landscapes::has_caught_up(NodeId node) const {
   return std::ranges::all_of(kStoreKinds, [&](StoreKind kind) {
     const landscape::StoreView* store = of(kind).landscape.store(store_of(node));
     if (store == nullptr || !store->last.has_caught_up) return false;
-    // Also require a replica of every range that lists this store as a member. The store's own
-    // has_caught_up flag covers only the ranges that it already knows.
+    // The store's has_caught_up flag covers only the ranges that the store knows about. So also
+    // check that it holds a replica of every range that lists it as a member.
     return std::ranges::all_of(ranges(kind), [&](const auto& range) {
       return range.second.on(store_of(node)) == nullptr || store->holds.contains(range.first);
     });

@@ -35,15 +35,16 @@ class Landscapes {
   }
   /// A View with `landscape` and `loads` filled in. `landscape` is null until the local store runs.
   balancers::View view(StoreKind store) const;
-  /// True if some keys are in no range that this node knows of.
+  /// True if the ranges known to this node do not cover the whole key space.
   bool has_gaps(StoreKind store) const { return !of(store).landscape.routes().gaps().empty(); }
-  /// True if a range lists `node`, or if we do not know all ranges.
+  /// True if `node` is a member of some range. Also true if we cannot tell, because we do not know
+  /// all ranges.
   bool may_have_replicas(NodeId node) const;
   /// True if any of the node's stores reports a slow disk.
   bool has_slow_disk(NodeId node) const;
   /// True if all of the node's stores report that they have caught up.
   bool has_caught_up(NodeId node) const;
-  /// True if no range lists this node, and no copy is left here.
+  /// True if this node is no longer a member of any range, and has deleted all its replicas.
   bool is_empty_here() const;
 
  private:

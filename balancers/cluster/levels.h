@@ -1,4 +1,5 @@
-// Decides whether the level of a cluster may be raised (docs/upgrades.md). A pure function.
+// Decides whether a cluster's data format version (level) may be raised (docs/upgrades.md). A pure
+// function.
 #pragma once
 
 #include <cstdint>
@@ -15,7 +16,7 @@ struct NodeLevel {
 };
 
 struct LevelVerdict {
-  bool raises = false;  ///< the shell calls stores::RangeLevels::raise()
+  bool raises = false;  ///< if true, the caller must call stores::RangeLevels::raise()
   std::string answer;   ///< the text for the operator, if `raises` is false
 };
 

@@ -1,4 +1,4 @@
-// How many more nodes may fail before a range loses its quorum. Pure.
+// Computes how many more nodes may fail before a range loses its quorum. Pure.
 #pragma once
 
 #include <cstdint>
@@ -8,9 +8,9 @@
 
 namespace skald::cluster {
 
-/// How many more nodes may fail before some range loses its quorum, if only the nodes in `able` can
-/// vote. Negative if a range has no quorum now, or if no range of a store is known. During a
-/// membership change, both majorities count (Raft 6).
+/// Returns how many of the nodes in `able` may fail before some range loses its quorum. All other
+/// nodes count as down. The result is negative if a quorum is already lost, or if a store has no
+/// known ranges. During a membership change, both majorities are needed (Raft 6).
 std::int64_t margin_of(const Landscapes& landscapes, const std::set<NodeId>& able);
 
 }  // namespace skald::cluster

@@ -69,8 +69,8 @@ NodeId Peers::successor_of(NodeId node) const {
   if (known == members_.end()) return {};
   for (const NodeId other : members_heard()) {
     if (other == node || peers_.at(other).says.endpoint != known->endpoint) continue;
-    // A crashed node still counts as heard for a second, so both nodes at this address may look
-    // alive. `other` is the successor only if it appeared after the last introduction from `node`.
+    // A crashed node still looks alive for a second, so we may see two live nodes at one address.
+    // Treat `other` as the successor only if it appeared after `node` last introduced itself.
     const std::uint64_t sign_us = is_heard(node) ? connected_us(other) : introduced_us(other);
     if (introduced_us(node) < sign_us) return other;
   }

@@ -1,5 +1,5 @@
-// The other nodes as they have introduced themselves, and which of them are members of this node's
-// cluster.
+// Keeps the introductions received from other nodes, and tracks which of those nodes are members of
+// our cluster.
 //
 // A part of Cluster (cluster.h). Bound: kNodesMax nodes are remembered; further ones are ignored.
 #pragma once
@@ -29,8 +29,8 @@ class Peers {
   void set_connected(NodeId node, bool connected);
   /// Records a peer's introduction. Returns true if it is new or has changed.
   bool hear(const Introduction& says);
-  /// Stores the name and address of a member. A member at the address of a silent node has replaced
-  /// that node. The replaced node is kept while it `may_have_replicas`.
+  /// Stores the name and address of a member. If a silent node had the same address, the new member
+  /// has replaced it. The old node stays listed as long as `may_have_replicas` returns true for it.
   void remember(const Introduction& member, const std::function<bool(NodeId)>& may_have_replicas);
   /// Returns true if the node was a member.
   bool forget(NodeId node);
@@ -39,9 +39,9 @@ class Peers {
   /// Includes members known from before a restart, until they are removed or replaced.
   const std::vector<KnownNode>& members() const { return members_; }
   const std::set<NodeId>& connected() const { return connected_; }
-  /// When the node connected. Requires: it is connected.
+  /// The time at which the node connected. Requires: it is connected.
   std::uint64_t connected_us(NodeId node) const { return connected_us_.at(node); }
-  /// When the node last introduced itself; 0 if not since our start.
+  /// The time of the node's last introduction; 0 if there was none since we started.
   std::uint64_t introduced_us(NodeId node) const;
   bool is_heard(NodeId node) const;
   /// True if the node has introduced itself as a member of this cluster.

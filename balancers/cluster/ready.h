@@ -30,10 +30,10 @@ class Environment {
  public:
   virtual std::uint64_t now_us() const = 0;   ///< monotonic
   virtual std::uint64_t wall_us() const = 0;  ///< node time
-  /// How long a connected node has not answered.
+  /// The time since a connected node last answered.
   virtual std::uint64_t silent_us(NodeId node) const = 0;
-  /// The reason for the latest refusal by another node. Empty if there was none, or if a node has
-  /// accepted us since.
+  /// The reason that another node last gave for refusing our connection. Empty if no node has
+  /// refused us, or if one has accepted us since.
   virtual std::string refusal() const = 0;
   /// True if dialling this endpoint has reached this node itself.
   virtual bool is_own(const std::string& /*endpoint*/) const { return false; }
@@ -72,7 +72,7 @@ struct News {
 /// The core's output. The shell carries it out in field order.
 struct Ready {
   std::vector<Notice> notices;
-  std::optional<std::string> waits_for;  ///< why the node does not serve yet, for operators
+  std::optional<std::string> waits_for;  ///< tells operators why the node does not serve yet
 
   std::optional<Introduction> introduction;  ///< to be sent to all connected nodes
   bool is_urgent = false;                    ///< send the introduction at once, without batching
@@ -86,10 +86,11 @@ struct Ready {
   /// One view per kind of store. The shell passes it to the enabled balancers (Controls::is_on).
   std::vector<std::pair<StoreKind, std::shared_ptr<const balancers::View>>> views;
   std::optional<std::vector<RangeVoters>> voters;
-  /// Cluster::margin(); set together with `voters`, and on every tick while this node is stopping.
+  /// The number of further node failures that all ranges can survive (Cluster::margin()). Set
+  /// together with `voters`, and on every tick while this node is stopping.
   std::optional<std::int64_t> margin;
 
-  /// Other nodes' entries or the set of heard nodes may have changed.
+  /// True if other nodes' gossip entries, or the set of reachable nodes, may have changed.
   bool registry_changed = false;
   News news;
 };

@@ -1,4 +1,4 @@
-// Decoding of a variant whose kind byte is the index of its alternative.
+// Helps to decode a std::variant that is stored with the index of its alternative as a tag byte.
 #pragma once
 
 #include <cstdint>
@@ -8,7 +8,8 @@
 
 namespace skald {
 
-/// A new value of the alternative `index`. The reader fails if there is no such alternative.
+/// Returns a variant that holds a new value of its alternative number `index`. Marks `reader` as
+/// failed if the index is out of range.
 template <class Variant, std::size_t kind = 0>
 Variant alternative(std::uint64_t index, Reader& reader) {
   if constexpr (kind == std::variant_size_v<Variant>) {

@@ -1,6 +1,7 @@
 // Assertions that are always on: for our own bugs, never for failures of disks or peers.
 //
-// A process with a broken invariant must not write or send acks, so release builds have them.
+// They stay on in release builds, because a process with a broken invariant must not write data or
+// send acks.
 #pragma once
 
 namespace skald {

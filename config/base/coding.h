@@ -46,9 +46,8 @@ inline void put_bytes(std::string& out, std::string_view v) {
   out.append(v);
 }
 
-/// Appends a string to a key, preserving sort order: it sorts before any longer string that begins
-/// with it, whatever follows in the key. A zero byte is escaped as 00 ff, and 00 01 ends the
-/// string.
+/// Appends a string to a key, preserving sort order. For example, "a" sorts before "ab", whatever
+/// follows them in the key. A zero byte is escaped as 00 ff, and 00 01 ends the string.
 inline void put_ordered(std::string& out, std::string_view v) {
   for (const char c : v) {
     out.push_back(c);

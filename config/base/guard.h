@@ -1,13 +1,13 @@
 // Safety checks that a test build can switch off at run time.
 //
-// A guard is a number with a name, listed in the table of its module (kv/raft/guards.h). The code
-// writes `SKALD_GUARD(Guard::kVoteOnce)` where it makes the check. That is `true` in every build,
-// except in two kinds that no user gets:
+// Each such check (a guard) has a number and a name, listed in its module's table (for example
+// kv/raft/guards.h). The code makes the check conditional on a macro such as
+// `SKALD_GUARD(Guard::kVoteOnce)`. The macro is always `true`, except in two kinds of test build:
 //
-// * SKALD_SABOTAGE: false for the one selected number. The sabotage tests prove that the simulator
+// * SKALD_SABOTAGE: it is false for one selected guard. The sabotage tests prove that the simulator
 //   notices each missing guard (design.md section 9).
-// * SKALD_FAIL_POINTS (meson -Dfail_points=true): false for all numbers among the fail points
-//   (actors/fail_points.h). This proves which faults tools/chaos detects in real processes.
+// * SKALD_FAIL_POINTS (meson -Dfail_points=true): it is false for the guards that were switched off
+//   through actors/fail_points.h. This shows which faults tools/chaos detects in real processes.
 #pragma once
 
 #if defined(SKALD_SABOTAGE)

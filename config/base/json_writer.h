@@ -49,15 +49,15 @@ class Members {
  public:
   explicit Members(std::string& out) : out_(out) {}
 
-  /// Appends a member whose value is the ready-made `json`. `name` is not escaped, here or in
-  /// number(), flag() and open(), so it must not need escaping.
+  /// Appends a member whose value is already encoded as JSON. `name` is written verbatim, so it
+  /// must not need escaping. The same holds for number(), flag() and open().
   void raw(std::string_view name, std::string_view json) {
     separate();
     out_.append("\"").append(name).append("\":").append(json);
   }
   void number(std::string_view name, std::uint64_t value) { raw(name, std::to_string(value)); }
   void flag(std::string_view name, bool value) { raw(name, value ? "true" : "false"); }
-  /// Returns the result of put_quoted() for `value`.
+  /// Appends a string member. Returns false if invalid UTF-8 in `value` had to be replaced.
   bool text(std::string_view name, std::string_view value) {
     separate();
     put_quoted(out_, name);

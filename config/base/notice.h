@@ -1,4 +1,4 @@
-// A line for operators that a core hands to its shell, which logs it.
+// A log message for operators. Code that does no I/O returns it to its caller, which logs it.
 #pragma once
 
 #include <cstdint>

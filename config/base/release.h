@@ -15,7 +15,7 @@ struct Release {
   std::uint32_t level;
 };
 
-/// Has an object file of its own, so that tests/upgrade/ can link the program with another value.
+/// Defined in its own object file, so that tests/upgrade/ can link the program with another value.
 extern const Release kRelease;
 
 }  // namespace skald

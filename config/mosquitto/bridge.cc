@@ -17,7 +17,7 @@ namespace {
 
 constexpr std::uint16_t kDefaultPort = 1883;  // Mosquitto's default, even with TLS
 
-/// Why the node would refuse the table; empty if it would not.
+/// Returns the error that Skald would report when loading the table; empty if the table is valid.
 std::string fault_of(const Table& table) {
   LoadRequest request;
   request.file = ConfigFile{"skald.toml", table.text()};

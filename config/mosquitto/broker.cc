@@ -100,8 +100,8 @@ class Understanding {
   static constexpr std::size_t kDefault = ~std::size_t{0};
   static constexpr std::size_t kAll = kDefault - 1;
 
-  /// The listener, bridge and plug-in that following lines belong to. Kept per file, because
-  /// Mosquitto resets them at the start of each.
+  /// The listener, bridge and plug-in that the next lines apply to. Tracked per file, because
+  /// Mosquitto resets them at the start of each file.
   struct Current {
     std::size_t listener = kDefault;
     bool behind_port = false;  // `port` or `bind_address` has come since the last `listener`
@@ -175,7 +175,8 @@ class Understanding {
     plugins_[*current].plugin.options.push_back(line);
   }
 
-  /// Gives the listener the broker-wide login options, and the options equivalent to its plug-ins.
+  /// Completes a listener's options. Adds the broker-wide login options, and converts its plug-ins
+  /// to equivalent options where possible.
   void finish(std::size_t index) {
     LineMap& options = at(index).options;
     options.insert(logins_.begin(), logins_.end());
@@ -224,8 +225,8 @@ class Understanding {
     return number;
   }
 
-  /// True if Mosquitto opens its default listener, because an option applies to it or there is no
-  /// other listener.
+  /// Returns true if Mosquitto would open its default listener. It does so if an option applies to
+  /// that listener, or if there is no other listener.
   bool open_default() {
     if (const Line* line = find_line(default_.options, "port")) default_.port = port(*line);
     if (const Line* line = find_line(default_.options, "bind_address")) default_.host = line->rest;

@@ -45,8 +45,8 @@ struct OldBroker {
   bool local_only = false;
   bool per_listener = false;
   bool may_be_version_1 = true;  // no line needs Mosquitto 2
-  /// Plug-in lines that block no listener's import: the plug-in is unused, or was converted to an
-  /// equivalent option such as `password_file`.
+  /// The lines of plug-ins that are no obstacle to the import. Such a plug-in is either unused, or
+  /// was converted to an equivalent option such as `password_file`.
   std::vector<Line> settled;
   LineMap options;  // broker-wide; login options are in the listeners
   std::vector<OldListener> listeners;

@@ -16,8 +16,10 @@ namespace skald::config::mosquitto {
 
 /// One line of the file, such as "max_queued_messages 100", with its location.
 struct Line {
-  std::string place;     // "mosquitto.conf:12"
-  std::size_t file = 0;  // index of the line's file; a listener's options end with their file
+  std::string place;  // "mosquitto.conf:12"
+  // The index of the file that contains the line. Needed because a listener's section ends at the
+  // end of its file.
+  std::size_t file = 0;
   std::string name;
   std::string rest;  // the value as text, without white space around it
 

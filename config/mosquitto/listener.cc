@@ -62,8 +62,8 @@ class ListenerTranslator {
           "after `port` or `bind_address`, Mosquitto 2.0 and 2.1 apply this line to different "
           "listeners; move those two options and their settings before the first `listener`");
     }
-    // Skald has one node-wide setting for MQTT versions. Leave out a listener that refuses a
-    // version that another accepts, because importing it would admit more clients than before.
+    // In Skald, all listeners accept the same MQTT versions. If another listener accepts a version
+    // that this one refuses, leave this one out. Importing it would admit more clients than before.
     const std::string own = versions_of(old_);
     for (const OldListener& other : broker_.listeners) {
       if (!speaks_mqtt(other) || versions_of(other).find_first_not_of(own) == std::string::npos) {
@@ -97,8 +97,8 @@ class ListenerTranslator {
     }
   }
 
-  /// Leaves out a listener whose certificate options look protective, but in Mosquitto have no
-  /// effect or lock all clients out.
+  /// Leaves the listener out if its certificate options are misleading: they look like protection,
+  /// but in Mosquitto they either do nothing or lock all clients out.
   void check_certificates() {
     const Line* certificate = find("certfile");
     const Line* key = find("keyfile");

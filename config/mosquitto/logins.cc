@@ -43,8 +43,8 @@ AccountFiles files_of(const std::vector<OldLogins>& listeners) {
   for (const OldLogins& one : listeners) {
     if (files.acl_file.empty()) files.acl_file = one.acl_file;
   }
-  // Skald takes only one password file. Prefer that of a listener that restricts access, because a
-  // listener where anonymous clients may do everything (is_free) works without one.
+  // Skald supports only one password file. Prefer the file of a listener that restricts access. A
+  // listener that lets anonymous clients do everything (is_free) can do without its file.
   for (const bool of_free : {false, true}) {
     for (const OldLogins& one : listeners) {
       const bool fits = one.acl_file == files.acl_file || (one.acl_file.empty() && !of_free);

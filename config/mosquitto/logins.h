@@ -31,9 +31,10 @@ struct AccountFiles {
   std::string acl_file;
 };
 
-/// Chooses the node's files: the first suitable ones among the listeners.
+/// Chooses Skald's single password file and ACL file: the first suitable files that the listeners
+/// use.
 AccountFiles files_of(const std::vector<OldLogins>& listeners);
-/// Why the listener cannot be served with these files; empty if it can.
+/// Returns the reason why the listener cannot work with these files, or an empty string if it can.
 std::string conflict(const AccountFiles& files, const OldLogins& listener);
 
 /// The skald.toml settings that admit anonymous clients.

@@ -264,8 +264,8 @@ constexpr std::string_view kSinceVersion2 =
     "max_topic_alias_broker packet_buffer_size plugin proxy_ retain_expiry_interval "
     "websockets_origin";
 
-/// Skald's key for the option, as in "`max_inflight` of `[mqtt]`". If there is no such key, a word
-/// for how the import treats the option.
+/// Names the Skald key that replaces the option, as in "`max_inflight` of `[mqtt]`". If there is
+/// none, returns a status such as "not needed" or "missing".
 std::string place_of(const Option& option) {
   if (!option.key.empty()) {
     return "`" + std::string(option.key) + "` of `" + title_of(option.section) + "`";

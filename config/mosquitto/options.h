@@ -34,11 +34,11 @@ struct Option {
   Fate fate = Fate::guards;
   std::string_view section;  // Skald's section, such as "mqtt"; empty if no single key matches
   std::string_view key;
-  std::string_view note;  // the difference, or what to do instead
+  std::string_view note;  // explains how Skald differs, or what to do instead
   /// Skald's value for Mosquitto's 0, which means "no limit".
   std::int64_t for_zero = 0;
-  /// For an unsupported option that may restrict access (Fate::guards): the values, separated by
-  /// spaces, with which it restricts nothing.
+  /// Only for unsupported options that may restrict access (Fate::guards). Lists the values that
+  /// restrict nothing and can safely be ignored, separated by spaces.
   std::string_view harmless{};
 };
 

@@ -1,6 +1,7 @@
-// The plug-ins of Mosquitto 2.1 that do the work of an older option.
+// Recognises the plug-ins of Mosquitto 2.1 that are equivalent to an older option, such as
+// `password_file`.
 //
-// Pure. Any other plug-in may control access, so its listeners are left out.
+// Pure. Any other plug-in might control access, so listeners that use one are not imported.
 #pragma once
 
 #include <optional>

@@ -19,11 +19,11 @@ struct Row {
   std::string place;
   std::string old;   // "max_inflight_messages 20"
   std::string now;   // "[mqtt] max_inflight = 20"; empty: nothing
-  std::string note;  // the difference, or what to do instead
+  std::string note;  // explains how Skald differs, or what to do instead
 };
 
-/// The line as the import report shows it. The value is omitted if it is a password, or may be one
-/// because the option is unknown or belongs to a plug-in.
+/// Formats the line for the import report. Passwords are omitted. So are the values of unknown
+/// options and plug-in options, which might be passwords.
 std::string shown(const Line& line);
 
 /// One table of the new file. If a key is set twice, the last value wins.

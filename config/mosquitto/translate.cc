@@ -130,7 +130,7 @@ class Translator {
       auth_.set("password_file", quoted(files_.password_file), "password_file");
     }
     if (!files_.acl_file.empty()) auth_.set("acl_file", quoted(files_.acl_file), "acl_file");
-    std::set<std::string> told;  // lines already reported, which listeners may share
+    std::set<std::string> told;  // listeners may share a line; report it only once
     for (std::size_t i = 0; i < old_.size(); ++i) {
       std::string key = anonymous.everywhere ? "[mqtt] allow_anonymous = true" : "";
       if (const std::string& own = anonymous.of_listener[i]; !own.empty()) {
@@ -179,8 +179,8 @@ class Translator {
     const Option& option = *find_option(line.name);
     // These options are reported with the listeners.
     if (option.fate == Fate::guards || line.name == "global_max_connections") return;
-    // Whether the line departs from Mosquitto's default; otherwise nothing is lost if Skald lacks
-    // the option. Among such flags, only connection_messages is on by default.
+    // An unsupported flag matters only if the line changes it from Mosquitto's default. All these
+    // flags default to false, except connection_messages.
     const bool wanted = line.name == "connection_messages" ? !is_on(&line) : line.word() != "false";
     if (option.fate == Fate::missing && (!wanted || line.word() == "0")) {
       return row(Fate::taken, line.place, shown(line), "", kAsHere);

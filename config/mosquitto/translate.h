@@ -17,12 +17,14 @@ namespace skald::config::mosquitto {
 
 struct Request {
   bool first_version = false;  // the file was written for Mosquitto 1.x
-  /// If empty, /var/lib/skald is used when Mosquitto had persistence; otherwise no data directory.
+  /// The data directory for skald.toml. If this is empty and Mosquitto had persistence on,
+  /// /var/lib/skald is used.
   std::string data_dir{};
   /// The numeric address of a host name; empty if it has none.
   std::function<std::string(const std::string& host)> resolve{};
-  /// Returns a file with the server's certificate and its intermediates, which Mosquitto also takes
-  /// from its `cafile`. An error tells the operator what to do.
+  /// Returns a file that holds the server's certificate and its intermediate certificates. This is
+  /// needed because Mosquitto also looks for intermediates in its `cafile`. An error tells the
+  /// operator what to do.
   std::function<Result<std::string>(const std::string& certificate, const std::string& authority)>
       chain{};
 };

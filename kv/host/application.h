@@ -1,4 +1,5 @@
-// The interface by which a store (store.h) calls the code that knows what its ranges hold.
+// The callbacks from a store (store.h) to its application, which is the code that interprets the
+// data in the store's ranges.
 //
 // The application may call back into the store. Only make_replica() must be overridden.
 #pragma once
@@ -34,12 +35,13 @@ class Application {
 
   // -- about the application on other nodes
 
-  /// Receives the bytes of another node's Store::tell(), even while this store has failed.
+  /// Receives the bytes that another node sent with Store::tell(). Called even while this store is
+  /// in the failed state.
   virtual void hear(NodeId, std::string_view) {}
   /// Called when the network has refused a frame with this tag. Must not send frames.
   virtual void not_sent(NodeId, std::uint8_t /*tag*/) {}
-  /// Requests sent to the node (0: all nodes) up to `before_ms`, by Store::now_ms(), will get no
-  /// answer.
+  /// Tells the application to stop waiting for answers to requests that it sent to the node at or
+  /// before `before_ms`. The time is on the clock of Store::now_ms(). Node 0 means all nodes.
   virtual void give_up(NodeId, std::uint64_t /*before_ms*/) {}
   /// Called after a reconnect. Frames of the previous connection may have been lost.
   virtual void on_connected(NodeId) {}

@@ -18,8 +18,8 @@ namespace skald::host {
 
 class CatchUp {
  public:
-  /// Returns true once all replicas that the `known` ranges place on this store have caught up.
-  /// `read` starts a read on the local replica.
+  /// Returns true once every replica that this store should hold has caught up. `known` says which
+  /// replicas those are. `read` starts a read on a local replica.
   bool step(range::StoreHost& host, const route::RouteTable& known,
             const std::function<void(RangeId, Done)>& read) {
     bool have_all = known.gaps().empty();
@@ -41,8 +41,8 @@ class CatchUp {
  private:
   struct State {
     ReplicaId caught_up;
-    // The replica with a read in flight. This is an id and not a flag, because a destroyed replica
-    // never answers and its successor must be asked again.
+    // The replica that has a read in flight. A flag would not be enough: if the replica is
+    // destroyed, it never answers, and we must notice that and ask its replacement.
     ReplicaId asked;
   };
   std::map<RangeId, State> replicas_;

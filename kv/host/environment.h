@@ -1,6 +1,7 @@
 // The facts that a store (store.h) reads from its node while it works: clocks, network and disk.
 //
-// The shell implements it. Nothing here changes anything; all effects are in the Ready.
+// The code that runs the store implements this interface. It only provides information; the store's
+// side effects all go through its Ready.
 #pragma once
 
 #include <cstdint>
@@ -17,9 +18,10 @@ class Environment {
   virtual std::uint64_t now_us() const = 0;
   /// Node time, counted from the Unix epoch. It may jump until the node serves.
   virtual std::uint64_t wall_us() const = 0;
-  /// How long the node has not answered; ~0 when it cannot be reached. Only asked in a cluster.
+  /// The time since the node last answered; ~0 if it is unreachable. Called only in a cluster.
   virtual std::uint64_t silent_us(NodeId node) const = 0;
-  /// True while all nodes answer and no bulk frames travel. Only asked in a cluster.
+  /// True while all nodes answer and there is no traffic on the bulk connections. Called only in a
+  /// cluster.
   virtual bool network_is_idle() const = 0;
   virtual bool disk_is_full() const = 0;
   /// The initial ranges for a store with an empty disk. If there are none, the store waits for

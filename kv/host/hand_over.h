@@ -1,8 +1,8 @@
-// Before a node stops, its store asks others to lead its ranges. Otherwise their clients, on all
-// nodes, would get no acks until new leaders are elected.
+// Before a node stops, its store transfers the leadership of its ranges to other nodes. Otherwise
+// all clients that use those ranges would get no acks until new leaders are elected.
 //
-// A part of a store (store.h). Leadership that arrives during the hand-over, from another stopping
-// node, is not passed on.
+// A part of a store (store.h). If another stopping node transfers a range to this store during the
+// hand-over, that range is not transferred again.
 #pragma once
 
 #include <cstdint>

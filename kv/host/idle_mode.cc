@@ -63,7 +63,8 @@ bool IdleMode::wake() {
 
 void IdleMode::heard(const range::Packet& packet) {
   if (packet.idle || !SKALD_GUARD(Guard::kAwaitedAnswered)) return;
-  // Answer promptly through the next tick too, because leases are granted there.
+  // The sender is waiting for us. Leases are granted on the next tick, so keep answering without
+  // delay until that tick is over.
   awaited_ticks_ = 2;
   set(is_on_);
 }

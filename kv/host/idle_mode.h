@@ -21,10 +21,11 @@ class IdleMode {
       : alone_(alone), environment_(environment), ready_(ready) {}
 
   bool is_on() const { return is_on_; }
-  /// Call it at the end of a tick. `may_idle` says that only keep-alive traffic needs ticks now.
+  /// Call it at the end of a tick. `may_idle` is true if the store has nothing to do except send
+  /// keep-alive traffic.
   void tick(bool may_idle);
-  /// How many ticks idle mode skipped during `slept_ms`. Raft must still count these, but not ticks
-  /// missed in a stall.
+  /// Returns the number of ticks that idle mode skipped during `slept_ms`, so that Raft can catch
+  /// up on them. Ticks missed because the process was stalled are not included.
   std::uint64_t ticks_left_out(std::uint64_t slept_ms) const;
   /// Requests a tick at node time `due_ms`. Not needed in a cluster, which ticks often enough.
   void tick_for(std::uint64_t due_ms, std::uint64_t wall_ms);
@@ -33,7 +34,7 @@ class IdleMode {
   void note_work() { quiet_ticks_ = 0; }
   /// Call it for each request. Returns true if that has ended idle mode.
   bool wake();
-  /// Call it for each routine packet that arrives.
+  /// Call it for each incoming packet that has only keep-alive traffic (see is_routine()).
   void heard(const range::Packet& packet);
   /// Chooses the channel, and tells the receiver whether we wait for its answer. `lease_left_us` is
   /// the time left on this store's serve lease, or ~0 without a lease.
@@ -48,7 +49,7 @@ class IdleMode {
   bool is_on_ = false;
   std::uint64_t period_ms_ = timing::kTickMs;
   std::uint32_t quiet_ticks_ = 0;  // ticks since the last request, write or message
-  // For this many more ticks, answer promptly because another store waits.
+  // Another store is waiting for our answers, so send them without delay for this many more ticks.
   std::uint32_t awaited_ticks_ = 0;
 };
 

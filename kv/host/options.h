@@ -13,10 +13,11 @@ struct Options {
   range::HostOptions host;
   bool alone = true;       ///< there is no cluster
   bool in_memory = false;  ///< no log is needed, and flushes are free
-  /// In-memory stores may set this to false if their state machines serve all reads.
+  /// If false, an in-memory store skips writing records to its data store. That is safe if its
+  /// state machines answer all reads from their own memory.
   bool reads_data = true;
   std::size_t apply_bytes = 256 << 10;  ///< limit per range and step
-  std::size_t flush_bytes = 64 << 20;   ///< see Upkeep
+  std::size_t flush_bytes = 64 << 20;   ///< this much unflushed log triggers a flush
   std::uint64_t seed = 0;
 };
 

@@ -11,7 +11,7 @@ namespace skald::host {
 
 namespace {
 
-/// True if the local ranges that are initialised and satisfy `good` cover all keys.
+/// True if every key is covered by a local range that is initialised and satisfies `good`.
 template <class Good>
 bool cover_all(const range::StoreHost& host, Good good) {
   liveness::KeyCover cover;

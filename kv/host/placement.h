@@ -1,4 +1,4 @@
-// The ranges of one kind, wherever they are, and the stores that lead them.
+// Tracks all ranges of one kind of store across the cluster, and their leaders.
 //
 // A part of a store (store.h). It learns from the local replicas and from other stores'
 // announcements, and builds this store's announcements.
@@ -28,17 +28,19 @@ class Placement {
   void learn(const range::Descriptor& range);
   void see(std::shared_ptr<const landscape::Landscape> others);
   const route::RouteTable& known() const { return known_; }
-  /// The landscape of all stores; null until the first announcement.
+  /// The merged announcements of all stores; null until the first announcement.
   const landscape::Landscape* others() const { return others_.get(); }
 
-  /// The leader according to the local replica, else according to the announcements, else `guess`.
+  /// Returns the range's leader as the local replica knows it. Falls back to the other stores'
+  /// announcements, and then to `guess`.
   range::StoreId leader_of(RangeId range, range::StoreId guess = {}) const;
   /// The node that leads the range; 0 if that is this node or unknown.
   NodeId leader_elsewhere(RangeId range, range::StoreId guess = {}) const;
   NodeId leader_elsewhere(std::string_view key) const;
   /// The locally led range that holds `key`; null if there is none now.
   range::Range* led_here(std::string_view key) const;
-  /// True if `store` leads a range, or may do so because a range's leader is unknown.
+  /// True if `store` leads a range. Also true if we cannot tell, because some range's leader is
+  /// unknown.
   bool leads_any(range::StoreId store) const;
 
   // -- The functions below must not be called while the store has failed (`host` is null).
@@ -47,7 +49,8 @@ class Placement {
   bool holds_all() const;
   /// Returns an announcement if a range has changed or the last announcement is old.
   std::optional<Announcement> announce(std::uint64_t now_ms, bool has_caught_up);
-  /// The announcement for when the store cannot write and closes its replicas.
+  /// Builds the announcement that the store sends when it closes its replicas after a write
+  /// failure.
   Announcement announce_failure();
   /// Returns a value if this store is ready to serve clients.
   std::optional<Started> started(std::uint64_t now_us) const;
@@ -61,8 +64,8 @@ class Placement {
   Application& application_;
   route::RouteTable known_;
   std::shared_ptr<const landscape::Landscape> others_;
-  // Each range's epoch and whether it is led here, as last announced. A final element holds
-  // has_caught_up.
+  // The state at the last announcement: for each range, its epoch and whether this store led it.
+  // One extra element at the end holds the has_caught_up flag.
   std::vector<std::pair<range::Epoch, bool>> announced_;
   std::uint64_t announced_ms_ = 0;
 };

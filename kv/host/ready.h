@@ -34,8 +34,8 @@ struct Frame {
   std::uint8_t tag = 0;  ///< chosen by the application, and passed to Application::not_sent()
 };
 
-/// One piece of work that frees disk space: a compaction of `compact`, or garbage collection if
-/// that is absent.
+/// One background job that frees disk space. If `compact` is set, the job compacts that key
+/// interval. Otherwise it collects garbage.
 struct Tidy {
   std::optional<store::Garbage> compact;
   bool verifies = false;  ///< run DataStore::verify_next() instead
@@ -43,13 +43,14 @@ struct Tidy {
 
 struct Announcement {
   landscape::StoreAnnouncement says;
-  std::map<RangeId, range::LoadReport> loads;  ///< loads of the ranges led here that may be split
+  /// The load of each range that this store leads and that may be split.
+  std::map<RangeId, range::LoadReport> loads;
 };
 
 /// Reports that this store is ready to serve clients.
 struct Started {
-  EpochNumber ended;  ///< the newest liveness epoch of this node that a range knows to be over
-  std::uint64_t stamp_us = 0;  ///< stamp of the newest command in any range
+  EpochNumber ended;  ///< this node's latest liveness epoch that any range has recorded as ended
+  std::uint64_t stamp_us = 0;  ///< time stamp of the newest command in any range
   std::vector<range::Descriptor> ranges;
 };
 
@@ -60,14 +61,15 @@ using Asker = std::uint32_t;
 using Replies = std::vector<std::pair<std::uint64_t, range::Reply>>;
 
 struct Ready {
-  /// The end of the serve lease, by Environment::now_us(). Until then, topics may be matched
-  /// against the state that this store has published.
+  /// The time at which the serve lease expires, on the clock of Environment::now_us(). Until then,
+  /// the node may match topics against this store's local state.
   std::optional<std::uint64_t> serve_until_us;
-  /// Frames to send. Call Store::not_sent() for each refused frame; that may add to later fields.
+  /// Frames to send. Call Store::not_sent() for each frame that the network refuses. That call may
+  /// add work to the fields below.
   std::vector<Frame> frames;
 
-  /// This log write and all later ones must wait until the data has been flushed. If the flush
-  /// fails, drop them and call Store::fail().
+  /// If true, flush the data store before writing `log` or any later log write. If the flush fails,
+  /// drop those writes and call Store::fail().
   bool flush_before_log = false;
   /// Write and sync this, then call Store::logged(commit).
   store::WriteSet log;
@@ -80,25 +82,26 @@ struct Ready {
   std::optional<Tidy> tidy;  ///< call host::tidy(), then Store::tidied()
   bool trim_memory = false;  ///< return freed memory to the system
   std::vector<std::shared_ptr<void>> to_free;
-  /// Call Store::reopen(), unless a write still waits for a flush. See that function for the next
-  /// steps.
+  /// If true, call Store::reopen() and continue as its comment describes. Skip this while a log
+  /// write is still waiting for a flush.
   bool reopen = false;
 
   std::uint64_t tick_period_ms = 0;  ///< the new period; 0: unchanged
   std::uint64_t tick_within_ms = 0;  ///< deadline for the next tick; 0: none
 
   std::vector<Notice> notices;
-  std::optional<bool> failing;               ///< set when writing the data fails or works again
+  std::optional<bool> failing;  ///< true: writes have begun to fail; false: they work again
   std::optional<Announcement> announcement;  ///< to be sent to the stores of all nodes
   std::optional<Started> started;            ///< set once per start
-  bool handed_over = false;                  ///< the answer to Store::hand_over()
+  bool handed_over = false;                  ///< Store::hand_over() has finished
   /// Send the replies last, even after the application's output.
   std::vector<std::pair<Asker, Replies>> replies;
 
   void notice(Notice::Level level, const std::string& store, const std::string& text) {
     notices.push_back({level, "store " + store + ": " + text});
   }
-  /// Keeps the memory of `frames`, which nearly every round of a cluster needs.
+  /// Resets all fields. Keeps the capacity of `frames`, because in a cluster nearly every round
+  /// sends some.
   void clear() {
     std::vector<Frame> kept = std::move(frames);
     kept.clear();

@@ -5,9 +5,9 @@
 // then takes the range's Ready and applies entries (replicas.h). A range that is removed and comes
 // back, or is recovered, gets a new Replica.
 //
-// The replica rebuilds the state machine's memory from the stored records at the start, and after a
-// snapshot or a split. It works in slices of a few milliseconds, because ticks, leases and liveness
-// epochs need the same thread (design.md section 3).
+// At startup, and after a snapshot or a split, the replica rebuilds the state machine's in-memory
+// state from the stored records. It works for only a few milliseconds at a time, because the same
+// thread must also handle ticks and renew leases (design.md section 3).
 #pragma once
 
 #include <cstdint>
@@ -40,9 +40,9 @@ class Replica {
 
   // -- for the store
 
-  /// Continues the rebuild with up to `records` records. It is complete when the range no longer
-  /// needs_rebuild(); the replaced state then goes into `ready` to be freed. Fails if the records
-  /// cannot be read.
+  /// Continues to rebuild the state machine by reading up to `records` more records. Call it until
+  /// the range's needs_rebuild() returns false. The last call puts the old state into `ready` to be
+  /// freed. Fails if the records cannot be read.
   Status rebuild(store::DataStore& data, std::size_t records, Ready& ready);
   /// Releases the data. Called when the store no longer has the range, or has failed.
   void end();
@@ -58,19 +58,21 @@ class Replica {
   virtual std::optional<std::uint64_t> next_due_ms() { return std::nullopt; }
   /// Receives the reply to Store::propose().
   virtual void proposed(const range::Reply&) {}
-  /// If `key` is *bulk*, returns a prefix of it under which all keys are bulk; otherwise empty.
-  /// Bulk records are large, never read by the machine, and erased roughly in key order. A rebuild
-  /// skips them, and Upkeep compacts them based on their size.
+  /// If `key` belongs to a *bulk* record, returns a prefix of the key that only bulk records share.
+  /// Otherwise returns an empty view.
+  /// Bulk records are large, are never read by the state machine, and are erased roughly in key
+  /// order. A rebuild skips them, and Upkeep compacts them based on their size.
   virtual std::string_view bulk_prefix(std::string_view /*key*/) const { return {}; }
 
  protected:
   /// Called after the other inputs of the round, and only if has_machine().
   virtual void tick() {}
-  /// True if tick() has work although nothing was applied since the last tick and nothing is due.
+  /// Return true to keep getting tick() calls even when there are no new commands and no deadline
+  /// has passed.
   virtual bool is_busy() { return false; }
   /// Called when a command for the range arrives on a command channel.
   virtual void requested(std::string_view) {}
-  /// See end(). Not called when the process ends.
+  /// Called by end(), when the store drops the range or fails. Not called at process exit.
   virtual void gone() {}
 
  private:

@@ -1,5 +1,5 @@
-// Manages a store's replicas: creates one for each range, distributes their inputs, and lets each
-// rebuild and apply a slice in every step of a round.
+// Manages a store's replicas. Creates one for each range and distributes their inputs. In each
+// step, it lets every replica do a limited amount of rebuilding and applying.
 //
 // A part of a store (store.h).
 #pragma once

@@ -37,21 +37,22 @@ class Requests {
     bool is_answered = false;
   };
 
-  /// `last_id` must not be below any id of an earlier start, because replies to those may still
-  /// arrive.
+  /// `last_id` must be at least as high as every request id used before a restart, because replies
+  /// to those requests may still arrive.
   explicit Requests(std::uint64_t last_id) : last_id_(last_id) {}
 
-  /// Gives the request its id. Unless `at` is 0, the caller then hands it to pass_on().
+  /// Registers the request and assigns its id. `at` is the node that will handle it, or 0 for this
+  /// node. For another node, call pass_on() next.
   void open(wire::Request& request, Origin origin, NodeId at, std::uint64_t now_ms);
   void pass_on(NodeId to, wire::Request request) { to_peers_[to].push_back(std::move(request)); }
   /// Delivers a reply; `from` is 0 for a local range. Only the node that was asked can answer.
   /// Returns true if the request was open and originated on the local node.
   bool answer(std::uint64_t id, NodeId from, range::Reply reply);
-  /// Answers with kUnknown all requests that were forwarded to `at` (0: to any node) up to
-  /// `before_ms`.
+  /// Gives up on the requests that were forwarded to node `at` at or before `before_ms`, and
+  /// answers them with kUnknown. Node 0 means any node.
   void give_up(NodeId at, std::uint64_t before_ms);
-  /// Answers with kUnknown the requests that could not be sent. Replies for askers go into `ready`
-  /// at once.
+  /// Call it for requests that could not be sent. It answers them with kUnknown. Replies to local
+  /// senders (Asker) go into `ready` at once.
   void not_sent(NodeId to, const std::vector<wire::Request>& requests, Ready& ready);
   /// Drops all requests when the ranges are gone. Command channels and other nodes get no reply;
   /// they will retry.
@@ -66,7 +67,8 @@ class Requests {
   void flush_askers(Ready& ready);
 
   std::uint64_t last_id_;
-  // Sorted by id. Answered requests are erased once they are the majority.
+  // Sorted by id. Answered requests are erased in one go, once they make up more than half of the
+  // vector.
   std::vector<Open> open_;
   std::size_t answered_ = 0;
   std::map<NodeId, std::vector<wire::Request>> to_peers_;

@@ -10,8 +10,8 @@ namespace skald::host {
 namespace {
 
 constexpr std::size_t kReceivedAtOnce = 4;
-/// Further chunks are dropped, and their senders resend them. The senders' windows stay far below
-/// this limit.
+/// The limit on received chunks that wait to be written. Further chunks are dropped, and their
+/// senders resend them. The senders' flow control normally keeps the number far lower.
 constexpr std::size_t kChunksMax = 256;
 
 }  // namespace

@@ -1,9 +1,10 @@
 // The snapshots that a store sends to other nodes, and those that it receives.
 //
-// A part of a store (store.h). It reads the data store, so it must be destroyed before that is
-// reopened. An Error from any function means that the data store has failed.
+// A part of a store (store.h). This object reads the data store, so destroy it before reopening the
+// data store. An Error from any function means that the data store has failed.
 //
-// Bounds: those of its senders and receivers, and kChunksMax chunks that wait to be written.
+// Bounds: at most kChunksMax chunks wait to be written. The senders and receivers have their own
+// limits.
 #pragma once
 
 #include <cstdint>
@@ -18,8 +19,8 @@ namespace skald::host {
 
 class Snapshots {
  public:
-  /// `first_id` must be above the ids of earlier starts. The other arguments must outlive this
-  /// object.
+  /// `first_id` must be higher than every id used before a restart. The other arguments must
+  /// outlive this object.
   Snapshots(range::StoreHost& host, store::DataStore& data, Ready& ready, std::uint64_t first_id);
 
   /// Starts the snapshots that the ranges request, and continues transfers whose chunks were

@@ -21,7 +21,8 @@ Status check_logs(const range::HostStart& found, const store::DataStore& data,
     std::optional<store::Applied> applied;
     const auto replica = data.replica(log.key.range);
     if (replica && replica->replica == log.key.replica) applied = data.applied(log.key.range);
-    // Skip the child of an unflushed split. It gets its data when its parent replays the split.
+    // Skip a range that was created by a split that never got flushed. It gets its data when its
+    // parent range replays the split.
     if (!replica && log.log.base.index == 1 && range::decode_birth(log.log.meta).ok()) continue;
     if (Status s = store::check_replayable(log.key, name, log.log, applied); !s) return s;
   }
@@ -88,7 +89,8 @@ void Store::wake() {
   if (host_) tick_ranges();
 }
 
-/// Catches up on skipped ticks before the heartbeats that arrived meanwhile are handled.
+/// Runs the ticks that idle mode skipped. This must happen before we handle the heartbeats that
+/// arrived in the meantime.
 void Store::begin_tick() {
   const std::uint64_t before_ms = now_ms_;
   read_clocks();
@@ -118,7 +120,8 @@ void Store::tick() {
   }
 }
 
-/// The part of a tick that inspects the replicas, after they have handled the tick and its inputs.
+/// The last part of a tick. It inspects the replicas, so it runs after they have handled the tick
+/// and their other inputs.
 void Store::finish_tick() {
   if (!options_.alone) {
     if (fail(snapshots_->poll(environment_.now_us()))) return;
@@ -225,7 +228,8 @@ void Store::hear(NodeId from, wire::StoreFrame frame) {
     for (wire::Reply& one : *replies) answer(one.id, from, std::move(one.reply));
     return;
   }
-  // The sender believes that these ranges are led here. Requests are never forwarded twice.
+  // The sender believes that this node leads these ranges. Handle the requests locally even if it
+  // does not, because a request is never forwarded twice.
   wake();
   host_->set_wall(environment_.wall_us());
   for (wire::Request& request : std::get<std::vector<wire::Request>>(frame)) {

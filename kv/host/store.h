@@ -15,9 +15,10 @@
 // Some ranges are led on other nodes, or have no replica here. The node still sends all requests to
 // this store, which forwards them to the leader and passes the replies back.
 //
-// A data engine that fails is poisoned. The store then drops its ranges, reopens the data, which
-// reverts to its last flush, and replays the log. It retries every timing::kReopenAfterMs until the
-// disk works. Command channels resend the commands that were in flight.
+// After an error, the data store is unusable until it is reopened. The store then drops its ranges
+// and reopens the data store, which reverts to its last flush. Replaying the log restores the rest.
+// The store retries this every timing::kReopenAfterMs until the disk works. Command channels resend
+// the commands that were in flight.
 #pragma once
 
 #include <cstdint>
@@ -69,8 +70,8 @@ class Store {
 
   // -- requests
 
-  /// Ends idle mode and updates the ranges' clocks. Call it before changing ranges through host(),
-  /// because ranges know only the time of their last tick, which is stale in idle mode.
+  /// Ends idle mode and updates the ranges' clocks. Call it before changing ranges through host().
+  /// A range knows only the time of its last tick, and in idle mode that time is stale.
   void wake();
   /// Takes the requests of a command channel. They are dropped while the store has failed.
   void request(Asker asker, const std::vector<route::Router::Request>& requests);
@@ -94,16 +95,17 @@ class Store {
     placement_.see(std::move(others));
   }
 
-  // -- the disks: answers to the Ready
+  // -- results of the disk work that the Ready requested
 
   void logged(std::uint64_t commit);
   void fetched(const store::ReplicaKey& key, std::vector<raft::Entry> entries);
   void flushed(const Status& status);
   void tidied(const Status& status, std::optional<store::Garbage> worth);
-  /// Returns true if `status` is a failure; the data cannot be used from then on.
+  /// If `status` is an error, puts the store into the failed state and returns true. The data is
+  /// then unusable until it is reopened.
   bool fail(const Status& status);
-  /// If this returns true, the shell must read the log after all its submitted writes, and call
-  /// reopened().
+  /// Reopens the data after a failure. If this returns true, the caller must let its pending log
+  /// writes finish, read the log, and pass the result to reopened().
   bool reopen();
   void reopened(Result<range::HostStart> found);
 
@@ -132,7 +134,7 @@ class Store {
   /// Environment::now_us() and wall_us() at the last tick, in milliseconds.
   std::uint64_t now_ms() const { return now_ms_; }
   std::uint64_t wall_ms() const { return wall_ms_; }
-  /// Adds a line for operators, with the store's name.
+  /// Logs a message for operators, prefixed with the store's name.
   void notice(Notice::Level level, const std::string& text) {
     ready_.notice(level, options_.name, text);
   }
@@ -171,7 +173,7 @@ class Store {
   std::optional<HandOver> hand_over_;
   std::map<RangeId, std::uint64_t> leases_us_;
   std::uint64_t serve_until_us_ = 0;  // the minimum of leases_us_
-  std::uint64_t reopen_ms_ = 0;       // time of the next attempt
+  std::uint64_t reopen_ms_ = 0;       // time of the next attempt to reopen the data
   bool is_reopening_ = false;
   bool is_ticking_ = false;  // between tick() and finish_tick()
   bool has_started_ = false;

@@ -1,4 +1,5 @@
-// A node has one store of each kind, whose id is the node's id.
+// Converts between node ids and store ids. A node has one store of each kind, and each store uses
+// the node's id.
 #pragma once
 
 #include "config/base/ids.h"

@@ -9,29 +9,32 @@ namespace skald::host {
 
 namespace {
 
-/// A quiet store flushes only if at least this much is unflushed.
+/// When the store goes quiet, it flushes early if at least this many bytes are unflushed.
 constexpr std::size_t kFlushQuietBytes = 64 << 10;
-/// Under modest load, the flush threshold is divided by this. Freed log and memtables leave holes
-/// in the heap between sessions and routes, and the process cannot return those holes.
+/// Under modest load, the flush threshold is divided by this, to limit heap fragmentation. Freed
+/// log entries and memtables leave holes between long-lived objects, and those holes cannot be
+/// returned to the OS.
 constexpr std::size_t kModestShare = 8;
-/// The numbers of erased keys that make a compaction worthwhile, under load and when quiet. A quiet
-/// compaction must also not rewrite much more than was written since the previous one.
+/// A compaction is due after this many keys have been erased. The first threshold applies under
+/// load, the second when the store is quiet. A quiet store skips the compaction if it would rewrite
+/// more than kCompactRewrites times the bytes written since the last one.
 constexpr std::uint64_t kCompactAfterErased = 200'000;
 constexpr std::uint64_t kCompactQuietErased = 100;
 constexpr std::uint64_t kCompactRewrites = 4;
 /// Under load, compactions take at most 1/kCompactShare of the time.
 constexpr std::uint64_t kCompactShare = 10;
-/// Erased bulk records (see Replica::bulk_prefix()) are compacted once they occupy this many times
-/// flush_bytes on disk.
+/// Large records (see Replica::bulk_prefix()) are compacted away once the erased ones occupy
+/// kBulkFlushes * flush_bytes on disk.
 constexpr std::uint64_t kBulkFlushes = 2;
-/// The most key prefixes for which erased bulk records are tracked. A prefix that finds no room is
-/// tried again when its next record is erased.
+/// The maximum number of key prefixes for which we track erased large records. If the table is
+/// full, a new prefix is ignored; it gets another chance when its next record is erased.
 constexpr std::size_t kBulkPrefixes = 256;
 constexpr std::uint64_t kGarbageAtOnce = 1000;
-/// How much log must be freed before memory is returned to the system: when quiet, and under load.
+/// Memory is returned to the OS after this many bytes of log have been freed. The first threshold
+/// applies when the store is quiet, the second under load.
 constexpr std::size_t kTrimQuietBytes = 1 << 20;
 constexpr std::size_t kTrimBusyBytes = 256 << 20;
-/// Memory of a log entry in addition to its command.
+/// In memory, a log entry counts as the size of its command plus this overhead.
 constexpr std::size_t kEntryBytes = 128;
 
 }  // namespace
@@ -81,8 +84,9 @@ void Upkeep::applied(const store::DataBatch& batch) {
   for (const store::DataWrite& write : batch.writes) erased_ += write.value ? 0 : 1;
 }
 
-/// Extends the key interval to compact up to the erased key. The interval starts at the prefix
-/// itself, so that it also covers records erased before a restart.
+/// Each prefix has a key interval that awaits compaction. This extends it to the key that was just
+/// erased. The interval starts at the prefix itself, so it also covers records erased before a
+/// restart.
 void Upkeep::erased_bulk(const store::DataWrite& write, std::string_view prefix) {
   if (const auto found = bulk_.find(prefix); found != bulk_.end()) {
     found->second.space = write.space;
@@ -96,9 +100,9 @@ bool Upkeep::is_large(const store::Garbage& erased) {
   return data_.approximate_bytes({{erased.interval, erased.space}}) >= kBulkFlushes * flush_bytes_;
 }
 
-/// Returns the next interval of erased bulk records to compact. LevelDB never frees the consumed
-/// head of a busy queue by itself. Waiting for kCompactAfterErased erased keys is not enough: the
-/// records are large, so the disk would fill first.
+/// Returns the next key interval whose erased large records should be compacted away. Left alone,
+/// LevelDB never frees the space of messages already consumed from a busy queue. The usual trigger,
+/// kCompactAfterErased, comes too late: with large records, the disk would fill up first.
 std::optional<store::Garbage> Upkeep::next_bulk(std::uint64_t now_ms) {
   while (now_ms >= bulk_not_before_ms_ && !bulk_.empty()) {
     // Go round-robin, so that a prefix that is always large does not starve the others.
@@ -136,8 +140,8 @@ bool Upkeep::tick_in_memory(std::uint64_t now_ms) {
   return bytes > 0;
 }
 
-/// Returns the log's freed memory to the system; otherwise the process would keep it. That memory
-/// is free only some time after a flush has begun.
+/// Returns the memory of freed log entries to the OS, because the allocator would keep it. The
+/// entries are not freed until some time after a flush begins, so a quiet store waits for that.
 void Upkeep::maybe_trim(std::uint64_t now_ms) {
   const bool is_cut = is_quiet(now_ms) && !is_flushing_ && now_ms >= flushed_ms_ + timing::kQuietMs;
   if (freed_bytes_ < (is_cut ? kTrimQuietBytes : kTrimBusyBytes)) return;

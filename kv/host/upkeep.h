@@ -1,7 +1,7 @@
-// Decides when a store's data is flushed, which allows its log to be cut, and when it is compacted,
-// which frees space (docs/stores.md).
+// Decides when to flush and when to compact a store's data (docs/stores.md). A flush allows the log
+// to be truncated, and a compaction frees disk space.
 //
-// A part of a store (store.h). At most one flush and one piece of tidying are under way.
+// A part of a store (store.h). At most one flush and one cleanup job (Tidy) run at a time.
 #pragma once
 
 #include <cstdint>
@@ -36,11 +36,12 @@ class Upkeep {
   /// Replica::bulk_prefix() for its key.
   void erased_bulk(const store::DataWrite& write, std::string_view prefix);
   void tick(std::uint64_t now_ms, bool disk_is_full);
-  /// Replaces tick() for data in memory. Returns true if the caller should flush now, which costs
-  /// nothing.
+  /// Call this instead of tick() for an in-memory store. Returns true if the caller should flush
+  /// now; in memory, a flush costs nothing.
   bool tick_in_memory(std::uint64_t now_ms);
   void flushed() { is_flushing_ = false; }
-  /// `worth`: the result of tidy().
+  /// Call it when tidy() has finished. `worth` is the interval that tidy() found worth compacting,
+  /// if any.
   void tidied(std::optional<store::Garbage> worth, std::uint64_t now_ms);
   /// Starts the next piece of compaction, garbage collection or verification, if any. Pieces are
   /// small, so that flushes can run between them.
@@ -48,7 +49,7 @@ class Upkeep {
 
   /// True while another thread flushes or tidies the data.
   bool is_under_way() const { return is_flushing_ || is_tidying_; }
-  /// True if the most recently started piece of tidying is a check for corruption.
+  /// True if the most recently started background job (Tidy) is a check for corruption.
   bool verifies() const { return verifies_; }
   bool is_busy() const { return is_under_way() || !to_compact_.empty(); }
   std::size_t unflushed_bytes() const { return unflushed_bytes_; }
@@ -69,7 +70,7 @@ class Upkeep {
   std::uint64_t began_ms_ = 0;
   std::size_t unflushed_bytes_ = 0;
   std::size_t freed_bytes_ = 0;  // log freed since the last memory trim
-  std::uint64_t logged_ms_ = 0;  // when the last command was logged
+  std::uint64_t logged_ms_ = 0;  // time at which the last command was logged
   std::uint64_t flushed_ms_ = 0;
   std::uint64_t erased_ = 0;  // keys erased since the last compaction
   // Bytes logged since the last compaction. Starts high, because an earlier process may have left
@@ -79,8 +80,8 @@ class Upkeep {
   std::uint64_t compact_ms_ = 0;  // time spent on the current compaction
   std::uint64_t compact_not_before_ms_ = 0;
   std::uint64_t piece_began_ms_ = 0;
-  // For each bulk prefix, the interval up to its last erased key. Holds only intervals that have
-  // grown since they were measured.
+  // The key intervals in which large records have been erased, by Replica::bulk_prefix(). An
+  // interval is removed when its size is measured, and added again when another record is erased.
   std::map<std::string, store::Garbage, std::less<>> bulk_;
   std::string bulk_measured_;  // the prefix that was measured last
   std::optional<store::Garbage> bulk_under_way_;

@@ -13,7 +13,7 @@ namespace skald::landscape {
 struct Introduction {
   NodeId node;
   std::string name;      ///< for log lines
-  std::string endpoint;  ///< host:port that other nodes call
+  std::string endpoint;  ///< host:port at which other nodes can reach the node
   ClusterId cluster;     ///< 0: none yet
   /// The node founded its cluster alone and has no client data, so it may give that cluster up and
   /// join another like a new node.

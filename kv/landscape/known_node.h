@@ -1,5 +1,5 @@
-// A node as other nodes store it in their data directories, either as a member or as removed by an
-// operator.
+// The record that a node keeps on disk about another node: either a member, or a node that an
+// operator has removed.
 #pragma once
 
 #include <cstddef>

@@ -1,10 +1,12 @@
 // Everything known about the stores of one kind: their ranges, and where the replicas are. Routers
 // and balancers read it.
 //
-// A pure value that merges announcements of stores. Merging is idempotent, and the order does not
-// matter: for a range, the newest epoch counts (route::RouteTable); for its leader, the newest
-// term; for a store, the announcement with the highest version. Membership tells if a store is
-// alive; announcements do not.
+// A pure value that merges the stores' announcements. Merging is idempotent and independent of
+// order, because the newest information always wins:
+// * Ranges are compared by epoch (route::RouteTable).
+// * Leaders are compared by term.
+// * Announcements of the same store are compared by version.
+// Announcements do not say whether a store is alive; gossip membership tracks that.
 //
 // Bounds: kStoresMax stores, route::kRangesMax ranges; further ones are not added.
 #pragma once
@@ -31,15 +33,17 @@ struct StoreAnnouncement {
   struct Replica {
     range::Descriptor descriptor;
     bool leads = false;
-    std::uint64_t term = 0;  ///< Raft term; 0 from earlier releases
+    std::uint64_t term = 0;  ///< Raft term; 0 if the sender runs an older release
   };
   std::vector<Replica> replicas;
   std::vector<RangeId> empty;  ///< ranges whose replica awaits its first snapshot
 };
 
 struct StoreView {
-  StoreAnnouncement last;   ///< without its replicas, which are merged into the ranges
-  std::set<RangeId> holds;  ///< ranges with a replica there, even an empty one
+  /// The store's latest announcement. Its list of replicas is not kept here, but merged into the
+  /// ranges.
+  StoreAnnouncement last;
+  std::set<RangeId> holds;  ///< ranges of which the store has a replica, even an empty one
 };
 
 struct RangeView {

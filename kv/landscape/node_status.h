@@ -12,12 +12,12 @@ namespace skald::landscape {
 struct NodeStatus {
   ClusterId cluster;    ///< 0: not decided yet
   bool founds = false;  ///< this node makes the first ranges of that cluster
-  /// No range depends on a single node while others could replicate it. Updated only until this
-  /// node serves.
+  /// True if every range has enough voters to survive the loss of a node, or is not meant to have
+  /// that many. No longer updated once this node serves.
   bool ranges_have_voters = false;
-  /// This node is a voter in every range where it is planned to be one, so the ranges tolerate the
-  /// loss of another node as well as they can. Set only once its replicas have caught up; stays
-  /// true until its liveness epoch ends.
+  /// True once this node is a voter in all ranges that need it as one, and its replicas have caught
+  /// up. The cluster is then as well prepared as it can be for the loss of another node. Stays true
+  /// until this node's liveness epoch ends.
   bool has_its_seats = false;
   bool inboxes_have_leaders = true;  ///< at least half of the inbox ranges have a leader
   bool gives_up = false;    ///< the node must exit: it finds no cluster, or its release is too old

@@ -1,10 +1,9 @@
-// Sends the end of each liveness epoch to all ranges of the given stores, and retries until every
-// key is in a range that has applied it.
+// Tells all ranges of the given stores that a liveness epoch has ended. Retries until the ranges
+// that have confirmed this cover the whole key space.
 //
-// A pure core, used by mqtt/stores/epoch_ends.h. A range's answer covers the keys that it had when
-// it applied the command. Ranges that split off later inherit the end of the epoch with the command
-// channels. A driver that takes over starts from scratch, which is safe because EndEpoch is
-// idempotent.
+// A pure core, used by mqtt/stores/epoch_ends.h. A range's confirmation counts for all keys that
+// the range held when it applied the command. If the range splits later, both halves know that the
+// epoch has ended. A new driver starts from scratch, which is safe because EndEpoch is idempotent.
 #pragma once
 
 #include <cstdint>
@@ -49,10 +48,11 @@ class EndEpochDriver {
   bool empty() const { return open_.empty(); }
   /// Returns the requests to send to the ranges' leaders now. `tables`: the routes of every store.
   std::vector<Send> tick(std::uint64_t now_us, const Tables& tables);
-  /// Called when a range has applied the end and cleaned up the epoch. `boundary` is its boundary
-  /// at that time.
+  /// Called when a range has applied EndEpoch and finished its cleanup. `boundary` is the range's
+  /// key interval at that time.
   void on_done(LivenessEpoch epoch, store::StoreNumber store, const range::Boundary& boundary);
-  /// Epochs that have ended everywhere; they stay until close().
+  /// Returns the epochs whose end all ranges have confirmed. An epoch keeps being returned until
+  /// close() is called for it.
   std::vector<LivenessEpoch> complete(const Tables& tables) const;
 
  private:

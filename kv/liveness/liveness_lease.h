@@ -1,16 +1,18 @@
-// The lease on a node's liveness epoch (design.md section 4). The dist range's leader renews it
-// with every answer, and ends the epoch when the requests stop.
+// The lease that keeps a node's liveness epoch alive (design.md section 4). The node regularly asks
+// the leader of the dist range to renew the lease. When these requests stop, the leader ends the
+// epoch.
 //
 // Two pure values, each on its own monotonic clock in microseconds:
 //
 //   LivenessHolder  every node: asks every kRenewUs, knows until when it may act.
 //   LivenessLedger  the leader of the dist range: answers, and knows which epochs may be ended.
 //
-// Why this is safe: an answer grants kLivenessUs from the leader's last heartbeat round that a
-// quorum acked, and the holder counts the duration from when it *sent* the request. The ledger
-// waits 1 % longer, counted from when it received the last request. A new leader counts from its
-// election, because all earlier grants began before that. So an epoch ends only after its node has
-// stopped acting, as long as the clocks' rates differ by at most 1 %.
+// An epoch ends only after its node has stopped acting, provided that the clocks' rates differ by
+// at most 1 %. The reasons are:
+// * A grant lasts kLivenessUs from the leader's last heartbeat round that a quorum acked.
+// * The node counts the granted duration from when it *sent* its request.
+// * The leader counts from when it *received* the last request, and waits 1 % longer.
+// * A new leader counts from its election, because all earlier grants began before that.
 //
 // A leader whose process was stalled has unread renewals, and may have lost its leadership. So it
 // reads the pending renewals first, and ends an epoch only if a quorum has confirmed its leadership
@@ -46,7 +48,8 @@ class LivenessHolder {
   std::uint64_t first_number_ = 0;
   std::uint64_t next_number_ = 1;
   std::uint64_t until_us_ = 0;
-  std::map<std::uint64_t, std::uint64_t> sent_us_;  ///< requests of the last kLivenessUs
+  /// Send times by request number, for the requests sent within the last kLivenessUs.
+  std::map<std::uint64_t, std::uint64_t> sent_us_;
 };
 
 class LivenessLedger {

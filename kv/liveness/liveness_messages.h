@@ -23,8 +23,9 @@ struct RenewalAnswer {
   bool ended = false;             ///< the epoch is over for good
 };
 
-/// Sent by the leader of the dist range: the epochs whose nodes have no serve lease. These nodes do
-/// nothing for their clients until they get a lease again.
+/// The leader of the dist range sends this to list the nodes that have no serve lease, each
+/// identified by its liveness epoch. These nodes do not serve their clients until they get a lease
+/// again.
 struct Lapsed {
   std::vector<LivenessEpoch> epochs;
 };

@@ -49,17 +49,19 @@ struct ConfigEntry {
   std::string context;
 };
 
-/// Checks order, duplicates, replica 0, that there is a voter, and that roles do not overlap.
+/// Checks that the sets are sorted, do not overlap, and contain neither duplicates nor the id 0.
+/// There must be at least one voter.
 Status validate(const ConfigChange& change);
 
 /// Sorts the sets and drops duplicates.
 ConfigChange normalised(ConfigChange change);
 
-/// The first configuration on the way from `current` (not joint) to `change` (valid): `change`
-/// itself if no voter changes, otherwise the joint one.
+/// Returns the first configuration to append for `change`. That is a joint configuration if the
+/// voters change, and otherwise the target configuration itself.
+/// Requires: `current` is not joint, and `change` is valid.
 Config first_step(const Config& current, const ConfigChange& change);
 
-/// The configuration that ends a joint one.
+/// Returns the configuration that follows the joint phase (C_new).
 Config without_outgoing(const Config& joint);
 
 std::string encode(const ConfigEntry& entry);

@@ -57,9 +57,9 @@ void Raft::sync_progress() {
   }
 }
 
-/// Called after a commit. If the configuration in force is committed, ends its joint phase, or
-/// steps down if this replica is not a voter in it. Until then, a leader that is being removed
-/// keeps leading (4.2.2).
+/// Takes the next step of a membership change once the latest configuration is committed. After a
+/// joint configuration, it appends the final one. After the final one, the leader steps down if it
+/// is no longer a voter. A leader that is being removed keeps leading until then (4.2.2).
 void Raft::config_committed() {
   const bool committed = config_index() <= commit_ || !SKALD_GUARD(Guard::kLeaveCommitted);
   if (!committed) return;

@@ -1,5 +1,5 @@
-// Elections: pre-votes, votes, ignoring candidates while a leader is heard, and the answer to
-// replicas that were removed.
+// Elections: pre-votes, votes and leader stickiness. Also answers candidates that were removed from
+// the group.
 #include <algorithm>
 
 #include "config/base/assert.h"
@@ -7,18 +7,19 @@
 
 namespace skald::raft {
 
-/// While this replica hears a leader, it refuses every other candidate (thesis 4.2.3). It stops
-/// refusing when its connection to the leader breaks; otherwise nobody could vote for the replica
-/// that notices the leader's death first. So leases cannot rely on this refusal. Instead, a new
-/// leader honours the serve leases of the old one.
+/// True if this replica is in contact with a leader, in which case it refuses other candidates
+/// (thesis 4.2.3). A broken connection to the leader ends this at once, so that a dead leader can
+/// be replaced quickly.
+/// As a result, leases cannot assume that no election happens within an election timeout. Instead,
+/// a new leader honours the serve leases that the old one granted.
 bool Raft::hears_leader() const {
   if (!SKALD_GUARD(Guard::kVoteStickiness)) return false;
   if (leads()) return true;  // CheckQuorum deposes a leader without a quorum
   return leader_ && leader_silence_ < options_.election_ticks && !leader_link_broken_;
 }
 
-/// A voter that is being removed may campaign, too, until the configuration without it is
-/// committed: it may hold the only log that can win (4.2.2). Its own vote does not count then.
+/// A voter that is being removed may still campaign until its removal is committed. It may be the
+/// only replica whose log is recent enough to win (4.2.2). Its own vote does not count then.
 bool Raft::may_campaign() const {
   if (log_.installing()) return false;
   if (!SKALD_GUARD(Guard::kRemovedCampaigns)) return config().is_voter(id());
@@ -41,9 +42,10 @@ void Raft::campaign() {
   }
 }
 
-/// After the link to the leader breaks, other replicas may not know it yet and ignore the pre-vote.
-/// So the request is retried quickly until there is a leader. Otherwise, if this replica has the
-/// only log that can win, the group would stay leaderless for a whole election timeout.
+/// Asks for pre-votes. If our link to the leader broke, retries quickly until there is a new
+/// leader, because replicas that have not yet noticed the failure ignore the request. Ours may be
+/// the only log that can win, so a normal retry could leave the group leaderless for a whole
+/// election timeout.
 void Raft::pre_campaign() {
   const bool leader_is_lost = leader_link_broken_;
   leave_role();
@@ -146,8 +148,8 @@ void Raft::on_vote_request(const Message& message, const VoteRequest& request) {
           SKALD_GUARD(Guard::kVoteDurable));
 }
 
-/// Two replicas that ask for pre-votes at the same moment would split the election that follows.
-/// The one with the better log, then the one with the lower id, continues; the other withdraws.
+/// If two replicas ask for pre-votes at the same moment, one must withdraw to avoid a split vote.
+/// The replica with the more up-to-date log continues. On a tie, the lower id continues.
 bool Raft::yields_to(const Message& message, const VoteRequest& request) const {
   if (!request.pre || role_ != Role::kPreCandidate) return true;
   const bool better = request.last_index != last_index() || request.last_term != log_.last_term();
@@ -165,8 +167,8 @@ void Raft::on_vote_response(const Message& message, const VoteResponse& response
   count_votes();
 }
 
-/// Answers a candidate that is in no configuration here. It was probably removed without learning
-/// of it.
+/// Tells a candidate that it is not a member of the group. It was probably removed and never found
+/// out.
 void Raft::answer_removed(const Message& message) {
   if (!leads() || progress_.contains(message.from)) return;
   if (config().is_member(message.from) || configs_.oldest().config.is_member(message.from)) return;

@@ -118,9 +118,10 @@ void Raft::flush_ack() {
 void Raft::on_heartbeat(const Message& message, const Heartbeat& heartbeat) {
   if (!follow(message.from)) return;
   if (heartbeat.commit > last_index()) {
-    // The leader commits only entries that we have acked, so our log has lost some. Index 1 is an
-    // exception: it is the group's initial state, which a range created by a split lacks after a
-    // crash until its parent's log is replayed.
+    // A heartbeat's commit index never exceeds what we have acked, so our log must have lost
+    // entries.
+    // Index 1, the group's initial state, is an exception. After a crash, a range that was created
+    // by a split lacks it until the parent range has replayed its log.
     if (heartbeat.commit > 1) event(Event::Kind::kEntriesLost, heartbeat.commit, message.from);
     return;
   }

@@ -8,9 +8,9 @@
 // On a leader, Options::uncommitted_bytes_max bounds the tail. On a follower, the leader's limit on
 // unacked Appends does, because entries are acked only when durable.
 //
-// A finished write makes only those entries stable that were not truncated meanwhile: truncation
-// lowers the last index of each write in flight. So a late completion never counts for replaced
-// entries, even if they were replaced by equal ones (the append ABA race).
+// Entries may be truncated and replaced while their write is still in flight. When that write
+// finishes, it must not mark the replacements as durable, even if they are identical (the append
+// ABA race). So truncation lowers the recorded last index of every write in flight.
 #pragma once
 
 #include <cstddef>
@@ -37,7 +37,8 @@ class Log {
   bool matches(Index index, Term at) const { return term(index) == at; }
   /// True if a log that ends at this index and term is at least as up to date as ours (Raft 5.4.1).
   bool up_to_date(Index last_index, Term last_term) const;
-  /// The last index <= `index` whose term is <= `at`; first_index() - 1 at the least.
+  /// Returns the last index <= `index` whose term is <= `at`.
+  /// The result is at least first_index() - 1.
   Index last_not_after(Index index, Term at) const;
   /// Entries [low, high). Requires: low < high <= last_index() + 1.
   Fetch entries(Index low, Index high, std::size_t bytes_max) const;
@@ -45,9 +46,9 @@ class Log {
   /// The last entry known to be durable here; 0 while a snapshot waits to be installed.
   Index stable() const;
 
-  /// Appends entries after removing everything from the first one's index on.
+  /// Appends the entries. Existing entries at or after the first new index are removed first.
   void append(std::vector<Entry> entries);
-  /// Forgets everything and begins after the snapshot.
+  /// Discards all entries. The log then begins right after the snapshot.
   void restore(const SnapshotMeta& meta);
   bool installing() const { return snapshot_.has_value(); }
 
@@ -80,7 +81,7 @@ class Log {
   void mark_stable(Index index);
 
   const LogView& view_;
-  /// Accepted from the leader, but not yet reported durable.
+  /// A snapshot that was accepted from the leader, but is not yet durable.
   std::optional<SnapshotMeta> snapshot_;
   bool snapshot_unwritten_ = false;
   Index offset_;      ///< index of tail_[0]

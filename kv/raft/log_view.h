@@ -1,11 +1,12 @@
 // The stable part of a log, as the Raft core sees it. Owned by the shell, read by the core.
 //
-// There are two implementations: MemoryLog and range::ReplicaLog. The core reads only entries that
-// are durable: those that it handed out in a Write and that Raft::written() reported, and those
-// that were there when it was constructed. Calls must not block. Terms and bounds are answered from
-// memory. Entries that are only on disk are kPending; when the shell has fetched them, it calls
-// Raft::take_ready(), which asks again. During a Raft's construction, however, all entries after
-// the applied index must be available at once.
+// There are two implementations: MemoryLog and range::ReplicaLog. The core reads only durable
+// entries. These either existed at startup, or were reported by Raft::written().
+//
+// Calls must not block, so terms and bounds are kept in memory. A request for entries that are only
+// on disk returns kPending. The shell then fetches them and calls Raft::take_ready(), which repeats
+// the request. The Raft constructor cannot wait like this: it needs all entries after the applied
+// index at once.
 #pragma once
 
 #include <cstddef>

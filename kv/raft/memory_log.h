@@ -19,8 +19,8 @@ class MemoryLog final : public LogView {
   std::optional<Term> term(Index index) const override;
   Fetch entries(Index low, Index high, std::size_t bytes_max) const override;
 
-  /// Writes entries, replacing everything from the first of them on.
-  /// Requires: no gap, none at or below the base.
+  /// Appends the entries, replacing any existing entries at or after the first new index.
+  /// Requires: the first new index is in [first_index(), last_index() + 1].
   void append(const std::vector<Entry>& entries);
   /// Forgets everything: the log begins after a snapshot.
   void reset(Index index, Term term);

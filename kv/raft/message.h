@@ -24,7 +24,8 @@ struct VoteRequest {
   Term last_term = 0;
 };
 
-/// A granted pre-vote carries the term that was asked for, every other answer the voter's own term.
+/// A granted pre-vote carries the term that the candidate proposed. Every other response carries
+/// the voter's own term.
 struct VoteResponse {
   bool pre = false;
   bool granted = false;
@@ -79,9 +80,9 @@ struct ReadResponse {
 /// Asks the receiver to campaign now and take over leadership (3.10).
 struct TimeoutNow {};
 
-/// The leader tells the receiver that it is in no committed or current configuration; the last
-/// committed one is at `config_index`. This is only a hint, so it must not cause any data to be
-/// destroyed.
+/// The leader tells the receiver that it is no longer a member of the group. `config_index` is the
+/// index of the last committed configuration. This message is only a hint, so it must not cause any
+/// data to be destroyed.
 struct Removed {
   Index config_index = 0;
 };

@@ -26,22 +26,23 @@ struct Options {
   std::uint32_t snapshot_ticks = timing::kSnapshotTicks;
 
   std::size_t append_bytes_max = 1u << 20;  ///< limit per Append; one entry always fits
-  /// Unacked Appends to one follower; enough for all that are sent during one slow sync.
+  /// The limit on unacked Appends per follower. It is high enough to keep sending during one slow
+  /// sync.
   std::size_t inflight_messages_max = 8192;
   std::size_t inflight_bytes_max = 8u << 20;  ///< bytes of unacked entries to one follower
-  /// A larger proposal is refused for good, so callers must keep commands below this. The largest
-  /// MQTT packet (256 MiB) fits, whatever the configuration says at the moment.
+  /// The size limit of one entry. A larger proposal is always refused, so callers must keep
+  /// commands below it. It leaves room for the largest possible MQTT packet (256 MiB).
   std::size_t entry_bytes_max = 258u << 20;
-  /// Above this limit, proposals are refused temporarily. The last accepted proposal may exceed it
-  /// (refuses_proposal).
+  /// A proposal is refused temporarily if it would raise the uncommitted bytes above this limit. As
+  /// an exception, a single large proposal may overshoot it (see refuses_proposal()).
   std::size_t uncommitted_bytes_max = 32u << 20;
   std::size_t apply_bytes_max = 4u << 20;  ///< committed entries handed out and not yet applied
   std::size_t reads_max = 4096;            ///< unanswered reads; further ones are refused
 
-  /// Saves messages in groups whose followers serve no reads. New commands go at once only to the
-  /// followers whose acks formed the last commit's quorum. The other followers are *deferred*: they
-  /// get the commands with the next heartbeat, or with the next tick that finds an entry
-  /// uncommitted. The commit index travels with the next append or heartbeat.
+  /// Reduces the number of messages; meant for groups whose followers serve no reads. New commands
+  /// are sent at once only to the followers that formed the quorum of the last commit. The other
+  /// followers are *deferred*: they get the commands with the next heartbeat, or on the next tick
+  /// if an entry is still uncommitted. A new commit index waits for the next append or heartbeat.
   bool thrifty = false;
   bool pre_vote = true;  ///< turn off only if some replicas do not support PreVote
 };

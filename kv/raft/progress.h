@@ -46,7 +46,7 @@ class Inflights {
 struct Progress {
   enum class Flow : std::uint8_t { kProbe, kReplicate, kSnapshot };
 
-  Index match = 0;  ///< the last entry that is known to match and to be durable there
+  Index match = 0;  ///< the follower's last entry that is known to match and to be durable
   Index next = 1;   ///< the next entry to send
   Flow flow = Flow::kProbe;
   /// A probe is in flight: wait for its answer, or for the answer to a later heartbeat round.

@@ -1,7 +1,7 @@
 // Majority arithmetic, for one set of voters and for two at once (joint consensus, Raft 6).
 //
-// Pure functions. An empty set agrees to everything, so a configuration that is not joint needs no
-// special case. A group without any voter cannot decide; callers must check that.
+// Pure functions. An empty set of voters counts as agreeing to everything, so the same code handles
+// joint and ordinary configurations. Callers must check that the group has at least one voter.
 #pragma once
 
 #include <algorithm>

@@ -123,8 +123,8 @@ bool Raft::on_higher_term(const Message& message) {
   return true;
 }
 
-/// Answers with our term, because the sender has missed an election. Otherwise an old leader would
-/// send to a follower of a later term for ever.
+/// The sender has missed an election, so answer with our term. Otherwise a deposed leader would
+/// never learn of the new term from us, and would keep sending.
 void Raft::on_lower_term(const Message& message) {
   if (from_leader(message)) {
     send(message.from, AppendResponse{.rejected = true});
@@ -149,7 +149,7 @@ void Raft::set_term(Term term, ReplicaId vote) {
   hard_state_write_ = log_.last_issued() + 1;
 }
 
-/// Drops the state of the present role and its leader.
+/// Clears all state that belongs to the current role, and forgets the leader.
 void Raft::leave_role() {
   if (leads()) event(Event::Kind::kSteppedDown);
   fail_reads();
@@ -199,9 +199,8 @@ void Raft::send(ReplicaId to, Term term, Body body) {
   outbox_.push_back({id(), to, term, std::move(body)});
 }
 
-/// Sends the message as soon as term and vote are durable. While it waits, it replaces any older
-/// waiting message of the same type to the same peer, so that messages cannot pile up behind a
-/// stalled disk.
+/// Sends the message once our term and vote are durable. Only the newest waiting message per peer
+/// and type is kept, so that messages cannot pile up behind a stalled disk.
 void Raft::promise(ReplicaId to, Body body, bool wait) {
   if (!wait || hard_state_write_ <= log_.last_done()) {
     send(to, std::move(body));

@@ -75,14 +75,15 @@ class Raft {
   /// Proposes an entry without effect. Its acks show which followers can write now.
   Proposal propose_noop();
   Proposal propose_config(const ConfigChange& change);
-  /// Sends all entries appended so far to every follower without delay, and later their commit
-  /// index, too. See Options::thrifty.
+  /// Sends all entries appended so far to every follower at once, bypassing the batching of
+  /// Options::thrifty. When these entries are committed, the followers are told at once, too.
   void hurry();
-  /// Asks for an index at which a read is linearizable; answered in Ready::reads by `context`.
+  /// Requests an index at which a read is linearizable. The answer appears in Ready::reads, tagged
+  /// with `context`.
   Refusal read(std::uint64_t context);
   Refusal transfer(ReplicaId target);
-  /// Starts an election without waiting for the timeout, for example after a split on the store
-  /// that led the parent.
+  /// Starts an election without waiting for the timeout. For example, after a split, the store that
+  /// led the parent range calls this on the new range.
   void campaign();
   /// Reports that the connection to `peer` broke, so messages in flight may be lost. If the peer
   /// leads, this replica may soon ask for pre-votes. The peer may still be alive, so no lease is
@@ -117,9 +118,11 @@ class Raft {
   std::size_t uncommitted_bytes() const { return uncommitted_bytes_; }
   /// True for a leader that has committed in its own term, so that its commit index is up to date.
   bool commit_is_current() const { return leads() && log_.term(commit_) == term_; }
-  /// A time at which this replica certainly still led, from which leases may be counted. It is the
-  /// time of the last tick before the newest heartbeat round that a quorum answered. Absent if this
-  /// replica does not lead, is transferring leadership, or knows of no such round.
+  /// Returns a recent time at which this replica was certainly still the leader. Leases are counted
+  /// from this time. It is the start of the newest heartbeat round that a quorum has answered,
+  /// rounded down to a tick.
+  /// Returns nullopt if there is no such round, if commit_is_current() is false, or during a
+  /// leadership transfer.
   std::optional<std::uint64_t> lease_anchor() const;
 
   /// Asserts every invariant between the parts. For tests and simulation: O(members).
@@ -252,7 +255,8 @@ class Raft {
   bool leader_link_broken_ = false;
   Index matched_ = 0;  ///< the log equals the leader's up to here, durable or not
   bool ack_owed_ = false;
-  /// The last index acked to the leader; avoids repeating it while a sync is pending.
+  /// The last index acked to the leader. Used to avoid sending the same ack again while a sync is
+  /// pending.
   Index last_ack_ = 0;
 
   // Candidates.

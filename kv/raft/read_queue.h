@@ -13,7 +13,8 @@
 
 namespace skald::raft {
 
-/// A read on a leader. `from` is 0 for a read of this replica; `id` is then the caller's context.
+/// A read that waits on the leader. If it was requested locally, `from` is 0 and `id` is the
+/// caller's context.
 struct WaitingRead {
   ReplicaId from;
   std::uint64_t id = 0;

@@ -63,11 +63,11 @@ struct Event {
     kLostQuorum,        ///< stepped down because no quorum answered (CheckQuorum)
     kDiskStalled,       ///< stepped down because a write did not finish in time
     kLeftGroup,         ///< stepped down because its own removal is committed
-    kTransferStarted,   ///< to `peer`
-    kTransferAborted,   ///< to `peer`
-    kConfigAppended,    ///< at `index`, in force from now
-    kConfigCommitted,   ///< at `index`
-    kSnapshotRestored,  ///< at `index`
+    kTransferStarted,   ///< a leadership transfer to `peer` has begun
+    kTransferAborted,   ///< the leadership transfer to `peer` was abandoned
+    kConfigAppended,    ///< a configuration was appended at `index`, and is now in force
+    kConfigCommitted,   ///< the configuration at `index` was committed
+    kSnapshotRestored,  ///< the snapshot at `index` was restored
     /// `peer` reports our removal: verify through a quorum, then destroy the replica.
     kToldRemoved,
     kProtocolViolation,  ///< `peer` sent an invalid message, which was ignored

@@ -7,15 +7,15 @@
 namespace skald::raft {
 namespace {
 
-/// For lease_anchor(): how many unanswered heartbeat rounds keep their send time.
+/// The maximum number of unanswered heartbeat rounds whose send times we keep for lease_anchor().
 constexpr std::size_t kRoundStampsMax = 64;
-/// A single proposal counts at most this much against the limit of uncommitted bytes. Otherwise a
-/// large proposal would wait until nothing else is uncommitted, while small ones overtake it.
+/// When a proposal is checked against uncommitted_bytes_max, its size is capped at this value.
+/// Otherwise a steady stream of small proposals could starve a large one.
 constexpr std::size_t kProposalCountsMax = 8u << 20;
 /// A disk that writes less than this in a tick counts as stalled.
 constexpr std::size_t kWrittenPerTick = 2u << 20;
-/// Limit on the bytes of entries that are batched for followers outside the last quorum
-/// (Options::thrifty). Larger batches would save nothing.
+/// With Options::thrifty, some followers get their entries late and in batches. This limits the
+/// size of a batch; larger ones would save nothing.
 constexpr std::size_t kDeferredBytesMax = 256u << 10;
 
 }  // namespace
@@ -40,9 +40,9 @@ void Raft::tick_leader() {
   tick_snapshots();
   tick_departing();
   const bool beats = heartbeat_elapsed_ >= options_.heartbeat_ticks;
-  // Followers outside the last quorum get their entries late (Options::thrifty). Send to them with
-  // each heartbeat, and whenever a tick finds an entry uncommitted. So if a follower of the present
-  // quorum is slow, another follower can ack first and take its place.
+  // With Options::thrifty, entries are held back from followers that the last commit did not need.
+  // Send them now if a heartbeat is due or an entry is still uncommitted. That lets these followers
+  // step in when one of the usual followers is slow.
   if (beats || commit_ < last_index()) release_deferred();
   if (beats) begin_round();
 }
@@ -94,8 +94,8 @@ Refusal Raft::refuses_proposal(std::size_t bytes) const {
   if (!leads()) return Refusal::kNotLeader;
   if (transferee_ && SKALD_GUARD(Guard::kTransferStops)) return Refusal::kTransferring;
   if (bytes > options_.entry_bytes_max) return Refusal::kTooLarge;
-  // While nothing is uncommitted, accept a proposal regardless of uncommitted_bytes_max. Otherwise
-  // an entry above that limit could never be proposed.
+  // If all entries are committed, accept the proposal regardless of uncommitted_bytes_max.
+  // Otherwise an entry larger than that limit could never be proposed.
   const std::size_t counts = std::min(bytes, kProposalCountsMax);
   if (uncommitted_bytes_ > 0 && uncommitted_bytes_ + counts > options_.uncommitted_bytes_max &&
       SKALD_GUARD(Guard::kUncommittedLimit)) {
@@ -131,8 +131,8 @@ void Raft::append_own(EntryKind kind, Payload data) {
   if (unreleased_bytes_ >= kDeferredBytesMax) release_deferred();
 }
 
-/// Begins a heartbeat round. Heartbeats have no log consistency check, so they commit only entries
-/// that are known to match in the follower's log.
+/// Begins a heartbeat round. Heartbeats have no log consistency check, so the commit index sent to
+/// each follower is capped at that follower's match index.
 void Raft::begin_round() {
   ++round_;
   heartbeat_elapsed_ = 0;
@@ -301,8 +301,9 @@ void Raft::snapshot_progress(ReplicaId to) {
   if (found != progress_.end()) found->second.snapshot_ticks = 0;
 }
 
-/// Whether or not the snapshot was sent, probing begins only with the answer to the next heartbeat.
-/// The follower needs time to install the snapshot, and a failed sender must not retry at once.
+/// Probing resumes only when the follower answers the next heartbeat. After a successful transfer,
+/// that gives the follower time to install the snapshot. After a failure, it prevents an immediate
+/// retry.
 void Raft::snapshot_finished(ReplicaId to, Index index, bool ok) {
   const auto found = progress_.find(to);
   if (found == progress_.end() || found->second.flow != Progress::Flow::kSnapshot) return;

@@ -45,8 +45,8 @@ void Raft::on_timeout_now(const Message& message) {
   if (may_campaign()) start_election(true);
 }
 
-/// A leader that must step down asks the voter with the longest log to campaign, if that log has
-/// everything committed. That saves an election timeout.
+/// Before stepping down, asks the voter with the longest log to campaign, which saves an election
+/// timeout. That voter must have all committed entries.
 void Raft::hand_over() {
   ReplicaId best;
   Index best_match = 0;

@@ -83,7 +83,7 @@ ApplyResult Applier::pass_over(const raft::Entry& entry) {
 }
 
 /// Adds the range's bookkeeping (command channels, time stamp, descriptor, applied index) to the
-/// batch with the entries' writes, so that all are stored atomically.
+/// write batch, so that it is stored atomically with the entries' own writes.
 void Applier::finish(ApplyResult& result) {
   for (auto& [key, value] : channels_.take_changes()) {
     result.batch.writes.push_back({record_.local_space, key, std::move(value)});
@@ -237,7 +237,7 @@ Status Applier::apply_end_epoch(const ApplyContext& context, const EndEpochComma
                                 ApplyResult& result) {
   channels_.end_epoch(command.epoch);
   Reply reply;
-  // Tells the caller for which keys the epoch has now ended.
+  // The descriptor tells the caller which keys this confirmation covers.
   reply.descriptors.push_back(descriptor_);
   if (!command.bytes.empty()) {
     if (Status s = run_machine(context, command.bytes, result, reply.bytes); !s.ok()) return s;

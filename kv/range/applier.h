@@ -3,9 +3,9 @@
 // Deterministic: equal entries lead every replica to equal descriptors, command channels, stamps,
 // machine writes and replies. Owned by one Range; could run on an apply thread of its own.
 //
-// Invariant: one DataBatch has everything that an entry changes, together with the new applied
-// index. After a crash, the data is at the end of some such batch, and the log is applied again
-// from there.
+// Invariant: all changes made by an entry are written in one DataBatch, together with the new
+// applied index. So a crash never leaves an entry half applied, and replay resumes at the stored
+// index.
 #pragma once
 
 #include <cstdint>
@@ -60,16 +60,17 @@ std::pair<std::string, std::string> stamp_record(std::uint64_t stamp_us);
 
 class Applier {
  public:
-  /// `applied` and `record` come from the data store. Afterwards, load_local() restores channels
-  /// and stamp, and the machine is rebuilt from its records. `level`: see RangeOptions::level.
+  /// `applied` and `record` come from the data store. For `level`, see RangeOptions::level. After
+  /// construction, the caller must restore the bookkeeping records with load_local(), and rebuild
+  /// the state machine.
   Applier(std::unique_ptr<Machine> machine, store::ReplicaRecord record, store::Applied applied,
           Descriptor descriptor, std::uint32_t level);
 
   /// Loads one of the replica's bookkeeping records: command channel state or the last time stamp.
   Status load_local(std::string_view key, std::string_view value);
 
-  /// Applies `entries` in order, up to their end or up to and including a split. Requires: they
-  /// follow applied().
+  /// Applies `entries` in order, but stops after a split.
+  /// Requires: the first entry directly follows applied().
   ApplyResult apply(const std::vector<raft::Entry>& entries);
   /// Skips an entry that apply() could not understand. Its command channel continues with the next
   /// command, and a retry of the skipped one gets an empty reply. The machine's state in memory is
@@ -101,7 +102,8 @@ class Applier {
   store::Applied applied_;
   Descriptor descriptor_;
   const std::uint32_t level_;
-  /// The child of the last split that this process applied; named in replies to stale requests.
+  /// The range created by the most recent split since startup. Replies to stale requests include
+  /// it, so that their senders learn of the split.
   std::optional<Descriptor> last_child_;
   std::map<ReplicaId, StoreId> stores_;
   CommandChannels channels_;

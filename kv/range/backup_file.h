@@ -9,7 +9,8 @@
 // notices a block that is missing, doubled or in another place. A file without its end has been
 // cut.
 //
-// Pure: the caller moves the bytes. A backup of any size takes the memory of one block.
+// Pure: the caller does the file I/O. Only one block is in memory at a time, however large the
+// backup is.
 #pragma once
 
 #include <cstdint>
@@ -32,7 +33,7 @@ struct BackupRange {
   std::uint64_t number = 0;  ///< the range's number within the file
   std::string store;         ///< the store's name, such as "inbox"
   Boundary boundary;
-  std::uint64_t stamp_us = 0;  ///< the stamp of its last command
+  std::uint64_t stamp_us = 0;  ///< the time stamp of the range's last command
   std::uint32_t level = 1;
 
   bool operator==(const BackupRange&) const = default;
@@ -82,7 +83,7 @@ class BackupReader {
   bool begun_ = false;
 };
 
-/// True if every key is in exactly one of the boundaries.
+/// True if the key intervals cover the whole key space without overlapping.
 bool cover_all_keys(std::vector<Boundary> boundaries);
 
 }  // namespace skald::range

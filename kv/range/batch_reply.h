@@ -1,5 +1,6 @@
-// Replies to commands that are a batch of changes: a result for each change, and whether the
-// command must be repeated. Nearly all results are 0 (`done`), so those take no bytes.
+// Encodes and decodes the reply to a batch of changes. The reply has one result per change, and a
+// flag that says whether the command must be repeated. Nearly all results are 0 (`done`), so only
+// the other results are written.
 //
 // Used by the codecs of state machines. A Reply type has the fields `more` and `results`, a list of
 // an enum whose first value is `done`.
@@ -30,7 +31,7 @@ std::string encode_batch_reply(std::uint8_t version, const Reply& reply) {
   return out;
 }
 
-/// `last`: the highest valid result. `what`: the name of the reply, for an Error.
+/// Decodes a reply. A result above `last` is invalid. `what` names the reply in error messages.
 template <class Reply, class Outcome>
 Result<Reply> decode_batch_reply(std::string_view bytes, std::uint8_t version, std::size_t most,
                                  Outcome last, std::string_view what) {

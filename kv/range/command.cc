@@ -128,7 +128,8 @@ std::string encode(const ConfigContext& context) {
 
 Result<ConfigContext> decode_config_context(std::string_view bytes) {
   ConfigContext context;
-  if (bytes.empty()) return context;  // Raft's own entry that ends a joint phase has no context
+  // Raft itself appends the entry that ends a joint configuration, and gives it no context.
+  if (bytes.empty()) return context;
   Reader in(bytes);
   in.version(kCommandVersion);
   const std::uint8_t recovery = in.u8();

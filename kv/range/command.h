@@ -1,8 +1,9 @@
-// The contents of a command entry in a range's log: a user's command with its channel, or one of
-// the range's own commands.
+// The format of the commands in a range's Raft log. A command is meant either for the state
+// machine, or for the range itself (a split, for example).
 //
-// All have the same head: version, the level that a replica must understand, and the leader's
-// stamp. A replica that cannot decode an entry, or is below its level, halts (design.md section 6).
+// Every command starts with the same header: a version, a level and the leader's timestamp. The
+// level is the data format version that a replica needs to apply the command. A replica halts if it
+// cannot decode a command or does not support its level (design.md section 6).
 #pragma once
 
 #include <cstdint>
@@ -17,9 +18,9 @@
 
 namespace skald::range {
 
-/// A command for the state machine. If the channel is all zero, the range itself proposed it, and
-/// it is not deduplicated. A command with empty `bytes` stands in for one that was too large, so
-/// that the channel's sequence numbers have no gap.
+/// A command for the state machine. Commands that the range itself proposes have an all-zero
+/// `channel`, and are not deduplicated. If a command is too large, its sender replaces it by a
+/// placeholder with empty `bytes`, so that no sequence number is skipped.
 struct UserCommand {
   CommandChannelId channel;
   std::uint64_t seq = 0;
@@ -29,8 +30,9 @@ struct UserCommand {
   bool operator==(const UserCommand&) const = default;
 };
 
-/// A liveness epoch has ended: its channels are deleted, and its commands refused from now on.
-/// `bytes`, unless empty, is the machine's own command for that.
+/// Ends a liveness epoch (one period in which a node serves). The range deletes the epoch's command
+/// channels and refuses any further commands from it. If `bytes` is not empty, it is passed to the
+/// state machine as a command.
 struct EndEpochCommand {
   LivenessEpoch epoch;
   std::string bytes;
@@ -38,8 +40,8 @@ struct EndEpochCommand {
   bool operator==(const EndEpochCommand&) const = default;
 };
 
-/// Keys from `key` on become range `child`, on the same stores. Has no effect unless the range's
-/// epoch is still `epoch` when this is applied.
+/// Splits the range: `key` and all keys above it move to the new range `child`, on the same stores.
+/// The command is ignored if the range's epoch no longer equals `epoch`.
 struct SplitCommand {
   Epoch epoch;
   std::string key;
@@ -48,9 +50,9 @@ struct SplitCommand {
   bool operator==(const SplitCommand&) const = default;
 };
 
-/// Raises the range's level (its data format version): from here on it may hold commands and
-/// records of that level. This command itself has the new level, so a replica of an older release
-/// halts before its state can diverge.
+/// Raises the range's level (its data format version), which allows commands and records in the new
+/// format. This command is itself marked with the new level. A replica that runs an older release
+/// therefore halts here, before its state can diverge.
 struct SetLevelCommand {
   std::uint32_t level = 0;
 
@@ -71,7 +73,8 @@ Result<Command> decode_command(std::string_view bytes, std::uint32_t level = kRe
 /// Reads only the level from the head of an encoded command. Returns 0 if the head is unreadable.
 std::uint32_t level_of_command(std::string_view bytes);
 
-/// The context of a configuration entry (raft::ConfigChange): the stores of its members.
+/// Extra data in a Raft configuration entry (raft::ConfigChange). It tells which store each member
+/// is on.
 struct ConfigContext {
   std::vector<std::pair<ReplicaId, StoreId>> stores;
   bool recovery = false;  ///< written by a forced recovery after a lost quorum (recovery.cc)

@@ -1,10 +1,12 @@
-// A range's memory of each command channel: its last commands and replies (design.md section 5,
-// "Command channels").
+// Deduplicates and orders the commands that a range receives. For each command channel (the stream
+// of commands from one event loop), it remembers the latest sequence numbers and replies (design.md
+// section 5, "Command channels").
 //
-// Part of a range's replicated state: every replica calls check() before it applies a command, and
-// record() after. A command that is repeated after a lost reply or a change of leader gets its
-// answer, and is not applied twice. A command after a gap is refused, so one refused command holds
-// back all later ones. Commands of a liveness epoch that has ended are refused for good.
+// This is part of a range's replicated state. Every replica calls check() before it applies a
+// command, and record() afterwards. The rules are:
+// * A retried command gets its original reply, and is not applied again.
+// * A command is refused while an earlier command of its channel is missing.
+// * Once the sender's liveness epoch has ended, its commands are always refused.
 //
 // A channel is pipelined: up to kChannelWindow of its commands may be unanswered. That many replies
 // are kept, because a change of leader can lose all of them.
@@ -37,7 +39,7 @@ class CommandChannels {
   enum class Verdict : std::uint8_t {
     apply,     // the next command of its channel
     answered,  // a repetition of one of the last kChannelWindow commands: here is its reply
-    stale,     // a repetition beyond the window; a correct proposer already has its reply
+    stale,     // a duplicate so old that its reply is gone; the sender should already have it
     gap,       // an earlier command is missing: refused, must be proposed again in order
     ended,     // the epoch has ended
     too_many,  // the epoch already has kMaxChannelsPerEpoch channels
@@ -58,7 +60,7 @@ class CommandChannels {
   void end_epoch(LivenessEpoch epoch);
 
   bool has_ended(LivenessEpoch epoch) const;
-  /// The newest epoch of the node that has ended; 0: none.
+  /// Returns the node's most recently ended liveness epoch, or 0 if none has ended.
   EpochNumber ended(NodeId node) const;
   const std::map<NodeId, EpochNumber>& ended() const { return ended_; }
   /// The epochs that have channels here.
@@ -67,9 +69,8 @@ class CommandChannels {
   std::uint64_t next(const CommandChannelId& channel) const;
   std::size_t size() const { return channels_.size(); }
 
-  /// Returns the records ("pieces") that have changed since the last call; one without a value must
-  /// be deleted. There is one record for each kept reply, and one for each node with an ended
-  /// epoch. So a command rewrites one small record, however many replies its channel keeps.
+  /// Returns the records that have changed since the last call. A record without a value must be
+  /// deleted. Each reply has a record of its own, so a command rewrites only one small record.
   std::vector<std::pair<std::string, std::optional<std::string>>> take_changes();
   /// Returns the whole state as records to store, sorted by key. The child of a split starts with
   /// them.
@@ -100,7 +101,7 @@ class CommandChannels {
 
   std::map<CommandChannelId, Last> channels_;
   std::map<NodeId, EpochNumber> ended_;                   // each node's newest epoch that has ended
-  std::map<CommandChannelId, Changed> changed_channels_;  // since take_changes()
+  std::map<CommandChannelId, Changed> changed_channels_;  // changed since the last take_changes()
   std::set<NodeId> changed_ends_;
 };
 

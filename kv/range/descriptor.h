@@ -4,11 +4,13 @@
 // with the same range and epoch are equal, except possibly for `level`. Stores announce it; routers
 // and balancers read it.
 //
-// In the epoch, conf_ver grows with each applied configuration entry, and boundary_ver with each
-// split. Data requests name the boundary_ver that they were routed by; management commands name
-// both. The child of a split inherits its parent's conf_ver, so 1 means that no member ever
-// changed. The upper bits of conf_ver are the generation. An unsafe recovery begins a new one, and
-// replicas of different generations ignore each other (recovery.cc).
+// The range's epoch consists of two counters:
+// * boundary_ver grows with each split. A data request carries the value that its sender knew.
+// * conf_ver grows with each applied configuration entry. The child of a split inherits it, so 1
+//   means that the members have never changed.
+// Management commands carry both counters. The upper bits of conf_ver are the *generation*, which
+// grows with each forced recovery. Replicas of different generations ignore each other
+// (recovery.cc).
 //
 // Replica ids are never used twice in a range: the leader of term T gives out T * kIdsPerTerm + n.
 // A term has only one leader, so two leaders cannot give the same id to two stores, even if the
@@ -48,8 +50,9 @@ struct Epoch {
 };
 
 struct Replica {
-  /// In a joint configuration, incoming replicas vote in the new set only, outgoing and demoting
-  /// ones in the old set only. Demoting replicas stay as learners.
+  /// The last three roles occur only in a joint configuration. kIncoming votes only in the new
+  /// voter set. kOutgoing and kDemoting vote only in the old set; afterwards, kOutgoing leaves and
+  /// kDemoting becomes a learner.
   enum class Role : std::uint8_t { kVoter, kLearner, kIncoming, kOutgoing, kDemoting };
 
   StoreId store;
@@ -76,7 +79,8 @@ struct Descriptor {
   const Replica* on(StoreId store) const;
 };
 
-/// Convert between a descriptor's roles and Raft's sets; one to one.
+/// config_of() and replicas_of() convert between a descriptor's replicas and a Raft configuration,
+/// without loss.
 raft::Config config_of(const Descriptor& descriptor);
 /// Requires: every member has a store in `stores`.
 std::vector<Replica> replicas_of(const raft::Config& config,

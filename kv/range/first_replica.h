@@ -1,4 +1,4 @@
-// The records of a new range's first replica, for the log and for the data of its store.
+// Builds the initial log and data records for the first replica of a new range.
 #pragma once
 
 #include "kv/range/descriptor.h"
@@ -8,16 +8,17 @@
 namespace skald::range {
 
 struct FirstReplica {
-  /// The log begins here: a new range begins with a snapshot, so that replicas that come later
-  /// learn its configuration.
+  /// A new range starts as if it had installed a snapshot at index 1, term 1. Replicas that join
+  /// later therefore need a snapshot, which tells them the initial configuration.
   static constexpr store::Applied kApplied{1, 1};
 
   store::ReplicaRecord record;
   store::ReplicaWrite log;
 };
 
-/// Makes the records of the descriptor's replica on `store`, which must exist. Both spaces must be
-/// newly allocated in the data store.
+/// Builds the initial records for the replica on `store`.
+/// Requires: `descriptor` lists a replica on `store`, and both spaces are newly allocated in the
+/// data store.
 FirstReplica first_replica(const Descriptor& descriptor, StoreId store, store::StoreNumber number,
                            store::Space space, store::Space local_space);
 

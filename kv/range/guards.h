@@ -1,5 +1,5 @@
-// Safety checks of ranges, stores and leases that a sabotage build can switch off; see
-// kv/raft/guards.h. Ranges own 101 to 199.
+// Numbered safety checks of ranges, stores and leases. A test build can switch each one off to
+// prove that the simulator notices (kv/raft/guards.h). This file uses the numbers 101 to 199.
 #pragma once
 
 #include "kv/raft/guards.h"

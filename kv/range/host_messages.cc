@@ -1,5 +1,5 @@
-// Messages from other stores: which replica they are for, which replicas they create, and which
-// they destroy.
+// Handles messages from other stores. Passes each message to its replica, and creates or destroys
+// replicas when a message calls for it.
 #include <algorithm>
 
 #include "config/base/assert.h"
@@ -59,8 +59,8 @@ void StoreHost::on(StoreId from, RaftMessage& body) {
   address(body.range, Received{from, std::move(body.message)});
 }
 
-/// Creates a replica that this store should have but does not. It starts empty, and waits for a
-/// snapshot or for the split that creates it.
+/// Creates an empty replica when a Raft message arrives for a range that this store does not have.
+/// The replica gets its data later, from a snapshot or from a split of its parent range.
 Range* StoreHost::make_for(StoreId from, const RaftMessage& body) {
   const std::optional<ReplicaId> dead = tombstone(body.range);
   const bool buried = dead && *dead >= body.message.to && SKALD_GUARD(Guard::kTombstoneHeld);
@@ -125,8 +125,8 @@ void StoreHost::on(StoreId from, const MembershipQuery& body) {
   address(body.range, ReadRequest{id, 0, {}});
 }
 
-/// Answers membership queries whose linearizable read has finished. The read proves that this
-/// replica still led.
+/// Answers other stores' membership queries. Each query first waits for a linearizable read, which
+/// proves that this replica is still the leader.
 void StoreHost::answer_queries(Range& range, std::vector<RangeReady::Answer>& replies) {
   for (const RangeReady::Answer& answer : replies) {
     const auto found = queries_.find(answer.id);
@@ -143,10 +143,12 @@ void StoreHost::answer_queries(Range& range, std::vector<RangeReady::Answer>& re
   std::erase_if(replies, [](const RangeReady::Answer& answer) { return answer.id >> 63; });
 }
 
-/// True if the answer proves that this replica was removed. It must come from a confirmed leader,
-/// and show a non-joint configuration that lacks the replica and is not older than the replica's
-/// own. The leader's term must also be at least the term in which the replica's id was assigned;
-/// otherwise the configuration might predate the entry that adds the replica.
+/// True if the answer proves that this replica was removed. All of the following must hold:
+/// * The answer comes from a leader that a quorum has confirmed.
+/// * Its configuration does not list this replica, and is not joint.
+/// * Its configuration is at least as new as this replica's.
+/// * Its term is at least the term in which this replica's id was assigned. An earlier leader might
+///   simply not know of the replica yet.
 bool StoreHost::is_proof(const Range& range, const MembershipAnswer& answer) const {
   if (answer.descriptor.find(range.id()) != nullptr) return false;
   if (!SKALD_GUARD(Guard::kDestroyProof)) return true;
@@ -215,9 +217,9 @@ void StoreHost::destroy(Range& range, const Descriptor& last_known) {
   touch(id);
 }
 
-/// Replaces the logs of destroyed replicas by tombstones. The data is flushed first: a range that
-/// was split from such a replica may have unflushed data, which after a crash only this log could
-/// restore.
+/// Deletes the logs of destroyed replicas, and writes tombstones in their place. The data store
+/// must be flushed first. Otherwise a crash could undo a recent split of such a replica, and the
+/// log needed to repeat the split would be gone.
 void StoreHost::bury(HostReady& ready) {
   for (const RangeId id : std::exchange(dying_, {})) {
     const Range& range = *ranges_.at(id);

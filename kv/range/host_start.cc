@@ -1,5 +1,5 @@
-// The start of a store from its two databases: decides which replicas continue, and completes steps
-// that a crash interrupted (store_host.h).
+// Starts a store from its log and data databases. Decides which replicas to load, and completes any
+// steps that a crash interrupted (store_host.h).
 #include <algorithm>
 
 #include "config/base/assert.h"
@@ -38,8 +38,9 @@ raft::MemoryLog StoreHost::log_of(const HostStart::Log& found) {
   return log;
 }
 
-/// The index up to which this replica must replay its log to recreate the data of ranges that were
-/// split from it. A child's log on disk proves that its split was committed.
+/// Returns the log index of this replica's last split that a crash has undone, or 0. The replica
+/// must replay its log up to there to recreate the child's data. The split is known to be
+/// committed, because the child's log is on disk.
 raft::Index StoreHost::replay_floor(const store::ReplicaKey& key) const {
   raft::Index floor = 0;
   for (const auto& [child, embryo] : embryos_) {

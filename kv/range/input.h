@@ -1,7 +1,7 @@
 // The inputs of one replica of a range: ticks, messages of its peers, requests, commands.
 //
-// The StoreHost sorts its inputs by range. Once a round, the owner of each replica steps it with
-// its inputs.
+// The StoreHost groups incoming inputs by range. Once per event loop iteration, each replica's
+// owner feeds the replica its inputs.
 #pragma once
 
 #include <cstdint>
@@ -26,7 +26,7 @@ struct Received {
 struct Disconnected {
   StoreId store;
 };
-/// `wall_us`: the node's time when the request came, for the stamp of its command.
+/// A request together with its arrival time, which becomes the timestamp of the resulting command.
 template <class Request>
 struct Timed {
   Request request;

@@ -6,8 +6,8 @@
 namespace skald::range {
 namespace {
 
-/// Converts a decaying sum to a rate: under a steady rate, the sum converges to the rate times this
-/// many seconds.
+/// The time constant of the decaying counters, in seconds. Dividing a counter by it gives a rate
+/// per second.
 constexpr double kSecondsOfSum = static_cast<double>(kHalfLifeUs) / 1e6 / 0.6931471805599453;
 
 /// Each half of a split must get at least 1/kSmallestShare of the load or data. Otherwise a single

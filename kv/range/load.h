@@ -1,5 +1,4 @@
-// Measures the load of a range, and finds where it could be split. The leader's shell feeds the
-// meter.
+// Measures the load of a range on its leader, and finds a key at which the range could be split.
 //
 // A pure value. Counters lose half of their value every kHalfLifeUs, so a report covers about the
 // last minute. The median key is that of a sample of keys that were recently written.
@@ -23,7 +22,7 @@ inline constexpr std::size_t kSamples = 128;
 inline constexpr std::size_t kSampleKeyBytes = 256;
 inline constexpr std::uint64_t kSampleEveryUs = 10'000;
 
-/// Approximate bytes of a range on disk, on both sides of a key where it could be split.
+/// A possible split key, and the approximate bytes on disk below and above it.
 struct StoredHalves {
   std::string middle;
   std::uint64_t bytes_below = 0;
@@ -49,7 +48,7 @@ class LoadMeter {
   /// commands are sampled, because decoding a key costs more than counting.
   bool on_command(std::size_t bytes, std::uint64_t now_us);
   void sample(std::string_view key);
-  /// The load now. Keys that a split has taken from the range are dropped.
+  /// Returns the current load. Discards sampled keys that lie outside `boundary` after a split.
   LoadReport report(const Boundary& boundary, std::uint64_t now_us);
 
  private:
@@ -70,8 +69,8 @@ struct SplitPolicy {
   std::uint64_t bytes_per_s_max = 32 << 20;
   std::uint64_t stored_bytes_max = 1 << 30;
 };
-/// Where to split; absent when the range is within `policy`, or when a split would not help because
-/// nearly all of its work or data is in one place.
+/// Suggests a key at which to split the range. Returns nothing if the range is within the limits of
+/// `policy`, or if nearly all of its load or data would end up in one half.
 std::optional<std::string> split_hint(const LoadReport& load, const SplitPolicy& policy);
 
 }  // namespace skald::range

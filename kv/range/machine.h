@@ -1,4 +1,5 @@
-// A replicated state machine with bytes as its interface, as a range uses it.
+// The interface through which a range calls its replicated state machine. Commands and replies are
+// passed as bytes.
 //
 // `Machine` is the type-erased form of the contract in state_machine.h; MachineOf<M, Codec> adapts
 // any typed machine to it. Owned by one range, used by one thread at a time.

@@ -1,7 +1,7 @@
 // Messages that the stores of one kind exchange about their ranges.
 //
-// Everything for one store and one connection travels in one Packet. So the heartbeats of many
-// ranges cost one message for each pair of stores.
+// Messages that go to the same store over the same connection are batched into one Packet. So the
+// heartbeats of all ranges need only one packet per pair of stores.
 #pragma once
 
 #include <cstdint>
@@ -30,9 +30,9 @@ struct MembershipQuery {
   ReplicaId replica;
 };
 
-/// The answer to a MembershipQuery. `confirmed` means that the sender leads `term`, a quorum has
-/// just confirmed that, and no membership change is in progress. Otherwise the answer is only a
-/// hint where to ask next.
+/// The answer to a MembershipQuery. If `confirmed` is set, a quorum has just confirmed the sender
+/// as leader of `term`, and no membership change is in progress. An unconfirmed answer only
+/// suggests which stores to ask next.
 struct MembershipAnswer {
   RangeId range;
   ReplicaId replica;
@@ -60,8 +60,8 @@ struct SnapshotChunk {
 
 struct SnapshotAck {
   enum class Status : std::uint8_t {
-    kNext,    ///< send chunk `next`; all before it are staged
-    kDone,    ///< completely staged
+    kNext,    ///< all earlier chunks are stored; send chunk `next`
+    kDone,    ///< the whole snapshot has been received and stored
     kLater,   ///< retry later: too many snapshots at once, or a split will bring the data
     kRefuse,  ///< not wanted
   };
@@ -74,13 +74,14 @@ struct SnapshotAck {
   Status status = Status::kNext;
 };
 
-/// A replica tells its leader up to which log index its state is visible to topic matching, and
-/// asks for a serve lease.
+/// A replica's request to its leader for a serve lease (the permission to match topics). It reports
+/// the last log index whose changes are visible to topic matching on that replica.
 struct VisibleReport {
   RangeId range;
   ReplicaId replica;
   raft::Term term = 0;
-  std::uint64_t number = 0;  ///< identifies the report, whose send time the sender remembers
+  /// Echoed in the grant, so that the replica can look up when it sent this report.
+  std::uint64_t number = 0;
   raft::Index visible = 0;
 };
 
@@ -89,7 +90,8 @@ struct LeaseGrant {
   ReplicaId replica;
   raft::Term term = 0;
   std::uint64_t number = 0;
-  std::uint64_t duration_us = 0;  ///< counted from when the report was sent; 0: none
+  /// Length of the lease, counted from when the report was sent; 0: no lease.
+  std::uint64_t duration_us = 0;
 };
 
 using Body = std::variant<RaftMessage, MembershipQuery, MembershipAnswer, SnapshotChunk,
@@ -98,7 +100,7 @@ using Body = std::variant<RaftMessage, MembershipQuery, MembershipAnswer, Snapsh
 struct Packet {
   StoreId from;
   StoreId to;
-  bool control = true;  ///< false: for the bulk channel
+  bool control = true;  ///< true: send on the control connection; false: on the bulk connection
   std::vector<Body> bodies;
   bool idle = false;  ///< the sender is not waiting for the answers
 };

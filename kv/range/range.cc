@@ -8,7 +8,8 @@
 namespace skald::range {
 namespace {
 
-constexpr std::size_t kHeldMax = 100'000;  ///< limit on replies that wait for serve leases
+/// Limit on replies that are held back until all lease holders see their result.
+constexpr std::size_t kHeldMax = 100'000;
 
 raft::Options with_id(raft::Options options, ReplicaId id) {
   options.id = id;
@@ -79,7 +80,8 @@ void Range::tick(std::uint64_t now_us) {
   tick_membership();
 }
 
-/// Asks whether this replica is still a member after ask_ticks without a message from a leader.
+/// If no leader has been heard for ask_ticks, asks other stores whether this replica is still a
+/// member.
 void Range::tick_membership() {
   if (raft_.leads()) leaderless_ticks_ = 0;
   if (++leaderless_ticks_ < options_.ask_ticks) return;
@@ -96,7 +98,8 @@ void Range::step(StoreId from, const raft::Message& message) {
   const bool leads = std::holds_alternative<raft::Heartbeat>(message.body) ||
                      std::holds_alternative<raft::Append>(message.body);
   if (leads && message.term >= raft_.term()) leaderless_ticks_ = 0;
-  // Refuse a leadership transfer during a rebuild, because this replica could not answer requests.
+  // Refuse to take over as leader while the state machine is being rebuilt, because this replica
+  // could not answer requests.
   if (rebuilding_ && std::holds_alternative<raft::TimeoutNow>(message.body)) return;
   raft_.step(message);
 }
@@ -177,8 +180,8 @@ void Range::propose(std::uint64_t id, std::string bytes) {
   proposed_[proposal.index] = {proposal.term, id, false};
 }
 
-/// Answers the command at `index`. With serve leases, the reply waits until every serving replica
-/// has published the result.
+/// Answers the command at `index`. If the range uses serve leases, the reply is held back until the
+/// result is visible on every replica that has a lease.
 void Range::answer(std::uint64_t id, raft::Index index, Reply reply) {
   if (id == 0) return;
   if (serves() && reply.outcome == Outcome::kDone) {
@@ -323,9 +326,9 @@ ApplyResult Range::apply(std::size_t bytes_max) {
   }
   if (result.halted) halted_ = result.halted;
   raft_.applied(applier_->applied().index);
-  // When a range with a single replica splits, give up its serve lease. The child replies to
-  // commands without waiting for earlier leases to expire, so this lease must not cover the child's
-  // keys any longer.
+  // After a split, our serve lease would still cover the keys that moved to the child range. The
+  // child of a range that has never had another replica does not wait for old leases to expire, so
+  // revoke ours now.
   if (result.split && alone()) lease_.revoke();
   if (!result.visible && lease_.visible() == before) published(applier_->applied().index);
   leadership();
@@ -342,7 +345,8 @@ Result<store::DataBatch> Range::pass_over() {
   return std::move(applier_->pass_over(entry).batch);
 }
 
-/// Tells the machine that it leads, once everything committed earlier is applied.
+/// Tells the state machine when this replica gains or loses leadership. A gain is reported only
+/// after all entries of earlier terms have been applied.
 void Range::leadership() {
   const bool leads = raft_.leads() && initialised() && !rebuilding_ && !installing_ &&
                      applier_->applied().term == raft_.term();

@@ -1,9 +1,10 @@
 // One replica of a range: Raft, command channels, range epochs, requests, and the calls to the
 // state machine.
 //
-// Owned by a StoreHost. A pure core: takes ticks, stamps, messages and reports, and returns a
-// RangeReady, whose comment is the contract. An *uninitialised* replica was created by a message of
-// its group and knows nothing yet: it votes, and waits for its first snapshot.
+// Owned by a StoreHost. A Range does no I/O: it takes inputs such as ticks and messages, and
+// returns a RangeReady that tells the caller what to do. A replica that was created by an incoming
+// Raft message is *uninitialised*. It has no data yet, but can vote while it waits for its first
+// snapshot.
 //
 // Bounds (see RangeOptions):
 // * log in memory: keep_entries before the flushed index, or hold_entries for a lagging follower
@@ -39,13 +40,12 @@ struct RangeOptions {
   StoreId store;
   std::uint64_t keep_entries = 1000;    ///< flushed entries kept for slow followers
   std::uint64_t hold_entries = 10'000;  ///< limit on entries kept in memory for an active follower
-  /// Limit on the bytes of old log entries that are kept on disk only, so that a follower that gets
-  /// a snapshot, or is far behind, can catch up from the log. A follower that lags by more needs a
-  /// new snapshot. 0: no such entries are kept.
+  /// The maximum bytes of old log entries that are kept on disk for lagging followers; 0 keeps
+  /// none. A follower that falls further behind needs a new snapshot.
   std::uint64_t hold_bytes = 0;
   std::uint64_t catch_up_entries = 100;  ///< a learner within this lag may become a voter
-  /// A change of members fails if a learner needs more than catch_up_ticks to catch up, or if no
-  /// majority of the new voters writes a trial entry within trial_ticks.
+  /// Time limits of a membership change. Learners have catch_up_ticks to catch up. Then a majority
+  /// of the new voters has trial_ticks to write a test entry.
   std::uint32_t catch_up_ticks = timing::kCatchUpTicks;
   std::uint32_t trial_ticks = timing::kTrialTicks;
   /// After this long without a leader, a replica asks whether it is still a member.
@@ -83,9 +83,9 @@ struct RangeStart {
     Descriptor descriptor;
   };
   std::optional<State> state;
-  /// Nonzero if a range that was split from this replica has a log but lost its data in a crash.
-  /// This replica must then replay its log up to this index, which repeats the split, before a
-  /// snapshot may replace its data.
+  /// Normally 0. If a crash has undone a split in the data store, this is the log index of that
+  /// split. The replica accepts no snapshot until it has replayed its log this far, because the
+  /// replay recreates the child range's data.
   raft::Index replay_to = 0;
 };
 
@@ -151,13 +151,13 @@ struct RangeReady {
 
 class Range {
  public:
-  /// `machine`: null if there is no state.
+  /// `machine` is null if the replica has no data yet, that is, if `start.state` is absent.
   Range(const RangeOptions& options, RangeStart start, std::unique_ptr<Machine> machine,
         Random random);
   Range(const Range&) = delete;
   Range& operator=(const Range&) = delete;
 
-  // Inputs. After any of them, take_ready().
+  // Inputs. Call take_ready() after any of them.
 
   /// `now_us` comes from the monotonic clock.
   void tick(std::uint64_t now_us);
@@ -169,12 +169,12 @@ class Range {
   void request(const DataRequest& request, std::uint64_t wall_us);
   void read(const ReadRequest& request);
   void manage(const ManageRequest& request, std::uint64_t wall_us);
-  /// On a leader, makes the state machine emit its pending intents (work for other ranges) again,
-  /// as it does on becoming leader.
+  /// Makes the state machine emit its unfinished work for other ranges (its intents) again. Does
+  /// nothing unless this replica is the leader.
   void repeat_intents();
   void campaign() { raft_.campaign(); }
-  /// The store to hand the leadership to: that of the live voter that is least behind. Absent if
-  /// this replica does not lead, or has not heard from another voter lately.
+  /// Returns the best store to transfer leadership to: the store of the most up-to-date live voter.
+  /// Returns nothing if this replica is not the leader, or has not heard from another voter lately.
   std::optional<StoreId> successor() const;
   void store_disconnected(StoreId store);
   void written(std::uint64_t write_number);
@@ -199,12 +199,13 @@ class Range {
 
   // Calls to the state machine.
 
-  /// The machine's memory must be rebuilt from the data store before it can apply: first from all
-  /// records of the local space, then from all records of the extents, in order.
+  /// True if the state machine must be reloaded from the data store before it can apply entries.
+  /// Load the range's bookkeeping records first (rebuild_local), then its data records in key order
+  /// (rebuild_chunk).
   bool needs_rebuild() const { return rebuilding_; }
-  /// Begins a rebuild that the caller does in slices. Returns the old state if a snapshot has
-  /// replaced it, else null. Freeing a large state is slow, so the caller can do that on another
-  /// thread. Without this call, rebuild_finish() frees it.
+  /// Begins an incremental rebuild. Returns the previous state if a snapshot has replaced it, and
+  /// null otherwise. Freeing a large state is slow, so the caller may do that on another thread. If
+  /// this function is not called, rebuild_finish() frees the previous state.
   std::unique_ptr<Applier> begin_rebuild();
   /// True from begin_rebuild() until the rebuild finishes, or a newer snapshot cancels it.
   bool rebuild_is_under_way() const { return rebuilding_ && rebuild_begun_; }
@@ -216,8 +217,8 @@ class Range {
   /// Applies committed entries, roughly `bytes_max` of them. The result's batch must go into the
   /// data store before anything else of this range.
   ApplyResult apply(std::size_t bytes_max);
-  /// Skips the entry at which this replica has halted. Flush the returned batch; otherwise the
-  /// entry returns after a crash. Then recreate the replica from its stored state.
+  /// Skips the log entry that this replica could not apply. The caller must flush the returned
+  /// batch, so that the skip survives a crash, and then recreate the replica from its stored state.
   Result<store::DataBatch> pass_over();
 
   // State.
@@ -234,21 +235,23 @@ class Range {
   Epoch epoch() const { return applier_ ? applier_->descriptor().epoch : Epoch{}; }
   const raft::Raft& raft() const { return raft_; }
   bool leads() const { return raft_.leads(); }
-  /// The time until which this replica may answer matches (serve_lease.h).
+  /// The time until which this replica may be used for topic matching (serve_lease.h).
   std::uint64_t serve_until_us() const;
   const std::optional<Error>& halted() const { return halted_; }
-  /// True if this replica leads and has applied an entry of its own term. False as soon as it is
-  /// deposed, though its machine hears of that only with the next Ready.
+  /// True if this replica is the leader and has applied an entry of its own term. Turns false as
+  /// soon as leadership is lost, even before take_ready() tells the state machine.
   bool leads_up_to_date() const { return leading_ && raft_.leads(); }
   /// True if no change is in progress, and the applied configuration is the last in the log.
   bool settled() const;
-  /// True if an applied, committed configuration does not include this replica, but an earlier one
-  /// did. (The snapshot of a new replica may be older than the entry that adds it.)
+  /// True if this replica was once a member, but is missing from the applied configuration. Being
+  /// missing is not enough, because a new replica may start from a snapshot taken before it was
+  /// added.
   bool removed() const;
   bool replayed() const;
   bool has_slow_disk() const { return disk_.is_slow(); }
   std::optional<StoreId> store_of(ReplicaId replica) const;
-  /// True if this replica leads, and the replica on `store` certainly has no serve lease.
+  /// True if the replica on `store` certainly holds no serve lease. Only the leader can know this,
+  /// so followers always return false.
   bool has_lapsed(StoreId store) const;
 
  private:
@@ -328,11 +331,11 @@ class Range {
   std::optional<StagedSnapshot> staged_;  ///< given to Raft, which has not accepted it yet
   std::unique_ptr<Applier> replaced_;
   std::unique_ptr<Machine> next_machine_;  ///< for the snapshot that is being installed
-  /// Passed to the host for installation, not yet durable.
+  /// A snapshot that the StoreHost is installing, and that is not durable yet.
   std::optional<StagedSnapshot> installing_;
   std::optional<store::LogBase> truncate_;
   std::map<raft::Index, Proposed> proposed_;
-  std::map<std::uint64_t, PendingRead> reads_;  ///< by Raft's context
+  std::map<std::uint64_t, PendingRead> reads_;  ///< keyed by the context passed to Raft::read()
   /// Reads that wait for their index to be applied.
   std::multimap<raft::Index, PendingRead> due_reads_;
   std::uint64_t next_read_ = 1;
@@ -345,8 +348,9 @@ class Range {
   std::uint32_t leaderless_ticks_ = 0;
   std::optional<Error> halted_;
   struct Follower {
-    std::uint64_t heard = 0;      ///< the tick of the follower's last message
-    raft::Index copied_from = 0;  ///< lower bound on the index of the follower's snapshot
+    std::uint64_t heard = 0;  ///< the tick of the follower's last message
+    /// The snapshot sent to this follower reaches at least this log index.
+    raft::Index copied_from = 0;
   };
   std::map<ReplicaId, Follower> followers_;  ///< only on a leader
   std::uint64_t ticks_ = 0;
@@ -361,7 +365,7 @@ class Range {
     Reply reply;
   };
   LeaseHolder lease_;
-  std::optional<LeaseGranter> granter_;  ///< exists from the first tick of a leadership on
+  std::optional<LeaseGranter> granter_;  ///< only on a leader; created at its first tick
   raft::Term granter_term_ = 0;
   std::map<ReplicaId, LeaseHolder::Report> asked_;  ///< lease requests to answer at the next tick
   /// Replies that wait until all lease holders see their result, by log index.

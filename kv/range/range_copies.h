@@ -1,7 +1,7 @@
 // Copies of ranges for backups: each is the state of one range at one moment, read in pages.
 //
 // Used on the store's apply thread, because it reads the DataStore. Owned by the store's shell,
-// which opens a copy once this replica has applied all writes that were acknowledged earlier.
+// which opens a copy only after the replica has applied all previously acknowledged writes.
 //
 // Bounds: kOpenMax copies; further ones are refused. A copy that nobody has read for kIdleUs is
 // closed, because it keeps the database from deleting old data.
@@ -26,7 +26,7 @@ class RangeCopies {
   static constexpr std::size_t kOpenMax = 512;  ///< two backups of 256 ranges
   static constexpr std::uint64_t kIdleUs = 60'000'000;
 
-  /// The backup's id, chosen by the requester, and the range.
+  /// Identifies a copy by backup id and range. The requester chooses the backup id.
   using Key = std::pair<std::uint64_t, RangeId>;
 
   struct Page {

@@ -1,5 +1,5 @@
-// Management by the leader: members, splits, leadership, level, ended liveness epochs, and the
-// length of the log.
+// The management operations of a range: changing members, splitting, transferring leadership,
+// raising the format level, ending liveness epochs and truncating the log.
 #include <algorithm>
 
 #include "config/base/assert.h"
@@ -9,8 +9,8 @@
 namespace skald::range {
 namespace {
 
-/// The lowest index >= `low` such that all entries from it to `last` are in memory and fit into
-/// `bytes`.
+/// Walks back through the in-memory log from `last`, until `bytes` are used up or `low` is reached.
+/// Returns the index of the oldest entry that fits.
 raft::Index first_within(const raft::MemoryLog& log, raft::Index low, raft::Index last,
                          std::size_t bytes) {
   for (; last >= std::max(low, log.first_index()); --last) {
@@ -48,8 +48,8 @@ void Range::manage_body(std::uint64_t id, const SplitAt& split, std::uint64_t wa
   propose(id, stamped(SplitCommand{descriptor().epoch, *key, split.child}, 1, wall_us));
   // Replicate at once: the child cannot elect a leader until followers apply the split.
   raft_.hurry();
-  // Grant no more leases to replicas that lack the split. They would go on serving keys that now
-  // have another leader.
+  // Stop granting leases to replicas that have not applied the split. They would keep serving keys
+  // that now belong to the child range.
   if (granter_ && SKALD_GUARD(Guard::kSplitEndsGrants)) granter_->raise(raft_.last_index());
 }
 
@@ -156,9 +156,10 @@ bool Range::caught_up(ReplicaId replica) const {
          at->second.match + options_.catch_up_entries >= raft_.commit() && at->second.match > 0;
 }
 
-/// Proposes a trial no-op, and returns true once a majority of the wanted voters has written it. A
-/// joint configuration is in force from its append and cannot be undone (Raft 6). If its new voters
-/// had just died or could not write, the range would lose its quorum.
+/// Tests the new voters before switching to them. Proposes a no-op, and returns true once a
+/// majority of them has written it. A joint configuration takes effect as soon as it is appended,
+/// and cannot be undone (Raft 6). Without this test, dead or broken new voters could cost the range
+/// its quorum.
 bool Range::try_voters() {
   if (std::ranges::is_permutation(change_->voters, raft_.config().voters)) return true;
   if (change_->trial == 0) change_->trial = raft_.propose_noop().index;
@@ -173,8 +174,8 @@ bool Range::try_voters() {
 void Range::tick_change() {
   if (!change_ || change_->phase == Change::Phase::kVoters) return;
   const bool failed_trial = change_->trial != 0 && ++change_->trial_ticks >= options_.trial_ticks;
-  // Give up early if a learner that should become a voter has died. Only one membership change runs
-  // at a time, so this one would delay the change that replaces the learner.
+  // Give up early if a learner that is waiting for promotion has died. Only one membership change
+  // can run at a time, so waiting for the timeout would delay the learner's replacement.
   const auto has_died = [this](ReplicaId voter) {
     const auto follower = followers_.find(voter);
     const std::uint64_t silent =
@@ -243,8 +244,8 @@ void Range::maybe_truncate(const store::Applied& applied) {
       if (progress.recently_active && near && progress.match > 0) to = std::min(to, progress.match);
     }
   }
-  // Entries may be large, so keep at most one follower's in-flight window in memory. The rest stays
-  // on disk.
+  // Entries may be large, so keep no more bytes in memory than may be in flight to one follower.
+  // Older entries stay on disk.
   if (options_.hold_bytes > 0 && flushed <= view_.last_index()) {
     to = first_within(view_.memory(), to + 1, flushed, options_.raft.inflight_bytes_max) - 1;
   }
@@ -253,9 +254,9 @@ void Range::maybe_truncate(const store::Applied& applied) {
   cut_held();
 }
 
-/// Truncates the old entries that are kept only on disk, except those that a follower still needs.
-/// A follower that receives a snapshot needs the entries written during the transfer; without them,
-/// a large and busy range would send it snapshots for ever.
+/// Deletes old log entries from disk once no follower needs them, or they exceed hold_bytes. A
+/// follower that is receiving a snapshot needs all entries written during the transfer. If they
+/// were deleted, it would need another snapshot, and might never catch up.
 void Range::cut_held() {
   if (installing_ || staged_ || raft_.log().installing()) return;
   std::erase_if(followers_, [this](const auto& one) {

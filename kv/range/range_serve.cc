@@ -1,15 +1,17 @@
-// Serve leases of one range (serve_lease.h): requests, grants, and replies that wait.
+// The part of Range that deals with serve leases (serve_lease.h). It requests and grants leases,
+// and holds replies back until all lease holders see their result.
 //
-// Only tick() gets the current time; between ticks, now_us_ is stale. So a new leader starts to
-// wait for old leases at its first tick, and a lease request is granted at the tick after its
-// arrival.
+// now_us_ is updated only by tick(), so it is stale between ticks. Steps that need the exact time
+// are therefore deferred to the next tick: granting a lease, and starting a new leader's wait for
+// old leases to expire.
 #include "config/base/assert.h"
 #include "kv/range/guards.h"
 #include "kv/range/range.h"
 
 namespace skald::range {
 
-/// True if no other replica ever held a lease on these keys: no member was ever added or removed.
+/// True if this has always been the range's only replica. No other replica can then hold a lease on
+/// its keys.
 bool Range::alone() const {
   return settled() && epoch().conf_ver == 1 && descriptor().replicas.size() == 1;
 }
@@ -48,10 +50,11 @@ void Range::surrender() {
   report_due_ = true;
 }
 
-/// Tells the granter that only the present members can hold a lease from an earlier leader. Leaders
-/// grant leases only to members of an applied configuration (on_report), and a new leader has every
-/// such configuration in its log. A removed replica may still hold its lease, so this is safe only
-/// if the members have not changed for one lease period.
+/// Tells the granter that only the current members can still hold a lease from an earlier leader.
+/// This is true if the members have not changed for a whole lease period, because the lease of any
+/// removed replica has then expired. No holder can be unknown to us: leases go only to members of
+/// an applied configuration (on_report), and a new leader's log contains all of those
+/// configurations.
 void Range::note_holders() {
   const std::uint64_t lease_us = options_.serve_lease_us + options_.serve_lease_us / 100 + 1;
   if (!settled() || now_us_ - members_since_us_ <= lease_us) return;
@@ -77,9 +80,9 @@ void Range::tick_serve(std::uint64_t now_us) {
     report_due_ = true;
   }
   if (!raft_.leads() || !granter_) return;
-  // A reply waits until every lease holder has its entry. After patience_us(), stop renewing the
-  // leases of replicas that lack the entry, so that they expire. Otherwise the reply might wait for
-  // ever.
+  // A reply is held back until every lease holder sees its result, so a lagging holder could block
+  // it for ever. Once a reply has waited for patience_us(), stop renewing the leases of the lagging
+  // replicas.
   for (const Held& held : held_) {
     if (now_us - held.since_us < granter_->patience_us()) break;
     granter_->raise(held.index);
@@ -126,7 +129,7 @@ void Range::end_granting() {
   for (const Held& held : std::exchange(held_, {})) reply(held.id, Outcome::kUnknown);
 }
 
-/// Adds the messages about leases to the Ready.
+/// Adds lease requests, released replies and any new lease deadline to the pending RangeReady.
 void Range::take_serve() {
   if (granter_ && (!raft_.leads() || granter_term_ != raft_.term())) end_granting();
   if (!raft_.leads() && !held_.empty()) end_granting();

@@ -7,12 +7,12 @@
 
 namespace skald::range {
 
-/// The applied index of each replica. read_log() uses it to leave out older entries, because a
-/// leader may have held more of them for its followers than fit into memory.
+/// The applied index of each replica. read_log() uses it to skip older entries. A leader keeps such
+/// entries on disk for lagging followers, and they may not fit into memory.
 using AppliedIndexes = std::map<std::pair<RangeId, ReplicaId>, raft::Index>;
 AppliedIndexes applied_indexes(const store::DataStore& data);
 
-/// The logs and the records of one store, without its data.
+/// Reads one store's Raft logs and small records (such as tombstones) from the log database.
 Result<HostStart> read_log(store::LogStore& log, store::StoreNumber number,
                            const AppliedIndexes& applied = {});
 /// Reads the requested entries. Returns none if the log cannot be read now.

@@ -1,6 +1,5 @@
-// Two repairs that lose data, so only an operator may order them: continuing without a quorum that
-// is lost for good, and skipping an entry that cannot be applied. The store never does either by
-// itself.
+// Two emergency repairs: continuing after a quorum is permanently lost, and skipping a log entry
+// that cannot be applied. Both lose data, so they run only on an operator's order.
 #include <algorithm>
 
 #include "config/base/hex.h"
@@ -8,10 +7,10 @@
 
 namespace skald::range {
 
-/// The replica appends a configuration with itself as the only voter, in a new term and a new
-/// generation, and restarts. Entries that only the lost replicas had are lost. All entries of this
-/// replica become committed, even if they were not. Replicas of the old generation are refused if
-/// they return. A second call before the replica has elected itself changes nothing.
+/// Forces the local replica to become the range's only voter. It appends such a configuration in a
+/// new term, and restarts. All entries in its log become committed, and entries that only other
+/// replicas had are lost. The range's generation is raised, so the old replicas are ignored if they
+/// come back. Does nothing if the replica is already the only voter.
 Status StoreHost::recover(RangeId id) {
   Range* range = find(id);
   if (range == nullptr || !range->initialised() || range->is_installing() || !range->replayed()) {

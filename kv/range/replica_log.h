@@ -33,8 +33,8 @@ class ReplicaLog final : public raft::LogView {
   bool cut(raft::Index index, std::uint64_t bytes_max);
   std::uint64_t held_bytes() const { return held_bytes_; }
 
-  /// The first index that Raft wants read back from disk. Absent if there is none, or a fetch is in
-  /// flight.
+  /// Returns the index from which Raft needs entries read back from disk. Returns nothing if Raft
+  /// needs none, or a read is already in flight.
   std::optional<raft::Index> take_wanted();
   /// Delivers the entries that take_wanted() asked for; empty if they could not be read.
   void fetched(std::vector<raft::Entry> entries);

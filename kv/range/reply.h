@@ -13,10 +13,10 @@ enum class Outcome : std::uint8_t {
   kDone,       ///< `bytes` is the machine's reply
   kUnknown,    ///< leadership was lost: resend in order, with the same sequence numbers
   kNotLeader,  ///< refused; ask `leader`
-  /// Routed by an outdated range epoch, so never applied. Reroute by `descriptors`, and ask the
-  /// range for the channel's next sequence number.
+  /// Not applied, because the sender's view of the range is outdated. The sender must update its
+  /// routing from `descriptors`, and ask the range for the channel's next sequence number.
   kStaleEpoch,
-  kNewerEpoch,  ///< refused: this replica does not know the epoch yet; ask again
+  kNewerEpoch,  ///< refused: the request has a newer range epoch than this replica; retry
   kGap,         ///< not applied: `next_seq` must come first
   kTooOld,      ///< applied so long ago that its reply is gone
   kEnded,       ///< the liveness epoch has ended
@@ -26,7 +26,7 @@ enum class Outcome : std::uint8_t {
   kInvalid,     ///< the request makes no sense for this range
   kTimedOut,  ///< a new voter did not catch up or write the trial entry in time; it stays a learner
   kNoRange,   ///< this store has no such range
-  kTooLarge,  ///< refused permanently: send an empty command with the same sequence number
+  kTooLarge,  ///< refused for good; send an empty command instead, to use up the sequence number
 };
 
 struct Reply {

@@ -25,12 +25,13 @@ struct DataRequest {
 /// reply's next_seq is that channel's next sequence number.
 struct ReadRequest {
   std::uint64_t id = 0;
-  std::uint64_t boundary_ver = 0;  ///< 0: not routed by a key
+  std::uint64_t boundary_ver = 0;  ///< 0 if the range was not looked up by key
   CommandChannelId channel;
 };
 
-/// Puts voters and learners on these stores. Stores without a replica get a learner first; it votes
-/// once it has caught up. Answered when the last configuration is applied.
+/// Changes the range's members to these voters and learners. A new voter first joins as a learner,
+/// and is promoted once it has caught up. The reply is sent when the final configuration has been
+/// applied.
 struct ChangeReplicas {
   std::set<StoreId> voters;
   std::set<StoreId> learners;
@@ -46,7 +47,8 @@ struct SplitAt {
   bool operator==(const SplitAt&) const = default;
 };
 
-/// Transfers leadership. Answered at once; the target may or may not lead soon.
+/// Starts a leadership transfer. The reply is sent at once, and does not mean that the transfer has
+/// succeeded.
 struct TransferTo {
   StoreId store;
 

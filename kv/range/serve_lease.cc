@@ -10,8 +10,8 @@ namespace skald::range {
 
 void LeaseHolder::published(raft::Index index) { visible_ = std::max(visible_, index); }
 
-/// Also ignores grants that answer earlier reports, because the index that those reports claimed is
-/// no longer visible.
+/// Grants that are still in flight will be ignored, too. They were requested for a state that this
+/// replica no longer has.
 void LeaseHolder::reset() {
   visible_ = 0;
   revoke();
@@ -79,8 +79,9 @@ std::uint64_t LeaseGranter::on_report(ReplicaId replica, const LeaseHolder::Repo
   return duration;
 }
 
-/// Makes replies wait for a replica that has no lease but lags only slightly. Otherwise, under
-/// steady load, its reports would always be outdated and it would never get a lease.
+/// Helps a slightly lagging replica to get a lease, by holding replies back as if it already had
+/// one. Only a replica that has seen all answered commands gets a lease. Under steady load, this
+/// replica would otherwise never qualify.
 void LeaseGranter::await(ReplicaId replica, const LeaseHolder::Report& report,
                          std::uint64_t now_us) {
   if (now_us - turned_us_ >= patience_us() / 2) {
@@ -94,8 +95,8 @@ void LeaseGranter::await(ReplicaId replica, const LeaseHolder::Report& report,
   awaited.until_us = std::max(awaited.until_us, now_us + patience_us());
 }
 
-/// True if every replica that may still hold a lease from an earlier leader has reported entry
-/// `index` as visible. All later matches on such a replica see the entry.
+/// True if entry `index` is visible on every replica that may still hold a lease from an earlier
+/// leader.
 bool LeaseGranter::all_have(raft::Index index) const {
   return !holders_.empty() && std::ranges::all_of(holders_, [&](ReplicaId replica) {
     const auto held = grants_.find(replica);

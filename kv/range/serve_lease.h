@@ -1,7 +1,7 @@
 // Serve leases decide which replicas may match topics against their subscription routes, and when a
 // change of routes may be acknowledged (design.md section 4).
 //
-// Two pure values, clocked by the caller's monotonic clock in microseconds:
+// There are two classes. Neither does I/O; the caller passes its monotonic time in microseconds.
 //
 // * LeaseHolder, on every replica, reports up to which log index its state is visible to matching
 //   ("published"), and keeps the lease that it was granted.
@@ -18,14 +18,14 @@
 //  - No reply leaves before all replicas with a grant have published its result, or their grants
 //    have run out.
 //
-// Under a steady stream of commands, a replica behind a slow link could never get a grant, because
-// its report is always outdated on arrival. So replies also wait for a replica without a grant if
-// latency alone explains its lag. Its next report then covers everything that was answered, and
-// gets a grant.
+// Under steady load, a replica behind a slow link would never get a lease: by the time its report
+// arrives, the leader has answered newer commands. So the leader briefly holds replies back for a
+// replica that lags only slightly. That replica's next report is then up to date, and it gets a
+// lease.
 //
-// A new leader normally holds replies until the grants of earlier leaders have expired. It skips
-// this wait if it knows all replicas that may hold such a grant, and each has reported that it has
-// published the result. So a leadership transfer delays no reply.
+// A new leader normally holds all replies back until the leases of earlier leaders have expired.
+// But if it knows which replicas may hold such a lease, it can reply as soon as all of them see the
+// result. So a leadership transfer does not delay replies.
 #pragma once
 
 #include <algorithm>
@@ -48,11 +48,12 @@ class LeaseHolder {
     raft::Index visible = 0;
   };
 
-  /// Every match from now on sees the entries up to `index`. Only reset() lowers this index.
+  /// Records that topic matching now sees all log entries up to `index`. Only reset() lowers this
+  /// index.
   void published(raft::Index index);
   /// Stops serving. Call it when a snapshot was installed or the machine is being rebuilt.
   void reset();
-  /// Gives up the grant early; `visible` stays.
+  /// Gives up the current lease. Unlike reset(), this keeps the visible index.
   void revoke();
   /// Gives up the lease for good when the process ends, so that no reply has to wait for this
   /// replica.
@@ -72,16 +73,17 @@ class LeaseHolder {
   std::uint64_t until_us_ = 0;
   std::uint64_t next_number_ = 1;
   bool surrendered_ = false;
-  /// Send times of the reports of the last lease period, by number.
+  /// The send time of each report, keyed by report number. Covers one lease period.
   std::map<std::uint64_t, std::uint64_t> sent_;
 };
 
 class LeaseGranter {
  public:
-  /// `floor`: at least the index of the leader's own no-op. Earlier leaders may have answered all
-  /// commands before it, so replicas behind it may not serve.
-  /// `elected_us`: the time of the election, or later; absent if only the leader's own process ever
-  /// held a grant.
+  /// Replicas get a lease only once they have reached log index `floor`. It must be at least the
+  /// index of this leader's no-op, because earlier leaders may have answered any command before
+  /// that.
+  /// `elected_us` is the time of the election, or later. Pass nullopt if no other process can ever
+  /// have held a lease.
   LeaseGranter(std::optional<std::uint64_t> elected_us, raft::Index floor,
                std::uint64_t lease_us = timing::kServeLeaseUs)
       : lease_us_(lease_us),
@@ -92,26 +94,28 @@ class LeaseGranter {
 
   /// Declares that only these replicas can hold a grant of an earlier leader.
   void only_these_hold(std::vector<ReplicaId> holders) { holders_ = std::move(holders); }
-  /// Records how far a replica has published, which may release waiting replies. Call it as soon as
-  /// the report arrives. It grants no lease.
+  /// Records the last log index that is visible on a replica, without granting a lease. Call it as
+  /// soon as the report arrives, because replies may be waiting for it.
   void note(ReplicaId replica, const LeaseHolder::Report& report);
   /// Like note(), for the leader's own replica, which needs no report.
   void note_own(ReplicaId replica, raft::Index visible);
-  /// The duration to grant to `replica`; 0: none. `anchor_us`: the leader's lease_anchor().
-  /// `now_us` must be read after the report arrived; otherwise the grant would last too long.
-  /// Ignores reports that a later one has overtaken, because their replica may have been reset.
+  /// Handles a lease request. Returns the length of the lease to grant, or 0 to refuse. A report
+  /// that arrives out of order is refused, because the replica may have been reset since.
+  /// `anchor_us` is the leader's Raft::lease_anchor(). Read `now_us` after the report has arrived;
+  /// otherwise the lease would last too long.
   std::uint64_t on_report(ReplicaId replica, const LeaseHolder::Report& report,
                           std::optional<std::uint64_t> anchor_us, std::uint64_t now_us);
-  /// True if the reply to the command at `index` may leave. From then on, replicas behind `index`
-  /// get no more grants.
+  /// True if the reply to the command at `index` may be sent. Once this has returned true, only
+  /// replicas that have reached `index` get leases.
   bool may_reply(raft::Index index, std::uint64_t now_us);
 
   /// True if the replica may hold a grant, of this leader or of an earlier one.
   bool may_serve(ReplicaId replica, std::uint64_t now_us) const;
 
-  /// How long replies wait for replicas that are behind.
+  /// The time that a reply waits for a lagging replica before the leader stops renewing that
+  /// replica's lease.
   std::uint64_t patience_us() const { return lease_us_ / 2; }
-  /// Replicas behind `index` get no more grants.
+  /// From now on, grants leases only to replicas that have reached `index`.
   void raise(raft::Index index) { replied_ = std::max(replied_, index); }
   raft::Index replied() const { return replied_; }
 
@@ -119,7 +123,7 @@ class LeaseGranter {
   struct Grant {
     std::uint64_t number = 0;
     raft::Index visible = 0;
-    /// After this time of the leader's clock, the replica does not serve.
+    /// The replica's lease has certainly expired after this time, by the leader's clock.
     std::uint64_t until_us = 0;
   };
 
@@ -131,7 +135,7 @@ class LeaseGranter {
   std::vector<ReplicaId> holders_;  ///< possible holders of earlier leaders' grants; empty: unknown
   raft::Index replied_;
   raft::Index replied_lately_;  ///< `replied_`, sampled every half patience_us()
-  raft::Index replied_before_;  ///< the previous sample: at least half patience_us() old
+  raft::Index replied_before_;  ///< an earlier value of replied_, at least patience_us() / 2 old
   std::uint64_t turned_us_ = 0;
   std::map<ReplicaId, Grant> grants_;  ///< expired grants are erased
 };

@@ -1,9 +1,9 @@
 // Tells whether the disk of one replica is slow, compared with those of the others.
 //
-// Follows one entry at a time, and counts the ticks until it is synced here and until it is
-// committed. An entry that is committed first was synced by a quorum of the others. The disk is
-// slow when, for timing::kSlowDiskTicks, its syncs end more than a tick after the commit and take
-// ten times as long.
+// It times one log entry at a time, counting the ticks until the entry is synced locally and until
+// it is committed. If the commit comes first, a quorum of other replicas was faster. A sync is slow
+// if it takes ten times as long as the commit, and more than one tick longer. The disk is slow once
+// this has gone on for timing::kSlowDiskTicks.
 //
 // A pure value, owned by a Range. Balancers move leaderships away from slow disks.
 #pragma once

@@ -21,7 +21,8 @@ Status SnapshotReceivers::abandon(const Staging& staging) {
   return data_.abandon_space(staging.local_space);
 }
 
-/// Compares the replicas, too, because snapshot ids are unique only per sender.
+/// True if the chunk belongs to this snapshot. Snapshot ids are unique only per sender, so the
+/// replica ids must match, too.
 bool SnapshotReceivers::is_of(const Staging& staging, const SnapshotChunk& chunk) {
   return staging.id == chunk.id && staging.from == chunk.from && staging.to == chunk.to;
 }

@@ -1,5 +1,5 @@
-// Receives snapshots. Writes each, chunk by chunk, into two fresh spaces of the data store, and
-// passes it to the host when it is complete.
+// Receives Raft snapshots. Writes their chunks into unused key spaces of the data store, and passes
+// each complete snapshot to the StoreHost.
 //
 // Used on the store's apply thread. Owned by the store's shell. After a crash, the data store
 // deletes staged snapshots.
@@ -21,8 +21,8 @@ class SnapshotReceivers {
   SnapshotReceivers(store::DataStore& data, std::size_t staged_max, std::uint64_t idle_us)
       : data_(data), staged_max_(staged_max), idle_us_(idle_us) {}
 
-  /// Handles one chunk and returns the answer for its sender. A complete snapshot goes to `host`.
-  /// An Error comes from the data store: the store stops.
+  /// Handles one chunk and returns the ack for its sender. Passes the snapshot to `host` once it is
+  /// complete. An Error means that the data store has failed, and the store must stop.
   Result<SnapshotAck> on_chunk(const SnapshotChunk& chunk, StoreHost& host, std::uint64_t now_us);
   Status drop_idle(std::uint64_t now_us);
 

@@ -87,11 +87,13 @@ void SnapshotSenders::on_ack(const SnapshotAck& ack, std::uint64_t now_us) {
     running_.erase(found);
     return;
   }
-  // Report every answer to Raft as progress. This sender itself times out a snapshot that is stuck.
+  // Report every ack to Raft as progress, even if the transfer has not advanced. This class has its
+  // own timeout for stuck snapshots.
   out_.progress.emplace_back(ack.range, ack.from);
   if (!SKALD_GUARD(Guard::kSnapshotMoves)) running.heard_us = now_us;
   if (ack.status == SnapshotAck::Status::kLater) {
-    if (running.acked > 0) return;  // stale: the receiver has accepted the snapshot since
+    // Ignore a delayed "retry later": the receiver has already accepted a chunk.
+    if (running.acked > 0) return;
     rewind(running);
     running.wait_until_us = now_us + options_.retry_us;
     return;

@@ -3,10 +3,10 @@
 //
 // Used on the store's apply thread, because it reads the DataStore. Owned by the store's shell.
 //
-// Bounds: `concurrent_max` snapshots at a time; further requests fail, and Raft asks again. A
-// snapshot without progress for `give_up_us` is abandoned even if its receiver still answers. This
-// is needed because a delayed copy of the first chunk can make a receiver start over. It would then
-// ask for ever for chunks that the sender has already discarded.
+// Bounds: at most `concurrent_max` snapshots are sent at a time. Further requests fail, and Raft
+// retries them. A transfer is abandoned after `give_up_us` without progress, even if the receiver
+// still answers. This happens when a late duplicate of the first chunk makes the receiver start
+// over, so that it keeps asking for chunks that the sender has discarded.
 #pragma once
 
 #include <cstdint>

@@ -13,8 +13,9 @@
 //  4. sends `reply`.
 // The machine implements the concept StateMachine below. One thread uses it at a time.
 //
-// Keys are logical: they lack the `space` prefix, which differs from store to store. So hashes of
-// the state can be compared across stores.
+// The machine sees only logical keys. On disk, each key also has a prefix (its `space`) that
+// differs from store to store. Without that prefix, hashes of the state can be compared across
+// stores.
 #pragma once
 
 #include <concepts>
@@ -31,8 +32,8 @@
 
 namespace skald::range {
 
-/// Identifies the stream of commands from one loop, in one liveness epoch, to one destination. They
-/// arrive in order, each once.
+/// Identifies a command channel: the stream of commands that one event loop sends to one
+/// destination during one liveness epoch. Its commands are applied in order, and only once.
 struct CommandChannelId {
   LivenessEpoch epoch;
   std::uint32_t number = 0;
@@ -65,12 +66,12 @@ struct Write {
 enum class EffectScope : std::uint8_t {
   every_replica,  // e.g. note a changed setting
   leader_only,    // for optional hints; lost if the leader fails
-  // Work for another range, which `writes` also stores. Each leader repeats it until a command
-  // records its completion.
+  // Work that another range must do. The machine also stores it through `writes`, and every leader
+  // retries it until a later command marks it as done.
   outbox,
 };
 
-/// The effect of a machine whose commands do nothing but write and reply.
+/// The Effect type for state machines that have no side effects.
 struct NoEffect {};
 
 /// The results of one command. Lists are in the order in which they are carried out.

@@ -223,9 +223,9 @@ store::DataBatch StoreHost::apply(RangeId id, std::size_t bytes_max,
   return split(range, std::move(*result.split), std::move(result.batch), allocate);
 }
 
-/// True if a split should create the child's replica here. A snapshot may already have created it
-/// before the parent applied the split, and it may even be destroyed by now. In those cases the
-/// child's part of the parent's data is garbage.
+/// True if a split should create the child's replica on this store. It should not if that replica
+/// already got its data from a snapshot, or has already been destroyed. The caller then discards
+/// the child's half of the parent's data.
 bool StoreHost::wants_child(RangeId child, ReplicaId replica) {
   const auto grave = tombstones_.find(child);
   if (grave != tombstones_.end() && grave->second.highest >= replica &&
@@ -354,8 +354,8 @@ void StoreHost::take(RangeId id, HostReady& ready) {
 
 HostReady StoreHost::take_ready() {
   HostReady ready = std::exchange(pending_, {});
-  // A commit takes only one write per replica. So when this commit records the creation of a
-  // split's child (its Birth), the child's own writes wait for the next commit.
+  // A group commit may contain only one write per replica. If this commit already has a write for a
+  // replica (such as its creation by a split), defer its other writes to the next commit.
   std::set<RangeId> later;
   for (store::ReplicaWrite& birth : births_) {
     later.insert(birth.who.range);

@@ -1,9 +1,9 @@
 // The ranges of one store: sorts inputs by replica (input.h), creates and destroys replicas, and
 // combines their writes into one group commit.
 //
-// Owned by the store's shell, used from one thread. A pure core: it touches neither of the two
-// databases, the data store and the log store. HostReady tells the shell what to write to them, in
-// an order that survives a crash at any point:
+// Used from one thread. A StoreHost does no I/O itself. It returns a HostReady that tells its owner
+// (the shell) what to write to the data store and the log store. The order of these writes survives
+// a crash at any point:
 //
 //  - After a crash, a replica's data may be ahead of its log, but never behind the log's base. A
 //    snapshot install or a bootstrap is flushed to the data store before the log is written, and
@@ -17,7 +17,7 @@
 //    is flushed, because a child may depend on an unflushed split of this replica. Then one commit
 //    deletes the log and writes the tombstone. The replica's data is deleted last.
 //
-// Bounds: kMaxUninitialised replicas that were made by a message and have no data.
+// Bounds: incoming messages can create at most kMaxUninitialised replicas that have no data yet.
 #pragma once
 
 #include <cstdint>
@@ -40,12 +40,12 @@ namespace skald::range {
 inline constexpr std::size_t kMaxUninitialised = 1000;
 
 struct HostOptions {
-  RangeOptions range;  ///< its field `store` must be set, too
+  RangeOptions range;  ///< the caller must also set `range.store`
   store::StoreNumber number = 0;
   std::function<std::unique_ptr<Machine>()> make_machine;
 };
 
-/// The contents of the two databases, as the shell found them.
+/// The contents of the log store and the data store at startup.
 struct HostStart {
   struct Log {
     store::ReplicaKey key;
@@ -121,9 +121,10 @@ struct HostCounters {
   std::uint64_t created = 0;  ///< uninitialised replicas created
   std::uint64_t destroyed = 0;
   std::uint64_t splits = 0;  ///< child replicas created here by splits
-  /// Children of splits that were already here or already destroyed.
+  /// Splits that created no replica here, because the child's replica already existed or had been
+  /// destroyed.
   std::uint64_t splits_void = 0;
-  std::uint64_t strays = 0;   ///< messages for replicas that must not be here
+  std::uint64_t strays = 0;   ///< Raft messages dropped because they match no replica here
   std::uint64_t refused = 0;  ///< replicas not created because of kMaxUninitialised
 };
 
@@ -131,7 +132,8 @@ class StoreHost {
  public:
   StoreHost(HostOptions options, Random random) : options_(std::move(options)), random_(random) {}
 
-  /// Call this once, first. An Error is for the operator: data and log do not fit together.
+  /// Call this once, before anything else. Returns an Error for the operator if the data and the
+  /// log are inconsistent.
   Status start(HostStart found);
   /// Creates the first replicas of a key space. Call it with the same descriptor on every store
   /// that the descriptor names. `space` and `local_space` must be newly allocated in the data
@@ -140,13 +142,12 @@ class StoreHost {
 
   /// `now_us` is the monotonic clock, `wall_us` the node's wall time.
   void tick(std::uint64_t now_us, std::uint64_t wall_us);
-  /// Sets the time with which later commands are stamped; a range uses its latest stamp instead if
-  /// that is later. The time may go back, because a starting node adopts the time of the other
-  /// nodes.
+  /// Sets the wall time for the timestamps of new commands. The time may go back when a starting
+  /// node adopts the other nodes' clock, but a range never lets its timestamps decrease.
   void set_wall(std::uint64_t wall_us) { wall_us_ = wall_us; }
   void receive(Packet packet);
-  /// Sets the subcluster's stores as known to gossip. A replica without data asks them whether it
-  /// is a member.
+  /// Sets the cluster's stores of this kind, as learned from gossip. A replica without data knows
+  /// no members, so it asks these stores whether it has been removed.
   void set_peers(std::set<StoreId> peers) { peers_ = std::move(peers); }
   /// Asks these stores whether the local replica is still a member of its range. It is destroyed
   /// only if an answer proves its removal.
@@ -175,9 +176,9 @@ class StoreHost {
                         StagedSnapshot staged);
   void snapshot_progress(RangeId range, ReplicaId to);
   void snapshot_finished(RangeId range, ReplicaId to, raft::Index index, bool ok);
-  /// Recovers a range whose quorum is lost for good (recovery.cc): the replica here becomes the
-  /// only voter of a new generation. Entries that only lost replicas had are lost. Returns an Error
-  /// if recovery is impossible.
+  /// Recovers a range that has permanently lost its quorum, by making the local replica its only
+  /// voter (recovery.cc). Log entries that this replica lacks are lost. Returns an Error if
+  /// recovery is impossible.
   Status recover(RangeId range);
   /// Skips the entry at `index`, which cannot be applied, and continues with `index` + 1. The other
   /// replicas have to do the same. Returns an Error unless the replica here has halted at `index`.
@@ -189,13 +190,15 @@ class StoreHost {
   /// apply.
   std::vector<RangeId> to_rebuild() const;
   std::vector<RangeId> to_apply() const;
-  /// `allocate` must return a fresh space of the data store. Write the returned batch to the data
-  /// store at once.
+  /// Applies about `bytes_max` of the range's committed entries. Write the returned batch to the
+  /// data store at once. A split calls `allocate`, which must return an unused space of the data
+  /// store.
   store::DataBatch apply(RangeId range, std::size_t bytes_max,
                          const std::function<store::Space()>& allocate);
 
   Range* find(RangeId range);
-  /// True if this store's replica may answer matches at `now_us` of tick()'s clock.
+  /// True if the local replica holds a serve lease, and so may be used for topic matching. `now_us`
+  /// is on the same clock as in tick().
   bool may_serve(RangeId range, std::uint64_t now_us);
   const std::map<RangeId, std::shared_ptr<Range>>& ranges() const { return ranges_; }
   /// Grows whenever ranges() changes.
@@ -203,7 +206,7 @@ class StoreHost {
   std::optional<ReplicaId> tombstone(RangeId range) const;
   StoreId store() const { return options_.range.store; }
   const HostCounters& counters() const { return counters_; }
-  /// Decides if a snapshot of `descriptor` for `to` may be staged now, must wait, or is not wanted.
+  /// Decides whether to accept, postpone or refuse an incoming snapshot for the local replica `to`.
   SnapshotAck::Status judge_snapshot(const Descriptor& descriptor, ReplicaId to) const;
 
  private:
@@ -276,7 +279,7 @@ class StoreHost {
   std::set<RangeId> touched_;
   std::map<std::pair<StoreId, bool>, Packet> outbox_;
   HostReady pending_;
-  std::map<std::uint64_t, std::vector<Issued>> issued_;  ///< by commit
+  std::map<std::uint64_t, std::vector<Issued>> issued_;  ///< keyed by group commit number
   std::vector<Issued> to_issue_;
   std::vector<store::ReplicaWrite> births_;
   std::vector<RangeId> dying_;  ///< replicas to destroy with the next commit

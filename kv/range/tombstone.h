@@ -1,5 +1,5 @@
-// Small records in the log store about replicas that the store no longer has, or does not have
-// completely yet.
+// Two small records in the log store. A Tombstone marks a replica that was destroyed, and a Birth
+// marks one that was created by a split.
 #pragma once
 
 #include <string>
@@ -11,8 +11,9 @@
 
 namespace skald::range {
 
-/// Prevents this store from ever recreating a replica of the range with an id up to `highest`. The
-/// descriptor tells other stores where the range was when the replica left.
+/// Marks a destroyed replica. This store never again creates a replica of the range with an id up
+/// to `highest`. The range's last known descriptor is kept, so that other stores can be referred to
+/// its members.
 struct Tombstone {
   ReplicaId highest;
   Descriptor descriptor;
@@ -24,9 +25,9 @@ RangeId tombstone_range(std::string_view key);
 std::string encode(const Tombstone& tombstone);
 Result<Tombstone> decode_tombstone(std::string_view bytes);
 
-/// Part of the metadata of a child's log: the entry and the replica that created it. Until the data
-/// store has flushed the split, a crash can undo it in the data while the child's log remains. Then
-/// the parent's log is applied again up to this entry, which brings the data back.
+/// Records which split created a replica: the parent replica and the log index. It is stored with
+/// the child's log. If a crash loses the child's unflushed data, the parent replays its own log up
+/// to this index to recreate the data.
 struct Birth {
   RangeId parent;
   ReplicaId replica;  ///< the parent's replica on this store

@@ -27,7 +27,8 @@ bool RouteTable::learn(const range::Descriptor& descriptor) {
   return true;
 }
 
-/// Applies boundaries from oldest to newest; each covers the older ones that it overlaps.
+/// Rebuilds the map from keys to ranges. Ranges are inserted from oldest to newest, so the newer
+/// range wins where two overlap.
 void RouteTable::paint() {
   ++version_;
   std::vector<const range::Descriptor*> order;

@@ -1,8 +1,8 @@
 // Maps keys to ranges. It learns the ranges from store announcements and from replies.
 //
-// A value. Learning is idempotent, in any order. For one range, the newest epoch counts. If ranges
-// overlap, one descriptor is outdated and the highest boundary_ver wins, because a split gives both
-// halves a higher one. For a while, a key may belong to no known range.
+// Descriptors may be learned repeatedly and in any order. For each range, the table keeps the one
+// with the newest epoch. Two ranges overlap only if one descriptor predates a split, so the higher
+// boundary_ver wins. A key may temporarily belong to no known range.
 //
 // Bound: kRangesMax descriptors; more are refused.
 #pragma once
@@ -31,7 +31,7 @@ class RouteTable {
   const std::map<RangeId, range::Descriptor>& ranges() const { return ranges_; }
   /// Grows whenever a range is added or a boundary changes.
   std::uint64_t version() const { return version_; }
-  /// The parts of the key space that no known range has.
+  /// Returns the key intervals that are not covered by any known range.
   std::vector<range::Boundary> gaps() const;
 
  private:

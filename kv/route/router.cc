@@ -126,8 +126,8 @@ void Router::pump(RangeId range, Line& line) {
   for (Op& op : line.ops) {
     if (++under_way > options_.window) return;
     if (op.request != 0) continue;
-    // Stay within the window of replies that the range keeps, so that a lost reply can be requested
-    // again.
+    // The range remembers only its last kChannelWindow replies. Do not get further ahead of the
+    // oldest unanswered command, because its reply could then no longer be recovered.
     if (op.seq == 0 && oldest != 0 && line.next >= oldest + range::kChannelWindow) return;
     give_number(line, op);
     if (oldest == 0) oldest = op.seq;

@@ -4,12 +4,12 @@
 // Owned by one loop (or a client of the simulator). A pure core: takes replies, descriptors and
 // ticks, returns requests and results.
 //
-// A command channel's sequence numbers are assigned per (range, boundary_ver), and a command keeps
-// its number through every retry. When a boundary changes, commands in flight may or may not have
-// been applied. So the router asks the range for the channel's next sequence number. Commands with
-// a lower number were applied, and their replies are requested again. The others never will be,
-// because the range refuses the old boundary; they get new numbers, in the ranges that now have
-// their keys.
+// Sequence numbers are assigned per (range, boundary_ver), and a command keeps its number when it
+// is retried. After a split, the router does not know which commands in flight were applied, so it
+// asks the range for the next sequence number that it expects. Commands below that number were
+// applied, and only their replies are requested again. The remaining commands can no longer be
+// applied under the old boundary. They are renumbered and sent to the ranges that now own their
+// keys.
 //
 // A command that is too large for its range (Outcome::kTooLarge) would block all later ones. An
 // empty command takes its place, and the caller learns that the command was not carried out.
@@ -125,7 +125,8 @@ class Router {
   std::map<std::uint64_t, RangeId> requests_;  ///< requests in flight
   std::uint64_t next_request_ = 1;
   std::uint64_t now_us_ = 0;
-  bool has_ticked_ = false;  ///< requests sent before the first tick are timed from that tick
+  /// Before the first tick the time is unknown, so timeouts start at that tick.
+  bool has_ticked_ = false;
   Out out_;
 };
 

@@ -1,5 +1,6 @@
-// A data store's own records, in memory and as keys of space 0: replicas, applied indexes, garbage,
-// spaces. Pure: tells which records a batch changes; the data store writes both together.
+// The data store's metadata: its replicas, their applied indexes, the allocated spaces (key
+// prefixes), and the keys that await deletion. It is kept in memory and stored in space 0. The
+// catalog does no I/O; the data store writes its changes together with each batch.
 //
 //   n         the next space and the next garbage number
 //   a range   applied index
@@ -19,7 +20,8 @@
 namespace skald::store {
 
 std::string physical_key(Space space, std::string_view key);
-/// The first physical key after a space's interval.
+/// Returns the exclusive upper bound, as a database key, of an interval in `space` that ends at
+/// `end`.
 std::string physical_end(Space space, const std::optional<std::string>& end);
 
 class Catalog {
@@ -32,7 +34,8 @@ class Catalog {
   Space allocate_space();
   void abandon_space(Space space);
 
-  /// Applies the batch's records. `take_changes` returns their writes.
+  /// Applies the batch's metadata changes in memory. take_changes() then returns the records to
+  /// write.
   void apply(const DataBatch& batch);
   /// Records progress in deleting the unused key interval `number`. `left` is the part that
   /// remains; absent when all is gone.

@@ -24,8 +24,8 @@ constexpr std::string_view kNodeWords = "skald-node ";
 constexpr std::string_view kClusterWords = "skald-cluster ";
 constexpr std::string_view kFounding = "founding";
 constexpr std::string_view kMember = "member";
-/// FORMAT lists this name among the databases once CLUSTER exists, so that a loss of that file is
-/// noticed.
+/// Once the CLUSTER file exists, this name is added to the list of databases in the FORMAT file. A
+/// later start can then detect that CLUSTER has been lost.
 constexpr const char* kClusterName = "cluster";
 
 Error with_choices(std::string what) { return Error{std::move(what) + ". " + kDamageChoices}; }
@@ -148,7 +148,8 @@ Status DataDirectory::read_node(NodeId fresh) {
     if (!databases_.empty()) {
       return with_choices(file + ": missing, in a data directory that has been in use");
     }
-    // Write FORMAT first, still without databases, because a NODE without FORMAT would be refused.
+    // Write the FORMAT file first. Otherwise a crash could leave a NODE file without FORMAT, and
+    // the next start would refuse the directory.
     if (Status s = write_format(); !s) return s;
     return write_node(fresh);
   }
@@ -260,8 +261,8 @@ Status DataDirectory::join(ClusterId cluster) {
   return databases_.contains(kClusterName) ? Status{} : remember(kClusterName);
 }
 
-/// First marks the CLUSTER file as "founding". A start that finds this mark empties the directory,
-/// so a crash cannot leave it half deleted.
+/// Marks the CLUSTER file as "founding" before it deletes anything. If the process crashes halfway,
+/// the next start sees this mark and finishes emptying the directory.
 Status DataDirectory::empty(NodeId fresh) {
   if (Status s = write_cluster(kFounding, cluster_ ? cluster_ : ClusterId{1}); !s) return s;
   databases_.clear();

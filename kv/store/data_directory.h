@@ -10,8 +10,8 @@
 //   log/              the Raft log of all ranges (disk_log_store.h), with log.synced beside it
 //   stores/<name>/    the data of one store (data_store.h)
 //
-// Refuses a directory of a later release, one that lost a file, and one with damaged data. The
-// error names the file and what the operator can do.
+// Opening fails if a later release wrote the directory, if a file is missing, or if data is
+// damaged. The error names the file and tells the operator what to do.
 //
 // Owned by the node; must outlive the stores it opens.
 #pragma once
@@ -59,7 +59,8 @@ class DataDirectory {
   /// Both setters require that no element of `lines` contains a line break.
   Status set_members(std::vector<std::string> lines);
   Status set_removed(std::vector<std::string> lines);
-  /// The text of COUNTERS (actors/cluster/membership.cc); empty: there is none.
+  /// Returns the contents of the COUNTERS file (actors/cluster/membership.cc), or an empty string
+  /// if it does not exist.
   Result<std::string> read_counters();
   Status write_counters(std::string text);
   /// Deletes everything but the lock, and gives the node the id `fresh`. It needs a new id because

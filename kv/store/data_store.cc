@@ -141,7 +141,7 @@ Status DataStore::flush() {
   std::map<RangeId, std::pair<ReplicaId, Applied>> covered;
   std::uint64_t batches = 0;
   {
-    // Hold order_, so that no write is halfway between catalog and engine.
+    // Hold order_, so that the catalog and the engine contain the same writes.
     const std::lock_guard order(order_);
     if (Status s = engine_->status(); !s) return s;
     const std::lock_guard lock(mutex_);

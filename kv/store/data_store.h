@@ -1,13 +1,15 @@
-// The applied state of all replicas of one store, in one engine (engine.h): LevelDB or its twin in
-// memory.
+// Holds the applied state of all replicas of one store. They share one storage engine (engine.h),
+// which is either LevelDB or an in-memory equivalent.
 //
 // The apply thread of the store owns it. Calls block.
 //
-// Invariants: a DataBatch is written completely or not at all, over all its ranges. After a crash,
-// the data is at the end of some batch, with the applied indexes of that moment, and not older than
-// the last flush; the caller replays the Raft log from there. The Raft log may be truncated only up
-// to `flushed`. After a failed write or flush, every call fails with the same reason until
-// `reopen`; what was not flushed is then gone and must be replayed.
+// Invariants:
+// * A DataBatch is written atomically, even if it spans several ranges.
+// * A crash may lose whole batches, but only those written since the last flush. The applied
+//   indexes roll back with the data, and the caller replays the Raft log from there.
+// * The Raft log may be truncated only up to `flushed`.
+// * After a failed write or flush, every call returns that error until `reopen`. Unflushed batches
+//   are then lost and must be replayed.
 //
 // Thread-safe, except for `reopen` and destruction.
 #pragma once
@@ -25,7 +27,8 @@
 
 namespace skald::store {
 
-/// Visits the logical keys of extents in order. A new cursor is at the first key. See EngineCursor.
+/// Iterates in order over the keys in a list of extents (key intervals), starting at the first key.
+/// Keys are returned without their space prefix. See EngineCursor.
 class DataCursor {
  public:
   DataCursor(std::unique_ptr<EngineCursor> cursor, Extents extents);
@@ -60,8 +63,8 @@ struct KeyValue {
 
 /// One replica's data as it was at one applied index, to be read in pieces.
 ///
-/// Ends when it is destroyed, or when the store is reopened. Reading it then fails, and the reader
-/// starts again with a new one.
+/// Reopening the store invalidates the snapshot. Reads then fail, and the reader must start over
+/// with a new snapshot.
 class DataSnapshot {
  public:
   DataSnapshot(Engine& engine, ReplicaRecord record, Applied applied);
@@ -86,7 +89,7 @@ class DataSnapshot {
   const ReplicaRecord record_;
   const Applied applied_;
   std::mutex mutex_;
-  std::shared_ptr<EngineSnapshot> snapshot_;  // null once ended
+  std::shared_ptr<EngineSnapshot> snapshot_;  // null once the store has invalidated it
 };
 
 struct DataCounters {
@@ -99,7 +102,7 @@ struct DataCounters {
 
 class DataStore {
  public:
-  /// Reads the engine's records.
+  /// Opens the store, and loads its metadata from `engine`.
   static Result<std::unique_ptr<DataStore>> open(std::unique_ptr<Engine> engine);
   DataStore(const DataStore&) = delete;
   DataStore& operator=(const DataStore&) = delete;
@@ -110,8 +113,8 @@ class DataStore {
 
   std::vector<ReplicaRecord> replicas() const;
   std::optional<ReplicaRecord> replica(RangeId range) const;
-  /// The applied index in memory, and the one that is certainly on disk. Absent if there is no such
-  /// replica.
+  /// applied() returns the replica's latest applied index, and flushed() the latest one that is
+  /// certainly on disk. Both return nothing if there is no such replica.
   std::optional<Applied> applied(RangeId range) const;
   std::optional<Applied> flushed(RangeId range) const;
 
@@ -119,8 +122,8 @@ class DataStore {
   /// time if nothing was written since the last flush. Writes continue meanwhile.
   Status flush();
 
-  /// Allocates a space to install a snapshot into. A restart turns the space into garbage unless a
-  /// written replica record names it.
+  /// Allocates a space (a key prefix) to install a snapshot into. If no replica record refers to
+  /// the space by the next restart, its keys are deleted.
   Space allocate_space();
   Status abandon_space(Space space);
 

@@ -1,4 +1,4 @@
-// The records of a data store for each replica, and one batch of changes.
+// The value types of the data store: the metadata of a replica, and a batch of changes.
 #pragma once
 
 #include <cstdint>
@@ -20,8 +20,8 @@ struct Applied {
   bool operator==(const Applied&) const = default;
 };
 
-/// Where a replica's data is stored. `local_space` holds the replica's own bookkeeping (command
-/// channels, stamps), which a split does not divide.
+/// Describes where a replica's data is stored. The replica's bookkeeping (command channels,
+/// timestamps) is kept apart in `local_space`, which is not divided when the range splits.
 struct ReplicaRecord {
   RangeId range;
   ReplicaId replica;
@@ -32,7 +32,7 @@ struct ReplicaRecord {
   bool operator==(const ReplicaRecord&) const = default;
 };
 
-/// Unused keys of a space.
+/// An interval of keys that no replica uses any more, and that awaits deletion.
 struct Garbage {
   Space space = 0;
   Interval interval;

@@ -1,11 +1,13 @@
-// One LevelDB with its own Env, its lock and its failure state. Both disk engines are built on it.
+// Wraps one LevelDB database with its own Env, lock and failure state. Both the log store and the
+// data engine are built on it.
 //
 // After a failed append, LevelDB may continue and acknowledge writes that the next recovery drops.
 // So any failed write, sync or flush poisons the handle: every later call fails with the first
 // reason until `open` has closed, reopened and recovered the database.
 //
-// `open` refuses a database with missing or damaged files, in an error that names the file and the
-// choices (design.md section 6), and cuts a torn tail off the record logs (record_log.h).
+// `open` refuses a database with missing or damaged files. Its error names the file and the
+// operator's options (design.md section 6). A last write that a crash left incomplete is not
+// damage, and is cut off (record_log.h).
 //
 // Thread-safe, except for `open`, `close` and destruction.
 #pragma once
@@ -47,17 +49,19 @@ struct DatabaseOptions {
   int open_files_max = 0;
   bool bloom_filter = false;
   bool compress = false;
-  /// Read every table at the first `open`, so that damage is found before the node votes or serves.
-  /// Reopening skips this, because a full disk is retried every second.
+  /// If set, the first `open` reads every table, so that damage is found before the node votes or
+  /// serves. Later calls skip this slow check, because the database is reopened every second while
+  /// the disk is full.
   bool verify_tables = true;
-  /// If the tables total more than this, `open` leaves their check to `verify_next`, unless an
-  /// earlier process has found damage. Every read checks its blocks in any case.
+  /// If the tables are larger than this in total, `open` does not verify them, and `verify_next`
+  /// does so later. This limit is ignored once damage has been found. Normal reads always verify
+  /// the blocks that they touch.
   std::uint64_t verify_at_open_bytes = UINT64_MAX;
   /// For tests; see DiskEnvOptions.
   bool hold_background = false;
 };
 
-/// The operator's choices when a data directory is refused.
+/// Text for error messages that tells the operator what to do about a damaged data directory.
 extern const char* const kDamageChoices;
 
 class Database {
@@ -70,9 +74,10 @@ class Database {
   /// Opens the database, or closes and opens it again. Refused while iterators exist (`pins`).
   Status open();
 
-  /// Ok, or the reason why the handle is poisoned.
+  /// Returns ok, or the failure that has made the database unusable.
   Status usable() const;
-  /// Poisons the handle with this reason, unless it is poisoned already. Returns the first reason.
+  /// Marks the database as failed until the next `open`. If it has already failed, the earlier
+  /// reason is kept. Returns the reason that is kept.
   Error poison(Error reason);
 
   /// Requires: usable().
@@ -81,8 +86,8 @@ class Database {
   Status write(leveldb::WriteBatch& batch, bool sync);
   /// Puts everything written before on disk, in tables. Concurrent writes are allowed.
   Status flush();
-  /// Rewrites tables in the interval without deleted and overwritten records; empty `end`: to the
-  /// last key. Blocks for as long as that takes.
+  /// Compacts the key interval, which frees the space of deleted and overwritten records. An empty
+  /// `end` means no upper bound. Blocks until it is done.
   Status compact(std::string_view begin, std::string_view end);
   /// The size of the memtables and the block cache; 0 while the database is unusable.
   std::uint64_t memory_bytes();
@@ -104,9 +109,10 @@ class Database {
   Status open_clean();
   void close();
   Status probe();
-  /// Forces a compaction to rewrite the interval, by deleting an absent key at each end. LevelDB
-  /// rewrites its deepest level only where a higher level overlaps it. A flushed memtable may have
-  /// put both records and their deletions into the deepest level, where they would otherwise stay.
+  /// Writes a deletion of a nonexistent key at each end of the interval, to force the next
+  /// compaction to rewrite all of it. LevelDB rewrites its deepest level only where a higher level
+  /// overlaps it. Without this trick, deleted records that were flushed straight to the deepest
+  /// level would stay on disk.
   Status span(std::string_view begin, std::string_view end);
   std::vector<std::string> tables();
   bool may_verify_later();
@@ -119,7 +125,7 @@ class Database {
   std::unique_ptr<leveldb::Cache> cache_;
   std::unique_ptr<DiskEnv> env_;
   std::unique_ptr<leveldb::DB> db_;
-  // Keeps writers out between span()'s check that a key is absent and its deletion.
+  // Blocks other writers while span() checks that a key is absent and then deletes it.
   std::recursive_mutex writing_;
   mutable std::mutex mutex_;
   Status status_;

@@ -20,8 +20,8 @@ namespace {
 using LStatus = leveldb::Status;
 
 constexpr std::size_t kWriteBuffer = 64 * 1024;
-/// Limits how long `hold_background` delays a job, so that a write that waits for a compaction
-/// cannot block for ever.
+/// The longest time for which `hold_background` delays a job. Without a limit, a write that waits
+/// for a compaction would block for ever.
 constexpr auto kLongestHold = std::chrono::milliseconds(50);
 
 LStatus to_status(const std::string& path, std::int64_t code) {
@@ -143,8 +143,8 @@ class HeldLock final : public leveldb::FileLock {
   const int file;
 };
 
-/// Runs jobs in order on one thread. If `held`, a job runs only during a Release, or after
-/// kLongestHold.
+/// Runs jobs in order on one thread. If `held` is set (in tests), each job waits until a
+/// DiskEnv::Release exists or kLongestHold has passed.
 class BackgroundThread {
  public:
   explicit BackgroundThread(bool held) : held_(held), thread_([this] { run(); }) {}
@@ -171,7 +171,8 @@ class BackgroundThread {
     }
     changed_.notify_all();
   }
-  /// No job starts while there are holds. A job that is running is not waited for.
+  /// Adds `by` to the hold count. No new job starts while the count is positive, but a running job
+  /// continues.
   void hold(int by) {
     {
       const std::lock_guard lock(mutex_);
@@ -285,9 +286,9 @@ class DiskEnv::Impl final : public leveldb::EnvWrapper {
     if (const LStatus broken = status(); !broken.ok()) return broken;
     const int renamed = files_.rename(from, to);
     if (renamed < 0) return to_status(to, renamed);
-    // The rename has happened, so report success even if the directory sync fails, and fail later
-    // operations instead. On an error, LevelDB would assume that CURRENT was not replaced, and
-    // delete the MANIFEST that CURRENT now names.
+    // If the directory sync fails, still report the rename as successful, and fail later operations
+    // instead. If we returned an error, LevelDB would assume that CURRENT was not replaced. It
+    // would then delete the new MANIFEST, which CURRENT already points to.
     const int synced = files_.sync_directory(directory_of(to));
     const std::lock_guard lock(mutex_);
     if (synced < 0 && status_.ok()) status_ = to_status(to, synced);

@@ -38,8 +38,8 @@ class DiskEnv {
 
   leveldb::Env& env();
 
-  /// Ok, or why the file names in the directory cannot be trusted any more. Check this after
-  /// leveldb::DB::Open and after each flush.
+  /// Returns an error if a directory sync has failed, so that file names may not be durable. Check
+  /// this after leveldb::DB::Open and after each flush.
   Status status() const;
 
   /// While a Hold exists, no background work begins. Create one before leveldb::DB::Open to keep
@@ -54,7 +54,8 @@ class DiskEnv {
    private:
     DiskEnv& env_;
   };
-  /// While a Release exists, held background work may run. For calls that wait for such work.
+  /// While a Release exists, the work that `hold_background` delays may run. Create one around any
+  /// LevelDB call that waits for background work.
   class Release {
    public:
     explicit Release(DiskEnv& env);
@@ -65,7 +66,8 @@ class DiskEnv {
    private:
     DiskEnv& env_;
   };
-  /// Runs held background work to its end. Without `hold_background` does nothing.
+  /// Runs all work that `hold_background` has delayed, and waits for it. Does nothing if that
+  /// option is off.
   void settle();
 
  private:

@@ -249,8 +249,8 @@ Status DiskLogStore::commit(const WriteSet& set, std::uint64_t deletes) {
   CommitBuilder builder(logs_, graves_);  // no lock needed: only this thread changes the maps
   for (const ReplicaWrite& write : set.replicas) builder.add(write);
   for (const RecordWrite& write : set.records) builder.add(write);
-  // Also delete truncated entries, at least twice as many as this commit adds, so that they cannot
-  // pile up.
+  // Also delete some entries that were truncated earlier. Delete at least twice as many as this
+  // commit adds, so that they cannot pile up.
   if (counters_.garbage_entries > 0) builder.delete_garbage(deletes + 2 * builder.entries());
   leveldb::WriteBatch& batch = builder.finish(sequence_ + 1);
   hide_replaced(builder);
@@ -274,8 +274,8 @@ Status DiskLogStore::note() {
   return {};
 }
 
-/// Called before the write, so that readers no longer see entries that it replaces or deletes.
-/// Otherwise a reader that opens its view of the database in between would find a gap.
+/// Hides from readers the entries that the commit will replace or delete. Call it before writing
+/// the commit. Otherwise a concurrent reader could look for entries that are already gone.
 void DiskLogStore::hide_replaced(const CommitBuilder& builder) {
   const std::lock_guard lock(mutex_);
   for (const auto& [who, changed] : builder.changed()) {

@@ -1,9 +1,9 @@
 // The log store on LevelDB (log_store.h holds the contract).
 //
-// Each group commit is one synced WriteBatch that also carries its own number. Truncation only
-// *marks* entries as deleted, by moving the base record. They are deleted later, some with each
-// commit, so that a truncation never makes a huge batch. The database remembers how far deletion
-// has progressed, so that no read ever starts before that and walks over tombstones.
+// Each group commit is one synced WriteBatch, which includes the commit's sequence number.
+// Truncating a log only records its new start. The old entries are deleted a few at a time by later
+// commits, which avoids huge batches. The progress of this deletion is stored, so that reads need
+// not scan LevelDB's tombstones.
 #pragma once
 
 #include <memory>
@@ -18,8 +18,9 @@ struct DiskLogOptions {
   std::string path;
   bool must_exist = false;
   std::size_t write_buffer_bytes = 64 << 20;
-  /// Commits between two writes of the last-synced file. At most this many lost commits at the end
-  /// of the log can go unnoticed. Each write of the file costs one more sync.
+  /// The number of the latest commit is written to the ".synced" file once per this many commits,
+  /// at the cost of one extra sync. If the end of the log is lost, up to this many missing commits
+  /// can go unnoticed.
   std::uint64_t note_every = 256;
   /// Truncated entries deleted with each commit.
   std::uint64_t deletes_per_commit = 512;

@@ -1,11 +1,11 @@
-// An ordered map of bytes that loses, at a crash, everything that it has not flushed. Data stores
-// are built on it.
+// The interface of the ordered key-value engine beneath a data store. A crash may lose any writes
+// that were not flushed.
 //
 // Two implementations: LevelDB without its write-ahead log, and MemoryEngine.
 //
-// Invariant: after a crash, the state is exactly that after some `apply`, and not older than the
-// last successful flush. After a failure, the engine is poisoned until `reopen`, which also returns
-// to such a state.
+// Invariant: a crash rolls the state back to the end of some `apply` call, but never further than
+// the last successful flush. After a failure, every call fails until `reopen`, which rolls back in
+// the same way.
 //
 // Thread-safe, except for `reopen`.
 #pragma once
@@ -20,7 +20,7 @@
 
 namespace skald::store {
 
-/// One write; no value deletes the key.
+/// One write. If `value` is absent, the key is deleted.
 struct EngineWrite {
   std::string key;
   std::optional<std::string> value;

@@ -1,10 +1,12 @@
-// Where a replica's keys are stored: intervals of logical keys, each in a space of its store.
+// Extents describe where a replica's keys are stored. An extent is an interval of keys, plus the
+// *space* (a numeric key prefix) under which the store keeps them.
 //
 // A physical key is `space` + logical key. Spaces are local to a store, never replicated, never
 // reused. A split divides the extents of the parent, so no data moves. A snapshot is installed into
 // a fresh space, and one batch switches the extents (design.md section 6).
 //
-// Invariant of a list of extents: in order, disjoint, none empty; neighbours may differ in space.
+// Invariant: the extents in a list are sorted, disjoint and not empty. They may be in different
+// spaces.
 #pragma once
 
 #include <cstdint>
@@ -16,11 +18,12 @@
 
 namespace skald::store {
 
-/// Space 0 has the store's own records; kFirstSpace is the first that is given out.
+/// A numeric key prefix in the database. Space 0 holds the store's metadata; replicas get spaces
+/// from kFirstSpace up.
 using Space = std::uint32_t;
 constexpr Space kFirstSpace = 16;
 
-/// Half-open: begin <= key < end; no `end`: to the last key.
+/// The keys with begin <= key < end. If `end` is absent, there is no upper bound.
 struct Interval {
   std::string begin;
   std::optional<std::string> end;

@@ -1,5 +1,5 @@
-// The system calls under the storage engines, so that tests can put a failing disk under the real
-// Env and the real LevelDB.
+// An interface to the file system calls that the storage engines make. It lets tests run the real
+// LevelDB on a simulated failing disk.
 //
 // There are two implementations: PosixFileSystem here, FaultFileSystem (fault_file_system.h) in
 // tests. Both promise only what POSIX does: reads and writes may be short; data is durable after

@@ -12,7 +12,8 @@ namespace skald::store {
 /// "<path>: <action> failed: No space left on device". `code` is the -errno of a FileSystem call.
 Error io_error(const std::string& path, std::string_view action, std::int64_t code);
 
-/// Whether the disk is full or failing, as opposed to damaged files: trying again later may help.
+/// True if the error comes from a full or failing disk, so that a retry may help. False for damaged
+/// files.
 bool is_refusal_of_disk(const Error& error);
 
 /// The directory part of a path ("." if there is none).
@@ -27,8 +28,8 @@ int write_fully(FileSystem& files, int file, std::string_view data);
 
 Result<std::string> read_file(FileSystem& files, const std::string& path);
 
-/// Replaces a file: after a power failure it has its old content or `content`. Writes a new file
-/// beside it, syncs, renames, and syncs the directory.
+/// Replaces a file atomically, even across a power failure. Writes and syncs a temporary file,
+/// renames it, and syncs the directory.
 Status replace_file(FileSystem& files, const std::string& path, std::string_view content);
 
 /// Creates one directory durably, unless it exists.

@@ -1,5 +1,6 @@
-// A file beside the log database with the number of a group commit that was synced. It reveals when
-// acknowledged commits at the end of the log have vanished (a deleted, cut or rolled-back file).
+// A file beside the log database that holds the number of a recently synced group commit. If the
+// log ends before that commit, acknowledged writes have been lost, for example because a file was
+// deleted or truncated.
 //
 // Its records are appended and synced now and then, not with each commit. So it names a commit that
 // was durable, but perhaps not the last one.

@@ -1,5 +1,5 @@
-// Turns one WriteSet into one LevelDB batch, and prepares the log store's state in memory for when
-// the batch is durable. Used by the disk log store only.
+// Turns a WriteSet into a LevelDB batch. Also prepares the changes to the log store's in-memory
+// state, which take effect once the batch is durable. Used only by the disk log store.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +17,8 @@ class WriteBatch;
 
 namespace skald::store {
 
-/// A replica in memory: its log as callers see it, and how far deletion has progressed.
+/// The in-memory state of one replica's log, including how many of its truncated entries are
+/// already deleted.
 struct StoredLog {
   ReplicaLog log;
   std::uint64_t deleted_to = 1;

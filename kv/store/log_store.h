@@ -1,16 +1,17 @@
-// The Raft log of a whole data directory: all ranges of all stores in one engine, one synced write
-// for each group commit.
+// Stores the Raft logs of all ranges on a node in one database. Their writes are batched into group
+// commits, each of which needs only one sync.
 //
 // The disk thread owns it. It collects the ready work of many ranges into one WriteSet and appends
 // it. Only then may anything that depends on this work be sent or acked. Calls block.
 //
-// Invariants: a WriteSet is durable completely or not at all. After a failed call the engine is
-// poisoned: every later call except `reopen` fails with the same reason, and it is unknown if the
-// failed WriteSet survived until `recover` has been called again.
+// Invariants: a WriteSet is written atomically. After a call has failed, all later calls return the
+// same error until `reopen`. The failed WriteSet may or may not be on disk; call `recover` to find
+// out.
 //
-// Threads: `append`, `collect_garbage`, `note_idle` from one thread at a time, `entries`,
-// `compact`, `status` and `counters` from any; `reopen` and destruction when no other call is
-// running.
+// Threads:
+// * Only one thread at a time may call `append`, `collect_garbage` and `note_idle`.
+// * Any thread may call `entries`, `compact`, `status` and `counters`.
+// * `reopen` and the destructor must not overlap with any other call.
 #pragma once
 
 #include "config/base/result.h"
@@ -55,7 +56,8 @@ class LogStore {
 
   /// Ok, or the failure that has made the store unusable until reopen().
   virtual Status status() const = 0;
-  /// Closes, opens and recovers the engine. On failure it stays poisoned, with the new reason.
+  /// Closes, reopens and recovers the database. If that fails, the store stays unusable and reports
+  /// the new error.
   virtual Status reopen() = 0;
 
   virtual LogCounters counters() const = 0;

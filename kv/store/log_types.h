@@ -1,7 +1,7 @@
 // The data that a log store keeps for each replica, and the changes of one group commit.
 //
-// Plain values, shared by the LevelDB engine, its memory twin and their callers. Indexes and terms
-// are Raft's: entries have indexes from 1, `LogBase{0, 0}` is the empty log's base.
+// These are plain values, shared by the disk and in-memory log stores and their callers. As in
+// Raft, log indexes start at 1, so an empty log has the base `LogBase{0, 0}`.
 #pragma once
 
 #include <compare>
@@ -19,7 +19,8 @@ namespace skald::store {
 /// it and never changes it.
 using StoreNumber = std::uint8_t;
 
-/// Identifies one replica on this node. Keys are never reused, because replica ids are not.
+/// Identifies one replica on this node. A key is never reused, because every new replica of a range
+/// gets a new id.
 struct ReplicaKey {
   StoreNumber store = 0;
   RangeId range;
@@ -83,15 +84,16 @@ struct ReplicaWrite {
   bool remove = false;
 };
 
-/// A small record of a store that belongs to no log: tombstones, the store's own state.
+/// Writes a small per-store record that is not part of any Raft log, such as the tombstone of a
+/// replica.
 struct RecordWrite {
   StoreNumber store = 0;
   std::string key;
   std::optional<std::string> value;  // absent: delete the record
 };
 
-/// One group commit: ready work of many replicas of many stores, durable together or not at all.
-/// At most one ReplicaWrite for each replica.
+/// One group commit: the writes of many replicas, which become durable atomically. It may contain
+/// at most one ReplicaWrite per replica.
 struct WriteSet {
   std::vector<ReplicaWrite> replicas;
   std::vector<RecordWrite> records;

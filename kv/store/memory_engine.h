@@ -16,8 +16,8 @@ class MemoryEngine final : public Engine {
   /// data.
   explicit MemoryEngine(bool may_fail = true) : may_fail_(may_fail) {}
 
-  /// Rolls back to the last flush plus the first `kept` applies after it, as if LevelDB had flushed
-  /// a memtable by itself. Cursors and snapshots keep their state.
+  /// Simulates a crash. Of the apply() calls since the last flush, only the first `kept` survive,
+  /// as if LevelDB had flushed them by itself. Open cursors and snapshots are not affected.
   void crash(std::uint64_t kept);
   std::uint64_t unflushed() const { return undo_.size(); }
   /// The next apply or flush fails with `reason` and poisons the engine. `reopen` then rolls back

@@ -1,8 +1,8 @@
 // An in-memory LogStore for simulation and tests. It behaves like the one on disk.
 //
-// An append is durable when it returns. To simulate a commit that takes time, call `append` at the
-// end of that time. For a crash during the commit, decide at random whether to call it, because the
-// real store is atomic, too. Failures are injected with `fail_next`.
+// An append is durable as soon as it returns. To simulate a slow commit, delay the call to
+// `append`. To simulate a crash during a commit, either make the call or skip it, because real
+// commits are atomic. Use `fail_next` to inject failures.
 #pragma once
 
 #include <map>

@@ -31,7 +31,8 @@ struct Fragment {
   std::size_t end = 0;
 };
 
-/// The fragment at `at`, if its checksum is right and it does not leave its block.
+/// Parses the record fragment at offset `at`. Returns nothing if it is invalid, for example if its
+/// checksum is wrong or it crosses a block boundary.
 std::optional<Fragment> fragment_at(std::string_view log, std::size_t at) {
   const std::size_t block_end = std::min(log.size(), at - at % kBlock + kBlock);
   if (at + kHeader > block_end) return std::nullopt;
@@ -46,7 +47,8 @@ std::optional<Fragment> fragment_at(std::string_view log, std::size_t at) {
 
 bool starts_record(const Fragment& f) { return f.type == kFull || f.type == kFirst; }
 
-/// The sequence number that follows the last write of a batch; `first` is its first fragment.
+/// Given the first fragment of a write batch, returns the sequence number that the next batch
+/// should have.
 std::uint64_t next_sequence(std::string_view first) {
   if (first.size() < kBatchHeader) return 0;
   return little_endian(first.substr(0, 8)) + little_endian(first.substr(8, 4));

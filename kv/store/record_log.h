@@ -1,12 +1,13 @@
-// Tells a torn tail from damage in LevelDB's record logs (its write-ahead log and its MANIFEST).
+// Checks LevelDB's write-ahead log and MANIFEST, and distinguishes an interrupted last write (a
+// torn tail) from real damage.
 //
-// LevelDB itself does not tell a torn tail (an interrupted last write) from damage. Without
-// paranoid checks, it silently drops damaged records. With them, it refuses a tail whose pages
-// reached the disk out of order. In both modes, a damaged length in the last block reads as the
-// end.
-// Here the rule is exact, because each batch is synced before the next is written: unreadable bytes
-// are a torn tail only if no later batch begins after them. A damaged *final* batch cannot be told
-// from a torn one (design.md section 6).
+// LevelDB cannot make this distinction. Without paranoid checks, it silently drops damaged records.
+// With them, it rejects a harmless torn tail whose pages reached the disk out of order. In both
+// modes, it mistakes a damaged length field in the last block for the end of the file.
+//
+// Skald syncs each batch before it writes the next, so only the last batch can be torn. Unreadable
+// bytes are therefore damage if a valid batch follows them. Damage within the last batch looks like
+// a torn tail, and goes undetected (design.md section 6).
 //
 // The format is LevelDB's: 32 KiB blocks of {masked crc32c, length, type, payload}.
 #pragma once
@@ -28,9 +29,9 @@ struct RecordLogState {
   std::uint64_t good_bytes = 0;
 };
 
-/// Decides how a record that follows damage is validated. In a write-ahead log, it must continue
-/// the rising sequence numbers of the batches. So a client's payload in a torn batch is not
-/// mistaken for a record.
+/// The kind of file to inspect. In a write-ahead log (kBatches), a record found after unreadable
+/// bytes counts only if it has a plausible sequence number. Otherwise a client's payload that looks
+/// like a record could be mistaken for one.
 enum class RecordLogKind : std::uint8_t { kBatches, kManifest };
 
 RecordLogState inspect_record_log(std::string_view content, RecordLogKind kind);

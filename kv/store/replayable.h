@@ -10,9 +10,9 @@
 
 namespace skald::store {
 
-/// Returns an Error for the operator if `data` is older than the log's base. The entries in between
-/// are in neither, so flushed data has been lost. Absent `data` counts as index 0. If the range has
-/// other voters, the caller may instead destroy the replica and rejoin as a new one.
+/// Checks that the log reaches back to the data's applied index, which counts as 0 if `data` is
+/// absent. A gap means that flushed data has been lost, and gives an Error for the operator. If the
+/// range has other voters, the caller can recover by destroying the replica and rejoining.
 Status check_replayable(const ReplicaKey& who, const std::string& store_name, const ReplicaLog& log,
                         const std::optional<Applied>& data);
 

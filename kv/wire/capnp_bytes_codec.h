@@ -1,4 +1,4 @@
-// Cap'n Proto messages as strings, for the codecs of all schemas.
+// Helpers that convert between Cap'n Proto messages and byte strings, shared by all codecs.
 //
 // Include this only in codec files. Cap'n Proto readers throw on truncated input and on pointers
 // out of bounds, so a message is turned into plain structs inside read_message() and nowhere else.
@@ -37,9 +37,10 @@ inline std::string to_bytes(capnp::MessageBuilder& message) {
   return bytes;
 }
 
-/// Builds a message directly in the returned string; `build(Builder)` fills in up to `words` words.
-/// `last` is the content of an optional final field. It is placed after those words in advance, so
-/// that it is copied only once. `build` must allocate that field last.
+/// Builds a message directly in the returned string. `build(Builder)` fills in the message, which
+/// may take up to `words` words. To save a copy, the contents of one more field can be passed as
+/// `last`. They are placed right after those words, so `build` must then use exactly `words` words
+/// before it allocates that field.
 template <class Schema, class Build>
 std::string build_bytes(std::size_t words, Build build, std::string_view last = {}) {
   constexpr std::size_t kWord = sizeof(capnp::word);
@@ -63,7 +64,8 @@ std::string build_bytes(std::size_t words, Build build, std::string_view last = 
   return bytes;
 }
 
-/// `read(Reader)` returns a Result, and keeps nothing that points into the message.
+/// Parses `bytes`, and returns the Result of `read(Reader)`. `read` must not keep pointers into the
+/// message.
 template <class Schema, class Read>
 auto read_message(std::string_view bytes, Read read) -> decltype(read(typename Schema::Reader())) {
   constexpr std::size_t kWord = sizeof(capnp::word);
@@ -76,8 +78,8 @@ auto read_message(std::string_view bytes, Read read) -> decltype(read(typename S
     words = reinterpret_cast<const capnp::word*>(aligned.data());
   }
   capnp::ReaderOptions options;
-  // Scale the limit with the message, whose fields are each read once or twice. The default of 64
-  // MB is less than the largest MQTT packet.
+  // Cap'n Proto's default traversal limit of 64 MB is too low for the largest MQTT packet. Use a
+  // multiple of the message size instead, because each field is read only once or twice.
   options.traversalLimitInWords = 64 + 8 * (bytes.size() / kWord);
   try {
     capnp::FlatArrayMessageReader message(kj::arrayPtr(words, bytes.size() / kWord), options);

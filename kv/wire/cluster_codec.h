@@ -17,9 +17,9 @@ namespace skald::wire {
 std::string encode(const landscape::Introduction& node);
 Result<landscape::Introduction> decode_introduction(std::string_view bytes);
 
-/// Encodes the store's ranges; its identity and the version travel beside these bytes. Equal
-/// announcements have equal bytes. Loads and free space are not sent, because the balancers that
-/// need them run on the range's leader.
+/// Encodes the list of a store's ranges. Equal announcements give equal bytes. The store's id and
+/// the announcement's version are sent separately. Load and free space are not sent at all, because
+/// only balancers on the same node use them.
 std::string encode(const landscape::StoreAnnouncement& store);
 Result<landscape::StoreAnnouncement> decode_store(std::string_view bytes);
 

@@ -31,7 +31,7 @@ struct Reply {
   range::Reply reply;
 };
 
-/// Opaque queries and answers about the state machines of ranges. The machines' owner encodes them.
+/// A query to a range's state machine, or the answer to one. This codec treats it as opaque bytes.
 struct Other {
   std::string bytes;
 };

@@ -236,9 +236,9 @@ Status AccountEditor::delete_token(const std::string& name) {
 
 // -- bans
 
-/// Fills in the ban's tenant and returns the key of its record. If a user ban has no tenant, its
-/// name is parsed as "user" or "tenant/user". `names` stores the parsed parts and must outlive
-/// `ban`, which points into it.
+/// Fills in the ban's tenant, and returns the key of its record. If a user is banned without a
+/// tenant, the name is parsed as "user" or "tenant/user". `ban` then points into `names`, so
+/// `names` must outlive it.
 Result<std::string> AccountEditor::key_of(Ban& ban, Claims& names) const {
   if (ban.kind == "address") {
     if (!ban.tenant.empty()) return Error{"an address is banned in all tenants; omit the tenant"};

@@ -1,9 +1,9 @@
-// Turns one command of an operator about users, roles, tenants, tokens or bans into changes of
-// records, or refuses it.
+// Validates an operator's command about users, roles, tenants, tokens or bans, and turns it into
+// changes to the stored records.
 //
-// Pure. A change that depends on a record's old value is conditional on that value, so that it
-// never overwrites a concurrent command from another node. Errors are for the operator, and show no
-// secret and no hash.
+// Does no I/O. A change that is based on a record's old value is a compare-and-swap, so it never
+// overwrites a concurrent change from another node. Error messages are meant for the operator, and
+// never contain secrets or hashes.
 #pragma once
 
 #include <cstdint>
@@ -19,7 +19,7 @@
 
 namespace skald::auth {
 
-/// A field that is absent stays as it is.
+/// Changes to one user. Absent fields are left unchanged.
 struct UserEdit {
   std::string login;                    ///< "user" or "tenant/user"
   std::optional<std::string> hash{};    ///< replaces any generated secret; empty: no password
@@ -38,9 +38,9 @@ inline constexpr std::string_view kTokenDisabled = "disabled";
 
 class AccountEditor {
  public:
-  static constexpr std::size_t kTextMax = 1024;       ///< names, reasons, lists of roles
-  static constexpr std::size_t kRulesMax = 64 << 10;  ///< the text of a role
-  /// Whether the user must exist already.
+  static constexpr std::size_t kTextMax = 1024;  ///< maximum length of a name, reason or role list
+  static constexpr std::size_t kRulesMax = 64 << 10;  ///< maximum length of a role's rules
+  /// Says whether the user must be new (no), must already exist (yes), or may be either (maybe).
   enum class Exists : std::uint8_t { no, yes, maybe };
 
   /// `users` provides the records. Both arguments must outlive the editor.

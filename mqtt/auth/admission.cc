@@ -4,8 +4,9 @@ namespace skald::auth {
 
 namespace {
 
-/// Changes `result` only if the name is a stored user whose secret matches, or who has a password
-/// hash.
+/// Looks the login up among the users that were added at run time. If the password is the user's
+/// generated secret, the client is admitted. If the user has a password hash, it is put into
+/// `result` for verification. In all other cases, `result` is unchanged.
 void examine_stored(const Directory& directory, const codec::Connect& connect, Admission& result) {
   Result<Identity> identity = make_identity(claims_of_login(*connect.user_name));
   if (!identity) return;
@@ -58,8 +59,8 @@ Admission examine(const Directory& directory, const codec::Connect& connect, con
     return result;
   }
   result.reason = codec::ReasonCode::bad_user_name_or_password;
-  // Refuse a missing or empty password, even if an account has the hash of one. This applies to
-  // every name, so it does not reveal which names exist.
+  // Always refuse a missing or empty password, even if the account's password really is empty. All
+  // names are treated alike, so the quick refusal does not reveal which names exist.
   const bool proves = connect.password && !connect.password->empty();
   if (!proves || directory.size() == 0) return result;
   result.outcome = Admission::Outcome::verify;

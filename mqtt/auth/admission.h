@@ -1,8 +1,9 @@
 // Evaluates the name and password of a CONNECT, before any hash is computed.
 //
-// Pure and cheap, because it runs on the loop. Only Outcome::verify needs the slow password check.
-// Unknown names are verified, too, against another account's hash, so that the answer takes equally
-// long. A correct generated secret is admitted at once; a wrong one counts as an unknown name.
+// This runs on the event loop, so it is cheap and does no I/O. Only Outcome::verify leads to the
+// slow password check. For an unknown name, the password is checked against another account's hash,
+// so that timing does not reveal which names exist. A user with a generated secret is admitted at
+// once if the secret is right, and is otherwise treated like an unknown name.
 #pragma once
 
 #include <string_view>
@@ -24,11 +25,14 @@ struct Admission {
   bool known = false;
 };
 
-/// If tokens are configured, a password that looks like a token is treated as one, whatever the
-/// user name. If there are users, a name with a password is checked even where anonymous clients
-/// are allowed, unless the listener is unrestricted or a certificate names the user. Without users,
-/// names are ignored and every client is anonymous.
-/// `asked`: the HTTP service was already asked, and has left the decision to Skald.
+/// Decides how to authenticate a CONNECT. The first case that applies wins:
+/// * A certificate names the user, or the listener admits everybody: no password is checked.
+/// * Tokens are configured and the password looks like one: the token is checked.
+/// * An HTTP login service is configured: it is asked. If it leaves the decision to Skald, call
+///   this again with `asked` set.
+/// * The client sent no name, or no users, tokens or login service are configured: the client is
+///   anonymous, and is refused unless anonymous clients are allowed.
+/// * Otherwise the password is checked, even if anonymous clients are allowed.
 Admission examine(const Directory& directory, const codec::Connect& connect, const Origin& origin,
                   bool asked = false);
 

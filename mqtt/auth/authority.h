@@ -1,8 +1,8 @@
 // The interface through which a loop authenticates its clients.
 //
-// CONNECT may be answered later, through the callback, on the loop's thread. Any doubt or failure
-// keeps the client out. Each loop has its own authority. The Judge (judge.h) decides the client's
-// rights.
+// The verdict on a CONNECT may come later, through a callback on the loop's thread. If anything
+// fails, the client is not admitted. Each loop has its own Authority. Permissions are checked
+// separately, by the Judge (judge.h).
 #pragma once
 
 #include <cstdint>
@@ -19,7 +19,7 @@
 
 namespace skald::auth {
 
-/// The origin of a client.
+/// Facts about a client's connection that matter for authentication.
 struct Origin {
   std::string address;    // numeric, without port
   bool loopback = false;  // the peer's address is a loopback address
@@ -29,8 +29,9 @@ struct Origin {
   std::optional<std::string> certified_user{};
 };
 
-/// The prefix of the client ids of the node's own clients. It grants no rights. Network clients may
-/// not use it, because their clean start would end the session of a disconnected bridge.
+/// The client id prefix of the node's internal clients, such as bridges. The prefix itself grants
+/// no rights. Network clients may not use it, because they could otherwise wipe a bridge's session
+/// by connecting with Clean Start.
 inline constexpr std::string_view kOwnClientIds = "$bridge/";
 
 struct ConnectVerdict {
@@ -47,15 +48,18 @@ class Authority {
 
   virtual ~Authority() = default;
 
-  /// Calls `done` once with the verdict, now or later. `connect` is valid only until this call
-  /// returns. Returns the id of the open question, or 0 if it is already answered.
-  /// If CONNECT has an authentication method, `done` is also called with continue_authentication;
-  /// pass the client's answer to go_on(). For a re-authentication, `connect` holds only the method
-  /// and its data.
+  /// Authenticates a client, and calls `done` with the verdict, now or later. Returns an id for the
+  /// pending request (the *question*), or 0 if the verdict was already given. `connect` need not
+  /// outlive this call.
+  ///
+  /// With enhanced authentication, `done` may first be called with continue_authentication; pass
+  /// the client's response to go_on(). For a re-authentication, `connect` holds only the method and
+  /// its data.
   virtual std::uint64_t on_connect(const codec::Connect& connect, const Origin& origin,
                                    OnConnect done) = 0;
   virtual void go_on(std::uint64_t question, const std::string& data) = 0;
-  /// The connection has ended: `done` will not be called. Requires: the question is open.
+  /// Cancels a pending login because its connection has ended. `done` will not be called.
+  /// Requires: the login has no verdict yet.
   virtual void forget(std::uint64_t question) = 0;
   /// Gives this login the lowest priority. Call it when the client has closed its side of the
   /// connection, but has left packets to process.

@@ -1,9 +1,10 @@
 // Bans of client ids, users and networks, and the format of their records (mqtt/records/table.h).
 //
-// Pure. A check costs one look-up; for an address, two for each prefix length in use.
-// Key of a client or user: `c` or `u` | tenant | `/` | name.
-// Key of a network: `a` | u8 prefix length | first address as IPv6.
-// Value: u8 version | varint until | bytes of each other field.
+// Does no I/O. Checking a client id or user takes one look-up. Checking an address takes two
+// look-ups for each prefix length in use. The record format is:
+// * Key of a client or user: `c` or `u` | tenant | `/` | name
+// * Key of a network: `a` | u8 prefix length | first address as IPv6
+// * Value: u8 version | varint until | bytes of each other field
 #pragma once
 
 #include <cstdint>
@@ -26,7 +27,7 @@ struct Ban {
   /// An unreadable record decodes as a permanent ban.
   static Ban decode(std::string_view value);
   std::string encode() const;
-  /// The error says what is wrong with kind or name.
+  /// Returns the key of the ban's record, or an error if the ban's kind or name is invalid.
   Result<std::string> key() const;
   bool holds(std::uint64_t now_ms) const { return until_ms == 0 || now_ms < until_ms; }
 };

@@ -21,7 +21,8 @@ std::optional<std::string> from_base64(std::string_view text) {
                   reinterpret_cast<const unsigned char*>(padded.data()),
                   static_cast<int>(padded.size()));
   bytes.resize(text.substr(0, text.find('=')).size() * 3 / 4);
-  // OpenSSL tolerates blanks, misplaced padding and stray bits. Encoding again finds every error.
+  // OpenSSL tolerates blanks, misplaced padding and stray bits. To reject them, encode the result
+  // again and compare it with the input.
   if (base64(bytes, text.ends_with('=')) != text) return std::nullopt;
   return bytes;
 }

@@ -8,7 +8,7 @@
 namespace skald::auth {
 
 std::string base64(std::string_view bytes, bool padded);
-/// Accepts both forms; absent if a character or the length is invalid.
+/// Decodes text with or without padding. Returns nothing if a character or the length is invalid.
 std::optional<std::string> from_base64(std::string_view text);
 
 }  // namespace skald::auth

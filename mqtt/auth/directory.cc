@@ -119,7 +119,8 @@ void Directory::assign_access() {
   for (auto& [name, user] : files_->source.access_list->users) {
     const Account* account = by_login(name);
     if (account == nullptr) {
-      // Warn only if all users must be listed. Certificates, tokens and services may name others.
+      // Do not warn if certificates, tokens or an HTTP service can log in users that have no
+      // account.
       if (!admits_unlisted()) {
         warn(user.origin + ": there is no user " + name);
       }
@@ -142,7 +143,7 @@ void Directory::assign_access() {
 const Account* Directory::by_login(std::string_view login) const {
   const auto found = files_->by_login.find(std::string(login));
   if (found != files_->by_login.end()) return &files_->source.accounts[found->second];
-  // "tenant/user" also finds an entry with a plain name and a separate tenant.
+  // The login "home/bob" also matches an account named "bob" whose tenant is set to "home".
   const std::size_t slash = login.find('/');
   if (slash == std::string_view::npos) return nullptr;
   return by_user(login.substr(0, slash), login.substr(slash + 1));
@@ -210,8 +211,8 @@ IdentityRef Directory::identify(Claims claims) const {
   std::string bare_name;
   if (!claims.tenant) {
     bare_name = claims.user;
-    // Only in a certificate does "tenant/user" choose the tenant, because the operator's own CA
-    // signs certificates.
+    // A name of the form "tenant/user" selects the tenant only if it comes from a certificate.
+    // Certificates are trusted with this because the operator's own CA signs them.
     const Claims written = claims_of_login(bare_name);
     if (!written.tenant) {
       if (const Account* account = by_login(bare_name)) claims.tenant = account->identity->tenant;
@@ -264,8 +265,9 @@ bool Directory::restricts() const {
 
 std::vector<const RuleSet*> Directory::rules_of_unlisted(const Identity& identity) const {
   if (!admits_unlisted()) return {};
-  // A client whose account was removed must not fall back to the default rights of users without an
-  // account. Skip this check for a session without a connection, whose credential is unknown (0).
+  // If the client's account was removed after it logged in, give it no rights instead of the
+  // default rights. An offline session cannot be checked in this way, because its credential is
+  // unknown (0).
   if (identity.credential != 0 && is_stale(identity, false)) return {};
   return rules_by_name(identity);
 }
@@ -286,13 +288,14 @@ std::vector<const RuleSet*> Directory::rules_of_roles(std::string_view roles) co
   return rules;
 }
 
-/// The rules of a user that has neither an account in a file nor roles.
+/// Looks up a user's rules by name in the ACL file. Used for users that have no file-based account
+/// and no roles.
 std::vector<const RuleSet*> Directory::rules_by_name(const Identity& identity) const {
   if (!files_->source.access_list) return {&everything_};
   const AccessList& list = *files_->source.access_list;
   auto own = list.users.find(identity.tenant + "/" + identity.user);
-  // If the ACL file has no "tenant/user" entry, try the user name alone, but only if that name
-  // cannot mean a user of another tenant.
+  // If the ACL file has no "tenant/user" entry, fall back to the plain user name. Skip this if the
+  // plain name could refer to a user of another tenant.
   if (own == list.users.end() && identity.tenant == kDefaultTenant &&
       !claims_of_login(identity.user).tenant && by_login(identity.user) == nullptr) {
     own = list.users.find(identity.user);

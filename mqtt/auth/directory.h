@@ -57,16 +57,17 @@ struct DirectorySource {
   /// A password file is configured. If it has no users, nobody may log in.
   bool users_meant = false;
   std::optional<AccessList> access_list{};
-  /// Certificates may name users that have no account. They get the same rights as an account
-  /// without rules.
+  /// If set, a certificate can log in a user that has no account. Such a user is treated like an
+  /// account that has no rules of its own.
   bool certified_users = false;
   bool anonymous_listeners = false;     // some listener always admits anonymous clients
   bool unrestricted_listeners = false;  // some listener has `anonymous = "unrestricted"`
   TokenRulesRef tokens{};               // null: tokens are treated as ordinary passwords
   bool login_service = false;           // an HTTP service is asked about each client
   bool rights_service = false;          // an HTTP service is asked about each topic
-  std::uint64_t seed = 0;     // randomizes which account stands in for an unknown name; see decoy()
-  std::uint64_t version = 0;  // compiled Rights of another version are stale
+  std::uint64_t seed = 0;  // randomizes which account stands in for an unknown name; see decoy()
+  // Rights that were compiled for a different version must be recompiled.
+  std::uint64_t version = 0;
 };
 
 class Directory {
@@ -78,17 +79,21 @@ class Directory {
   /// users, roles and tenants. The result is not thread-safe.
   std::shared_ptr<const Directory> with(records::TableRef table) const;
   const records::TableRef& records() const { return records_; }
-  /// Absent if there is no such record, or if a user in a file hides it.
+  /// Finds a user that was added at run time. Returns nothing if there is no such user. A user of
+  /// the same name in a file takes precedence, and hides the stored user.
   std::optional<StoredUser> stored_user(std::string_view tenant, std::string_view user) const;
-  /// Returns why the stored records bar this client, whatever its login method, as a string
-  /// literal. Null if the client is not barred.
+  /// Checks the client against the stored user and tenant records. Returns the reason to refuse it
+  /// (a string literal such as "the user is disabled"), or null if there is none. This applies to
+  /// every login method.
   const char* why_barred(const Identity& identity, std::string_view client_id) const;
 
   /// Null if no file has such a user.
   const Account* by_login(std::string_view login) const;
   const Account* by_user(std::string_view tenant, std::string_view user) const;
-  /// The account whose password hash is used to check an unknown name, so that the answer takes as
-  /// long as for a known one. Always the same account for one name. Requires: has_accounts().
+  /// Picks an account to stand in for an unknown name. The password is checked against that
+  /// account's hash, so that the refusal takes as long as for a known name. A name always gets the
+  /// same account.
+  /// Requires: has_accounts().
   const Account& decoy(std::string_view login) const;
   /// Like decoy(), but also chooses among the stored users, and returns the hash.
   PasswordHash decoy_hash(std::string_view login) const;
@@ -110,9 +115,9 @@ class Directory {
   bool admits_anonymous(bool loopback) const {
     return files_->source.allow_anonymous || (loopback && !is_guarded());
   }
-  /// The identity of a client named by a certificate, a token or a service. If the claims have no
-  /// tenant, that of the account with the same login name is used. Null if the names are invalid,
-  /// or the source is not configured.
+  /// Makes the identity of a client that was authenticated by a certificate, a token or an HTTP
+  /// service. If the claims name no tenant, it is taken from the account with the same login name.
+  /// Returns null if the names are invalid, or the login method is not configured.
   IdentityRef identify(Claims claims) const;
   /// Turns the answer of a token check or an HTTP service into a verdict. Requires: the answer is
   /// not `ignore`.
@@ -123,7 +128,7 @@ class Directory {
   /// True if tokens or an HTTP login service are configured. These can introduce users of any
   /// tenant, with rules of their own.
   bool has_vouchers() const { return files_->source.tokens || files_->source.login_service; }
-  /// True if a client may be a user that neither files nor records list.
+  /// True if users without an account can log in, by certificate, token or HTTP service.
   bool admits_unlisted() const { return files_->source.certified_users || has_vouchers(); }
   /// The identity of all anonymous clients.
   const IdentityRef& anonymous() const { return anonymous_; }
@@ -154,7 +159,7 @@ class Directory {
     DirectorySource source;
     ScramKeyring scram_keyring;
     absl::flat_hash_map<std::string, std::size_t> by_login;
-    absl::flat_hash_map<std::string, std::size_t> by_user;  // tenant, NUL, user
+    absl::flat_hash_map<std::string, std::size_t> by_user;  // keyed by tenant + NUL + user
     std::set<std::string, std::less<>> tenants;
     std::map<const Account*, RuleSet> access;  // from the ACL file's `topic` lines
     std::vector<std::string> warnings;

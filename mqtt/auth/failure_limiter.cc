@@ -58,11 +58,11 @@ std::uint64_t FailureLimiter::key_of(char kind, std::string_view name,
   std::uint64_t hash = Random(options_.seed ^ static_cast<unsigned char>(kind)).next();
   const auto add = [&hash](std::string_view text) {
     for (const char c : text) hash = Random(hash ^ static_cast<unsigned char>(c)).next();
-    hash = Random(hash ^ 0x100).next();  // marks the end; no byte has this value
+    hash = Random(hash ^ 0x100).next();  // separates the strings: 0x100 differs from every byte
   };
   add(name);
   add(network);
-  return hash | 1;  // 0 marks an empty place
+  return hash | 1;  // never 0, which marks an empty slot
 }
 
 std::size_t FailureLimiter::neighbourhood(const Table& table, std::uint64_t key) {
@@ -112,7 +112,7 @@ FailureLimiter::Place& FailureLimiter::take(Table& table, std::uint64_t key, std
   return *least;
 }
 
-/// `limit`: 0 for none.
+/// True if this failure count currently blocks logins. A `limit` of 0 means no limit.
 bool FailureLimiter::blocks(const Place* place, std::uint32_t limit, std::uint64_t now_ms) const {
   if (place == nullptr || limit == 0 || place->count < limit) return false;
   const std::uint32_t doublings = std::min<std::uint32_t>(place->count - limit, 20);
@@ -159,9 +159,9 @@ FailureLimiter::Seen FailureLimiter::comes(std::string_view name, std::string_vi
   if (login.password != Fingerprint::kHidden) {
     return wrong->rest == login.rest ? Seen::same : Seen::variant;
   }
-  // SCRAM hides whether the password is the same, so a retry normally counts as a variant. Exempt a
-  // name that has logged in from this address: it has its own failure count, and must not be
-  // blocked by the variants of others.
+  // With SCRAM, we cannot tell whether a retry uses the same password, so it counts as a possible
+  // new guess (a variant). Make an exception for a name that has logged in from this address
+  // before. Such a name has its own failure count, so that other clients cannot lock it out.
   return find_friend(name, network, now_ms) != nullptr ? Seen::never : Seen::variant;
 }
 

@@ -9,25 +9,24 @@
 // Counts fade by one every `fade_ms`. At the limit, further attempts are refused without a check
 // for one second, then two, four, ... up to `max_block_ms`. These refused attempts do not count.
 //
-// A name that recently logged in from an address is *known* there. Failures of others with this
-// name or from this address do not block it, and its own failures count for nobody else. So an
-// attacker who knows a name or shares an address can block only users that come from there for the
-// first time, and guesses are limited everywhere. A successful login clears no count: otherwise
-// strangers could find out which names are in use.
+// A name that recently logged in from an address is *known* at that address. This pair of name and
+// address has its own failure count, and is independent of the three counts above. So an attacker
+// can lock out only users who connect from a new address, and guessing is still limited everywhere.
+// A successful login does not reset any count, because that would reveal which names are in use.
 //
-// Many devices may share an address, behind a load balancer or a NAT, and some have wrong
-// credentials. A repeated wrong login comes from such a device and is not a guess. It does not
-// count again, and its first try is refunded to the address's count within the tenant. The count
-// over all tenants gets no refund, so an attacker who sends each guess twice still reaches that
-// limit. Both limits of an address grow by one for every two names that are known there.
+// Many devices may share one address behind a load balancer or NAT, and some keep retrying a wrong
+// password. Such retries are not guesses, so they are not counted. The first retry also takes the
+// original failure off the address's per-tenant count. That failure stays in the count over all
+// tenants, so an attacker cannot escape by sending each guess twice. Both limits of an address grow
+// by one for every two names that are known there.
 //
 // A *variant* is a login that could be either a device's retry or a new guess: the same password
 // with another client id, or any further try by SCRAM. Variants have their own limit for each
 // address, which blocks only variants.
 //
-// Tables have a fixed size. When a bucket is full, a new name replaces the lowest count in it, so
-// that a flood of made-up names does not displace one under attack. A newly known name evicts the
-// least recently used one. Only a successful login makes a name known.
+// The hash tables have a fixed size. A full bucket evicts the entry with the lowest failure count,
+// so an attacker cannot erase a victim's count by flooding the table with made-up names. The table
+// of known names evicts the least recently used entry, and only successful logins add to it.
 #pragma once
 
 #include <cstdint>
@@ -49,7 +48,7 @@ class FailureLimiter {
   };
 
   static constexpr std::uint64_t kFriendMs = 30ULL * 24 * 3600 * 1000;
-  // Multiplies by_address for the limit over all tenants.
+  // An address's failure limit over all tenants is Options::by_address times this factor.
   static constexpr std::uint32_t kAllTenants = 10;
 
   explicit FailureLimiter(const Options& options);
@@ -58,29 +57,29 @@ class FailureLimiter {
   /// Like blocked(), but as if this name had never logged in from this address.
   bool blocks_strangers(std::string_view name, std::string_view address,
                         std::uint64_t now_ms) const;
-  /// Distinguishes the login attempts for one name. Holds only a few bits of each digest, too few
-  /// to recover the password.
+  /// A short hash of a login attempt, used to recognize a retry of the same attempt. It has too few
+  /// bits to recover the password.
   struct Fingerprint {
-    /// Marks a SCRAM login, which does not show whether two tries have the same password.
+    /// The value of `password` for SCRAM logins, where the server never sees the password.
     static constexpr std::uint32_t kHidden = ~std::uint32_t{0};
 
     std::uint32_t password = 0;
-    std::uint32_t rest = 0;  // digest of the other fields that an HTTP service gets
+    std::uint32_t rest = 0;  // digest of the request to the HTTP login service; 0 if there is none
   };
   enum class Seen : std::uint8_t { never, same, variant };
 
   /// Tells whether this login has failed before. Call it when the login arrives, before blocked().
   Seen comes(std::string_view name, std::string_view address, Fingerprint login,
              std::uint64_t now_ms);
-  /// True if the address has had too many failed variants of earlier logins. Check this in addition
-  /// to blocked() when comes() returned Seen::variant.
+  /// True if the address has retried failed logins with small changes (such as another client id)
+  /// too often. Check this in addition to blocked() when comes() has returned Seen::variant.
   bool blocks_variants(std::string_view address, std::uint64_t now_ms) const;
   /// Counts a failed login. Without the fingerprint `login`, it always counts as a new guess, never
   /// as a repeated one.
   void failed(std::string_view name, std::string_view address, std::uint64_t now_ms,
               const Fingerprint* login = nullptr);
-  /// Records a successful login. `proved` means that the client presented a secret. Only such
-  /// logins raise the failure limits of their address.
+  /// Records a successful login. Set `proved` if the client presented a secret. An address is
+  /// allowed more failures the more users have logged in from it with a secret.
   void succeeded(std::string_view name, std::string_view address, std::uint64_t now_ms,
                  const Fingerprint* login = nullptr, bool proved = true);
   /// Changes the limits; counts stay.
@@ -92,7 +91,7 @@ class FailureLimiter {
   struct Place {
     std::uint64_t key = 0;  // 0: empty
     std::uint64_t last_ms = 0;
-    std::uint64_t used_ms = 0;  // last success or repetition; the oldest is evicted first
+    std::uint64_t used_ms = 0;  // time of the last success or retry, for LRU eviction
     std::uint32_t count = 0;
     std::uint32_t rest = 0;  // Fingerprint::rest of a failed login
   };
@@ -116,8 +115,9 @@ class FailureLimiter {
   Table places_;
   Table friends_;
   Table crowds_;  // for each address, how many names have logged in from it
-  // Failed logins, by name, address and fingerprint. A count of 1 means that the failure is charged
-  // to the address. The charge is refunded when the same login is repeated.
+  // Failed logins, keyed by name, address and fingerprint. An entry's count is 1 while the failure
+  // counts against the address. A retry of the same login shows that it was not a guess, and takes
+  // that failure back.
   Table wrong_;
 };
 

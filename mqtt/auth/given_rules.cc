@@ -93,8 +93,8 @@ Result<GivenRules> read_rules(const json_t* acl) {
     if (!deny && (!read || is_conditional(rule))) continue;
     if (!read) return Error{"a denied `topic` has an unknown placeholder"};
     if (!rule_problem(read->filter).empty()) return Error{"not a topic filter: " + read->filter};
-    // The first matching rule must decide, but within one RuleSet any deny wins. So a deny after an
-    // allow begins a new set.
+    // In this format the first matching rule wins, but within a RuleSet a deny rule always wins. To
+    // preserve the order, start a new RuleSet when a deny rule follows an allow rule.
     if (deny && allowed_before) given.sets.push_back(kNoRules);
     allowed_before = !deny;
     add_to(given.sets.back(), action, *read);

@@ -6,10 +6,11 @@
 //   {"pub": ["a/${clientid}"], "sub": ["b/#"], "all": ["c"]}         nothing else is allowed
 //   [{"permission": "allow", "action": "publish", "topic": "a"}]     the first that fits decides
 //
-// A topic that begins with `eq ` is literal (Rule::literal). If no rule of the second form fits a
-// topic, the ACL file decides; without an ACL file, the topic is refused. Conditions that Skald
-// does not know (`qos`, `retain`, `ipaddr`, ...) never widen a permission: an allowing rule with
-// such a condition is ignored, and a denying rule always applies.
+// A topic that begins with `eq ` is matched literally (Rule::literal). In the second form, a topic
+// that matches no rule is left to the ACL file, or refused if there is no such file.
+//
+// Skald does not evaluate conditions such as `qos`, `retain` or `ipaddr`. To be safe, it ignores an
+// allow rule that has one, and applies such a deny rule unconditionally.
 #pragma once
 
 #include <memory>

@@ -25,8 +25,8 @@ RightsRef Judge::compile(const Identity& identity, std::string_view client_id) {
     return std::make_shared<const Rights>(rules, identity.user, client_id, version_,
                                           ++last_serial_);
   };
-  // Share compiled rights by user name only if the name alone determines them. For a user without
-  // an account in a file, they also depend on how the client logged in (its credential).
+  // Clients of the same user can share compiled rights only if the rights depend on nothing but the
+  // name. If the user has no file-based account, they also depend on how the client logged in.
   const bool by_name = identity.credential == 0 ||
                        (directory_ && directory_->by_user(identity.tenant, identity.user));
   if (own || identity.given || !by_name) return make();

@@ -1,10 +1,10 @@
-// Checks the permissions of a loop's clients to publish, subscribe and receive, however they logged
-// in.
+// Checks whether the clients of one event loop may publish, subscribe and receive. It is used for
+// all login methods.
 //
-// Pure; owned by the loop. A client that may do everything takes an inline fast path. For others,
-// the judge looks in a cache of kVerdicts recent results, and only then at the rules. Clients of
-// one file-based account share compiled rules, unless these contain the client id or came with the
-// login.
+// Owned by the loop; does no I/O. Unrestricted clients take an inline fast path. For other clients,
+// the judge tries a cache of kVerdicts recent results before it evaluates the rules. Clients of the
+// same file-based account share their compiled rules. Rules that contain the client id, or that
+// came with the login, are compiled per client.
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
@@ -39,8 +39,9 @@ class Judge {
   /// The present rules; null: nobody may do anything.
   const DirectoryRef& directory() const { return directory_; }
 
-  /// `topic`: a topic name, or for Action::subscribe a filter without $share/. A will is decided as
-  /// a publish. The result is `unknown` only with Access::service.
+  /// Checks a permission of a connected client. `topic` is a topic name or, for Action::subscribe,
+  /// a filter without $share/. For a will, use Action::publish. The result can be `unknown` only if
+  /// an HTTP service decides (Access::service).
   Decision decide(Access& access, Action action, std::string_view client_id, std::string_view topic,
                   std::uint64_t now_ms) {
     // Nearly every message takes this path.
@@ -50,32 +51,33 @@ class Judge {
     }
     return decide_slowly(access, action, client_id, topic, now_ms);
   }
-  /// Decides for a session without a connection, where only tenant and user are known. The result
-  /// is `unknown` if tokens or services give rights, because the client may have logged in with
-  /// rules of its own.
+  /// Checks a permission of an offline session, for which only the tenant and user are known.
+  /// Returns `unknown` if tokens or HTTP services are configured, because they may have given the
+  /// client other rights.
   Decision decide(const Identity& identity, Action action, std::string_view client_id,
                   std::string_view topic);
-  /// False if decide() would always answer `unknown` for sessions without a connection.
+  /// True if decide() can judge offline sessions. Otherwise it always returns `unknown` for them.
   bool knows_absent_clients() const;
-  /// Whether the client may receive every topic of a filter that it may subscribe to. With an HTTP
-  /// service, allowing the subscription implies this.
+  /// True if the client may receive every topic that matches `filter`. Call it only for a filter
+  /// that the client may subscribe to. If an HTTP service has allowed the subscription, the result
+  /// is always true.
   bool receives_all(Access& access, std::string_view client_id, std::string_view filter) {
     return access.service || rights_of(access, client_id).receives_all(filter);
   }
-  /// False if decide() would allow the client everything, and need not be called.
+  /// True if the client has any restrictions. If it has none, the caller can skip decide().
   bool restricts(Access& access, std::string_view client_id) {
     return access.service || !rights_of(access, client_id).everything();
   }
 
   struct Counters {
-    std::uint64_t judged = 0;  // not answered by the cache
+    std::uint64_t judged = 0;  // checks that missed the cache
     std::uint64_t compiled = 0;
   };
   const Counters& counters() const { return counters_; }
 
  private:
   struct Verdict {
-    std::uint64_t serial = 0;  // 0: empty
+    std::uint64_t serial = 0;  // Rights::serial() of the cached result; 0: unused slot
     Action action = Action::publish;
     bool allowed = false;
     std::string topic;
@@ -90,7 +92,7 @@ class Judge {
   DirectoryRef directory_;
   std::uint64_t version_ = 0;                            // the directory's version
   std::vector<Verdict> verdicts_;                        // created on first use
-  absl::flat_hash_map<std::string, RightsRef> by_user_;  // tenant, NUL, user
+  absl::flat_hash_map<std::string, RightsRef> by_user_;  // keyed by tenant + NUL + user
   std::uint64_t last_serial_ = 0;
   Counters counters_;
 };

@@ -1,4 +1,5 @@
-// The keys that an issuer publishes at `auth.token_jwks_url`, and when to fetch them again.
+// Caches the keys that a token issuer publishes at `auth.token_jwks_url`, and decides when to fetch
+// them again.
 //
 // Pure: the shell fetches, and passes the time. Keys are fetched at startup and every kRefreshMs,
 // so that withdrawn keys are no longer accepted. A token with an unknown key also triggers a fetch,
@@ -26,11 +27,12 @@ class JwksCache {
   void set_url(const std::string& url);
   const std::string& url() const { return url_; }
 
-  /// Like TokenRules::check(), but never returns `ignore`. While a fetch may still bring the
-  /// token's key, the result is `failed`, so that the login is retried.
+  /// Like TokenRules::check(), but never returns `ignore`. If the token's key is unknown but the
+  /// next fetch may provide it, returns `failed`, so that the login is retried.
   LoginAnswer check(const TokenRules& rules, const std::string& token, std::uint64_t now_ms,
                     std::uint64_t wall_ms);
-  /// True if url() is to be fetched now. Then fetched() must follow.
+  /// Returns true if the caller should fetch url() now. It must then report the result to
+  /// fetched().
   bool take_fetch(std::uint64_t now_ms);
   /// `status`: the HTTP status, or 0 if no answer came. The error is for the log.
   Status fetched(long status, std::string_view body, std::uint64_t now_ms);

@@ -39,8 +39,8 @@ bool is_public_der(std::string_view bytes) {
   return is_public;
 }
 
-/// True for a public key in an unsupported format, or for a URL. If such a text were used as a
-/// secret, anybody could forge tokens.
+/// True if the text is a URL, or a public key in an unsupported format. Such text must not be
+/// mistaken for an HMAC secret, because anybody could then forge tokens.
 bool is_public(std::string_view text) {
   for (const std::string_view mark : {"ssh-rsa ", "ssh-ed25519 ", "ecdsa-sha2-", "BEGIN ",
                                       "\"kty\"", "<RSAKeyValue>", "http://", "https://"}) {
@@ -80,10 +80,11 @@ jwa_alg algorithm_of_curve(unsigned int bits) {
 
 }  // namespace
 
-/// Family `none` marks a key that is not meant for tokens. Key sets often contain such keys.
+/// One key of the set. Key sets often include keys that are not meant for tokens; these get
+/// Family::none.
 struct KeySet::Key {
   Json jwk;
-  std::string id;  // empty: serves tokens with any id
+  std::string id;  // the key's `kid`; if empty, the key matches any token's `kid`
   Family family = Family::none;
   jwa_alg algorithm = R_JWA_ALG_UNKNOWN;  // unknown: any algorithm of the family
 
@@ -212,7 +213,7 @@ KeySet::Verified KeySet::verify(const std::string& token) const {
   jws_t* made = nullptr;
   if (r_jws_init(&made) != RHN_OK) return {ServiceResult::deny, "out of memory"};
   const Jws jws(made);
-  // Keys in the header are not looked at, and a token without a signature is an error.
+  // R_PARSE_NONE ignores keys embedded in the token's header, and rejects unsigned tokens.
   if (r_jws_advanced_compact_parsen(made, token.data(), token.size(), R_PARSE_NONE, kNoRequests) !=
       RHN_OK) {
     return {ServiceResult::deny, "the token is damaged or not signed"};

@@ -1,4 +1,4 @@
-// The keys of an issuer of tokens, and the check of a signature (RFC 7515).
+// Holds a token issuer's keys, and verifies signatures with them (RFC 7515).
 //
 // Pure. Accepts signatures by HS, RS and ES algorithms, each only with a key of its own kind: a
 // public RSA key never serves as the secret of an HS algorithm. Keys and addresses inside a token
@@ -23,8 +23,8 @@ class KeySet {
   /// shorter one.
   static constexpr std::size_t kLeastSecret = 32;
 
-  /// `text`: public keys and certificates in PEM, a JWK, a JWK set, or else a secret. A key that
-  /// must not be used is an error.
+  /// Parses a key file: PEM public keys and certificates, a JWK, or a JWK set. Any other text is
+  /// taken as an HMAC secret. Returns an error if a key is not acceptable.
   static Result<KeySet> of_file(std::string_view text);
   /// `text`: a JWK set that an issuer publishes (RFC 7517 5). Unusable keys are skipped, because
   /// the operator cannot change them. Symmetric secrets are skipped, too, because anybody can fetch
@@ -37,8 +37,8 @@ class KeySet {
   ~KeySet();
 
   struct Verified {
-    /// allow, deny or ignore. `ignore` means that no key fits and none has the token's `kid`, so
-    /// another set may have the key.
+    /// One of allow, deny and ignore. `ignore` means that no key verifies the token and none has
+    /// its `kid`, so the caller may try another set.
     ServiceResult result = ServiceResult::deny;
     const char* why = "";  // a literal for the log
     std::string payload{};

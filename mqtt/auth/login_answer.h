@@ -1,7 +1,7 @@
 // The result of checking a login by token or HTTP service, and the parser for its JSON claims.
 //
-// Pure. A claim that is missing or `null` is absent. A claim that is present and invalid refuses
-// the client: ignoring it would put the client into the default tenant, or give it wider rights.
+// Does no I/O. A `null` claim counts as missing. If a claim is invalid, the client is refused.
+// Ignoring the claim instead could put the client into the default tenant, or give it wider rights.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +16,7 @@ namespace skald::auth {
 enum class ServiceResult : std::uint8_t {
   allow,
   deny,
-  ignore,  // the source has no opinion, and leaves the question to the next one
+  ignore,  // no decision; the next login method or rule source decides
   failed,  // no usable answer; the failure may be temporary
 };
 

@@ -1,11 +1,12 @@
 // Remembers the result of logins, so that they need no slow password check again.
 //
-// Pure: callers pass time and key. Keeps only a digest of each login: an HMAC-SHA256 of name,
-// stored hash and password, under a per-process key. A password change gives a new digest, so
-// entries never become wrong.
-// An attacker who reads the process's memory can try passwords faster against a digest than against
-// the stored hash. So unused digests are forgotten, and operators can switch this cache off.
-// Digests are kept in two generations: when the younger is full or old, the older is dropped.
+// Does no I/O; callers pass the time and the key. Only a digest of each login is kept: an
+// HMAC-SHA256 of the name, stored hash and password, under a per-process key. Changing a password
+// changes the digest, so old entries simply stop matching. Digests are kept in two generations.
+// When the younger generation is full or has aged, the older one is dropped.
+//
+// An attacker who can read the process's memory could crack a digest faster than the stored hash.
+// For this reason unused digests expire, and operators can switch the cache off.
 #pragma once
 
 #include <absl/container/flat_hash_set.h>
@@ -28,7 +29,8 @@ class LoginMemory {
   /// Unused digests are kept for between `keep_ms` / 2 and `keep_ms`; 0: not at all.
   void set_period(std::uint64_t keep_ms);
 
-  /// Different lists of parts never produce the same input for the digest.
+  /// Hashes the parts together with their boundaries, so {"ab", "c"} and {"a", "bc"} give different
+  /// digests.
   Digest digest(std::initializer_list<std::string_view> parts) const;
   void add(const Digest& digest, std::uint64_t now_ms);
   /// True if the digest is known. A hit renews its lifetime.

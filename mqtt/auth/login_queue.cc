@@ -31,7 +31,7 @@ std::optional<Login> LoginQueue::push(Login login, std::size_t max) {
   return gives_way;
 }
 
-/// Removes the login from its queue, and the queue when it becomes empty.
+/// Removes the login from its tenant's queue. Deletes that queue if it is now empty.
 Login LoginQueue::take(const Place& place) {
   Login login = std::move(*place.login);
   places_.erase(login.id);

@@ -1,9 +1,9 @@
-// Logins that wait for their password to be verified, and the order in which that happens.
+// The queue of logins that wait for password verification.
 //
-// Pure. Tenants are served in turn, each in order of arrival, so many clients of one tenant delay
-// another tenant by only one check. A login whose client has closed its side, or that has failed
-// before, is postponed behind all others. When the queue is full, a postponed login is dropped or,
-// if there is none, the newest login of the longest tenant queue.
+// Does no I/O. Each tenant has a FIFO queue, and tenants are served round-robin, so a busy tenant
+// cannot starve the others. A login is postponed behind all others if it has failed before, or if
+// its client has half-closed the connection. On overflow, postponed logins are dropped first. After
+// that, the tenant with the longest queue loses its newest login.
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
@@ -22,9 +22,11 @@ namespace skald::auth {
 struct Login {
   std::uint64_t id = 0;
   std::string name{};    // "tenant/user"; see spelled_out()
-  std::string tenant{};  // whose queue the login waits in; empty: an unknown tenant
+  std::string tenant{};  // selects the queue to wait in; empty for unknown tenants
   bool paced = false;    // subject to the tenant's connect rate
-  bool known = false;    // false: `hash` is a decoy, and the login fails after the usual time
+  // False if the user does not exist. `hash` is then checked only to make the refusal take the
+  // usual time.
+  bool known = false;
   std::string password{};
   std::string address{};
   PasswordHash hash{};
@@ -32,7 +34,7 @@ struct Login {
   std::uint64_t deadline_ms = 0;
   std::optional<bool> proved{};  // the result of a SCRAM exchange; no password to verify
   std::string question{};  // if not empty, send this to the HTTP service instead of checking a hash
-  std::string user_name{};  // with `question`: the user name that the client sent
+  std::string user_name{};  // the user name that the client sent; set only if `question` is set
   // Set by the scheduler.
   FailureLimiter::Fingerprint fingerprint{};
   bool is_variant = false;

@@ -24,9 +24,10 @@ LoginMemory::Digest LoginScheduler::right(const Login& login) const {
   return right_.digest({"right", login.name, login.hash.text(), login.password});
 }
 
-/// The cache key of a failed login. It contains the directory's version instead of the stored hash,
-/// so every reload forgets all failures alike. With the hash, a reload could forget only those of
-/// unknown names, whose decoy hash may change, and timing would reveal which names exist.
+/// Returns the cache key of a failed login. The key includes the directory's version, so a reload
+/// invalidates all cached failures. It must not include the password hash instead. Unknown names
+/// borrow a hash that may change at a reload, so only they would miss the cache, and the slower
+/// answer would reveal which names exist.
 LoginMemory::Digest LoginScheduler::wrong(const Login& login) const {
   return wrong_.digest({"wrong", login.name, std::to_string(login.rules), login.password});
 }
@@ -57,7 +58,7 @@ bool LoginScheduler::settle(const Login& login, std::uint64_t now_ms) {
     limiter_.succeeded(login.name, login.address, now_ms);
     answer(login, LoginResult::yes);
   } else if (wrong_.has(wrong(login), now_ms)) {
-    refuse(login, now_ms);  // the client already knows this answer, so it is not a new guess
+    refuse(login, now_ms);  // this password has failed before, so do not count it as a new guess
   } else {
     return false;
   }
@@ -65,8 +66,9 @@ bool LoginScheduler::settle(const Login& login, std::uint64_t now_ms) {
   return true;
 }
 
-/// While unknown names are blocked at this address, report a known name's wrong password as
-/// `limited`, too. A different answer would reveal which names have logged in from here.
+/// Refuses a wrong password. While an address is blocked, only names that have logged in from it
+/// before get this far. Answer `limited` then, as for all other names, so that an attacker cannot
+/// tell which names have logged in from there.
 void LoginScheduler::refuse(const Login& login, std::uint64_t now_ms) {
   const bool blocked = limiter_.blocks_strangers(login.name, login.address, now_ms);
   answer(login, blocked ? LoginResult::limited : LoginResult::no);
@@ -131,8 +133,8 @@ bool LoginScheduler::told(const Login& login, ServiceResult result, std::uint64_
                        !login.password.empty());
   }
   if (result != ServiceResult::deny) return true;
-  // While new names are blocked at this address, report the denial as `limited`. Another answer
-  // would reveal that this name has logged in from here.
+  // While this address is blocked, names that are new to it get `limited`. Give the same answer
+  // here, to hide that this name has logged in from the address before.
   const bool hidden = limiter_.blocks_strangers(login.name, login.address, now_ms);
   if (hidden) answer(login, LoginResult::limited);
   limiter_.failed(login.name, login.address, now_ms, &login.fingerprint);
@@ -144,8 +146,8 @@ std::optional<Login> LoginScheduler::next_of(LoginQueue& queue, std::uint64_t no
     if (now_ms >= login->deadline_ms) {
       answer(*login, LoginResult::busy);
     } else if (settle(*login, now_ms)) {
-      // settle() has answered it: while it waited, another login cached the result or reached a
-      // failure limit.
+      // Nothing to do: settle() has answered the login. While the login was queued, its result was
+      // cached or a failure limit was reached.
     } else if (login->paced && !open_(login->tenant)) {
       answer(*login, LoginResult::tenant_rate);
     } else {
@@ -163,8 +165,8 @@ void LoginScheduler::compared(const Login& login, PasswordHash::Match match, std
     limiter_.succeeded(login.name, login.address, now_ms, &login.fingerprint);
     answer(login, LoginResult::yes);
   } else {
-    // Refuse before counting, so that the failure that reaches the limit is not reported as
-    // `limited`.
+    // Answer first and count the failure afterwards. Otherwise the last permitted attempt would
+    // already be reported as `limited`.
     refuse(login, now_ms);
     wrong_.add(wrong(login), now_ms);
     limiter_.failed(login.name, login.address, now_ms, &login.fingerprint);

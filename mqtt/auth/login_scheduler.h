@@ -1,11 +1,13 @@
 // Decides which logins are answered at once, and whose password is verified next.
 //
-// Pure: callers pass the time. Verifying a password takes tens of milliseconds, so after a restart
-// the hash threads limit the rate of logins. No check is wasted on clients that have disconnected,
-// on tenants that accept no more connections this second, or on logins whose result is remembered
-// (login_memory.h). So clients that reconnect together after a network outage are admitted at once.
-// A device that repeats an outdated password costs no time, and does not count as a guess. Limits
-// on failures are checked first, so a blocked client learns nothing.
+// Does no I/O; callers pass the time. Verifying a password takes tens of milliseconds, so the hash
+// threads are the bottleneck after a restart. The scheduler skips verification if:
+// * the client has already disconnected,
+// * its tenant has reached the connect rate limit, or
+// * the result is cached (login_memory.h).
+// Thanks to the cache, clients that reconnect after a network outage are admitted at once. A device
+// that retries an outdated password is refused cheaply, and the retry does not count as a guess.
+// Failure limits are checked before the cache, so a blocked client cannot test passwords.
 //
 // Logins that an HTTP service decides have the same limits, and a queue of their own.
 #pragma once
@@ -30,7 +32,7 @@ enum class LoginResult : std::uint8_t {
   no,
   limited,      // too many failures
   tenant_rate,  // the tenant has reached its connect rate
-  busy,         // too many others wait, or this one waited too long
+  busy,         // the queue is full, or the login waited too long
   unavailable,  // the password could not be verified
 };
 
@@ -47,7 +49,7 @@ class LoginScheduler {
   /// True if the tenant accepts connections now.
   using TenantOpen = std::function<bool(std::string_view tenant)>;
 
-  static constexpr std::size_t kRemembered = 64 * 1024;  // successful logins
+  static constexpr std::size_t kRemembered = 64 * 1024;  // cache size for successful logins
   static constexpr std::size_t kRememberedWrong = 16 * 1024;
 
   static constexpr std::size_t kServiceQueueMax = 10'000;
@@ -61,13 +63,14 @@ class LoginScheduler {
   void take(Login login, std::uint64_t now_ms);
   /// Removes a waiting login whose connection has ended.
   void drop(std::uint64_t id);
-  /// Moves the login behind all others. Call it when the client has sent more than CONNECT and then
-  /// closed its side.
+  /// Moves the login to the back of the queue. Call it when the client has half-closed the
+  /// connection, but has left packets to process after its CONNECT.
   void postpone(std::uint64_t id);
   /// The login whose password to verify now. Call this when a hash thread is idle.
   std::optional<Login> next(std::uint64_t now_ms);
   void compared(const Login& login, PasswordHash::Match match, std::uint64_t now_ms);
-  /// The login to ask the HTTP service about now. told() must follow.
+  /// Returns the next login to send to the HTTP service. The caller must report the result to
+  /// told().
   std::optional<Login> next_question(std::uint64_t now_ms);
   /// Records the HTTP service's result for a login. Returns true if the caller should pass it to
   /// the client; otherwise the scheduler's own answer appears in answers().

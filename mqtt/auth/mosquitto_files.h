@@ -1,14 +1,13 @@
-// Reads Mosquitto's password files and ACL files, and keeps their meaning.
+// Parses Mosquitto's password files and ACL files, with the same meaning as in Mosquitto.
 //
 // Pure: takes text. Reports every error with file and line. A single bad line rejects the whole
 // file, so that half a file never admits anybody. Names may be "tenant/user".
 //
-// Decisions are those of Mosquitto 2.0: a user's own lines come before `pattern` lines, and `deny`
-// comes first in each group (rights.h). Skald never allows what Mosquitto refuses, and is stricter
-// in two ways:
-// * `topic read` also limits subscriptions, so a filter that shares no topic with it is refused.
-// * A name that contains `/`, or would begin a topic with `$`, gets nothing from a `pattern`,
-//   because its topics would lie inside those of another name.
+// Rules are evaluated as in Mosquitto 2.0. A user's own lines take precedence over `pattern` lines,
+// and within each group `deny` wins (rights.h). Skald is stricter in two ways:
+// * `topic read` also limits subscriptions. A filter that matches no readable topic is refused.
+// * A `pattern` grants nothing to a name that contains `/`. Otherwise the user "a/b" could reach
+//   the topics of the user "a". The same goes for a name that would make the topic begin with `$`.
 #pragma once
 
 #include <string>

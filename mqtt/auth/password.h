@@ -31,7 +31,8 @@ struct Argon2Cost {
 /// The iteration count of new SCRAM keys. The client computes this many at each login.
 inline constexpr std::uint32_t kScramIterations = 15'000;
 
-/// The server's side of a SCRAM-SHA-256 password (RFC 5802): no password can be read from it.
+/// The keys that a server stores for a SCRAM-SHA-256 password (RFC 5802). They do not reveal the
+/// password.
 struct ScramKeys {
   std::uint32_t iterations = 0;
   std::string salt;
@@ -42,7 +43,8 @@ struct ScramKeys {
 class PasswordHash {
  public:
   enum class Kind : std::uint8_t { argon2id, pbkdf2_sha512, sha512, scram_sha256 };
-  enum class Match : std::uint8_t { yes, no, failed };  // failed: no memory, a broken library
+  // `failed` means that the check could not run, for example for lack of memory.
+  enum class Match : std::uint8_t { yes, no, failed };
 
   static constexpr std::size_t kSaltBytes = 16;
 

@@ -12,7 +12,7 @@ namespace {
 
 using namespace std::string_view_literals;
 
-/// How a dialect writes the client id and the user name.
+/// The placeholders for the client id and the user name in one rule syntax, such as `%c` and `%u`.
 struct Placeholders {
   std::string_view client_id;
   std::string_view user;
@@ -38,8 +38,8 @@ bool is_harmless(std::string_view name, bool at_start) {
   return !at_start || !name.starts_with('$');
 }
 
-/// The filter with its placeholders replaced. Absent when a name cannot be used there; `bad_at`
-/// then tells the position.
+/// Replaces the filter's placeholders by the user name and client id. If a name is unsafe to
+/// insert, returns nothing and sets `bad_at` to the placeholder's position.
 std::optional<std::string> substituted(std::string_view filter, const Placeholders& marks,
                                        std::string_view user, std::string_view client_id,
                                        std::size_t& bad_at) {
@@ -118,7 +118,8 @@ Rights::Rights(std::span<const RuleSet* const> rules, std::string_view user,
                 .publish = made(set->publish),
                 .subscribe = made(set->subscribe),
                 .receive = made(set->receive)};
-    // A subscription may be wider than a denied filter, but denied messages must not be delivered.
+    // Apply the deny rules for subscribing to deliveries, too. Otherwise a client could get the
+    // denied messages by subscribing to a wider filter.
     if (set->dialect != Dialect::role) {
       stage.receive.deny.insert(stage.receive.deny.end(), stage.subscribe.deny.begin(),
                                 stage.subscribe.deny.end());

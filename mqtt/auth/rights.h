@@ -1,11 +1,12 @@
 // Permissions of a client: rules as operators write them, and their compiled form.
 //
-// A rule is a topic filter that allows or denies. Topics that no rule allows are
-// refused; within a set, denying rules win. Of several sets, the first with a rule for
-// the topic decides. `%c` and `%u` stand for client id and user name, and never widen a
-// filter: if a name is empty, contains `+`, `#`, `/` or NUL, or would begin the filter
-// with `$`, an allowing rule matches nothing, and a denying one covers everything from
-// that level on.
+// A rule allows or denies the topics that match a filter. Rules are grouped into sets, and the
+// first set with a matching rule decides. Within a set, deny wins. A topic that matches no rule is
+// refused.
+//
+// `%c` and `%u` stand for the client id and the user name. A name is unsafe if it is empty,
+// contains `+`, `#`, `/` or NUL, or would make the filter begin with `$`. With an unsafe name, an
+// allow rule matches nothing, and a deny rule matches everything from the placeholder's level down.
 #pragma once
 
 #include <cstdint>
@@ -30,13 +31,13 @@ struct Rule {
   bool operator==(const Rule&) const = default;
 };
 
-/// The source of rules, which decides their meaning:
-/// * Mosquitto's ACL files: a filter that shares a topic with a rule may be subscribed to. `%c` and
-///   `%u` are plain text in `topic` lines. `pattern` lines give nothing to names with `+` or `#`,
-///   and those with `%u` do not apply to anonymous clients.
-/// * Tokens and services: the placeholders are EMQX's `${clientid}` and `${username}`; `%c` and
-///   `%u` are plain text.
-/// * Roles: rules about subscribing say nothing about receiving.
+/// Rules are interpreted slightly differently depending on their source:
+/// * Mosquitto ACL files: a subscription is allowed if it merely overlaps an allow rule. `topic`
+///   lines have no placeholders. `pattern` lines are skipped if a name contains `+` or `#`. A
+///   pattern with `%u` is skipped for anonymous clients.
+/// * Tokens and services: the placeholders are EMQX's `${clientid}` and `${username}` instead of
+///   `%c` and `%u`.
+/// * Roles: subscribe rules do not affect which messages a client may receive.
 enum class Dialect : std::uint8_t { skald, topic_lines, pattern_lines, emqx, role };
 
 struct RuleSet {
@@ -52,7 +53,8 @@ struct RuleSet {
 /// Permissions that came with a client's login (given_rules.h).
 struct GivenRules {
   std::vector<RuleSet> sets{};
-  bool complete = true;  // no other rules apply
+  // If false, the user's own rules decide the topics that these rules do not match.
+  bool complete = true;
 
   bool operator==(const GivenRules&) const = default;
 };
@@ -61,9 +63,10 @@ using GivenRulesRef = std::shared_ptr<const GivenRules>;
 inline constexpr std::string_view kEmqxClientId = "${clientid}";
 inline constexpr std::string_view kEmqxUserName = "${username}";
 
-/// The problem with a filter in a rule; empty if it is valid.
+/// Returns the reason why `filter` is not valid in a rule, or an empty string if it is valid.
 std::string_view rule_problem(std::string_view filter);
-/// True if the client's permissions may differ from those of other clients of its user.
+/// True if the rules depend on the client id, so that clients of the same user may have different
+/// permissions.
 bool depends_on_client(const RuleSet& rules, std::string_view client_id);
 
 /// Compiled permissions. Immutable; created when a client connects and when the rules have changed.
@@ -80,7 +83,7 @@ class Rights {
 
   /// `topic`: a topic name, or for Action::subscribe a filter without $share/.
   bool allows(Action action, std::string_view topic) const;
-  /// Whether the client may receive every topic that matches the filter.
+  /// True if the client may receive every topic that matches the filter.
   bool receives_all(std::string_view filter) const;
 
  private:

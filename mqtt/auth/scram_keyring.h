@@ -1,10 +1,13 @@
 // The SCRAM keys for each name that a client may send: real ones, or made-up ones that look alike.
 //
-// Pure. SCRAM tells every client the salt and iteration count for a name (RFC 5802 5.1). To hide
-// which names exist, made-up values must behave like real ones: the same on each node and after a
-// restart, the same for "bob" and "default/bob", and unchanged when other users change. So a name
-// without keys is mapped to one real account by consistent hashing. Its salt is derived from that
-// account's secret key, and it copies the account's iteration count and salt length.
+// SCRAM tells any client the salt and iteration count of a name (RFC 5802 5.1), so unknown names
+// need convincing fake values. Like real values, they must be the same on every node, after a
+// restart, and for both "bob" and "default/bob". They must also stay the same when other users
+// change.
+//
+// To achieve this, consistent hashing maps each name without keys to a real account. The fake salt
+// is derived from that account's secret key, and the iteration count and salt length are copied
+// from the account.
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
@@ -30,8 +33,9 @@ class ScramKeyring {
 
   struct Entry {
     ScramKeys keys;
-    /// Null if the name cannot log in by SCRAM. An account "bob" of the tenant "home" cannot log in
-    /// as "home/bob", because equal salts for both names would reveal that the account exists.
+    /// Null if the name cannot log in by SCRAM. SCRAM does not accept "home/bob" as an alias for
+    /// the account "bob" of the tenant "home". Both names would get the same salt, which would
+    /// reveal that the account exists.
     const Account* account = nullptr;
   };
   Entry find(std::string_view login) const;

@@ -22,7 +22,7 @@ std::string written(const Json& object) {
   return text ? text.get() : "{}";
 }
 
-/// The `result` of an answer; `object` is its body.
+/// Derives the service's decision from the HTTP status and the JSON body `object`.
 ServiceResult result_of(long status, const json_t* object) {
   constexpr long kOk = 200;
   constexpr long kNoContent = 204;

@@ -1,4 +1,4 @@
-// Questions to an HTTP service about clients, and the meaning of its answers.
+// Builds the requests to an HTTP authentication or authorization service, and parses its responses.
 //
 // Pure. The format is that of EMQX 5 (HTTP authentication and authorization), so that services
 // written for EMQX keep working. Requests are POSTed as JSON, with EMQX's field names. An answer

@@ -30,8 +30,9 @@ bool ServiceRights::renew(const TopicUse& use, std::uint64_t now_ms) {
 
 ServiceRights::Wait ServiceRights::await(std::span<const TopicUse> uses, std::uint64_t now_ms) {
   if (!waits_since_ms_) make_room();
-  // An answer that was fresh when the wait began stays so. Otherwise a packet with many filters
-  // might never have all of its answers at once.
+  // Check the expiry of cached answers against the time when the packet began to wait. Otherwise,
+  // for a packet with many filters, the first answers could keep expiring before the last ones
+  // arrive.
   const std::uint64_t since_ms = waits_since_ms_.value_or(now_ms);
   bool complete = true;
   for (const TopicUse& use : uses) complete &= renew(use, since_ms);
@@ -52,8 +53,8 @@ Decision ServiceRights::decide(Action action, std::string_view topic, std::uint6
   return found == answers.end() ? Decision::unknown : decision_of(found->second.result, by_rules);
 }
 
-/// The cached answer for deliveries through this subscription filter; `failed` if it is missing or
-/// stale, so that the service must be asked first.
+/// Returns the service's cached decision on delivering messages for this subscription filter.
+/// Returns `failed` if the decision is missing or has expired.
 ServiceResult ServiceRights::for_delivery(std::string_view filter, std::uint64_t now_ms) const {
   const auto found = filters_.find(as_key(filter));
   if (found == filters_.end()) return ServiceResult::failed;
@@ -61,7 +62,7 @@ ServiceResult ServiceRights::for_delivery(std::string_view filter, std::uint64_t
   return counts ? found->second.result : ServiceResult::failed;
 }
 
-/// One subscription that allows the message is enough.
+/// A message may be delivered if at least one of its matching subscriptions is allowed.
 Decision ServiceRights::decide_delivery(std::string_view topic, std::uint64_t now_ms,
                                         absl::FunctionRef<bool()> by_rules) {
   const auto by = [&](std::string_view filter) {
@@ -78,7 +79,8 @@ Decision ServiceRights::decide_delivery(std::string_view topic, std::uint64_t no
     if (decision == Decision::unknown) unknown.push_back(filter);
   });
   if (allowed) return Decision::allowed;
-  // The client has unsubscribed since the message was queued: ask about its topic.
+  // No subscription matches, so the client has unsubscribed since the message was queued. Ask the
+  // service about the message's topic instead.
   if (!matched) {
     if (const Decision decision = by(topic); decision != Decision::unknown) return decision;
     unknown.push_back(topic);
@@ -86,9 +88,8 @@ Decision ServiceRights::decide_delivery(std::string_view topic, std::uint64_t no
   if (unknown.empty()) return Decision::denied;
   if (!waits_since_ms_) make_room();
   for (const std::string_view filter : unknown) renew_filter(filter, now_ms);
-  // If a message has to wait right after the service has refreshed one subscription's permission,
-  // refresh all subscriptions at once. Otherwise a long queue could drain at one message per HTTP
-  // round trip.
+  // One permission has just been refreshed, and another one is already needed. Refresh those of all
+  // subscriptions together. Otherwise each queued message might need an HTTP round trip of its own.
   if (const auto renewed_ms = std::exchange(renewed_ms_, std::nullopt);
       renewed_ms && now_ms < *renewed_ms + kLeastMs) {
     subscriptions_({}, [&](std::string_view filter) { renew_filter(filter, now_ms); });
@@ -101,7 +102,8 @@ void ServiceRights::renew_filter(std::string_view filter, std::uint64_t now_ms) 
   renew({.action = Action::subscribe, .topic = std::string(filter), .renewal = true}, now_ms);
 }
 
-/// Forgets answers that no subscription and no question needs, if there are too many.
+/// Shrinks the cache if it is too large. Keeps the entries for current subscriptions and pending
+/// requests.
 void ServiceRights::make_room() {
   const auto is_answered = [](const auto& entry) { return !entry.second.asked; };
   if (publishes_.size() > kSpareAnswers) absl::erase_if(publishes_, is_answered);
@@ -139,7 +141,8 @@ void ServiceRights::answered(const TopicUse& use, ServiceResult result, std::uin
   }
   paused_until_ms_ = now_ms + kRetryMs;
   if (use.renewal) answer.outage_until_ms = now_ms + kOutageMs;
-  // Drop the queued questions. The packet and the messages that still wait will ask them again.
+  // The service has failed, so drop the queued requests. Any packet or message that still needs an
+  // answer will request it again.
   for (const TopicUse& later : std::exchange(wanted_, {})) {
     answers_of(later.action)[later.topic].asked = false;
   }

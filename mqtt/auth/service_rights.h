@@ -1,13 +1,14 @@
-// The answers of the HTTP service `auth.http_rights_url` for one client, and its open questions.
+// Caches one client's permissions from the HTTP service at `auth.http_rights_url`, and tracks the
+// pending requests (*questions*) to that service.
 //
-// Pure: callers pass the time, and send the questions to the service. A packet waits until each of
-// its topics has a fresh answer. The delivery of a message is decided by the answers for the
-// subscriptions that it matches, and waits while these are renewed. So a revoked right ends when
-// its answer goes stale, and a resumed session has no rights until the service has confirmed them.
+// Does no I/O; callers pass the time and send the requests. A packet from the client waits until
+// there is an unexpired answer for each of its topics. A message to the client needs such an answer
+// for a subscription that it matches. So a revocation takes effect when the cached answer expires,
+// and a resumed session receives nothing until the service has confirmed its rights.
 //
-// A failure of the service is no answer: the question is asked again after kRetryMs. Only a
-// subscription that was answered on this connection keeps its last answer meanwhile, so that an
-// outage of the service does not stop all deliveries.
+// A failed request neither allows nor denies, and is retried after kRetryMs. Meanwhile, deliveries
+// use the last answer that this connection got for the subscription. So an outage of the service
+// does not stop all deliveries.
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
@@ -32,14 +33,15 @@ namespace skald::auth {
 struct TopicUse {
   Action action = Action::publish;  // publish or subscribe
   std::string topic;
-  bool renewal = false;  // asked for a delivery, not for a packet from the client
+  // True if needed to deliver a message; false if needed for a packet from the client.
+  bool renewal = false;
 
   bool operator==(const TopicUse&) const = default;
 };
 
 class ServiceRights {
  public:
-  /// How many answers are cached in addition to those for the client's subscriptions.
+  /// The number of answers that are cached in addition to those for the client's subscriptions.
   static constexpr std::size_t kSpareAnswers = 128;
   /// The maximum number of questions in flight per client.
   static constexpr std::size_t kOpenMax = 8;
@@ -51,26 +53,28 @@ class ServiceRights {
   /// An answer stays fresh for at least this long, so that waiting messages can use it.
   static constexpr std::uint64_t kLeastMs = 1000;
 
-  /// Calls its second argument with the filter (without $share/) of each of the client's
-  /// subscriptions that matches the topic. An empty topic visits all subscriptions.
+  /// A function that visits the client's subscriptions that match a topic, or all of them if the
+  /// topic is empty. The visitor gets each filter without $share/.
   using Subscriptions =
       std::function<void(std::string_view, absl::FunctionRef<void(std::string_view)>)>;
 
   explicit ServiceRights(Subscriptions subscriptions) : subscriptions_(std::move(subscriptions)) {}
 
   enum class Wait : std::uint8_t { over, goes_on, in_vain };
-  /// Requests the answers that the client's next packet needs. Call it with the same `uses` until
-  /// the result is not `goes_on`. After `over`, decide() has an answer for each use.
+  /// Requests the permissions that the client's next packet needs. While it returns Wait::goes_on,
+  /// call it again later with the same `uses`. Once it returns Wait::over, decide() can answer for
+  /// all of them.
   Wait await(std::span<const TopicUse> uses, std::uint64_t now_ms);
 
-  /// `by_rules` tells whether Skald's own rules allow the action; it decides if the service has
-  /// answered `ignore`. Publishes and subscriptions are decided by the last answer, however old.
+  /// Decides from the cached answers. For publishing and subscribing, even an expired answer
+  /// counts. If the service answered `ignore`, calls `by_rules` to apply Skald's own rules.
   Decision decide(Action action, std::string_view topic, std::uint64_t now_ms,
                   absl::FunctionRef<bool()> by_rules);
   /// True if `use` has a fresh answer. Otherwise queues a question for it.
   bool renew(const TopicUse& use, std::uint64_t now_ms);
 
-  /// The questions to ask now. answered() must follow for each.
+  /// Returns the requests to send to the service now. The caller must report each result to
+  /// answered().
   std::vector<TopicUse> take_questions(std::uint64_t now_ms);
   /// `lasts_ms`: how long the answer is fresh.
   void answered(const TopicUse& use, ServiceResult result, std::uint64_t lasts_ms,

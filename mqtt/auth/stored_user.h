@@ -39,7 +39,7 @@ std::string digest_of(std::string_view secret);
 inline constexpr std::string_view kTenantEnabled = "enabled";
 inline constexpr std::string_view kTenantDisabled = "disabled";
 
-/// The pieces between the separators, trimmed, without the empty ones.
+/// Splits `text` at `separator`, trims each piece, and drops empty pieces.
 std::vector<std::string_view> pieces_of(std::string_view text, char separator);
 
 }  // namespace skald::auth

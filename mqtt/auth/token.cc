@@ -8,7 +8,7 @@ namespace skald::auth {
 
 namespace {
 
-/// How far an issuer's clock may be ahead of ours.
+/// The issuer's clock may be ahead of ours by up to this much.
 constexpr std::uint64_t kSkewMs = 60'000;
 
 LoginAnswer refused(const char* why) { return {ServiceResult::deny, why}; }
@@ -24,7 +24,7 @@ bool names_audience(const json_t* audience, std::string_view wanted) {
 }  // namespace
 
 bool TokenRules::looks_like_token(std::string_view password) {
-  // "eyJ" is the base64 form of the {" with which a token's header begins.
+  // A token's header begins with `{"`, which base64 turns into "eyJ".
   return password.starts_with("eyJ") && std::count(password.begin(), password.end(), '.') == 2;
 }
 

@@ -20,29 +20,31 @@ constexpr std::uint64_t kStableMs = 30 * kSecond;
 /// A repeated failure is logged again at this interval.
 constexpr std::uint64_t kRemindMs = 600 * kSecond;
 constexpr std::uint64_t kRefusalLineMs = 60 * kSecond;
-/// How long to wait for the answers to the PUBRELs that clear stale QoS 2 packet ids. Some brokers
-/// do not answer for unknown ids.
+/// The bridge sends PUBRELs to clear stale QoS 2 packet ids, and waits up to this long for the
+/// PUBCOMPs. Some brokers never answer for an unknown id.
 constexpr std::uint64_t kReleaseMs = 30 * kSecond;
 
 /// If the broker has read a request and not answered it for this long, the bridge reconnects, so
 /// that the request is repeated.
 constexpr std::uint64_t kRepeatMs = 30 * kSecond;
-/// A resumed session counts as up after this time, even if the subscriptions for topics bridged in
-/// both directions still wait for retained messages to be synchronized (RetainedSync).
+/// Subscriptions to two-way topics are delayed until retained messages are synchronized
+/// (RetainedSync). If the remote session was resumed, the bridge waits only this long for them
+/// before it reports that it is up.
 constexpr std::uint64_t kAnnounceMs = 2 * kSecond;
-/// How long to wait before reporting that no node runs a bridge. Nodes that start or reload
-/// together learn of each other's bridges within this time.
+/// The delay before warning that no node runs a bridge. Nodes that start or reload together need
+/// this time to learn of each other's bridges.
 constexpr std::uint64_t kOrphanMs = 3 * kSecond;
 
-/// True if the broker has understood the CONNECT, so that an older dialect would be refused as
-/// well.
+/// True if the CONNECT was refused for a reason other than its protocol version, so that trying an
+/// older version would not help.
 bool is_about_the_login(ReasonCode reason) {
   return reason == ReasonCode::bad_user_name_or_password || reason == ReasonCode::not_authorized ||
          reason == ReasonCode::banned || reason == ReasonCode::quota_exceeded ||
          (codec::passes_by_itself(reason) && reason != ReasonCode::unspecified_error);
 }
 
-/// True if a DISCONNECT with this reason is not the fault of the request in flight.
+/// True if this DISCONNECT reason concerns the connection as a whole, so that no packet in flight
+/// is to blame.
 bool is_about_the_connection(ReasonCode reason) {
   return (codec::passes_by_itself(reason) && reason != ReasonCode::unspecified_error) ||
          reason == ReasonCode::quota_exceeded || reason == ReasonCode::message_rate_too_high ||
@@ -124,9 +126,9 @@ bool Bridge::wants(Side side) const {
 bool Bridge::reads(Side side) const {
   if (phase_ == Phase::greeting_remote) return side == Side::remote;
   if (phase_ != Phase::up) return side == Side::local && wants(side);
-  // Stop reading from the other broker while the output to the local node is full. Doing the same
-  // in the other direction could deadlock, and the Receive Maximum already limits the node's
-  // messages in flight.
+  // Stop reading from the other broker while the output buffer to the local node is full. Do not
+  // pause the local node in the same way, because that could deadlock. Receive Maximum already
+  // limits how much the node sends.
   const bool full =
       side == Side::remote && relay_.client(Side::local).output().size() > Relay::kOutputHigh;
   return !full && !waits_[side] && !relay_.is_releasing(other(side));
@@ -182,9 +184,9 @@ void Bridge::check_releasing(std::uint64_t now_ms) {
   for (const Side side : {Side::local, Side::remote}) relay_.give_up_releasing(side);
 }
 
-/// Tells RetainedSync if the local node may still have queued messages for the bridge. The queue
-/// cannot be seen directly, but while it is not empty the node keeps its send window at least half
-/// full.
+/// Tells RetainedSync when the local node seems to have more messages queued for the bridge. The
+/// bridge cannot see that queue, so it assumes a backlog while the in-flight window is at least
+/// half full.
 void Bridge::check_backlog(std::uint64_t now_ms) {
   if (relay_.retained().is_caught_up()) return;
   const std::size_t window =
@@ -258,15 +260,15 @@ void Bridge::closed(Side side, const std::string& why, std::uint64_t now_ms) {
   hung_up(side, text, now_ms);
 }
 
-/// The broker, or the link, has ended the connection.
+/// Handles a connection that the broker has closed, or that the network has broken.
 void Bridge::hung_up(Side side, const std::string& why, std::uint64_t now_ms) {
   const std::uint64_t strikes = relay_.watch(side).strikes();
   if (const std::optional<Request> aside = relay_.watch(side).closed(now_ms)) {
     log(true, aside->text() + " is set aside: " + name_of(side) +
                   " has refused it by closing the connection");
   }
-  // If the close was blamed on one request (a strike), reset the backoff, because all other
-  // requests wait until that one is retried.
+  // If one request is suspected of having caused the close, reset the backoff. The request should
+  // be retried soon, because it blocks all requests behind it.
   if (relay_.watch(side).strikes() != strikes) failures_ = 0;
   down(why, now_ms);
 }
@@ -342,8 +344,8 @@ bool Bridge::take(Side side, const client::Event& event, std::uint64_t now_ms) {
   } else if (event.frame.type() == codec::PacketType::unsuback) {
     relay_.subscriber(side).unsubscribed(event.id);
   } else if (event.kind != Kind::other) {
-    // Avoid a deadlock: a packet must not wait for the other side while that side is paused because
-    // of this one.
+    // Never let both sides wait for each other. If the opposite side is already waiting for this
+    // one, the packet must be handled now.
     const bool may_wait =
         !relay_.is_releasing(side) && (side == Side::local || !waits_[Side::local]);
     const Relay::Outcome outcome = relay_.take(side, event, may_wait, now_ms);
@@ -373,9 +375,9 @@ void Bridge::on_end(Side side, const client::Event& event, std::uint64_t now_ms)
   greeting_failed(ruled_out, why, now_ms);
 }
 
-/// Called when the bridge has connected only to the local node, because the other broker is
-/// unreachable. Subscribes, and publishes that the bridge is down. The PUBACK for that comes after
-/// all SUBACKs.
+/// Called when the other broker is unreachable, and the bridge has connected only to the local
+/// node. Subscribes there, and then publishes that the bridge is down. The PUBACK of this message
+/// also shows that the subscriptions are done.
 void Bridge::on_teller(std::uint64_t now_ms) {
   Both<Link> links;
   links[Side::remote].retains = settings_.options.outgoing_retain;

@@ -1,8 +1,11 @@
 // The lifecycle of a bridge: it connects to the other broker, then to the local node, forwards
 // messages (relay.h), and starts over when either connection ends.
 //
-// Pure: the shell opens and closes connections, carries bytes, and passes the time. After each call
-// it compares its connections with wants(), sends output(), and reads a side while reads() says so.
+// A Bridge does no I/O. Its owner (the shell) handles the sockets and passes the time. After each
+// call, the shell must:
+// * open or close each connection, as wants() says,
+// * send the bytes in output(), and
+// * read from a side only while reads() is true.
 //
 // The two connections are opened and closed together. While the link is down, both brokers keep the
 // messages in the bridge's sessions. The remote connection is always made first. So if a second
@@ -37,20 +40,21 @@ struct Line {
 
 class Bridge {
  public:
-  /// How long a broker may take for a connection and its CONNACK.
+  /// The time limit for connecting to a broker, and for receiving its CONNACK.
   static constexpr std::uint64_t kAnswerMs = 20'000;
   /// A request that has waited this long is reported as stuck.
   static constexpr std::uint64_t kStuckMs = 30'000;
 
-  /// `earlier`: this bridge before a reload, or null. The new one unsubscribes from the filters
-  /// that only the earlier one had.
+  /// After a reload, pass the Bridge that this one replaces as `earlier`. The new bridge then
+  /// unsubscribes from the filters that are no longer configured.
   Bridge(Settings settings, std::uint64_t seed, const Bridge* earlier = nullptr);
 
   /// This process runs the bridge from now on, until stop().
   void start(std::uint64_t now_ms);
   void stop();
-  /// Call this instead of tick() while the bridge is stopped. `runner`: the node that runs the
-  /// cluster's bridges, if its configuration lacks this bridge; otherwise empty.
+  /// Call this instead of tick() while the bridge is stopped. One node runs all of the cluster's
+  /// bridges. If that node's configuration lacks this bridge, pass the node's name as `runner`, so
+  /// that a warning is logged. Otherwise pass an empty string.
   void stand_by(const std::string& runner, std::uint64_t now_ms);
   /// Call this several times a second.
   void tick(std::uint64_t now_ms);
@@ -59,11 +63,12 @@ class Bridge {
   void connected(Side side, std::uint64_t now_ms);
   /// `side` could not be reached, or its connection has ended.
   void closed(Side side, const std::string& why, std::uint64_t now_ms);
-  /// Takes whole packets from the head of `in`, as long as reads(side); returns how many bytes.
+  /// Processes complete packets from the start of `in` while reads(side) is true. Returns the
+  /// number of bytes consumed.
   std::size_t received(Side side, std::string_view in, std::uint64_t now_ms);
 
-  /// True if the shell should have a connection to `side`. False for a while between two
-  /// connections.
+  /// True if the caller should have a connection to `side` open. False during the pause before a
+  /// reconnect.
   bool wants(Side side) const;
   bool reads(Side side) const;
   std::string& output(Side side) { return end(side).output(); }
@@ -75,7 +80,8 @@ class Bridge {
   bool is_up() const { return phase_ == Phase::up && announced_; }
   std::uint64_t connects() const { return connects_; }
   const Passage& passage(Side from) const { return relay_.passage(from); }
-  /// True if the oldest request to the side opposite `from` has been unanswered for kStuckMs.
+  /// True if forwarding from side `from` is stuck: the receiving broker has left a request
+  /// unanswered for kStuckMs.
   bool is_stuck(Side from) const { return !stuck_[other(from)].empty(); }
   /// Lines for operators: why the bridge is down or stuck, and which filters were refused.
   std::vector<std::string> troubles() const;
@@ -90,8 +96,9 @@ class Bridge {
     calling_local,
     greeting_local,
     up,
-    // The next three phases follow the first failure since the start. The bridge connects only to
-    // the local node, subscribes so that messages are queued there, and publishes that it is down.
+    // The next three phases are used if the first connection attempt fails. The bridge then
+    // connects only to the local node. It subscribes there, so that the node queues messages for
+    // it, and publishes that it is down.
     calling_teller,
     greeting_teller,
     telling,
@@ -133,9 +140,10 @@ class Bridge {
   Phase phase_ = Phase::stopped;
   std::uint64_t deadline_ms_ = 0;  // when the current phase times out
   std::size_t address_ = 0;
-  Both<bool> fresh_;  // a CONNACK since the last Phase::up had no Session Present
-  // This side has lost its session, and the other side has not yet been asked for retained
-  // messages.
+  // This side has reported a new session (Session Present = 0) since the bridge was last up.
+  Both<bool> fresh_;
+  // True if this side has lost its session, and so perhaps its retained messages. Cleared once the
+  // bridge has requested them again from the opposite side.
   Both<bool> lost_;
   Both<bool> waits_;                   // this side's next packet has to wait
   Both<bool> owed_state_;              // this side has not been told yet that the bridge is up
@@ -147,13 +155,14 @@ class Bridge {
   std::uint64_t up_ms_ = 0;  // when Phase::up began
   bool announced_ = false;   // this connection has been announced as up
   bool tell_next_ = false;   // publish that the bridge is down before the next attempt
-  bool state_told_ = false;  // the state topic of this node has been set since the start
+  bool state_told_ = false;  // the bridge has published its state at the local node since start()
   unsigned failures_ = 0;    // failures since the last stable connection
   std::uint64_t connects_ = 0;
-  // When the node that runs the bridges was first seen to lack this bridge.
+  // The time when we noticed that this bridge is not configured on the node that runs the cluster's
+  // bridges.
   std::optional<std::uint64_t> orphan_ms_;
   std::string orphan_;    // the report that no node runs this bridge
-  std::string why_down_;  // the last reason; it stays while the bridge is up
+  std::string why_down_;  // the reason for the last failure; not cleared by a reconnect
   std::string last_why_;  // the last reason that was logged
   std::uint64_t last_why_ms_ = 0;
   std::uint64_t last_refusal_ms_ = 0;

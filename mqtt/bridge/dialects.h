@@ -1,10 +1,10 @@
 // Finds the newest MQTT dialect that the other broker accepts.
 //
-// Pure. The dialects are tried from newest to oldest. A broker may refuse one in any way: with a
-// CONNACK of another version, by closing, or by silence. But a proxy whose broker is down also
-// closes, and a needless downgrade would lose properties and RETAIN. So only a CONNACK rules a
-// dialect out. After any other failure, the newer dialect is tried again once an older one has
-// shown that the broker is reachable.
+// Dialects (protocol versions) are tried from newest to oldest. A broker may refuse one with a
+// CONNACK, by closing the connection, or by not answering. The last two also happen when the broker
+// is simply down, and a needless downgrade would lose properties and RETAIN. So only a CONNACK
+// rules a dialect out. After any other failure, the newer dialect gets a second try once an older
+// one has connected.
 #pragma once
 
 #include <cstddef>

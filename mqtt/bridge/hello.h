@@ -12,7 +12,8 @@
 
 namespace skald::bridge {
 
-/// Both sessions are persistent, so that the brokers keep what arrives while the link is down.
+/// Builds the CONNECT for the other broker. The bridge uses persistent sessions on both sides, so
+/// that the brokers queue messages while the link is down.
 codec::Connect hello_to_remote(const Settings& settings, const Dialect& dialect);
 /// The CONNECT for the local node. `receive_maximum` must be that of the other broker, because
 /// every message in flight from the node is also in flight to that broker.

@@ -23,8 +23,8 @@ bool may_change_its_mind(ReasonCode reason) {
          reason == ReasonCode::packet_identifier_in_use;
 }
 
-/// True if the message fits into a packet on `link`. A longer topic prefix may have made it too
-/// large.
+/// True if the message is within the packet size limit of `link`. Adding the bridge's topic prefix
+/// may have pushed it over the limit.
 bool fits(const codec::PublishHead& head, std::size_t payload_size, const Link& link) {
   constexpr std::size_t kOtherFields = 32;
   const std::size_t most =
@@ -144,9 +144,9 @@ Relay::Outcome Relay::pass_on(const Arrival& arrival, const codec::PublishView& 
   const Side from = arrival.from;
   const Side to = other(from);
   const Link& link = link_to(to);
-  // Two retained messages on this topic may be crossing. The node's message, still in flight, will
-  // replace this one at the other broker. So forward this one without RETAIN; otherwise the two
-  // sides would swap values.
+  // The node's own retained message on this topic may still be on its way to the other broker,
+  // where it will replace this one. In that case, forward this message without RETAIN. Otherwise
+  // each side would end up retaining the other side's value.
   const bool is_overtaken = from == Side::remote && message.retain && name.two_way &&
                             (watches_[from].retains(message.topic) ||
                              retained_.is_on_its_way(name.topic, watches_[from].pongs()));
@@ -200,8 +200,9 @@ void Relay::drop(Side from, const codec::PublishView& message, std::string why) 
   acknowledge(from, message);
 }
 
-/// Acks a message on behalf of its receiver, which will not ack it. For QoS 2, the sender's PUBREL
-/// is still forwarded if the receiver may hold the packet id from an earlier try.
+/// Acks a message for which the receiving broker will send no ack, such as a dropped message. With
+/// QoS 2, that broker may still hold the packet id from an earlier attempt. If so, the sender's
+/// PUBREL will be forwarded to release the id.
 void Relay::acknowledge(Side from, const codec::PublishView& message) {
   if (message.qos == QoS::at_least_once) clients_[from].send(PacketType::puback, message.packet_id);
   if (message.qos != QoS::exactly_once) return;
@@ -246,8 +247,8 @@ Relay::Outcome Relay::acked(Side from, PacketType type, std::uint16_t id, Reason
     refusal_ = refusal(message_on(topic));
     ++passages_[to].dropped;
   }
-  // A refusal or a PUBACK ends the exchange with this broker, even for QoS 2. RabbitMQ answers QoS
-  // 2 with PUBACK, and MQTT 3.1.1 has no Maximum QoS to announce that.
+  // A refusal or a PUBACK ends the handshake with this broker, even for a QoS 2 message. RabbitMQ
+  // does not support QoS 2 and answers with PUBACK. In MQTT 3.1.1, it cannot tell us so in advance.
   const bool ends_here = refused || type == PacketType::puback;
   if (ends_here) held_[from].reset(id);
   if (of_qos_2_[from][id]) {

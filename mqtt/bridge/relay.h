@@ -33,7 +33,8 @@ namespace skald::bridge {
 struct Passage {
   std::uint64_t passed = 0;
   std::uint64_t dropped = 0;
-  // Dropped for making the receiver close the connection; included in `dropped`.
+  // Messages that were dropped because they made the receiving broker close the connection. They
+  // also count in `dropped`.
   std::uint64_t set_aside = 0;
 };
 
@@ -44,13 +45,13 @@ class Relay {
 
   explicit Relay(const Settings& settings);
 
-  /// Assumes that the brokers may hold any packet id, because another process may have run the
-  /// bridge meanwhile.
+  /// Forgets which packet ids the brokers hold, and assumes that any id may be in use. Call it if
+  /// another process may have run the bridge meanwhile.
   void forget();
   /// Call this when both brokers have accepted the bridge's CONNECT.
   void begin(std::uint64_t now_ms);
-  /// True while the bridge waits for `side` to answer the PUBRELs that clear its stale QoS 2 packet
-  /// ids. Pass no messages for that side to take() meanwhile.
+  /// True while the bridge is clearing stale QoS 2 packet ids at `side`, and waits for the
+  /// PUBCOMPs. During this time, do not call take() with messages bound for that side.
   bool is_releasing(Side side) const { return releasing_[side].any(); }
   /// Stops waiting for a broker that does not answer the PUBREL of an unknown id.
   void give_up_releasing(Side side) { releasing_[side].reset(); }
@@ -62,8 +63,8 @@ class Relay {
     /// so the sender repeats it.
     std::string trouble{};
   };
-  /// Handles a PUBLISH or one of the four acks. If `may_wait` is false, the packet is taken in any
-  /// case.
+  /// Handles a PUBLISH, PUBACK, PUBREC, PUBREL or PUBCOMP. If `may_wait` is false, the packet is
+  /// always handled at once.
   Outcome take(Side from, const client::Event& event, bool may_wait, std::uint64_t now_ms);
 
   client::Client& client(Side side) { return clients_[side]; }
@@ -71,7 +72,8 @@ class Relay {
   Both<Link> links() const { return {link_to(Side::local), link_to(Side::remote)}; }
   /// The counters for messages from this side.
   const Passage& passage(Side from) const { return passages_[from]; }
-  /// Why the last message was dropped; empty: none since the last call.
+  /// Returns the reason why the last message was dropped, or an empty string if none was dropped
+  /// since the last call.
   std::string take_refusal() { return std::exchange(refusal_, {}); }
 
   /// Tracks the unanswered requests to `side`.
@@ -116,10 +118,11 @@ class Relay {
   Both<Ids> held_{};
   bool knows_held_ = false;
   Both<Ids> releasing_;
-  /// For each receiving side, the packet ids whose last message came with QoS 2.
+  /// For each receiving side, one bit per packet id. It is set if the last message with that id
+  /// reached the bridge with QoS 2.
   Both<Ids> of_qos_2_;
-  /// For each receiving side, the ids of QoS 2 messages that its broker does not hold. The bridge
-  /// answers their PUBREL itself.
+  /// For each receiving side, the ids of QoS 2 messages that were dropped, refused or downgraded.
+  /// The receiving broker expects no PUBREL for them, so the bridge sends the PUBCOMP itself.
   Both<Ids> lowered_;
   /// By receiver: topics of QoS 2 messages between PUBREC and PUBREL, for the log.
   Both<std::map<std::uint16_t, std::string>> received_;

@@ -5,14 +5,15 @@
 namespace skald::bridge {
 namespace {
 
-/// The node does not say when its queue is empty, so the bridge assumes that after a pause of this
-/// length.
+/// The node does not report when its queue for the bridge is empty. The bridge assumes that it is
+/// empty after this long without signs of a backlog.
 constexpr std::uint64_t kQuietMs = 500;
-/// Retained messages count as backlog only this long after connecting. Later ones are live traffic,
-/// which may never pause.
+/// Retained messages that arrive within this time after connecting count as backlog. Later ones
+/// count as live traffic; otherwise a steady stream of them would keep the bridge from catching up.
 constexpr std::uint64_t kReplayMs = 1000;
-/// After this time, the node's backlog counts as forwarded in any case. Otherwise, on a link that
-/// is always full, the bridge would never subscribe to its two-way topics at the other broker.
+/// The longest time to wait for the node's backlog to drain. The bridge subscribes to two-way
+/// topics at the other broker only afterwards, and on a saturated link the backlog might never
+/// drain.
 constexpr std::uint64_t kCatchUpMaxMs = 60'000;
 
 std::size_t hash_of(std::string_view text) { return std::hash<std::string_view>{}(text); }

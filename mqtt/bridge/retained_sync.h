@@ -1,14 +1,16 @@
-// Keeps an old retained message from replacing a newer one, on topics that pass both ways.
+// Keeps an old retained message from replacing a newer one on topics that are bridged in both
+// directions.
 //
-// Pure. Each connection asks both brokers for retained messages that the other one may have missed
-// (subscriber.h). Neither says how old a message is, so three rules decide:
+// After connecting, the bridge asks each broker for the retained messages that the opposite side
+// may have missed (subscriber.h). MQTT does not tell how old a retained message is, so three rules
+// decide which value wins:
 //
-// * The node goes first. The other broker is asked only when the bridge has *caught up* with the
-//   messages queued at the node. That broker's answer then includes the node's changes.
-// * Until the bridge has caught up, it skips a retained QoS 0 message of the node that it has
-//   forwarded before, because the other broker may have a newer one.
-// * If messages on one topic have passed in both directions before the bridge has caught up, the
-//   two sides may have swapped values. Then the other broker is asked for all of its values.
+// * The local node goes first. The bridge forwards the node's queued messages (it *catches up*)
+//   before it asks the other broker. That broker's answer then includes the node's changes.
+// * While catching up, the bridge skips the node's retained QoS 0 messages that it has already
+//   forwarded, because the other broker may have a newer value by now.
+// * If messages on one topic pass in both directions while the bridge catches up, the two sides may
+//   have swapped values. The bridge then asks the other broker for all of its values again.
 #pragma once
 
 #include <cstddef>
@@ -40,16 +42,17 @@ class RetainedSync {
   void tick(std::uint64_t now_ms);
   bool is_caught_up() const { return caught_up_; }
 
-  // The functions below take local topic names, as used at this node.
-  /// True if this retained QoS 0 message should not be forwarded.
+  // True if this retained QoS 0 message was already forwarded, and should be skipped. Here and in
+  // the functions below, `topic` is the name used at the local node.
   bool is_stale(std::string_view topic, std::string_view payload) const;
   /// Records that a retained QoS 0 message was forwarded. It gets no ack, so it counts as delivered
   /// once the number of PINGRESPs (Watch::pongs()) reaches `pong`.
   void passed(std::string_view topic, std::string_view payload, std::uint64_t pong);
   /// Records that a retained message of any QoS was forwarded on a two-way topic.
   void crossed(Side from, std::string_view topic);
-  /// Returns true once if retained messages on one topic have crossed, so that the two brokers may
-  /// have swapped values. Requires: is_caught_up().
+  /// Returns and clears the conflict flag. The flag is set if retained messages on one topic passed
+  /// in both directions, so that the brokers may have swapped values.
+  /// Requires: is_caught_up().
   bool take_conflict() { return std::exchange(has_conflict_, false); }
   /// True if a message reported by passed() may not have reached the other broker yet.
   bool is_on_its_way(std::string_view topic, std::uint64_t pongs) const;
@@ -64,7 +67,8 @@ class RetainedSync {
   };
 
   std::unordered_map<std::size_t, Passed> passed_;  // by the hash of the topic
-  // By topic hash, the side that sent first. Cleared once caught up.
+  // The side that first sent a retained message on each topic, keyed by topic hash. Used only until
+  // the node's backlog has been forwarded.
   std::unordered_map<std::size_t, Side> early_;
   bool has_conflict_ = false;
   std::uint64_t began_ms_ = 0;

@@ -28,7 +28,7 @@ struct Settings {
   const std::string& remote_client_id() const {
     return options.client_id.empty() ? options.name : options.client_id;
   }
-  /// Where the state is published: 1 or 0, retained.
+  /// The topic on which the bridge publishes its state as a retained message: 1 for up, 0 for down.
   std::string local_state_topic() const;
   std::string remote_state_topic() const;
 };

@@ -23,8 +23,9 @@ bool StateGuard::allows(const auth::Identity& client, std::string_view client_id
     is_owned = true;
   }
   if (is_owned) return false;
-  // The node's own clients may publish any other state: operators set such topics, and bridges
-  // forward them. A network client may publish only under its own client id.
+  // The topic does not belong to one of this node's bridges. Internal clients (operators and
+  // bridges) may publish to it. A network client may publish only to the state topic for its own
+  // client id.
   return client.is_own() || topic == state_topic_of(client_id);
 }
 

@@ -20,7 +20,7 @@ class StateGuard {
   /// Call this at the start and after a reload.
   void set(const std::vector<config::BridgeOptions>& bridges);
 
-  /// True for all topics that the guard does not judge.
+  /// True if the topic is outside $SYS/broker/connection/, so that this check does not apply.
   static bool ignores(std::string_view topic) { return !topic.starts_with(topic::kBridgeStates); }
   bool allows(const auth::Identity& client, std::string_view client_id,
               std::string_view topic) const;

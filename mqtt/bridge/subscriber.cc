@@ -19,9 +19,9 @@ Subscriber::Subscriber(Side side, std::vector<TopicMap::Wanted> wanted) : side_(
 }
 
 void Subscriber::find_overlaps() {
-  // Derive the subscription identifiers from a hash of all filters. Messages queued under an
-  // earlier configuration then carry unknown identifiers, and are forwarded instead of being
-  // mistaken for duplicates.
+  // Derive the subscription identifiers from a hash of all filters, so that they change with the
+  // configuration. Otherwise a message queued under the old configuration could carry an identifier
+  // that now means another filter, and be dropped as a duplicate.
   std::string all;
   for (const Filter& one : filters_) all.append(one.wanted.filter).push_back('\0');
   const std::size_t first_id = 1 + std::hash<std::string>{}(all) % (codec::kMaxVarint / 2);
@@ -90,19 +90,21 @@ void Subscriber::plan(std::size_t index) {
                                      .no_local = true,
                                      .retain_as_published = true,
                                      .retain_handling = retain_handling(filter)};
-  // Do not repeat an existing subscription at an MQTT 3 broker unless its retained messages are
-  // wanted, because it resends them all for each SUBSCRIBE.
+  // An MQTT 3 broker resends all matching retained messages for every SUBSCRIBE. So repeat an
+  // existing subscription only if we want those messages.
   const bool all_again = options.retain_handling == RetainHandling::send;
   if (!v5 && !all_again && filter.state == State::granted) return;
   const auto add = [&](const codec::SubscriptionOptions& with) {
     codec::Subscribe& packet = plan_.emplace_back(Step{index}).packet;
-    packet.packet_id = --packet_id_;  // far from the ids of messages, which begin with 1
+    // Count down from 65535 to avoid the ids of messages, which count up from 1.
+    packet.packet_id = --packet_id_;
     packet.subscription_id = v5 && link.takes_subscription_ids ? filter.id : 0;
     packet.entries.push_back({filter.wanted.filter, with});
   };
   if (v5 && all_again && replay_ == Replay::all && filter.wanted.two_way && !link.fresh) {
-    // The other side may have lost the retained messages that the bridge once forwarded from it. No
-    // Local would hide those, so subscribe without it first, and then again with it.
+    // The opposite side may have lost its retained messages, including those that the bridge had
+    // copied to this broker. No Local would keep this broker from sending those back. So subscribe
+    // without No Local to fetch them, and then subscribe again to switch it on.
     options.no_local = false;
     add(options);
     options.no_local = true;
@@ -114,14 +116,15 @@ void Subscriber::plan(std::size_t index) {
 RetainHandling Subscriber::retain_handling(const Filter& filter) const {
   if (replay_ == Replay::none) return RetainHandling::do_not_send;
   if (links_[side_].fresh || replay_ == Replay::all) return RetainHandling::send;
-  // Request no retained messages if the other side does not retain. They would arrive there as new
-  // messages after each reconnect.
+  // If the bridge cannot publish with RETAIN on the opposite side, do not request retained
+  // messages. Subscribers there would get them as new messages after every reconnect.
   if (!links_[other(side_)].retains) return RetainHandling::do_not_send;
   if (replay_ == Replay::own) return RetainHandling::send;
-  // Sessions do not queue QoS 0 messages, so retained ones may have been missed while the link was
-  // down. The local node resends just those by itself (mqtt/broker/subscriptions/subscriptions.cc).
-  // The other broker can only resend all retained messages, which could push live QoS 1 messages
-  // out of its queue, so ask it only for QoS 0 filters.
+  // Sessions do not queue QoS 0 messages, so the bridge may have missed retained QoS 0 messages
+  // while it was down. The local node resends them without being asked
+  // (mqtt/broker/subscriptions/subscriptions.cc). The other broker must be asked, and then resends
+  // all retained messages of the filter. That flood could push QoS 1 messages out of its queue, so
+  // ask only for QoS 0 filters.
   const bool repeats = side_ == Side::remote && filter.wanted.qos == codec::QoS::at_most_once;
   return repeats ? RetainHandling::send : RetainHandling::send_if_new;
 }

@@ -1,11 +1,13 @@
 // The subscriptions of a bridge at one broker: which SUBSCRIBE packets a connection sends, and
 // which retained messages they ask for (docs/bridges.md, "Retained messages").
 //
-// Pure. Each filter has a packet of its own, so that a refusal concerns one filter.
+// Does no I/O. Each filter is sent in a separate SUBSCRIBE, so that a refusal affects only that
+// filter.
 //
-// A broker may send a copy of a message for each filter that matches [MQTT-3.3.4]. So a filter is
-// left out while another one covers it with at least its QoS. Filters that still overlap carry
-// subscription identifiers, and only the copy for the first of them passes.
+// A broker may send one copy of a message for each matching filter [MQTT-3.3.4]. To avoid
+// duplicates, the bridge skips a filter if a wider filter with at least the same QoS covers it.
+// Filters that still overlap get subscription identifiers, and only the copy for the first matching
+// filter is forwarded.
 #pragma once
 
 #include <cstddef>
@@ -35,36 +37,40 @@ class Subscriber {
     none,
     missed,  // only retained messages that the session has not queued, such as QoS 0
     own,     // all except those that the bridge itself has published
-    all,     // the broker at the other side has lost its session, and perhaps its data
+    all,     // all of them, because the opposite side has lost its session and perhaps its data
   };
-  /// Plans the packets of a connection.
+  /// Decides which SUBSCRIBE packets to send on a new connection.
   void begin(const Both<Link>& links, Replay replay);
   /// Requests all retained messages again for filters that are bridged in both directions. Skips
   /// QoS 2 filters, whose messages must not arrive twice.
   void replay_two_way();
 
-  /// The SUBSCRIBE to send next, or null. At the other broker, filters bridged in both directions
-  /// wait until the node's backlog is forwarded (`caught_up`; see RetainedSync).
+  /// Returns the next SUBSCRIBE to send, or null. `caught_up` says that the local node's backlog
+  /// has been forwarded (RetainedSync). Until then, two-way filters are not sent to the other
+  /// broker.
   const codec::Subscribe* next(bool caught_up) const;
   /// Call this when the packet from next() has been sent.
   void sent();
-  /// Returns the filter; empty if no SUBSCRIBE with this id awaits its answer.
+  /// Handles a SUBACK. Returns the filter that it answers, or an empty string if the packet id is
+  /// unknown.
   std::string answered(std::uint16_t packet_id, bool granted);
-  /// UNSUBSCRIBE packets for filters that the session may still have, although another filter
-  /// covers them. Each is returned once.
+  /// Returns UNSUBSCRIBE packets for subscriptions that a wider filter has made redundant. Each
+  /// packet is returned once.
   std::vector<codec::Unsubscribe> take_needless() { return std::exchange(needless_, {}); }
 
-  /// Notes the filters of an earlier configuration that this one lacks.
+  /// After a reload, remembers which filters of `earlier` are no longer configured, so that they
+  /// can be unsubscribed.
   void inherit(const Subscriber& earlier);
-  /// Returns the UNSUBSCRIBEs for filters that a reload has removed, once per connection. They
-  /// follow the last SUBACK, so that a topic that has moved to another filter misses no message.
+  /// Returns UNSUBSCRIBE packets for the filters that a reload has removed, once per connection.
+  /// They are held back until all SUBSCRIBEs are acknowledged, so that no message is missed when a
+  /// new filter replaces an old one.
   std::vector<codec::Unsubscribe> take_removed();
   /// An UNSUBACK has come.
   void unsubscribed(std::uint16_t packet_id);
 
   /// All packets are answered.
   bool is_done() const { return plan_.empty() && open_.empty(); }
-  /// True if all remaining packets wait for `caught_up`.
+  /// True if nothing is left to do until the local node's backlog has been forwarded; see next().
   bool only_waits() const { return open_.empty() && next(false) == nullptr; }
   /// Filters that this connection could not subscribe to.
   std::vector<std::string> refused() const;
@@ -78,13 +84,14 @@ class Subscriber {
     TopicMap::Wanted wanted;
     std::vector<std::size_t> covered_by{};
     std::uint32_t id = 0;          // subscription identifier; 0: it overlaps with no other filter
-    State state = State::unknown;  // in the session at the broker
+    State state = State::unknown;  // tells whether the broker's session has this subscription
     bool planned = false;          // the current connection has planned its SUBSCRIBE
     bool refused = false;          // the broker refused it on the current connection
   };
   struct Removed {
     std::uint16_t packet_id = 0;  // 0: not sent on this connection
-    unsigned tries_left = 3;      // limited, because a broker may refuse UNSUBSCRIBE by closing
+    // Limited, because a broker may close the connection on every UNSUBSCRIBE.
+    unsigned tries_left = 3;
   };
   struct Step {
     std::size_t filter = 0;
@@ -101,8 +108,9 @@ class Subscriber {
   std::vector<Filter> filters_;  // the highest QoS first
   Both<Link> links_;
   Replay replay_ = Replay::missed;
-  std::deque<Step> plan_;                      // two-way filters last
-  std::map<std::uint16_t, std::size_t> open_;  // filters by packet id
+  std::deque<Step> plan_;  // two-way filters last
+  // Unanswered SUBSCRIBEs: packet id -> index into filters_.
+  std::map<std::uint16_t, std::size_t> open_;
   std::uint16_t packet_id_ = 0;
   std::vector<codec::Unsubscribe> needless_;
   std::map<std::string, Removed> removed_;  // by filter

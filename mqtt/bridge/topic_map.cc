@@ -44,7 +44,8 @@ std::vector<TopicMap::Wanted> TopicMap::subscriptions(Side side) const {
 
 std::optional<TopicMap::Translation> TopicMap::translate(Side from, std::string_view topic) const {
   for (const Rule& rule : rules_[from]) {
-    // `a/#` matches `a`, too, which is shorter than the prefix `a/`.
+    // Check the prefix separately: the filter `a/#` also matches the topic `a`, which lacks the
+    // prefix `a/`.
     if (!topic.starts_with(rule.taken) || !topic::matches(rule.filter, topic)) continue;
     return Translation{std::string(rule.given).append(topic.substr(rule.taken.size())),
                        rule.two_way};

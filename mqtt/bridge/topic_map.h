@@ -30,12 +30,13 @@ class TopicMap {
   std::vector<Wanted> subscriptions(Side side) const;
 
   struct Translation {
-    std::string topic;  // at the other side; empty if the topic was nothing but the prefix
+    // The topic to publish on; empty if nothing is left after removing the prefix.
+    std::string topic;
     bool two_way = false;
   };
-  /// Translates the topic of a message from `from` by the first configured line that matches.
-  /// Absent if none does, for example when the session still has a subscription of an earlier
-  /// configuration.
+  /// Maps a topic received from side `from` to its name on the opposite side, using the first
+  /// matching rule. Returns nothing if no rule matches. This can happen if the session still has a
+  /// subscription from an earlier configuration.
   std::optional<Translation> translate(Side from, std::string_view topic) const;
 
  private:

@@ -10,16 +10,17 @@ namespace skald::bridge {
 namespace {
 
 constexpr std::size_t kNameBytes = 200;
-/// How long a close may lag behind its cause. A broker may answer a PINGREQ, and only then close
-/// because of the PUBLISH before it.
+/// A broker may take this long to close the connection after a packet that it rejects. It may even
+/// answer a later PINGREQ first.
 constexpr std::uint64_t kLateCloseMs = 200;
-/// A broker refuses at once, so a close later than this is blamed on the link.
+/// If the connection closes more than this long after a request, blame the network. A broker that
+/// rejects a request closes promptly.
 constexpr std::uint64_t kRefusesWithinMs = 10'000;
-/// If a connection lasts this long, its close is not blamed on a request that each connection
-/// repeats.
+/// A connection that has lasted this long counts as healthy. If it closes later, the packets that
+/// the bridge sends at the start of every connection are not suspected.
 constexpr std::uint64_t kSoundMs = 30'000;
-/// Limit on the QoS 0 messages that are sent one at a time. Sending them that way is slow, and
-/// their broker drops QoS 0 messages that wait too long.
+/// To find the cause of a close, the bridge sends at most this many QoS 0 messages one at a time.
+/// This mode is slow, and the source broker drops QoS 0 messages that wait too long.
 constexpr std::size_t kCarefulWithoutAckMax = 1000;
 
 bool is_message(const Request& request) {
@@ -73,8 +74,9 @@ std::optional<Request> Watch::closed(std::uint64_t now_ms) {
     flaps_until_ms_ = now_ms + kFlapsMs;
   }
   const bool young = now_ms - *began_ms_ < kSoundMs;
-  // The next connection sends messages one at a time to find the cause of the close. Include QoS 0
-  // messages, which are never resent, only after two short-lived connections in a row.
+  // The next connection will send messages one at a time, to find the one that caused the close.
+  // QoS 0 messages are never resent, so suspect them only if two connections in a row were
+  // short-lived.
   const bool again = std::exchange(ended_young_, young) && young;
   const std::size_t messages =
       open_.size() + (again ? std::min(2 * without_ack_, kCarefulWithoutAckMax) : 0);
@@ -109,8 +111,9 @@ void Watch::tick(std::uint64_t now_ms) {
       2000;
   if (next_ && !alone_ && now_ms - next_->asked_ms >= kAsksWithinMs) next_.reset();
   if (now_ms - *began_ms_ >= kSoundMs) flaps_until_ms_ = careful_messages_ = 0;
-  // After a reconnect, a sender resends its oldest unanswered request (carried_) first. If that
-  // does not happen within this time, the request has expired or its session is gone.
+  // After a reconnect, the source broker should first resend its oldest unanswered request
+  // (carried_). If it has not done so within this time, assume that the request has expired or the
+  // session is gone.
   constexpr std::uint64_t kRepeatedWithinMs = 5000;
   if (!carried_ || next_ || now_ms - *began_ms_ < kRepeatedWithinMs) return;
   const auto is_carried = [this](const auto& one) { return one.second.digest == carried_->digest; };
@@ -151,9 +154,9 @@ bool Watch::admits(const Request& request, std::uint64_t now_ms) {
   const auto suspect = suspects_.find(request.digest);
   if (suspect == suspects_.end()) return true;
   if (!next_->idle_since_ms) next_->idle_since_ms = now_ms;
-  // Before resending a suspected request, let the link idle to see whether it also closes without
-  // the request. Use the long wait only from the second strike on: one strike proves little,
-  // because any failure of a busy link finds some request in flight.
+  // Before resending a request that is suspected of causing closes, leave the link idle for a
+  // while. If it closes anyway, the request is not the cause. Keep this wait short if the request
+  // was blamed only once, because it may have been in flight by chance.
   const std::uint64_t proof_ms = suspect->second.strikes > 1 ? 8 * suspect->second.lasted_ms : 0;
   return now_ms - *next_->idle_since_ms >= kLateCloseMs + proof_ms;
 }

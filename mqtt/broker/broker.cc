@@ -142,8 +142,8 @@ static bool may_be_sent_away(const Connection& client) {
   return is_connected && !client.peer().own && !client.has_left();
 }
 
-/// The clients resume their persistent sessions on other nodes. Their wills are delayed, as when
-/// the node stops.
+/// The disconnected clients can resume their persistent sessions on other nodes. Their wills are
+/// delayed, just as in a shutdown of the node.
 void Broker::send_away(std::size_t count, const char* why) {
   const ReasonCode reason = lease_.sends_clients_away() ? ReasonCode::server_shutting_down
                                                         : ReasonCode::use_another_server;
@@ -207,9 +207,9 @@ void Broker::take_records() {
   if (!table) [[likely]]
     return;
   const auth::Directory& before = loop_.authority.directory();
-  // Recheck the connected clients, unless users were only added. Even that needs a recheck if
-  // certificates, tokens or a service admit unlisted users, because a client may already be
-  // connected under the new name.
+  // Recheck the connected clients after any change other than adding users. If clients can log in
+  // without being listed (by certificate, token or HTTP service), always recheck: a client may
+  // already be connected under the name of a new user.
   review_due_ |= before.admits_unlisted() ||
                  records::revision_of(*table) != records::revision_of(*before.records());
   set_users(before.with(table));
@@ -254,9 +254,8 @@ void Broker::accept_session(Connection& connection, const inbox::SessionState* s
         loop_.node.shared.stuck_of({std::string(tenant), session.client_id()}, state->birth);
     session::Resume resume = session::Resume::of(*state, present);
     if (stuck.is_suspect()) resume.suspect = stuck.seq;
-    // In a cluster, the session cannot assume that it knows the end of its queue. The inbox may be
-    // led by another node, and messages queued since `state` was read were not announced to this
-    // loop.
+    // In a cluster, the session's queue may hold more messages than `state` shows. Another node may
+    // lead the inbox, and may have queued them without notifying this loop.
     resume.unsure = present && !loop_.node.is_alone();
     session.accept(identity, loop_.now_ms, &resume);
     connection.durable = std::make_shared<DurableSession>();
@@ -266,7 +265,8 @@ void Broker::accept_session(Connection& connection, const inbox::SessionState* s
     connection.durable->subscriptions.insert(state->subscriptions.begin(),
                                              state->subscriptions.end());
   }
-  // Renew the limits, because a reload skips clients whose Attach is in flight.
+  // Apply the current limits. The configuration may have been reloaded while this client was
+  // connecting, and a reload updates only connected clients.
   const session::Limits& attached_with = session.limits();
   tenant_limits_.renew(session);
   attachments_.limits_changed(connection, attached_with);
@@ -280,9 +280,9 @@ void Broker::accept_session(Connection& connection, const inbox::SessionState* s
   sessions_.collect(connection);
 }
 
-/// A client that is told to use another node reconnects at once, so it is told only after its
-/// Detach is committed. Otherwise the new connection could take the session over by force, which
-/// publishes the will.
+/// Tell a client to use another node only after the end of this connection (its Detach) is
+/// committed. The client reconnects at once, and could otherwise take over its own session by
+/// force, which publishes its will.
 bool Broker::delays_goodbye(const Connection& connection) const {
   return connection.session().end() == End::shutting_down && connection.attached &&
          connection.will_topic && !loop_.node.is_alone() && !loop_.cannot_commit &&
@@ -434,9 +434,9 @@ void Broker::hear(const wire::LoopFrame& frame) {
   }
 }
 
-/// Discards fetched messages if this node's liveness epoch may have ended. When an epoch ends, each
-/// inbox records which messages the node may have sent. Later messages go to the client's next
-/// connection without DUP, so they must not be sent here [MQTT-3.3.1-1].
+/// Discards the fetched messages if the cluster may have declared this node dead (ended its
+/// liveness epoch). The inbox assumes that a dead node sends nothing more. It would send the same
+/// messages to the client's next connection without DUP [MQTT-3.3.1-1].
 void Broker::on_fetched(const MessagesFetched& fetched) {
   if (!fetched.failed && !loop_.node.shared.leases().is_alive() &&
       SKALD_GUARD(Guard::kEndedReadsNothing)) {
@@ -453,8 +453,8 @@ void Broker::on_fetched(const MessagesFetched& fetched) {
 void Broker::send_requests() {
   for (;;) {
     appends_.send_rest();
-    // Flush to other nodes first, so that a will triggered by a Detach does not overtake its
-    // client's publishes.
+    // Flush to other nodes first. The requests below may trigger a client's will, which must not
+    // overtake that client's publishes.
     if (!loop_.linger.holds()) nodes_.flush();
     const std::vector<inbox::Completion> answered = inbox_.send();
     if (answered.empty()) return;
@@ -566,12 +566,13 @@ void Broker::stop() {
 }
 
 bool Broker::is_idle() const {
-  // Also wait for messages in flight to other nodes. A publish for a silent node is acked while it
-  // is still being resent, so stopping now could lose it (docs/design.md, P1).
+  // Also wait for messages in flight to other nodes. If a node is unresponsive, we ack the publish
+  // and keep resending it. Stopping now could therefore lose an acked message (docs/design.md, P1).
   const bool waits = inbox_.waiting_bytes() > 0 || inbox_.size() > 0 || !departures_.empty() ||
                      (nodes_.waiting_bytes() > 0 && SKALD_GUARD(Guard::kStopAwaitsChannels));
-  // Stop waiting, as in a crash, when nothing can be committed, or when messages with very many
-  // persistent subscribers (fleets) take too long. Those messages were not acknowledged.
+  // Give up if nothing can be committed, or if messages with very many persistent subscribers
+  // (fleets) delay the stop too long. This is as safe as a crash, because those messages have not
+  // been acknowledged.
   const bool gives_up =
       loop_.cannot_commit || (stopping_ && inserts_.fleet_bytes() > 0 &&
                               loop_.now_ms >= stopped_ms_ + ReceiverKind::kPatienceMs);

@@ -1,14 +1,14 @@
-// The broker of one loop, as a pure value: it decides everything that MQTT promises.
+// The broker of one event loop. It makes all MQTT decisions, and does no I/O itself.
 //
-// Its inputs are the bytes that its connections read, answers of ranges, batches of other loops,
-// and ticks. Packets for its clients go to their connections; messages for others gather in a Ready
-// (ready.h). It has no thread, clock, lock or socket. Its shell (actors/loop/loop_actor.h) sets the
-// time before each input, and carries out take_ready() afterwards. The simulator is another shell
-// (tests/sim/nodes/mqtt_node.h).
+// Its inputs are bytes from clients, replies from ranges, batches from other loops, and timer
+// ticks. It writes packets to its clients' connections, and collects all other output in a Ready
+// (ready.h). It has no thread, clock, lock or socket. Its owner, the *shell*, sets the time before
+// each input, and sends the output of take_ready() afterwards. The shell is
+// actors/loop/loop_actor.h in production, and tests/sim/nodes/mqtt_node.h in the simulator.
 //
-// This class publishes, dispatches and flushes the burst that a connection has read. Everything
-// else belongs to its parts. Each part owns the state of one concern, and knows only parts declared
-// before it.
+// This class itself only dispatches incoming publishes and flushes the output. All other work is
+// done by its members, the *parts*. Each part handles one concern, and may use only the parts
+// declared before it.
 #pragma once
 
 #include <cstdint>
@@ -51,7 +51,7 @@ class Broker {
   // -- before any input ---------------------------------------------------------------------------
 
   void set_time(mqtt::TimeMs now_ms) { loop_.now_ms = loop_.workspace.now_ms = now_ms; }
-  /// Makes publications match against the node's newest receivers. Call this after each socket
+  /// Makes the next publishes see the node's latest subscriptions. Call this after each socket
   /// read, and before handling each actor message.
   void new_burst() {
     loop_.dispatch.new_burst();
@@ -60,7 +60,7 @@ class Broker {
   /// Loads the newest users, roles and bans that operators have stored. Clients that have lost
   /// their access are closed at the end of the round.
   void take_records();
-  /// While queues have reached their memory limit, disconnected clients miss messages.
+  /// Sets whether the queues have reached their memory limit. If so, offline clients miss messages.
   void set_queues_full(bool full) { loop_.queues_full = full; }
   /// See the same fields of node::State.
   void set_disk(bool full, bool cannot_commit) {
@@ -71,14 +71,16 @@ class Broker {
   /// Starts or ends a drain: see Drain::set(). The node's own clients are still admitted, and may
   /// stay.
   void set_drain(std::uint32_t rate, bool node_stops = false) { drain_.set(rate, node_stops); }
-  /// Closes up to `count` clients, so that they go to other nodes. `why`: a literal.
+  /// Disconnects up to `count` clients, so that they move to other nodes. `why` must be a string
+  /// literal.
   void send_away(std::size_t count, const char* why);
   struct Moved {
     std::size_t closed = 0;
     std::size_t left = 0;
   };
-  /// Like send_away(), for a rebalance. Closes the oldest connections first, so that a client that
-  /// has just reconnected goes last. `server`: the Server Reference to send; empty: none.
+  /// Like send_away(), but for rebalancing. The oldest connections are closed first, so that a
+  /// client that has just reconnected goes last. Unless `server` is empty, it is sent as the Server
+  /// Reference.
   Moved move_clients(std::size_t count, std::string_view server);
 
   // -- for the connections of this loop -----------------------------------------------------------
@@ -103,13 +105,13 @@ class Broker {
   const Drain& drain() const { return drain_; }
   /// Call this after all packets from one read of the connection have been handled.
   void burst_done(Connection& from);
-  /// Handles the SUBSCRIBE or UNSUBSCRIBE in the workspace.
+  /// Handles the SUBSCRIBE or UNSUBSCRIBE that was just received.
   void subscribe(Connection& from);
   void attach_session(Connection& connection) { attachments_.attach(connection); }
   codec::ReasonCode enter_tenant(Connection& connection) {
     return tenant_limits_.enter(connection);
   }
-  /// Sends CONNACK to a session whose client id was granted.
+  /// Sends CONNACK, once the connection has become the owner of its client id.
   void accept_session(Connection& connection, const inbox::SessionState* state);
   /// The client has read bytes or sent acks, so publishers that wait for it may continue.
   void progressed(Connection& connection);
@@ -129,10 +131,10 @@ class Broker {
   void on_inbox_replies(const Replies& replies);
   void on_retain_replies(const Replies& replies) { held_.on_replies(replies); }
   void on_inbox_batch(const InboxBatch& inbox_batch);
-  /// The previous connection of the session is closed.
+  /// Reports that the old connection in a session takeover has closed.
   void on_gone(const Evicted& evicted) { attachments_.previous_gone(evicted); }
-  /// Reports the liveness epochs whose nodes currently serve no clients. A session takeover need
-  /// not wait for the old connection on such a node to close.
+  /// Reports the nodes, identified by liveness epoch, that currently serve no clients. If a
+  /// session's old connection is on such a node, a takeover does not wait for it to close.
   void on_lapsed(std::vector<LivenessEpoch> epochs) { attachments_.lapsed(std::move(epochs)); }
   void on_state(const SessionStateFound& found) { attachments_.on_state(found); }
   void on_fetched(const MessagesFetched& fetched);
@@ -156,7 +158,7 @@ class Broker {
 
   /// Call this every TimingWheel::kTickMs. `now_us` comes from a monotonic clock.
   void tick(std::uint64_t now_us);
-  /// Call these two when Ready::watch_throttle and Ready::feed, respectively, ask for it.
+  /// Call tick_throttle() when Ready::watch_throttle is set, and feed() when Ready::feed is set.
   void tick_throttle(std::uint64_t now_us) {
     inbox_.tick_throttle(now_us);
     appends_.watch();
@@ -169,13 +171,14 @@ class Broker {
   std::uint64_t end_round(std::uint64_t now_us);
   bool has_buried() const { return connections_.has_buried(); }
 
-  /// The output for other actors that has accumulated since the last take_ready().
+  /// True if there is output for other actors, which take_ready() returns.
   bool has_ready() const { return !loop_.ready.empty(); }
   Ready take_ready() { return std::exchange(loop_.ready, {}); }
 
   /// Closes every connection, including any that arrive later.
   void stop();
-  /// True if no connection is left, and no pending work is worth waiting for at a stop.
+  /// True if the loop may stop: it has no connections, and no pending work that is worth waiting
+  /// for.
   bool is_idle() const;
 
   /// Accessors for the queries of operators.
@@ -187,7 +190,7 @@ class Broker {
     return loop_.read_trace(subject, after);
   }
 
-  /// The shell fills in `round` and `events`.
+  /// Returns this loop's statistics. The caller fills in `round` and `events`.
   LoopReport report();
 
  private:
@@ -201,7 +204,7 @@ class Broker {
   LoopLoad load();
   void send_requests();
 
-  // Maps each kind of wait to the part that handles the inbox's answer.
+  // These overloads choose the member that handles an inbox's reply, by the type of the request.
   Attachments& asker(const AttachWait&) { return attachments_; }
   Departures& asker(const DetachWait&) { return departures_; }
   Subscriptions& asker(const SubscribeWait&) { return subscriptions_; }

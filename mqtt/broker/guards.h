@@ -1,7 +1,7 @@
-// The checks that a sabotage build can switch off in a loop's broker and in the store services that
-// it uses; see kv/raft/guards.h. The broker owns 201 to 299, 421 to 429, and 850. All but 850 run
-// in the simulator's world `mqtt`, those from 231 on with three nodes. Guard 850 has a scripted
-// case.
+// Safety checks (guards) in the broker and its store services. A test build can switch each one off
+// to prove that the tests notice; see kv/raft/guards.h. The broker uses the numbers 201 to 299, 421
+// to 429, and 850. Guard 850 has a scripted test. The others are tested in the simulator's world
+// `mqtt`, with three nodes for guards 231 and above.
 #pragma once
 
 #include "kv/raft/guards.h"

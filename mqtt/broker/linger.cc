@@ -7,8 +7,8 @@ namespace skald::broker {
 
 namespace {
 
-// These times are not scaled as cluster time, because they only trade latency for CPU, and no
-// protocol depends on them.
+// The setting `cluster.time_scale` does not apply to these times. They only trade latency for CPU,
+// and no protocol depends on them.
 constexpr std::uint64_t kPeriodUs = 1600;
 constexpr std::uint64_t kLongestUs = 20'000;
 constexpr std::uint32_t kFullBatch = 128;
@@ -24,16 +24,16 @@ void Linger::add_burst(std::uint64_t silent_ms) {
   patience_us_ = std::min(patience_us_, (std::max<std::uint64_t>(silent_ms, 1) - 1) * 1000 / 4);
 }
 
-/// The minimum interval between batches. After a large batch, it grows with the time that the
-/// batch's answer took. After a small one it stays short, because waiting longer would gather few
-/// more messages.
+/// Returns the minimum interval between batches. After a large batch, it grows with that batch's
+/// round-trip time. After a small batch it stays short, because a longer wait would gather few
+/// extra messages.
 std::uint64_t Linger::period_us() const {
   if (sent_publishes_ < kBusyBatch) return kPeriodUs;
   return std::max(kPeriodUs, (answered_us_ - sent_us_) * 3 / 2);
 }
 
-/// Counts consecutive useless waits, in whose second half no message arrived. After kWaitsInVain of
-/// them, publishes are sent without delay for kEagerUs.
+/// Checks whether delaying the batch was useful. The delay was useless if no message arrived in its
+/// second half. After kWaitsInVain useless delays in a row, delaying is switched off for kEagerUs.
 void Linger::judge_wait(std::uint64_t now_us) {
   waits_in_vain_ = last_us_ - first_us_ < now_us - last_us_ ? waits_in_vain_ + 1 : 0;
   if (waits_in_vain_ < kWaitsInVain) return;

@@ -32,8 +32,9 @@ class Linger {
            (requests_ + publishes_ > 0 || patience_us_ != kNever || deadline_us_ != kNever);
   }
 
-  /// Call this at the end of each round. `is_answered`: the last batch has its answer. Returns the
-  /// time until the next batch is due; 0 if it leaves now, or nothing waits.
+  /// Call this at the end of each round. `is_answered` tells whether the previous batch has been
+  /// answered. Returns the time until the next batch is due, or 0 if that batch is empty or due
+  /// now.
   std::uint64_t end_round(std::uint64_t now_us, bool is_answered);
 
  private:
@@ -44,13 +45,13 @@ class Linger {
 
   std::uint32_t requests_ = 0;
   std::uint32_t publishes_ = 0;
-  std::uint64_t patience_us_ = kNever;  // the shortest allowed wait added in this round
+  std::uint64_t patience_us_ = kNever;  // the strictest limit on delay that this round has added
   std::uint64_t deadline_us_ = kNever;  // the earliest deadline of the waiting messages
   std::uint64_t first_us_ = 0;          // arrival of the first waiting burst
   std::uint64_t last_us_ = 0;           // arrival of the last waiting burst
   std::uint32_t waits_in_vain_ = 0;
   std::uint64_t eager_until_us_ = 0;
-  // The last batch.
+  // These three fields describe the last batch that was sent.
   std::uint64_t sent_us_ = 0;
   std::uint64_t answered_us_ = 0;  // kNever: not yet
   std::uint32_t sent_publishes_ = 0;

@@ -1,7 +1,7 @@
 // State that the parts of one loop's broker share: the time, the dispatch core, rights, stats,
 // and messages for others.
 //
-// Owned by the broker. Each part owns the state of one concern and has a reference to this one.
+// Owned by the broker. Each of the broker's parts has a reference to it.
 #pragma once
 
 #include <cstdint>
@@ -24,8 +24,8 @@ class LoopState {
   LoopState(const LoopState&) = delete;
   LoopState& operator=(const LoopState&) = delete;
 
-  /// Flushes the receivers that have much output. The publisher waits for those that are still
-  /// behind afterwards.
+  /// Flushes the subscribers that have a lot of pending output. If any of them still cannot keep
+  /// up, the publisher is paused.
   void settle_pressed(session::Session& publisher) {
     if (dispatch.has_pressed()) hold_for_pressed(publisher);
   }

@@ -40,7 +40,7 @@ struct RouteRequest {
   Kind kind = Kind::subscribe;
   std::string_view tenant;  // interned
   std::string filter;       // without $share/<group>/
-  // Returned in RouteAnswers; unused for unsubscribe. 0: no answer is awaited.
+  // Identifies the answer in RouteAnswers; 0 if no answer is needed. Unused for unsubscribe.
   std::uint64_t token = 0;
   dist::Receiver receiver;        // for add and remove
   bool leaves_tombstone = false;  // for remove: see dist::RouteChange
@@ -87,16 +87,17 @@ struct InboxBatch {
            reroutes.empty() && resignations.empty() && events.empty();
   }
 };
-/// Broker or route keeper -> inbox store: reports that work recorded by the range (intents, such as
-/// publishing a will) is done and need not be repeated.
+/// Broker or route keeper -> inbox store: reports finished intents, so that they are not repeated.
+/// An intent is a task that a range has recorded, such as publishing a will.
 struct IntentsDone {
   RangeId range;
   std::vector<std::uint64_t> intents;
   std::vector<std::uint64_t> events{};  ///< presence events
 };
 
-/// Broker -> inbox store: asks for the state of a session. Answered by SessionStateFound. The state
-/// is absent if the session is not here, is not led here, or has another incarnation.
+/// Broker -> inbox store: asks for the state of a session. Answered by SessionStateFound. The
+/// answer has a state only if this store leads the session's range and finds the session with this
+/// incarnation.
 struct SessionStateWanted {
   inbox::Name name;
   std::uint64_t session = 0;
@@ -108,8 +109,9 @@ struct SessionStateFound {
 };
 /// Broker -> inbox store: asks for the messages in a session's queue, starting at `from`. Answered
 /// by MessagesFetched.
-/// If `name` is a shared queue, `session` is a consumer's number, and the request is for the
-/// messages assigned to that consumer (its claims). Those come in an InboxBatch or not at all.
+///
+/// It can also ask a shared queue for the messages assigned to one consumer. Then `name` is the
+/// queue, `session` is the consumer's number, and any messages arrive in an InboxBatch.
 struct FetchMessages {
   inbox::Name name;
   std::uint64_t session = 0;
@@ -121,7 +123,7 @@ struct MessagesFetched {
   std::uint64_t session = 0;
   std::vector<inbox::Message> messages;
   inbox::Seq next = 0;   // where the next fetch begins
-  bool at_tail = false;  // the end is reached: later messages arrive without a fetch
+  bool at_tail = false;  // end of the queue reached; new messages arrive without a fetch
   bool failed = false;   // the inbox is unavailable now: retry
 };
 
@@ -129,8 +131,8 @@ struct MessagesFetched {
 using Requests = std::vector<route::Router::Request>;
 /// The answers, by the ids of the requests.
 using Replies = std::vector<std::pair<std::uint64_t, range::Reply>>;
-/// Any request of a broker to the inbox store. A later request is never answered from an older
-/// state than an earlier one.
+/// Any request from a broker to the inbox store. Each request sees a state at least as new as the
+/// previous request saw.
 using InboxRequest = std::variant<Requests, SessionStateWanted, FetchMessages, PassOn, IntentsDone>;
 
 /// Inbox store -> broker: describes a disconnected persistent session, so that an operator can
@@ -164,7 +166,8 @@ constexpr std::size_t asking_loop(std::uint64_t question) { return question >> 4
 constexpr std::uint64_t token_of(std::uint64_t question) {
   return question & ((std::uint64_t{1} << 48) - 1);
 }
-/// Broker -> authenticator: the client has closed its side; `ended`: nobody waits for the answer.
+/// Broker -> authenticator: a client has closed its side during its login. The password check is
+/// cancelled if `ended` is set, and postponed otherwise.
 struct ClientLeft {
   std::uint64_t id = 0;
   bool ended = false;
@@ -197,7 +200,7 @@ struct RightsTold {
   std::uint64_t token = 0;
   auth::TopicUse use;
   auth::ServiceResult result = auth::ServiceResult::failed;
-  std::uint64_t lasts_ms = 0;  // how much of `http_remember_s` is left
+  std::uint64_t lasts_ms = 0;  // time for which the answer stays valid; see `http_remember_s`
 };
 
 // -- with the monitor -----------------------------------------------------------------------------

@@ -1,4 +1,4 @@
-// The node, as a loop's broker knows it.
+// The node-wide settings and services that a loop's broker uses.
 //
 // Constant while the loop lives. All loops of the node share the objects behind the interfaces,
 // which are thread-safe.
@@ -33,7 +33,8 @@ namespace skald::broker {
 /// those of a node without a cluster.
 struct Leases {
   std::uint64_t now_us = 0;
-  /// The end of the node's dist serve lease or of its liveness epoch, whichever is earlier.
+  /// The node may serve clients until this time, when its serve lease or its liveness epoch
+  /// expires.
   std::uint64_t act_until_us = ~std::uint64_t{0};
   std::uint64_t epoch_until_us = ~std::uint64_t{0};
   std::uint64_t retain_until_us = ~std::uint64_t{0};
@@ -42,14 +43,15 @@ struct Leases {
   bool may_act() const { return now_us < act_until_us; }
   /// True if the node's retained messages include every acknowledged change.
   bool has_retained() const { return now_us < retain_until_us; }
-  /// If this is false, other nodes may have ended this node's liveness epoch.
+  /// True if this node's liveness epoch is certainly still valid. Otherwise the other nodes may
+  /// have declared this node dead.
   bool is_alive() const { return now_us < epoch_until_us; }
-  /// Returns `silent_us` if the silence is certainly the other node's fault, and 0 if this node may
-  /// be the one that is cut off. The start of the serve lease tells when a majority last answered
-  /// this node.
+  /// Decides whether another node is to blame for having been silent for `silent_us`. Returns
+  /// `silent_us` if so, and 0 if this node itself may be cut off. We know that a majority could
+  /// still reach us when our serve lease began.
   std::uint64_t certain_silence_us(std::uint64_t silent_us) const {
-    // Without a lease, this node may be the one that is cut off. Report no silence, so that it does
-    // not stop waiting for other nodes and acknowledge publishes that they never got.
+    // Without a lease, this node itself may be cut off, so do not blame the other node. Otherwise
+    // we would stop waiting for it, and acknowledge publishes that it never got.
     if (!may_act()) return 0;
     const std::uint64_t left_us = std::min(act_until_us - now_us, timing::kServeLeaseUs);
     return wire::certain_silence_us(silent_us, timing::kServeLeaseUs - left_us);
@@ -67,11 +69,11 @@ class Shared {
   /// Like newer_retained(), for the operators' records.
   virtual records::TableRef newer_records(std::uint64_t& /*version*/) { return nullptr; }
   virtual Leases leases() const { return {}; }
-  /// The queued message that a persistent session's client keeps failing to acknowledge before it
-  /// disconnects. All loops share this, because the client may reconnect to another loop.
+  /// Returns the queued message on which a client is stuck: the client keeps disconnecting without
+  /// acking it. All loops share this record, because the client may reconnect to any of them.
   virtual session::Stuck stuck_of(const inbox::Name& name, inbox::Incarnation birth) = 0;
-  /// Records that another connection has ended without acknowledging message `seq`; 0: there is no
-  /// such message.
+  /// Records that the client has disconnected once more without acking message `seq`. Pass 0 if
+  /// there is no such message.
   virtual void ended_behind(const inbox::Name& name, inbox::Incarnation birth, inbox::Seq seq) = 0;
   /// The number of connected nodes, including this one.
   virtual std::uint32_t nodes() const { return 1; }

@@ -1,8 +1,8 @@
 // The output of a loop's broker: messages for other actors.
 //
-// After every input, and at the end of every round, the shell calls Broker::take_ready() and
-// carries the Ready out in field order. Packets for the broker's own clients have gone to their
-// Transports already.
+// The broker's owner calls Broker::take_ready() after every input and at the end of every round. It
+// must process the fields in the order of their declaration. Packets for clients are not included,
+// because they are written directly to the transports.
 #pragma once
 
 #include <cstdint>
@@ -26,7 +26,7 @@ struct Ready {
   std::vector<ClientLeft> left;
   std::vector<TokenCheck> tokens;
   std::vector<ServiceQuestion> questions;
-  std::uint32_t failed_logins = 0;  // refused without a password check; to be counted
+  std::uint32_t failed_logins = 0;  // logins refused without a password check, for the metrics
 
   /// To other loops. Sent before `inbox`, which may trigger a will: the will of a connection must
   /// follow all its publishes.
@@ -46,10 +46,11 @@ struct Ready {
   /// To the inbox store, in order.
   std::vector<InboxRequest> inbox;
 
-  /// To the loops of this node that have these connections: Broker::on_inbox_batch().
+  /// Requests to close connections for a takeover. Each goes to Broker::on_inbox_batch() of the
+  /// local loop that has the connection.
   std::vector<inbox::Evict> evictions;
-  /// To the loops of these owners, on any node: the previous connection of their session has
-  /// closed, and its publishes have been sent on.
+  /// Notices for new connections, on any node, that wait to take over a session. Each says that the
+  /// old connection has closed and its publishes have been forwarded.
   std::vector<Evicted> gone_for;
 
   /// To the log.
@@ -57,7 +58,7 @@ struct Ready {
 
   /// Call Broker::feed() after handling the messages that are already waiting.
   bool feed = false;
-  /// Broker::tick_throttle() is to be called in inbox::InsertThrottle::kTickUs, once.
+  /// If set, call Broker::tick_throttle() once, after inbox::InsertThrottle::kTickUs.
   bool watch_throttle = false;
 
   bool empty() const {

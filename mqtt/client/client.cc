@@ -14,7 +14,7 @@ using Kind = Event::Kind;
 
 namespace {
 
-/// 0 if `body` is too short.
+/// Returns the byte at offset `at`, or 0 if `body` is too short.
 std::uint8_t byte_at(std::string_view body, std::size_t at) {
   return at < body.size() ? static_cast<std::uint8_t>(body[at]) : std::uint8_t{0};
 }
@@ -52,7 +52,7 @@ void Client::disconnect(ReasonCode reason, std::optional<std::uint32_t> session_
   send(packet);
 }
 
-/// Accepts packets of any size, because the broker may not know the client's limit, or ignore it.
+/// Accepts packets of any size, because the broker may not know or respect the client's limit.
 Event Client::read(std::string_view in) {
   heard_ |= !in.empty();
   const codec::FrameResult next = codec::next_frame(in, std::size_t{codec::kMaxVarint} + 5);
@@ -68,8 +68,8 @@ Event Client::on_connack(const codec::Frame& frame) {
   const auto decoded = codec::decode_control(frame, link.version);
   const auto* packet = std::get_if<codec::ControlPacket>(&decoded);
   if (packet == nullptr) {
-    // An MQTT 3 broker's refusal does not parse as an MQTT 5 CONNACK. Its code 3 means
-    // "unavailable".
+    // This may be a refusal from an MQTT 3 broker, which does not parse as an MQTT 5 CONNACK. In
+    // MQTT 3, return code 3 means "server unavailable".
     return broken(" sends a malformed CONNACK", number_at(frame.body, 0) == 3
                                                     ? ReasonCode::server_unavailable
                                                     : ReasonCode::unsupported_protocol_version);

@@ -51,7 +51,8 @@ struct Event {
   codec::Frame frame{};
   std::uint16_t id = 0;
   codec::ReasonCode reason = codec::ReasonCode::success;  ///< not validated: may be any byte
-  /// Why the connection ended, as text to append to the broker's name, e.g. " sends no CONNACK".
+  /// The reason for the connection's end, as text to append to the broker's name, e.g. " sends no
+  /// CONNACK".
   std::string why{};
 
   bool is_end() const { return kind >= Kind::refused; }
@@ -77,8 +78,8 @@ class Client {
   bool decode(const Event& message, codec::PublishView& out, codec::DecodeError& error);
   const std::vector<std::uint32_t>& subscription_ids() const { return subscription_ids_; }
 
-  /// Sends a packet with an id chosen by this class, which also completes the handshake. On one
-  /// connection, do not mix this with ids that the caller chooses.
+  /// Sends a packet, chooses its packet id, and handles its acks. Do not mix this with ids that the
+  /// caller chooses on the same connection.
   void request(codec::PublishHead head, std::string_view payload);
   void request(codec::Subscribe packet);
   /// The number of requests in flight. The caller keeps this within Link::receive_maximum.
@@ -90,9 +91,9 @@ class Client {
   void send(codec::PacketType ack, std::uint16_t id,
             codec::ReasonCode reason = codec::ReasonCode::success);
 
-  /// Poll this often. True twice per keep-alive interval, even on a busy link, to detect a dead
-  /// link that still accepts writes. The caller then sends PINGREQ; `heard` tells whether bytes
-  /// have arrived since the previous ping.
+  /// Returns true when the caller must send PINGREQ; poll it often. `heard` is then set if bytes
+  /// have arrived since the previous ping. Pings are due twice per keep-alive interval, even while
+  /// we are sending, because a dead link may still accept writes.
   bool is_ping_due(std::uint64_t now_ms, bool& heard);
 
   std::string& output() { return out_; }

@@ -1,7 +1,8 @@
 // An operator's request, which the node carries out through an internal MQTT client. So it has the
 // same effect and cost as if any other client had sent it.
 //
-// Pure; its shell is actors/client/operator_client.h. Times are monotonic.
+// This class does no I/O; actors/client/operator_client.h drives it. Times come from a monotonic
+// clock.
 #pragma once
 
 #include <cstdint>
@@ -52,14 +53,16 @@ class OperatorTask {
   void received(std::string& in, std::uint64_t now_ms);
   /// The connection has ended, or could not be made.
   void closed(const std::string& why) { finish(Error{"the node: " + why}); }
-  /// Call about once a second. False: the task has failed or timed out; the shell then closes.
+  /// Call this about once a second. Returns false if the task has failed or timed out; the caller
+  /// must then close the connection.
   bool tick(std::uint64_t now_ms);
 
   std::string& output() { return client_.output(); }
   /// The outcome as text for the operator; absent while the task runs. Once it is set, the node
   /// closes the connection.
   const std::optional<Result<std::string>>& result() const { return result_; }
-  /// How many messages were skipped since the last call, because there were too many to show.
+  /// Returns the number of messages skipped since the last call because there were too many to
+  /// show.
   std::uint64_t take_left_out() { return std::exchange(left_out_, 0); }
 
  private:

@@ -31,7 +31,8 @@ inline bool finish(const Reader& in, DecodeError& error) {
 /// Sets the error for a topic that is_topic_name refused: ill-formed, or with wildcards.
 bool refuse_topic(std::string_view topic, DecodeError& error);
 
-/// Reads a packet id, which must not be 0 [MQTT-2.2.1-3]. finish() reports failures of `in`.
+/// Reads a packet id, which must not be 0 [MQTT-2.2.1-3]. If `in` has run out of bytes, finish()
+/// reports that later.
 bool read_packet_id(Reader& in, std::uint16_t& packet_id, DecodeError& error);
 
 /// Reads a reason code, and refuses it unless packets of this type allow it. If `in` has run out of

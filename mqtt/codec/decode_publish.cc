@@ -1,12 +1,12 @@
-// PUBLISH (MQTT 5.0 section 3.3). This is the hot path: it returns views, and allocates only when a
-// property that is not forwarded stands between two that are.
+// Decodes PUBLISH (MQTT 5.0 section 3.3). This is the hot path, so it returns views into the
+// packet. It allocates only if the properties to forward are not contiguous.
 #include "mqtt/codec/decode_parts.h"
 
 namespace skald::codec {
 namespace {
 
-/// Collects the encoded properties that are forwarded: as one view of the packet while they are
-/// adjacent, copied to `scratch` after the first gap.
+/// Collects the encoded properties that must be forwarded. As long as they are adjacent, it keeps a
+/// view into the packet. After the first gap, it copies them to `scratch`.
 class ForwardRun {
  public:
   explicit ForwardRun(std::string& scratch) : scratch_(scratch) {}

@@ -1,4 +1,5 @@
-// From bytes to packets: framing, then one decoder per kind of packet.
+// Decodes bytes into packets. It first finds a packet's boundaries, and then decodes the packet by
+// its type.
 //
 // The decoder checks only the form: lengths, flags, UTF-8, rules for properties, and values that
 // are wrong whatever the state of the session. It never allocates memory because of a declared
@@ -56,12 +57,12 @@ struct DecodeError {
 /// Decodes a PUBLISH. Requires: frame.type() == publish. Returns true, or false with `error` set
 /// and `out` unspecified.
 ///
-/// Checks: flags, topic (UTF-8, no wildcard, not empty without alias), packet id not 0, v5
-/// properties (known, at most once, well formed; no subscription identifiers, because only servers
-/// send them). `scratch` holds forward_properties if they are not one contiguous part of the
-/// packet; it must outlive `out`, and is not used otherwise. Does not check whether an alias is
-/// known or within the maximum, or whether a payload is the UTF-8 that its format indicator claims
-/// (is_utf8).
+/// It checks the flags, the topic, the packet id and the v5 properties. Subscription identifiers
+/// are rejected, because only servers send them. The caller must check that a topic alias is known
+/// and within the maximum, and that a payload marked as UTF-8 is well formed (is_utf8).
+///
+/// If the properties to forward are not contiguous, they are copied to `scratch`, which must
+/// outlive `out`.
 bool decode_publish(const Frame& frame, Version version, PublishView& out, std::string& scratch,
                     DecodeError& error);
 

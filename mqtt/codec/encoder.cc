@@ -6,8 +6,8 @@
 namespace skald::codec {
 namespace {
 
-// Packets whose encoder takes no version need overloads. Otherwise they would convert to
-// ControlPacket, whose encoder calls this function again.
+// Calls the packet's encoder. Packets whose encoder takes no version need the overloads below.
+// Without them, the packet would implicitly convert to ControlPacket and recurse for ever.
 template <class Packet>
 void encode_any(const Packet& packet, Version version, std::string& out) {
   encode(packet, version, out);

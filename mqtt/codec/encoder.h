@@ -1,7 +1,7 @@
 // From packets to bytes. Every encoder appends one whole packet to `out`.
 //
-// Writes only what the version defines: 3.x packets get no properties, and 3.x return codes for v5
-// reason codes. Callers must keep to the peer's Maximum Packet Size.
+// For MQTT 3.x, properties are omitted, and reason codes are converted to 3.x return codes. Callers
+// must respect the peer's Maximum Packet Size.
 #pragma once
 
 #include <cstddef>
@@ -19,7 +19,7 @@ namespace skald::codec {
 void encode(const Connect& packet, std::string& out);
 /// 3.x: the reason becomes return code 0-5 (CONNACK 3.1.1 table 3.1).
 void encode(const Connack& packet, Version version, std::string& out);
-/// v5: reason and properties are left out when the reason is success and there are none.
+/// In v5, a successful ack without properties uses the short form, which omits the reason code.
 void encode(const Ack& packet, Version version, std::string& out);
 void encode(const Subscribe& packet, Version version, std::string& out);
 void encode(const Suback& packet, Version version, std::string& out);
@@ -45,8 +45,8 @@ struct PublishHead {
   bool retain = false;
 };
 
-/// Appends a PUBLISH up to, but without, its payload; the fixed header counts `payload_size`.
-/// Returns the offset in `out` of the packet id (0 for QoS 0), so that fan-out can patch it.
+/// Appends a PUBLISH without its payload. The Remaining Length includes `payload_size`. Returns the
+/// offset of the packet id in `out` (0 for QoS 0), so that the id can be patched for each receiver.
 std::size_t encode_publish_head(const PublishHead& head, std::size_t payload_size, Version version,
                                 std::string& out);
 
@@ -57,7 +57,8 @@ std::size_t publish_size(const PublishHead& head, std::size_t payload_size, Vers
 /// properties. Requires: packet_id != 0.
 void encode_plain_ack(PacketType type, std::uint16_t packet_id, std::string& out);
 
-// Building blocks, for properties kept encoded (wills, forwarded properties) and for tests.
+// Encoders for single values. They are used for properties that are stored in encoded form, and by
+// tests.
 void put_u16(std::uint16_t value, std::string& out);
 void put_u32(std::uint32_t value, std::string& out);
 /// Requires: value <= kMaxVarint.

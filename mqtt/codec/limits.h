@@ -8,11 +8,13 @@
 
 namespace skald::codec {
 
-/// User properties in one property block. Each costs two allocations in a control packet for five
-/// bytes on the wire, so the packet size alone would let memory grow tenfold.
+/// Limit on the number of user properties in one property block. A property may take only five
+/// bytes on the wire, but costs two allocations when a control packet is decoded. Without this
+/// limit, a packet could use ten times its size in memory.
 inline constexpr std::size_t kUserPropertiesMax = 1024;
 
-/// Bytes of all user properties in one block, as encoded. A pair of the longest strings fits.
+/// Limit on the encoded size of all user properties in one block. It leaves room for one property
+/// whose name and value have the maximum length.
 inline constexpr std::size_t kUserPropertyBytesMax = 256 * 1024;
 
 }  // namespace skald::codec

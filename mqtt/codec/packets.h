@@ -1,7 +1,8 @@
 // The packets of MQTT 3.1, 3.1.1 and 5.0 as plain values.
 //
 // Control packets own their strings. PUBLISH is the hot path, so it is a view into the bytes that
-// it was decoded from. Do not keep a PublishView after the read burst.
+// it was decoded from. A PublishView is valid only while the current burst of input is being
+// handled.
 #pragma once
 
 #include <cstdint>
@@ -21,8 +22,9 @@ using UserProperties = std::vector<std::pair<std::string, std::string>>;  // in 
 struct Will {
   std::string topic;
   std::string payload;
-  /// The will properties that travel with the message (payload format, content type, response
-  /// topic, correlation data, user properties), encoded, in order, without a length in front.
+  /// The encoded will properties that are forwarded with the message: payload format, content type,
+  /// response topic, correlation data and user properties. They keep their order, and have no
+  /// length prefix.
   std::string properties;
   std::optional<std::uint32_t> message_expiry_s;
   std::uint32_t delay_s = 0;

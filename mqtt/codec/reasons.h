@@ -7,11 +7,13 @@
 
 namespace skald::codec {
 
-/// True if `code` is allowed in a v5 packet of this type. DISCONNECT: from either side.
+/// True if `code` is allowed in a v5 packet of this type. For DISCONNECT, the codes of both client
+/// and server are allowed.
 bool reason_allowed(PacketType type, std::uint8_t code);
 
-/// True for a temporary server problem. Such a reason is never sent in a CONNACK: MQTT.js from 5.16
-/// on and mosquitto_sub do not retry after any CONNACK error, but all clients do after a close.
+/// True for a temporary server problem. The broker never sends such a reason in a CONNACK, and
+/// closes the connection instead. All clients retry after a close, but mosquitto_sub and MQTT.js
+/// (since 5.16) give up after any CONNACK error.
 bool passes_by_itself(ReasonCode reason);
 
 /// The 3.x CONNACK return code 0..5 nearest to `reason` (MQTT 3.1.1 table 3.1).

@@ -10,7 +10,8 @@
 
 namespace skald::codec {
 
-/// Well-formed UTF-8, U+0000 allowed: a payload whose format indicator is 1.
+/// True if `bytes` is well-formed UTF-8; U+0000 is allowed. Used for payloads whose format
+/// indicator is 1.
 bool is_utf8(std::string_view bytes);
 
 /// A UTF-8 Encoded String: as is_utf8, without U+0000 [MQTT-1.5.4-2].

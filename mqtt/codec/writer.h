@@ -1,7 +1,7 @@
 // Writes a packet whose lengths are known only at its end. Internal to the codec.
 //
-// Reserves one byte for Remaining Length and Property Length, which is nearly always enough. A
-// longer length moves the bytes after it.
+// It reserves one byte each for Remaining Length and Property Length, which is nearly always
+// enough. If a length needs more bytes, the data after it is shifted.
 #pragma once
 
 #include <cstddef>

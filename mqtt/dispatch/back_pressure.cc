@@ -94,7 +94,7 @@ bool BackPressure::is_over_credit(const PublisherState& state) const {
          (lent_bytes_ > of_loop && state.lent_bytes * publishers_.size() > of_loop);
 }
 
-/// Blocks or unblocks the publisher, and drops its state once nothing holds it.
+/// Blocks or unblocks the publisher. Erases its state once it has nothing to wait for.
 void BackPressure::update(Session& publisher, const PublisherState& state) {
   const bool blocked = !state.waits_for.empty() || is_over_credit(state) || state.holds > 0;
   const bool was_blocked = publisher.publish_blocked();

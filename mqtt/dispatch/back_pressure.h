@@ -1,13 +1,13 @@
 // Back-pressure: stops reading from a publisher while one of its receivers is behind.
 //
-// A publisher waits when it hands a message to a receiver that is behind (Session::behind): its
-// further publishes stay unread. The wait ends when the receiver has caught up, is gone, or has
-// timed out. After a timeout the receiver is slow: until it has caught up, messages beyond its own
-// limits are dropped.
+// When a publisher sends a message to a receiver that cannot keep up (Session::behind), we stop
+// reading its publishes. It resumes when the receiver has caught up, is gone, or has timed out. A
+// receiver that has timed out is marked *slow* until it catches up. Nobody waits for a slow
+// receiver, and messages that exceed its limits are dropped.
 //
-// A publisher on another loop is told to pause. It resumes when this loop confirms its batch
-// (returns the Credit), which happens once the batch waits for no receiver. A publisher on another
-// node is paused while it is listed in held_elsewhere().
+// A publisher on another loop is told to pause. Once its receivers have caught up, this loop
+// confirms its batch (returns the Credit), and the publisher resumes. A publisher on another node
+// is paused while it is listed in held_elsewhere().
 //
 // Messages that arrive before the publisher is paused are accepted even above the receiver's
 // message limit (Session::enqueue). The byte limit still applies.
@@ -29,8 +29,8 @@
 
 namespace skald::dispatch {
 
-/// Flow control between loops. Tells the publisher's loop that the bytes of a batch no longer count
-/// as in flight, or that this confirmation is delayed.
+/// The reply to a batch from another loop, for flow control. It either confirms the batch, whose
+/// bytes then no longer count as in flight, or says that the confirmation will come later.
 struct Credit {
   enum class News : std::uint8_t {
     returned,
@@ -64,11 +64,11 @@ class BackPressure {
 
   explicit BackPressure(const Options& options) : options_(options) {}
 
-  /// `publisher` (of this loop) waits until `receiver` is no longer behind. No effect when the
-  /// receiver is known to be slow.
+  /// Pauses a publisher on this loop until `receiver` has caught up. Has no effect if the receiver
+  /// has already timed out and is marked as slow.
   void wait(session::Session& publisher, session::Session& receiver, mqtt::TimeMs now_ms);
-  /// Makes a batch from another loop wait for `receivers`. Its credit comes back through
-  /// take_credits().
+  /// Delays the confirmation of another loop's batch until `receivers` have caught up.
+  /// take_credits() then returns the confirmation.
   void wait(const Credit& batch, const std::vector<session::Session*>& receivers,
             mqtt::TimeMs now_ms);
   /// Makes a publisher on another node wait for `receiver`.
@@ -78,10 +78,12 @@ class BackPressure {
   /// True if the publishers in held_elsewhere() have changed since the last call.
   bool take_news() { return std::exchange(has_news_, false); }
 
-  /// Counts `bytes` of `publisher` as in flight to other loops, nodes or ranges. The publisher is
-  /// paused while it has more than publisher_credit_bytes in flight. If all publishers together
-  /// exceed kCreditsOfLoop times that limit, each is held to an equal share of this total. So under
-  /// overload, messages wait unread in the sockets, where they cannot time out.
+  /// Counts `bytes` from `publisher` as in flight to other loops, nodes or ranges. The publisher is
+  /// paused while it has more than publisher_credit_bytes in flight.
+  ///
+  /// The whole loop has a budget of kCreditsOfLoop * publisher_credit_bytes. When that is exceeded,
+  /// each publisher gets an equal share of it. So under overload, messages wait unread in the
+  /// sockets, where they cannot time out.
   void lend(session::Session& publisher, std::uint64_t bytes);
   void give_back(session::Session& publisher, std::uint64_t bytes);
   /// Handles the Credit that another loop sends back for a batch of this publisher's messages.
@@ -90,8 +92,8 @@ class BackPressure {
   /// Pauses the publisher for a reason that only the caller knows. Each hold() needs one let_go().
   void hold(session::Session& publisher);
   void let_go(session::Session& publisher);
-  /// Call when a wait that this class does not track has ended, such as for a SUBSCRIBE. Adds the
-  /// session to take_released() unless it is still blocked.
+  /// Adds the session to take_released() unless it is still blocked. Call this when the session has
+  /// finished waiting for something outside this class, such as a SUBSCRIBE.
   void resume(session::Session& session);
 
   /// Call when the receiver's socket or client has accepted data.

@@ -204,9 +204,9 @@ void Dispatch::find_receivers(MatchEntry& entry, std::string_view tenant, std::s
     });
   };
   if (!config::names_presence(topic)) return tries_.local.match(tenant, topic, add);
-  // A presence event goes only to filters that explicitly name presence topics. A broad filter like
-  // `$SYS/#` has no route in the cluster, so it would get just the events that happen to pass this
-  // node.
+  // A presence event goes only to filters that explicitly name presence topics. Other nodes forward
+  // nothing for a broad filter like `$SYS/#`, so it would get only an arbitrary subset of the
+  // events.
   const auto* trie = std::as_const(tries_.local).find(tenant);
   if (trie == nullptr) return;
   trie->match_named(topic, [&add](const std::string& filter, const Receivers& receivers) {
@@ -325,8 +325,8 @@ bool Dispatch::was_handed_out(const mqtt::PublicationInfo& info) {
 
 bool Dispatch::comes_again(const mqtt::PublicationInfo& info, const Session& to,
                            mqtt::TimeMs now_ms) {
-  // Deduplicate only wills, not QoS 2 publishes. Each receiving session needs an entry of its own,
-  // so publishes to many sessions would overflow the bounded table.
+  // Deduplicate only wills, not QoS 2 publishes. The table needs one entry per message and
+  // receiver, so publishes to many sessions would overflow it.
   return may_come_again(info) && inbox::may_be_will(info) &&
          wills_out_.add(info, now_ms, Random(to.number).next());
 }

@@ -1,8 +1,8 @@
 // The dispatch core of one loop: takes a publication to all its receivers.
 //
-// Matching is a plain call on an immutable snapshot of the node's receivers (receivers.h).
-// Receivers on this loop get the message at once. Publications for other loops are collected in one
-// batch per loop and read burst, and those for persistent sessions in lists for their inbox ranges
+// Topics are matched against an immutable snapshot of the node's receivers (receivers.h). Receivers
+// on this loop get the message at once. Messages for other loops are collected in one batch per
+// loop. Messages for persistent sessions are collected in lists for their inbox ranges
 // (inbox_delivery.h).
 //
 // Owned by the loop's broker; single-threaded and pure: the caller flushes sockets and sends
@@ -49,7 +49,7 @@ struct LoopItem {
   RemotePublisher remote{};  // set if the publication comes from another node
 };
 
-/// Messages of one read burst for one other loop.
+/// The messages from one burst of input that go to one other loop.
 struct LoopBatch {
   Credit credit;  // to be returned to the sending loop
   std::vector<LoopItem> items;
@@ -77,8 +77,8 @@ struct PublishResult {
   bool pending = false;
   /// The publication goes to other nodes at QoS 1 or 2; see take_to_nodes().
   bool awaits_nodes = false;
-  /// True if all receivers are queues. Then `matched` is not certain, because a queue may have
-  /// ended although its route still exists.
+  /// True if all receivers are queues. `matched` may then be wrong, because a route can outlive its
+  /// queue.
   bool only_queues = false;
 };
 
@@ -111,8 +111,8 @@ class Dispatch {
 
   /// Sets the tenants' fan-out limits; null: no tenant has any.
   void limit_fan_out(FanOutLimits* limits);
-  /// Call this when the rights of persistent sessions change. Null: they may all receive
-  /// everything.
+  /// Sets the permission check for deliveries to persistent sessions; null allows everything. Call
+  /// it again whenever permissions change.
   void judge_inboxes(InboxRights* rights);
 
   // -- sessions of this loop ----------------------------------------------------------------------
@@ -124,10 +124,9 @@ class Dispatch {
   void remove(session::Session& session);
   session::Session* find(std::uint64_t number) const;
 
-  /// Adds an unshared subscription of a transient session, or any $SYS subscription. Other
-  /// subscriptions of persistent sessions have their own routes. It takes effect on all loops of
-  /// this node at once. True if it is the loop's first for this filter, so that the node may need a
-  /// route.
+  /// Adds a subscription, which takes effect on all loops of this node at once. Use it only for
+  /// unshared subscriptions of transient sessions, and for $SYS. Returns true if it is this loop's
+  /// first subscription to the filter; the node may then need a route.
   bool subscribe(session::Session& session, std::string_view filter,
                  const session::Session::Subscription& subscription, bool replace);
   /// True if this was the loop's last subscription to the filter.
@@ -190,10 +189,10 @@ class Dispatch {
   /// The queues that get the last publication. The caller clears the list. Valid until the next
   /// match.
   std::vector<const dist::QueueReceiver*>& queues() { return queues_; }
-  /// Inbox deliveries at QoS 1 and 2. For a fleet (more persistent subscribers than one step
-  /// serves), QoS 0 is included, too. The caller clears the list.
+  /// The pending inbox deliveries at QoS 1 and 2. The list also has QoS 0 deliveries that must be
+  /// sent in slices because they have very many subscribers. The caller clears it.
   std::vector<InboxDelivery>& inserts() { return inserts_; }
-  /// Inbox deliveries at QoS 0.
+  /// True if QoS 0 deliveries to inboxes are pending. They bypass the Raft log.
   bool has_unlogged() const { return !unlogged_.empty(); }
   std::vector<InboxDelivery> take_unlogged() { return std::exchange(unlogged_, {}); }
 
@@ -213,7 +212,7 @@ class Dispatch {
   /// Sessions with new output, to be flushed at the end of the round. An entry is null if its
   /// session has ended.
   std::vector<session::Session*>& dirty() { return dirty_; }
-  /// Sessions with a lot of new output. Flush them now, then pass them to settle().
+  /// True if some sessions have a lot of new output. Flush them now, then pass them to settle().
   bool has_pressed() const { return !pressed_.empty(); }
   std::vector<session::Session*> take_pressed();
   /// Call after the flush. Makes the publisher wait for the sessions that are still behind.
@@ -224,12 +223,11 @@ class Dispatch {
       if (still_behind(*one)) back_pressure_.wait(publisher, *one, now_ms);
     }
   }
-  /// Call after flushing the `pressed` sessions. Confirms a batch to the loop that sent it, by
-  /// returning its credit. If some of the sessions are still behind, this is delayed until they
-  /// catch up.
+  /// Confirms a batch to the loop that sent it. Flush the sessions in `pressed` first. If any of
+  /// them is still behind, the confirmation is delayed until it catches up.
   void return_credit(const Credit& credit, const std::vector<session::Session*>& pressed,
                      mqtt::TimeMs now_ms);
-  /// The batches for other loops, by loop. Take them at the end of a burst.
+  /// True if batches for other loops are pending. Take them after each burst of input.
   bool has_batches() const { return batched_ != 0; }
   std::vector<std::pair<std::uint16_t, LoopBatch>> take_batches(session::Session* publisher);
 
@@ -283,16 +281,18 @@ class Dispatch {
   void merge_local(MatchEntry& entry);
   void deliver_local(const MatchEntry& entry, mqtt::PublicationView& publication,
                      const session::Session* publisher);
-  /// True if the publication may be repeated: a client that moves from another node resends its
-  /// unacknowledged publishes, and the next leader of a range repeats wills.
+  /// True if the publication may arrive twice. A client that moves here from another node resends
+  /// its unacknowledged publishes, and a new range leader repeats pending wills.
   bool may_come_again(const mqtt::PublicationInfo& info) const {
     return !options_.alone && info.publisher.epoch.number.value == 0 &&
            (info.qos == codec::QoS::exactly_once || inbox::may_be_will(info));
   }
-  /// Chooses the table that deduplicates this publication. Wills have their own table, because a
-  /// node's death causes a flood of them, which would evict publishes just when clients resend
-  /// those. The choice is by QoS, because the original and its duplicate may have different time
-  /// stamps.
+  /// Chooses the table that deduplicates this publication. Wills have a separate table, because a
+  /// node's death causes a flood of wills. In a shared table they would evict the publishes that
+  /// clients are about to resend.
+  ///
+  /// The choice depends only on the QoS, which is the same for a message and its duplicate. Their
+  /// time stamps may differ.
   HandedOut& memory_of(const mqtt::PublicationInfo& info) {
     return info.qos == codec::QoS::exactly_once ? publishes_out_ : wills_out_;
   }
@@ -327,8 +327,9 @@ class Dispatch {
   ReceiverTries tries_;  // a snapshot of receivers_
   std::uint64_t tries_version_ = 0;
   bool may_be_stale_ = true;
-  /// A version for each tenant that invalidates cached matches. It counts subscription changes on
-  /// filters that this loop already had, because those do not show in tries_.
+  /// A counter for each tenant; incrementing it invalidates the tenant's cached matches. It covers
+  /// the changes that leave tries_ untouched, such as a second subscriber to the same filter on
+  /// this loop.
   absl::flat_hash_map<std::string, std::uint64_t> loop_versions_;
   std::vector<LocalSubscription> found_;  // local subscriptions in the current match
   MatchCache cache_;

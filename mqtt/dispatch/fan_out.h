@@ -1,8 +1,8 @@
 // Per-tenant limits on the fan-out of one publication.
 //
-// The dispatch core looks the limits up whenever it switches to a tenant, and makes further calls
-// only if that tenant has a limit. Implemented by the loop's broker, which also counts the losses,
-// and outlives the dispatch core's use of it.
+// Dispatch looks up the limits whenever the tenant changes from one publication to the next. It
+// makes further calls only if that tenant has a limit. The loop's broker implements this interface,
+// and counts the dropped messages. The object must stay alive while Dispatch uses it.
 #pragma once
 
 #include <cstddef>
@@ -24,8 +24,8 @@ class FanOutLimits {
  public:
   virtual ~FanOutLimits() = default;
   virtual FanOut fan_out_of(std::string_view tenant) const = 0;
-  /// Called before delivering to `receivers` transient sessions. False: drop the publication for
-  /// all.
+  /// Called before a delivery to `receivers` transient sessions. If it returns false, none of them
+  /// gets the publication.
   virtual bool may_hand_out(const mqtt::PublicationView& publication, std::size_t receivers) = 0;
   virtual void left_out(std::string_view tenant, std::size_t groups) = 0;
 };

@@ -1,4 +1,4 @@
-// The persistent receivers of one publication: the inboxes that are to get it, wherever they are.
+// The inboxes of persistent sessions, on any node, that must get one publication.
 //
 // Created by the dispatch core (Dispatch::inserts, take_unlogged) and consumed by
 // broker::InboxInserts. All publications on a topic share one list of inboxes.
@@ -40,7 +40,7 @@ struct FleetOptions {
 struct InboxTarget {
   std::string_view client_id;                 // in the publication's tenant
   std::uint64_t route = 0;                    // the route's incarnation
-  codec::QoS qos = codec::QoS::at_most_once;  // the lower of the publication's and the granted one
+  codec::QoS qos = codec::QoS::at_most_once;  // minimum of published and granted QoS
   bool retain = false;                        // the flag to send
   std::span<const std::uint32_t> subscription_ids;
 };

@@ -43,7 +43,8 @@ std::size_t Dispatch::list_deliveries(const std::shared_ptr<const dist::InboxMat
   }
   std::size_t listed = 0;
   const dist::InboxMatches::NoLocal* own = nullptr;
-  // The publisher id may name a client (mqtt::persistent_epoch).
+  // For No Local, look for the publisher's own inbox among the matches. This needs a publisher id
+  // that is derived from a client id; such ids have epoch number 0 (mqtt::persistent_epoch).
   if (publication.info.publisher.epoch.number.value == 0) {
     const auto found = std::find_if(matches->no_local.begin(), matches->no_local.end(),
                                     [&](const dist::InboxMatches::NoLocal& one) {

@@ -12,7 +12,8 @@ namespace skald::dispatch {
 class InboxRights {
  public:
   virtual ~InboxRights() = default;
-  /// `user`: the owner of the session; empty: anonymous. False only if access is definitely denied.
+  /// Returns false only if access is definitely denied. `user` is the session's owner, or empty for
+  /// an anonymous session.
   virtual bool may_receive(std::string_view tenant, std::string_view user,
                            std::string_view client_id, std::string_view topic) = 0;
 };

@@ -20,8 +20,9 @@
 
 namespace skald::dispatch {
 
-/// One session of this loop, its overlapping subscriptions merged: one copy, the highest QoS, every
-/// subscription identifier, RETAIN as published if any of them wants that.
+/// A session on this loop that gets one copy of the message, however many of its subscriptions
+/// match. The copy has their highest QoS and all their identifiers. Retain As Published applies if
+/// any of them has it.
 struct LocalReceiver {
   session::Session* session = nullptr;
   codec::QoS qos = codec::QoS::at_most_once;
@@ -56,17 +57,17 @@ struct MatchEntry {
   std::vector<SharedTarget> groups;
   std::uint32_t groups_left_out = 0;  // groups beyond FanOut::max_groups
   dist::Matches routes;
-  std::size_t weight = 0;  // bytes of the lists, as the cache last counted them
+  std::size_t weight = 0;  // size of the lists in bytes, as of the last weigh()
 };
 
-/// The entries of one loop, limited in number and in bytes: topics may be long, and a filter with
-/// many receivers may match them all. A full cache is simply cleared, because entries are cheap to
-/// rebuild and this needs no eviction order.
+/// The cache of one loop. It is limited in bytes as well as in entries, because an entry with a
+/// long topic or many receivers is large. A full cache is simply cleared, because entries are cheap
+/// to rebuild.
 ///
-/// Clients may publish to more topics than fit, or subscribe constantly, which invalidates entries.
-/// Entries are then never reused, and caching costs more than matching. So the cache checks its hit
-/// rate after every `entries_max` fills. If most lookups missed, it is bypassed for the next kRest
-/// * `entries_max` lookups.
+/// The cache only adds cost if entries are never reused. That happens when there are too many
+/// topics, or when subscriptions change constantly. So the cache checks its hit rate after every
+/// `entries_max` fills. If most lookups missed, it is bypassed for the next kRest * `entries_max`
+/// lookups.
 class MatchCache {
  public:
   using Topics = absl::flat_hash_map<std::string, std::unique_ptr<MatchEntry>>;
@@ -74,7 +75,7 @@ class MatchCache {
   MatchCache(std::size_t entries_max, std::size_t bytes_max)
       : entries_max_(entries_max), bytes_max_(bytes_max) {}
 
-  /// False: bypass the cache. Call once for each topic lookup.
+  /// Returns false if this lookup should bypass the cache. Call it once for each topic lookup.
   bool pays() {
     if (rest_ == 0) [[likely]]
       return true;
@@ -89,8 +90,9 @@ class MatchCache {
     return *topics;
   }
 
-  /// The entry of `topic`, possibly not yet filled; valid until evictions() changes. `topics` comes
-  /// from tenant(). Null if the cache was cleared to make room; then start again with tenant().
+  /// Finds or creates the entry for `topic` in `topics`, which comes from tenant(). The entry is
+  /// valid until evictions() changes. Returns null if the cache was cleared to make room; the
+  /// caller must then call tenant() again and retry.
   MatchEntry* at(Topics& topics, std::string_view topic) {
     ++looked_for_;
     const absl::string_view key(topic.data(), topic.size());

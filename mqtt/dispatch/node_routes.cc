@@ -137,8 +137,8 @@ void NodeRoutes::on_added(Transition& transition, Outcome outcome) {
     }
     return;
   }
-  // The add has failed. Every loop that wants the filter is waiting for this add, so all of them
-  // get the failure and can be unregistered.
+  // Adding the route has failed. All loops that want the filter were waiting for this route, so
+  // report the failure to all of them and unregister them.
   answer_all(transition, SubscribeOutcome::failed);
   filter_of(transition).loops = 0;
   transition.may_exist |= outcome == Outcome::unknown;

@@ -1,11 +1,11 @@
 // Tracks which loops of this node subscribe to each filter, and whether the node's route for it
 // exists in the cluster.
 //
-// One per node, owned by broker::RouteKeeper. Each loop reports its first and last transient,
-// unshared subscriber of a (tenant, filter). The dist range gets one route per (filter, liveness
-// epoch) (design.md section 5), so that other nodes forward matching messages. The loops of this
-// node need no route (receivers.h). The output is route changes to propose, and the answers that
-// SUBACKs wait for.
+// One per node, owned by broker::RouteKeeper. It handles only unshared subscriptions of transient
+// sessions. Each loop reports when a filter gains its first subscriber or loses its last. The node
+// keeps one route per filter and liveness epoch in the dist range, so that other nodes forward
+// matching messages (design.md section 5). Delivery within the node needs no route (receivers.h).
+// The class outputs route changes to propose, and the answers that SUBACKs wait for.
 //
 // States of a (tenant, filter):
 //   absent    no loop wants it, no route           subscribe -> adding
@@ -41,13 +41,15 @@
 namespace skald::dispatch {
 
 struct NodeRoutesLimits {
-  // Includes filters whose route is being added or removed. Beyond it, subscribe() is answered with
-  // `full`.
+  // Limit on filters, including those whose route is being added or removed. Beyond it, subscribe()
+  // is answered with `full`.
   std::size_t max_filters = kMaxFilters;
   std::size_t max_changes_per_batch = 1000;  // per dist command
-  // Counts tenant and filter bytes; a single change may exceed it.
+  // Limit on the total size of the tenant names and filters in a batch. A batch with a single
+  // change may exceed it.
   std::size_t max_bytes_per_batch = 1 << 20;
-  // Further changes are queued here, at most one per filter. Must not exceed range::kChannelWindow.
+  // While this many batches are in flight, further changes are queued, at most one per filter. The
+  // value must not exceed range::kChannelWindow.
   std::size_t max_batches_in_flight = 16;
 };
 
@@ -72,7 +74,7 @@ class NodeRoutes {
 
     bool operator==(const Answer&) const = default;
   };
-  /// Work for the shell, in this order.
+  /// Work for the caller, to be done in the order of the fields.
   struct Ready {
     // Propose these in order on one command channel, and pass each result to on_reply().
     std::vector<Batch> proposals;
@@ -80,15 +82,15 @@ class NodeRoutes {
   };
   /// The outcome of one change of a batch.
   enum class Outcome : std::uint8_t {
-    visible,  // applied, and every replica that may answer a match has it
+    visible,  // applied on every replica that may be used to match topics
     refused,  // not applied, and never will be
-    // No answer will come. The change may have been applied, or may still be, but never after a
+    // No answer will come. The change may or may not be applied, but it cannot take effect after a
     // later change on the same command channel.
     unknown,
   };
 
-  /// Maps the dist range's result to an Outcome. Call it only once every replica that may answer a
-  /// match has applied the change, because success becomes `visible`.
+  /// Maps the dist range's result to an Outcome. Success becomes `visible`, so call this only after
+  /// all serving replicas have applied the change.
   static constexpr Outcome outcome_of(dist::RouteResult result) {
     return dist::is_refused(result) ? Outcome::refused : Outcome::visible;
   }
@@ -96,9 +98,9 @@ class NodeRoutes {
   explicit NodeRoutes(LivenessEpoch self, NodeRoutesLimits limits = {})
       : self_(self), limits_(limits) {}
 
-  /// Call for a loop's first subscriber of `filter`, which must be valid and without `$share/`.
-  /// Answered once, with `token`. A loop may ask again while it wants the filter; each token gets
-  /// its own answer.
+  /// Call this when a loop gets its first subscriber of `filter`. The filter must be valid and have
+  /// no `$share/` prefix. Repeated calls are allowed. Each call gets one answer, which carries its
+  /// `token`.
   void subscribe(std::string_view tenant, std::string_view filter, std::uint32_t loop,
                  std::uint64_t token);
 
@@ -146,11 +148,11 @@ class NodeRoutes {
     std::string_view key;  // the filter's key
     Phase phase = Phase::adding;
     bool may_exist = false;  // earlier changes may have left the route in place
-    // Subscribe requests that wait for the route: for the pending add, or for the add that will
-    // follow the pending removal.
+    // Subscribe requests that wait for the route to be added. If a removal is pending, the route is
+    // added again afterwards.
     absl::InlinedVector<Waiter, 1> waiters{};
   };
-  /// An element of a set, so all fields but the key are mutable.
+  /// Filters are stored in a set, whose elements are const. So all fields but the key are mutable.
   struct Filter {
     explicit Filter(std::string_view of) : key(of) {}
 

@@ -2,9 +2,9 @@
 // persistent sessions, shared groups, and other nodes.
 //
 // A node has one table, and every loop matches against its own snapshot of it, an O(1) copy. Loops
-// change the table themselves, so a subscription takes effect on all loops as soon as it is read.
-// Only a loop itself reads its list of subscribers; the other loops just see that the list exists.
-// The routes are a snapshot of the dist range's own tries, so a node has them in memory once.
+// change the table directly, so a subscription takes effect on all loops at once. Each loop's
+// subscriber lists are private to it; other loops see only that a list exists. The routes share
+// their memory with the dist range's own tries.
 #pragma once
 
 #include <absl/container/inlined_vector.h>
@@ -129,8 +129,8 @@ class NodeReceivers {
   std::uint64_t version_ = 1;
 };
 
-/// Copies a snapshot of `routes`, the table of this node's dist replica, into `to` in O(1). If the
-/// whole table has been replaced, returns the old snapshot, because destroying it may take long.
+/// Puts a snapshot of this node's route table `routes` into `to`, in O(1). If the whole table has
+/// been replaced, the old snapshot may be slow to destroy, so it is returned to the caller.
 std::optional<dist::RouteSnapshot> take_routes(dist::RouteTable& routes, NodeReceivers& to);
 
 }  // namespace skald::dispatch

@@ -101,7 +101,8 @@ std::vector<RetainHold::Held> RetainHold::accepted(std::uint64_t session, std::u
     for (Held& later : lines_.at(session).held) {
       if (later.number < number) continue;
       later.refused = true;
-      // These were never sent to the retain store, so only the inbox's answer can be outstanding.
+      // This publish was never sent to the retain store, so it waits at most for the inbox's
+      // answer.
       later.awaits = later.awaits_inbox ? 1 : 0;
     }
   }

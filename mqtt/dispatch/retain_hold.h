@@ -6,9 +6,9 @@
 // a retained message. Later publishes of the same publisher wait, too, to preserve their order.
 // Several commits may be in flight at once.
 //
-// A retained QoS 2 publish of a persistent session is stored only after the publisher's inbox has
-// recorded (accepted) it, and later publishes wait behind it. With that record, a resend to another
-// node is recognised. Otherwise it would be stored again, perhaps over a newer message.
+// A retained QoS 2 publish of a persistent session needs two commits, in order. First the
+// publisher's inbox records (accepts) it, and then it is stored as retained. The record lets any
+// node recognise a resent copy, which could otherwise overwrite a newer retained message.
 //
 // Owned by broker::HeldPublishes. Held bytes count against the publisher's credit
 // (BackPressure::lend), which bounds them.
@@ -36,7 +36,7 @@ class RetainHold {
   struct Held {
     mqtt::PublicationRef publication;
     std::uint64_t session = 0;
-    std::optional<std::uint32_t> ticket;  // Session::defer_acknowledge; none for QoS 0 and wills
+    std::optional<std::uint32_t> ticket;  // the deferred ack; absent for QoS 0 and wills
     std::uint16_t packet_id = 0;  // set for a QoS 2 publish that the publisher's inbox must accept
     std::uint64_t number = 0;     // increases with each held publish
     std::uint32_t awaits = 0;     // commits still outstanding
@@ -54,22 +54,25 @@ class RetainHold {
     std::uint16_t packet_id = 0;
     bool accept = false;  // wait for accepted() with the number that hold() returns
   };
-  /// Holds a publish until it is stored (if retained) and accepted (if requested), and earlier ones
-  /// are released. take_to_store() returns the publications to store.
+  /// Holds a publish until its commits are done and the session's earlier publishes are released.
+  /// If it is retained, take_to_store() later returns it for storing.
   std::uint64_t hold(std::uint64_t session, mqtt::PublicationRef publication, const Manner& manner);
 
-  /// How many retained publishes are held.
+  /// The number of retained publishes that are held.
   std::size_t retained() const { return retained_; }
 
   bool has_to_store() const { return !to_store_.empty(); }
-  /// Returns the publications for the next store command, in order; the caller chooses the id
-  /// `command`. At most kBytesPerStore, but always at least one. Requires: has_to_store().
+  /// Returns the publications for the next store command, in order. `command` is an id that the
+  /// caller chooses. The result has at most kBytesPerStore bytes, unless it is a single
+  /// publication.
+  /// Requires: has_to_store().
   std::vector<mqtt::PublicationRef> take_to_store(std::uint64_t command);
   /// Takes the results of a store command; publications without a result were refused. Commands may
   /// be answered in any order. Returns the publishes that may now be dispatched, in each
   /// publisher's order.
   std::vector<Held> stored(std::uint64_t command, const retain::Reply& reply);
-  /// Reports that the inbox has accepted publish `number` (`ok`), or never will.
+  /// Reports the inbox's answer for publish `number`: accepted if `ok`, and otherwise refused for
+  /// good.
   std::vector<Held> accepted(std::uint64_t session, std::uint64_t number, bool ok);
 
  private:

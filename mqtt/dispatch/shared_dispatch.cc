@@ -1,6 +1,6 @@
-// The shared-subscription side of the dispatch core [MQTT-4.8.2]. A message normally goes into the
-// group's queue. QoS 0 for a `$share` group without a declared queue goes straight to one connected
-// member instead, with no retry.
+// The part of Dispatch that handles shared subscriptions [MQTT-4.8.2]. A message normally goes into
+// the group's queue. In a `$share` group, a QoS 0 message instead goes straight to one connected
+// member, with no retry. That shortcut is not used if an operator has declared the group's queue.
 
 #include <algorithm>
 
@@ -81,7 +81,7 @@ void Dispatch::deliver_shared(const SharedTarget& target, mqtt::PublicationView&
   }
 }
 
-/// Whether the member can take a message now, as far as this loop knows.
+/// True if the member can take a message now, as far as this loop knows.
 bool Dispatch::is_ready(const dist::SessionMember& member, std::uint64_t group) const {
   if (member.epoch.node != options_.epoch.node) {
     return std::ranges::find(silent_nodes_, member.epoch.node) == silent_nodes_.end();

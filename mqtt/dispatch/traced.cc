@@ -37,8 +37,8 @@ void Dispatch::trace_match(const MatchEntry& entry, const mqtt::PublicationView&
                      : "nobody has subscribed to this topic");
 }
 
-/// Matches again to trace the persistent sessions that may not read the topic, which the normal
-/// match omits. True if there are any.
+/// Traces the persistent sessions that subscribe to the topic but lack permission to read it. The
+/// normal match omits them, so this matches again. Returns true if there are any.
 bool Dispatch::trace_barred(const mqtt::PublicationView& publication) {
   bool any = false;
   const auto judge = [&](std::string_view client_id, std::string_view user) {

@@ -22,13 +22,15 @@
 
 namespace skald::dist {
 
-/// The decoder refuses a ChangeRoutes with more changes, so none may be proposed.
+/// Limit on the changes in one ChangeRoutes. Never propose more, because the decoder would reject
+/// the command.
 inline constexpr std::size_t kMaxChanges = 65'536;
 /// Recommended size of a ChangeRoutes: a range refuses commands that are much larger.
 inline constexpr std::size_t kChangesPerCommand = 1'000;
 inline constexpr std::size_t kBytesPerCommand = 1 << 20;
 
-/// How many of the leading `changes` fit into one command; at least one.
+/// Returns the number of changes, from the front of `changes`, that fit into one command; at least
+/// one.
 std::size_t fit_in_command(std::span<const RouteChange> changes);
 
 std::string encode_command(const Command& command);

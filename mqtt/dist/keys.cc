@@ -14,7 +14,8 @@ constexpr std::uint8_t kNode = 1;
 constexpr std::uint8_t kInbox = 2;
 constexpr std::uint8_t kMember = 3;
 constexpr std::uint8_t kQueue = 4;
-constexpr std::uint8_t kSession = 1;  // kind of a group member; the other kind is kInbox
+// Marks a group member as a connected session. Other members are marked kInbox.
+constexpr std::uint8_t kSession = 1;
 
 constexpr unsigned kRetainAsPublished = 1U << 2;  // shares a byte with the QoS
 constexpr unsigned kNoLocal = 1U << 3;
@@ -158,7 +159,7 @@ std::string route_value(const Route& route) {
   std::string value;
   put_u8(value, kRecordVersion);
   std::visit(PutRest{value}, route.receiver);
-  // The old format has two more fields, `attached` and `online`. Write both as 0.
+  // An OldMember record has two more fields, `attached` and `online`. Write both as 0.
   if (route.tenant == OldMember::kTenant) value.append(2, '\0');
   return value;
 }

@@ -26,21 +26,23 @@
 
 namespace skald::dist {
 
-/// Encodes the fields that identify a route. route_value() encodes the others.
+/// Encodes the fields that identify a route. route_value() encodes the remaining fields.
 std::string route_key(const Route& route);
 
 std::string route_value(const Route& route);
 
-/// The reverse of route_key; the parts that the value holds are zero.
+/// The inverse of route_key(). Fields that are stored in the record's value are left at zero.
 Result<Route> decode_route_key(std::string_view key);
 
 /// The reverse of route_key and route_value.
 Result<Route> decode_route(std::string_view key, std::string_view value);
 
-/// Older releases, which have no group queues, store a route for each persistent member of a shared
-/// group. Such a record or log entry is decoded as an inbox route under the reserved kTenant and
-/// kFilter, with the old key as the inbox's name. Loops find these routes there and convert them
-/// into queue members (mqtt/broker/queues/old_members.h).
+/// A route in a legacy format. Releases without group queues stored one route for each persistent
+/// member of a shared group.
+///
+/// Such a route is decoded as an inbox route with the reserved tenant kTenant and filter kFilter,
+/// and its old key becomes the inbox name. Loops look up that filter and convert the routes into
+/// queue members (mqtt/broker/queues/old_members.h).
 struct OldMember {
   static constexpr std::string_view kTenant = "\xff";
   static constexpr std::string_view kFilter = "members";
@@ -50,15 +52,15 @@ struct OldMember {
   std::string group;
   std::string client_id;
 };
-/// Absent: the key is that of another kind of route.
+/// Returns nullopt if the key belongs to another kind of route.
 std::optional<OldMember> decode_old_member(std::string_view key);
 
 /// The prefix that turns a route's key into that of its tombstone (mqtt/tombstones.h). It encodes
 /// an empty tenant and an empty filter, which no route has.
 const std::string& tombstone_prefix();
 
-/// The keys of a shared group's members have a common prefix. If `key`, which may be truncated,
-/// starts with such a prefix and is longer, returns the prefix.
+/// Returns the key prefix that all members of a shared group have in common, if `key` extends such
+/// a prefix. `key` need not be a complete key.
 std::optional<std::string> group_prefix(std::string_view key);
 
 }  // namespace skald::dist

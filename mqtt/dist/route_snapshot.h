@@ -27,7 +27,7 @@ namespace skald::dist {
 struct Group {
   std::vector<SessionMember> members;  // sorted by identity
   std::optional<QueueReceiver> queue;
-  // True for a declared queue's second route, which only serves to look it up by name.
+  // True if this entry only serves to look up a declared queue by its name.
   bool is_alias = false;
 
   bool empty() const { return members.empty() && !queue; }
@@ -73,9 +73,11 @@ class RouteSet : public topic::Counted {
   std::unique_ptr<Others> others_;
 };
 
-/// The inboxes of one topic. The overlapping subscriptions of each are merged: one copy, the
-/// highest QoS, all subscription identifiers, and RETAIN as published if any of them asks for that.
-/// Views live as long as this object, which all publications to the topic may share.
+/// The inboxes that subscribe to one topic. If several subscriptions of an inbox match, the inbox
+/// gets one copy of the message, with the highest QoS and all subscription identifiers. Retain As
+/// Published applies if any of these subscriptions sets it.
+///
+/// All publications to the topic may share this object. Views stay valid as long as it lives.
 class InboxMatches {
  public:
   struct Inbox {
@@ -86,9 +88,9 @@ class InboxMatches {
     std::uint32_t first_id = 0;
     std::uint32_t ids = 0;
   };
-  /// An inbox with a No Local subscription. For its own publications, `instead` replaces its entry
-  /// in `inboxes`: it merges only the subscriptions without No Local, and is absent if there are
-  /// none.
+  /// An inbox with a No Local subscription. When its own client is the publisher, use `instead` in
+  /// place of the entry in `inboxes`. `instead` covers the client's other matching subscriptions,
+  /// and is absent if all of them are No Local.
   struct NoLocal {
     // The id that the inbox's own publications carry (mqtt::persistent_epoch). Despite its type, it
     // is not a node's liveness epoch.
@@ -97,19 +99,20 @@ class InboxMatches {
     std::optional<Inbox> instead;
   };
 
-  /// A match of just one inbox, regardless of its subscriptions. `subscription_id` is sent to the
-  /// client; 0: none.
+  /// Builds a result that contains only the given inbox, whatever it has subscribed to.
+  /// `subscription_id` is sent to the client, unless it is 0.
   static std::shared_ptr<const InboxMatches> named(std::string inbox,
                                                    std::uint32_t subscription_id);
 
-  /// Builds the matches for `routes`, one slice of a topic's inboxes (see is_fleet()). Requires:
-  /// `routes` is not empty and has all matching routes of each of its inboxes, and the routes
-  /// outlive the result.
+  /// Builds the matches for a subset of a topic's inboxes, when there are too many to serve at once
+  /// (see is_fleet()).
+  /// Requires: `routes` is not empty, and the routes outlive the result. If an inbox is included,
+  /// all of its matching routes must be included.
   static std::shared_ptr<const InboxMatches> of(std::string_view tenant,
                                                 std::vector<const InboxRoute*> routes);
 
-  /// True if the topic has too many inboxes to serve in one step. They are then neither checked for
-  /// rights nor listed in `inboxes`; the caller walks filters() instead.
+  /// True if the topic has too many inboxes to serve in one step. In that case `inboxes` is empty
+  /// and no permissions have been checked. The caller must iterate over filters() instead.
   bool is_fleet() const { return inboxes.empty(); }
   const std::vector<InboxRoutes>& filters() const { return filters_; }
 
@@ -121,8 +124,8 @@ class InboxMatches {
   std::span<const std::uint32_t> ids_of(const Inbox& inbox) const {
     return std::span(ids_).subspan(inbox.first_id, inbox.ids);
   }
-  /// If `qos` is 0: true if some inbox is granted QoS 0. Otherwise: true if some inbox is granted
-  /// QoS 1 or 2. `own`: null, or the entry of no_local for the inbox that published.
+  /// True if any inbox is granted this QoS, treating QoS 1 and 2 as the same. `own` is the
+  /// publisher's entry in no_local, or null if it has none.
   bool reaches(codec::QoS qos, const NoLocal* own) const;
   /// Size in memory, for the limits of caches.
   std::size_t size_bytes() const;
@@ -194,7 +197,7 @@ class RouteSnapshot {
   RouteSnapshot() = default;
   explicit RouteSnapshot(RouteTries tries) : tries_(std::move(tries)) {}
 
-  /// 0: the tenant has no routes here.
+  /// Returns 0 if the tenant has no routes in this snapshot.
   std::uint64_t version(std::string_view tenant) const { return tries_.version(tenant); }
 
   /// Replaces `out` by the receivers of `topic`, a valid topic name; see Collector.
@@ -205,7 +208,7 @@ class RouteSnapshot {
 
   const RouteTries& tries() const { return tries_; }
 
-  /// The exact (tenant, filter); null when absent.
+  /// Returns the receivers of exactly this tenant and filter, or null if there are none.
   const RouteSet* find(std::string_view tenant, std::string_view filter) const;
 
  private:

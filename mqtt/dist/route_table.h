@@ -1,9 +1,9 @@
 // The routes of one range in memory: tries for matching, and an index of the routes of each
 // liveness epoch.
 //
-// Decides nothing: the state machine checks a change, then makes it here and in the store. Loops
-// match against its snapshots (mqtt/dispatch/receivers.h); the index by epoch is what lets the end
-// of an epoch find its routes without a scan.
+// The table does no validation. The state machine checks each change, then applies it here and in
+// the store. Loops match publishes against snapshots of the table (mqtt/dispatch/receivers.h). When
+// an epoch ends, the index finds its routes without a scan.
 #pragma once
 
 #include <absl/container/btree_set.h>
@@ -23,13 +23,14 @@
 
 namespace skald::dist {
 
-/// The liveness epoch with which a node route or member route ends; absent for other routes.
+/// The liveness epoch that a node route or member route belongs to. The route is removed when that
+/// epoch ends. Returns nullopt for other kinds of routes.
 std::optional<LivenessEpoch> liveness_epoch_of(const Receiver& receiver);
 
 class RouteTable {
  public:
-  /// `home`: this node. It already knows its own transient subscribers, so their routes are kept
-  /// only in the index by epoch, not in snapshots.
+  /// `home` is the local node. Its node routes are left out of snapshots, because a node already
+  /// knows its own transient subscribers. These routes appear only in the index by epoch.
   RouteTable(std::uint64_t hash_seed, std::uint64_t last_version, NodeId home)
       : hash_{hash_seed}, tries_(hash_seed, last_version), home_(home) {}
 
@@ -45,8 +46,9 @@ class RouteTable {
 
   /// True if snapshot() has changed since the last call.
   bool take_changed() { return std::exchange(is_changed_, false); }
-  /// True on the first call only. It warns that an earlier table of the range may have used the
-  /// same versions for other routes. (A replica gets a new table when it installs a Raft snapshot.)
+  /// True on the first call only. A replica gets a new table when it installs a Raft snapshot, and
+  /// the new table may reuse version numbers. So the caller must not trust anything it has cached
+  /// by version.
   bool take_is_new() { return std::exchange(is_new_, false); }
 
   /// The number of members in a group; 0 if there is no such group.
@@ -59,8 +61,8 @@ class RouteTable {
   /// Requires: a route with this identity exists.
   void remove(const Route& route);
 
-  /// Up to `limit` keys (keys.h) of routes of this epoch and all earlier ones of its node, oldest
-  /// epoch first.
+  /// Returns the keys (keys.h) of up to `limit` routes that belong to `epoch` or to an earlier
+  /// epoch of the same node. The oldest epoch comes first.
   std::vector<std::string> keys_of(LivenessEpoch epoch, std::size_t limit) const;
   bool has_routes(LivenessEpoch epoch) const;
 

@@ -4,9 +4,10 @@
 // time. Every route is one stored record (keys.h); the same routes are in memory as persistent
 // tries, of which snapshot() gives immutable copies in O(1).
 //
-// command_channels.h stops repeated commands and commands of ended liveness epochs before apply, so
-// that no late add can bring back a route of an ended epoch. Here, an epoch may only add and remove
-// its own node routes and sessions. Limits are constants, because replicas must agree on them.
+// Duplicate commands, and commands from liveness epochs that have ended, never reach apply():
+// command_channels.h filters them out. So a delayed command cannot restore a route of an ended
+// epoch. This machine also checks that a sender changes only the node routes and session routes of
+// its own epoch. Limits are constants, because replicas must agree on them.
 #pragma once
 
 #include <cstdint>
@@ -27,7 +28,7 @@ namespace skald::dist {
 
 inline constexpr std::size_t kMaxTenantBytes = 255;
 inline constexpr std::size_t kMaxNameBytes = 65535;      // a group or a client id
-inline constexpr std::size_t kMaxGroupMembers = 10'000;  // more: RouteResult::full
+inline constexpr std::size_t kMaxGroupMembers = 10'000;  // further members get RouteResult::full
 // Limit on the routes that one EndEpoch removes.
 inline constexpr std::uint32_t kMaxSweep = 100'000;
 
@@ -39,8 +40,9 @@ class StateMachine {
   using Applied = range::Applied<Reply, Effect>;
   using Effects = std::vector<std::pair<range::EffectScope, Effect>>;
 
-  /// `hash_seed`: local to this replica, see topic::FilterTrie; nothing replicated depends on it.
-  /// `last_version`: versions of tenants in snapshots begin above it. `home`: see RouteTable.
+  /// `hash_seed` may differ between replicas, because no replicated state depends on it (see
+  /// topic::FilterTrie). The per-tenant versions in snapshots start above `last_version`. `home` is
+  /// the local node (see RouteTable).
   explicit StateMachine(std::uint64_t hash_seed = 0, std::uint64_t last_version = 0,
                         NodeId home = {})
       : table_(hash_seed, last_version, home) {}
@@ -48,8 +50,8 @@ class StateMachine {
   /// Requires: not between rebuild_start and rebuild_finish.
   Applied apply(const range::ApplyContext& context, const Command& command);
 
-  /// The present routes, in O(1). Take one snapshot for each batch of applies: after a snapshot,
-  /// changes must copy the paths that they touch.
+  /// Returns an immutable copy of the routes in O(1). Call it only once per batch of commands,
+  /// because later changes must copy the trie nodes that they share with the snapshot.
   RouteSnapshot snapshot() const { return table_.snapshot(); }
 
   void boundary_changed(const range::Boundary& boundary);

@@ -38,8 +38,8 @@ struct InboxReceiver {
   bool retain_as_published = false;
   bool no_local = false;              // [MQTT-3.8.3-3]
   std::uint32_t subscription_id = 0;  // 0: none
-  /// The user of the session, so that permissions are checked before a message takes a place in its
-  /// queue. Empty: anonymous. Absent: written by an earlier release; checked only at delivery.
+  /// The session's user name; empty if anonymous. It allows checking permissions before a message
+  /// is queued. Routes written by earlier releases lack it, and are checked only at delivery.
   std::optional<std::string> user{};
 
   auto operator<=>(const InboxReceiver&) const = default;
@@ -89,8 +89,8 @@ struct RouteChange {
 
   Kind kind = Kind::add;
   Route route;
-  /// If set, a removal leaves a tombstone that rejects a late add of the same route. Such an add,
-  /// from an earlier connection, may still be in flight from a node that is cut off.
+  /// If set, removing the route leaves a tombstone, so that a delayed request cannot add it again.
+  /// Such a request may come from the client's earlier connection on a partitioned node.
   bool leaves_tombstone = false;
 
   bool operator==(const RouteChange&) const = default;
@@ -103,9 +103,9 @@ struct ChangeRoutes {
   bool operator==(const ChangeRoutes&) const = default;
 };
 
-/// This epoch and all earlier ones of its node have ended. Removes their routes and group members;
-/// at most `limit` in one command. The proposer repeats the command until the reply says that none
-/// is left. If the range was split meanwhile, its children must be asked, too.
+/// Removes the routes and group members of `epoch` and of all earlier epochs of the same node. One
+/// command removes at most `limit`, so the proposer repeats it until the reply says that none are
+/// left. If the range splits meanwhile, the new ranges need the command, too.
 struct EndEpoch {
   LivenessEpoch epoch;
   std::uint32_t limit = 10'000;
@@ -115,7 +115,7 @@ struct EndEpoch {
 
 using Command = std::variant<ChangeRoutes, EndEpoch>;
 
-/// The result of one RouteChange. Done: the state is now as requested, or newer.
+/// The result of one RouteChange. The first three values count as success.
 enum class RouteResult : std::uint8_t {
   done,           // added or replaced, or removed
   unchanged,      // an add of an existing route, or a removal of a missing one

@@ -8,8 +8,9 @@
 //      new connection repeats its Attach.
 //   2. Pending wills and route changes of earlier connections are carried out.
 //
-// A connection that is accepted and then taken over itself still gets its CONNACK first. Otherwise
-// none of several devices with one client id would ever get an answer.
+// An accepted connection gets its CONNACK even if a newer connection is already taking the session
+// from it. Otherwise devices that share a client id could keep displacing each other, and none
+// would ever get an answer.
 //
 // After kPatienceMs the session is taken by force, and wills are no longer waited for. If the node
 // of the earlier connection has no serve lease, the session is taken by force at once.
@@ -38,9 +39,9 @@ class Arrival {
   /// True if this connection has displaced another, and so may take its slot in the tenant's quota.
   bool displaces() const { return displaces_; }
 
-  /// The answer to an Attach: done or occupied.
+  /// Call with the result of an Attach, which must be `done` or `occupied`.
   Next attached(const OperationResult& result);
-  /// The connection that had the session has closed, and its inbox knows.
+  /// Call when the session's previous connection has closed and the inbox has recorded that.
   Next previous_gone();
   /// Call this when the previous connection's node has lost its serve lease. That connection can
   /// then have no further effect.
@@ -66,8 +67,8 @@ class Arrival {
   bool late_ = false;
   bool lapsed_ = false;
   bool displaces_ = false;
-  // Whether previous_gone() and settled() have been called. They are remembered, because they may
-  // arrive before the Attach result that says to wait for them.
+  // True once previous_gone() or settled(), respectively, has been called. These calls may come
+  // before the Attach result that tells us to wait for them.
   bool is_gone_ = false;
   bool is_settled_ = false;
 };

@@ -7,9 +7,9 @@
 
 namespace skald::inbox {
 
-// A node may attach only connections of its own liveness epoch, which is that of its command
-// channel. Commands of ended epochs are rejected by channel, so an Attach on behalf of another
-// epoch would bypass that check.
+// Among other checks, the connection must belong to the same liveness epoch as the command channel
+// that carried the Attach. The range rejects the channels of ended epochs, and an Attach sent
+// through another epoch's channel would bypass that protection.
 bool StateMachine::is_valid(const Work& work, const Attach& attach) {
   const LivenessEpoch epoch = attach.owner.epoch;
   const LivenessEpoch channel = work.context.channel.epoch;
@@ -76,8 +76,9 @@ void StateMachine::run(Work& work, const Attach& attach) {
   SKALD_ASSERT(found.session->incarnation > floor);
 }
 
-/// Asks the current connection to close itself. That way a DISCONNECT in flight still counts, and
-/// the will follows the last publishes.
+/// Asks the session's current connection to close, instead of taking the session by force. That
+/// connection can then still process a pending DISCONNECT, and its will message is published after
+/// its last publishes.
 void StateMachine::ask_to_leave(Work& work, Session& session, const Attach& attach, bool resumes) {
   const Owner owner = *table_.owner_of(session);
   // Store the reason for the "disconnected" presence event now. The old connection cannot supply
@@ -107,8 +108,9 @@ void StateMachine::refuse_foreign(Work& work, const Session& session) {
 void StateMachine::leave_behind(Work& work, Session& session, const Attach& attach, bool resumes) {
   const bool was_online = session.online();
   const bool is_client = session.user() == attach.user;
-  // Resuming in time cancels a delayed will. A will is published if it has no delay or the session
-  // ends. After a drain, any reconnect by the same user cancels it.
+  // Publish the old connection's will, except in two cases:
+  // * The will has a delay, and the client has resumed the session in time.
+  // * The client was disconnected by a node drain, and has reconnected as the same user.
   const bool is_canceled =
       (resumes && session.will_delay_s > 0) || (!was_online && session.drained && is_client);
   if (session.will && !is_canceled) publish_will(work, session);

@@ -172,8 +172,8 @@ void Client::submit_again(Returned one) {
   }
   std::vector<Insert::Target> targets = std::exchange(insert->targets, {});
   route(one.publication, *insert, std::move(targets), one.token);
-  // route() has counted the resubmitted operations as pending parts of this insert, so stop
-  // counting the original.
+  // route() has added the resubmitted operations to the insert's count of pending parts. Subtract
+  // the operation that they replace.
   if (token != 0) --spread_[token].parts;
 }
 
@@ -238,8 +238,8 @@ void Client::insert(const mqtt::PublicationRef& publication, Manner manner,
     return true;
   });
   if (!targets.empty()) route(publication, head, std::move(targets), token);
-  // The throttle cannot hold the message for these targets. Send it with has_room unset, so that
-  // their inboxes drop it, and count and report the drop.
+  // The throttle has no room to buffer the message for these targets. Send it with has_room =
+  // false, which makes their inboxes count it and report it as dropped.
   head.has_room = false;
   if (!without_room.empty()) route(publication, head, std::move(without_room), token);
 }
@@ -268,7 +268,8 @@ void Client::send_held() {
   }
 }
 
-/// Returns how many of the first `targets` fit into one operation, and sets `weight` to its weight.
+/// Returns how many targets, from the front of `targets`, fit into one operation. Sets `weight` to
+/// the size of that operation.
 std::size_t Client::fit_in_operation(std::size_t message, bool shares,
                                      std::span<const Insert::Target> targets, Weight& weight) {
   weight = {.bytes = kOperationBytes + message, .copies = 0};

@@ -38,14 +38,14 @@
 namespace skald::inbox {
 
 inline constexpr std::size_t kCommandsInFlight = 3;
-/// Per range; a single command may exceed it.
+/// This limit applies per range. A single large command may exceed it.
 inline constexpr std::size_t kBytesInFlight = 4 << 20;
-/// Operations take unique numbers (incarnations and intent ids), of which one command has only
-/// 2^kIncarnationBits. With more operations, these could run out.
+/// A command can allocate only 2^kIncarnationBits incarnations and intent ids. This limit ensures
+/// that there are enough for all of its operations.
 inline constexpr std::size_t kOperationsPerCommand = kMaxLifecycleOperations;
 inline constexpr std::size_t kBytesPerCommand = 1 << 20;
-/// Limit on the message bytes that applying a command writes. A message is written once per
-/// receiver, or, if its payload is shared, once per hash bucket of receivers (keys.h).
+/// Limit on the message bytes that one command writes to the store. Normally each receiver gets its
+/// own copy. A shared payload is written once per hash bucket of receivers (keys.h).
 inline constexpr std::size_t kCopiesPerCommand = 16 << 20;
 /// A payload of at least this size gets a record of its own (Insert::shares), which is not read at
 /// startup.
@@ -71,7 +71,7 @@ class Client {
     std::vector<route::Router::Request> requests;
     std::vector<Completion> completions;
   };
-  /// How a publication is inserted; see Insert.
+  /// Options for inserting a publication; see Insert.
   struct Manner {
     bool once = false;
     std::uint64_t done_below = 0;
@@ -90,7 +90,7 @@ class Client {
   RangeId range_for(const Name& name) const;
   /// Sets the number of loops in the whole cluster.
   void set_loops(std::uint32_t loops) { throttle_.set_loops(loops); }
-  /// `token` comes back in a Completion; 0: nobody waits.
+  /// The result comes back in a Completion with this `token`. Pass 0 if it is not needed.
   void submit(const Name& name, Operation operation, std::uint64_t token);
   void insert(const mqtt::PublicationRef& publication, Manner manner,
               std::vector<Insert::Target> targets, std::uint64_t token);
@@ -109,7 +109,8 @@ class Client {
     throttle_.tick(now_us);
     send_held();  // send released inserts at once, so that new ones cannot overtake them
   }
-  /// Returns the pending output; call it at the end of a round. `lingers`: send no new command yet.
+  /// Returns the pending output. Call it at the end of each event loop round. If `lingers` is set,
+  /// new commands are held back for now.
   Out take(bool lingers = false);
   /// True if the most recently sent commands have been answered.
   bool is_answered() const { return last_unanswered_ == 0; }
@@ -204,8 +205,8 @@ class Client {
 
 /// The inbox that an operation addresses; null for operations on the range itself.
 const Name* name_of(const Operation& operation);
-/// Picks one of the inboxes that the command addresses, by `number`. Null: the picked operation is
-/// for the range itself.
+/// Returns the inbox of one of the command's operations; `number` selects which. Returns null if
+/// that operation addresses the range instead of an inbox.
 const Name* some_name_of(const Command& command, std::uint64_t number);
 
 }  // namespace skald::inbox

@@ -12,9 +12,13 @@
 namespace skald::inbox {
 namespace {
 
-// What each version added. 2: tenant quotas; 3: taking sessions of deleted users, and connecting in
-// place of another connection; 4: attaches that yield; 5: queues; 6: shared payloads and late
-// attaches; 7: presence.
+// Format history:
+// * 2: tenant quotas
+// * 3: taking over the session of a deleted user; takeovers at the connection limit
+// * 4: Attach::yields
+// * 5: queues
+// * 6: shared payloads; detection of late attaches
+// * 7: presence
 constexpr std::uint8_t kVersion = 7;
 
 // An operation's kind is encoded as its index in the Operation variant, so add new kinds only at

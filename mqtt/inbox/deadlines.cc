@@ -16,8 +16,9 @@ constexpr std::size_t kToldExpired = 1000;
 
 }  // namespace
 
-/// The will is due after its delay or at the end of the session, whichever is sooner [MQTT 5.0
-/// 3.1.3.2.2], but not within the grace period of a drain.
+/// Takes the session offline and schedules its will. The will is due after its delay or at the end
+/// of the session, whichever is sooner [MQTT 5.0 3.1.3.2.2]. After a node drain, it waits at least
+/// for the grace period.
 void StateMachine::detach(Work& work, Session& session, const Leaving& leaving) {
   Inbox* inbox = session.inbox.get();
   table_.set_owner(session, std::nullopt);
@@ -160,9 +161,9 @@ void StateMachine::detach_ended(Work& work, Session& session, std::uint64_t ende
          {.why = Detach::Why::broken, .stamp_us = ended_us, .sent_up_to = std::nullopt});
 }
 
-/// Applies the session's overdue events that no Tick has reached yet, before any other operation on
-/// it. Otherwise a connection could resume an expired session or cancel a will that is due, and a
-/// connection of an ended epoch would still seem to be online.
+/// Processes the session's overdue deadlines that no Tick has handled yet, so that the current
+/// operation sees an up-to-date session. Otherwise a client could resume an expired session or
+/// cancel an overdue will, and a connection of an ended epoch would still appear online.
 void StateMachine::catch_up(Work& work, Found& found) {
   if (found.session == nullptr) return;
   if (found.session->online()) {

@@ -21,7 +21,7 @@ class DetachSequencer {
   /// The steps to take at once.
   struct Next {
     std::optional<Detach> detach{};  // submit it, and call detached() on the answer
-    std::vector<Owner> gone_for{};   // to be told that this connection has gone
+    std::vector<Owner> gone_for{};   // new connections to notify that the old one has closed
   };
 
   /// hold() delays the session's Detach while an operation is in flight; release() ends that delay.
@@ -56,7 +56,7 @@ class DetachSequencer {
   static Next go(Leaving& leaving);
   std::vector<Owner> take_successors(std::uint64_t session);
 
-  // By session:
+  // These maps are keyed by session number.
   absl::flat_hash_map<std::uint64_t, std::uint32_t> held_;  // number of holds
   absl::flat_hash_map<std::uint64_t, Leaving> leaving_;     // from leave() to detached()
   absl::flat_hash_map<std::uint64_t, std::vector<Owner>> successors_;

@@ -12,11 +12,12 @@ namespace skald::inbox {
 /// is normal when a device changes its network.
 inline constexpr std::uint16_t kDuelTakeovers = 5;
 inline constexpr std::uint64_t kDuelUs = 10'000'000;
-/// A special takeover count: a newer connection has the session and keeps it.
+/// A sentinel used in place of a takeover count. It means that the takeover has failed, because a
+/// newer connection holds the session.
 inline constexpr std::uint16_t kOvertaken = 0xFFFF;
 
-/// The takeover count of a connection whose predecessor had the count `before` and lasted
-/// `lasted_us`.
+/// Returns the number of consecutive takeovers, including this one, capped at kDuelTakeovers + 1.
+/// `before` is the displaced connection's count, and `lasted_us` is how long that connection lived.
 constexpr std::uint16_t takeovers_in_a_row(std::uint16_t before, std::uint64_t lasted_us) {
   if (lasted_us > kDuelUs) return 1;
   return static_cast<std::uint16_t>(std::min(before + 1, kDuelTakeovers + 1));

@@ -1,4 +1,5 @@
-// Why a connection has ended, as shown in presence events and to operators. The numbers are stored.
+// The reasons for which a connection ends, as shown in presence events and to operators. The
+// numeric values are stored on disk.
 #pragma once
 
 #include <cstdint>

@@ -17,9 +17,8 @@ std::uint64_t hash_of(std::string_view prefix) {
   return absl::Hash<absl::string_view>()({prefix.data(), prefix.size()});
 }
 
-/// The minimum gap between incarnations. A session numbers its publishes upwards from its
-/// incarnation, and the gap keeps the numbers of the client's earlier session below those of the
-/// next one.
+/// The minimum gap between two incarnations. A session's publish sequence numbers start at its
+/// incarnation. The gap keeps them from overlapping with those of the client's next session.
 constexpr Incarnation kStep = Incarnation{1} << kIncarnationBits;
 
 }  // namespace

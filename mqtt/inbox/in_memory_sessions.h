@@ -35,8 +35,8 @@ class InMemorySessions {
   InMemorySessions& operator=(const InMemorySessions&) = delete;
 
   struct Answer {
-    /// The result that the range would give. Absent: ask the range; the name stays claimed until
-    /// answered().
+    /// The result of the Attach. If absent, the caller must send the Attach to the inbox range, and
+    /// call answered() when the range replies.
     std::optional<OperationResult> result{};
     std::optional<Owner> displaced{};  // the connection that must be told to close
   };
@@ -48,7 +48,8 @@ class InMemorySessions {
   /// not an in-memory session.
   virtual bool detach(const Name& name, std::uint64_t session);
 
-  /// Report that a range has created or removed the record of the name with this inbox_prefix().
+  /// Call these when a range has created or removed a session's record. `prefix` is the session's
+  /// inbox_prefix().
   virtual void recorded(std::string_view prefix);
   virtual void forgotten(std::string_view prefix);
 

@@ -11,8 +11,8 @@ namespace skald::inbox {
 namespace {
 
 constexpr std::uint64_t kPauseMaxUs = 100'000;
-/// How long an idle slow session is remembered. Otherwise it would block its publishers again after
-/// each pause.
+/// An idle session stays marked as slow for this long. Without the mark, it would block its
+/// publishers again after each pause in traffic.
 constexpr std::uint64_t kRememberedUs = 60'000'000;
 /// Overhead of a waiting insert beyond its publication: names and table entries.
 constexpr std::size_t kItemBytes = 200;

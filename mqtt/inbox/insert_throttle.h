@@ -49,9 +49,8 @@ class InsertThrottle {
 
   explicit InsertThrottle(const Options& options) : options_(options), shares_(options.loops) {}
 
-  /// Sets the number of loops in the cluster. Each loop may have 1 / (4 * shares_) of a queue's
-  /// capacity in flight. shares_ is at least half the number of loops, so all loops together fill
-  /// at most half of the queue.
+  /// Sets the number of loops in the cluster, so that their in-flight inserts together fill at most
+  /// half of a queue. Each loop may use 1 / (4 * shares_) of the queue's capacity.
   void set_loops(std::uint32_t loops) { shares_ = std::max(options_.loops, (loops + 1) / 2); }
 
   static Key key_of(const Name& name);
@@ -75,8 +74,8 @@ class InsertThrottle {
 
   /// True if an insert with this token waits here. Always false for token 0.
   bool holds(std::uint64_t token) const { return tokens_.contains(token); }
-  /// True if the inbox has stayed over half full for `wait_us`. Inserts then stop waiting for its
-  /// queue to shrink, until it has caught up.
+  /// True if the inbox has been more than half full for `wait_us`. Inserts do not wait for a slow
+  /// inbox to drain. It counts as slow until its client has caught up.
   bool is_slow(Key inbox) const;
   std::size_t waiting() const { return waiting_; }
   std::size_t waiting_bytes() const { return bytes_; }
@@ -95,12 +94,12 @@ class InsertThrottle {
   struct Inbox {
     std::uint64_t on_way = 0;
     std::uint64_t bytes_on_way = 0;
-    std::uint64_t window = 1;        // limit on on_way
-    std::uint64_t bytes_window = 0;  // limit on bytes_on_way; a single message may exceed it
+    std::uint64_t window = 1;        // maximum number of messages in flight
+    std::uint64_t bytes_window = 0;  // limit on bytes in flight; a single message may exceed it
     bool pressed = false;
     bool slow = false;
     bool is_watched = false;        // in watched_
-    std::uint64_t since_us = kNow;  // when the inbox first reported being over half full
+    std::uint64_t since_us = kNow;  // time of the inbox's first report of being over half full
     std::uint64_t last_us = kNow;   // the last answer or probe
     std::uint64_t pause_us = 0;     // delay before the next probe
     std::list<Waiting> queue;       // mostly empty; a deque would allocate even then

@@ -46,7 +46,8 @@ enum class Tag : std::uint8_t {
   intent,
 };
 
-/// This hash must never change. Its top byte is the hash byte of the name's keys.
+/// This hash must never change, because its top byte is the first byte of the session's stored
+/// keys.
 std::uint64_t name_hash(std::string_view tenant, std::string_view client_id);
 inline std::uint64_t name_hash(const Name& name) { return name_hash(name.tenant, name.client_id); }
 constexpr std::uint8_t hash_byte(std::uint64_t hash) {
@@ -80,7 +81,8 @@ struct PayloadId {
   auto operator<=>(const PayloadId&) const = default;
 };
 std::string payload_key(PayloadId id);
-/// The common prefix of all payloads in the key's hash byte; empty if `key` is not a payload key.
+/// If `key` belongs to a shared payload, returns the prefix of all payload keys with the same first
+/// byte. Otherwise returns an empty view.
 std::string_view payload_prefix(std::string_view key);
 
 /// To read the queued messages from `seq` on, scan from message_key() to messages_end().
@@ -102,8 +104,8 @@ struct ParsedKey {
 /// Views point into `key`.
 skald::Result<ParsedKey> parse_key(std::string_view key);
 
-/// The `n` intervals of the hash byte that the key space is pre-split into. Requires: 1 <= n <=
-/// 256.
+/// Splits the key space into `n` initial ranges by the first key byte.
+/// Requires: 1 <= n <= 256.
 std::vector<range::Boundary> initial_boundaries(std::size_t n);
 /// The key that splits this boundary in half.
 std::string middle_of(const range::Boundary& boundary);

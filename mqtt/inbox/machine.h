@@ -1,13 +1,15 @@
 // Wraps the inbox state machine in the byte interface of a range (kv/range/machine.h), without
 // encoding its effects.
 //
-// Effects are the hot path from a commit to a client, and never leave the process. So the range
-// gets only a ticket of a few bytes for all effects of one command, and the shell redeems it with
-// take(), on the thread that owns both. Effects are kept only while the replica leads. Sessions
-// recover lost deliveries by fetching, and the next leader_started() repeats the outbox.
+// Effects are on the hot path from a commit to a client and never leave the process, so they are
+// not serialised. Instead, this object keeps the effects of each command and gives the range a
+// small ticket. The range's owner passes the ticket to take(), on the same thread.
 //
-// Bound: the effects of one step of the range, if tickets are taken promptly. Taking a ticket drops
-// all earlier ones.
+// Effects are kept only while the replica leads. After a leader change, sessions fetch the messages
+// they have missed, and the new leader repeats the outbox.
+//
+// Memory use: if take() is called promptly, only the effects of the range's latest step are held.
+// Taking a ticket also discards the effects of all earlier tickets.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,5 @@
-// Intents: work in other ranges, stored until it is known to be done.
+// Intents: tasks that must be carried out in other ranges, such as publishing a will. Each is
+// stored until it is confirmed as done.
 #include <utility>
 
 #include "mqtt/inbox/state_machine.h"
@@ -36,8 +37,8 @@ void StateMachine::publish_will(Work& work, Session& session) {
   Name name = name_of(session.key());
   mqtt::PublicationInfo info = will.info();
   info.publisher = mqtt::persistent_publisher(name.tenant, name.client_id, session.birth);
-  // may_be_will() recognises a will by its sequence number, which contains the same time as
-  // stamp_ms.
+  // The upper bits of `id` hold the same time as stamp_ms. may_be_will() relies on this to
+  // recognise a will.
   info.sequence = id;
   info.stamp_ms = work.context.stamp_us / 1000;
   if (info.expiry_ms != 0) info.expiry_ms += info.stamp_ms;

@@ -66,7 +66,8 @@ struct PeerBatch {
   std::vector<queue::Claims> claims{};
 };
 
-/// Tells the node of `owner` that the connection which `owner` displaced has closed.
+/// Tells a new connection (`owner`) on another node that the session's previous connection has
+/// closed.
 struct PreviousGone {
   Owner owner;
   std::string address;  // see broker::Evicted

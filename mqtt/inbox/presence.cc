@@ -6,9 +6,9 @@
 
 namespace skald::inbox {
 
-/// Emits the "connected" event. If the tenant's pending events have reached kMaxPresenceBytes, the
-/// connection gets neither this nor a "disconnected" event, and the client's retained state is
-/// cleared. So events still alternate, and no retained state is wrong.
+/// Emits the "connected" event, unless the tenant's pending events have reached kMaxPresenceBytes.
+/// In that case the later "disconnected" event is skipped as well, so that events stay paired. The
+/// client's retained presence state is then cleared, because it would be stale.
 void StateMachine::tell_connected(Work& work, Session& session, const Attach& attach) {
   if (!attach.presence) return clear_state(work, session);
   Usage& usage = usage_of(attach.name.tenant);

@@ -19,15 +19,15 @@ bool is_expired(mqtt::TimeMs expiry_ms, const range::ApplyContext& context) {
   return expiry_ms != 0 && expiry_ms <= context.stamp_us / 1000;
 }
 
-/// A command has 2^kIncarnationBits unique numbers for incarnations and intent ids. Its inserts may
-/// use this many. The rest is reserved for Attach, Detach and Subscribe, which need at most three
-/// each.
+/// The number of ids that the inserts of one command may allocate. A command has 2^kIncarnationBits
+/// ids in all, for incarnations and intents. Three are reserved for each possible Attach, Detach or
+/// Subscribe.
 constexpr std::uint64_t kNumbersOfInserts =
     (std::uint64_t{1} << kIncarnationBits) - 3 * (kMaxLifecycleOperations + 2);
 
-/// The publisher id by which the inbox deduplicates. Older releases logged a shared group's
-/// messages as inserts into a member's inbox. For these, the group is mixed into the id, so that
-/// the group's copy does not count as a duplicate of the member's own.
+/// Returns the publisher id under which the inbox deduplicates this message. In logs of older
+/// releases, an inbox may get a message twice: through a shared group and through an ordinary
+/// subscription. The group is mixed into the id so that both copies are kept.
 mqtt::Publisher repeater(const mqtt::PublicationInfo& info, const Insert::Target& target) {
   mqtt::Publisher publisher = info.publisher;
   if (!target.shared_group.empty()) {
@@ -206,8 +206,8 @@ Result StateMachine::deliver(Work& work, const Session& session, Seq seq,
                              bool is_fed) const {
   const std::optional<Owner> owner = table_.owner_of(session);
   if (!owner) return Result::done;
-  // is_fed tells the connection that this is not a live match of an ordinary subscription. That
-  // holds for a shared group's message as well as for a retained one.
+  // Set is_fed for a shared group's message, too. Like a retained message, it is not a live publish
+  // that matched an ordinary subscription, and the connection needs to know that.
   is_fed = is_fed || !target.shared_group.empty();
   work.applied.effects.emplace_back(range::EffectScope::leader_only,
                                     Deliver{.owner = *owner,
@@ -221,9 +221,9 @@ Result StateMachine::deliver(Work& work, const Session& session, Seq seq,
   return is_half_full(*session.inbox) ? Result::pressed : Result::done;
 }
 
-/// True if a message of `bytes` fits into the queue. While the client is away, drops expired unsent
-/// messages to make room [MQTT-3.3.2-5]. Retained messages queued for a new subscription are
-/// skipped, because they do not count against the quota.
+/// True if a message of `bytes` fits into the queue. If the client is offline, first drops expired
+/// unsent messages to make room [MQTT-3.3.2-5]. Retained messages queued for a new subscription are
+/// kept, because dropping them would free no quota.
 bool StateMachine::make_room(Work& work, Session& session, std::uint32_t bytes) {
   Inbox& inbox = *session.inbox;
   const Quota& quota = *inbox.quota;

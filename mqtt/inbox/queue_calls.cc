@@ -1,4 +1,5 @@
-// Operations on the queues of shared groups, which share the range's incarnations and its outbox.
+// Forwards operations to the queues of shared groups. These queues use the same incarnation counter
+// and outbox as the range's sessions.
 
 #include "mqtt/inbox/state_machine.h"
 #include "mqtt/queue/codec.h"

@@ -205,7 +205,7 @@ void StateMachine::boundary_changed(const range::Boundary& boundary) {
   boundary_ = boundary;
   rebuilt_ = nullptr;
   queues_.boundary_changed(boundary);
-  // The first key byte decides, because a split never separates keys with the same hash byte.
+  // Checking the first key byte (the hash byte) is enough, because ranges split only on that byte.
   table_.set_aside([&boundary](std::uint64_t hash) {
     const auto byte = static_cast<char>(hash_byte(hash));
     return !boundary.contains({&byte, 1});

@@ -62,7 +62,8 @@ std::optional<std::pair<Seq, Seq>> read_queue(std::string_view value);
 std::string subscription_value(const Subscription& subscription);
 std::optional<Subscription> read_subscription(std::string_view value);
 
-/// `encoded`: the publication, as put_publication wrote it; left out if the message shares it.
+/// `encoded` is the output of put_publication(). It is omitted from the record if the message
+/// refers to a shared payload.
 std::string message_value(const Insert::Target& target, const Queued& queued,
                           std::string_view encoded);
 std::string payload_value(std::string_view encoded);

@@ -19,8 +19,8 @@
 
 namespace skald::inbox {
 
-/// The usage of one tenant in one range. Gauges follow the state; counters start at zero when the
-/// machine is created.
+/// The resource usage of one tenant in one range. Gauges reflect the current state. Counters start
+/// at zero when the state machine is created.
 struct Usage {
   std::uint64_t sessions = 0;
   std::uint64_t persistent = 0;  // a subset of `sessions`
@@ -57,8 +57,8 @@ struct Expired {
 struct Queued {
   mqtt::TimeMs expiry_ms = 0;
   std::uint32_t bytes : 31 = 0;
-  // Whether it counts against the quota. Retained messages sent for a new subscription do not, nor
-  // do messages from a HandOver.
+  // True if the message counts against the session's quota. False for retained messages sent for a
+  // new subscription, and for messages from a shared group (HandOver).
   bool counts : 1 = true;
   std::uint32_t payload = 0;  // number of the shared payload; 0: stored inline
 };
@@ -73,8 +73,8 @@ struct PublisherId {
 /// The sequence numbers already received from one publisher, kept to detect resent messages.
 struct Seen {
   std::uint64_t done_below = 0;  // all lower sequences were seen, or will not be sent
-  // The queue position of this publisher's latest message. When the table is full, the publisher
-  // with the lowest is evicted.
+  // The queue position of this publisher's latest message. It is used to evict the least recently
+  // seen publisher when the table is full.
   Seq last_seq = 0;
   std::vector<std::uint64_t> sequences;  // in order, none below done_below
 };
@@ -110,7 +110,7 @@ class Inbox {
   SubscriptionSet subscriptions;
   Seq last = 0;
   Seq sent_up_to = 0;
-  std::uint64_t end_due_us = 0;  // offline: when the session ends; 0: never
+  std::uint64_t end_due_us = 0;  // expiry time of an offline session; 0: never
 
  private:
   static const Traffic kNoTraffic;
@@ -144,14 +144,14 @@ struct Session {
   std::unique_ptr<Inbox> inbox;  // null: not persistent
   // The connection's Presence::origin, kept until its "disconnected" event is emitted.
   std::unique_ptr<std::string> origin;
-  std::uint64_t will_due_us = 0;  // offline with a will: when it is published
+  std::uint64_t will_due_us = 0;  // time at which an offline session's will is published
   std::uint32_t will_delay_s = 0;
   std::uint32_t expiry_s = 0;
   // The client was disconnected because its node stopped. Its will is not published if it comes
   // back.
   bool drained : 1 = false;
   bool has_state : 1 = false;             // the client has a retained presence state
-  EndReason reason = EndReason::unknown;  // why the last connection ended, or was told to close
+  EndReason reason = EndReason::unknown;  // the reason for the last (or pending) disconnect
 
   // Maintained by SessionTable:
   std::uint16_t user_size = 0;
@@ -160,7 +160,7 @@ struct Session {
   EpochSessions* epoch = nullptr;  // null: offline
   union {
     std::uint64_t owner_session = 0;  // online: Owner::session
-    std::uint64_t left_ms;            // when it went offline; 0: unknown. Set by the state machine
+    std::uint64_t left_ms;  // Time of the disconnect, set by the state machine; 0 if unknown
   };
 };
 

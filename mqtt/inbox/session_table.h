@@ -1,4 +1,5 @@
-// All sessions of an inbox range: by name, by the liveness epoch that has them, and by deadline.
+// All sessions of an inbox range, indexed by name, by the liveness epoch of their connection, and
+// by deadline.
 //
 // Owned by the state machine; the table owns the sessions' memory. All orders are by value (hash,
 // key, epoch, stamp), never by address, so that replicas iterate alike.
@@ -49,7 +50,7 @@ class SessionTable {
   SessionTable& operator=(const SessionTable&) = delete;
   ~SessionTable() { clear(); }
 
-  /// Null: absent. `key` is the name's inbox_prefix.
+  /// Returns null if there is no such session. `key` is the session's inbox_prefix().
   Session* find(std::uint64_t hash, std::string_view key) const;
   /// Requires: no session has this key.
   Session& add(std::uint64_t hash, std::string_view key, std::string_view user);

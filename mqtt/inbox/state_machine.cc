@@ -38,9 +38,10 @@ StateMachine::Applied StateMachine::apply(const range::ApplyContext& context,
   return std::move(work.applied);
 }
 
-/// True if the command has enough unique numbers (see Incarnation) left for one more operation. An
-/// operation uses at most three: its own incarnation, and intent ids for a will and for removing
-/// routes. It also emits at most three presence events, which are numbered separately.
+/// True if the command can still allocate enough unique numbers (see Incarnation) for one more
+/// operation. An operation needs up to three: an incarnation, an intent id for a will, and an
+/// intent id for removing routes. It may also need three presence event numbers, which have their
+/// own counter.
 bool StateMachine::has_numbers(const Work& work) {
   return std::max(work.numbers, work.events) + 3 < (1U << kIncarnationBits);
 }

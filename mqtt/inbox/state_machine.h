@@ -75,16 +75,17 @@ class StateMachine {
   Status rebuild_chunk(std::span<const range::Record> records);
   void rebuild_finish();
 
-  /// When the leader must propose a Tick; 0: at once. Ask again after each apply.
+  /// The time at which the leader must propose a Tick; 0 means at once. It may change with each
+  /// apply().
   std::optional<std::uint64_t> next_due_us() const;
-  /// Absent: no such session, or it is not persistent.
+  /// Returns nullopt unless a persistent session with this name exists.
   std::optional<SessionState> session_state(const Name& name) const;
-  /// The connection that has the session; absent if there is none. Also absent if `route`, the
-  /// incarnation of a subscription, belongs to an earlier session of this client id. Pass 0 to skip
-  /// that check.
+  /// Returns the session's current connection, if any. `route` is the incarnation of a
+  /// subscription. If that subscription was made by an earlier session with this client id, returns
+  /// nullopt. Pass 0 to skip this check.
   std::optional<Owner> owner(const Name& name, Incarnation route = 0) const;
 
-  /// Null: absent. Valid until the next apply.
+  /// Returns null if there is no such session. The pointer is valid until the next apply().
   const Session* session(const Name& name) const { return find(name).session; }
   /// Calls visit(const Session&) for each session that follows `after` (an inbox_prefix(), or
   /// empty), until visit returns false.
@@ -108,8 +109,9 @@ class StateMachine {
   std::set<std::string> take_queue_tenants() { return queues_.take_changed(); }
   /// Sessions that have expired since the last call, 1000 at most; Usage::expired counts all.
   std::vector<Expired> take_expired() { return std::exchange(expired_, {}); }
-  /// The inbox_prefix() of each name that has lost both its session and its last intent since the
-  /// previous call. Call it after each apply.
+  /// Returns the inbox_prefix() of each client that the range has forgotten since the previous
+  /// call. A client is forgotten once its session has ended and all its intents are done. Call this
+  /// after each apply().
   std::vector<std::string> take_forgotten() { return std::exchange(forgotten_, {}); }
   /// Frees up to 1000 sessions that a split has given away. Until then they take memory and count
   /// in the usage, but no command sees them.
@@ -124,7 +126,7 @@ class StateMachine {
   std::uint64_t invalid_operations() const { return invalid_; }
   std::size_t outbox_size() const { return outbox_.size(); }
   std::size_t open_events() const { return events_.size(); }
-  /// The evictions of connections whose session was taken by force, and that may still be open.
+  /// The pending orders to close connections whose session was taken over by force.
   std::vector<Evict> evictions() const;
   /// Calls visit(const Waiting&) for each session that is online and has messages in its queue.
   template <class Visit>
@@ -203,8 +205,8 @@ class StateMachine {
   Found find(const Name& name) const;
   /// Like find(), for operations that only the session's current connection may request.
   Found find_owned(const Name& name, Incarnation incarnation) const;
-  /// Like find(), for operations that earlier connections of the session may request, too, because
-  /// they report what the client has already done.
+  /// Like find(), but for operations that an earlier connection of the session may also send. Such
+  /// operations only record something that the client has already done.
   Found find_since(const Name& name, Incarnation incarnation) const;
   /// Like find_since(), for removing a subscription. Fences an earlier connection if the current
   /// one has subscribed to the filter again.
@@ -288,15 +290,15 @@ class StateMachine {
 
   SessionTable table_;
   queue::Machine queues_;
-  absl::btree_map<PayloadId, std::uint32_t> payloads_;  // how many messages refer to each
+  absl::btree_map<PayloadId, std::uint32_t> payloads_;  // reference counts of shared payloads
   std::set<Quota> quotas_;      // each distinct quota once; inboxes point to the elements
   Session* rebuilt_ = nullptr;  // the persistent session whose records a rebuild is reading
   std::map<std::string, Usage, std::less<>> usages_;  // inboxes point into it
   std::vector<std::string> touched_;                  // tenants with Usage::touched
   std::vector<Expired> expired_;                      // see take_expired
   std::vector<std::string> forgotten_;                // see take_forgotten
-  // Ended liveness epochs whose sessions are still to be detached. Maps (epoch, hash byte of the
-  // sessions) to the stamp_us of the end.
+  // Ended liveness epochs whose sessions must still be detached. The key is the epoch and the hash
+  // byte of the sessions. The value is the time (stamp_us) at which the epoch ended.
   std::map<std::pair<LivenessEpoch, std::uint8_t>, std::uint64_t> ended_;
   absl::btree_map<std::uint64_t, Intent> outbox_;
   OpenEvents events_;
@@ -305,7 +307,7 @@ class StateMachine {
     Evict evict;
   };
   std::map<std::uint64_t, Eviction> evictions_;  // by intent, until the connection is closed
-  /// How many intents of a session are in outbox_, by the prefix of its keys.
+  /// The number of intents in outbox_ for each session, keyed by inbox_prefix().
   std::map<std::string, std::uint32_t, std::less<>> unsettled_;
   range::Boundary boundary_;
   std::uint64_t invalid_ = 0;

@@ -8,8 +8,8 @@
 namespace skald::inbox {
 namespace {
 
-/// The previous entry. Each entry is encoded as its difference from the previous one (front
-/// coding).
+/// The entry most recently read or written. The next entry is encoded as a difference from it
+/// (front coding).
 struct PackedEntry {
   std::string filter;
   Subscription subscription{};

@@ -9,8 +9,8 @@ namespace skald::inbox {
 
 namespace {
 
-/// Whether a subscription gets retained messages [MQTT-3.3.1-9] to [MQTT-3.3.1-11]. It also does if
-/// it replaces a subscription that has not yet received all of them.
+/// True if retained messages must be sent for this subscription, [MQTT-3.3.1-9] to [MQTT-3.3.1-11].
+/// Also true if it replaces a subscription that was still waiting for its retained messages.
 bool owes_feed(const Subscribe& subscribe, const Subscription* replaced) {
   if (topic::is_shared(subscribe.filter)) return false;
   if (replaced != nullptr && replaced->feed_owed) return true;

@@ -6,9 +6,10 @@
 // survives the death of its node. Only sessions with an expiry keep their subscriptions, queue and
 // unfinished QoS 2 publishes here. Other sessions keep these in the memory of their node.
 //
-// A session's *incarnation* is given by the machine at each attach and fences earlier connections:
-// an operation that names an older one is refused. Its *birth* is the incarnation that it began
-// with; routes with an older incarnation belong to an earlier session of the same name.
+// The state machine gives a session a new *incarnation* number at each attach. Operations that
+// carry an older incarnation are refused, which fences off earlier connections. A session's *birth*
+// is its first incarnation. A route from before the birth belongs to an earlier session of the same
+// name.
 #pragma once
 
 #include <compare>
@@ -32,9 +33,9 @@ namespace skald::inbox {
 using Incarnation = std::uint64_t;
 inline constexpr unsigned kIncarnationBits = 12;
 
-/// True if the publication looks like a will; the publication formats have no spare flag to mark
-/// one. A will's sequence number is an intent id, whose upper bits hold the same time as stamp_ms.
-/// The first publishes of a connection may match by accident.
+/// Guesses whether the publication is a will, because the stored formats have no spare flag for
+/// that. In a will, the upper bits of the sequence number hold the same time as stamp_ms. The first
+/// publishes of a connection can be false positives.
 constexpr bool may_be_will(const mqtt::PublicationInfo& info) {
   return info.stamp_ms != 0 && (info.sequence >> kIncarnationBits) / 1000 == info.stamp_ms;
 }
@@ -63,8 +64,8 @@ struct Owner {
 };
 
 struct Will {
-  /// Publisher, sequence and stamp are set when the will falls due. Until then, expiry_ms is an
-  /// interval.
+  /// The publisher, sequence and time stamp are filled in when the will is published. Until then,
+  /// expiry_ms holds a duration instead of a deadline.
   mqtt::PublicationRef publication;
   std::uint32_t delay_s = 0;
 };
@@ -80,7 +81,7 @@ struct Quota {
 /// Requests presence events for a connection. The strings are opaque to the state machine; see
 /// mqtt/broker/presence/messages.h.
 struct Presence {
-  std::string origin;   // for both events
+  std::string origin;   // included in both "connected" and "disconnected"
   std::string details;  // for "connected"
   bool keeps_state = false;
 };
@@ -104,8 +105,9 @@ struct Attach {
   bool may_begin = true;  // false: the tenant has no room for one more persistent session
   // False: the tenant is at its connection limit, so only a takeover is allowed.
   bool may_connect = true;
-  /// Do not take the session by force. Its connection is told to close (Result::occupied), and the
-  /// caller retries afterwards. So the old connection can still report how it ended.
+  /// If set, a connected session is not taken by force. The Attach returns Result::occupied, the
+  /// old connection is told to close, and the caller retries afterwards. This lets the old
+  /// connection report how it ended.
   bool yields = false;
   // Allows replacing another user's session if it has this incarnation. Set when that user no
   // longer exists.
@@ -135,11 +137,12 @@ struct Detach {
   std::string details{};  // for the presence event
 };
 
-/// Stores a subscription. It is committed before the route is added, and the route carries the
-/// result's incarnation. Only the session's current connection may subscribe: a new connection
-/// reads the subscriptions once, at its start, so it could not remove one that an old connection
-/// added later. A new connection waits for pending SUBSCRIBEs, unless it takes the session by force
-/// (arrival.h).
+/// Stores a subscription. The caller adds the route after this has committed, using the incarnation
+/// from the result.
+///
+/// Only the session's current connection may subscribe. A new connection reads the subscriptions
+/// only once, so it would miss any that an old connection added later. A new connection waits for
+/// the old one's pending SUBSCRIBEs, unless it takes the session by force (arrival.h).
 struct Subscribe {
   Name name;
   Incarnation incarnation = 0;
@@ -149,8 +152,8 @@ struct Subscribe {
   bool may_add = true;  // false: the tenant is at its subscription limit
 };
 
-/// Committed after the route is removed. Accepted from any connection of the session, unless a
-/// newer one has subscribed to the filter itself.
+/// Removes a subscription, after its route has been removed. An earlier connection of the session
+/// may also do this, unless a newer connection has subscribed to the filter again.
 struct Unsubscribe {
   Name name;
   Incarnation incarnation = 0;
@@ -168,9 +171,9 @@ struct Accept {
   std::uint64_t sequence = 0;  // the publisher's sequence number
 };
 
-/// Records that a QoS 2 publish (see Accept) has reached all receivers, so that a resend is acked
-/// without dispatching it again. Sent lazily: queues deduplicate anyway, so it only spares
-/// transient subscribers a duplicate.
+/// Records that a QoS 2 publish (see Accept) has reached all receivers. If the client resends it,
+/// it is then acked without being dispatched again. This operation is not urgent: queues
+/// deduplicate anyway, so only transient subscribers could see a duplicate.
 struct HandedOut {
   Name name;
   Incarnation incarnation = 0;
@@ -189,14 +192,14 @@ struct Release {
 struct Insert {
   struct Target {
     Name name;
-    /// The incarnation of the newest matching subscription, or of the subscription that requested
-    /// this retained message. It exposes routes left by an earlier session. 0: not checked.
+    /// The incarnation of the subscription that this message is for (the newest, if several match).
+    /// The inbox uses it to detect stale routes left by an earlier session. 0 skips the check.
     Incarnation route = 0;
     /// QoS 0 is not stored. A connected client gets it after all earlier inserts.
     codec::QoS qos = codec::QoS::at_least_once;
     bool retain = false;  // the RETAIN flag to send
     std::vector<std::uint32_t> subscription_ids;
-    // Set for a HandOver: the name of the shared group whose filter is shared_filter.
+    // Only for a HandOver: the name and the filter of the shared group.
     std::string shared_group;
     std::string shared_filter;
   };
@@ -247,8 +250,9 @@ struct Tick {
   std::uint32_t limit = 1000;
 };
 
-/// Ends this epoch and all earlier ones of its node. Later Ticks detach their sessions as of this
-/// command's stamp, with Why::broken and assuming that every queued message may have been sent.
+/// Ends this liveness epoch and all earlier epochs of the same node. Later Ticks detach the
+/// affected sessions as if their connections had broken at the time of this command. All their
+/// queued messages are treated as possibly sent.
 struct EndEpoch {
   LivenessEpoch epoch;
 };
@@ -276,10 +280,12 @@ struct QueueCall {
   queue::Operation operation;
 };
 
-/// Moves a QoS 2 message that a group's queue has assigned to a persistent member into that
-/// member's inbox. Idempotent, and never refused for lack of room. The result's `incarnation` is
-/// the message's Seq, or 0 for a duplicate. Result::absent means that the subscription has ended or
-/// was replaced, and that no attempt has succeeded or ever will.
+/// Moves a QoS 2 message from a shared group's queue into the inbox of the persistent member it was
+/// assigned to. The operation is idempotent and ignores the quota.
+///
+/// The result's `incarnation` field holds the message's Seq, or 0 for a duplicate. Result::absent
+/// means that the subscription has ended or was replaced. It guarantees that the message has not
+/// been moved and never will be.
 struct HandOver {
   Name name;
   std::string filter;     // as subscribed
@@ -290,8 +296,8 @@ struct HandOver {
   mqtt::PublicationRef message;
 };
 
-/// Replaces the quota of the Attach, because the limits have changed while the client is connected.
-/// A lower quota removes nothing from the session.
+/// Updates the quota that Attach has set. Used when the limits change while the client is
+/// connected. Lowering the quota removes nothing from the session.
 struct SetQuota {
   Name name;
   Incarnation incarnation = 0;
@@ -339,10 +345,12 @@ struct OperationResult {
   std::uint32_t operation = 0;
   std::uint32_t target = 0;  // Insert: index of the target
   Result result = Result::done;
-  // Set by Attach. For an Insert with Result::full, it tells whether the session is online.
+  // For Attach, the Session Present flag. For an Insert with Result::full, true if the session is
+  // online.
   bool session_present = false;
   bool replaced = false;  // Subscribe: the subscription existed
-  // For Attach, the session's incarnation, even with Result::foreign. For Subscribe, the route's.
+  // Attach returns the session's incarnation here, even with Result::foreign. Subscribe returns the
+  // incarnation for the new route.
   Incarnation incarnation = 0;
   Incarnation birth = 0;          // set by Attach
   std::optional<Owner> previous;  // Attach: the connection that had the session, if any
@@ -371,8 +379,9 @@ struct Deliver {
     std::uint64_t term = 0;
     std::uint64_t boundary_ver = 0;
 
-    /// True if this leader served the session before `other` did. Different ranges compare by
-    /// boundary version, because only a split moves a session to another range.
+    /// True if this leader served the session before `other` did. Leaders of one range are ordered
+    /// by Raft term. Leaders of different ranges are ordered by boundary version, because only a
+    /// split moves a session to another range.
     bool is_before(const Leader& other) const {
       return range == other.range ? term < other.term : boundary_ver < other.boundary_ver;
     }
@@ -391,10 +400,11 @@ struct Deliver {
   Leader leader{};
 };
 
-/// Leader only: tells `owner` to close (0x8E), because the newer connection `to` wants the session
-/// or has taken it by force. `to` is notified when `owner` has closed. A forced eviction is also an
-/// intent, which the leader repeats (broker::InboxReplica); losing it would leave two connections
-/// open.
+/// Tells the connection `owner` to close with reason 0x8E, because the connection `to` is taking
+/// over its session. `to` is notified when `owner` has closed. Only the leader emits this.
+///
+/// After a forced takeover, a lost Evict would leave both connections open. So it is then also
+/// stored as an intent, which the leader retries (broker::InboxReplica).
 struct Evict {
   Owner owner;
   Owner to;
@@ -418,7 +428,7 @@ struct Settled {
 /// deduplicate by its id.
 struct PublishWill {
   std::uint64_t intent = 0;
-  Name name;         // whose will it is
+  Name name;         // the session that left the will
   std::string user;  // the user's rights are checked again when the will is published
   mqtt::PublicationRef publication;
 };
@@ -462,7 +472,7 @@ struct Subscription {
   codec::SubscriptionOptions options;
   std::uint32_t id = 0;
   Incarnation incarnation = 0;  // the route's incarnation
-  bool feed_owed = false;       // retained messages are owed; cleared by Fed
+  bool feed_owed = false;       // retained messages are still to be sent; cleared by Fed
 
   bool operator==(const Subscription&) const = default;
 };
@@ -480,7 +490,7 @@ struct SessionState {
   std::vector<std::pair<std::string, Subscription>> subscriptions;  // by filter
   std::vector<Accepted> accepted;
   std::vector<Seq> received;  // PUBREC received, PUBCOMP pending; sorted
-  Seq head = 0;               // the oldest message that is not finished; last + 1: none
+  Seq head = 0;               // the oldest unfinished message, or last + 1 if there is none
   Seq last = 0;               // the newest message; 0: never had one
   Seq sent_up_to = 0;         // messages up to here may have been sent, and so need DUP
 };

@@ -35,7 +35,7 @@ struct StoredMessage {
   bool retain = false;
 };
 
-/// How far the delivery of a message had progressed.
+/// The stage that the delivery of a message had reached.
 enum class Progress : std::uint8_t {
   waiting,
   begun,     // sent, and not acknowledged: the client may have it
@@ -60,7 +60,7 @@ struct StoredSession {
   std::vector<QueuedMessage> queue;  // to the client, in order
   /// QoS 2 publishes of the client that wait for its PUBREL.
   std::vector<QueuedMessage> incoming;
-  std::vector<codec::Subscribe> subscriptions;  // one entry each; without packet id
+  std::vector<codec::Subscribe> subscriptions;  // Each has exactly one filter and no packet id
 };
 
 inline constexpr std::uint32_t kNeverExpires = 0xFFFF'FFFF;
@@ -69,9 +69,10 @@ struct Database {
   std::map<std::uint64_t, StoredMessage> messages;
   std::map<std::string, StoredSession, std::less<>> sessions;  // by client id
   std::vector<std::uint64_t> retained;                         // keys of `messages`
-  std::size_t skipped = 0;       // chunks that are malformed, or name a missing message
-  std::string damage;            // where and why reading stopped early; empty: the file is complete
-  std::deque<std::string> kept;  // backs the messages' views when there is no file text
+  std::size_t skipped = 0;  // chunks that are malformed, or name a missing message
+  std::string damage;       // where and why reading stopped early; empty: the file is complete
+  // Owns the messages' bytes when there is no file text to point into.
+  std::deque<std::string> kept;
 };
 
 /// Fails if `text` is not a Mosquitto database of a supported version. `text` must outlive the
@@ -87,10 +88,11 @@ struct Properties {
 /// Decodes the properties of a PUBLISH with this topic; absent if anything is malformed. `encoded`
 /// is length-prefixed, or empty.
 std::optional<Properties> read_properties(std::string_view topic, std::string_view encoded);
-/// Absent: malformed. `options`: as in the SUBSCRIBE packet (MQTT 5, 3.8.3.1).
+/// Returns nullopt if the input is malformed. `options` is the Subscription Options byte (MQTT 5,
+/// 3.8.3.1).
 std::optional<codec::Subscribe> read_subscription(std::string filter, unsigned options,
                                                   std::uint32_t id);
-/// `state`: mosquitto_msg_state.
+/// `state` is a value of Mosquitto's enum mosquitto_msg_state.
 Progress progress_of(unsigned state);
 
 }  // namespace skald::mosquitto

@@ -122,7 +122,8 @@ class SecurityReader {
     return is_new ? Status() : Error{"its name is taken"};
   }
 
-  /// The roles of a client or group, each followed by a comma. Roles without rules have no effect.
+  /// Returns the role names of a client or group, each followed by a comma. Roles without rules are
+  /// left out.
   std::string roles_of(const json_t* holder) const {
     std::set<std::pair<json_int_t, std::string>> ranked;
     for (const json_t* one : items_of(holder, "roles"))

@@ -1,5 +1,5 @@
-// The checks of a node's lifecycle that a sabotage build can switch off (config/base/guard.h). They
-// have the numbers 481 to 499, and are tested in the simulator's world `members`.
+// Safety checks of the node lifecycle, numbered 481 to 499. A test build can switch each one off
+// (config/base/guard.h), to prove that the `members` simulation notices.
 #pragma once
 
 #include "config/base/guard.h"

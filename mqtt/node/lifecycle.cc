@@ -97,8 +97,8 @@ void Lifecycle::store_started(EpochNumber ended, std::uint64_t stamp_us) {
   steps_.push_back(Step::begin_epoch);
 }
 
-/// The shell cleans up after earlier runs by ending the epoch just below the new number. That epoch
-/// must not have ended yet, so the new number is at least ended_ + 2.
+/// Chooses the new epoch number N. The caller then cleans up after earlier runs by ending epoch
+/// N-1. That epoch must not have ended yet, so N is at least ended_ + 2.
 EpochNumber Lifecycle::begin_epoch(std::uint64_t node_time_ms) {
   enter(Phase::ending_last_epoch, kStores, 0);
   has_epoch_ended_ = false;
@@ -137,8 +137,8 @@ void Lifecycle::clients_gone() {
   go_on();
 }
 
-/// Spreads the disconnects over the grace period. The end of the period is reserved for stop(): as
-/// long as stop() can take, but at most half the period.
+/// Spreads the client disconnects over the grace period, but leaves time at the end for stop(). The
+/// reserve is the worst-case duration of stop(), capped at half of the period.
 void Lifecycle::leave(std::uint64_t grace_us, std::uint64_t clients) {
   if (!start_.is_clustered || grace_us == 0) return;
   constexpr std::uint64_t kSecondUs = 1'000'000;
@@ -161,8 +161,8 @@ bool Lifecycle::has_left() const {
          state_.readiness == Readiness::no_lease;
 }
 
-/// Hands leadership over first, so that clients of other nodes wait for no election, and local
-/// clients detach as usual.
+/// Transfers range leadership to other nodes before closing the clients. This spares the cluster an
+/// election, and the sessions of local clients can still be detached normally.
 void Lifecycle::stop() {
   const bool hands_over = start_.is_clustered && SKALD_GUARD(Guard::kStopHandsOver);
   enter(Phase::handing_over, hands_over ? kStores + 1 : 0, timing::kAwaitHandOverUs);
@@ -175,7 +175,7 @@ void Lifecycle::handed_over() {
   go_on();
 }
 
-/// Advances the phases that can also end by a timeout.
+/// Moves on to the next phase if the current one has completed or timed out.
 void Lifecycle::go_on() {
   const bool is_late = now_us_ >= give_up_us_;
   if (state_.phase == Phase::waiting_for_voters) {

@@ -21,10 +21,10 @@
 namespace skald::node {
 
 enum class Step : std::uint8_t {
-  /// Empty the data directory and start again. The node had founded a cluster alone, has no data,
-  /// and now joins another cluster.
+  /// Empty the data directory and start again. This happens when a node leaves its own unused
+  /// single-node cluster to join another cluster.
   empty_directory,
-  give_up,         ///< the node finds no cluster, or its release is too old: the process ends
+  give_up,         ///< exit, because no cluster was found or this release is too old
   begin_founding,  ///< DataDirectory::begin_founding()
   settle,  ///< Record the cluster on disk (DataDirectory::join()), before other nodes are told.
   open_stores,  ///< afterwards call stores_opened()
@@ -73,9 +73,9 @@ class Lifecycle {
   void listens() { state_.phase = Phase::serving; }
   /// The other nodes have ended this epoch.
   void epoch_ended();
-  /// Begins a graceful stop within `grace_us` of real time. Until has_left(), the node keeps
-  /// serving and sends its `clients` away, like a drain that is not persisted. Then the shell calls
-  /// stop().
+  /// Begins a graceful stop that takes at most `grace_us` of real time. The node keeps serving
+  /// while it gradually disconnects its clients; `clients` is their number. Call stop() once
+  /// has_left() is true.
   void leave(std::uint64_t grace_us, std::uint64_t clients);
   bool has_left() const;
   /// Requires: state().has_loops(), and no new clients are being accepted.
@@ -91,7 +91,8 @@ class Lifecycle {
   const State& state() const { return state_; }
   ClusterId cluster() const { return status_.cluster; }
   std::uint64_t newest_stamp_us() const { return stamp_us_; }
-  /// Why this serving node needs a new liveness epoch, for the log; null if it does not.
+  /// The reason why this serving node needs a new liveness epoch, for the log. Null if it needs
+  /// none.
   const char* why_begin_anew() const;
 
  private:
@@ -109,9 +110,9 @@ class Lifecycle {
   std::size_t awaited_ = 0;       // answers outstanding in this phase
   std::uint64_t give_up_us_ = 0;  // the deadline of this phase
   std::uint64_t now_us_ = 0;
-  std::uint64_t leased_us_ = 0;  // when the node last held all leases
-  std::uint64_t led_us_ = 0;     // when most inbox ranges last had leaders
-  std::uint64_t left_us_ = 0;    // when the last client will have been sent away
+  std::uint64_t leased_us_ = 0;  // the last time at which the node held all leases
+  std::uint64_t led_us_ = 0;     // the last time at which most inbox ranges had leaders
+  std::uint64_t left_us_ = 0;    // the time by which all clients will have been sent away
   EpochNumber ended_;
   std::uint64_t stamp_us_ = 0;
   bool has_epoch_ended_ = false;

@@ -1,4 +1,4 @@
-// Where a node is in its lifecycle (lifecycle.h): the snapshot that its other threads read.
+// A snapshot of the node's lifecycle state (lifecycle.h), for other threads to read.
 //
 // A pure value of eight bytes, so it is read without a lock.
 #pragma once
@@ -40,17 +40,19 @@ enum class Readiness : std::uint8_t {
 struct State {
   Phase phase = Phase::joining;
   Readiness readiness = Readiness::ready;
-  /// True: an empty store creates its first ranges. False: it waits for replicas from other nodes.
+  /// If true, an empty store creates the cluster's first ranges. If false, it waits to receive
+  /// replicas from other nodes.
   bool founds : 1 = false;
   /// The disk refuses writes or is nearly full, so the node accepts nothing that must be stored.
   bool disk_full : 1 = false;
-  /// The disk refuses writes, or the node stops without a majority. Nothing waits for a commit.
+  /// True if commits are impossible, so nothing should wait for one. Either the disk refuses
+  /// writes, or the node is stopping and has no quorum.
   bool cannot_commit : 1 = false;
   /// The node was told to stop, and drains itself first.
   bool is_leaving : 1 = false;
   std::uint32_t drain_rate = broker::Drain::kOff;  ///< see broker::Drain::set()
 
-  /// Whether the store actors, or the loop actors, exist.
+  /// True if the store actors or the loop actors, respectively, exist.
   bool has_stores() const { return phase > Phase::opening; }
   bool has_loops() const { return phase >= Phase::serving; }
   /// True once the node has begun its current liveness epoch. Before that, any publish from another
@@ -59,8 +61,8 @@ struct State {
   bool is_drained() const { return drain_rate != broker::Drain::kOff; }
 };
 
-/// Tells operators why a node whose loops are running should get no new clients; empty if it is
-/// ready.
+/// The reasons why the node should not get new clients, worded for operators. Empty if the node is
+/// ready. Meant for a node whose loops are running.
 std::vector<std::string> why_not_ready(const State& state);
 
 }  // namespace skald::node

@@ -47,8 +47,9 @@ class Assignment {
     Rank rank() const { return {consumer->claims.size(), consumer->turn}; }
   };
 
-  /// Visits returned messages in order, until kMaxReturned of them were left unassigned. This
-  /// bounds the work of a command: there can be far more after many consumers have died.
+  /// Visits the requeued messages in order, and stops once kMaxReturned of them could not be
+  /// assigned. This bounds the work per command, because the list can be very long after many
+  /// consumers have died.
   void for_returned(absl::FunctionRef<void(Offset)> visit) {
     const auto& returned = backlog_.returned();
     std::size_t stayed = 0;
@@ -75,8 +76,9 @@ class Assignment {
            (history->tries >= kAloneFrom || history->tries + 1 == settings_.max_deliveries);
   }
 
-  /// A cap on each consumer's open claims that falls as the mean message size grows. Otherwise one
-  /// hung consumer could hold half of a group's byte limit, at which point publishers are blocked.
+  /// Limits the messages outstanding at one consumer: the larger the average message, the fewer.
+  /// Otherwise one hung consumer could hold half of the group's byte limit, which would block the
+  /// publishers.
   std::size_t credit_by_bytes() const {
     const Segments& segments = backlog_.segments();
     const std::uint64_t mean = segments.bytes() / segments.present() + 1;
@@ -104,10 +106,12 @@ class Assignment {
     }
   }
 
-  /// In an ordered queue, a consumer with an open claim holds all topics with that claim's hash.
-  /// This finds the holder of each hash. With a backlog, a consumer always has open claims and
-  /// would keep its topics for ever. So while another consumer is idle, a holder gets no more
-  /// messages of those topics until it has settled its claims.
+  /// For an ordered queue, finds the consumer that holds each topic hash. While a consumer has an
+  /// unsettled message, all messages with the same topic hash must go to that consumer.
+  ///
+  /// Under a backlog, a consumer would never run out of messages, and so would hold its topics for
+  /// ever. So if another consumer is idle, these topics are paused until their holder has settled
+  /// its messages.
   void find_holders() {
     holds_topics_ = true;
     const bool one_is_idle = std::ranges::any_of(
@@ -146,8 +150,9 @@ class Assignment {
     } else if (holds_topics_) {
       blocked_.set(hash);
     }
-    // The message is suspected of crashing consumers and must be sent alone, so give this consumer
-    // nothing else. It either has the message now, or must first settle its other claims.
+    // This message is suspected of crashing consumers, so it must be the consumer's only one.
+    // Assign nothing more to this consumer, whether it has just got the message or must first
+    // settle its earlier ones.
     if (best != nullptr && alone) best->room = 0;
     if (best != nullptr && best->room == 0) std::erase(with_room_, best);
   }
@@ -162,8 +167,8 @@ class Assignment {
     return Choice::take;
   }
 
-  /// The taker with the lowest rank that has room. Ranks only rise, so a stale heap entry is
-  /// corrected when it reaches the top.
+  /// Returns the lowest-ranked consumer that has room. Heap entries may have outdated ranks. Ranks
+  /// only rise, so it is enough to correct an entry when it reaches the top.
   Taker* next_in_line() {
     while (!line_.empty()) {
       const auto [rank, taker] = line_.top();

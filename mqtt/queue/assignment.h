@@ -1,10 +1,11 @@
 // Decides which consumer gets which message. It runs at the end of each command that touches a
 // queue, so claims need no commit of their own, and a new leader assigns nothing twice.
 //
-// Messages are assigned while a consumer has credit, requeued ones before new ones. Each goes to
-// the consumer with the fewest open claims, round-robin on a tie. In an ordered queue, messages
-// whose topics have the same one-byte hash leave in offset order, and are never open at two
-// consumers at once.
+// Messages are assigned as long as any consumer has credit. Requeued messages come before new ones.
+// Each goes to the consumer with the fewest open claims, round-robin on a tie.
+//
+// An ordered queue groups messages by a one-byte hash of their topic. Messages with the same hash
+// are assigned in offset order, and to only one consumer at a time.
 #pragma once
 
 #include <map>
@@ -15,17 +16,18 @@ namespace skald::queue {
 
 using Consumers = std::map<ConsumerId, Consumer>;
 
-/// How many offsets an ordered queue searches beyond a message that cannot be assigned yet.
+/// If the next message of an ordered queue is blocked, at most this many later offsets are searched
+/// for one that can be assigned.
 inline constexpr std::size_t kLookAhead = 16'384;
-/// If consumers keep disconnecting while they hold a message, that message may be the cause. After
-/// this many tries, or on its last try, its consumer gets no other message at the same time. So
-/// other messages do not use up their tries along with it.
+/// If consumers keep disconnecting while they hold a message, it may be a poison message. After
+/// this many tries, or on its last try, it is delivered on its own. Otherwise the messages sent
+/// with it would use up their tries, too.
 inline constexpr std::uint32_t kAloneFrom = 3;
 
 void assign(Header& header, Backlog& backlog, Consumers& consumers);
 
-/// Finds or creates the internal consumer, which has no connection, for Stage::dead_letters or
-/// Stage::moves_back.
+/// Finds or creates the queue's internal consumer for `stage`, which is Stage::dead_letters or
+/// Stage::moves_back. Such a consumer has no connection.
 Consumer& own_consumer(Header& header, Consumers& consumers, Stage stage);
 
 }  // namespace skald::queue

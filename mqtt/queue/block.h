@@ -1,4 +1,5 @@
-// Blocks: how loops write messages for a queue, and how its leader reads them for consumers.
+// The blocks in which a queue stores its messages. Loops write them, and the queue's leader reads
+// them for consumers.
 #pragma once
 
 #include <functional>

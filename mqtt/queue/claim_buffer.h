@@ -19,7 +19,7 @@ class ClaimBuffer {
     last_ = std::max(last_, claims.last);
     lowest_ = std::max(lowest_, claims.lowest);
   }
-  /// False if `claims` has nothing new, or earlier claims are missing.
+  /// True if this batch contains the next claim that the buffer expects.
   bool wants(const Claims& claims) const { return claims.from <= wanted_ && claims.to > wanted_; }
   /// Requires: wants(claims).
   void add(const Claims& claims) {
@@ -55,7 +55,7 @@ class ClaimBuffer {
 
   bool empty() const { return chunks_.empty(); }
   std::size_t bytes() const { return bytes_; }
-  /// True if claims from wanted() on exist but have not arrived.
+  /// True if the leader has announced claims that have not arrived yet. The first is wanted().
   bool has_gap() const { return wanted_ <= last_; }
   std::uint64_t wanted() const { return wanted_; }
   std::uint64_t taken_up_to() const { return taken_; }

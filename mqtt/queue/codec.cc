@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::uint8_t kFormat = 1;
 
-// The format: the fields of each type, in their order.
+// These functions define the encoding: each lists a type's fields in their encoded order.
 auto fields(LivenessEpoch& v) { return std::tie(v.node.value, v.number.value); }
 auto fields(mqtt::Publisher& v) { return std::tie(v.epoch, v.session); }
 auto fields(ConsumerId& v) { return std::tie(v.epoch, v.number); }

@@ -1,5 +1,5 @@
-// The checks of queues that a sabotage build can switch off; see kv/raft/guards.h. They have the
-// numbers 321 to 349.
+// Safety checks for queues, numbered 321 to 349. A test build can switch each one off; see
+// kv/raft/guards.h.
 #pragma once
 
 #include "kv/raft/guards.h"

@@ -92,7 +92,8 @@ void Machine::index(Entry& entry) {
   }
 }
 
-/// Undoes index(). Also adds to the tenant's counters whatever the queue has counted since index().
+/// Undoes index(). Also adds the growth of the queue's counters since index() to the tenant's
+/// totals.
 void Machine::unindex(Entry& entry) {
   Usage& usage = usages_[entry.tenant];
   changed_.insert(entry.tenant);

@@ -17,8 +17,8 @@
 
 namespace skald::queue {
 
-/// The usage of one tenant in one range. Gauges follow the state; counters start at zero when the
-/// machine is created.
+/// The resource usage of one tenant in one range. Gauges reflect the current state. Counters start
+/// at zero when the machine is created.
 struct Usage {
   std::uint64_t queues = 0;
   std::uint64_t messages = 0;  ///< waiting or claimed
@@ -42,7 +42,7 @@ class Machine {
   bool is_touched() const { return !touched_.empty() || ticked_; }
   void end_command(Step& step);
 
-  /// When the leader must propose a Tick.
+  /// The time at which the leader must propose a Tick.
   std::optional<std::uint64_t> next_due_ms() const;
 
   // To rebuild, call clear(), then load() for each record in key order; blocks may be left out.
@@ -52,7 +52,7 @@ class Machine {
   void loaded();
   void boundary_changed(const range::Boundary& boundary);
 
-  /// Null: there is none. Valid until the next command.
+  /// Returns null if there is no such queue. The pointer is valid until the next command.
   const Queue* find(std::string_view prefix) const;
   /// Calls visit(tenant, const Queue&) for each queue whose prefix follows `after`, until visit
   /// returns false.
@@ -64,8 +64,8 @@ class Machine {
         return;
     }
   }
-  /// The key prefixes of queues with messages to move to a member's inbox, or to or from a
-  /// dead-letter queue (see Transfer).
+  /// The key prefixes of the queues that have messages to move elsewhere, such as to a member's
+  /// inbox or a dead-letter queue (see Transfer).
   const std::set<std::string_view>& transferring() const { return transferring_; }
   /// By tenant. Entries are never removed.
   const std::map<std::string, Usage, std::less<>>& usages() const { return usages_; }

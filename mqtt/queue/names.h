@@ -36,7 +36,8 @@ inline bool is_valid_id(std::string_view id) {
   return parsed.ok() && parsed.shared() && !id.starts_with(topic::kQueue);
 }
 
-/// The filter of a declared queue's second route in dist. Loops use it to find the queue by name.
+/// The pseudo-filter under which a declared queue has an extra route in the dist range, so that
+/// loops can find the queue by name.
 inline std::string alias_of(std::string_view name) {
   return std::string(topic::kQueue).append(name);
 }

@@ -117,11 +117,12 @@ void Queue::store(Step& step, const Append& append, const std::vector<bool>& tak
   }
 }
 
-/// Returns how many more bytes may arrive before publishers wait. They wait while the queue is
-/// above admission.mark, normally half of its limit. After a backlog has built up, the mark starts
-/// at the queue's size and follows it down. So returning members slow the publishers to their own
-/// pace instead of stopping them. Publishers never wait for members that are offline, or have
-/// settled nothing for `patience_ms`.
+/// Back-pressure: returns how many more bytes the queue accepts before publishers must wait.
+///
+/// Publishers wait while the queue is larger than admission.mark, which is normally half of its
+/// limit. They do not wait if the members are offline or have settled nothing for `patience_ms`, so
+/// a backlog can build up. When members return, the mark starts at the size of that backlog and
+/// falls as it drains. Publishers are thus slowed to the members' pace instead of being stopped.
 std::uint64_t Queue::admit(const Step& step, std::uint32_t patience_ms) {
   if (header_.route.declared || !SKALD_GUARD(Guard::kAdmitted)) return kAll;
   const std::uint64_t limit = header_.settings.max_bytes;
@@ -258,9 +259,8 @@ Answer Queue::run(Step& step, const Settle& settle) {
   const std::uint64_t freed = above(bytes_before, backlog_.segments().bytes());
   Admission& admission = header_.admission;
   if (freed > 0) admission.progress_ms = step.now_ms;
-  // While the back-pressure threshold (`mark`) is above three quarters of the limit, lower it by
-  // half of the freed bytes. The queue then shrinks until it has room for messages that are already
-  // in flight.
+  // A nearly full queue needs to regain room for messages already in flight. So lower the
+  // back-pressure threshold (`mark`), which lets publishers refill only half of the freed bytes.
   if (admission.mark > header_.settings.max_bytes / 4 * 3)
     admission.mark = above(admission.mark, freed / 2);
   return {};

@@ -47,7 +47,7 @@ class Queue {
   bool end_epoch(LivenessEpoch epoch);
   /// Assigns claims, writes changed records, and does the work that next_due_ms() announced.
   void end_command(Step& step);
-  /// When end_command() is to be called without an operation; 0: at once.
+  /// The time at which end_command() must be called even if no operation arrives; 0 means at once.
   std::optional<std::uint64_t> next_due_ms() const;
   /// Loads one record during a rebuild, in key order. False: the record is malformed.
   bool load(Tag tag, std::string_view rest, std::string_view value);

@@ -7,7 +7,7 @@
 namespace skald::queue {
 namespace {
 
-/// Delays erasing, so that an idle range erases all keys that expire within this time in one
+/// Expired keys are erased up to this much later, so that an idle range can erase many in one
 /// command.
 constexpr std::uint64_t kEraseLateMs = 10'000;
 

@@ -1,8 +1,8 @@
-// The numbers that the queues of a range have seen lately: sequences of publishers that may repeat
-// a publish, and incarnations of members that have resigned.
+// Remembers recently seen numbers for the queues of a range. Publishers' sequence numbers are kept
+// to detect duplicates. The incarnations of members that have left are kept to reject late Joins.
 //
-// A part of the machine. Each key is a record (records.h), which lasts kKeepMs from its last
-// change.
+// Owned by the queue machine. Each key is stored as a record (records.h), and expires kKeepMs after
+// its last change.
 //
 // Bounds: kMaxKeys keys, kMaxBytes in total, and kMaxRuns intervals of consecutive numbers per key.
 // Beyond that, the oldest entry is evicted and counted, and a publish may be appended twice.
@@ -37,7 +37,7 @@ class RecentNumbers {
   bool load(const range::Record& record);
   void boundary_changed(const range::Boundary& boundary);
   std::size_t size() const { return keys_.size(); }
-  /// How many entries were evicted before they expired, since the start.
+  /// The number of entries that were evicted before they expired, since startup.
   std::uint64_t forgotten() const { return forgotten_; }
 
  private:
@@ -46,7 +46,7 @@ class RecentNumbers {
   Keys::iterator forget(Keys::iterator at);
 
   Keys keys_;
-  // Views of keys_.
+  // The string_views point into keys_.
   absl::btree_set<std::pair<std::uint64_t, std::string_view>> by_time_;
   std::set<std::string_view> changed_;
   std::size_t bytes_ = 0;

@@ -58,9 +58,9 @@ inline void erase(Writes& writes, std::string key) {
 /// The back-pressure state of a group. Above half of its byte limit, the group admits only as many
 /// bytes as its consumers settle.
 struct Admission {
-  std::uint64_t mark = 0;  ///< publishers wait while the queue has more bytes
-  /// When a Settle last freed bytes, the first consumer joined, or an Append found the queue at
-  /// most half full.
+  std::uint64_t mark = 0;  ///< publishers wait while the queue exceeds this many bytes
+  /// The last time that the queue made progress. It is updated when a Settle frees bytes, when the
+  /// first consumer joins, and when an Append finds the queue at most half full.
   std::uint64_t progress_ms = 0;
 };
 
@@ -82,7 +82,7 @@ struct Segment {
   std::uint64_t last_ms = 0;
   std::string marks;  ///< two bytes for each message: see segments.cc
 
-  // Not stored.
+  // The following fields exist only in memory.
   std::uint16_t fresh = 0;    ///< messages that were never claimed or dropped
   std::uint16_t present = 0;  ///< fresh, claimed and returned messages
 };
@@ -90,7 +90,7 @@ struct Segment {
 /// A message that has come back from a consumer. The record stays while it is claimed again.
 struct Returned {
   std::uint32_t tries = 0;
-  bool is_suspect = false;  ///< its consumer went away during its last try
+  bool is_suspect = false;  ///< the consumer disconnected during the latest delivery attempt
   std::vector<ConsumerId> passed_by;
 };
 
@@ -107,11 +107,12 @@ struct Consumer {
   codec::QoS qos = codec::QoS::exactly_once;
   std::uint32_t credit = 1;
   std::uint64_t last = 0;  ///< the number of its newest claim
-  /// The position of this consumer's newest claim among all claims of the queue. Of equally loaded
-  /// consumers, the one with the lowest turn is served next.
+  /// This consumer's place in the round-robin order. It is taken from a rising counter when the
+  /// consumer joins or gets a message. Among equally loaded consumers, the one with the lowest turn
+  /// is served next.
   std::uint64_t turn = 0;
   Offset until = 0;             ///< Stage::moves_back takes only offsets below this
-  std::vector<Claim> claims{};  ///< the open ones, by number
+  std::vector<Claim> claims{};  ///< the open claims, sorted by number
 
   // Not stored; valid only while a command is applied.
   bool changed = false;

@@ -16,9 +16,9 @@ constexpr unsigned kQosBits = 3;
 constexpr unsigned kFresh = 4;
 constexpr unsigned kBeginsBlock = 8;
 
-/// A block starts a new segment if the last one would exceed 1 / kPartsOfLimit of the queue's byte
-/// or age limit. Sizes and ages are tracked per segment, so this sets how precisely the limits
-/// hold.
+/// A new segment is started when the current one would cover more than 1 / kPartsOfLimit of the
+/// queue's byte or age limit. Sizes and ages are only tracked per segment, so this determines how
+/// precisely the limits are enforced.
 constexpr std::uint64_t kPartsOfLimit = 16;
 
 std::size_t count_of(const Segment& segment) { return segment.marks.size() / 2; }

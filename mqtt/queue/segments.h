@@ -29,10 +29,12 @@ class Segments {
   /// Adds the messages of a block at Header::next. Requires: 1 to kMessages heads.
   void append(std::span<const Append::Head> heads, std::uint64_t now_ms);
   enum class Choice : std::uint8_t { take, skip, stop };
-  /// Offers fresh messages in order, with their hash bytes. A message that is taken is no longer
-  /// fresh. Skips at most `look_ahead` offsets.
+  /// Calls choose(offset, topic hash) for each message that was never claimed, in order. A message
+  /// that `choose` takes is not offered again. The search ends `look_ahead` offsets after the first
+  /// skipped message.
   void offer(absl::FunctionRef<Choice(Offset, std::uint8_t)> choose, std::size_t look_ahead = 0);
-  /// The message is settled or dropped. Requires: it is present and not fresh.
+  /// Call when a message is settled or dropped.
+  /// Requires: the message is present and not fresh.
   void release(Offset offset);
   /// Drops the fresh messages of all segments that begin below `end`; returns how many.
   std::uint64_t drop_fresh(Offset end);
@@ -42,11 +44,11 @@ class Segments {
   std::uint8_t hash_of(Offset offset) const;
   /// The first offset of the message's block.
   Offset block_of(Offset offset) const;
-  /// Roughly when the message was appended.
+  /// The approximate time at which the message was appended.
   std::uint64_t appended_ms(Offset offset) const;
-  /// When the last message of its segment was appended.
+  /// The time of the latest append to the segment that contains `offset`.
   std::uint64_t closed_ms(Offset offset) const { return find(offset)->second.last_ms; }
-  /// The end offset of the segments whose last message was appended by `until_ms`.
+  /// Returns the offset just past the segments that contain no message newer than `until_ms`.
   Offset end_at(std::uint64_t until_ms) const;
   /// The first `count` fresh offsets.
   std::vector<Offset> first_fresh(std::size_t count) const;

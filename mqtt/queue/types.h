@@ -63,7 +63,7 @@ struct Member {
 /// Adds the messages of a block. An Append without messages only asks how many bytes the queue will
 /// still admit (Answer::amount).
 struct Append {
-  /// All that the queue knows of a message: it never decodes the block.
+  /// The metadata of one message. The queue relies on it alone, and never decodes the block.
   struct Head {
     std::uint32_t bytes = 0;  ///< encoded size in the block
     codec::QoS qos = codec::QoS::at_least_once;
@@ -76,14 +76,16 @@ struct Append {
     std::uint64_t sequence = 0;
     std::uint64_t done_below = 0;
   };
-  /// How much room the node and the tenant have left. The queue's own limit applies in addition.
+  /// The room left on the node and in the tenant's quota. The queue's own limit also applies.
   enum class Room : std::uint8_t {
     any,
-    passing,  ///< little room: accept only with connected members, and up to Queue::kPassingBytes
+    /// Nearly full. A queue accepts messages only if it has connected members, and holds at most
+    /// Queue::kPassingBytes.
+    passing,
     none,
   };
 
-  std::uint64_t route = 0;        ///< the incarnation of the route that led here
+  std::uint64_t route = 0;  ///< the incarnation of the route by which the sender found the queue
   std::uint64_t group_bytes = 0;  ///< the queue's byte limit; ignored by a declared queue
   /// Publishers stop waiting for members that have settled nothing for this long.
   std::uint32_t patience_ms = 0;
@@ -95,7 +97,7 @@ struct Append {
 
 /// Adds a member or consumer. Creates the queue if there is none.
 struct Join {
-  ConsumerId consumer;  ///< number 0: a persistent member whose client is away
+  ConsumerId consumer;  ///< its number is 0 if the member is persistent and offline
   Member member;
   codec::QoS qos = codec::QoS::at_least_once;  ///< granted
   std::uint32_t credit = 1;
@@ -104,7 +106,7 @@ struct Join {
 };
 
 enum class Outcome : std::uint8_t {
-  done,      ///< acknowledged, also negatively [MQTT-4.8.2-6]; or written at QoS 0
+  done,      ///< acked, even with an error code [MQTT-4.8.2-6], or sent at QoS 0
   expired,   ///< [MQTT-3.3.2-5]
   passed,    ///< the client may not read the message, or it is too large [MQTT-3.1.2-25]
   rejected,  ///< negative ack by a `$queue/` subscriber: requeued, and counts as a try
@@ -138,8 +140,9 @@ struct Settle {
 struct Leave {
   ConsumerId consumer;
   std::uint64_t sent_up_to = 0;
-  /// True after UNSUBSCRIBE, when the client still acknowledges sent claims [MQTT-3.10.4-3]. If
-  /// false, sent claims of QoS 1 are requeued, and others are never reassigned [MQTT-4.8.2-5].
+  /// If true, the consumer keeps the messages already sent, because its client still acknowledges
+  /// them after UNSUBSCRIBE [MQTT-3.10.4-3]. If false, sent QoS 1 messages are requeued. Sent
+  /// messages of any other QoS never go to another member [MQTT-4.8.2-5].
   bool keeps_sent = false;
 };
 
@@ -202,8 +205,8 @@ struct Answer {
 enum class Stage : std::uint8_t {
   active,   ///< it takes claims
   retired,  ///< it only settles its open claims
-  /// Its node's liveness epoch has ended. The queue will remove it, assuming that all its claims
-  /// were sent.
+  /// The liveness epoch of the consumer's node has ended. The queue will remove the consumer, and
+  /// treat all of its claims as sent.
   lost,
   // Consumers in the remaining stages have no connection; the broker moves their messages (see
   // Transfer).
@@ -230,8 +233,9 @@ struct Reroute {
   Change change = Change::ended;
 };
 
-/// Leader -> consumer: all its open claims in [from, to). Claims are replicated state, so a
-/// consumer that finds a gap can ask again.
+/// The leader sends this batch to a consumer. It holds all of the consumer's open claims with
+/// numbers in [from, to). Claims are replicated state, so a consumer that misses a batch can ask
+/// for it again.
 struct Claims {
   ConsumerId consumer;
   std::uint64_t from = 0;
@@ -243,8 +247,8 @@ struct Claims {
   std::string messages{};  ///< one for each number, as in a block
 };
 
-/// Sent by the leader to a loop of its own node: claims to be moved to an inbox or another queue,
-/// not sent to a client. Repeated until they are settled.
+/// Asks a loop on the leader's node to move claimed messages to an inbox or to another queue. The
+/// leader repeats the request until the claims are settled.
 struct Transfer {
   std::string tenant;
   std::string queue;  ///< its id (names.h)

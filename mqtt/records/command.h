@@ -29,7 +29,7 @@ struct Change {
 };
 using Changes = std::vector<Change>;
 
-/// All of its changes take effect, or none.
+/// A command is atomic: either all of its changes take effect, or none do.
 struct Command {
   NodeId node;               ///< the proposer, which sends one command at a time
   std::uint64_t number = 0;  ///< grows with each command of that node

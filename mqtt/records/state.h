@@ -16,7 +16,8 @@ namespace skald::records {
 
 /// Grows with every change.
 std::uint64_t version_of(const Table& table);
-/// Grows with every change except adding a user, which cannot reduce the rights of others.
+/// Grows with every change that might reduce somebody's rights, which is any change except adding a
+/// user.
 std::uint64_t revision_of(const Table& table);
 /// Stays true when the last user is deleted.
 bool has_had_users(const Table& table);

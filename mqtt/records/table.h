@@ -48,7 +48,7 @@ class Table {
   /// An empty value erases the record. Requires: has_kind(key).
   void set(std::string_view key, std::string_view value);
 
-  /// Empty: there is no such record.
+  /// Returns an empty view if there is no such record.
   std::string_view find(std::string_view key) const;
   /// Visits, in order, the records whose keys begin with `prefix` and are not below `from`.
   void scan(std::string_view prefix, std::string_view from, const Visit& visit) const;

@@ -6,8 +6,8 @@
 namespace skald::retain {
 
 void Feed::add(Wanted wanted, SnapshotRef from) {
-  // If the entry being replaced still owes messages of QoS 1 and 2, the new one must send them,
-  // too.
+  // This subscription replaces any waiting one with the same filter. If the old one still needed
+  // its QoS 1 and 2 retained messages, the new one inherits that.
   for (const Waiting& one : line_) {
     if (one.wanted.filter == wanted.filter) wanted.only_qos_0 &= one.wanted.only_qos_0;
   }

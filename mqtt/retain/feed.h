@@ -37,14 +37,17 @@ class Feed {
     // reconnect, because the session got the newer messages live.
     mqtt::TimeMs until_ms = 0;
     bool replaces = false;  // the session had this filter before
-    // Feed only QoS 0 messages. A persistent session has got the others through its queue.
+    // Send only QoS 0 messages, because the persistent session has already got those of QoS 1 and 2
+    // through its queue.
     bool only_qos_0 = false;
   };
 
   using SnapshotRef = std::shared_ptr<const RetainSnapshot>;
 
-  /// Queues a subscription that has become visible, replacing a waiting one with the same filter.
-  /// `from` must not be null, and must have been taken after the subscription became visible.
+  /// Queues a subscription for its retained messages, replacing any waiting one with the same
+  /// filter.
+  /// Requires: `from` is a non-null snapshot, taken after the subscription became visible to
+  /// publishers.
   void add(Wanted wanted, SnapshotRef from);
   /// The client has unsubscribed.
   void cancel(std::string_view filter);
@@ -57,7 +60,8 @@ class Feed {
                                    mqtt::TimeMs now_ms, std::size_t& steps);
   /// Puts the last message of next() back, because it could not be delivered yet.
   void put_back() { back_ = last_; }
-  /// The last message of next() is not for this session, so it does not count against the limit.
+  /// Call if the message just returned by next() will not be sent to this session. It then does not
+  /// count against the limit.
   void pass_over() { --line_.front().given; }
   /// The subscription that the last message of next() is for.
   const Wanted& head() const { return line_.front().wanted; }

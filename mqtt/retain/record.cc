@@ -58,8 +58,8 @@ Result<mqtt::PublicationRef> decode_record(std::string_view key, std::string_vie
   info.sequence = reader.varint();
   const std::string_view properties = reader.bytes();
   const std::string_view payload = reader.bytes();
-  // No command can have stored this: an empty payload clears the message, and an invalid topic is
-  // refused.
+  // Treat the record as corrupt if no command could have written it. For example, empty payloads
+  // and invalid topics are never stored.
   const bool impossible = qos > 2 || payload.empty() || tenant.size() > kMaxTenantBytes ||
                           topic::check_name(topic) != topic::Refusal::none;
   if (!keys.done() || !reader.done() || impossible) return Error{"retained record is damaged"};

@@ -27,8 +27,8 @@ std::string tombstone_key(const mqtt::Publication& publication, std::uint64_t se
 /// False for number_key() and for tombstones.
 bool is_message_key(std::string_view key);
 
-/// The one record with the number of the newest publish (Reply::first_number). Its key is that of
-/// an empty tenant and topic. Value: u8 version (1) | varint number.
+/// The key of the record that holds the number of the newest publish (Reply::first_number). It
+/// encodes an empty tenant and topic. Value: u8 version (1) | varint number.
 inline std::string number_key() { return record_key("", ""); }
 std::string number_value(std::uint64_t number);
 Result<std::uint64_t> decode_number(std::string_view value);

@@ -76,7 +76,7 @@ class Messages {
   Messages(const Messages&) = delete;
   Messages& operator=(const Messages&) = delete;
 
-  /// `number`: the newest publish that the messages reflect after the change.
+  /// Applies `change`. Afterwards the table reflects all publishes up to `number`.
   virtual void change(std::uint64_t number, Change change) {
     change(tries_);
     number_ = number;

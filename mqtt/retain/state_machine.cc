@@ -25,8 +25,9 @@ Limits limits_of(std::string_view tenant, const Store& command) {
   return limits;
 }
 
-/// True if the same client published `stored` after `than` (mqtt::persistent_publisher). Its latest
-/// publish must win, even if an earlier connection's will or a resent publish arrives afterwards.
+/// True if both messages come from the same client (mqtt::persistent_publisher), and `stored` is
+/// the newer one. A client's latest publish must not be overwritten by a late will or a resent
+/// publish.
 bool is_later(const mqtt::Publication& stored, const mqtt::Publication& than) {
   const mqtt::PublicationInfo& info = stored.info();
   return info.publisher.epoch.number.value == 0 &&
@@ -38,8 +39,8 @@ bool is_of_a_client(const mqtt::PublicationInfo& info) {
   return info.publisher.epoch.node && info.publisher.epoch.number.value == 0;
 }
 
-/// True for a QoS 2 publish that its client may resend, having seen no PUBREC. The copy must not be
-/// stored, because another client may have written the topic meanwhile.
+/// True for a client's QoS 2 publish, which the client resends if it misses the PUBREC. Such a
+/// duplicate must not be stored, because it could overwrite another client's newer message.
 bool may_come_again(const mqtt::PublicationInfo& info) {
   return info.qos == codec::QoS::exactly_once && is_of_a_client(info);
 }
@@ -131,8 +132,8 @@ StoreResult StateMachine::store(const mqtt::PublicationRef& publication, std::st
   return result;
 }
 
-/// True if the publication was stored before, or is a will whose client has since cleared the
-/// topic.
+/// True if the publication must be ignored. Either it is a duplicate, or it is a late will for a
+/// topic that its client has cleared in the meantime.
 bool StateMachine::is_outdated(const mqtt::Publication& publication) const {
   const mqtt::PublicationInfo& info = publication.info();
   const auto has = [&](std::uint64_t session) {
@@ -160,7 +161,8 @@ bool StateMachine::has_room(const mqtt::PublicationRef& old, const mqtt::Publica
   if (old) after.bytes -= old->size_bytes();
   after.messages += old ? 0 : 1;
   after.bytes += publication.size_bytes();
-  // If a lowered limit is exceeded, a message may still be replaced by a smaller one.
+  // Only growth is refused. So a tenant whose limit was lowered below its usage can still replace a
+  // message with a smaller one.
   const Limits limits = limits_of(publication.tenant(), command);
   const bool too_many = after.messages > before.messages && after.messages > limits.max_messages;
   const bool too_large = after.bytes > before.bytes && after.bytes > limits.max_bytes;

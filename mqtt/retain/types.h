@@ -23,7 +23,7 @@ struct Limits {
 /// [MQTT-3.3.1-6]. If a topic occurs more than once, only its final state is written.
 struct Store {
   std::vector<mqtt::PublicationRef> publications;
-  /// A tenant's own limits, which apply if they are below `most`; 0: none.
+  /// The limits of one tenant. They can only tighten the general limits in `most`; 0 means not set.
   struct Limit {
     std::string tenant;
     std::uint64_t max_messages = 0;

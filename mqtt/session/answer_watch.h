@@ -11,8 +11,8 @@ namespace skald::session {
 
 class AnswerWatch {
  public:
-  /// Takes a sample, and returns a lower bound on how long the same answer has been owed. `owed`
-  /// identifies that answer, and is absent if none is owed. `now` may be in any unit.
+  /// Takes a sample, and returns how long (at least) the client has been waiting for the same
+  /// answer. `owed` identifies the pending answer, if there is one. `now` may be in any unit.
   std::uint32_t look(std::optional<std::uint32_t> owed, std::uint32_t now) {
     if (!owed || owed != owed_) since_ = now;
     owed_ = owed;

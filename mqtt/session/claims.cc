@@ -40,9 +40,9 @@ Session::Offer Session::send_claim(WireForms& forms, const Delivery& delivery, C
   if (state_ != State::connected || !has_stored_room()) return Offer::later;
   if (qos == codec::QoS::at_most_once)
     return send(forms, delivery, qos, 0) ? Offer::taken : Offer::unwanted;
-  // While the session's own messages are queued, messages of shared groups (claims) get only half
-  // of the send window. If its size is odd, they get the extra slot every other time, so that even
-  // a window of 1 is shared.
+  // Shared groups may use only half of the send window while the session's own messages are
+  // waiting. If the window size is odd, the two kinds take turns at the extra slot, so that even a
+  // window of 1 is shared.
   if (!persistent_ && queued() > 0 &&
       window_.claims() >= (window_.size() + window_.last_id() % 2) / 2)
     return Offer::later;

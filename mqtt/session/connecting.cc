@@ -23,8 +23,8 @@ Session::Step Session::on_connect(codec::Connect connect) {
   const Limits& limits = *limits_;
   state_ = State::connecting;
   connect_ = std::make_unique<codec::Connect>(std::move(connect));
-  // [MQTT-3.1.3-8]: 3.1.1 allows an empty id only with clean session. 3.1 never does, but brokers
-  // accept it with clean session there, too.
+  // MQTT 3.1.1 allows an empty client id only with clean session [MQTT-3.1.3-8]. MQTT 3.1 forbids
+  // empty ids, but like other brokers we apply the 3.1.1 rule there, too.
   const bool may_be_empty = is_v5() || clean_start_;
   const bool too_long = connect_->client_id.size() > limits.max_client_id_bytes;
   if ((connect_->client_id.empty() && !may_be_empty) || too_long) {

@@ -1,4 +1,5 @@
-// One publication as one receiver gets it, and the encodings that receivers share.
+// The options for delivering a publication to one receiver, and the encoded packets that all
+// receivers share.
 #pragma once
 
 #include <array>
@@ -29,10 +30,11 @@ struct Delivery {
   // Ids of all matching subscriptions, in filter order.
   std::span<const std::uint32_t> subscription_ids{};
   const std::string* group = nullptr;  // the name of a shared group, for traces
-  // A retained message for a new subscription. It is queued even for a slow client.
+  // True for a retained message sent for a new subscription. Such a message is queued even if the
+  // client is slow.
   bool owed = false;
-  // Only for messages from an inbox: skip this one, because the session gets the same or a newer
-  // retained publish by another path.
+  // If set, the message is skipped, because the session gets the same or a newer retained message
+  // by another path. Used only for messages from an inbox.
   bool is_superseded = false;
 };
 

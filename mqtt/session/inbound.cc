@@ -21,8 +21,8 @@ using codec::ReasonCode;
 namespace {
 
 constexpr std::uint64_t kRateSavedUs = 1'000'000;
-// The burst allowance after we have paused a client. It is longer than the default slow-receiver
-// timeout, so that it covers such a pause.
+// A client that the broker has paused may save up its rate allowance for this long. The value
+// exceeds the default slow-receiver timeout, so it covers the whole pause.
 constexpr std::uint64_t kRateHeldUs = 10'000'000;
 
 /// Topics that only the broker publishes to.
@@ -123,7 +123,8 @@ Session::Step Session::on_repeated_publish(const codec::PublishView& publish, mq
   return {Event::publish, 0};
 }
 
-/// Counts a publish of QoS 1 or 2 until it is finished. False when the connection had to end.
+/// Counts an incoming QoS 1 or 2 publish as in flight. Returns false if this has closed the
+/// connection.
 inline bool Session::count_publish() {
   if (is_v5() && open_in_ >= limits_->receive_maximum) {
     fail(ReasonCode::receive_maximum_exceeded, "receive maximum exceeded");
@@ -133,7 +134,7 @@ inline bool Session::count_publish() {
   return true;
 }
 
-/// Turns a topic alias into its topic [MQTT-3.3.2-7..12]. False when the connection had to end.
+/// Resolves a topic alias [MQTT-3.3.2-7..12]. Returns false if this has closed the connection.
 bool Session::resolve_topic(codec::PublishView& publish) {
   if (publish.topic_alias == 0) return true;
   if (publish.topic_alias > limits_->topic_alias_maximum_in) {
@@ -167,7 +168,7 @@ bool Session::too_fast(mqtt::TimeMs now_ms) {
   return rate_due_us_ > now_us;
 }
 
-/// The reason to refuse a well-formed publish; success: there is none.
+/// Returns the reason to refuse a well-formed publish, or `success` if it is acceptable.
 ReasonCode Session::judge(const codec::PublishView& publish) const {
   if (const ReasonCode refusal = judge_topic(publish.topic); refusal != ReasonCode::success) {
     return refusal;

@@ -57,7 +57,8 @@ struct Limits {
   std::size_t max_queued_bytes = 64 * 1024 * 1024;
   /// A receiver with more unsent bytes than this counts as behind, so its publishers wait.
   std::size_t output_high_water_bytes = 256 * 1024;
-  /// Above this, QoS 0 messages to the receiver are dropped even before it times out as slow.
+  /// If a receiver has more unsent bytes than this, QoS 0 messages to it are dropped without
+  /// waiting for the slow-receiver timeout.
   std::size_t output_max_bytes = 16 * 1024 * 1024;
 
   bool operator==(const Limits&) const = default;

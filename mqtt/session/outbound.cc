@@ -26,8 +26,8 @@ char first_byte(QoS qos, const Delivery& delivery) {
                            (delivery.dup ? 8U : 0U));
 }
 
-/// A receiver with more than this queued counts as behind, so its publishers wait. This holds even
-/// if its queue limit is much higher, because the queue is in memory.
+/// Publishers are paused when a receiver has more than this queued, even if its queue limit is much
+/// higher. This is because the queue is held in memory.
 constexpr std::uint32_t kBehindMessages = 500;
 constexpr std::size_t kBehindBytes = 8 * 1024 * 1024;
 
@@ -78,8 +78,8 @@ Session::Outcome Session::deliver(WireForms& forms, const Delivery& delivery) {
       return enqueue(forms, delivery, qos);
     return send(forms, delivery, qos, 0) ? Outcome::sent : Outcome::dropped;
   }
-  // Queue the message if rights are unknown, earlier messages wait, the socket is far behind, or
-  // the window is full.
+  // Queue the message if it cannot be sent now: a permission lookup is pending, earlier messages
+  // are queued, or the output buffer is full. A full send window is handled below.
   if (is_held || (queue_ && !queue_->messages.empty()) || output_.size() > limit) {
     return enqueue(forms, delivery, qos);
   }
@@ -181,9 +181,9 @@ void Session::use_alias(codec::PublishHead& head, std::size_t payload) {
   }
 }
 
-/// Queues a message that cannot be sent now. max_queued_messages is enforced only once the session
-/// has timed out as slow. Until then its publishers are paused instead, and messages already in
-/// flight are accepted.
+/// Queues a message that cannot be sent now. The queue may exceed max_queued_messages at first,
+/// because the broker pauses the publishers instead of dropping messages. The limit is enforced
+/// once the slow-receiver timeout has passed.
 Session::Outcome Session::enqueue(WireForms& forms, const Delivery& delivery, QoS qos) {
   mqtt::PublicationView& publication = forms.publication();
   const Limits& limits = *limits_;

@@ -44,7 +44,8 @@ void Output::append_control(std::string_view packets) {
   pending_ += packets.size();
 }
 
-/// The first packet not wholly sent. Requires: there is one in the buffer.
+/// Returns the end of the first packet that is not yet fully sent.
+/// Requires: the buffer contains such a packet.
 Output::PacketEnd Output::packet_end() const {
   const char* at = buffer_.bytes.get() + packet_;
   std::size_t length = 0;

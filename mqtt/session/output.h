@@ -29,8 +29,8 @@ class BufferPool {
   void give(Buffer buffer);
 
  private:
-  /// Total size of the spare buffers: enough for a message burst to a hundred clients. Fresh memory
-  /// must first be zeroed by the kernel, which slows a fan-out by a tenth.
+  /// Limit on the total size of spare buffers; enough for a burst to a hundred clients. Buffers are
+  /// reused because the kernel must zero fresh memory, which slows a fan-out by about 10%.
   static constexpr std::size_t kSpareBytes = 16 * 1024 * 1024;
   static constexpr std::uint32_t kSmallest = 4096;
   static constexpr std::uint32_t kLargestKept = 512 * 1024;
@@ -114,10 +114,10 @@ class Output {
   // The fields of extend() come first, so that they share a cache line.
   BufferPool::Buffer buffer_;
   std::uint32_t end_ = 0;
-  std::uint32_t packet_ = 0;  // where the first packet not wholly sent starts
+  std::uint32_t packet_ = 0;  // offset of the first packet that is not yet fully sent
   std::size_t pending_ = 0;
   BufferPool* pool_;
-  std::size_t packet_sent_ = 0;    // bytes of that packet already sent
+  std::size_t packet_sent_ = 0;    // bytes already sent of the packet at packet_
   std::uint32_t control_end_ = 0;  // end of the last control packet in the buffer
   std::unique_ptr<std::vector<Reference>> references_;
   std::unique_ptr<Urgent> urgent_;

@@ -12,7 +12,7 @@ namespace skald::session {
 struct Persistent {
   StoredFlow out;
   AcceptedPublishes in;
-  // Waiting to be committed, in order of arrival.
+  // Progress that is still to be committed to the inbox, oldest first.
   std::vector<inbox::Seq> finished;
   std::vector<inbox::Seq> received;
   std::vector<std::uint16_t> releases;

@@ -353,9 +353,9 @@ Session::Step Session::fail(ReasonCode reason, const char* message) {
   end_message_ = message;
   const End end = end_of(reason);
   if (state_ == State::awaits_connect) {
-    // Send a CONNACK only for an unsupported protocol level, or in v5 for an exceeded limit that a
-    // retry would hit again; 3.x has no return code for limits. A malformed CONNECT cannot be
-    // trusted, and gets no answer.
+    // Send a CONNACK in only two cases: the protocol level is unsupported, or a v5 client has
+    // exceeded a limit that it would hit again on a retry. (MQTT 3.x has no return code for
+    // limits.) A malformed CONNECT gets no answer.
     const bool level = reason == ReasonCode::unsupported_protocol_version;
     const bool limit =
         reason == ReasonCode::quota_exceeded || reason == ReasonCode::packet_too_large;

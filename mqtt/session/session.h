@@ -43,7 +43,7 @@ namespace skald::session {
 
 struct Persistent;
 
-/// Why a connection ended; each has its own log line and counter.
+/// The reasons for which a connection ends. Each has its own log line and counter.
 enum class End : std::uint8_t {
   none,
   by_client,          // DISCONNECT 0x00 or 0x04, or 3.x DISCONNECT
@@ -97,9 +97,9 @@ class Session {
   /// Handles the packet at the head of `in`. Views handed out are valid as long as the bytes of
   /// `in`.
   Step receive(std::string_view in, mqtt::TimeMs now_ms);
-  /// Handles and removes acks and pings in `buffered` while a PUBLISH at its head is blocked.
-  /// Otherwise a client that publishes to itself could deadlock. `scan` remembers how far it
-  /// looked; start it at 0. `only_pings`: leave acks in place, too.
+  /// While a PUBLISH at the head of `buffered` is blocked, handles and removes the acks and pings
+  /// behind it. Otherwise a client that publishes to itself could deadlock. `scan` keeps the search
+  /// position between calls, and must start at 0. If `only_pings` is set, acks stay in the buffer.
   Event receive_past_block(std::string& buffered, std::size_t& scan, mqtt::TimeMs now_ms,
                            bool only_pings = false);
   /// The topic or filters named by the PUBLISH or SUBSCRIBE at the head of `in`. Filters lose their
@@ -113,7 +113,7 @@ class Session {
   /// After need_more, the minimum number of bytes that `receive` needs.
   std::size_t needed() const { return needed_; }
 
-  // -- what the last event carried ----------------------------------------------------------------
+  // -- contents of the last event -----------------------------------------------------------------
 
   const codec::Connect& connect_packet() const { return *connect_; }
   /// Lets the client connect as if its CONNECT had no will.
@@ -185,7 +185,8 @@ class Session {
   Outcome deliver(WireForms& forms, const Delivery& delivery);
   /// True if a message of `qos` would be sent at once instead of being queued.
   bool has_room(codec::QoS qos) const;
-  /// Marks the end of the QoS 1 and 2 messages that currently wait for the client.
+  /// Marks the end of the QoS 1 and 2 messages that are waiting for the client at a given moment.
+  /// See is_beyond().
   struct Backlog {
     mqtt::TimeMs until_ms = 0;  // a publish time, for transient sessions
     inbox::Seq last = 0;        // for persistent sessions
@@ -196,10 +197,11 @@ class Session {
   /// True if too much data waits for the socket or for the client's acks. Publishers should then
   /// wait.
   bool behind() const;
-  /// While set, Workspace::receive_rights is asked about each message, when it comes and again when
-  /// it leaves the queue.
+  /// While set, the client's permission is checked for each message (Workspace::receive_rights). A
+  /// queued message is checked again when it leaves the queue.
   void set_restricted(bool restricted) { restricted_ = restricted; }
-  /// Lets the messages that waited for a decision about rights proceed with the next flush.
+  /// Call when a permission lookup has finished. Messages that waited for it proceed with the next
+  /// flush.
   void rights_known() { awaits_rights_ = false; }
   /// While set, QoS 0 messages are dropped as long as the session is behind.
   void set_slow(bool slow) { slow_ = slow; }
@@ -214,12 +216,13 @@ class Session {
   }
   /// Drops the queued messages. Call it after the session has closed.
   void drop_queued();
-  /// While messages wait behind a full send window, returns a number that changes with each message
-  /// sent. Absent otherwise.
+  /// A progress marker for detecting a stalled client; it changes with each message sent. It is
+  /// present only while messages are waiting and the send window is full.
   std::optional<std::uint32_t> stalled_at() const;
   /// Requires: stalled_at() has a value, and the session is not persistent.
   const mqtt::PublicationRef& first_waiting() const;
-  /// Messages that wait for room on the wire or in the window; not those of an inbox.
+  /// The number of messages queued in memory, waiting for the socket or the send window. Messages
+  /// in an inbox are not included.
   std::size_t queued() const { return queue_ ? queue_->messages.size() : 0; }
   std::size_t queued_bytes() const { return queue_ ? queue_->bytes : 0; }
   /// Calls visit(const mqtt::Publication&, codec::QoS) for the first `max` queued messages.
@@ -249,11 +252,11 @@ class Session {
   /// Sends a claimed message at once with the QoS `delivery.granted`, or leaves it with its queue.
   /// Its ack appears in Workspace::acknowledged. Requires: not QoS 2 to a persistent session.
   Offer send_claim(WireForms& forms, const Delivery& delivery, Claim claim);
-  /// Set while messages of shared groups (claims) wait to be sent. An ack then does not refill the
-  /// send window from the session's own queue, so that the claims get their half of it. Call
-  /// drained() after offering them.
+  /// Set this while messages of shared groups are waiting to be sent. Slots that acks free in the
+  /// send window are then left open, so that those messages get their half of the window. After
+  /// offering them, call drained() to fill the rest from the session's own queue.
   void set_claims_wait(bool wait) { claims_wait_ = wait; }
-  /// How many QoS 1 and 2 messages may be in flight to the client.
+  /// The maximum number of QoS 1 and 2 messages in flight to the client.
   std::uint16_t window() const;
   /// True if the client has received this stored QoS 2 message, or will never get it.
   bool has_received(inbox::Seq seq) const;
@@ -270,19 +273,22 @@ class Session {
   /// Reports that the queue has messages up to `last`. Called when a delivery may have been lost,
   /// for example after the inbox's leader has changed.
   void heard_of(inbox::Seq last);
-  /// Returns the part of its queue that the session wants to read now, and then nothing until
-  /// fetch_done(). Poll it after accept(), input, output and deliveries.
+  /// Returns a request to read from the session's inbox queue, if the session needs more messages.
+  /// No further request is returned until fetch_done(). Poll this after accept(), input, output and
+  /// deliveries.
   std::optional<Fetch> take_fetch(mqtt::TimeMs now_ms);
   /// True if the inbox has messages that have not been handed to the session yet.
   bool is_behind_in_queue() const;
-  /// Delivers the next fetched message. After no_room the others need not be tried.
+  /// Delivers the next fetched message. If it returns no_room, the caller may skip the rest of the
+  /// fetch.
   Stored deliver_fetched(WireForms& forms, const Delivery& delivery, inbox::Seq seq);
-  /// Ends a fetch. All messages with a seq below `end` have been passed to deliver_fetched(),
-  /// unless it returned no_room first. `end` is 0 if the read failed. `at_tail`: the queue had no
-  /// further messages.
+  /// Call when a fetch is complete. `end` is the seq at which the read stopped (exclusive), or 0 if
+  /// the read failed. All messages below `end` must have been passed to deliver_fetched(), unless
+  /// it returned no_room. `at_tail` is true if the read reached the end of the queue.
   void fetch_done(inbox::Seq end, bool at_tail = true);
-  /// Seqs that the client has finished; they may be committed lazily. Also call this,
-  /// take_received() and take_releases() after the session has closed.
+  /// Returns the seqs of messages that the client has finished. Committing them is not urgent.
+  /// After the session has closed, call this once more, along with take_received() and
+  /// take_releases().
   std::vector<inbox::Seq> take_finished();
   /// Seqs for which PUBREC has arrived. Commit them at once, then call received_committed() for
   /// each.
@@ -306,8 +312,9 @@ class Session {
   /// connection. It then keeps its original sequence, and is dispatched without another commit.
   /// Otherwise it must be committed first (inbox::Accept).
   bool accepted_before() const;
-  /// Packet ids for which PUBREL has arrived. Commit them at once, then call released() for each.
-  /// If a publish is refused after it was accepted, release it before acknowledging it.
+  /// Returns the packet ids for which PUBREL has arrived. Commit them at once, then call released()
+  /// for each. If the broker refuses a publish that the inbox has already recorded (inbox::Accept),
+  /// release its id in the inbox before sending the ack.
   std::vector<std::uint16_t> take_releases();
   /// Sends PUBCOMP.
   void released(std::uint16_t packet_id);
@@ -335,7 +342,7 @@ class Session {
   // -- state --------------------------------------------------------------------------------------
 
   Workspace& workspace() { return *workspace_; }
-  /// Counts into `counters` from now on, which must outlive the session.
+  /// Switches the session's statistics to `counters`, which must outlive the session.
   void use_counters(Counters& counters) { counters_ = &counters; }
   Counters& counters() { return *counters_; }
   const Limits& limits() const { return *limits_; }
@@ -498,8 +505,8 @@ class Session {
   }
   void pump(mqtt::TimeMs now_ms);
 
-  // Fields are ordered for the hot path. A QoS 0 fan-out reads from here to the first fields of
-  // `output_` for each client, and for a hundred clients that should fit into the L1 cache.
+  // The field order matters for speed. A QoS 0 fan-out touches the fields from here to the start of
+  // `output_` in each session. For a hundred clients, these should all fit into the L1 cache.
   State state_ = State::awaits_connect;
   codec::Version version_ = codec::Version::v311;
   bool publish_blocked_ = false;

@@ -1,4 +1,5 @@
-// Sessions in an inbox: resuming, messages out, QoS 2 in [MQTT-4.1, 4.3, 4.4].
+// The parts of Session for persistent sessions: resuming, sending stored messages, and receiving
+// QoS 2 publishes [MQTT-4.1, 4.3, 4.4].
 #include "mqtt/session/stored.h"
 
 #include <algorithm>
@@ -139,8 +140,8 @@ void Session::pass_over(Seq seq) {
 
 bool Session::is_behind_in_queue() const { return persistent_ && persistent_->out.behind(); }
 
-/// True if the output buffer can take a stored message. It is filled only to half of the level at
-/// which publishers must wait, because further messages can simply stay in the inbox.
+/// True if the output buffer has room for a message from the inbox. Such messages fill the buffer
+/// only to half of the back-pressure threshold, because the rest can wait in the inbox.
 bool Session::has_stored_room() const {
   return output_.size() <= limits_->output_high_water_bytes / 2;
 }

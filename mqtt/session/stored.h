@@ -23,10 +23,11 @@ struct Resume {
   inbox::Seq head = 1;                          // all messages below this seq are finished
   inbox::Seq last = 0;                          // the newest message
   inbox::Seq sent_up_to = 0;  // messages up to here may have been sent, so they get the DUP flag
-  /// Messages may have arrived unannounced since this state was read, so read the queue to its end.
+  /// True if the queue may have grown beyond `last` without the session being told. The session
+  /// then reads the queue to its end.
   bool unsure = false;
-  /// If not 0, this message or one sent with it seems to make the client disconnect. Starting with
-  /// it, one window's worth of messages is sent one at a time.
+  /// The seq at which the client keeps disconnecting; 0 if there is none. To identify the message
+  /// that causes this, a window's worth of messages from this seq on is sent one at a time.
   inbox::Seq suspect = 0;
 
   /// Requires: `state` outlives the result.

@@ -1,16 +1,18 @@
 // Tracks the inbox messages in flight on one connection: send window, packet ids, and read
 // position.
 //
-// The packet id derives from the message's seq, so assigning it needs no commit, and it stays the
-// same after a reconnect. A message blocks the window if its id is still in use from 65,535
-// messages ago. Messages that still await PUBCOMP from an earlier connection count against the
-// window. MQTT does not require that (5.0, 4.9), but otherwise a client that never completes them
-// would grow its inbox with each connection.
+// A message's packet id is computed from its seq. So assigning it needs no commit, and it stays the
+// same after a reconnect. Ids repeat every 65,535 messages, and sending pauses if the next id is
+// still in use.
 //
-// A QoS 1 message of a shared group (a claim, mqtt/queue/types.h) uses the same window, but has no
-// seq. So it *borrows* a packet id, valid on this connection only, from the half of the id space
-// that is farthest from the next stored message's id. A stored message whose id is borrowed waits
-// until it is free.
+// Messages that still await PUBCOMP from an earlier connection count against the window, although
+// MQTT does not require that (5.0, 4.9). Otherwise the inbox of a client that never sends PUBCOMP
+// would grow with each connection.
+//
+// QoS 1 messages of shared groups (claims, mqtt/queue/types.h) use the same window, but have no
+// seq. They *borrow* a packet id, which is valid on this connection only. To make clashes rare,
+// borrowed ids lie far from the ids that stored messages will need next. On a clash, the stored
+// message waits until its id is free.
 //
 // Invariants: at most `size` messages are sent at once; seqs are sent in rising order, each at most
 // once on a connection; no two open messages have the same id.
@@ -71,7 +73,7 @@ class StoredFlow {
     return open() < size() ? size() - static_cast<std::uint32_t>(open()) : 0;
   }
 
-  /// At most one read at a time.
+  /// True while a read of the queue is in progress. Only one runs at a time.
   bool reading() const { return reading_; }
   void start_reading() {
     reading_ = true;
@@ -111,9 +113,9 @@ class StoredFlow {
   // -- claims -------------------------------------------------------------------------------------
 
   std::uint16_t window() const { return size_; }
-  /// Returns a packet id for a shared group's message, or 0 if there is no room. While messages of
-  /// the inbox wait, groups get only half of the send window. If its size is odd, the two kinds
-  /// take turns at the extra slot, so that even a window of 1 is shared.
+  /// Returns a packet id for a shared group's message, or 0 if there is no room. Shared groups may
+  /// use only half of the send window while inbox messages are waiting. If the window size is odd,
+  /// the two kinds take turns at the extra slot, so that even a window of 1 is shared.
   std::uint16_t borrow(Claim claim);
   /// Frees a borrowed id and returns its claim, which is empty if the id was not borrowed.
   Claim give_back(std::uint16_t packet_id);

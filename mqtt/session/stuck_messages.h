@@ -22,8 +22,8 @@ struct Stuck {
 
   bool is_suspect() const { return ends >= 2; }
   bool is_proven() const { return ends >= 3; }
-  /// True at the 3rd, 6th, 12th, ... disconnect. Reports back off, because this may go on for
-  /// weeks.
+  /// True if the problem should be reported now: at the 3rd, 6th, 12th, ... disconnect. The
+  /// interval doubles because the client may keep reconnecting for weeks.
   bool is_to_be_told() const {
     return ends % 3 == 0 && ends != 0 && ((ends / 3) & (ends / 3 - 1)) == 0;
   }

@@ -64,7 +64,8 @@ class Session;
 class ReceiveRights {
  public:
   virtual ~ReceiveRights() = default;
-  /// After `unknown`, Session::rights_known() is called when it is worth asking again.
+  /// If this returns `unknown`, the session should ask again after Session::rights_known() is
+  /// called.
   virtual auth::Decision decide_delivery(const Session& session, std::string_view topic) = 0;
 };
 
@@ -85,8 +86,9 @@ struct Workspace {
   std::size_t aside_bytes = 0;   // input buffered for blocked clients that owe acks
   std::size_t queued_bytes = 0;  // total size of the sessions' in-memory queues
   std::size_t queued_bytes_max = SIZE_MAX;
-  // The publication last queued to wait for a permission, so that Session::enqueue() counts its
-  // bytes only once. Never dereferenced.
+  // The publication that was most recently queued during a permission lookup. Session::enqueue()
+  // compares against it, to count a publication's bytes only once for all receivers. Never
+  // dereferenced.
   const mqtt::Publication* last_held = nullptr;
   /// Claims that clients have acknowledged, each with `true` for a negative ack. The broker
   /// collects them.

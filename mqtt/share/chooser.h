@@ -4,10 +4,10 @@
 // One per loop. Members take turns. A member that is not ready is skipped, unless no member is
 // ready.
 //
-// A group's round-robin position (its turn) is stored under a hash of its name, so a message costs
-// no allocation. Two groups with equal hashes share a turn, which does no harm. At most 2 x
-// `groups_max` turns are kept. Turns that were not used between two calls of age() are forgotten,
-// and so are older ones when there are too many. A forgotten group starts again at a random member.
+// Each group's round-robin position is stored under a hash of the group's name, so a message costs
+// no allocation. Groups with equal hashes share a position, which is harmless. At most 2 x
+// `groups_max` positions are kept; age() forgets those not used recently. A forgotten group starts
+// again at a random member.
 #pragma once
 
 #include <cstdint>
@@ -20,7 +20,8 @@
 
 namespace skald::share {
 
-/// Names a group on all nodes. `queue`: its id (mqtt/queue/names.h).
+/// A hash that identifies a group and is the same on all nodes. `queue` is the id of the group's
+/// queue (mqtt/queue/names.h).
 inline std::uint64_t hash_of(std::string_view tenant, std::string_view queue) {
   return mqtt::persistent_epoch(tenant, queue).node.value;
 }

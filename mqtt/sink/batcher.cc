@@ -48,9 +48,9 @@ Batcher::Settled Batcher::answered(const Outcome& outcome, std::uint64_t now_ms)
                                   std::min(outcome.retry_after_ms, kRetryAfterMaxMs));
   }
   if (sent_ > 0 && !is_taken) size_ = (sent_ + 1) / 2;
-  // After a success the batch size doubles. After a slow answer it grows only by a sixteenth,
-  // because twice the size could time out. It still grows, because some targets are as slow for one
-  // message as for many.
+  // Double the batch size after a success. If the answer was slow, add only a sixteenth, because a
+  // doubled batch could time out. Growing is still worthwhile then, because some targets take the
+  // same time for any batch size.
   const bool is_slow = now_ms - sent_ms_ >= options_.timeout_ms / 3;
   if (is_taken) size_ = std::min(size_ + (is_slow ? size_ / 16 + 1 : size_), most_);
   Settled settled;

@@ -1,7 +1,8 @@
 // Holds a sink's messages, and decides when to send which batch to the target.
 //
-// Pure. One batch is in flight at a time, and it always begins with the oldest message. So,
-// duplicates aside, messages arrive in order, even while a node that has lost the sink still sends.
+// Pure. One batch is in flight at a time, and it always begins with the oldest message. So the
+// target gets messages in order, apart from duplicates. This holds even if the sink has moved to
+// another node and the old node is still sending.
 //
 // After a failed batch the batch size is halved, and after a success it grows again. This isolates
 // a bad message, and also finds a size that the target can handle.
@@ -38,13 +39,13 @@ class Batcher {
  public:
   static constexpr std::uint64_t kFirstPauseMs = 100;
   static constexpr std::uint64_t kRetryAfterMaxMs = 3'600'000;
-  /// A message that is this much older than `linger_ms` belongs to a backlog, and is sent without
-  /// lingering.
+  /// Once a message is older than `linger_ms` plus this time, it counts as backlog, and is sent
+  /// without waiting for the batch to fill.
   static constexpr std::uint64_t kBacklogMs = 1000;
 
   struct Settled {
     std::vector<std::uint16_t> taken;  ///< packet ids
-    std::unique_ptr<Message> dead;     ///< refused by the target in a batch of its own
+    std::unique_ptr<Message> dead;     ///< a message that the target refused even when sent alone
   };
 
   /// `options` must outlive this object.

@@ -1,10 +1,11 @@
-// The facts about a message that its sink needs and MQTT does not carry.
+// The envelope: metadata about a message that a sink needs, but that an MQTT packet does not carry.
 //
-// The publisher's loop prepends them to the properties of the copy for a sink's queue, as three
-// user properties: `$sink` ("ID TIME QOS RETAIN"), `$client` and `$user`. A publisher cannot forge
-// them, because its own properties come afterwards. The id is thus stored with the message, and
-// stays the same in retries, backups and dead letters. It depends on no counter that a restore or
-// `recover` could turn back.
+// When the publisher's loop copies a message into a sink's queue, it prepends three user
+// properties: `$sink` ("ID TIME QOS RETAIN"), `$client` and `$user`. A publisher cannot forge them,
+// because its own properties come afterwards.
+//
+// The id is stored with the message, so it stays the same in retries, backups and dead letters. Ids
+// remain unique after a restore or `recover`, because they do not come from a stored counter.
 #pragma once
 
 #include <cstdint>
@@ -33,7 +34,7 @@ class Id {
 
 struct Envelope {
   std::string_view id{};
-  std::uint64_t time_ms = 0;  ///< since 1970, when the node received the message
+  std::uint64_t time_ms = 0;  ///< Unix time at which the node received the message
   std::uint8_t qos = 0;
   bool retain = false;
   std::string_view client_id{};  ///< empty: the broker has published it

@@ -15,7 +15,8 @@ Message::Message(std::string_view body) : bytes_(body) {
   packet_id = packet.be16();
   encoded_ = packet.bytes();
   payload = packet.rest();
-  // The encoder puts the expiry before the forwarded properties. It is not passed on.
+  // The id of the Message Expiry Interval property. The encoder writes it before the publisher's
+  // own properties. The sink does not pass it on to the target.
   constexpr char kExpiry = 0x02;
   constexpr std::size_t kExpiryBytes = 5;
   if (encoded_.starts_with(kExpiry))

@@ -102,8 +102,8 @@ void Sink::on_dead_letter_ack(const Event& ack, std::uint64_t now_ms) {
 
 // -- the target
 
-/// No batch is due until pending acks and dead letters have been written to the node, because the
-/// shell cannot write them while it sends a batch.
+/// Batches wait until all pending acks and dead letters have been written to the node. The caller
+/// is blocked while it sends a batch, so they would otherwise be delayed.
 std::uint64_t Sink::due_ms() const {
   return is_subscribed_ && client_.output().empty() ? batcher_.due_ms() : UINT64_MAX;
 }

@@ -38,8 +38,9 @@ class Sink {
   /// subscribing. The first tries may fail harmlessly, because a new queue takes a moment to
   /// appear.
   static constexpr std::uint32_t kQuietTries = 12;
-  /// After this many dead letters in a row, the messages are probably not at fault, and the state
-  /// becomes "failing". The sink keeps going; otherwise one device could stop it for all others.
+  /// After this many dead letters in a row, the sink reports its state as "failing", because the
+  /// cause is probably not the messages. It keeps running, though. Otherwise one device that sends
+  /// bad messages could stop the sink for everyone.
   static constexpr std::uint32_t kSuspiciousRun = 10;
   static constexpr std::uint64_t kLogEveryMs = 10'000;
   static constexpr std::size_t kReasonBytes = 500;

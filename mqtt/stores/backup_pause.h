@@ -2,11 +2,11 @@
 // a QoS 2 message for a member's inbox. The backup would lack the message if it copied the target
 // range before the message arrived there, and the source queue after it had left.
 //
-// A backup reads a *mark*, a change counter, from the leader of each inbox range. It then opens its
-// copies of all ranges, and reads the marks again. A mark changes when a command arrives that may
-// finish a move. So if none has changed, each move that a copy shows as finished had reached its
-// target before the first copy was opened. Otherwise the backup tries again; the leader starts no
-// new move (queue::Transfer) meanwhile.
+// The leader of each inbox range keeps a counter, the *mark*, which changes whenever a command
+// arrives that may finish a move. A backup reads all marks, opens its copies of all ranges, and
+// reads the marks again. If no mark has changed, nothing is missing: any message that has left its
+// queue had reached its target before the first copy was opened. Otherwise the backup tries again.
+// Meanwhile the leaders start no new moves (queue::Transfer).
 //
 // A pure value, one for each replica.
 #pragma once
@@ -27,8 +27,8 @@ class BackupPause {
   /// Begins or prolongs the pause, and returns a value that changes whenever a move between ranges
   /// may have finished. `term`: the Raft term in which the replica leads.
   std::uint64_t mark(std::uint64_t term, std::uint64_t now_us) {
-    // Commands are inspected only during a pause, so a move may have finished unnoticed since the
-    // last one. Make this mark differ from all earlier marks.
+    // Commands are only inspected during a pause, so a move may have finished unnoticed before this
+    // pause began. To be safe, count that as a change.
     if (!is_on(now_us)) ++changes_;
     until_us_ = now_us + kLongestUs;
     return term << 32 | changes_;
@@ -46,9 +46,10 @@ class BackupPause {
   }
 
  private:
-  /// True if the operation may remove a message from its queue because it has reached another
-  /// range. A connected consumer's Settle does not count: it covers only messages that the client
-  /// has received, which the backup does not need. Its other messages are settled when it leaves.
+  /// True if the operation may finish a move, by removing a message that has been copied to another
+  /// range. A Settle from a connected consumer does not count, because it covers only messages that
+  /// the client has received, and the backup does not need those. The consumer's remaining messages
+  /// are settled when it leaves.
   static bool may_finish_move(const queue::Operation& operation, const queue::Consumers& all) {
     const auto* settle = std::get_if<queue::Settle>(&operation);
     const auto* leave = std::get_if<queue::Leave>(&operation);

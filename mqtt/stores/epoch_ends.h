@@ -42,7 +42,7 @@ class EpochEnds {
   /// Takes a range's answer. Returns a follow-up request if the range has more to remove.
   std::optional<EndRequest> answered(LivenessEpoch epoch, RangeId range, const range::Reply& reply,
                                      const route::RouteTable& known);
-  /// Epochs that have ended in every range, each once.
+  /// Returns the epochs that have now ended in every range. Each epoch is returned only once.
   std::vector<LivenessEpoch> take_ended(const route::RouteTable& known);
 
  private:

@@ -120,7 +120,8 @@ void InboxPeers::previous_gone(broker::Evicted evicted) {
   const inbox::Owner owner = evicted.owner;
   if (owner.epoch == service_.epoch()) {
     ready_.gone.push_back(std::move(evicted));
-    // A connection from an earlier liveness epoch of this node no longer exists, so it is not told.
+    // Forward the notice if the connection is on another node. If it belonged to an earlier
+    // liveness epoch of this node, it no longer exists.
   } else if (owner.epoch.node != service_.epoch().node) {
     send(owner.epoch.node,
          inbox::PreviousGone{owner, std::move(evicted.address), evicted.takeovers});

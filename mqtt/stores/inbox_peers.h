@@ -53,7 +53,7 @@ class InboxPeers {
   /// A question that was forwarded to node `at` and is not answered yet.
   struct Question {
     std::uint64_t session = 0;
-    std::optional<inbox::Seq> from;  // where to fetch from; absent: asks for the state
+    std::optional<inbox::Seq> from;  // first seq to fetch; absent in a query for the session state
     NodeId at{};
     std::uint64_t since_ms = 0;
   };

@@ -40,9 +40,9 @@ void InboxReplica::applied() {
   usage_.tell_tenants(machine, range().leads_up_to_date());
 }
 
-/// If `key` holds message contents (a shared payload, or a block of a queue), returns the prefix
-/// that it shares with its neighbours of that kind; otherwise empty. Most other keys are ruled out
-/// by one byte, without parsing.
+/// If `key` stores message data (a shared payload or a queue block), returns the common prefix of
+/// that group of records. Otherwise returns an empty string. For speed, it checks the tag byte
+/// before parsing the key.
 std::string_view InboxReplica::bulk_prefix(std::string_view key) const {
   if (const auto payloads = inbox::payload_prefix(key); !payloads.empty()) return payloads;
   const std::string_view prefix = key.substr(0, key.size() - sizeof(queue::Offset));
@@ -75,14 +75,14 @@ std::optional<std::uint64_t> InboxReplica::next_due_ms() {
 }
 
 void InboxReplica::tick() {
-  // Report usage even if nothing was applied, because a reload may have just set the first tenant
-  // limit.
+  // Report usage even if no command was applied. A configuration reload may have just introduced a
+  // tenant limit, and usage is not reported while there are no limits.
   applied();
   usage_.tell_memory(inbox_of(range()), service_.store().options().in_memory);
   if (!range().leads_up_to_date()) {
     leads_ = false;
-    // Forget the published presence events that are not yet proposed as done. The next leader
-    // publishes them again.
+    // This replica no longer leads, so it cannot mark further presence events as published. Keep
+    // only the events already proposed; the next leader publishes the rest again.
     events_done_.resize(events_proposed_);
     return;
   }
@@ -97,7 +97,8 @@ bool InboxReplica::is_busy() {
          !inbox_of(range()).queues().transferring().empty();
 }
 
-/// Proposes one command at a time: due events, and intents that have been carried out.
+/// Proposes a command that triggers due timers (such as expiries and wills), and removes finished
+/// work from the outbox. Only one such command is in flight at a time.
 void InboxReplica::propose_some(bool due, bool with_events) {
   if (proposing_ || (!due && !with_events && done_.empty())) return;
   inbox::Command command;
@@ -112,8 +113,8 @@ void InboxReplica::propose_some(bool due, bool with_events) {
   service_.store().propose(id(), inbox::encode_command(command));
 }
 
-/// If the command was refused or its outcome is unknown, its intents are proposed again, which is
-/// harmless.
+/// Handles the reply to propose_some(). If the command was refused or its outcome is unknown, the
+/// finished outbox work is reported again in the next command. A duplicate report is harmless.
 void InboxReplica::proposed(const range::Reply& reply) {
   proposing_ = false;
   if (reply.outcome != range::Outcome::kDone) {
@@ -201,7 +202,8 @@ void InboxReplica::tell(const queue::Claimed& claimed, queue::BlockReader& block
   }
 }
 
-/// Sends only the number of the last claim. A consumer that has missed claims then asks for them.
+/// Reminds queue consumers of their claims (the messages assigned to them). Only the latest claim
+/// number is sent. A consumer that sees a gap then asks for the missing claims.
 void InboxReplica::repeat_claims(bool to_all) {
   if (!SKALD_GUARD(queue::Guard::kClaimsTold)) return;
   queue::BlockReader reader = blocks();
@@ -224,8 +226,9 @@ void InboxReplica::repeat_transfers() {
   }
 }
 
-/// If shared subscriptions are among those removed, a loop does the work instead of the route
-/// keeper. The member must leave its groups' queues, and only loops can send commands to queues.
+/// Requests the removal of a session's routes. Normally the route keeper does this. If a shared
+/// subscription is involved, a loop does it instead: the session must also leave the group's queue,
+/// and only loops can send commands to queues.
 void InboxReplica::remove_routes(inbox::RemoveRoutes remove) {
   const bool resigns = std::ranges::any_of(
       remove.routes, [](const auto& one) { return topic::is_shared(one.filter); });
@@ -250,8 +253,8 @@ void InboxReplica::effect(std::string_view ticket) {
       out_.batches[inbox::name_hash(will->name) % out_.batches.size()].wills.emplace_back(
           id(), std::move(*will));
     } else if (auto* event = std::get_if<inbox::PresenceEvent>(&effect)) {
-      // Presence events of clients with the same hash byte share one sequence, so send them through
-      // the same loop to keep their order.
+      // Choose the loop by the hash byte of the client's name. All presence events with the same
+      // hash byte form one ordered sequence, so they must pass through the same loop.
       const std::size_t byte = inbox::hash_byte(inbox::name_hash(event->name));
       out_.batches[byte % out_.batches.size()].events.emplace_back(id(), std::move(*event));
     } else if (const auto* claimed = std::get_if<queue::Claimed>(&effect)) {

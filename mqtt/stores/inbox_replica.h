@@ -1,7 +1,9 @@
-// The leader's work for an inbox range besides applying commands: it proposes due expiries and
-// wills, carries out effects, and answers questions about sessions.
+// The duties of an inbox range's leader, apart from applying commands. It triggers expiries and
+// wills when they are due, carries out the side effects of commands, and answers queries about
+// sessions.
 //
-// The inbox service has one per replica. Its output goes into the service's batches (Out).
+// The inbox service has one InboxReplica per local replica. They all write their outgoing messages
+// to the service's `Out` object.
 #pragma once
 
 #include <cstdint>
@@ -43,9 +45,9 @@ class InboxReplica final : public host::Replica {
     void tell(const range::Descriptor& range) {
       for (broker::InboxBatch& batch : batches) batch.ranges.push_back(range);
     }
-    /// Calls `put` with the outgoing batch for the loop or node of the connection `owner`. `epoch`
-    /// is this node's current liveness epoch. Does nothing for a connection of an earlier epoch of
-    /// this node.
+    /// Finds the outgoing batch that leads to the connection `owner`, and calls `put` with it.
+    /// `epoch` is this node's current liveness epoch. Does nothing if the connection belongs to an
+    /// earlier epoch of this node.
     template <class Put>
     void address(const inbox::Owner& owner, LivenessEpoch epoch, Put put) {
       if (owner.epoch == epoch) {
@@ -61,14 +63,14 @@ class InboxReplica final : public host::Replica {
 
   /// Reports intents that have been carried out, so that the range can remove them from its outbox.
   void intents_done(const std::vector<std::uint64_t>& intents);
-  /// Presence events that have been published. Nobody waits for these, so they are proposed with
-  /// the next tick.
+  /// Reports presence events that have been published. Removing them from the outbox is not urgent,
+  /// so it waits for the next tick.
   void events_done(const std::vector<std::uint64_t>& events);
-  /// Messages to the node were lost, or may have been.
+  /// Call this when messages to `node` may have been lost.
   void lost(NodeId node) { lost_.insert(node); }
-  /// Reads the messages of the range's queues.
+  /// Returns a reader for the messages stored in the range's queues.
   queue::BlockReader blocks();
-  /// Sends the claims with their messages to the consumer, if it still exists.
+  /// Sends a consumer the messages that its queue has assigned to it, if the consumer still exists.
   void tell(const queue::Claimed& claimed, queue::BlockReader& blocks);
   /// See BackupPause. Requires: this replica is the leader.
   std::uint64_t pause_for_backup() {
@@ -109,17 +111,19 @@ class InboxReplica final : public host::Replica {
   /// Ids of finished intents. `done_` is not yet proposed to the range; `done_proposed_` is
   /// proposed, but not known to be committed.
   std::vector<std::uint64_t> done_, done_proposed_;
-  std::deque<std::uint64_t> events_done_;  // in order; kept until OutboxDone is committed
-  std::size_t events_proposed_ = 0;        // how many of events_done_ are proposed
+  // Ids of published presence events, in order. They are kept until the OutboxDone that names them
+  // is committed.
+  std::deque<std::uint64_t> events_done_;
+  std::size_t events_proposed_ = 0;  // how many of events_done_ are proposed
 };
 
-// Questions about sessions. `range`: the local leader of the session's range; null if there is
-// none.
+// The following functions handle requests for a session. `range` is the session's range if this
+// node leads it, and null otherwise.
 
 broker::SessionStateFound find_state(const broker::SessionStateWanted& wanted, range::Range* range);
 broker::MessagesFetched fetch_messages(const broker::FetchMessages& wanted, range::Range* range,
                                        store::DataStore& data);
-/// A QoS 0 message goes to the loop that has the session, and not into the log.
+/// Forwards a QoS 0 message to the session's connection, bypassing the Raft log.
 void pass_on(const inbox::Unlogged& item, range::Range* range, LivenessEpoch epoch,
              InboxReplica::Out& out);
 

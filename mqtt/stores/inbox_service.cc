@@ -10,7 +10,7 @@ namespace skald::stores {
 
 namespace {
 
-/// Tags the frames that carry a batch. The frames of InboxPeers have no tag.
+/// The tag that marks a frame as a PeerBatch. Frames sent by InboxPeers have no tag.
 constexpr std::uint8_t kPeerBatch = 1;
 
 /// Estimates the stored bytes in each half of the range. Inbox keys begin with a hash, so the
@@ -46,9 +46,9 @@ void InboxService::on_round_end() {
   ready().removals.swap(out_.removals);
 }
 
-/// Drops the presence events that wait for the loops; the ranges repeat all open events in order.
-/// Earlier events may have been lost when the last liveness epoch ended, and the waiting ones would
-/// otherwise overtake them.
+/// Drops the presence events that have not been handed to the loops yet. Older events may have been
+/// lost when the last liveness epoch ended, and these newer ones must not overtake them. The ranges
+/// then resend all unfinished events in order.
 void InboxService::on_next_epoch() {
   for (broker::InboxBatch& batch : out_.batches) batch.events.clear();
 }
@@ -63,8 +63,8 @@ void InboxService::add_to(host::Announcement& announcement) {
   node().set_has_all(store().placement().holds_all());
 }
 
-/// Registers every client id that has a stored record, so that its client gets its session from the
-/// inbox range instead of an in-memory one (mqtt/inbox/in_memory_sessions.h).
+/// Tells InMemorySessions which client ids have a stored session. These clients must get their
+/// session from the inbox range instead of a new in-memory one (mqtt/inbox/in_memory_sessions.h).
 void InboxService::on_started() {
   if (!store().options().alone) return;
   for (const auto& [id, range] : store().host()->ranges()) {
@@ -87,7 +87,7 @@ void InboxService::not_sent(NodeId node, std::uint8_t tag) {
   sessions_.lose(node, store().now_ms());
 }
 
-/// Messages to sessions of `node` may have been lost.
+/// Tells all replicas that messages to the sessions on `node` may have been lost.
 void InboxService::lost_batches(NodeId node) {
   for (const auto& [id, replica] : store().replicas()) {
     static_cast<InboxReplica&>(*replica).lost(node);

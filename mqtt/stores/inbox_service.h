@@ -1,5 +1,6 @@
-// The inbox store's work across all its ranges. At the end of a round it sends the messages for
-// connections, here and on other nodes. It also reports the load of its ranges to the balancers.
+// The part of the inbox store that spans all its ranges. At the end of each round, it sends the
+// collected messages to their connections, on this node or another. It also reports the load of its
+// ranges to the balancers.
 #pragma once
 
 #include <cstdint>

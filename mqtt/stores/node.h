@@ -1,8 +1,9 @@
 // The interface through which the services (service.h) update the tables that the node's loops
 // read.
 //
-// The shell implements it. These are direct calls instead of fields of a Ready, because the loops
-// must see the result of a command before its reply leaves.
+// The shell (the I/O code around the services) implements it. The updates are direct calls instead
+// of being queued in a Ready, because the loops must see a command's result before its reply is
+// sent.
 #pragma once
 
 #include <cstdint>
@@ -21,21 +22,23 @@ namespace skald::stores {
 
 class Node : public host::Environment {
  public:
-  /// Takes the data format level of a range. Returns the level of the cluster: the highest that any
-  /// store of this node has passed in.
+  /// Reports the data format level of one range. Returns the cluster's level, which is the highest
+  /// level reported on this node so far.
   virtual std::uint32_t merge_level(std::uint32_t level) = 0;
 
   // -- for dist
 
   virtual dispatch::NodeReceivers& receivers() = 0;
-  /// Publishes each node's newest liveness epoch that has ended.
+  /// Publishes the most recently ended liveness epoch of each node.
   virtual void publish_ended(const std::map<NodeId, EpochNumber>& ended) = 0;
-  /// The records of operators, after each change.
+  /// Publishes the records that operators manage (users, roles, bans and so on). Called after each
+  /// change.
   virtual void publish_records(records::TableRef table) = 0;
 
   // -- for retain
 
-  /// An empty table for a state machine, which loops can read while it is changed.
+  /// Creates an empty table of retained messages. Loops can read it while the state machine changes
+  /// it.
   virtual std::shared_ptr<retain::Messages> make_retained() = 0;
   /// Called after each change of the retained messages.
   virtual void publish_retained(const std::shared_ptr<retain::Messages>& messages) = 0;
@@ -43,7 +46,8 @@ class Node : public host::Environment {
   // -- for inbox
 
   virtual inbox::InMemorySessions& in_memory_sessions() = 0;
-  /// Adds `bytes` to the memory used by queues. A decrease is passed modulo 2^64.
+  /// Adds `bytes` to the memory used by queues. To subtract, pass the negated value, which wraps
+  /// around.
   virtual void add_queue_memory(std::uint64_t bytes) = 0;
   /// True while some tenant has a storage limit. For the functions below, see tenant::Usage.
   virtual bool wants_stored() const = 0;

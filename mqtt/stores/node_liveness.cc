@@ -47,7 +47,7 @@ void NodeLiveness::lead(const range::Range& dist, std::uint64_t now_us, Ready& r
   const range::CommandChannels& channels = dist.applier().channels();
   if (!ledger_) {
     ledger_.emplace().begin(channels.epochs(), now_us);
-    // An earlier leader may not have announced all the epochs that it ended.
+    // Announce all ended epochs again, because the previous leader may have missed some.
     if (SKALD_GUARD(broker::Guard::kEndsRepeated)) {
       told_over_.clear();
     } else {
@@ -71,8 +71,8 @@ void NodeLiveness::find_earlier(const range::Range& dist, NodeId self, Ready& re
   }
 }
 
-/// Finds the nodes without a serve lease. A takeover need not wait for a connection on such a node
-/// to close, even though the node's liveness epoch has not ended yet.
+/// Finds the nodes whose serve lease has run out. A session takeover need not wait for such a node
+/// to close the old connection, even if the node's liveness epoch has not ended yet.
 void NodeLiveness::find_lapsed(const range::Range& dist, LivenessEpoch self, std::uint64_t now_us,
                                Ready& ready) {
   std::vector<LivenessEpoch> lapsed;

@@ -1,10 +1,10 @@
 // Liveness epochs of nodes (kv/liveness/liveness_lease.h), as the dist store of one node sees them.
 //
-// Every dist store renews the epoch of its node with the store that leads the dist range. That
-// store ends the epochs that are not renewed.
+// Each node regularly asks the leader of the dist range to renew its epoch. The leader ends any
+// epoch that is not renewed in time.
 //
-// A pure value. DistService sends renewals to the leader, brings back the answers, and carries the
-// end of an epoch to every range (EpochEnds).
+// This class does no I/O. DistService sends the renewals to the leader and passes the answers back.
+// It also tells every range when an epoch has ended (EpochEnds).
 #pragma once
 
 #include <cstdint>
@@ -23,14 +23,13 @@ namespace skald::stores {
 class NodeLiveness {
  public:
   struct Ready {
-    /// Liveness epochs that were not renewed in time. End them in the dist range before any other
-    /// range. If the leader ended one in an inbox range first and then died, the next leader could
-    /// renew the epoch, although that inbox range already refuses its sessions.
+    /// Liveness epochs that were not renewed in time. They must be ended in the dist range first.
+    /// Suppose the leader ended an epoch in an inbox range first, and then died. The next leader
+    /// could renew the epoch, while that inbox range would keep refusing the node's sessions.
     std::vector<LivenessEpoch> silent;
-    /// The liveness epoch from before this node's restart, to be ended in the dist range at once.
-    /// The restarted node holds a serve lease again, so other nodes assume that the old epoch's
-    /// connections are alive. Otherwise they would wait for those connections until all stores here
-    /// are ready.
+    /// This node's liveness epoch from before its restart. End it in the dist range at once,
+    /// without waiting for the other stores to be ready. Until then, other nodes see that this node
+    /// has a serve lease again, and keep waiting for old connections that no longer exist.
     std::optional<LivenessEpoch> earlier;
     /// Epochs that have ended in the dist range, and must now end in every range of every store.
     std::vector<LivenessEpoch> over;
@@ -45,9 +44,10 @@ class NodeLiveness {
     liveness::Lapsed lapsed;
   };
 
-  /// `dist`: this node's replica of the dist range. `self`: its number is 0 until the node serves.
+  /// `dist` is this node's replica of the dist range. `self` is this node's liveness epoch, whose
+  /// number is 0 until the node starts serving.
   Ready tick(const range::Range& dist, LivenessEpoch self, std::uint64_t now_us);
-  /// This node's epoch is over, and another one will begin.
+  /// Call this when this node's epoch has ended, to prepare for the next one.
   void forget_own();
   void known() { known_ = true; }
   liveness::RenewalAnswer answer(const liveness::Renewal& renewal, const range::Range& dist,
@@ -62,7 +62,7 @@ class NodeLiveness {
 
   /// The time until which the node may act for its clients.
   std::uint64_t until_us() const { return ended_ ? 0 : holder_.until_us(); }
-  /// The other nodes have ended this node's epoch.
+  /// True if the other nodes have ended this node's epoch.
   bool ended() const { return ended_; }
 
  private:
@@ -81,7 +81,8 @@ class NodeLiveness {
   bool known_ = false;  // the dist range has recorded this node's epoch
   bool ended_ = false;
   std::vector<LivenessEpoch> lapsed_;
-  std::uint64_t lapsed_heard_us_ = 0;       // when lapsed_ was last received, or sent as leader
+  // Time at which lapsed_ was last received (on the leader: last sent).
+  std::uint64_t lapsed_heard_us_ = 0;
   std::vector<LivenessEpoch> lapsed_told_;  // as last reported to the loops
 };
 

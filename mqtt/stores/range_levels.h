@@ -1,11 +1,11 @@
-// Keeps the ranges of one store at the cluster's level, the version of its data formats
-// (docs/upgrades.md).
+// Keeps all ranges of a store at the cluster's *level*, i.e. the data format version that the
+// cluster uses (docs/upgrades.md).
 //
-// The level of the cluster is the highest level of any range. An operator raises one range, and the
-// leader of every other range follows. Because no other state is involved, a raise also completes
-// after crashes, splits, or the restore of a backup that was taken half-way.
+// The cluster's level is the highest level of any range. An operator raises the level of one range,
+// and the leaders of the other ranges then do the same. No other state is needed, so the change
+// completes even after a crash, a split, or the restore of a backup taken half-way through.
 //
-// A pure core, and a part of Service (service.h).
+// This class is part of Service (service.h), and does no I/O.
 #pragma once
 
 #include <cstdint>

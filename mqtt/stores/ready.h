@@ -1,7 +1,8 @@
 // The output of a store and its service (service.h).
 //
-// The shell carries it out in field order, then calls clear(). The exception is `replies`, which go
-// last, so that a connected subscriber gets a message before its publisher's insert is confirmed.
+// The caller processes the fields in declaration order, then calls clear(). The exception is
+// `replies`, which must be sent last. That way a connected subscriber gets a message before the
+// publisher gets its confirmation.
 #pragma once
 
 #include <cstddef>
@@ -28,14 +29,15 @@ struct Ready : host::Ready {
   // -- from dist
 
   std::optional<LivenessLease> liveness_lease;
-  /// For the log: epochs that this store ends because they were not renewed in time.
+  /// Epochs that this store ends because they were not renewed in time. Used for logging.
   std::vector<LivenessEpoch> silent;
   /// Epochs to pass to end_epoch() of the other two stores.
   std::vector<LivenessEpoch> over;
-  /// For all loops: the nodes of these epochs have no serve lease now.
+  /// The epochs of the nodes that currently have no serve lease. Send this list to all loops.
   std::optional<std::vector<LivenessEpoch>> lapsed;
 
-  // -- from inbox. The first three go to the loops of the sessions that they name (see loop_of).
+  // -- from inbox. Each item of `states`, `fetched` and `gone` goes to the loop of its session (see
+  // loop_of).
 
   std::vector<broker::SessionStateFound> states;
   std::vector<broker::MessagesFetched> fetched;
@@ -53,7 +55,7 @@ struct Ready : host::Ready {
   }
 };
 
-/// A session's number contains its loop; see Attachments::attach.
+/// The low byte of a session's number is the index of its loop; see Attachments::attach.
 inline std::size_t loop_of(std::uint64_t session) { return session & 0xFF; }
 
 }  // namespace skald::stores

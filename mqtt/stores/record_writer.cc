@@ -37,9 +37,9 @@ void RecordWriter::send() {
   if (replica == nullptr || !replica->has_machine()) return;
   records::Command& command = waiting_.front().command;
   if (command.number == 0) {
-    // The range ignores a command unless its number exceeds this node's previous one. Include the
-    // wall clock, because a command from before a restart may still be in flight, and so not be in
-    // the table yet.
+    // This node's command numbers must increase, or the range ignores the command. The table alone
+    // may not show the last number used, because a command from before a restart may still be in
+    // flight. So the wall clock serves as a lower bound, too.
     const auto& table = static_cast<DistMachine&>(replica->range().machine()).records().table();
     command.number = last_number_ =
         std::max({last_number_, records::last_command_of(table, node_), clocks_.wall_us()}) + 1;

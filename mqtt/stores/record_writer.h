@@ -46,7 +46,7 @@ class RecordWriter {
   const NodeId node_;
   std::deque<Waiting> waiting_;
   std::uint64_t last_number_ = 0;
-  std::uint64_t send_us_ = 0;  // when the first command is to be sent, or sent again
+  std::uint64_t send_us_ = 0;  // time to send or resend the oldest waiting command
 };
 
 }  // namespace skald::stores

@@ -26,8 +26,8 @@ Service::Service(const Options& options, store::DataStore& data, Node& node)
       ends_(options.kind, options.sweep),
       store_(options.store, data, node, *this, ready_) {}
 
-/// If the node has served before, the ranges repeat their unfinished outbox work (intents), because
-/// the loops of the previous liveness epoch may have left wills unpublished.
+/// From the node's second liveness epoch on, this makes the ranges repeat their unfinished outbox
+/// work. For example, the previous epoch may have ended before a will was published.
 void Service::serve(LivenessEpoch epoch) {
   epoch_ = epoch;
   if (!epoch.number) return store_.start_again();
@@ -44,7 +44,8 @@ void Service::end_epoch(LivenessEpoch epoch) {
   Service::on_tick();
 }
 
-/// Sends the request to end a liveness epoch to the ranges that have not done so yet.
+/// Sends the pending "end this liveness epoch" requests to the ranges that have not confirmed them
+/// yet.
 void Service::on_tick() {
   levels_.tick();
   if (ends_.empty()) return;
@@ -72,9 +73,9 @@ std::unique_ptr<Service> make_service(Options options, store::DataStore& data, N
     host.make_machine = [] { return std::make_unique<inbox::Machine>(); };
     return std::make_unique<InboxService>(options, data, node);
   }
-  // Only dist and retain remain. Every node matches against its own replica of these, so in a
-  // cluster the replicas need a serve lease. Their state machines hold everything in memory, so
-  // unlike inboxes they need not read from the data store.
+  // The rest applies to the dist and retain stores. Each node reads from its local replica of
+  // these, so in a cluster the replicas need a serve lease. Their state machines keep everything in
+  // memory, and need not read from the data store.
   if (!options.store.alone) host.range.serve_lease_us = timing::kServeLeaseUs;
   options.store.reads_data = false;
   if (options.kind == StoreKind::retain) {

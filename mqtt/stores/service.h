@@ -1,8 +1,8 @@
 // A store (kv/host/store.h) plus the logic specific to its kind: dist, inbox or retain.
 //
-// A pure core, and the shell's only interface: the shell feeds inputs to store() and to the
-// functions here, and carries out ready(). This base class does the work common to all kinds: it
-// ends liveness epochs in every range.
+// A Service does no I/O. Its owner (the shell) feeds inputs to store() and to the functions here,
+// and then carries out the actions in ready(). This base class does the work common to all kinds:
+// it ends liveness epochs in every range.
 #pragma once
 
 #include <cstddef>
@@ -28,7 +28,8 @@ struct Options {
   NodeId node;
   std::size_t loops = 1;
   std::uint64_t hash_seed = 0;  ///< for the node's table of receivers
-  std::uint32_t sweep = 1000;   ///< routes of an ended epoch that one command removes
+  /// Maximum number of routes that one command removes after a liveness epoch has ended.
+  std::uint32_t sweep = 1000;
   /// make_service() fills in the options that depend on the kind of store and on the node.
   host::Options store{};
 };
@@ -37,14 +38,15 @@ class Service : protected host::Application {
  public:
   virtual ~Service() = default;
 
-  /// Tells the store that the node's epoch has begun. Until then it holds back its messages for the
-  /// loops and the route keeper. Epoch number 0 means that the epoch and its loops have ended;
-  /// Ready::started is then reported again.
+  /// Tells the store that the node's liveness epoch has begun. Before this call, the store holds
+  /// back its messages to the loops and the route keeper. Pass epoch number 0 when the epoch has
+  /// ended and the loops have stopped. The store then reports Ready::started again.
   virtual void serve(LivenessEpoch epoch);
   /// Ends this epoch and all earlier epochs of its node in all ranges. Ready::ended_here reports
   /// the result.
   void end_epoch(LivenessEpoch epoch);
-  /// The handler of the loops' inputs about sessions. Null except in the inbox store.
+  /// Returns the object that handles the loops' requests about sessions. Null except in the inbox
+  /// store.
   virtual InboxPeers* sessions() { return nullptr; }
   /// The handler of operators' changes. Null except in the dist store.
   virtual RecordWriter* record_writer() { return nullptr; }
@@ -58,7 +60,7 @@ class Service : protected host::Application {
   LivenessEpoch epoch() const { return epoch_; }
 
  protected:
-  /// Called when the node serves again, before the open intents are repeated.
+  /// Called when the node begins another liveness epoch, before unfinished outbox work is repeated.
   virtual void on_next_epoch() {}
   Service(const Options& options, store::DataStore& data, Node& node);
 

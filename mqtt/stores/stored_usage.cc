@@ -4,7 +4,7 @@
 
 namespace skald::stores {
 
-/// Calls each(total, difference) for every total that has changed.
+/// Calls each(total, difference) for every usage counter that differs between `before` and `now`.
 template <class Each>
 void StoredUsage::each_difference(const Held& before, const Held& now, Each each) {
   const auto compare = [&](config::TenantKey total, std::uint64_t Held::*what) {
@@ -62,9 +62,9 @@ void StoredUsage::set_leads(bool leads) {
   }
 }
 
-/// Estimates the memory of queued messages, from measured constants. With a data directory, a
-/// message takes 32 bytes (inbox::Queued in its tree). Without one it takes its full size, plus the
-/// overhead of the in-memory database and log.
+/// Estimates the memory that queued messages use; the constants were measured. If the node stores
+/// its data on disk, a message takes 32 bytes (an inbox::Queued in a tree). Otherwise it takes its
+/// full size, plus the overhead of the in-memory database and log.
 void StoredUsage::tell_memory(const inbox::StateMachine& machine, bool in_memory) {
   constexpr std::uint64_t kIndexed = 32;
   constexpr std::uint64_t kInMemory = 192;

@@ -1,5 +1,5 @@
-// Reports to the node how much one inbox replica holds: its share of tenants' totals, and the
-// memory of its queues.
+// Reports one inbox replica's resource usage to the node: the amounts stored for each tenant, and
+// the memory used by queues.
 //
 // A part of the replica (inbox_replica.h). The amounts come from the state machine, so they are
 // also correct after a restart. While no tenant has a storage limit, the machine just remembers
@@ -22,7 +22,8 @@ class StoredUsage {
   /// Only the leader's amounts are reported to other nodes, so that no range is counted twice.
   void tell_tenants(inbox::StateMachine& machine, bool leads);
   void tell_memory(const inbox::StateMachine& machine, bool in_memory);
-  /// True if a reload has added the first limit or removed the last one since tell_tenants().
+  /// True if tell_tenants() must be called again, because a configuration reload has added the
+  /// first storage limit or removed the last one.
   bool is_behind() const { return is_wanted_ != node_.wants_stored(); }
   /// Withdraws all reported amounts. Call it when the replica is removed.
   void take_back();

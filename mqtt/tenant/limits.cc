@@ -20,7 +20,7 @@ void narrow(bool& offer, const TenantSettings& tenant, TenantKey key) {
   offer = offer && tenant.is_set(key);
 }
 
-/// The default of the profile "home", which is also the hard limit on a group's members.
+/// The hard limit on the members of a shared group. It equals the default in the "home" profile.
 constexpr std::uint32_t kGroupMembers = 10'000;
 
 /// Tenant-wide rate limits that are checked for each publish, or for each retained message sent to

@@ -1,6 +1,7 @@
 // Turns an operator's settings for a tenant into limits for its sessions.
 //
-// Pure. A setting of a tenant can only narrow what [mqtt] allows to all tenants.
+// A tenant's settings can tighten the node-wide limits of the [mqtt] section, but never relax them.
+// All functions here are pure.
 #pragma once
 
 #include <string>

@@ -1,7 +1,7 @@
 // Tenants' usage on one node, as the node reports it to the other nodes of its cluster.
 //
-// A plain value with its codec. It includes only totals that have a limit and are not 0. Bound:
-// config::kMaxTenants tenants; a message with more is refused.
+// The report includes a resource (a "total") only if it has a limit and is in use. A report with
+// more than config::kMaxTenants tenants is refused.
 //
 // Format: u8 version, then
 // * per tenant: bytes name | varint count | that many totals
@@ -21,8 +21,8 @@ namespace skald::tenant {
 
 struct TotalUse {
   config::TenantKey total{};
-  /// For a counted resource, the part held by this node's connections. For a rate, the demand in
-  /// the last second, granted or not.
+  /// For a counted resource, the amount that this node's connections hold. For a rate, the amount
+  /// requested in the last second, including refused requests.
   std::uint64_t used = 0;
   /// The amount stored in ranges that the node leads.
   std::uint64_t led = 0;
@@ -37,7 +37,7 @@ using NodeUse = std::map<std::string, std::vector<TotalUse>, std::less<>>;
 inline constexpr std::uint64_t kMostUsed = std::uint64_t{1} << 50;
 
 std::string encode(const NodeUse& use);
-/// Leaves out totals that only a later release knows.
+/// Skips unknown resources, which a newer release may send.
 Result<NodeUse> decode_node_use(std::string_view bytes);
 
 }  // namespace skald::tenant

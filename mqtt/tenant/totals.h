@@ -1,9 +1,9 @@
 // The interface through which a node's loops access the shared count of tenants' usage
 // (tenant::Usage).
 //
-// The node's implementation guards it with a lock (actors/tenant_usage.h). Loops call it when a
-// connection or a subscription begins or ends. A publish calls it only if its tenant limits a
-// resource that publishes use, so other tenants pay nothing on the hot path.
+// The implementation takes a lock (actors/tenant_usage.h). Loops use this interface when a
+// connection or subscription begins or ends. They use it for a publish only if the tenant has a
+// limit that affects publishing, so other tenants pay nothing on the hot path.
 #pragma once
 
 #include <cstdint>

@@ -9,7 +9,8 @@ namespace skald::tenant {
 
 namespace {
 
-/// A higher rate counts as no limit; so the arithmetic stays within 64 bits.
+/// Rate limits above this value are treated as unlimited, which keeps the arithmetic within 64
+/// bits.
 constexpr std::uint64_t kMaxRate = std::uint64_t{1} << 36;
 constexpr std::size_t kFirstRate =
     static_cast<std::size_t>(config::TenantKey::total_connect_per_second) - config::kTenantSettings;
@@ -19,8 +20,9 @@ constexpr std::uint64_t kMeasureMs = 1000;
 /// A rate is reported in steps of 1/64 of its limit, so light usage causes no reports.
 constexpr std::uint64_t kRateSteps = 64;
 
-/// This node's share of a rate, in thousandths of a unit: whatever the other nodes leave, but at
-/// least an equal share. `asked` holds the demand of each other node.
+/// Returns this node's share of a cluster-wide rate limit, in thousandths of a unit. `asked` holds
+/// the demand of each other node. Nodes that need less than an equal share get their demand, and
+/// the remainder is divided equally among the rest.
 std::uint64_t part_of(std::uint64_t limit, std::vector<std::uint64_t> asked) {
   std::sort(asked.begin(), asked.end());
   std::uint64_t left = std::min(limit, kMaxRate) * 1000;

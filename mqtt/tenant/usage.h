@@ -1,14 +1,14 @@
 // Counts each tenant's usage against its *totals*: tenant-wide limits on the same resources that
 // BifroMQ throttles.
 //
-// Pure: callers pass the time.
-// * An *amount* (connections, subscriptions) is taken and given back.
-// * Usage that outlives connections (persistent sessions, their subscriptions and bytes) is
-//   *stored*. The ranges report their share, also after a restart. A loop that asks a range for
-//   more *reserves* it until the answer, so that nobody exceeds the limit meanwhile.
-// * A *rate* is a token bucket that fills in one second. A request may overdraw a bucket that is
-//   not empty, so a large publish is delayed, but not refused for ever.
-// Amounts are counted even without a limit; rates are not.
+// This class reads no clock; callers pass the time. There are three kinds of usage:
+// * An *amount* (connections, subscriptions) is taken and later given back. It is counted even if
+//   it has no limit.
+// * *Stored* usage outlives connections (persistent sessions, their subscriptions and bytes). The
+//   ranges report it, also after a restart. Before a loop asks a range to store more, it *reserves*
+//   the amount, so that concurrent requests cannot exceed the limit.
+// * A *rate* is a token bucket that refills in one second, and is tracked only if it has a limit. A
+//   request may overdraw a non-empty bucket, so even a very large publish eventually gets through.
 //
 // In a cluster, nodes report their usage to each other (node_use.h), and a tenant's limit applies
 // to the sum. The nodes can exceed it by whatever they admit before the reports arrive. A node may
@@ -47,7 +47,8 @@ class Usage {
 
   /// Takes `amount`. Returns false if the limit is reached, and counts the refusal.
   bool take(std::string_view tenant, Total total, std::uint64_t amount = 1);
-  /// Takes one unit regardless of the limit. Use it when another unit is about to be given back.
+  /// Takes one unit even if that exceeds the limit. Use it to replace a unit that is about to be
+  /// given back.
   void add(std::string_view tenant, Total total);
   /// Requires: the amount was taken before.
   void give_back(std::string_view tenant, Total total, std::uint64_t amount = 1);
@@ -56,8 +57,8 @@ class Usage {
   /// Reserves room for `amount` until release(). Returns false if there is none now.
   bool reserve(std::string_view tenant, Total total, std::uint64_t amount = 1);
   void release(std::string_view tenant, Total total, std::uint64_t amount = 1);
-  /// Returns true if there is no room for `amount` even without reservations, and counts the
-  /// refusal.
+  /// Returns true, and counts a refusal, if `amount` would exceed the limit. Pending reservations
+  /// are ignored.
   bool exhausted(std::string_view tenant, Total total, std::uint64_t amount = 1);
   /// A range reports how much its stored amount has changed since its last report.
   void stored(std::string_view tenant, Total total, std::int64_t difference);
@@ -69,14 +70,14 @@ class Usage {
   std::optional<NodeUse> news(std::uint64_t now_ms);
   /// Records the usage that `node` has reported. `use` is empty if the node is unreachable.
   void heard(NodeId node, NodeUse use);
-  /// From now on news() reports no usage. This node's clients are about to move to other nodes, and
-  /// must fit within the limits there.
+  /// Makes news() report zero usage from now on. This frees room under the limits for this node's
+  /// clients, which are about to move to other nodes.
   void leave();
   /// Says whether this node has a replica of every range (the default). If so, its own count of
   /// stored amounts is exact. Otherwise it relies on reports from the ranges' leaders.
   void set_has_all(bool has_all) { has_all_ = has_all; }
 
-  /// A total with a limit.
+  /// The limit and the current usage of one resource of one tenant.
   struct Limited {
     std::string tenant;
     Total total{};
@@ -87,7 +88,7 @@ class Usage {
     std::uint64_t used_by_all = 0;
     std::uint64_t refused = 0;
   };
-  /// The totals that have a limit, by tenant, for at most `tenants_max` tenants.
+  /// Lists each tenant's limited resources, for at most `tenants_max` tenants.
   std::vector<Limited> limited(std::size_t tenants_max) const;
 
   std::uint64_t in_use(std::string_view tenant, Total total) const;
@@ -128,7 +129,7 @@ class Usage {
   bool has_all_ = true;
   bool is_news_ = true;
   bool leaves_ = false;
-  bool rates_asked_ = false;  // a rate is in use, or was last reported as in use
+  bool rates_asked_ = false;  // some rate has had recent demand, so rates must be measured
   std::uint64_t measured_ms_ = 0;
 };
 

@@ -1,4 +1,5 @@
-// Objects with their own reference count, which versions of persistent structures share.
+// Intrusive reference counting, for the nodes that several versions of a persistent data structure
+// share.
 //
 // The count is atomic, because other threads read and release immutable snapshots while their owner
 // continues. The holder of the only reference may change the object in place. An object is never
@@ -25,9 +26,9 @@ class Counted {
     return references_.fetch_sub(1, std::memory_order_acq_rel) == 1;
   }
 
-  /// True if the caller's reference is the only one. The acquire load orders all reads by threads
-  /// that have released the object before the caller's next changes. Requires: the caller holds a
-  /// reference.
+  /// True if the caller holds the only reference, and so may change the object. The acquire load
+  /// ensures that other threads have finished reading it.
+  /// Requires: the caller holds a reference.
   bool unique() const { return references_.load(std::memory_order_acquire) == 1; }
 
  protected:

@@ -5,9 +5,10 @@
 // other threads may read and release while the original changes. Each handle is used by one
 // thread.
 //
-// V is default-constructible: a mask, a Ref, a small vector. It is copied when a shared node is
-// changed. Filters are valid (topic.h), without `$share/`, and have at most kMaxLevels levels,
-// which limits recursion. A match visits only nodes whose levels match the topic so far.
+// V must be default-constructible (for example a bit mask, a Ref or a small vector). It is copied
+// when a shared node is changed. Filters must be valid (topic.h) and have no `$share/` prefix. They
+// have at most kMaxLevels levels, which bounds the recursion. Matching visits only the nodes that
+// match the topic so far.
 #pragma once
 
 #include <array>
@@ -42,12 +43,13 @@ class FilterTrie {
     return node != nullptr && node->has_value ? &node->value : nullptr;
   }
 
-  /// Like find, but clones nodes that snapshots share.
+  /// Like find(), but the value may be changed. Nodes that are shared with snapshots are cloned
+  /// first.
   V* find_mutable(std::string_view filter) {
     return find(filter) == nullptr ? nullptr : &at_or_insert(filter);
   }
 
-  /// The value of this filter; V() if it was absent.
+  /// Returns the value of this filter, inserting V() if the filter is absent.
   V& at_or_insert(std::string_view filter) {
     Node* node = &root_;
     std::uint32_t depth = 0;
@@ -94,8 +96,9 @@ class FilterTrie {
     visit_named(root_, topic, true, filter, on_match);
   }
 
-  /// The opposite direction, for a trie of topic names: calls on_match(const V&) once for every
-  /// name that `filter` matches, in no useful order. Requires: a valid filter, without `$share/`.
+  /// The reverse of match(), for a trie that holds topic names. Calls on_match(const V&) once for
+  /// every name that `filter` matches, in no particular order.
+  /// Requires: a valid filter, without `$share/`.
   template <class F>
   void match_names(std::string_view filter, F&& on_match) const {
     NameWalk walk(*this, filter);
@@ -119,7 +122,7 @@ class FilterTrie {
     PersistentMap<Node> children;
     V value{};
     bool has_value = false;
-    bool has_plus = false;  // true if a child is `+`; avoids a lookup otherwise
+    bool has_plus = false;  // true if there is a `+` child; saves a lookup when there is none
     bool has_hash = false;
   };
 
@@ -189,8 +192,8 @@ class FilterTrie {
     }
   }
 
-  /// `rest` holds the topic's levels below `node`, if `more` is set. `filter` is the path to
-  /// `node`.
+  /// `filter` is the path from the root to `node`. `rest` holds the topic levels still to be
+  /// matched; `more` is false if none are left.
   template <class F>
   void visit_named(const Node& node, std::string_view rest, bool more, std::string& filter,
                    F& on_match) const {
@@ -304,8 +307,8 @@ class FilterTrie<V>::NameWalk {
   /// Children that a wildcard matches.
   struct Level {
     typename PersistentMap<Node>::Walk children;
-    // Where matching continues below these children: the offset of the next level in filter_, or
-    // filter_.size() + 1 if the filter has ended. kAll: a `#` matches everything below.
+    // The offset in filter_ of the level to match below these children, or filter_.size() + 1 if no
+    // level is left. kAll means that a `#` matches everything below them.
     std::size_t rest;
   };
 

@@ -325,8 +325,8 @@ class PersistentMap {
     return nullptr;
   }
 
-  /// The slot of the key's entry, or an empty one that the caller must fill. Shared branches on the
-  /// path are cloned, so the slot may be changed in place.
+  /// Returns the slot that holds the key. If the key is absent, returns an empty slot that the
+  /// caller must fill. Shared branches on the path are cloned, so the slot may be changed in place.
   template <class Hash>
   Slot& slot_of(const HashedKey& key, const Hash& hash) {
     Slot* at = &root_;

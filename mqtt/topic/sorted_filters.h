@@ -1,5 +1,5 @@
-// Finds the filters that match a name in a map that is sorted by filter, without a pass over all of
-// them. Keys with a common prefix are neighbours, so the map can be walked like a trie.
+// Finds the filters that match a topic name, without scanning all of them. The filters are the keys
+// of a sorted map. Keys with a common prefix are neighbours, so the map can be walked like a trie.
 #pragma once
 
 #include <cstddef>
@@ -15,7 +15,7 @@ namespace skald::topic {
 /// Calls `visit` once with each entry whose key matches() the name. Requires: the name is valid.
 template <class Map, class Visit>
 void for_each_matching(Map& filters, std::string_view name, Visit visit) {
-  constexpr std::size_t kFew = 16;  // scanning this many is cheaper than the lookups
+  constexpr std::size_t kFew = 16;  // up to this size, scanning the whole map is faster
   if (filters.size() <= kFew) {
     for (auto& entry : filters) {
       if (matches(entry.first, name)) visit(entry);

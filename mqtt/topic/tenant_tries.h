@@ -1,8 +1,9 @@
-// Filter tries by tenant, each with a version. Loops match against them.
+// One filter trie per tenant, each with a version number. Loops match publishes against these
+// tries.
 //
-// Copying takes O(1) and gives an immutable snapshot (see PersistentMap). The version of a tenant
-// changes with every change of that tenant, and only then. It never returns to an earlier value
-// with other content. So a cached match is valid as long as the version is the same.
+// Copying takes O(1) and gives an immutable snapshot (see PersistentMap). A tenant's version
+// changes exactly when its trie changes, and is never reused for different content. So a cached
+// match stays valid as long as the version is the same.
 #pragma once
 
 #include <cstdint>

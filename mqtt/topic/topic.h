@@ -51,7 +51,8 @@ enum class Refusal : std::uint8_t {
   share_without_group,   // [MQTT-4.8.2-1]
   share_group_wildcard,  // [MQTT-4.8.2-2]
   share_without_filter,  // [MQTT-4.8.2-2]
-  // `$queue/<name>` alone. The caller may complete it with the declared queue's filter.
+  // The text is `$queue/<name>` with no filter after it. The caller may use the filter from the
+  // queue's declaration.
   queue_without_filter,
 };
 
@@ -71,7 +72,7 @@ struct Filter {
 /// Checks the topic of a PUBLISH or a will.
 Refusal check_name(std::string_view name, const Limits& limits = {});
 
-/// Checks a filter without `$share/`. This function treats that prefix as ordinary text.
+/// Checks a non-shared filter. A `$share/` prefix gets no special treatment here.
 Refusal check_plain_filter(std::string_view filter, const Limits& limits = {});
 
 /// Parses the filter of a SUBSCRIBE or UNSUBSCRIBE, `$share/` included.

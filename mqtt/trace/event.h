@@ -18,11 +18,11 @@ enum class What : std::uint8_t {
   sent,      // a packet to the client
   held,      // the node has stopped reading from the client
   refused,   // a CONNECT, publish or subscription of the client
-  // The message went to another node, back to its group, or to a session that gets it only while
-  // connected.
+  // The message was forwarded to another node, returned to its shared group, or sent to a
+  // persistent session at QoS 0 without being queued.
   passed_on,
   queued,   // the message waits for the client
-  dropped,  // the client does not get the message; if no client is named, nobody does
+  dropped,  // the message was dropped for the named client, or for all if none is named
   closed,   // the client's connection was closed
 };
 

@@ -9,8 +9,9 @@ namespace skald::trace {
 
 namespace {
 
-/// True if the event concerns the traced filter. A subscription does if either filter matches the
-/// other as if that were a topic. This misses some overlaps, such as `a/+` and `+/b`.
+/// True if the event matches the traced filter. A subscription event carries a filter instead of a
+/// topic, so each of the two filters is tried as a topic against the other. This misses some
+/// overlaps, such as `a/+` and `+/b`.
 bool fits(const std::string& filter, const Event& event) {
   if (filter.empty() || event.any_topic) return true;
   std::string_view topic = event.message.topic;
@@ -53,8 +54,9 @@ void Tracer::tell(const Event& event) {
   }
 }
 
-/// Finds or starts the subject's trace; null if there are too many traces. A new trace numbers its
-/// lines above any number that a reader may have from an earlier trace of the subject.
+/// Finds or starts the subject's trace. Returns null if there are too many traces. A new trace
+/// starts at a higher line number than any earlier trace, so that a returning reader does not skip
+/// its lines.
 Tracer::Trace* Tracer::find(const Subject& subject, std::uint64_t after) {
   const auto found = std::ranges::find(traces_, subject, &Trace::subject);
   if (found != traces_.end()) return &*found;
@@ -71,8 +73,8 @@ Tracer::Answer Tracer::read(const Subject& subject, std::uint64_t after) {
   if (trace == nullptr) return {.lines = {}, .last = after, .refused = true};
   trace->read_ms = now_ms_;
   Answer answer{.lines = {}, .last = std::max(after, trace->first - 1)};
-  // `after` is from an earlier trace that has timed out. How many lines were missed since is
-  // unknown, so report 1.
+  // Detect a reader whose previous trace has timed out. We cannot know how many lines it has
+  // missed, so report 1.
   const bool paused = after != 0 && after < trace->first - 1;
   if (paused) answer.left_out = 1;
   const std::uint64_t oldest = trace->next - trace->lines.size();

@@ -1,8 +1,8 @@
 // The traces of one loop: packets and decisions about one client or topic, for an operator who
 // follows it live.
 //
-// Owned by the loop's broker. Sessions, the dispatch core and the parts of the broker tell it
-// events through session::Workspace::tracer, which is null while there is no trace.
+// The loop's broker owns the tracer. Other components report events to it through
+// session::Workspace::tracer, which is null while no trace is active.
 //
 // A trace begins with the first read() of its subject, and ends kKeepMs after the last one. Bounds:
 // kTracesMax traces. Each keeps its newest lines, at most kLinesMax and kBytesMax, and tells its
@@ -52,8 +52,8 @@ class Tracer {
   static constexpr std::size_t kLinesMax = 4000;
   static constexpr std::size_t kBytesMax = 1 << 20;
   static constexpr mqtt::TimeMs kKeepMs = 10'000;
-  // Limits of one answer, which always has room for one line. They are small because the answers of
-  // all loops of all nodes are combined.
+  // Size limits for the answer of one read(); at least one line always fits. The limits are small
+  // because the answers from every loop in the cluster are combined.
   static constexpr std::size_t kLinesAtOnce = 50;
   static constexpr std::size_t kBytesAtOnce = 16 << 10;
 
@@ -80,7 +80,7 @@ class Tracer {
   struct Trace {
     Subject subject;
     mqtt::TimeMs read_ms = 0;
-    std::uint64_t first = 0;  // number of its first line, which may be gone
+    std::uint64_t first = 0;  // number of the first line ever recorded, even if since discarded
     std::uint64_t next = 0;   // number of the next line
     std::size_t bytes = 0;
     std::deque<Line> lines;

@@ -1,20 +1,20 @@
-// A delivery channel: the publications of one loop for the clients of another node, between two
-// liveness epochs.
+// A delivery channel carries publications from one loop to the clients of another node. It lasts
+// until the liveness epoch of either node ends.
 //
 // A channel leads from one loop to one other node. Its publications are numbered from 1 and arrive
 // in order, exactly once, for as long as both epochs last. The network may lose, duplicate and
 // reorder frames. The sender resends unacknowledged publications, and the receiver drops
 // duplicates.
 //
-// Two pure cores, both owned by a loop's broker:
+// Each loop's broker owns one object for each direction. Neither does any I/O:
 //
-//   DeliverySender    keeps publications until the other node has handed them to its sessions,
-//                     and says whose publishers may be acknowledged.
-//   DeliveryReceiver  says which publications of a batch are new.
+// * DeliverySender keeps publications until the other node has handed them to its sessions. It
+//   reports which publishers may then be acknowledged.
+// * DeliveryReceiver determines which publications of a batch are new.
 //
-// A publisher waits until the other node has answered, or has been completely silent for kSilentUs,
-// because a stopped node must not hold up everybody's acknowledgements (design.md section 5,
-// PUBLISH). The publications stay buffered, and are resent when that node is heard again.
+// A publisher's ack waits for the other node's answer. If that node is completely silent for
+// kSilentUs, the ack is sent anyway, so that a stopped node cannot block all publishers (design.md
+// section 5, PUBLISH). The publications stay buffered, and are resent when the node responds again.
 //
 // A channel that buffers more than DeliveryChannelOptions::crowded_bytes is *crowded*: its loop
 // reads no further publishes for that node until the node has caught up. This keeps the data in
@@ -64,8 +64,9 @@ struct DeliveryAck {
   bool gap = false;
 };
 
-/// The publishers that must pause because receivers on one loop of the receiving node are behind.
-/// That loop sends the whole list on every change and every tick, so a lost frame does no harm.
+/// Lists the publishers that must pause because their subscribers cannot keep up. Each loop of the
+/// receiving node sends its own list. It resends the whole list on every change and every tick, so
+/// a lost frame does no harm.
 struct HeldList {
   LivenessEpoch from;  ///< the channel's sender
   LivenessEpoch to;
@@ -88,12 +89,14 @@ struct DeliveryChannelOptions {
   std::uint64_t repeat_max_us = timing::kDeliveryRepeatMaxUs;
 };
 
-/// `silent_us` is how long another node has been silent. `majority_us` is an upper bound on the
-/// time since a majority last answered this node. Returns `silent_us` if the silence is certainly
-/// the other node's fault, and 0 otherwise.
-/// If this node is the one that is cut off, its publishers must keep waiting, because their
-/// messages may never leave it. So silence counts only if it had already lasted kSilentUs when the
-/// majority answered. (An idle connection is pinged after timing::kPingControlUs.)
+/// Returns `silent_us` if another node's silence is certainly that node's fault, and 0 otherwise.
+/// `silent_us` is how long the node has been silent. A majority last answered this node at most
+/// `majority_us` ago.
+///
+/// This node could itself be the one that is cut off. Its publishers must then keep waiting,
+/// because their messages may never get out. So the other node is blamed only if a majority still
+/// answered after kSilentUs of silence. (An idle connection is pinged after
+/// timing::kPingControlUs.)
 constexpr std::uint64_t certain_silence_us(std::uint64_t silent_us, std::uint64_t majority_us) {
   // ~0 means that the node is not connected, for example because its process has ended.
   const bool is_broken = silent_us == ~std::uint64_t{0};
@@ -110,17 +113,17 @@ class DeliverySender {
   /// `waiter`, an id that the caller chooses (0: nobody waits). Returns false and queues nothing if
   /// the channel is full or the epoch has ended.
   bool add(LivenessEpoch to, std::string_view items, std::uint32_t count, std::uint64_t waiter);
-  /// True if, since the last call, a publication was added to a channel that buffers more than
-  /// `crowded_bytes`. Its publisher must then wait.
+  /// Returns and clears a flag that add() sets when its channel buffers more than `crowded_bytes`.
+  /// If it is true, the publisher must pause.
   bool take_crowded() { return std::exchange(added_to_crowded_, false); }
-  /// Bytes that can be added before any channel exceeds `crowded_bytes`; 0 if one already does.
-  /// Ignores channels that may not block publishers (see holds_up()).
+  /// Returns how many bytes can be added before any channel exceeds `crowded_bytes`; 0 if one
+  /// already does. Channels to silent or stuck nodes are ignored (see holds_up()).
   std::uint64_t room() const;
   void on_ack(const DeliveryAck& ack);
   /// Call this after a reconnect to the node, because batches in flight may have been lost.
   void connected(NodeId node);
-  /// Call this when `epoch`, and with it any earlier one, has ended. Releases its waiters and drops
-  /// its publications.
+  /// Call this when another node's `epoch` has ended. Drops the publications queued for that epoch
+  /// or an earlier one, and releases their waiters.
   void end(LivenessEpoch epoch);
   /// `silent_us(node)` returns how long that node has been silent, or ~0 if it is not connected.
   template <class SilentUs>
@@ -136,7 +139,7 @@ class DeliverySender {
   /// Returns the batches to send, in order. A batch that the network refuses is resent later. With
   /// `only_full`, a batch that still has room is held back.
   std::vector<DeliveryBatch> take_batches(bool only_full = false);
-  /// Whether take_batches(true) may have something.
+  /// True if take_batches(true) may return a batch.
   bool has_full_batch() const { return has_full_batch_; }
   /// Returns the waiters whose publications were delivered, or whose node is silent or gone.
   std::vector<std::uint64_t> take_done() { return std::exchange(done_, {}); }
@@ -165,7 +168,7 @@ class DeliverySender {
     std::uint64_t bytes = 0;     ///< total size of `kept`
     std::uint64_t window = 0;    ///< bytes sent and not yet acknowledged
     std::uint64_t sent_us = 0;   ///< time of the last send or ack
-    std::uint64_t moved_us = 0;  ///< when the node last made progress, or the channel was empty
+    std::uint64_t moved_us = 0;  ///< last time the node made progress or the channel was empty
     std::uint64_t patience_us = 0;
     std::uint64_t gap_at = 0;  ///< the last gap that triggered a resend
     bool silent = false;
@@ -173,8 +176,8 @@ class DeliverySender {
     std::deque<Frame> kept;
   };
 
-  /// Whether the channel may block publishers. It may not if its node is silent or makes no
-  /// progress.
+  /// True if publishers can be made to wait for this channel. They never wait for a node that is
+  /// silent or makes no progress.
   bool holds_up(const DeliveryChannel& channel) const {
     return !channel.silent && !channel.ended && now_us_ < channel.moved_us + timing::kStuckUs;
   }
@@ -196,7 +199,7 @@ class DeliverySender {
   bool has_full_batch_ = false;
   bool added_to_crowded_ = false;
   std::uint64_t now_us_ = 0;
-  bool has_ticked_ = false;  ///< sends before the first tick count as sent at that tick
+  bool has_ticked_ = false;  ///< the first tick() initialises the channels' time stamps
   std::uint64_t bytes_ = 0;
   std::uint64_t repeats_ = 0;
 };

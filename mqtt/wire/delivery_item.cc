@@ -9,12 +9,12 @@ namespace {
 constexpr std::uint8_t kForAll = 1;
 constexpr std::uint8_t kForMember = 2;
 
-/// The fixed-size header of an item, followed by its strings. It is copied in its in-memory layout,
-/// because such items are most of the traffic between nodes, and varints would cost a tenth of the
-/// processing time.
+/// The fixed-size header of an item; the item's strings follow it. The struct is copied to the wire
+/// as it is, for speed. These items are most of the traffic between nodes, and varint encoding
+/// would cost a tenth of the processing time.
 ///
-/// The strings are tenant, topic, properties, payload; or the tenant and the PUBLISH packet that
-/// the message came in, which holds the others and can be forwarded as it is.
+/// The first string is the tenant. It is followed either by topic, properties and payload, or by
+/// the original PUBLISH packet, which contains all three and can be forwarded unchanged.
 struct Head {
   std::uint64_t node = 0;
   std::uint64_t session = 0;

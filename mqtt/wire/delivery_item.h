@@ -1,5 +1,5 @@
-// One publication on a delivery channel, as bytes: the loop that publishes writes them once, the
-// loop that delivers reads them without a copy.
+// The wire format of one publication on a delivery channel. The sending loop encodes it once, and
+// the receiving loop reads it without copying.
 //
 // An item is u8 1 | head | strings (see delivery_item.cc). For a member of a shared group, it is
 // preceded by u8 2 | varint session | varint loop | varint group.
@@ -17,8 +17,9 @@ namespace skald::wire {
 
 /// The connected member of a shared group that gets a message of QoS 0.
 struct Member {
-  std::uint64_t session = 0;  ///< 0: none; the message is for all transient, unshared subscribers
-  std::uint64_t group = 0;    ///< see share::hash_of
+  /// 0 means no member: the message is for the non-shared subscriptions of all transient sessions.
+  std::uint64_t session = 0;
+  std::uint64_t group = 0;  ///< see share::hash_of
   std::uint16_t loop = 0;
 };
 
@@ -31,7 +32,7 @@ struct DeliveryItemView {
 };
 
 void put_item(std::string& out, const mqtt::PublicationView& for_all, std::uint64_t sender = 0);
-/// The next item is for this member only.
+/// Writes a prefix that addresses the next item to this group member only.
 void put_member(std::string& out, const Member& member);
 /// Returns false at the end. Also returns false, and fails the reader, if the bytes are malformed.
 bool next_item(Reader& reader, DeliveryItemView& item);

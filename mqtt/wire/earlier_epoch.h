@@ -1,9 +1,10 @@
-// How a starting node answers delivery channels that still lead to its earlier liveness epoch
+// Lets a restarting node answer batches that are still addressed to its previous liveness epoch
 // (delivery_channel.h).
 //
-// After a crash, a service manager restarts the node at once. Other nodes then hear from it and
-// keep waiting for its acks, but it has no loops to send them until it has read its stores. Without
-// this answer, their publishers would wait until the earlier epoch times out.
+// After a crash, a service manager restarts the node at once. Other nodes see that it is alive, and
+// keep waiting for its acks. But acks come from the loops, which start only after the stores are
+// loaded. Without this early answer, publishers on other nodes would wait until the old epoch times
+// out.
 #pragma once
 
 #include "mqtt/wire/delivery_channel.h"

@@ -1,6 +1,6 @@
-// The checks of the delivery channels between nodes that a sabotage build can switch off; see
-// kv/raft/guards.h. Their numbers start at 301. They run in the simulator's world `mqtt` with three
-// nodes.
+// Safety checks of the delivery channels. A test build can switch each one off, to prove that the
+// simulator notices (see kv/raft/guards.h). They are numbered from 301, and tested in the
+// simulator's `mqtt` world with three nodes.
 #pragma once
 
 #include "kv/raft/guards.h"

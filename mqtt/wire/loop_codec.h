@@ -1,4 +1,4 @@
-// Batches and answers of delivery channels as bytes (loop.capnp).
+// Encodes and decodes the frames of delivery channels (loop.capnp).
 //
 // Pure functions. Decoding is safe for any bytes from a peer; malformed input yields an Error. The
 // items of a batch are not copied, so the batch is valid only as long as the input bytes are.

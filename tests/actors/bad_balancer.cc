@@ -1,5 +1,5 @@
-// A balancer that fails in the way that the variable BAD_BALANCER names. If that is not set, it
-// transfers leadership to store 1.
+// A deliberately faulty balancer. The environment variable BAD_BALANCER selects the fault. Without
+// it, the balancer just transfers leadership to store 1.
 #include <unistd.h>
 
 #include <cstdlib>

@@ -1,4 +1,5 @@
-// Balancers from shared libraries: the example does what it says; faulty ones are switched off.
+// Tests balancers loaded from shared libraries. The example balancer must work, and faulty
+// balancers must be switched off.
 #include "actors/cluster/balancer_library.h"
 
 #include <unistd.h>

@@ -13,7 +13,7 @@
 
 namespace {
 
-/// Whether `line` is in the file when write_last_lines() has returned.
+/// True if `line` is in the file after write_last_lines() has returned.
 bool is_written(const std::string& file, std::string_view line) {
   spdlog::info("{}", line);  // the level `info` triggers no flush
   if (!skald::actors::write_last_lines()) return false;

@@ -91,7 +91,8 @@ BOOST_FIXTURE_TEST_CASE(it_dies_with_its_last_handle, World) {
 BOOST_FIXTURE_TEST_CASE(its_mailbox_is_bounded, World) {
   std::promise<void> go;
   const caf::actor other = spawn_probe(nullptr);
-  // The loop is held up by a monitor's callback, so that nothing is taken from the mailbox.
+  // Block the event loop inside another actor's exit callback, so that messages pile up in the
+  // mailbox.
   std::promise<void> held;
   other->attach_functor([&] {
     held.set_value();

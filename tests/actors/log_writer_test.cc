@@ -1,4 +1,4 @@
-// How the disk thread handles a failed log, tested on the in-memory log.
+// Tests how the disk thread handles a failed Raft log, using the in-memory log.
 #include "actors/store/log_writer.h"
 
 #include <boost/test/unit_test.hpp>
@@ -30,8 +30,8 @@ store::WriteSet one_entry() {
 
 BOOST_AUTO_TEST_SUITE(log_writer)
 
-/// When both the Raft log and a store's data have failed, the store reads the log before it writes
-/// again. So a read must reopen the failed log. If only a write did, the store would wait for ever.
+/// A read must reopen a failed Raft log, just as a write does. A store whose data has also failed
+/// reads the log before it writes again, so it would otherwise wait for ever.
 BOOST_AUTO_TEST_CASE(a_log_that_failed_in_a_quiet_moment_is_reopened_to_be_read) {
   Config config;
   caf::actor_system system{config};

@@ -1,4 +1,5 @@
-// Nodes that consist of a network and one actor that listens, for the tests of actors/rpc.
+// Minimal nodes for the tests of actors/rpc. Each has a network and one actor that records what it
+// receives.
 #pragma once
 
 #include <spdlog/sinks/base_sink.h>
@@ -68,7 +69,7 @@ class Heard {
   bool wait_changes(std::vector<bool> expected) {
     return wait([&](const Heard& heard) { return heard.changes_ == expected; });
   }
-  /// How often the listener was told that `node` can be reached.
+  /// Returns how often the listener was told that `node` is reachable.
   std::size_t ways_to(std::uint64_t node) {
     const std::lock_guard lock(mutex_);
     return ways_[NodeId{node}];

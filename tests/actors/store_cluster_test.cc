@@ -171,7 +171,7 @@ class Member {
     return range;
   }
 
-  /// Skips an entry, as `skald ctl skip` does.
+  /// Skips the range's next log entry, as `skald ctl skip` does.
   bool skip(const admin::RangeSeen& range) {
     bool is_done = false;
     tell(StoreKind::dist,
@@ -279,9 +279,10 @@ BOOST_AUTO_TEST_CASE(three_nodes_found_replicate_and_lose_one) {
   BOOST_CHECK(members[1]->matches("a/2"));
 }
 
-/// The network may delay the heartbeats of idle nodes, and this test holds them back. Heartbeats
-/// that a client's request depends on must be sent at once; otherwise the request would wait for an
-/// election. The test retries, because a half-second pause of the machine also causes an election.
+/// The network may delay heartbeats between idle nodes; this test holds them back entirely. But
+/// when a client's request needs a heartbeat, it must be sent at once, or the request would wait
+/// for an election. The test allows retries, because a half-second stall of the test machine also
+/// causes an election.
 BOOST_AUTO_TEST_CASE(a_request_to_idle_nodes_does_not_wait) {
   Config config;
   caf::actor_system system{config};

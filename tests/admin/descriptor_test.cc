@@ -1,4 +1,4 @@
-// The descriptors are complete, and fit their questions.
+// Tests that each admin question has a complete descriptor that matches its struct.
 #include "actors/admin/descriptor.h"
 
 #include <boost/test/unit_test.hpp>

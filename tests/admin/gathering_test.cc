@@ -1,4 +1,4 @@
-// Questions that several actors and nodes answer in parts.
+// Tests merging the partial answers that several actors and nodes give to one admin question.
 #include "actors/admin/gathering.h"
 
 #include <boost/test/unit_test.hpp>

@@ -1,4 +1,4 @@
-// Which copies a range is recovered from when its quorum is lost.
+// Tests the choice of replicas from which a range is recovered after it has lost its quorum.
 #include "actors/admin/recovery.h"
 
 #include <boost/test/unit_test.hpp>

@@ -12,7 +12,7 @@ Arguments of_query(std::string_view query) {
   return arguments;
 }
 
-/// The error, or empty.
+/// Returns the error message, or an empty string if the arguments are accepted.
 std::string refusal(std::string_view id, const Arguments& arguments) {
   const auto question = question_of(*admin::find_descriptor(id), arguments);
   return question ? "" : question.error().message;

@@ -131,7 +131,8 @@ BOOST_AUTO_TEST_CASE(only_answers_that_are_redacted_have_payloads) {
   for (std::size_t at = 0; (at = document.find("\"payload\": {", at)) != std::string::npos; ++at) {
     ++payloads;
   }
-  // Four are in answers (queue, peek, retained, messages), and one is the parameter of publish.
+  // Four payload fields are in answers (queue, peek, retained, messages). The fifth is a parameter
+  // of publish.
   BOOST_TEST(payloads == 5U);
   admin::Queue queue;
   queue.messages.emplace_back().payload = "secret";

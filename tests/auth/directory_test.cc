@@ -93,7 +93,7 @@ BOOST_AUTO_TEST_CASE(a_listener_may_let_anonymous_clients_in) {
   BOOST_TEST((ask(*users, at(config::Anonymous::standard)).outcome == Admission::Outcome::refuse));
   BOOST_TEST((ask(*users, allowing).outcome == Admission::Outcome::admit));
   BOOST_TEST((ask(*users, allowing, "bob", "x").outcome == Admission::Outcome::verify));
-  // On such a listener every client is anonymous, whatever name it gives.
+  // On a listener with Anonymous::always, every client is anonymous, whatever name it gives.
   const Admission got = ask(*users, at(config::Anonymous::always), "bob", "x");
   BOOST_REQUIRE((got.outcome == Admission::Outcome::admit));
   BOOST_TEST(got.identity->user == "");
@@ -101,7 +101,7 @@ BOOST_AUTO_TEST_CASE(a_listener_may_let_anonymous_clients_in) {
   BOOST_TEST(!directory_of({.accounts = {account("bob")}})->knows("default", ""));
 }
 
-/// An empty password protects nothing, even if a password file holds its hash.
+/// A login with an empty password is refused, even if a password file holds its hash.
 BOOST_AUTO_TEST_CASE(an_empty_password_is_none) {
   const DirectoryRef users = directory_of({.accounts = {account("bob", "")}});
   for (const std::optional<std::string>& password :
@@ -137,7 +137,7 @@ BOOST_AUTO_TEST_CASE(users_of_certificates) {
     const bool listed = std::string(name).ends_with("dev") && std::string(name) != "t/dev";
     BOOST_TEST(directory->rules_of(*got.identity).size() == (listed ? 2U : 1U), name);
   }
-  // Without listeners that take users from certificates, these users are unknown again.
+  // Identities from certificates become stale once no listener takes user names from certificates.
   const DirectoryRef later = directory_of({.accounts = {account("bob")}});
   BOOST_TEST(later->is_stale(*directory->identify({.credential = kByCertificate, .user = "other"}),
                              false));
@@ -145,7 +145,8 @@ BOOST_AUTO_TEST_CASE(users_of_certificates) {
       later->is_stale(*directory->identify({.credential = kByCertificate, .user = "bob"}), false));
 }
 
-/// Certificates, tokens and services get their identity by the same rules.
+/// A client's identity is derived by the same rules, whether it comes from a certificate, a token
+/// or an HTTP service.
 BOOST_AUTO_TEST_CASE(claims_of_every_source) {
   const RuleSet own{.publish = {{.filter = "bob/#"}}};
   const auto with = [](std::vector<Account> accounts) {
@@ -185,7 +186,7 @@ BOOST_AUTO_TEST_CASE(claims_of_every_source) {
     BOOST_TEST((*users->rules_of(*bob).at(0) == own));
     BOOST_TEST(identify({}, "home/bob")->tenant ==
                (voucher == kByCertificate ? "home" : "default"));
-    // Once bob's account is removed, he must not become an unrestricted user of "home".
+    // Once bob's account is removed, he must not become an unrestricted user of the tenant "home".
     BOOST_TEST(without_bob->is_stale(*bob, false));
     BOOST_TEST(without_bob->rules_of(*bob).empty());
     BOOST_TEST(with_eve->is_stale(*identify({}, "eve"), false));
@@ -203,7 +204,7 @@ BOOST_AUTO_TEST_CASE(rules_of_another_tenants_user_are_not_borrowed) {
   for (const char* name : {"bob", "work/kim"}) {
     const IdentityRef other =
         users->identify({.credential = kByService, .tenant = "default", .user = name});
-    BOOST_TEST(users->rules_of(*other).size() == 1U, name);  // only the `pattern` lines
+    BOOST_TEST(users->rules_of(*other).size() == 1U, name);  // only `pattern` rules apply
   }
 }
 

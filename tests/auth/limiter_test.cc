@@ -53,15 +53,15 @@ BOOST_AUTO_TEST_CASE(friends_are_not_kept_out_by_what_others_do) {
   BOOST_TEST(limiter.blocked("t/bob", "192.0.2.2", 1));
   BOOST_TEST(limiter.blocked("t/kim", "192.0.2.1", 1));
   BOOST_TEST(limiter.blocks_strangers("t/bob", "192.0.2.1", 1));
-  // Guesses at a known user's password from that user's own address are limited too, and block
-  // nobody else.
+  // Wrong passwords for bob are limited even at the address where he usually logs in. The block
+  // affects no other user or address.
   const std::uint64_t later = 200'000;
   for (int i = 0; i < 5; ++i) limiter.failed("t/bob", "192.0.2.1", later);
   BOOST_TEST(limiter.blocked("t/bob", "192.0.2.1", later));
   BOOST_TEST(!limiter.blocked("t/bob", "192.0.2.2", later));
   BOOST_TEST(!limiter.blocked("t/kim", "192.0.2.1", later));
-  // After kFriendMs without a login, bob's address no longer exempts him from blocks that others
-  // cause.
+  // Bob's usual address is trusted only for kFriendMs after his last login. After that, failed
+  // logins from elsewhere block him there, too.
   const std::uint64_t much_later = later + FailureLimiter::kFriendMs;
   for (int i = 0; i < 5; ++i) limiter.failed("t/bob", address(i), much_later);
   BOOST_TEST(limiter.blocked("t/bob", "192.0.2.1", much_later));
@@ -91,8 +91,8 @@ BOOST_AUTO_TEST_CASE(an_address_with_many_users_may_have_more_failures) {
 
 BOOST_AUTO_TEST_CASE(variants_of_a_wrong_login_block_only_variants) {
   using Fingerprint = FailureLimiter::Fingerprint;
-  // A "variant" repeats a failed login without visibly trying a new password: it uses SCRAM, which
-  // hides the password, or changes only the client id.
+  // A "variant" is a retry of a failed login that may well use the same password. Either SCRAM
+  // hides the password, or only the client id has changed.
   for (const std::uint32_t password : {Fingerprint::kHidden, 7U}) {
     FailureLimiter limiter({.by_user = 0, .by_address = 3});
     for (std::uint32_t i = 0; i < 4; ++i) {

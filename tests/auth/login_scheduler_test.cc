@@ -93,8 +93,8 @@ BOOST_AUTO_TEST_CASE(nothing_is_compared_for_clients_that_have_gone) {
   BOOST_TEST(scene.compare() == "t/bob");
   BOOST_TEST(scene.is(bob, LoginResult::yes));
   BOOST_TEST(scene.compare() == "");
-  // A login is postponed when its client has sent packets after CONNECT and then closed. It is
-  // verified last, and is dropped first when the queue is full.
+  // A client that sends packets after CONNECT and then closes gets the lowest priority. Its login
+  // is verified last, and is the first to be dropped when the queue is full.
   const std::uint64_t closed = scene.take("t/closed");
   scene.take("t/kim");
   scene.take("u/kim");
@@ -197,8 +197,9 @@ BOOST_AUTO_TEST_CASE(an_old_password_keeps_nobody_out) {
   BOOST_TEST(scene.is(kim, LoginResult::yes));
 }
 
-/// All clients share one address, and the node has just started. A rate-limited login is retried
-/// after 1 s, a refused one after 5 s. Returns the seconds until the `good` clients are logged in.
+/// Returns the seconds until all `good` clients have logged in to a newly started node. They share
+/// one address with the `bad` clients. A client retries after 1 s if it was rate-limited, and after
+/// 5 s if it was refused.
 int seconds_until_all_are_in(int good, int bad, int seconds_ahead) {
   Scene scene;
   struct Device {

@@ -13,8 +13,8 @@ using Match = PasswordHash::Match;
 constexpr Argon2Cost kCheap{.memory_kib = 64, .passes = 1, .lanes = 1};
 constexpr std::string_view kSalt = "sixteen bytes ok";
 
-// Made by mosquitto_passwd 2.0.11 (-H sha512; its default) and by libargon2's own encoder, for
-// "sesame".
+// Hashes of the password "sesame" from other tools: mosquitto_passwd 2.0.11 with `-H sha512`, the
+// same with its default hash, and libargon2.
 constexpr std::string_view kForeign[] = {
     "$6$e4DI8FLDXpXldb/"
     "R$NZW8C7x7v2P6oyjKYkZnP5ul5eccIEVAM+cPnMRTZFoiozmVhmXM3JhfRcfj4g0GV3amcs8rvQ/7AQrxp/TZ6g==",

@@ -125,9 +125,9 @@ BOOST_AUTO_TEST_CASE(deny_wins_and_silence_refuses) {
   BOOST_TEST(!compiled(RuleSet{.publish = {{"#", false}}}).allows(Action::publish, "$SYS/x"));
 }
 
-/// CVE-2017-7650 and similar attacks: a user name or client id that replaces %u or %c may contain
-/// wildcards or slashes. It must never match more than one level in an allow rule, or narrow a deny
-/// rule.
+/// Guards against CVE-2017-7650 and similar attacks. A user name or client id that replaces %u or
+/// %c may contain wildcards or slashes. Such a name must never make an allow rule match more, or a
+/// deny rule match less.
 BOOST_AUTO_TEST_CASE(names_never_widen_a_rule) {
   const RuleSet rules{
       .publish = {
@@ -156,7 +156,8 @@ BOOST_AUTO_TEST_CASE(names_never_widen_a_rule) {
       BOOST_TEST(!user.allows(Action::publish, "/x"));
     }
   }
-  // A substituted name cannot reach topics that begin with $, and is not substituted again.
+  // Substituting a name into a rule never grants access to topics that begin with $. Placeholders
+  // inside the name are not expanded.
   const RuleSet plain{.publish = {{"%u/#", false}}};
   BOOST_TEST(!compiled(plain, "$SYS").allows(Action::publish, "$SYS/x"));
   BOOST_TEST(compiled(plain, "%c", "c1").allows(Action::publish, "%c/x"));

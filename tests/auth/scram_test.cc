@@ -79,7 +79,7 @@ BOOST_AUTO_TEST_CASE(right_and_wrong_passwords) {
   BOOST_TEST((log_in("bob", "sesame") == Result::refused));
 }
 
-/// A user without SCRAM keys and an unknown user both look like bob with a wrong password.
+/// A login must fail just like a wrong password if the user is unknown or has no SCRAM keys.
 BOOST_AUTO_TEST_CASE(names_without_keys) {
   std::string one;
   std::string two;

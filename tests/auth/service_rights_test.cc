@@ -64,8 +64,8 @@ BOOST_FIXTURE_TEST_CASE(deliveries_follow_the_answers_about_their_subscriptions,
   filters = {"a/#"};
   BOOST_TEST((delivery("a/1") == Decision::unknown));
   BOOST_TEST(answer(ServiceResult::failed) == 1U);
-  // The service has failed, and there is no earlier answer to fall back on, as after resuming a
-  // session.
+  // The decision stays unknown, because the service has failed and no earlier answer is cached.
+  // This can happen after a session is resumed.
   BOOST_TEST((delivery("a/1") == Decision::unknown));
   now += ServiceRights::kRetryMs;
   BOOST_TEST(answer(ServiceResult::allow) == 1U);

@@ -388,7 +388,7 @@ BOOST_AUTO_TEST_CASE(permissions_in_order) {
   BOOST_TEST(!may(acl, Action::subscribe, "c"));
   BOOST_TEST(may(acl, Action::publish, "d/e"));
   BOOST_TEST(!may(acl, Action::publish, "d"));
-  // The ACL file decides on topics that no rule of the token names.
+  // If none of the token's rules covers a topic, the ACL file decides.
   AccessList list;
   list.everyone = {.dialect = Dialect::pattern_lines, .publish = {{.filter = "d"}}};
   BOOST_TEST(may(acl, Action::publish, "d", list));

@@ -1,5 +1,6 @@
-// Whichever nodes join, die or get busy, the balancers settle after a bounded number of commands,
-// and no command costs a range its quorum. Set SEEDS=10000 to try more seeds than CI does.
+// Tests the balancers while nodes randomly join, die or get busy. They must settle after a bounded
+// number of commands, and no command may break a range's quorum. Set SEEDS=10000 to try more seeds
+// than CI does.
 #include <boost/test/unit_test.hpp>
 #include <cstdlib>
 #include <iomanip>
@@ -25,7 +26,7 @@ std::string key(std::uint64_t number) {
   return out.str();
 }
 
-/// Work that is spread evenly over the keys of the range.
+/// Gives the range a load that is spread evenly over its keys.
 void load(Scene::Range& range, std::uint64_t commands_per_s) {
   range.load = {commands_per_s, 0, key((std::stoull(range.begin) + std::stoull(range.end)) / 2)};
 }
@@ -36,7 +37,7 @@ bool has_quorum(const Scene& scene, const Scene::Range& range) {
   return 2 * alive > range.voters.size();
 }
 
-/// Elections: only a live voter leads, and only with a quorum.
+/// Simulates elections. A range's leader must be a live voter with a quorum.
 void elect(Scene& scene) {
   for (auto& [id, range] : scene.ranges) {
     const bool has = has_quorum(scene, range);
@@ -134,7 +135,7 @@ BOOST_AUTO_TEST_CASE(balancers_come_to_rest) {
   BOOST_TEST_MESSAGE("at most " << most << " commands after an event, and " << ranges << " ranges");
 }
 
-/// Whether voters can be placed on the live nodes so that no zone has a majority.
+/// True if the voters can be placed on live nodes so that no zone holds a majority.
 bool could_survive_a_zone(const Scene& scene, std::size_t voters) {
   std::map<std::string, std::size_t> alive;
   std::size_t seats = 0;

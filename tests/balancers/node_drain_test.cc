@@ -1,4 +1,4 @@
-// Where the ranges of a drained node go.
+// Tests how the ranges of a drained node move to other nodes.
 #include "balancers/node_drain.h"
 
 #include <boost/test/unit_test.hpp>

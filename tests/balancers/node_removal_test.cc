@@ -1,4 +1,4 @@
-// Which nodes an operator may remove from the cluster.
+// Tests the conditions under which an operator may remove a node from the cluster.
 #include "balancers/node_removal.h"
 
 #include <boost/test/unit_test.hpp>
@@ -53,10 +53,10 @@ BOOST_AUTO_TEST_CASE(the_others_part_from_it_when_it_is_empty) {
   const std::set<NodeId> connected = {NodeId{3}};
   BOOST_TEST(removals.take_gone(1, has, connected).empty());
   full = false;
-  // The dead node is gone at once. The live node first gets time to close its clients.
+  // The dead node is removed at once. The live node first gets time to disconnect its clients.
   BOOST_TEST((removals.take_gone(2, has, connected) == std::vector{two}));
   BOOST_TEST(removals.take_gone(3, has, connected).empty());
-  full = true;  // a late change gave it a replica again
+  full = true;  // a late membership change gives the node a replica again
   BOOST_TEST(removals.take_gone(4, has, connected).empty());
   full = false;
   BOOST_TEST(removals.take_gone(5, has, connected).empty());

@@ -1,4 +1,5 @@
-// A command is sent once the balancer has wanted it for long enough, and not too often.
+// Tests the pacing of balancer commands. A command is sent only after the balancer has proposed it
+// for a while, and commands are rate-limited.
 #include "balancers/pace.h"
 
 #include <boost/test/unit_test.hpp>

@@ -39,7 +39,7 @@ struct Case {
   const char* name;
   Introduction self;
   std::vector<BootstrapView::Peer> peers;
-  std::uint64_t age_s;  ///< since the start
+  std::uint64_t age_s;  ///< seconds since the node started
   Action action;
   std::uint64_t cluster = 0;   ///< the cluster to join
   const char* waits_for = "";  ///< a substring of the reason for waiting

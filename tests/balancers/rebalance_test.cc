@@ -21,7 +21,7 @@ struct Fleet {
 
   Rebalance::Outcome run(Way way, Random random = Random(1)) {
     Rebalance core(rate);
-    // Pending reconnects: step of arrival -> node.
+    // Pending reconnects. Maps the step at which a client reconnects to the node that it chooses.
     std::multimap<std::uint64_t, std::size_t> arrivals;
     for (std::uint64_t now = 1;; ++now) {
       while (auto one = arrivals.extract(now)) ++clients[one.mapped()];

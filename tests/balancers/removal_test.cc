@@ -1,4 +1,4 @@
-// Tests that a replica is removed from the Raft configuration when its store is alive but lacks it.
+// Tests that a live store that has lost its replica is removed from the range's Raft configuration.
 #include <boost/test/unit_test.hpp>
 
 #include "balancers/unreachable_replica_removal.h"

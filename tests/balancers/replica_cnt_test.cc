@@ -1,4 +1,4 @@
-// Which stores become voters and learners: one row per situation.
+// Tests the choice of stores as voters and learners. Each row of the table is one situation.
 #include "balancers/replica_cnt.h"
 
 #include <boost/test/unit_test.hpp>
@@ -228,7 +228,8 @@ BOOST_AUTO_TEST_CASE(what_the_nodes_allow_survives_the_loss_of_one) {
   BOOST_CHECK(survives_a_loss(alone, {1, 0}, 3, all));  // only one voter is configured
 }
 
-/// Removing one of three nodes leaves one voter, because a range is never given two.
+/// Removing one of three nodes leaves a single voter, because the balancer never chooses exactly
+/// two voters.
 BOOST_AUTO_TEST_CASE(two_nodes_are_left) {
   range::Descriptor range;
   range.id = RangeId{5};
@@ -245,8 +246,9 @@ BOOST_AUTO_TEST_CASE(two_nodes_are_left) {
   }
 }
 
-/// Node 3 is being removed, and only the suspect node 4 could replace it. Going ahead without node
-/// 4 would leave one voter, because a range is never given two.
+/// Node 3 is being removed. Its only possible replacement is node 4, which may be down, so the
+/// removal waits. Otherwise the range would shrink to one voter, because the balancer never chooses
+/// exactly two.
 BOOST_AUTO_TEST_CASE(a_removal_waits_while_the_only_other_node_is_suspect) {
   std::vector<StoreSeen> stores = {{StoreId{1}}, {StoreId{2}}, {StoreId{3}, 0, true}, {StoreId{4}}};
   stores.back().is_suspect = true;
@@ -296,8 +298,8 @@ BOOST_AUTO_TEST_CASE(a_node_that_declines_is_spared_if_that_is_safe) {
   BOOST_TEST(voters_with("+++dd", {5, 0}) == "12345");
 }
 
-/// 64 ranges grow from store 1 to three voters each. The new voters are spread about evenly over
-/// the other four stores.
+/// 64 ranges start with store 1 as their only voter, and grow to three voters each. The new voters
+/// must be spread about evenly over the other four stores.
 BOOST_AUTO_TEST_CASE(voters_of_many_ranges_are_spread) {
   std::map<StoreId, int> votes;
   for (std::uint64_t id = 1; id <= 64; ++id) {

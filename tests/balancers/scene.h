@@ -57,8 +57,8 @@ class Scene {
     return view;
   }
 
-  /// Changes `view` to that of the store `self`, which knows the load only of the ranges that it
-  /// leads.
+  /// Restricts `view` to what the store `self` can see. A store knows the load only of the ranges
+  /// that it leads.
   void look_as(View& view, std::uint64_t self) const {
     view.self = range::StoreId{self};
     view.loads.clear();

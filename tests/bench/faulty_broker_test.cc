@@ -14,7 +14,8 @@
 #include "tools/bench/coordinator.h"
 
 namespace skald::bench {
-/// Lets Boost.Test print the counts. It would not be found in the unnamed namespace.
+/// Lets Boost.Test print the counts. It must be outside the unnamed namespace for
+/// argument-dependent lookup to find it.
 static std::ostream& operator<<(std::ostream& out, const FaultCounts& counts) {
   return out << "lost " << counts.lost << " duplicates " << counts.duplicates << " disordered "
              << counts.disordered << " corrupt " << counts.corrupt << " foreign " << counts.foreign
@@ -97,7 +98,7 @@ BOOST_AUTO_TEST_CASE(pace_is_kept) {
   const Outcome outcome = outcome_of(options);
   BOOST_TEST(outcome.failures.empty());
   BOOST_TEST(outcome.total_sent == 400U);
-  BOOST_TEST(outcome.window_s > 0.099);  // the last of 400 is due after 99.75 ms
+  BOOST_TEST(outcome.window_s > 0.099);  // message 400 is due after 99.75 ms
   BOOST_TEST(outcome.delivery_latency.count() == 400U);
 }
 

@@ -157,7 +157,7 @@ BOOST_AUTO_TEST_CASE(every_changed_byte_of_a_payload_is_found) {
   }
 }
 
-/// The codec's view of bytes that the generator wrote.
+/// Parses the load generator's output with the broker's codec.
 codec::Frame frame_of(const std::string& bytes) {
   const codec::FrameResult result = codec::next_frame(bytes, bytes.size());
   BOOST_TEST_REQUIRE((result.status == codec::FrameStatus::complete));
@@ -312,10 +312,10 @@ BOOST_AUTO_TEST_CASE(a_publisher_matches_acks_to_messages) {
   publisher.fill(room.data(), room.size(), 5, Pace{});
   BOOST_TEST(publisher.in_flight() == 2U);
   BOOST_TEST(!publisher.may_send());
-  BOOST_TEST(!publisher.on_ack(PacketType::puback, 1, 0).release);  // the wrong kind
+  BOOST_TEST(!publisher.on_ack(PacketType::puback, 1, 0).release);  // wrong ack type for QoS 2
   BOOST_TEST(!publisher.on_ack(PacketType::pubcomp, 1, 0).done);    // too early
   BOOST_TEST(publisher.on_ack(PacketType::pubrec, 1, 0).release);
-  BOOST_TEST(!publisher.on_ack(PacketType::pubrec, 1, 0).release);  // once only
+  BOOST_TEST(!publisher.on_ack(PacketType::pubrec, 1, 0).release);  // a duplicate PUBREC
   BOOST_TEST(publisher.on_ack(PacketType::pubcomp, 1, 0).done);
   BOOST_TEST(publisher.on_ack(PacketType::pubrec, 2, 0x97).done);  // refused
   BOOST_TEST(publisher.on_ack(PacketType::pubrec, 9, 0).done == false);

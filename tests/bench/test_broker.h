@@ -22,15 +22,15 @@
 
 namespace skald::bench {
 
-/// Each value n injects its fault into every n-th message of each publisher; 0: never. The first is
-/// message n/2, so the last message is spared if n divides the message count.
+/// A value n injects that fault into every n-th message of each publisher; 0 disables it. Injection
+/// starts at message n/2, so that the last message is unaffected when the total is a multiple of n.
 struct Faults {
   std::uint32_t drop = 0;          // acknowledged, not delivered
   std::uint32_t duplicate = 0;     // delivered twice
   std::uint32_t swap = 0;          // delivered after the one that follows
   std::uint32_t corrupt = 0;       // one byte of the payload, at corrupt_at, is changed
   std::uint32_t corrupt_at = 0;    // offset in the payload
-  std::uint32_t mix_tails = 0;     // the last bytes are those of the message before
+  std::uint32_t mix_tails = 0;     // the payload's end is copied from the previous message
   std::uint32_t retopic = 0;       // delivered under another topic
   std::uint32_t misroute = 0;      // delivered to the next subscriber instead
   std::uint32_t overroute = 0;     // delivered to the next subscriber, or group member, as well
@@ -39,7 +39,7 @@ struct Faults {
   std::uint32_t stray_ack = 0;     // followed by an extra ack for a packet id that is not in flight
   std::uint32_t refuse = 0;        // v5: acknowledged with 0x97, not delivered
   std::uint32_t hang_up = 0;       // the broker just closes the publisher's connection
-  std::uint32_t garbage = 0;       // a reserved packet follows the ack
+  std::uint32_t garbage = 0;       // a packet of a reserved type is sent after the ack
   std::uint8_t connack = 0;        // reason in every CONNACK
   std::uint8_t suback = 0;         // reason in every SUBACK, instead of the QoS granted
 };
@@ -63,8 +63,8 @@ class TestBroker {
     codec::Version version = codec::Version::v311;
     std::string in;
     std::string out;
-    std::string held;          // a delivery that waits for the next one
-    std::string last_payload;  // of the client's last publish
+    std::string held;          // a delivery held back until after the next one (Faults::swap)
+    std::string last_payload;  // the payload of the client's last publish
     std::uint64_t published = 0;
     std::uint16_t next_id = 0;
     std::string alias_topic;  // the topic of alias 1, the only alias allowed

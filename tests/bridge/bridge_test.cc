@@ -1,5 +1,4 @@
-// How a bridge connects, how it reports its state, and how it handles messages that one side
-// refuses.
+// Tests how a bridge connects, reports its state, and handles messages that one side refuses.
 #include <boost/test/unit_test.hpp>
 #include <string>
 #include <vector>
@@ -171,7 +170,8 @@ BOOST_AUTO_TEST_CASE(a_stranger_at_the_other_end_does_no_harm) {
 BOOST_AUTO_TEST_CASE(a_bridge_that_no_node_runs_says_so) {
   Bridge bridge(settings_of({"# out"}), 1);
   bridge.stand_by("node2", 0);
-  // Not reported yet, because node2 may be about to reload its configuration and start the bridge.
+  // No problem is reported yet, because node2 may be about to reload its configuration and start
+  // the bridge.
   BOOST_TEST(bridge.troubles().empty());
   for (const std::uint64_t now_ms : {5000U, 6000U}) bridge.stand_by("node2", now_ms);
   BOOST_TEST(bridge.troubles().at(0).starts_with("does not run: the node node2 "));
@@ -214,7 +214,8 @@ BOOST_AUTO_TEST_CASE(a_stopped_bridge_wants_nothing) {
   world.bridge().stop();
   BOOST_TEST(!world.bridge().wants(Side::local));
   BOOST_TEST(!world.bridge().wants(Side::remote));
-  BOOST_TEST(!world.bridge().output(Side::local).empty());  // DISCONNECT, with the will
+  // The output is a DISCONNECT that asks the broker to publish the will.
+  BOOST_TEST(!world.bridge().output(Side::local).empty());
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -50,8 +50,8 @@ BOOST_AUTO_TEST_CASE(a_message_that_ends_each_connection_is_set_aside) {
         if (qos == QoS::exactly_once) BOOST_TEST(world.brokers[to].published.size() == 3U);
         BOOST_TEST(world.brokers[other(to)].idle());
         BOOST_TEST(world.bridge().passage(other(to)).set_aside == 1U);
-        // The first close may not count against this message, because other messages may have been
-        // in flight, too.
+        // Allow one extra close. If several messages were in flight at the first close, the bridge
+        // cannot blame it on this message.
         BOOST_TEST((closes == 5 || closes == 6));
         BOOST_TEST(world.logged("the message on \"t\" is set aside: "));
         BOOST_TEST(world.bridge().troubles().empty());
@@ -244,7 +244,9 @@ BOOST_AUTO_TEST_CASE(puback_ends_a_message_of_qos_2) {
     world.brokers[Side::remote].pubacks_qos_2 = true;
     for (int i = 0; i < 30; ++i) world.brokers[Side::local].offer({std::to_string(i), "x"});
     world.run(dies_at);
-    world.restart_bridge();  // the new process does not know which PUBREL it has to answer itself
+    // After a restart, the bridge no longer knows which PUBRELs it must answer itself instead of
+    // forwarding them.
+    world.restart_bridge();
     world.pass(200'000);
     BOOST_TEST(world.brokers[Side::local].idle());
     BOOST_TEST(world.brokers[Side::remote].published.back().topic == "29");

@@ -1,4 +1,5 @@
-// What a bridge promises when its connections or its process end between any two packets.
+// Tests a bridge's delivery guarantees when a connection breaks, or the bridge restarts, between
+// any two packets.
 #include <algorithm>
 #include <boost/test/unit_test.hpp>
 #include <string>
@@ -45,7 +46,8 @@ std::vector<std::string> payloads(const FakeBroker& broker) {
 
 const std::vector<std::string> kAll = {"0", "1", "2", "3", "4", "5"};
 
-/// Checks the deliveries after `cuts` accidents that are `between` packets apart.
+/// Injects the fault `accident` a total of `cuts` times, once every `between` packets. Then checks
+/// the deliveries.
 void check(QoS qos, Accident accident, int cuts, std::size_t between, std::uint64_t seed,
            codec::Version version) {
   World world(settings_of({"out/# out 2", "in/# in 2"}), seed);

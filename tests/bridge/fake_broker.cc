@@ -40,7 +40,7 @@ void FakeBroker::route(const Message& message) {
   for (const auto& entry : subscriptions) offer_to(entry, message);
 }
 
-/// Like Mosquitto, it sends one copy for each subscription.
+/// Like Mosquitto, this broker sends one copy for each matching subscription.
 void FakeBroker::offer_to(const codec::Subscribe::Entry& entry, Message message) {
   message.qos = std::min(message.qos, entry.options.qos);
   message.subscription_id = subscription_ids_[entry.filter];

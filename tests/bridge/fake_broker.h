@@ -76,8 +76,8 @@ class FakeBroker {
   bool pubrecs_qos_1 = false;
   // On a repeated SUBSCRIBE, resends only retained messages of QoS 0, as Skald does.
   bool repeats_only_qos_0 = false;
-  /// Overrides the answer to CONNECT: the broker sends the returned bytes and closes. For "" it
-  /// stays silent.
+  /// Overrides the answer to CONNECT. The broker sends the returned bytes and closes the
+  /// connection. If the returned string is empty, the broker stays silent.
   std::function<std::optional<std::string>(const codec::Connect&)> greets;
   // Closes this many of the next connections, like a proxy whose broker is down.
   unsigned closes_next = 0;

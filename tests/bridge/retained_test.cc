@@ -50,9 +50,10 @@ void for_all_lines(int most, Test test) {
   }
 }
 
-/// True if the bridge is expected to miss a retained message published while the link is down. The
-/// remote broker does not queue QoS 0. The bridge does not ask for all retained messages again,
-/// because they could push live messages out of that broker's queue.
+/// True if the bridge is expected to miss a retained message that is published while the link is
+/// down. This happens at QoS 0, which the remote broker does not queue. The bridge could fetch all
+/// retained messages again, but avoids that because they could push live messages out of the remote
+/// queue.
 bool is_missed(World& world, Side from, QoS qos) {
   return from == Side::remote && qos == QoS::at_most_once &&
          world.bridge().settings().topics.front().qos > 0;
@@ -108,7 +109,7 @@ BOOST_AUTO_TEST_CASE(the_node_wins_when_both_sides_have_changed) {
 }
 
 BOOST_AUTO_TEST_CASE(a_value_in_flight_is_recognised_by_its_whole_topic) {
-  const std::string start(200, 't');  // as much as a Request keeps for the log
+  const std::string start(200, 't');  // a Request keeps only 200 bytes of a topic, for logging
   Request request = Request::of(Request::Kind::message, 1, start + "a");
   request.retains = true;
   Watch watch(5);

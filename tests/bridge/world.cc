@@ -57,7 +57,8 @@ void World::connect_or_close(Side side) {
     if (!connected_[side]) return;
     collect(side);
     connected_[side] = false;
-    while (!to_broker_[side].empty() && random_.one_in(2)) {  // the rest is lost
+    // Deliver a random number of the packets in flight; the rest are lost.
+    while (!to_broker_[side].empty() && random_.one_in(2)) {
       brokers[side].take(to_broker_[side].front());
       to_broker_[side].pop_front();
     }

@@ -10,8 +10,8 @@ namespace {
 
 constexpr RangeId kRange{1};
 
-/// A fixture in which the range has the maximum number of admitted sessions (kWindow), so sessions
-/// 101, 102 and 103 wait.
+/// A fixture whose range has already admitted the maximum of kWindow sessions. Sessions 101, 102
+/// and 103 are waiting for their turn.
 struct Line {
   Line() {
     for (std::uint64_t i = 0; i < Admission::kWindow; ++i) admission.enter(kRange, i, 0, 0);

@@ -26,8 +26,8 @@ struct Pair {
     options.config.mqtt.slow_receiver_timeout_ms = patience_ms;
     return options;
   }
-  /// Publishes one message at a time, so that each read of the broker is small compared with
-  /// `write_buffer_high`, as it is with the defaults.
+  /// Publishes one message at a time. This keeps each of the broker's reads much smaller than
+  /// `write_buffer_high`, as in a default configuration.
   void publish(int times) {
     for (int i = 0; i < times; ++i) {
       source.publish(kTopic, QoS::at_most_once);

@@ -10,7 +10,7 @@
 namespace skald::broker::broker_test {
 namespace {
 
-/// Messages on the topic that clients have received.
+/// Counts the messages on `topic` that clients have received.
 std::size_t delivered(const World& world, const std::string& topic) {
   std::size_t n = 0;
   std::istringstream lines(world.stage.history.text());
@@ -64,13 +64,13 @@ BOOST_AUTO_TEST_CASE(other_nodes_answer_to_many_qos_0_messages_at_once) {
     return counters.sent - before;
   };
   sent_for(QoS::at_most_once);  // warm up, because new nodes exchange extra messages
-  // Both counts include the nodes' background traffic, which is nearly the same.
+  // Both counts include about the same amount of background traffic between the nodes.
   BOOST_TEST(sent_for(QoS::at_most_once) + 70 < sent_for(QoS::at_least_once));
   BOOST_TEST(world.delivered(reader) == 300);
 }
 
-/// The publisher's node freezes, at varying moments of the publish, until its liveness epoch has
-/// ended.
+/// The publisher's node freezes during a publish, and wakes only after its liveness epoch has
+/// ended. The test varies the moment of the freeze.
 BOOST_AUTO_TEST_CASE(what_an_ended_epoch_sends_late_comes_once) {
   for (sim::Micros moment = 0; moment < 24 * kMillisecond; moment += 2 * kMillisecond) {
     World world({.nodes = 3, .voters = 3});
@@ -147,9 +147,9 @@ BOOST_AUTO_TEST_CASE(an_ended_epoch_refuses_no_subscribe_and_no_unsubscribe) {
   }
 }
 
-/// A new retained message replaces an acknowledged one, but its publisher's node dies after storing
-/// it and before delivering it live. A new subscriber that is still receiving the retained messages
-/// of other topics must get one for this topic, too.
+/// A new subscriber is still receiving its retained messages when one of them is replaced. The
+/// publisher's node stores the new message, but dies before delivering it live. The subscriber must
+/// still get a message for that topic.
 BOOST_AUTO_TEST_CASE(a_new_subscriber_learns_a_retained_message_whose_node_has_died) {
   for (sim::Micros moment = 0; moment < 12 * kMillisecond; moment += kMillisecond / 2) {
     World world({.nodes = 3, .voters = 3});
@@ -257,7 +257,7 @@ BOOST_AUTO_TEST_CASE(a_clean_session_does_not_wait_for_the_disk) {
   BOOST_TEST(persistent.is_open());
 }
 
-/// Takeover works whichever of the two sessions has a record in the inbox range.
+/// Takeover must work whether or not the old and the new session have a record in the inbox range.
 BOOST_AUTO_TEST_CASE(clean_and_persistent_sessions_take_over_from_each_other) {
   World world;
   MqttSession& clean = world.stage.session("c", 0);
@@ -287,8 +287,9 @@ BOOST_AUTO_TEST_CASE(what_was_acked_outlives_a_crash) {
   BOOST_TEST(world.count("deliver") == 1);
 }
 
-/// The client subscribes while the message is published, and gets it live or as retained, but not
-/// both. As a member of a group it gets a separate copy.
+/// A client subscribes while a retained message is being published. It must get the message either
+/// live or as retained, but not both. With `in_group`, it gets one more copy through a shared
+/// subscription.
 void subscribe_while_retained(std::uint32_t expiry_s, QoS qos, bool in_group) {
   World world;
   MqttConnection& writer = world.connect(world.stage.session("w", 0));

@@ -17,7 +17,7 @@ using session::testing::bytes_of;
 
 constexpr sim::Micros kQuiet = 1500 * kMillisecond;
 
-/// The script, a byte at a time; zeros when it has ended.
+/// Reads the script one byte at a time. Returns zeros after the end.
 class Bytes {
  public:
   explicit Bytes(std::string_view all) : rest_(all) {}
@@ -142,7 +142,7 @@ class Script {
     hostiles_.push_back(std::make_unique<HostileClient>(
         world_.node, static_cast<std::uint16_t>(bits >> 2 & 1U), kVersions[bits & 3U]));
     hostile_ = hostiles_.back().get();
-    if ((bits & 128U) != 0) return;  // its CONNECT comes as raw bytes, or never
+    if ((bits & 128U) != 0) return;  // leave it to the script to send a CONNECT as raw bytes
     codec::Connect connect = session::testing::connect_of(kVersions[bits & 3U], "hostile");
     if (connect.version == Version::v5) {
       connect.receive_maximum = static_cast<std::uint16_t>(1 + (bits >> 4 & 3U));

@@ -1,4 +1,4 @@
-// How many clients leave, and when, while an operator drains the node.
+// Tests the rate at which clients are disconnected while an operator drains the node.
 #include "mqtt/broker/connections/drain.h"
 
 #include <boost/test/unit_test.hpp>
@@ -9,7 +9,7 @@ namespace {
 constexpr mqtt::TimeMs kStart = 1'000'000;
 constexpr mqtt::TimeMs kTick = 100;
 
-/// How many clients leave one of `loops` loops within `seconds`.
+/// Returns how many clients one loop disconnects within `seconds`, on a node with `loops` loops.
 std::size_t leaves(std::uint32_t rate, std::uint16_t loops, std::uint64_t seconds) {
   Drain drain(loops);
   drain.due(kStart);

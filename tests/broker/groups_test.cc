@@ -307,7 +307,7 @@ struct Stalled {
     for (std::size_t i = 0; i < kMessages; ++i) writer.publish("a", qos);
     world.pass(kSecond);
   }
-  /// Whether the client has got the last `count` messages, each once and in order, and no others.
+  /// True if the client has received exactly the last `count` messages, in order.
   bool has_last(const MqttConnection& client, std::size_t count) const {
     std::vector<std::uint64_t> last(count);
     std::iota(last.begin(), last.end(), kMessages - count + 1);
@@ -340,8 +340,8 @@ BOOST_AUTO_TEST_CASE(a_connection_that_holds_up_an_ordered_queue_is_closed_after
   }
 }
 
-/// [MQTT-3.8.4-4]: repeating a SUBSCRIBE must not disturb the flow of messages. At the second
-/// repeat, the queue has assigned messages to the member that could not be sent yet.
+/// Repeating a SUBSCRIBE must not disturb the flow of messages [MQTT-3.8.4-4]. The second repeat
+/// comes while messages are assigned to the member but not yet sent.
 BOOST_AUTO_TEST_CASE(subscribing_again_during_a_backlog_keeps_the_order) {
   for (const char* filter : {"$share/g/a", "$oshare/g/a"}) {
     for (const auto& [expiry_s, qos] : kKindsOfMembers) {

@@ -57,8 +57,8 @@ struct Restored {
   const queue::Queue* group() const {
     return range.machine.queues().find(inbox::inbox_prefix(kGroup));
   }
-  /// Whether the route table has a route from `filter` to the group's queue, with the incarnation
-  /// recorded in the queue's header.
+  /// True if there is a route from `filter` to the group's queue, and its incarnation matches the
+  /// queue's header.
   bool has_route(const std::string& filter) const {
     const queue::Route route = group()->header().route;
     const dist::Route wanted{"t", filter,

@@ -24,8 +24,8 @@ BOOST_AUTO_TEST_CASE(fires_with_the_tick_at_or_after_the_deadline) {
     TimingWheel wheel(1000);
     TimingWheel::Timer timer;
     wheel.add(timer, deadline);
-    // A timer never fires before its deadline or in the tick in which it was added, and is at most
-    // one tick late.
+    // A timer fires at the first tick at or after its deadline, but never in the tick in which it
+    // was added.
     const std::uint64_t expected = std::max((deadline + kTick - 1) / kTick * kTick, 1000 + kTick);
     std::uint64_t fired = 0;
     for (std::uint64_t now = 1000; fired == 0; now += 50) {
@@ -96,7 +96,7 @@ BOOST_AUTO_TEST_CASE(random_against_list) {
       TimingWheel wheel(now);
       std::vector<std::unique_ptr<Timed>> timers;
       for (int i = 0; i < 40; ++i) timers.push_back(std::make_unique<Timed>());
-      std::uint64_t served = now / kTick;  // the tick that has been served
+      std::uint64_t served = now / kTick;  // the last tick that the wheel has processed
       const auto arm = [&](Timed& timer, bool firing) {
         const std::uint64_t span = random.one_in(3) ? 3 * kTurn : 3000;
         timer.deadline = now + random.below(span);

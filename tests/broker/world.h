@@ -94,7 +94,7 @@ struct World {
       SKALD_ASSERT(scheduler.now() < end);
     }
   }
-  /// Lines of the history that hold the text.
+  /// Counts the occurrences of `text` in the recorded history.
   std::size_t count(const std::string& text) const {
     std::size_t n = 0;
     const std::string& all = stage.history.text();
@@ -104,8 +104,8 @@ struct World {
   std::size_t delivered(const MqttConnection& to) const {
     return count(" deliver c=" + std::to_string(to.number()) + " ");
   }
-  /// The numbers of the messages that the client got, in order. Only history lines that contain
-  /// `with` count.
+  /// Returns the numbers of the messages that the client received, in order. Considers only the
+  /// history lines that contain the text `with`.
   std::vector<std::uint64_t> messages(const MqttConnection& to,
                                       const std::string& with = "") const {
     const std::string start = " deliver c=" + std::to_string(to.number()) + " m=";

@@ -34,7 +34,8 @@ const std::string kFirst2 = "70 deliver c=3 m=1 t=l q=2 p=1\n";
 const std::string kAgain = "4000 deliver c=4 m=1 t=l q=1 p=1\n";
 const std::string kDrop = "52 drop id=$share/g/l m=1\n";
 
-/// c=3 leaves at 5 s, and a new member gets its SUBACK at `time`.
+/// A history in which the group member on connection 3 leaves at 5 s, and a new member gets its
+/// SUBACK at `time`.
 std::string relieved(const std::string& time) {
   return setup((R"(
 10 connect c=3 id=t

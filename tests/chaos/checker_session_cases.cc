@@ -1,5 +1,6 @@
-// Histories in which the client cannot know when its session has ended. They are paired with
-// similar histories in which it can, and which show a fault of the broker.
+// Histories in which the client cannot know when its session ended, so the checker must accept
+// them. They are paired with similar histories that leave no such doubt, and that the checker must
+// report.
 #include <string>
 
 #include "tests/chaos/checker_cases.h"
@@ -25,8 +26,9 @@ std::string left_while_subscribing(const std::string& answer, const std::string&
          "100 close c=3\n" + back + " connect c=4 id=t exp=1\n" + back + " connack c=4 sp=1\n";
 }
 
-/// Packet id 1 is in flight when the node fails; that delivery arrives after `failure`. After an
-/// unanswered CONNECT, the client finds a session that reuses the id for another message.
+/// A history in which a delivery with packet id 1 arrives just after its node fails (`failure`).
+/// The client's next CONNECT gets no answer. The one after that resumes a session, which uses id 1
+/// for a different message.
 std::string id_again_after(const std::string& failure, const std::string& expiry) {
   return "10 connect c=3 id=t n=1 exp=" + expiry +
          "\n11 connack c=3\n12 sub c=3 s=1 f=l q=1\n13 suback c=3 s=1 rc=1\n"

@@ -51,7 +51,8 @@ const char* const kLeftBefore = R"(
 20000 drained c=6 quiet=2000
 )";
 
-/// The session ends a second after its connection, and the client finds a new one.
+/// The session expires one second after its connection ends, so the client gets a new session when
+/// it reconnects.
 const char* const kExpiredAfterStandstill = R"(
 10 connect c=3 id=t exp=600 n=1
 11 connack c=3
@@ -90,8 +91,8 @@ const char* const kBack = R"(
 3700 connack c=4 sp=1
 )";
 
-/// A member leaves with a message. Its node passes the message to another member, and dies before
-/// the publisher's node learns of that.
+/// A group member leaves without acknowledging a message. Its node passes the message to another
+/// member, and dies before telling the publisher's node.
 const char* const kPassedOn = R"(
 10 connect c=3 id=t exp=0 n=1
 11 connack c=3

@@ -1,5 +1,5 @@
-// The history checker on histories made by hand: bad ones, each of which must be found and blamed
-// on the right invariant and on nothing else, and good ones that look suspicious.
+// Tests the checker on hand-written histories. It must report each faulty history under exactly the
+// right invariant, and accept correct histories that only look suspicious.
 #include <boost/test/unit_test.hpp>
 #include <map>
 #include <set>
@@ -68,8 +68,8 @@ BOOST_AUTO_TEST_CASE(bad_histories_are_found) {
     ++ways[c.broken];
   }
   for (const InvariantRow& row : kInvariantRows) {
-    // The second case for invariant I1c also loses the message. It thus breaks more than one
-    // invariant, and the loop above has not counted it for I1c.
+    // Count the second case for I1c by hand. The loop above counts only cases that break a single
+    // invariant, and this case also loses a message.
     if (std::string(row.name) == "I1c") ++ways["I1c"];
     BOOST_CHECK_MESSAGE(ways[row.name] >= 2, row.name << " is broken in " << ways[row.name]);
   }

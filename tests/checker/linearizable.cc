@@ -54,9 +54,9 @@ bool failed_cas(const Operation& o) {
   return o.action == Action::kCas && !unknown(o) && !o.succeeded;
 }
 
-/// For one register value, counts the operations on it that are not linearized yet.
+/// Counts the operations that involve one register value and are not linearized yet.
 struct Value {
-  std::uint32_t must_see = 0;   // reads and successful CAS that need the register to hold it
+  std::uint32_t must_see = 0;   // reads and successful CAS operations that observe this value
   std::uint32_t may_write = 0;  // operations that may write the value
 };
 
@@ -143,8 +143,9 @@ class Search {
     std::uint32_t after = state_;
     if (!apply(i, &after)) return false;
     if (unknown(o) && (after == state_ || same_before(at))) return false;
-    // Do not overwrite the result of an operation of unknown outcome before anything has read it.
-    // That would be the same as leaving the operation out, which the search also tries.
+    // Do not place a write directly after an operation of unknown outcome. The write would hide
+    // that operation's effect. This is the same as omitting the operation, which the search tries
+    // anyway.
     if (unseen_ && o.action == Action::kWrite) return false;
     if (after != state_ && leaves_too_early(i)) return false;
     const bool forced = o.action == Action::kRead || failed_cas(o);
@@ -163,7 +164,8 @@ class Search {
     return true;
   }
 
-  /// True if a pending operation must still see the current value, and none could restore it.
+  /// True if operation `i` must not overwrite the current value yet: a pending operation still has
+  /// to read the value, and no pending write could restore it.
   bool leaves_too_early(std::uint32_t i) const {
     const Operation& o = operations_[i];
     const bool sees = o.action == Action::kCas && !unknown(o);

@@ -1,4 +1,5 @@
-// Are these operations on registers linearizable? For tests/chaos and tests/sim.
+// Checks whether a history of register operations is linearizable. Used by tests/chaos and
+// tests/sim.
 //
 // Uses Wing and Gong's search, with Lowe's memoisation of visited pairs (set of linearized
 // operations, register value). Keys are checked separately, because a history is linearizable
@@ -61,7 +62,7 @@ struct KeyedOperation {
 
 struct KeyedVerdict {
   Verdict verdict;        // the first verdict other than kYes; kNo wins over kGaveUp
-  std::uint64_t key = 0;  // its key; `stuck` is an index into the input
+  std::uint64_t key = 0;  // the key that got this verdict; verdict.stuck indexes the whole input
 };
 
 /// Checks each key separately, starting from `initial` and with its own budget of `max_steps`.

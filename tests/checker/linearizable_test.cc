@@ -1,5 +1,5 @@
-// The linearizability checker: histories made by hand, and random ones against a checker that tries
-// every order.
+// Tests the linearizability checker on hand-written histories, and compares it with a brute-force
+// checker on random ones.
 #include "tests/checker/linearizable.h"
 
 #include <algorithm>
@@ -120,7 +120,7 @@ BOOST_AUTO_TEST_CASE(good_histories) {
   }
 }
 
-/// Tries every order of every subset that leaves out only unknown operations.
+/// Tries every order of the operations, both with and without each operation of unknown outcome.
 bool brute_force(const std::vector<Operation>& all) {
   const auto n = static_cast<unsigned>(all.size());
   for (unsigned subset = 0; subset < (1U << n); ++subset) {
@@ -190,8 +190,8 @@ BOOST_AUTO_TEST_CASE(random_histories_against_every_order) {
   BOOST_CHECK_GT(bad, 4000);
 }
 
-/// A history of `clients` on a correct register: each operation takes effect between its invoke and
-/// its end.
+/// Generates a linearizable history, in which `clients` clients use a correct register
+/// concurrently.
 std::vector<Operation> working_register(Random& random, std::size_t n, std::size_t clients,
                                         std::uint64_t unknown_one_in) {
   std::vector<Operation> all;

@@ -49,7 +49,7 @@ struct Run {
   void receive(const std::string& bytes, std::uint64_t now_ms = 0) {
     task.received(in += bytes, now_ms);
   }
-  /// Whether the task's output since the last call begins with a packet of this type.
+  /// True if the task's output since the last call begins with a packet of this type.
   bool sent(PacketType type) {
     const std::string out = std::exchange(task.output(), {});
     return !out.empty() && static_cast<PacketType>(static_cast<std::uint8_t>(out[0]) >> 4) == type;

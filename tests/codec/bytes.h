@@ -1,4 +1,4 @@
-// Packets put together by hand, and what the decoder says of them.
+// Test helpers that build packets byte by byte, and report the decoder's result for them.
 #pragma once
 
 #include <boost/test/unit_test.hpp>

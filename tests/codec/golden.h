@@ -20,7 +20,7 @@
 namespace skald::codec {
 
 struct GoldenCase {
-  std::string where;  // file: case, version
+  std::string where;  // file, case name and version, for error messages
   std::vector<std::string> input_lines;
   Version version = Version::v311;
   Side side = Side::client;
@@ -35,7 +35,7 @@ struct GoldenFile {
   std::vector<GoldenCase> cases;
 };
 
-/// All files, by name. Aborts with a message on a file that it cannot read.
+/// Loads all golden files in name order. Aborts with a message if a file cannot be read.
 std::vector<GoldenFile> load_golden_files();
 
 /// Writes the file again with the cases' `decoded` and `encoded`.

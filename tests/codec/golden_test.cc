@@ -84,8 +84,9 @@ BOOST_AUTO_TEST_CASE(every_prefix_needs_more) {
   });
 }
 
-/// Cuts each packet at every byte and adjusts its Remaining Length. The result is an error, or
-/// another valid packet (if a payload or a 3.1 user name was cut, say) that must pass judge().
+/// Truncates each packet at every byte, and adjusts its Remaining Length to match. Decoding must
+/// either fail or yield a packet that passes judge(). For example, a truncated payload still makes
+/// a valid packet.
 BOOST_AUTO_TEST_CASE(every_shortened_body) {
   for_each_whole_frame([](const GoldenCase& golden) {
     const Frame frame = next_frame(golden.bytes, kMaxVarint).frame;

@@ -14,7 +14,8 @@ namespace {
 
 constexpr std::size_t kAnySize = std::size_t{kMaxVarint} + 5;
 
-/// A heap block of exactly the given bytes.
+/// A copy of the bytes in a heap block of exactly their size, so that a sanitizer catches
+/// overreads.
 class Exact {
  public:
   explicit Exact(std::string_view bytes) : size_(bytes.size()), block_(new char[size_]) {
@@ -88,8 +89,8 @@ Verdict judge_publish(const Frame& frame, Version version, Side side) {
   verdict.decoded = print(first.view, first.subscription_ids);
   verdict.fault = check_views(first.view, frame);
   verdict.reencoded = encode(first, version, verdict.fault);
-  // frame_is_plain means that the packet has only properties that a broker forwards, and lengths in
-  // their shortest encoding. Re-encoding it must give the same bytes.
+  // If frame_is_plain is set, re-encoding must give the same bytes. The flag means that all
+  // properties are ones that a broker forwards, and that all lengths use their shortest encoding.
   if (first.view.frame_is_plain && verdict.reencoded != frame.bytes) {
     verdict.fault = "plain frame encodes differently";
   }

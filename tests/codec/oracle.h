@@ -15,7 +15,7 @@ enum class Side { client, server };
 struct Verdict {
   std::string decoded;    // the packet or the error as text, or "" when the frame is not complete
   std::string reencoded;  // the packet encoded again, empty for an error
-  std::string fault;      // what the codec did wrong; empty when all is well
+  std::string fault;      // description of the failed check; empty if all passed
 };
 
 /// Decodes the frame at the head of `bytes`. If that succeeds, checks that:
@@ -25,8 +25,9 @@ struct Verdict {
 /// Works on an exact-size heap copy of `bytes`, so that a sanitizer catches any overread.
 Verdict judge(std::string_view bytes, Version version, Side side);
 
-/// Checks that next_frame returns need_more for every prefix of the whole packet `frame`, with a
-/// `needed` that grows and never exceeds its size. Returns the fault; empty if there is none.
+/// Checks that next_frame() returns need_more for every truncation of the packet `frame`. The
+/// reported `needed` must grow with the input, and never exceed the packet's size. Returns the
+/// fault, or an empty string.
 std::string judge_prefixes(std::string_view frame);
 
 }  // namespace skald::codec

@@ -1,4 +1,4 @@
-// Decoded packets as one line of text: what golden files and failing tests show.
+// Formats a decoded packet as one line of text, for golden files and test failures.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,5 @@
-// Which properties and reason codes each packet may contain, and how often.
+// Tests which properties and reason codes each packet type allows, and which properties may be
+// repeated.
 #include <algorithm>
 #include <boost/test/unit_test.hpp>
 #include <functional>
@@ -55,7 +56,8 @@ const std::vector<PropertyRow>& property_rows() {
   return kRows;
 }
 
-/// A packet for the given place with this property block. AUTH and Authentication Data also need an
+/// Builds a packet with this property block. `place` selects the packet type (see
+/// PropertyRow::places). Note that an AUTH packet, or any with Authentication Data, also needs an
 /// Authentication Method.
 std::string packet_with(char place, const std::string& block) {
   const std::string p = with_length(block);
@@ -118,8 +120,8 @@ BOOST_AUTO_TEST_CASE(each_property_in_each_packet) {
   }
 }
 
-/// If a block ends inside a property, the decoder never reads the rest of it from the following
-/// bytes.
+/// If a property block ends in the middle of a property, the decoder must not read past the end of
+/// the block.
 BOOST_AUTO_TEST_CASE(each_property_cut_at_each_byte) {
   for (const PropertyRow& row : property_rows()) {
     const std::string whole = static_cast<char>(row.id) + row.value;

@@ -18,7 +18,8 @@ std::uint16_t positive_u16(Random& random) {
 
 QoS any_qos(Random& random) { return static_cast<QoS>(random.below(3)); }
 
-/// Mostly short, sometimes long enough for lengths of two and three bytes.
+/// Returns a random size. It is usually small, but sometimes needs a length field of two or three
+/// bytes.
 std::size_t any_size(Random& random) {
   if (random.one_in(200)) return random.below(65536);
   return random.one_in(10) ? random.below(400) : random.below(12);

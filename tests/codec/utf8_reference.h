@@ -1,4 +1,5 @@
-// UTF-8 the slow and obvious way, by the definition in RFC 3629: decode a number, then judge it.
+// A slow but simple UTF-8 validator that follows RFC 3629. It decodes each code point, and then
+// checks that it is allowed.
 #pragma once
 
 #include <cstdint>

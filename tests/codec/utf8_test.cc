@@ -13,7 +13,8 @@
 namespace skald::codec::utf8_test {
 namespace {
 
-/// Every bound of RFC 3629's ranges with its neighbours, and the characters MQTT singles out.
+/// The byte values at and next to each range boundary of RFC 3629, plus the characters that are
+/// special in MQTT.
 constexpr std::array<unsigned char, 44> kBytes = {
     0x00, 0x01, '#',  '$',  '*',  '+',  ',',  '/',  'a',  0x7F, 0x80, 0x81, 0x8F, 0x90, 0x91,
     0x9F, 0xA0, 0xA1, 0xAF, 0xB0, 0xBE, 0xBF, 0xC0, 0xC1, 0xC2, 0xC3, 0xDF, 0xE0, 0xE1, 0xEC,

@@ -1,5 +1,5 @@
-// Outside influences on a configuration: a cluster's environment, marks left by editors, port
-// conflicts, and changes while the node runs.
+// Tests outside influences on the configuration: a cluster's environment, invisible characters
+// added by text editors, port conflicts, and changes while the node runs.
 #include <boost/test/unit_test.hpp>
 #include <string>
 #include <vector>

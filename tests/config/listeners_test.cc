@@ -9,7 +9,8 @@
 namespace skald::config::listeners_test {
 namespace {
 
-/// Returns "loaded", or the error in a [[listener]] without its line number.
+/// Loads a [[listener]] section with this body. Returns "loaded", or the error message without its
+/// location.
 std::string outcome(const std::string& listener) {
   const Result<Loaded> loaded = testing::load_text("[[listener]]\n" + listener);
   if (loaded) return "loaded";
@@ -28,8 +29,8 @@ BOOST_AUTO_TEST_CASE(listeners) {
       {"protocol = 'ws'\npath = '/mqtt'", "loaded"},
       {"bind = '/run/skald.sock'\nproxy = true", "loaded"},
       {checked + "user_from = 'email'\nrevoked_file = 'r'", "loaded"},
-      // A public address needs access control, and taking user names from client certificates
-      // counts as such.
+      // A listener on a public address needs access control. Identifying users by client
+      // certificate meets that requirement.
       {checked + "user_from = 'common_name'\nbind = '0.0.0.0'", "loaded"},
       {"protocol = 'wss'", "protocol = \"wss\": needs a certificate_file"},
       {"protocol = 'ws'\ncertificate_file = 'c'",

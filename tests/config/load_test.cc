@@ -57,7 +57,7 @@ std::string variable(const Key& key) {
   return "SKALD_" + section + "__" + upper(key.name);
 }
 
-/// The value in the form that an environment variable has.
+/// Converts a value from its form in a file to its form in an environment variable.
 std::string unquoted(const std::string& value) {
   if (value == "[]") return {};
   return value.starts_with('"') ? value.substr(1, value.size() - 2) : value;
@@ -109,7 +109,7 @@ void check_value(const Key& key, const std::string& value, bool accepted) {
   }
 }
 
-/// True if a constraint involving another key rejects some values within this key's own min and
+/// True if the valid values of this key also depend on another key, and not only on its own min and
 /// max.
 bool has_partner(const Key& key) {
   if (key.section == "cluster") return key.name == "port";  // needs a data directory
@@ -177,7 +177,7 @@ BOOST_AUTO_TEST_CASE(each_key_refuses_other_types) {
 struct Case {
   const char* what;
   const char* text;
-  const char* error;  // the whole message, or after a leading ~ a substring of it
+  const char* error;  // the expected message; a leading ~ means that a substring match is enough
 };
 
 const Case kBadFiles[] = {

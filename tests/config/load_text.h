@@ -1,4 +1,4 @@
-// A configuration from a text, as if it were the node's file.
+// Loads a configuration from a string, as if it were the node's configuration file.
 #pragma once
 
 #include <string>

@@ -1,4 +1,4 @@
-// How Mosquitto configurations are parsed and translated.
+// Tests how Mosquitto configurations are parsed and translated.
 #include <boost/test/unit_test.hpp>
 #include <fstream>
 #include <set>
@@ -35,7 +35,8 @@ Result<Translation> import_text(const std::string& text, const Request& request)
   return translate(*broker, request);
 }
 
-/// The lines of the result without comments, joined by " | "; or the error.
+/// Imports `text`, and returns the resulting non-comment lines joined by " | ". Returns the error
+/// if the import fails.
 std::string import_of(const std::string& text, const Request& request = usual_request()) {
   const auto made = import_text(text, request);
   if (!made) return made.error().message;
@@ -85,8 +86,8 @@ BOOST_AUTO_TEST_CASE(listeners_are_those_that_mosquitto_opens) {
       {"max_connections -1\nlistener 2000\n" + kOpen, all + "2000" + open},
       {"listener 0 /run/m.sock\n" + kOpen,
        "[[listener]] | bind = \"/run/m.sock\" | socket_access = \"group\"" + open},
-      // Without an address in the file, bind to localhost. Of Mosquitto's versions, only 2.0.11
-      // would serve other machines here.
+      // The file names no address, so bind to localhost. Mosquitto 2.0.11 is the only version that
+      // would accept remote clients with this file.
       {"max_connections -1\nprotocol websockets\n" + kOpen,
        "[[listener]] | bind = \"localhost\" | port = 1883 | protocol = \"ws\"" + open},
       {"listener 2000 lo\nsocket_domain ipv4\n" + kOpen,
@@ -157,7 +158,8 @@ BOOST_AUTO_TEST_CASE(limits_keep_their_meaning) {
              "m.conf:3: max_queued_messages many: Mosquitto does not understand this value");
 }
 
-/// Options that keep clients out in Mosquitto, and that Skald cannot enforce.
+/// These options restrict access in Mosquitto, but Skald cannot enforce them. The import must not
+/// silently ignore them.
 BOOST_AUTO_TEST_CASE(no_protection_is_lost_silently) {
   const std::string lines[] = {"mount_point a/",
                                "psk_hint h",
@@ -345,7 +347,8 @@ BOOST_AUTO_TEST_CASE(settings_of_listeners) {
              unrestricted + "2000 | [auth] | password_file = \"/p\" | acl_file = \"/a\"");
   BOOST_TEST(import_of(each + local + "listener 2000\nacl_file /a\n" + kOpen) ==
              unrestricted + "2000 | anonymous = \"allow\" | [auth] | acl_file = \"/a\"");
-  // Files are never merged. A listener that names a second file is left out.
+  // The import keeps only one password file and one ACL file. A listener that names a second file
+  // of either kind is left out.
   const std::string first = each + "listener 2000\npassword_file /p\nacl_file /a\nlistener 2001\n";
   const std::string files = " | [auth] | password_file = \"/p\" | acl_file = \"/a\"";
   for (const char* second : {"password_file /q\nacl_file /a", "password_file /p\nacl_file /b",

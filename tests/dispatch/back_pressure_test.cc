@@ -10,8 +10,8 @@ constexpr std::uint64_t kCredit = 1000;
 
 struct Publishers {
   session::Session& add() { return sessions.emplace_back(workspace); }
-  /// Calls lend() with one unit at a time until the publisher is blocked. Returns the number of
-  /// units.
+  /// Uses up the publisher's credit, one unit per call of lend(), until it is blocked. Returns the
+  /// number of units.
   std::uint64_t lend_until_it_waits(session::Session& publisher) {
     std::uint64_t lent = 0;
     for (; !publisher.publish_blocked(); ++lent) pressure.lend(publisher, 1);

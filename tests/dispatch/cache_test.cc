@@ -46,7 +46,8 @@ BOOST_AUTO_TEST_CASE(it_follows_every_change) {
   reaches({});
 }
 
-/// One of two subscribers of a filter leaves. No route changes, only the loop's own table.
+/// One of a filter's two subscribers leaves. The cache must notice, although the routes stay the
+/// same and only the loop's own subscriber table changes.
 BOOST_AUTO_TEST_CASE(it_follows_the_loops_own_table) {
   Core core;
   Receiver& first = core.client();

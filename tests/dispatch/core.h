@@ -1,8 +1,9 @@
-// Calls the dispatch cores of a node's loops directly, to test which receivers get a publication,
-// and with which flags. A receiver is a session core with its client (tests/session/peer.h).
+// A test harness that calls the dispatch cores of a node's loops directly. It shows which receivers
+// get a publication, and with which flags. Each receiver is a session with a test client
+// (tests/session/peer.h).
 //
-// This harness decides nothing. Tests that need the broker around the core (acks, back-pressure,
-// sessions that end) are in tests/broker.
+// This harness contains no broker logic. Tests that need the whole broker (acks, back-pressure,
+// ending sessions) are in tests/broker.
 #pragma once
 
 #include <cstdint>

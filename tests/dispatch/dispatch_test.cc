@@ -39,8 +39,9 @@ BOOST_AUTO_TEST_CASE(overlapping_subscriptions) {
   BOOST_TEST(sink.received() == Lines{"PUBLISH q1 #3 z=x"});
 }
 
-/// A resent QoS 2 publish must be deduplicated although its time stamp differs. The first copy has
-/// the same stamp as its session's Attach, which makes it look like a will.
+/// A resent QoS 2 publish must be deduplicated although its time stamp differs. The first copy is
+/// stamped with the time at which its session attached. This is an edge case, because it could be
+/// mistaken for a will.
 BOOST_AUTO_TEST_CASE(a_qos_2_publish_that_comes_again_later_is_known) {
   Core core(1, false);
   Receiver& sink = core.client();
@@ -67,8 +68,8 @@ BOOST_AUTO_TEST_CASE(no_local) {
   core.publish(self, "a");
   BOOST_TEST(self.received().empty());  // [MQTT-3.8.3-3]
   BOOST_TEST(other.received() == Lines{"PUBLISH q0 a=x"});
-  // A second subscription of the publisher, without No Local, gets the message with its own
-  // options.
+  // The publisher adds a second subscription without No Local. It now gets its own message, with
+  // the options of that subscription.
   core.subscribe(self, "+", {.qos = kQoS0, .retain_as_published = true}, 2);
   core.publish(self, "a", kQoS1, true);
   BOOST_TEST(self.received() == Lines{"PUBLISH q0 a=x retain ids=2"});

@@ -125,14 +125,15 @@ BOOST_AUTO_TEST_CASE(no_local) {
   BOOST_TEST(world.inserts == Lines{"d r5 q1"});
   world.publish("a", kQoS2, false, d);
   BOOST_TEST(world.inserts == Lines{"c r5 q2 #7"});
-  // A second subscription of the publisher, without No Local, gets the message with its own
-  // options.
+  // The publisher has a second subscription without No Local. So it gets its own message, with the
+  // options of that subscription.
   BOOST_TEST(world.publish("b", kQoS2, false, d).pending);
   BOOST_TEST(world.inserts == Lines{"c r5 q2 #7"});
   BOOST_TEST(world.unlogged == Lines{"d r6 q0 #2"});
   world.publish("b", kQoS2, false, mqtt::persistent_publisher("u", "d", 1));
   BOOST_TEST(world.inserts == (Lines{"c r5 q2 #7", "d r6 q1 #2"}));
-  // There is no other receiver: a subscription matches, but nothing is pending.
+  // Only the publisher's own No Local subscription matches. That counts as a match, but there is no
+  // delivery to wait for.
   const PublishResult result = world.publish("z", kQoS2, false, d);
   BOOST_TEST(result.matched);
   BOOST_TEST(!result.pending);

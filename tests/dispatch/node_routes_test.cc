@@ -258,7 +258,7 @@ class World {
   struct Mind {
     bool wants = false;
     bool done = false;
-    std::uint64_t token = 0;  // of the loop's last subscribe; 0 if it does not want the filter
+    std::uint64_t token = 0;  // identifies the loop's last subscribe; 0 while unsubscribed
   };
 
   void loop_acts() {

@@ -1,5 +1,5 @@
-// Shared groups: QoS 0 goes to the members in turn, with each member's options. Other messages go
-// to the queue.
+// Tests dispatch to shared groups. QoS 0 messages go directly to the members in turn, using each
+// member's subscription options. QoS 1 and 2 messages go to the group's queue.
 #include <boost/test/unit_test.hpp>
 
 #include "tests/dispatch/core.h"
@@ -42,7 +42,8 @@ BOOST_AUTO_TEST_CASE(members_get_messages_in_turn) {
   BOOST_TEST(members[3]->received().size() == 20U);
 }
 
-/// [MQTT-3.3.4-3]
+/// A delivery uses the member's own Retain As Published option and subscription identifier
+/// [MQTT-3.3.4-3].
 BOOST_AUTO_TEST_CASE(marks_are_those_of_the_member) {
   Core core(2);
   Receiver& source = core.client(0);

@@ -100,8 +100,8 @@ BOOST_AUTO_TEST_CASE(bytes_that_lie) {
   }
 }
 
-/// Drives the state machine with encoded commands, as a range does. EndEpoch starts removing the
-/// epoch's routes, and follow-up commands on command channel zero remove the rest.
+/// Drives the state machine with encoded commands, as a range does. EndEpoch removes only the first
+/// batch of the epoch's routes. Follow-up commands, sent on command channel 0, remove the rest.
 BOOST_AUTO_TEST_CASE(a_machine_behind_bytes) {
   Machine machine(std::uint64_t{5});
   machine.boundary_changed({});
@@ -136,8 +136,8 @@ BOOST_AUTO_TEST_CASE(a_machine_behind_bytes) {
   BOOST_CHECK(!machine.apply(context, "\1").ok());
 }
 
-/// Log entries from releases without group queues must still apply. There, a persistent member of a
-/// shared group has its own route, which says where it is connected.
+/// Log entries written before shared groups had queues must still apply. In those releases, each
+/// persistent group member had its own route, which recorded where it was connected.
 BOOST_AUTO_TEST_CASE(log_entries_from_before_queues_are_applied) {
   using namespace std::string_literals;
   const std::string key = "t\0\1a\0\1\3g\0\1\2c\0\1"s;

@@ -1,4 +1,5 @@
-// Stored routes: round trips, order, refusal of damaged records, where a group begins.
+// Tests the storage format of routes: round trips, sort order, rejection of damaged records, and
+// finding the start of a group.
 #include "mqtt/dist/keys.h"
 
 #include <boost/test/unit_test.hpp>

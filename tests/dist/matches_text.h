@@ -21,8 +21,8 @@ inline range::ApplyContext context_of(LivenessEpoch proposer) {
   return context;
 }
 
-/// Formats each matched inbox as "name incarnation qos [rap] #id ...". If No Local gives the
-/// session's own publishes different options, appends those.
+/// Formats each matched inbox as "name incarnation qos [rap] #id ...". Because of No Local,
+/// different options may apply to a session's own publishes. If so, they are appended.
 inline std::vector<std::string> texts(const InboxMatches* matches) {
   std::vector<std::string> all;
   if (matches == nullptr) return all;

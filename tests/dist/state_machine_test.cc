@@ -126,8 +126,8 @@ BOOST_AUTO_TEST_CASE(earlier_epochs_end_too) {
   BOOST_TEST(machine.table().has_routes(epoch(1, 900)));
 }
 
-/// A persistent session whose user may not read the topic is left out of the match. Old routes
-/// store no user, so they match, and the permission is checked at delivery.
+/// A persistent session does not match if its user may not read the topic. Routes in the old format
+/// name no user. They always match, and the permission is checked at delivery.
 BOOST_AUTO_TEST_CASE(inboxes_are_judged) {
   StateMachine machine;
   for (const char* user : {"alice", "bob", ""}) {
@@ -232,7 +232,7 @@ BOOST_AUTO_TEST_CASE(overlapping_filters_give_each_receiver_once) {
   BOOST_CHECK(matches.nodes == std::vector<LivenessEpoch>{epoch(1)});
   const std::vector<std::string> want{"b 1 q1", "c 5 q2", "d 5 q2"};
   BOOST_TEST(texts(matches.inboxes.get()) == want);
-  // The same name with two filters is two groups [MQTT-4.8.2].
+  // One group name used with two filters makes two separate groups [MQTT-4.8.2].
   BOOST_REQUIRE_EQUAL(matches.groups.size(), 2U);
   BOOST_CHECK(matches.groups[0].id != matches.groups[1].id);
 }

@@ -1,7 +1,8 @@
-// Any bytes as a configuration: as a file, or as the value of one environment variable.
+// Fuzzes the configuration loader. The input is used as a file, or as the value of one environment
+// variable.
 //
-// Oracle: an accepted input prints as a file that loads to the same options. A refused input yields
-// an error without control characters.
+// If the input is accepted, printing and reloading the options must leave them unchanged. If it is
+// refused, the error must contain no control characters.
 #include <cstddef>
 #include <cstdint>
 #include <string>

@@ -24,7 +24,7 @@ void check(const std::string& fault) {
   if (!fault.empty()) fuzz::fault(fault);
 }
 
-/// Judges every frame; returns where they end.
+/// Checks every frame with judge(), and returns the frames' end offsets.
 std::vector<std::size_t> judge_stream(std::string_view stream, Version version, Side side) {
   std::vector<std::size_t> ends;
   std::size_t at = 0;
@@ -40,7 +40,8 @@ std::vector<std::size_t> judge_stream(std::string_view stream, Version version, 
   return ends;
 }
 
-/// The ends of the frames when `chunk` bytes arrive at a time; 0: exactly as many as are needed.
+/// Feeds the stream in pieces of `chunk` bytes, and returns the frames' end offsets. If `chunk` is
+/// 0, each piece is as large as next_frame() asks for.
 std::vector<std::size_t> frame_stream(std::string_view stream, std::size_t chunk) {
   std::vector<std::size_t> ends;
   std::string buffer;

@@ -1,4 +1,4 @@
-// How a fuzz target reports what it found.
+// Lets a fuzz target report a failure.
 #pragma once
 
 #include <cstdio>

@@ -42,7 +42,7 @@ bool is_filter(std::string_view text) {
   return slashes < kMaxLevels;
 }
 
-/// Where the name of the group begins; 0: the filter is not shared.
+/// Returns the offset of the group name, or 0 if the filter is not shared.
 std::size_t group_at(std::string_view text) {
   for (const std::string_view prefix : {"$share/", "$oshare/", "$queue/"}) {
     if (text.starts_with(prefix)) return prefix.size();

@@ -1,6 +1,6 @@
-// Fuzzes the decoders of queues, and their machine. The first byte selects how the rest is used: as
-// input for all decoders, or as operations for two replicas, one of which is rebuilt after each
-// operation.
+// Fuzzes the decoders and the state machine of queues. Depending on the first byte, the input is
+// either fed to all decoders or applied as operations to two replicas. One of the replicas is
+// rebuilt after each operation.
 #include <cstddef>
 #include <cstdint>
 

@@ -1,5 +1,5 @@
-// Any bytes as an ACL file, a password file, and a client's requests. The input is split at NUL:
-// file, user name, client identifier, then topics and filters.
+// Fuzzes ACL files, password files and permission checks. The input is split at NUL bytes into the
+// file, the user name, the client id, and then topics and filters.
 //
 // Oracles:
 // * A reference matcher replaces placeholders level by level, and so detects a name that widens a
@@ -40,7 +40,8 @@ struct Names {
   std::string_view client;
 };
 
-/// The level with its placeholders replaced; nullopt if a name is not safe inside one level.
+/// Replaces %u and %c in one topic level. Returns nullopt if a name is unsafe to insert, for
+/// example because it contains a slash.
 std::optional<std::string> replaced(std::string_view level, bool first, const Names& names) {
   std::string out;
   while (!level.empty()) {
@@ -61,8 +62,8 @@ std::optional<std::string> replaced(std::string_view level, bool first, const Na
 
 enum class Answer : std::uint8_t { no, yes, void_rule };
 
-/// Whether the rule matches the topic. Wildcards count only in the rule's own text, not in a name
-/// that replaces %u or %c.
+/// Checks whether the rule matches the topic. Wildcards take effect only in the rule's own text,
+/// not in a name that replaces %u or %c.
 Answer asks(const Rule& rule, std::string_view topic, const Names& names) {
   const std::vector<std::string_view> wanted = split(rule.filter, '/');
   const std::vector<std::string_view> levels = split(topic, '/');
@@ -78,8 +79,8 @@ Answer asks(const Rule& rule, std::string_view topic, const Names& names) {
   return matches && wanted.size() == levels.size() ? Answer::yes : Answer::no;
 }
 
-/// The verdict of the rules. It is `exact` if all rules could be evaluated; otherwise `allowed`
-/// errs towards yes.
+/// The combined verdict of the rules. If a rule could not be evaluated, `exact` is false and
+/// `allowed` may be a false positive.
 struct Verdict {
   bool allowed = false;
   bool denied = false;

@@ -14,7 +14,7 @@
 namespace skald::fuzz {
 namespace {
 
-/// Numbers the files of one target's folder.
+/// Writes the seeds of one fuzz target into its folder, as numbered files.
 class Corpus {
  public:
   Corpus(const std::filesystem::path& root, const char* target) : folder_(root / target) {

@@ -1,4 +1,4 @@
-// The fast UTF-8 checks against the slow reference.
+// Fuzzes the fast UTF-8 checks by comparing them with the slow reference implementation.
 #include <cstddef>
 #include <cstdint>
 #include <string_view>

@@ -1,5 +1,6 @@
-// Fuzzes the input of a WebSocket client. The first byte decides how it is cut into reads, and
-// whether a valid upgrade request precedes it, so that the fuzzer reaches the frames.
+// Fuzzes the bytes that a WebSocket client sends. The first input byte decides how the stream is
+// split into reads. It can also prepend a valid upgrade request, so that the fuzzer gets as far as
+// the frame parser.
 //
 // Oracles: the MQTT bytes and the final status are the same however the stream is cut; no read
 // returns more than was asked for; the layer's output is bounded by its input.
@@ -44,7 +45,7 @@ std::size_t drain(int client) {
   return total;
 }
 
-/// Whether the event loop would report the socket as readable.
+/// True if the event loop would report the socket as readable.
 bool is_readable(int socket) {
   char byte;
   return recv(socket, &byte, 1, MSG_PEEK) > 0;

@@ -15,7 +15,7 @@ struct Fixture {
   std::vector<Endpoint> due() {
     return book.due(now_us, [this](NodeId node) { return connected.contains(node); });
   }
-  /// How long until `address` is due again.
+  /// Returns the time until `address` should be dialled again.
   std::uint64_t wait() {
     const std::uint64_t begin_us = now_us;
     while (due().empty()) now_us += 1000;
@@ -51,7 +51,7 @@ BOOST_FIXTURE_TEST_CASE(a_node_is_called_when_it_is_lost_only, Fixture) {
   BOOST_TEST(due().empty());
   connected.clear();
   BOOST_TEST(due().size() == 1U);
-  // Another node has its address now.
+  // A different node now answers at this address.
   connected.insert(NodeId{2});
   book.called(address, Outcome::met, NodeId{2}, now_us);
   now_us += 10'000'000;

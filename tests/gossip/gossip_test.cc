@@ -1,6 +1,8 @@
-// Tests 3 to 50 nodes: how long until all learn of a change, a death or the end of a partition;
-// which live nodes are taken for dead; and the cost of the traffic. `gossip_test
-// --log_level=message` prints the figures of docs/cluster.md.
+// Tests gossip among 3 to 50 nodes. It measures:
+// * the time until all nodes learn of a change, a death or a healed partition
+// * the number of live nodes that are mistaken for dead
+// * the amount of traffic
+// `gossip_test --log_level=message` prints the figures quoted in docs/cluster.md.
 #include <algorithm>
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>

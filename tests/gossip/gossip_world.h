@@ -1,4 +1,5 @@
-// Nodes that gossip, in one thread under virtual time: links delay, lose and break.
+// Simulates gossiping nodes on one thread, in virtual time. Links can delay messages, lose them, or
+// break.
 #pragma once
 
 #include <cstdint>

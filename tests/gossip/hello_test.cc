@@ -113,16 +113,16 @@ BOOST_AUTO_TEST_CASE(an_outdated_directory_is_refused_by_both_sides) {
   witness.counters.learn(node.node, node.process, node.counters);
   BOOST_TEST(!is_outdated(node, witness));  // the same process reconnects
   BOOST_TEST(!is_outdated(started(2, 7), witness));
-  // A count above the witness's is fine. The node may have saved it and died before announcing it
-  // in a hello.
+  // A node's counter may be higher than its peer (the witness) remembers. The node may have saved
+  // the counter, and died before announcing it.
   BOOST_TEST(!is_outdated(started(2, 8), witness));
   const Hello older_release = started(2, 0);
   BOOST_TEST(!is_outdated(older_release, witness));
   witness.counters.learn(node.node, older_release.process, older_release.counters);
 
   Hello copy = started(3, 6);
-  // A node started from an old copy of its data stays outdated, even if its count has since grown
-  // among nodes that did not notice.
+  // A node that was started from an old copy of its data stays outdated. That holds even if its
+  // counter has since caught up, while it ran with peers that could not detect the problem.
   copy.counters.count = 100;
   BOOST_TEST(is_outdated(copy, witness));
   BOOST_TEST(!is_outdated(witness, copy));

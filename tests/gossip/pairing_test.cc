@@ -1,5 +1,5 @@
-// Two nodes dial each other at any time, over connections that delay, cross and break. Once the
-// faults stop, both must hold the same single pair of connections.
+// Two nodes dial each other at random times, sometimes simultaneously, and their connections may be
+// slow or break. Once the faults stop, both must agree on a single pair of connections.
 #include "gossip/pairing.h"
 
 #include <array>

@@ -70,7 +70,7 @@ BOOST_AUTO_TEST_CASE(a_broken_link_is_gone_round_within_half_a_second) {
   World world;
   world.run(1'000'000);
   world.direct = false;
-  world.ways = {NodeId{6}};  // the last one to be tried
+  world.ways = {NodeId{6}};  // only the last candidate can relay
   world.run(500'000);
   BOOST_TEST(!world.connected);
   BOOST_TEST(world.broken_after_us >= timing::kRelayBrokenUs);
@@ -82,7 +82,8 @@ BOOST_AUTO_TEST_CASE(a_broken_link_is_gone_round_within_half_a_second) {
 BOOST_AUTO_TEST_CASE(the_second_end_follows_when_data_comes_by_a_relay) {
   RelayPath relay_path;
   BOOST_TEST(
-      // The relayed data may predate the direct connection, so it causes no switch.
+      // This data may have been sent before the direct connection was made, so it must not trigger
+      // a switch to the relay.
       !relay_path.relayed(NodeId{3}, timing::kRelayDoubtUs - 1, 0));
   BOOST_TEST(!relay_path.via());
   BOOST_TEST(relay_path.relayed(NodeId{3}, timing::kRelayDoubtUs, 0));

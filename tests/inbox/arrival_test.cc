@@ -1,5 +1,5 @@
-// Tests what a new connection waits for before its CONNACK: the previous connection's end, and its
-// will.
+// Tests that a new connection gets its CONNACK only after the previous connection has ended and its
+// will has been handled.
 #include "mqtt/inbox/arrival.h"
 
 #include <boost/test/unit_test.hpp>
@@ -46,8 +46,8 @@ BOOST_AUTO_TEST_CASE(waits_for_the_connection_before_and_for_its_will) {
   BOOST_TEST((arrival.settled() == Next::enter));
 }
 
-/// The answer to an Attach and the notice that the previous connection is gone come from different
-/// threads, so they may arrive in either order.
+/// Two messages may arrive in either order, because they come from different threads: the answer to
+/// the Attach, and the notice that the previous connection is gone.
 BOOST_AUTO_TEST_CASE(what_is_waited_for_comes_before_the_answer) {
   Arrival arrival(kNow);
   BOOST_TEST((arrival.previous_gone() == Next::wait));

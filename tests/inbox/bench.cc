@@ -1,5 +1,5 @@
-// The memory of a session, and the speed at which inserts are applied from bytes: numbers to look
-// at, not a test.
+// Measures the memory per session, and the speed of decoding and applying inserts. This is a
+// benchmark, not a test.
 #include <malloc.h>
 
 #include <cstdio>
@@ -79,7 +79,7 @@ Command inserts(std::uint64_t inboxes, std::size_t batch, std::size_t targets, b
   return command;
 }
 
-/// Inserts messages, and also finishes them so that the queues stay short.
+/// Inserts messages, and also removes them again so that the queues stay short.
 void insert_all(const char* what, std::size_t batch, std::size_t targets, bool once) {
   constexpr std::uint64_t kInboxes = 10'000;
   const std::uint64_t inserts_in_all = 1'000'000;

@@ -1,5 +1,5 @@
-// A loop's client of the inbox ranges. However large a burst is, its commands fit into the range
-// and keep their order.
+// Tests inbox::Client, through which a loop sends commands to the inbox ranges. Even in a large
+// burst, the commands must stay in order and within the range's size limit.
 #include "mqtt/inbox/client.h"
 
 #include <algorithm>
@@ -39,7 +39,8 @@ struct World {
     }
   }
 
-  /// Answers the oldest command. `machine` is the state machine's reply; by default, all is done.
+  /// Answers the oldest command. `machine` is the state machine's reply; the default means that all
+  /// operations succeeded.
   void answer(const Reply& machine = {}, range::Outcome outcome = range::Outcome::kDone) {
     BOOST_REQUIRE(!asked.empty());
     const range::DataRequest request = std::move(asked.front());
@@ -86,7 +87,7 @@ struct World {
   Client client{range::CommandChannelId{epoch(1), 0}};
   std::vector<range::DataRequest> asked;
   RangeId asked_last;
-  std::vector<Command> commands;  // answered
+  std::vector<Command> commands;  // the commands answered so far
   std::vector<std::size_t> sizes;
   std::vector<Completion> completions;
   std::vector<std::string> passed;  // QoS 0 messages that bypassed the log
@@ -168,7 +169,8 @@ BOOST_AUTO_TEST_CASE(whatever_an_operation_has_counts) {
                  kBytesPerCommand + 60'000);
 }
 
-/// A QoS 0 message waits for its publisher's inserts in flight, or travels with the next insert.
+/// A QoS 0 message must not overtake its publisher's earlier messages. It either waits for the
+/// inserts in flight, or is sent along with the next insert.
 BOOST_AUTO_TEST_CASE(qos_0_keeps_its_place) {
   using Payloads = std::vector<std::string>;
   World world;
@@ -198,7 +200,8 @@ BOOST_AUTO_TEST_CASE(qos_0_keeps_its_place) {
   BOOST_TEST(world.client.waiting_bytes() == 0U);
 }
 
-/// Returns a client id. With `upper`, its inbox moves to the other range at World::split().
+/// Returns a client id. If `upper` is set, World::split() moves that client's inbox to the new
+/// range.
 std::string client_in(bool upper) {
   for (int i = 0;; ++i) {
     std::string id = std::to_string(i);
@@ -254,8 +257,8 @@ BOOST_AUTO_TEST_CASE(a_detach_finds_the_range_that_has_its_inbox) {
   BOOST_CHECK_EQUAL(world.completions.size(), 1U);
 }
 
-/// A range stores a message once for each distinct hash byte (the key prefix) among its receivers'
-/// inboxes. So a large message for many receivers must be spread over several commands.
+/// Inboxes are grouped by a one-byte hash, and a range stores one copy of a message per group. So a
+/// large message for many receivers must be spread over several commands.
 BOOST_AUTO_TEST_CASE(many_receivers_of_a_large_message_are_served_in_parts) {
   constexpr std::size_t kReceivers = 1'000;
   constexpr std::size_t kSize = 100'000;
@@ -305,8 +308,8 @@ BOOST_AUTO_TEST_CASE(a_command_that_is_refused_for_its_size_is_told) {
   BOOST_CHECK_EQUAL(world.completions.back().token, 3U);
 }
 
-/// Throttled inserts that a tick releases are sent before newer inserts, even if take() is not
-/// called in between.
+/// When a tick releases throttled inserts, they must be sent before any newer insert. This holds
+/// even if the newer insert comes before the next take().
 BOOST_AUTO_TEST_CASE(what_was_held_back_goes_first) {
   World world;
   // Such a small queue allows only one insert in flight.

@@ -1,4 +1,4 @@
-// Keys, commands, replies and records as bytes.
+// Tests the encoding of the inbox's keys, commands, replies and records.
 #include <algorithm>
 #include <boost/test/unit_test.hpp>
 #include <string>

@@ -45,7 +45,7 @@ BOOST_AUTO_TEST_CASE(leaves_after_all_that_it_did) {
   BOOST_TEST(sequencer.waiting(kOld)->incarnation == 5);
   BOOST_TEST(detaches(sequencer.release(kOld), 5));
   BOOST_TEST(sequencer.waiting(kOld) == nullptr);
-  BOOST_TEST(nothing(sequencer.release(kOld)));  // nobody holds it any more
+  BOOST_TEST(nothing(sequencer.release(kOld)));  // a further release() has no effect
 }
 
 BOOST_AUTO_TEST_CASE(who_takes_the_session_hears_of_it_last) {

@@ -72,8 +72,8 @@ BOOST_AUTO_TEST_CASE(claims_need_no_room_and_take_none) {
   BOOST_TEST(range.queue(kName) == "1 own 2");
 }
 
-/// A HandOver may answer `absent` only if the message never reached the session, because the queue
-/// then gives the message to another member.
+/// When a HandOver answers `absent`, the queue gives the message to another member. So that answer
+/// is allowed only if the message never reached the session.
 BOOST_AUTO_TEST_CASE(a_claim_is_absent_only_if_it_has_never_landed) {
   hand_over(1);
   subscribe();

@@ -80,7 +80,7 @@ inline Status rebuild(StateMachine& machine, const range::Boundary& boundary,
   return status;
 }
 
-/// Applies one operation per command, going through the encoded bytes.
+/// Applies each operation as a separate command, which it first encodes and decodes.
 struct Range {
   StateMachine machine;
   Records records;
@@ -97,7 +97,7 @@ struct Range {
   const StateMachine::Applied& apply(const Operation& operation) {
     return apply(Command{.publications = {}, .operations = {operation}});
   }
-  /// The result of the only operation.
+  /// Applies one operation, and returns its result.
   OperationResult operator()(const Operation& operation) {
     apply(operation);
     if (last.reply.results.empty()) return {.previous = {}};
@@ -153,7 +153,8 @@ struct Range {
     }
     return all;
   }
-  /// Payloads of the queue as a reader of the store sees it.
+  /// Reads the session's queue from the stored records, and returns the payloads separated by
+  /// spaces.
   std::string queue(const Name& name) const {
     std::string all;
     const std::string end = messages_end(name);

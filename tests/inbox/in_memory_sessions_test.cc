@@ -1,5 +1,5 @@
-// Clean sessions of a node without a cluster: which connection owns a client id, and when the range
-// is asked.
+// Tests the in-memory sessions of a standalone node: which connection owns a client id, and when an
+// Attach must go to the inbox range.
 #include "mqtt/inbox/in_memory_sessions.h"
 
 #include <boost/test/unit_test.hpp>
@@ -40,9 +40,9 @@ BOOST_AUTO_TEST_CASE(a_clean_session_needs_no_range) {
   BOOST_TEST(in_memory_sessions.marks() == 0U);
 }
 
-/// A connection's publishes are numbered upwards from its incarnation, and the retain range uses
-/// these numbers to recognise publishes of an earlier connection. So consecutive incarnations must
-/// be far apart.
+/// Consecutive incarnation numbers must be far apart. A connection numbers its publishes upwards
+/// from its incarnation, and must not reach the next connection's numbers. The retain range relies
+/// on this to recognise publishes from an earlier connection.
 BOOST_AUTO_TEST_CASE(incarnations_leave_room_for_publishes) {
   InMemorySessions in_memory_sessions;
   const Incarnation first = in_memory_sessions.attach(attach_of(1), kNowUs).result->incarnation;

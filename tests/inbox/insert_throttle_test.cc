@@ -70,7 +70,7 @@ struct World {
   bool is_done() const { return to_publish + throttle.waiting() + under_way.size() + queued == 0; }
 
   const std::uint64_t quota;
-  std::vector<std::uint64_t> holds;  // the last token of each publisher that was held back
+  std::vector<std::uint64_t> holds;  // for each publisher, the token of its last throttled insert
   const mqtt::PublicationRef message;
   InsertThrottle throttle{{.loops = 2, .wait_us = kWaitMs * kMs}};
   std::deque<std::pair<std::uint64_t, std::uint64_t>> under_way;

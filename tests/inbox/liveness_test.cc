@@ -81,9 +81,9 @@ BOOST_AUTO_TEST_CASE(what_comes_before_the_sweep_was_never_sent) {
   BOOST_TEST(range.machine.session_state(kName)->sent_up_to == 1U);
 }
 
-/// A command can allocate only a limited number of incarnations. An Insert uses some up when it
-/// detaches receivers whose liveness epoch has ended. It must leave enough for a Detach in the same
-/// command, which would otherwise never be carried out.
+/// One command can allocate only a limited number of incarnations. An Insert needs some, because it
+/// detaches any receiver whose liveness epoch has ended. The Insert must leave enough for a Detach
+/// in the same command; otherwise the Detach would be lost.
 BOOST_AUTO_TEST_CASE(inserts_leave_incarnations_for_who_detaches) {
   constexpr int kSessions = 4200;
   Range range;

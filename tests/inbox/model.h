@@ -1,6 +1,6 @@
-// A naive model of the rules in mqtt/inbox/types.h, to compare the machine with. It takes numbers
-// (incarnations, intents) from the machine's replies, and only checks that they grow. Effects are
-// reported as lines of text.
+// A naive implementation of the rules in mqtt/inbox/types.h, for comparison with the real state
+// machine. It does not predict incarnation or intent numbers: it copies them from the real replies,
+// and checks that they grow. Effects are reported as lines of text.
 #pragma once
 
 #include <cstdint>
@@ -98,8 +98,8 @@ class Model {
 
   std::map<Name, One> sessions_;
   std::map<LivenessEpoch, std::uint64_t> ended_;
-  std::map<Name, std::size_t> open_;     // intents of each session
-  std::map<Name, std::size_t> told_of_;  // the intents from earlier commands
+  std::map<Name, std::size_t> open_;     // number of unfinished intents per session
+  std::map<Name, std::size_t> told_of_;  // like open_, but only intents from earlier commands
   std::uint64_t now_us_ = 0;
   const Command* command_ = nullptr;
   const Reply* reply_ = nullptr;
@@ -107,7 +107,7 @@ class Model {
   Told told_;
 };
 
-/// Formats the machine's output as the same lines as the model's.
+/// Formats the real state machine's output like the model's, so that the two can be compared.
 Model::Told lines_of(const StateMachine::Applied& applied);
 
 }  // namespace skald::inbox

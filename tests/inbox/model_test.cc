@@ -223,8 +223,8 @@ void compare_gauges(const StateMachine& a, const StateMachine& b) {
 
 using Stored = std::array<std::uint64_t, 4>;
 
-/// Updates `told` only for the tenants that take_touched() reports, and checks that it then has the
-/// right usage for all tenants.
+/// Checks that take_touched() reports every tenant whose usage has changed. Updates `told` for the
+/// reported tenants only, and then verifies it for all tenants.
 void compare_touched(StateMachine& machine, std::map<std::string, Stored>& told) {
   const auto stored = [](const Usage& usage) {
     return Stored{usage.persistent, usage.subscriptions, usage.shared, usage.bytes};

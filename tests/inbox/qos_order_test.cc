@@ -1,4 +1,4 @@
-// QoS 0 messages keep their place among their publisher's other messages to an inbox.
+// Tests that a publisher's QoS 0 messages to an inbox stay in order with its QoS 1 and 2 messages.
 #include "mqtt/inbox/qos_order.h"
 
 #include <boost/test/unit_test.hpp>

@@ -274,7 +274,8 @@ BOOST_AUTO_TEST_CASE(repetitions_are_dropped) {
   BOOST_TEST(range.queue(kName) == "11 10 13 13");
 }
 
-/// The session's own subscription and its groups each give it a copy; each copy comes once.
+/// A session gets one copy for its ordinary subscription, and one for each shared group. Each copy
+/// is deduplicated separately.
 BOOST_AUTO_TEST_CASE(repetitions_by_groups_are_their_own) {
   Range range;
   range(attach(60));
@@ -303,7 +304,7 @@ BOOST_AUTO_TEST_CASE(what_is_remembered_of_publishers_is_bounded) {
   }
   BOOST_TEST(range.usage().forgotten_repeats == 5U);
   const auto size = range.usage().messages;
-  range.insert(kName, from(1, 1), false, true, 0);  // a forgotten publish is queued again
+  range.insert(kName, from(1, 1), false, true, 0);  // no longer recognised as a duplicate
   range.insert(kName, from(200, 1), false, true, 0);
   BOOST_TEST(range.usage().messages == size + 1);
   for (std::uint64_t i = 2; i <= kMaxSeenSequences + 3; ++i) {

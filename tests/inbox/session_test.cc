@@ -1,4 +1,4 @@
-// Ownership of a session: attach, takeover, other users, totals.
+// Tests the ownership of sessions: attach, takeover, access by other users, and tenant limits.
 #include <boost/test/unit_test.hpp>
 #include <string>
 #include <vector>
@@ -173,8 +173,8 @@ BOOST_AUTO_TEST_CASE(totals_of_a_tenant) {
   BOOST_TEST(range.usage().dropped_full == 1U);
   BOOST_TEST(range.queue(kName).empty());
 
-  // The node has no room for queues, but a connected session still gets messages that only pass
-  // through its queue.
+  // Even when the node's total limit for queues is reached, a connected session with a short queue
+  // still gets messages.
   insert.has_room = insert.only_passing = true;
   range.apply(Command{.publications = {publication("x")}, .operations = {insert}});
   BOOST_TEST(range.queue(kName).size() == 1U);
@@ -203,8 +203,8 @@ BOOST_AUTO_TEST_CASE(what_only_persistent_sessions_may_ask) {
   BOOST_TEST(range.records.empty());
 }
 
-/// A device that changes its account starts clean, and the old account's session must not lock it
-/// out. A connected client is never evicted for this.
+/// A device may switch to another account and connect with clean start. The old account's session
+/// must not lock it out. But that session is replaced only if it is offline.
 BOOST_AUTO_TEST_CASE(a_clean_start_replaces_an_offline_session_of_another_user) {
   for (const bool online : {true, false}) {
     Range range;

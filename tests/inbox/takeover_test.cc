@@ -1,4 +1,5 @@
-// The state that ended connections and sessions leave to the next one.
+// Tests what a new connection inherits from earlier connections and sessions with the same client
+// id.
 #include <boost/test/unit_test.hpp>
 
 #include "tests/inbox/harness.h"

@@ -1,4 +1,4 @@
-// When a will is published, and when not.
+// Tests whether and when a will is published.
 #include <boost/test/unit_test.hpp>
 #include <string>
 #include <vector>
@@ -17,7 +17,7 @@ BOOST_AUTO_TEST_CASE(when_a_connection_ends) {
     std::uint32_t expiry_s;
     std::uint32_t delay_s;
     Why why;
-    // Seconds after the Detach at which the will must not be published yet; 0: not checked.
+    // The will must still be unpublished this many seconds after the Detach; 0 skips the check.
     std::uint64_t before_s;
     std::uint64_t at_s;  // seconds by which the will must be published; ~0: never
   } const cases[] = {

@@ -41,7 +41,8 @@ BOOST_AUTO_TEST_CASE(any_order_one_picture) {
   do {
     Landscape landscape;
     for (const std::size_t i : order) landscape.announce(all[i]);
-    for (const std::size_t i : order) BOOST_REQUIRE(!landscape.announce(all[i]));  // no news
+    // Repeating the announcements changes nothing.
+    for (const std::size_t i : order) BOOST_REQUIRE(!landscape.announce(all[i]));
     BOOST_REQUIRE(landscape.find("a")->id == RangeId{1});
     BOOST_REQUIRE(landscape.find("x")->id == RangeId{2});
     BOOST_REQUIRE(landscape.view(RangeId{1})->leader == StoreId{3});

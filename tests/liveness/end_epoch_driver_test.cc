@@ -23,7 +23,7 @@ BOOST_AUTO_TEST_CASE(an_end_is_carried_to_every_key_also_over_a_split) {
   BOOST_CHECK_EQUAL(driver.tick(1000, tables).size(), 1U);
   BOOST_CHECK_EQUAL(driver.tick(1050, tables).size(), 0U);
   BOOST_CHECK_EQUAL(driver.tick(1100, tables).size(), 1U);
-  // The range was split before it applied the end, so its answer covers only the left half.
+  // The range was split before it applied EndEpoch, so its answer covers only the left half.
   range::Descriptor left = whole;
   left.epoch.boundary_ver = 2;
   left.boundary.end = "m";

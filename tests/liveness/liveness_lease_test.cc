@@ -51,8 +51,8 @@ BOOST_AUTO_TEST_CASE(a_leader_that_stood_still_ends_nothing) {
   ledger.begin({kLivenessEpoch}, 0);
   BOOST_CHECK(tick_until(ledger, 0, kSecond).empty());
   const std::uint64_t wakes = 5 * kSecond;
-  BOOST_CHECK(ledger.tick(kSecond, wakes).empty());  // others may lead by now
-  // Still the leader, it now reads its pending messages.
+  BOOST_CHECK(ledger.tick(kSecond, wakes).empty());  // another node may be the leader by now
+  // The node turns out to be still the leader, and now reads the pending renewals.
   BOOST_CHECK(ledger.tick(wakes, wakes + 100'000).empty());
   ledger.renew(kLivenessEpoch, wakes, wakes + 110'000);
   BOOST_CHECK(tick_until(ledger, wakes + 150'000, wakes + 3 * kSecond).empty());
@@ -92,7 +92,8 @@ BOOST_AUTO_TEST_CASE(over_means_stopped) {
         return true;
       });
       if (!random.one_in(30))
-        // A quorum has acked a heartbeat round. This test elects no leader without such a round.
+        // A quorum has acked a round of heartbeats. In this test, every election also includes such
+        // a round.
         anchor = now;
       if (random.one_in(200)) {
         anchor = now;

@@ -1,4 +1,5 @@
-// Mosquitto's database: a hand-made file in the format of 2.0.11, intact and damaged in every way.
+// Tests reading Mosquitto's database. Uses a hand-made file in the format of 2.0.11, both intact
+// and with many kinds of damage.
 #include "mqtt/mosquitto/db_file.h"
 
 #include <boost/test/unit_test.hpp>

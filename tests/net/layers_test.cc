@@ -227,7 +227,8 @@ BOOST_AUTO_TEST_CASE(websocket_frames_are_one_stream) {
   const std::string all = frame(0x02, "ab") + frame(0x00, "") + frame(0x89, "ping") +
                           frame(0x80, "cd") + frame(0x8A, "") + frame(0x82, large) +
                           frame(0x82, std::string(126, 'x'));
-  // Send the frames in pieces of various sizes, and then all at once behind the request.
+  // Send the frames in pieces of various sizes. Then send them all at once, directly after the
+  // upgrade request.
   for (const std::size_t piece : {1UL, 7UL, 1000UL, 65536UL}) {
     Upgraded pair;
     std::string got;

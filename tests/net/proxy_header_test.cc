@@ -1,4 +1,5 @@
-// The PROXY protocol as HAProxy and others write it, and as attackers do.
+// Tests parsing PROXY protocol headers: valid ones as HAProxy and other proxies send them, and
+// malicious ones.
 #include "actors/net/proxy_header.h"
 
 #include <boost/test/unit_test.hpp>

@@ -1,4 +1,4 @@
-// Requests of browsers and clients, and what is refused.
+// Tests which WebSocket upgrade requests are accepted, and which are refused.
 #include "actors/net/websocket_request.h"
 
 #include <boost/test/unit_test.hpp>

@@ -1,4 +1,5 @@
-// Lifecycle paths that no simulated node takes (tests/sim/cases/operator_cases.cc has the others).
+// Tests the paths of a node's lifecycle that the simulator does not cover (see
+// tests/sim/cases/operator_cases.cc).
 #include "mqtt/node/lifecycle.h"
 
 #include <boost/test/unit_test.hpp>
@@ -24,7 +25,7 @@ landscape::NodeStatus of_cluster(std::uint64_t cluster, bool founds) {
 void begin(Lifecycle& lifecycle) {
   lifecycle.stores_opened();
   for (int i = 0; i < 3; ++i) lifecycle.store_started(EpochNumber{500}, 0);
-  // Above the stored epoch 500, although the clock says 100.
+  // The new epoch number must exceed the stored one (500), even though the clock says only 100.
   BOOST_TEST(lifecycle.begin_epoch(100).value == 502U);
   for (int i = 0; i < 3; ++i) lifecycle.last_epoch_ended();
 }

@@ -232,7 +232,7 @@ void Model::end_command(bool is_busy) {
       kCounters, [&](Counter one) { return usage.counters.*one == counters_.*one; }));
 }
 
-/// Each message that the machine no longer has must have a reason to be gone.
+/// Checks that the state machine had a valid reason for each message that it dropped.
 void Model::follow_drops() {
   const std::uint64_t max_age_ms = declared_ ? 1000 * declared_->max_age_s : 0;
   const auto age_ms = [this] {
@@ -303,8 +303,8 @@ void Model::judge_claim(const ConsumerId& id, Offset offset) const {
   BOOST_REQUIRE(is_first_of_topic(offset) && (holders.empty() || holders.contains(id)));
 }
 
-/// Checks that no message waits while a consumer has credit for it. As an exception, credit may
-/// stay unused for a message that must be delivered alone (goes_alone()).
+/// Checks that no message waits while a consumer has room for it. The exception: while some message
+/// must be delivered alone (goes_alone()), busy consumers need not get more.
 void Model::require_nobody_idles() const {
   const bool has_suspect =
       std::ranges::any_of(messages_, [this](const auto& one) { return goes_alone(one.second); });

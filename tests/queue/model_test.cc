@@ -1,5 +1,5 @@
-// Seeded scripts on the machine of queues, against the model (model.h) and against a second replica
-// that is rebuilt from its records again and again.
+// Runs seeded random operations on the queue state machine. Compares it with the model (model.h),
+// and with a second replica that is repeatedly rebuilt from its records.
 #include "tests/queue/model.h"
 
 #include <algorithm>
@@ -42,7 +42,7 @@ class Script {
     BOOST_REQUIRE(follower_.rebuild());
   }
 
-  /// Nothing is left when all members and declarations have gone.
+  /// Removes all members and queue declarations, and checks that no state is left.
   void end(Counters& sum) {
     command([this](Step& leader, Step& follower) {
       for (Model& model : models_) {

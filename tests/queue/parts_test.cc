@@ -1,4 +1,5 @@
-// The small parts of queues: recent numbers, the buffer of claims, dead letters, names, bytes.
+// Unit tests for the helpers of queues: the set of recently seen numbers, the claim buffer, dead
+// letters, names and encodings.
 #include <boost/test/unit_test.hpp>
 #include <set>
 

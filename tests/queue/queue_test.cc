@@ -136,7 +136,8 @@ BOOST_AUTO_TEST_CASE(many_returned_messages_leave_in_their_order_and_before_fres
   append((kWorkers + 1) * kMaxCredit);
   for (std::uint64_t number = 1; number <= kWorkers; ++number) join(number, kMaxCredit);
   command([this](Step&) { machine.end_epoch(consumer(1).epoch); });
-  // One command returns only this many messages; later Ticks return the rest.
+  // One command puts at most kWritesMax messages back into the queue. Later Ticks put back the
+  // rest.
   BOOST_TEST(state().backlog().returned().size() == Step::kWritesMax);
   wait(0);
   join(99, UINT32_MAX);
@@ -259,7 +260,7 @@ BOOST_AUTO_TEST_CASE(moving_back_takes_what_waited_when_it_began) {
   const ConsumerId own = claimed.at(0).consumer;
   append(1);
   settle_all(own);
-  settle_all(own, Outcome::passed);  // its queue is gone
+  settle_all(own, Outcome::passed);  // the message's original queue no longer exists
   BOOST_TEST((held(own) == "gone" && state().backlog().waiting() == 2U));
 }
 

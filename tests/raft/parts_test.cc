@@ -1,5 +1,5 @@
-// The parts of the Raft core alone: majority arithmetic against brute force, the log, flow control,
-// configurations and their codec.
+// Unit tests for the parts of the Raft core: quorum arithmetic (compared with brute force), the
+// log, flow control, and configurations with their codec.
 #include <algorithm>
 #include <boost/test/unit_test.hpp>
 #include <map>
@@ -73,8 +73,8 @@ BOOST_AUTO_TEST_CASE(quorum_vote_is_won_lost_or_open_for_every_completion) {
       const std::uint64_t draw = random.below(3);
       votes[ReplicaId{id}] = draw == 0 ? std::nullopt : std::optional<bool>(draw == 1);
     }
-    // A vote is won if it wins even when all silent voters refuse, and lost if it loses even when
-    // they all agree.
+    // Some voters have not answered yet. The election is won if there is a majority without them.
+    // It is lost if even their votes would not make a majority.
     const auto wins = [&config, &votes](bool silent) {
       std::map<ReplicaId, std::uint64_t> yes;
       for (const auto& [id, vote] : votes) yes[id] = vote.value_or(silent) ? 1 : 0;
@@ -98,7 +98,7 @@ BOOST_AUTO_TEST_CASE(log_finds_terms_on_both_sides_of_what_is_stable) {
   BOOST_TEST(log.last_not_after(8, 5) == 8u);
   BOOST_TEST(log.last_not_after(8, 4) == 7u);
   BOOST_TEST(log.last_not_after(8, 2) == 5u);
-  BOOST_TEST(log.last_not_after(8, 1) == 4u);  // never before the first known term
+  BOOST_TEST(log.last_not_after(8, 1) == 4u);  // the search stops at the start of the log
   BOOST_TEST(log.last_not_after(100, 9) == 8u);
   BOOST_TEST(log.up_to_date(8, 5));
   BOOST_TEST(log.up_to_date(1, 6));
@@ -119,7 +119,7 @@ BOOST_AUTO_TEST_CASE(log_counts_nothing_on_the_strength_of_replaced_entries) {
   };
   log.append({entry(1, 1), entry(2, 1), entry(3, 1)});
   write();                    // #1: 1..3 of term 1
-  log.append({entry(2, 2)});  // replaced from 2 on
+  log.append({entry(2, 2)});  // overwrites the entries from index 2 on
   write();                    // #2
   // The entries equal those of write #1 again (ABA problem).
   log.append({entry(2, 1), entry(3, 1)});
@@ -159,13 +159,13 @@ BOOST_AUTO_TEST_CASE(log_restored_from_a_snapshot_is_stable_when_that_is_install
   BOOST_TEST(log.stable() == 11u);
 }
 
-/// The log against a plain vector, with writes that finish late and appends that conflict.
+/// Compares the log with a plain vector, while disk writes finish late and appends conflict.
 BOOST_AUTO_TEST_CASE(log_equals_a_naive_model) {
   Random random(3);
   for (int run = 0; run < 200; ++run) {
     MemoryLog disk;
     Log log(disk);
-    std::vector<Term> model;  // term of index i + 1
+    std::vector<Term> model;  // model[i] is the term of the entry at index i + 1
     std::deque<std::vector<Entry>> queue;
     for (int step = 0; step < 100; ++step) {
       const std::uint64_t what = random.below(4);
@@ -329,9 +329,9 @@ BOOST_AUTO_TEST_CASE(a_long_divergent_tail_is_repaired_in_few_messages) {
   BOOST_TEST(messages < 50, messages << " messages");
 }
 
-/// A leader's lease is counted from the tick before the last heartbeat round that a quorum
-/// answered. There is no lease before the leader has committed an entry in its term, or while it
-/// transfers leadership.
+/// A leader's lease starts at its "anchor": the time of the tick before the latest heartbeat round
+/// that a quorum has answered. A leader has no lease until it has committed an entry in its term.
+/// It also has none while it transfers leadership.
 BOOST_AUTO_TEST_CASE(lease_anchor_is_the_time_of_an_answered_round) {
   const Config config{ids({1, 2, 3}), {}, {}};
   MemoryLog disk(1, 1);
@@ -358,7 +358,7 @@ BOOST_AUTO_TEST_CASE(lease_anchor_is_the_time_of_an_answered_round) {
   BOOST_REQUIRE(raft.leads());
   hear(2, HeartbeatResponse{.round = 1});
   run();
-  BOOST_TEST(!raft.lease_anchor().has_value());  // nothing of its term is committed
+  BOOST_TEST(!raft.lease_anchor().has_value());  // no entry of this term is committed yet
   hear(2, AppendResponse{.index = 2});
   run();
   BOOST_TEST((raft.lease_anchor() == 1000u));

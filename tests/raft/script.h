@@ -1,4 +1,4 @@
-// Golden scripts for the Raft core: commands, a line of dashes, the exact output.
+// Runs golden scripts for the Raft core. A script lists commands and their exact expected output.
 //
 // A block is some command lines, "----", the output, a blank line; lines that begin with # are
 // comments. Commands (ID is a replica, [] is optional):

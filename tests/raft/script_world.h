@@ -1,4 +1,5 @@
-// Replicas of one Raft group, controlled by a script: nothing moves unless it is told to.
+// The replicas of one Raft group, controlled by a script. Messages and disk writes advance only
+// when the script says so.
 //
 // Each replica has a disk (what is synced) and a queue of writes on their way to it; a crash drops
 // the queue. Messages lie in one list until they are delivered or dropped. After every operation
@@ -29,7 +30,7 @@ struct Replica {
   Term applied_term = 0;
   Config config;
   std::vector<std::string> state;
-  std::vector<std::string> staged;  ///< the state from a snapshot that waits for its write
+  std::vector<std::string> staged;  ///< state of a received snapshot that is not yet on disk
   std::unique_ptr<Raft> raft;       ///< null while crashed
 };
 
@@ -47,14 +48,14 @@ class World {
   void apply(ReplicaId id);
   void crash(ReplicaId id);
   void restart(ReplicaId id);
-  /// A snapshot of what `from` has applied arrives at `to`.
+  /// Delivers a snapshot of the applied state of replica `from` to replica `to`.
   void snapshot(ReplicaId from, ReplicaId to, bool reported);
 
   /// Delivers or drops up to `count` messages for `to`; if `from` is set, only messages from there.
   std::string deliver(ReplicaId to, ReplicaId from, std::size_t count, bool drop, bool keep);
   void block(ReplicaId from, ReplicaId to) { blocked_.insert({from, to}); }
   void unblock() { blocked_.clear(); }
-  /// Runs everything among `ids` until nothing moves.
+  /// Runs the replicas `ids` until they have no work left.
   std::string stabilize(const std::vector<ReplicaId>& ids);
   void drop_all() { network_.clear(); }
   const std::deque<Message>& network() const { return network_; }

@@ -1,4 +1,4 @@
-// The file of a backup, and the copies that it is made from.
+// Tests the backup file format, and the copies of ranges from which a backup is made.
 #include <boost/test/unit_test.hpp>
 
 #include "kv/range/backup_file.h"
@@ -21,7 +21,7 @@ std::vector<BackupBlock> sample_blocks() {
           BackupRecords{1, records}, BackupRecords{2, {}}};
 }
 
-/// The bytes of each block, the end included.
+/// Encodes the blocks. Returns one string per block, followed by the end marker.
 std::vector<std::string> pieces_of(const std::vector<BackupBlock>& blocks) {
   BackupWriter writer;
   std::vector<std::string> pieces;

@@ -20,7 +20,7 @@ void check_round_trip(const Reply& reply, Decode decode) {
   const auto read = decode(bytes);
   BOOST_REQUIRE(read.ok());
   BOOST_CHECK(*read == reply);
-  // A truncated reply is refused, or decodes to a part of the original, never to anything else.
+  // A truncated reply must either be rejected or decode to a part of the original.
   for (std::size_t cut = 0; cut < bytes.size(); ++cut) {
     const auto part = decode(bytes.substr(0, cut));
     if (!part.ok()) continue;

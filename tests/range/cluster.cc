@@ -151,7 +151,7 @@ void Cluster::settle() {
       to->second->receive(packet, now_us_);
     }
   }
-  SKALD_ASSERT(false);  // the stores do not come to rest
+  SKALD_ASSERT(false);  // the stores never became idle
 }
 
 void Cluster::run(std::uint64_t ticks) {

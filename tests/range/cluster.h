@@ -28,7 +28,7 @@ class Node {
   /// Simulates installing a release that supports this data format level. Takes effect at the next
   /// start().
   void install(std::uint32_t level) { options_.level = level; }
-  /// Power is lost: what the data store has not flushed is gone.
+  /// Simulates a power loss, which discards all unflushed data.
   void crash();
   bool up() const { return host_ != nullptr; }
   void bootstrap(const Descriptor& descriptor);
@@ -74,7 +74,7 @@ class Cluster {
   explicit Cluster(std::uint64_t stores, RangeOptions options = {});
 
   Node& node(std::uint64_t store) { return *nodes_.at(store); }
-  /// Delivers until nothing is under way.
+  /// Delivers packets until none is in flight.
   void settle();
   void run(std::uint64_t ticks);
   /// Ticks until `so` returns true; asserts if it never does.
@@ -83,11 +83,11 @@ class Cluster {
   void genesis(std::uint64_t voters);
   /// The store whose replica is the established leader of `range`; 0: none.
   std::uint64_t leader(RangeId range);
-  /// Messages of these stores are lost.
+  /// The stores that are cut off. All messages to or from them are lost.
   std::set<std::uint64_t> cut;
-  std::function<void(const Packet&)> on_packet;  ///< sees what is delivered
+  std::function<void(const Packet&)> on_packet;  ///< called for each delivered packet
 
-  /// Sends a register command to the leader, and returns the reply.
+  /// Sends the range's leader a command that writes `key`, and returns the reply.
   Reply write(RangeId range, const std::string& key, std::uint64_t op,
               CommandChannelId channel = {}, std::uint64_t seq = 0, std::uint32_t level = 1);
   Reply manage(RangeId range, decltype(ManageRequest::body) body);

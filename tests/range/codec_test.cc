@@ -1,4 +1,4 @@
-// Codecs of ranges.
+// Tests the encoders and decoders of kv/range.
 #include <boost/test/unit_test.hpp>
 
 #include "kv/range/command.h"

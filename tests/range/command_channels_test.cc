@@ -1,5 +1,6 @@
-// Tests command channels. A retried command gets its earlier reply, a gap in the sequence numbers
-// is refused, and so is every command of an ended liveness epoch.
+// Tests command channels, which deduplicate the commands sent to a range. A retried command gets
+// its earlier reply. A command is refused if it skips a sequence number, or if its sender's
+// liveness epoch has ended.
 #include "kv/range/command_channels.h"
 
 #include <boost/test/unit_test.hpp>
@@ -74,11 +75,11 @@ BOOST_AUTO_TEST_CASE(ended_epochs) {
   BOOST_CHECK_EQUAL(channels.size(), 2U);
   BOOST_CHECK(channels.check(channel(1, 5), 1).verdict == Verdict::ended);
   BOOST_CHECK(channels.check(channel(1, 5), 2).verdict == Verdict::ended);
-  // A channel of an earlier epoch has ended, too, even if it was never seen.
+  // Ending an epoch also ends the channels of all earlier epochs, including unknown channels.
   BOOST_CHECK(channels.check(channel(1, 4, 9), 1).verdict == Verdict::ended);
   BOOST_CHECK(channels.check(channel(1, 6), 2).verdict == Verdict::apply);
   BOOST_CHECK(channels.check(channel(2, 5), 2).verdict == Verdict::apply);
-  channels.end_epoch({NodeId{1}, EpochNumber{3}});  // late: changes nothing
+  channels.end_epoch({NodeId{1}, EpochNumber{3}});  // ending an older epoch has no effect
   BOOST_CHECK(channels.has_ended({NodeId{1}, EpochNumber{5}}));
   BOOST_CHECK(!channels.has_ended({NodeId{1}, EpochNumber{6}}));
   BOOST_CHECK_EQUAL(channels.size(), 2U);
@@ -128,7 +129,8 @@ BOOST_AUTO_TEST_CASE(stored_in_pieces_and_back) {
         channels.record(id, next, std::string(random.below(20), 'r'));
       }
       if (random.one_in(200)) channels.end_epoch(id.epoch);
-      if (!random.one_in(20)) continue;  // several changes of one channel in one batch
+      // Save only now and then, so that one batch holds several changes to the same channel.
+      if (!random.one_in(20)) continue;
       stored.take(channels);
       BOOST_REQUIRE(*stored.load() == channels);
     }

@@ -1,4 +1,5 @@
-// StoreHost and Range, by hand: one voter and several, crashes, splits, snapshots, leases.
+// Step-by-step tests of StoreHost and Range with one or more voters. They cover crashes, splits,
+// snapshots and leases.
 #include <boost/test/unit_test.hpp>
 
 #include "kv/timing.h"
@@ -21,8 +22,8 @@ std::set<StoreId> stores(std::initializer_list<std::uint64_t> list) {
 
 BOOST_AUTO_TEST_SUITE(host)
 
-/// A deposed leader must stop reporting itself as leader at once. Otherwise its store would
-/// announce it as the leader of its successor's term.
+/// A deposed leader must immediately stop reporting that it leads. Otherwise its store would
+/// announce the old leader together with the new term.
 BOOST_AUTO_TEST_CASE(a_deposed_leader_says_so_before_its_next_ready) {
   Cluster c(3);
   c.genesis(3);
@@ -66,7 +67,8 @@ BOOST_AUTO_TEST_CASE(stamps_grow_though_the_clock_stands) {
   }
 }
 
-/// A node that starts with a wrong clock uses it until it adopts the time of other nodes.
+/// A node may start with a wrong clock, and later correct it from other nodes. The time stamps of
+/// commands must follow that correction, even backwards.
 BOOST_AUTO_TEST_CASE(stamps_follow_a_clock_that_is_put_back) {
   Cluster c(1);
   c.genesis(1);
@@ -173,7 +175,7 @@ BOOST_AUTO_TEST_CASE(an_ended_epoch_is_shut_out_for_good) {
   c.write(kFirst, "a", 1, channel(9), 1);
   const Reply done = c.manage(kFirst, EndEpoch{channel(9).epoch, {}});
   BOOST_REQUIRE(done.outcome == Outcome::kDone);
-  BOOST_REQUIRE_EQUAL(done.descriptors.size(), 1U);  // the range that has ended the epoch
+  BOOST_REQUIRE_EQUAL(done.descriptors.size(), 1U);  // the reply names the range that applied it
   BOOST_CHECK(c.write(kFirst, "a", 2, channel(9), 2).outcome == Outcome::kEnded);
   BOOST_CHECK(c.write(kFirst, "a", 3, channel(9, 2), 1).outcome == Outcome::kDone);
   BOOST_REQUIRE(c.manage(kFirst, SplitAt{"m", RangeId{2}}).outcome == Outcome::kDone);
@@ -253,13 +255,14 @@ BOOST_AUTO_TEST_CASE(voters_that_do_not_answer_are_not_given_the_range) {
   c.genesis(3);
   const std::uint64_t leader = c.leader(kFirst);
   const std::uint64_t gone = leader % 3 + 1;
-  c.cut = {gone};  // this store still looks healthy and up to date
+  c.cut = {gone};  // cut off, but the leader has not noticed yet
   BOOST_CHECK(c.manage(kFirst, ChangeReplicas{stores({gone}), {}}).outcome == Outcome::kTimedOut);
   BOOST_CHECK(c.write(kFirst, "a", 1).outcome == Outcome::kDone);
   BOOST_CHECK(c.manage(kFirst, ChangeReplicas{stores({leader}), {}}).outcome == Outcome::kDone);
 }
 
-/// A chunk holds at least one record, however large. It must not be resent while it is in flight.
+/// A very large record makes a very large snapshot chunk. The sender must allow enough time for
+/// that chunk to arrive before resending it.
 BOOST_AUTO_TEST_CASE(a_large_record_of_a_snapshot_has_time_to_arrive) {
   constexpr std::uint64_t kSecond = 1'000'000;
   Cluster c(1);
@@ -309,7 +312,7 @@ BOOST_AUTO_TEST_CASE(a_range_that_lost_its_quorum_is_recovered_by_hand) {
   BOOST_CHECK_EQUAL(c.write(kFirst, "a", 3).bytes, "1 2");
 }
 
-/// The second recovery starts at varying moments of the first.
+/// Two operators recover the same range. The test varies the delay between their requests.
 BOOST_AUTO_TEST_CASE(two_operators_recover_a_range_at_once) {
   for (int steps = 0; steps < 12; ++steps) {
     Cluster c(3);
@@ -336,7 +339,8 @@ BOOST_AUTO_TEST_CASE(a_leader_knows_its_successor) {
   const auto next = c.node(first).host().find(kFirst)->successor();
   BOOST_REQUIRE(next.has_value());
   BOOST_CHECK(next->value != first && next->value <= 3);
-  BOOST_CHECK(!c.node(next->value).host().find(kFirst)->successor());  // it does not lead
+  // Only a leader names a successor.
+  BOOST_CHECK(!c.node(next->value).host().find(kFirst)->successor());
   BOOST_CHECK(c.manage(kFirst, TransferTo{*next}).outcome == Outcome::kDone);
   c.run(2);  // too short for an election
   BOOST_CHECK_EQUAL(c.leader(kFirst), next->value);
@@ -375,7 +379,7 @@ BOOST_AUTO_TEST_CASE(an_entry_that_cannot_be_applied_is_left_out_by_hand) {
   c.settle();
   BOOST_CHECK(c.node(c.leader(kFirst)).replies()[99].outcome == Outcome::kDone);
   BOOST_CHECK_EQUAL(c.write(kFirst, "a", 3, channel(9), 2).bytes, "1 2");
-  c.node(1).crash();  // replaying the log must not halt it again
+  c.node(1).crash();  // replaying the log must not halt the range again
   c.node(1).start();
   BOOST_REQUIRE(c.node(1).started.ok());
   c.until([&] { return !halted(1) && c.node(1).kv(kFirst).values().contains("a"); });
@@ -421,7 +425,7 @@ BOOST_AUTO_TEST_CASE(a_reply_waits_for_who_may_serve) {
   c.write(kFirst, "a", 1);
   BOOST_CHECK_LE(c.now_us() - before, 4 * kTickUs);  // the commit index travels with heartbeats
   const std::uint64_t slow = c.leader(kFirst) == 1 ? 2 : 1;
-  c.node(slow).publishes = false;  // its table of routes is not rebuilt in time
+  c.node(slow).publishes = false;  // simulates a replica that is slow to rebuild its route table
   before = c.now_us();
   c.write(kFirst, "a", 2);
   BOOST_CHECK_GT(c.now_us() - before, 700'000U);

@@ -1,4 +1,4 @@
-// Serve leases over a slow link (kv/range/serve_lease.h), while commands come all the time.
+// Tests serve leases (kv/range/serve_lease.h) over a slow link, under a steady stream of commands.
 #include <boost/test/unit_test.hpp>
 #include <deque>
 #include <optional>
@@ -65,7 +65,8 @@ struct Line {
   std::uint64_t longest_us = 0;
 };
 
-/// How long the replica cannot serve during 10 s, after a warm-up of 3 s.
+/// Returns the total time for which the replica is unable to serve. Measures for 10 s, after a
+/// warm-up of 3 s.
 std::uint64_t out_of_service_ms(Line& line) {
   std::uint64_t out = 0;
   for (std::uint64_t now_us = kMs; now_us < 13'000 * kMs; now_us += kMs) {

@@ -1,4 +1,5 @@
-// Rolling upgrades in simulation: stores of two releases, one level apart, hold one range.
+// Simulates rolling upgrades. The replicas of one range run two releases, whose data format levels
+// differ by one.
 #include <boost/test/unit_test.hpp>
 
 #include "tests/range/cluster.h"
@@ -16,7 +17,8 @@ RangeOptions with_a_short_log() {
   return options;
 }
 
-/// Three voters of the older release. A store that was away needs a snapshot.
+/// A cluster of three voters that start on the older release. Logs are kept short, so a store that
+/// was down needs a snapshot to catch up.
 struct Releases {
   Releases() { cluster.genesis(3); }
 
@@ -105,7 +107,7 @@ BOOST_FIXTURE_TEST_CASE(an_older_replica_refuses_a_newer_snapshot, Releases) {
   write_and_cut_logs(kNewer);
   restart(3, kOlder);
   cluster.run(100);
-  // It has received no entry of the newer level, which would halt it.
+  // Store 3 has received no log entry in the newer format. Such an entry would halt its replica.
   BOOST_TEST(!replica(3).halted());
   BOOST_TEST(replica(3).descriptor().level == kOlder);
   restart(3, kNewer);

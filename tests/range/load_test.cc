@@ -1,4 +1,4 @@
-// The load of a range, and the key that halves it.
+// Tests measuring the load of a range, and finding the key that splits this load in half.
 #include "kv/range/load.h"
 
 #include <boost/test/unit_test.hpp>

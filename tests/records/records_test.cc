@@ -168,7 +168,7 @@ BOOST_AUTO_TEST_CASE(a_ban_outlasts_the_loss_of_the_leader_and_a_crash_of_all) {
       world.cluster.nodes[lost % 3]->change_records({ban_of({0, "client", "default", "c"})}).ok());
   BOOST_TEST(!world.cluster.nodes[lost - 1]->may_act());
   BOOST_TEST(!world.cluster.nodes[lost - 1]->change_records({{key_of(Kind::role, "r"), "x"}}).ok());
-  for (int i = 0; i < 200; ++i) {  // so that the lost node needs a snapshot
+  for (int i = 0; i < 200; ++i) {  // write so much that the lost node will need a snapshot
     BOOST_REQUIRE(world.cluster.nodes[lost % 3]
                       ->change_records({{key_of(Kind::role, "r"), std::string(100, 'x')}})
                       .ok());

@@ -56,7 +56,7 @@ BOOST_AUTO_TEST_CASE(publications) {
 
 BOOST_AUTO_TEST_CASE(persistent_publishers) {
   const LivenessEpoch epoch = mqtt::persistent_epoch("t", "client");
-  // The value is stored and sent, so it must never change.
+  // This value is stored on disk and sent to other nodes, so it must be the same in every release.
   BOOST_CHECK_EQUAL(epoch.node.value, 0xcb3f89f022759519ULL);
   BOOST_CHECK_EQUAL(epoch.number.value, 0U);
   BOOST_CHECK(epoch != mqtt::persistent_epoch("tc", "lient"));

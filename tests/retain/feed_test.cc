@@ -79,8 +79,8 @@ BOOST_AUTO_TEST_CASE(against_the_definition) {
   }
 }
 
-/// An incremental match must keep to its step budget in each call, even with many names at one
-/// level and a filter that matches none of them.
+/// An incremental match must stay within its step budget on every call. The hard case is a topic
+/// level with many names, none of which matches the filter.
 BOOST_AUTO_TEST_CASE(in_pieces) {
   topic::FilterTrie<int> trie(1);
   for (int i = 0; i < 50'000; ++i) trie.at_or_insert("a/" + std::to_string(i) + "/x") = i;
@@ -139,7 +139,7 @@ struct World {
   void add(Feed& feed, std::string_view filter, std::uint32_t id = 0) const {
     feed.add({.filter = std::string(filter), .subscription_id = id}, now());
   }
-  /// "topic=payload", or empty at the end.
+  /// Returns the feed's next message as "topic=payload", or an empty string at the end.
   std::string next(Feed& feed, mqtt::TimeMs now_ms = 1) const {
     const mqtt::PublicationRef* found = nullptr;
     do {
@@ -189,7 +189,8 @@ BOOST_AUTO_TEST_CASE(no_more_than_the_limit_of_each_filter) {
   feed.add({.filter = "b", .limit = 1}, world.now());
   const std::string first = world.next(feed);
   feed.put_back();
-  BOOST_CHECK_EQUAL(world.next(feed), first);  // does not count twice against the limit
+  // A message that was put back counts only once against the limit.
+  BOOST_CHECK_EQUAL(world.next(feed), first);
   BOOST_CHECK(world.next(feed).starts_with("a/"));
   feed.put_back();
   BOOST_CHECK(world.next(feed).starts_with("a/"));
@@ -277,7 +278,8 @@ BOOST_AUTO_TEST_CASE(expired_are_passed_over) {
   BOOST_CHECK(found == (Found{"b=2", "c=3"}));
 }
 
-/// A message that does not change during a feed arrives exactly once, and no stale message arrives.
+/// Retained messages change at random while they are being sent to a new subscription. Each
+/// unchanged message must arrive exactly once, and no outdated value may arrive.
 BOOST_AUTO_TEST_CASE(random_changes_meanwhile) {
   for (std::uint64_t seed = 0; seed < 200; ++seed) {
     Random random(seed);
@@ -364,7 +366,8 @@ BOOST_AUTO_TEST_CASE(behind_a_retained_one) {
   BOOST_CHECK(!hold.holds(1));
 }
 
-/// A range limits the size of commands. A refused command leaves no publisher waiting.
+/// A range limits the size of a command, so large messages are spread over several commands. If a
+/// command is refused, its publishers must not be left waiting.
 BOOST_AUTO_TEST_CASE(large_ones_are_stored_in_several_commands) {
   constexpr std::uint64_t kMessages = 40;
   const std::string payload(900'000, 'x');
@@ -392,8 +395,8 @@ BOOST_AUTO_TEST_CASE(large_ones_are_stored_in_several_commands) {
   for (std::uint64_t i = 1; i <= kMessages; ++i) BOOST_CHECK(!hold.holds(i));
 }
 
-/// The publisher's inbox accepts a publish before the retain store gets it. Later publishes wait
-/// behind it.
+/// A publish that must be recorded in its publisher's inbox goes to the retain store only after the
+/// inbox has accepted it. The client's later publishes wait their turn.
 BOOST_AUTO_TEST_CASE(accepted_and_then_stored) {
   RetainHold hold;
   const auto first = hold.hold(1, make({.sequence = 1, .retain = false}),
@@ -436,8 +439,8 @@ BOOST_AUTO_TEST_CASE(random_lines) {
   for (std::uint64_t seed = 0; seed < 100; ++seed) {
     Random random(seed);
     RetainHold hold;
-    std::map<std::uint64_t, StoreResult> results;  // of retained publishes, by sequence
-    std::map<std::uint64_t, std::vector<StoreResult>> storing;  // by command
+    std::map<std::uint64_t, StoreResult> results;  // results of retained publishes, by sequence
+    std::map<std::uint64_t, std::vector<StoreResult>> storing;  // pending results, by store command
     std::uint64_t command = 0;
     std::vector<std::uint64_t> got_by[8];
     std::vector<std::uint64_t> sent_by[8];

@@ -1,4 +1,4 @@
-// The retain state machine against a model that is nothing but a map of messages.
+// Compares the retain state machine with a simple model: a map of messages.
 #include "mqtt/retain/state_machine.h"
 
 #include <algorithm>
@@ -113,7 +113,7 @@ class Model {
 
   std::map<Name, mqtt::PublicationRef> messages;
   range::Boundary boundary;
-  std::uint64_t number = 0;  // of the newest publish
+  std::uint64_t number = 0;  // number of the newest publish
 
  private:
   Limits limits_;
@@ -416,7 +416,7 @@ BOOST_AUTO_TEST_CASE(quota_leaves_what_was_there) {
   BOOST_CHECK(store({.topic = "c"}) == StoreResult::done);
 }
 
-/// A command carries its tenants' own limits. The global limits remain the ceiling.
+/// A Store command carries per-tenant limits. They can lower the global limits, but not raise them.
 BOOST_AUTO_TEST_CASE(limits_of_a_tenant) {
   const std::uint64_t one = make({})->size_bytes();
   const Limits most{.max_messages = 3, .max_bytes = one * 10};
@@ -438,7 +438,8 @@ BOOST_AUTO_TEST_CASE(limits_of_a_tenant) {
   BOOST_CHECK(store({.tenant = "u", .topic = "a"}, two) == StoreResult::quota);
 }
 
-/// Stored messages may exceed a limit that was lowered later. They stay, and may shrink.
+/// When a limit is lowered below the current usage, the stored messages are kept. They may still be
+/// replaced by smaller ones.
 BOOST_AUTO_TEST_CASE(lowered_limits) {
   Records records;
   for (const char* topic : {"a", "b", "c"}) {

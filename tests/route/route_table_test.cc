@@ -53,9 +53,9 @@ BOOST_AUTO_TEST_CASE(the_newest_boundary_wins_and_gaps_are_told) {
   BOOST_CHECK(table.gaps().front() == (Boundary{"f", "m"}));
 }
 
-/// A range keeps only the latest replies of each command channel. While the reply to the first
-/// command is missing, the router must not send so many later commands that the range forgets that
-/// reply.
+/// A range remembers only the latest replies on each command channel. If a reply is lost, the
+/// router must limit the number of further commands that it sends. Otherwise the range would forget
+/// the lost reply before the retry arrives.
 BOOST_AUTO_TEST_CASE(no_number_is_given_beyond_the_replies_that_a_channel_keeps) {
   const Descriptor d = whole_range();
   Router router({{NodeId{1}, EpochNumber{1}}, 1}, {});
@@ -97,8 +97,8 @@ BOOST_AUTO_TEST_CASE(a_command_carries_the_level_for_which_it_was_made) {
   BOOST_TEST(std::get<range::DataRequest>(requests.at(1).body).level == 2U);
 }
 
-/// Clients may cause requests before the router's first tick gives it the time. The jump from time
-/// 0 must not make those requests time out.
+/// The router's clock is 0 until its first tick. Requests made before that tick must not time out
+/// when the clock jumps to the real time.
 BOOST_AUTO_TEST_CASE(the_first_tick_takes_no_request_for_lost) {
   constexpr std::uint64_t kUptimeUs = 3'600'000'000;
   for (const bool before_the_read_is_answered : {true, false}) {

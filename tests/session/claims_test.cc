@@ -114,8 +114,8 @@ BOOST_AUTO_TEST_CASE(no_id_is_open_twice) {
   inbox::Seq seq = 2;
   for (; seq < 70'000 && flow.has_room(seq); flow.release(seq++)) {
     flow.sent(seq, kQoS1, 0);
-    // Once, borrow and return enough packet ids to wrap around. borrow() must skip the two ids that
-    // are still in flight.
+    // In one iteration, borrow and return so many packet ids that they wrap around. borrow() must
+    // skip the two ids that are still in flight.
     for (int i = 0; seq == 16'384 && i < 40'000; ++i) {
       const std::uint16_t id = flow.borrow({7, 2});
       BOOST_REQUIRE(id != 0 && id != borrowed && id != StoredFlow::packet_id(1));

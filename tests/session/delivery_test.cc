@@ -1,4 +1,4 @@
-// Publishes to the client: their forms, identifiers, aliases and sizes.
+// Tests the PUBLISH packets that a session sends: encoding, identifiers, topic aliases and sizes.
 #include <boost/test/unit_test.hpp>
 
 #include "mqtt/codec/encoder.h"
@@ -58,7 +58,7 @@ BOOST_AUTO_TEST_CASE(every_version_and_qos_to_every_other) {
               BOOST_REQUIRE(message.retain);
               const bool both = rich && to == Version::v5;
               BOOST_REQUIRE(message.properties == (both ? properties : ""));
-              // The message carries the remaining expiry interval, never less [MQTT-3.3.2-6].
+              // The forwarded message carries the remaining expiry interval [MQTT-3.3.2-6].
               BOOST_REQUIRE_EQUAL(message.expiry_s.value_or(0), both && expires ? 9U : 0U);
             }
           }
@@ -140,8 +140,8 @@ BOOST_AUTO_TEST_CASE(topic_aliases_out) {
   }
 }
 
-/// The client's Maximum Packet Size [MQTT-3.1.2-24], at every size around the limit, with and
-/// without aliases and identifiers. No packet exceeds it, and no packet that fits is dropped.
+/// Tests the client's Maximum Packet Size [MQTT-3.1.2-24] with every message size near the limit.
+/// No packet may exceed the limit, and every packet that fits must be sent.
 BOOST_AUTO_TEST_CASE(maximum_packet_size_out) {
   const std::uint32_t ids[] = {77};
   for (const std::uint32_t maximum : {40U, 129U, 130U, 131U, 140U, 300U, 16'386U, 16'390U}) {
@@ -177,8 +177,8 @@ BOOST_AUTO_TEST_CASE(maximum_packet_size_out) {
           BOOST_REQUIRE(peer.received() == Lines{"PINGRESP"});
         }
         BOOST_TEST_CONTEXT("maximum " << maximum << " aliases " << aliases << " ids " << with_ids) {
-          // Where the Remaining Length gains a byte, a packet of exactly the maximum size may not
-          // exist.
+          // Allow one byte of slack. Some packet sizes are impossible, because the size jumps by
+          // two when the Remaining Length field grows by a byte.
           BOOST_TEST(largest + 1 >= maximum);
           const std::size_t header = maximum - 2 <= 127 ? 2 : maximum - 3 <= 16'383 ? 3 : 4;
           const std::size_t fixed = header + 4 + 2 + 1 + (with_ids ? 2U : 0U);

@@ -97,10 +97,10 @@ BOOST_AUTO_TEST_CASE(receive_maximum_in) {
   for (std::uint16_t id = 1; id <= 3; ++id) peer.send(Publish{.qos = kQoS2, .packet_id = id});
   BOOST_TEST(peer.received().size() == 3U);
   peer.send(Publish{.qos = kQoS0});                               // QoS 0 does not count
-  peer.send(Publish{.qos = kQoS2, .packet_id = 2, .dup = true});  // nor does a duplicate
+  peer.send(Publish{.qos = kQoS2, .packet_id = 2, .dup = true});  // duplicates do not count
   BOOST_TEST(peer.received() == Lines{"PUBREC 2"});
   peer.send_ack(PacketType::pubrel, 2);
-  peer.send(Publish{.qos = kQoS1, .packet_id = 9});  // done at once
+  peer.send(Publish{.qos = kQoS1, .packet_id = 9});  // acknowledged immediately
   peer.send(Publish{.qos = kQoS2, .packet_id = 2});
   BOOST_TEST(peer.received() == (Lines{"PUBCOMP 2", "PUBACK 9", "PUBREC 2"}));
   peer.send(Publish{.qos = kQoS1, .packet_id = 9});
@@ -134,7 +134,8 @@ BOOST_AUTO_TEST_CASE(negative_acks_end_the_flow) {
   BOOST_TEST(peer.received() == (Lines{"PUBACK 1 0x10", "PUBREC 1 0x10", "PUBCOMP 1"}));
 }
 
-/// Acks leave in the order of their publishes [MQTT-4.6.0-2], whenever they are decided.
+/// Acks are sent in the order of their publishes [MQTT-4.6.0-2], even if the results become known
+/// in another order.
 BOOST_AUTO_TEST_CASE(deferred_acks_in_order) {
   Workspace workspace;
   Peer peer(workspace, Version::v5);
@@ -153,7 +154,7 @@ BOOST_AUTO_TEST_CASE(deferred_acks_in_order) {
   peer.send(Publish{.qos = kQoS2, .packet_id = 2});
   peer.send(Publish{.qos = kQoS0});
   defer = false;
-  peer.send(Publish{.qos = kQoS1, .packet_id = 3});  // done at once, waits for its turn
+  peer.send(Publish{.qos = kQoS1, .packet_id = 3});  // its ack is ready, but waits for earlier acks
   peer.send(Publish{.qos = kQoS0});
   defer = true;
   peer.send(Publish{.qos = kQoS1, .packet_id = 4});
@@ -173,7 +174,8 @@ BOOST_AUTO_TEST_CASE(deferred_acks_in_order) {
   BOOST_TEST(peer.received() == Lines{"PUBACK 5"});
 }
 
-/// A QoS 2 publish that comes twice, or is released, before its result is known.
+/// The client resends a QoS 2 publish, or sends its PUBREL, while the broker is still processing
+/// the publish.
 BOOST_AUTO_TEST_CASE(deferred_and_impatient) {
   for (const ReasonCode result : {ReasonCode::success, ReasonCode::not_authorized}) {
     Workspace workspace;
@@ -193,7 +195,7 @@ BOOST_AUTO_TEST_CASE(deferred_and_impatient) {
     peer.session.acknowledge_deferred(tickets[0], result);
     peer.send_ack(PacketType::pubrel, 1);
     peer.received();
-    // The count of open publishes is still correct.
+    // The count of unacknowledged publishes is still correct.
     peer.on_event = nullptr;
     for (std::uint16_t id = 5; id <= 6; ++id) peer.send(Publish{.qos = kQoS2, .packet_id = id});
     BOOST_TEST(peer.received() == (Lines{"PUBREC 5", "PUBREC 6"}));
@@ -205,8 +207,8 @@ BOOST_AUTO_TEST_CASE(deferred_and_impatient) {
 BOOST_AUTO_TEST_CASE(topic_aliases_in) {
   struct Case {
     Publish publish;
-    std::string noted;   // empty: refused
-    std::string answer;  // the answer if it is refused
+    std::string noted;   // the publish as the broker sees it; empty if it is refused
+    std::string answer;  // the packet that the client gets if the publish is refused
   };
   const Case cases[] = {
       {{.topic = "a", .topic_alias = 1}, "PUBLISH q0 a=x", ""},
@@ -286,7 +288,8 @@ BOOST_AUTO_TEST_CASE(blocked_publisher) {
     const std::string late = bytes_of(codec::ControlPacket(subscribe_of("a")), version);
     buffered += bytes_of(codec::ControlPacket(ack_of(PacketType::puback, 1)), version) + publish +
                 bytes_of(codec::ControlPacket(ack_of(PacketType::pubrec, 2)), version) + late;
-    // However the input is cut, acks are taken out and the other packets keep their order.
+    // Feed the input byte by byte. The session must extract the acks, and leave the other packets
+    // in order.
     std::string whole = std::exchange(buffered, {});
     for (const char byte : whole) {
       buffered.push_back(byte);

@@ -19,8 +19,9 @@ inline codec::Connect lasting(codec::Version version) {
   return connect;
 }
 
-/// Records the client's publishes, each with its sequence and whether it was accepted before, and
-/// defers their acks.
+/// A test client with a persistent session. Its publishes are recorded, and their acks are
+/// deferred. Each record has the sequence number, and marks a publish that the inbox had already
+/// accepted.
 struct Lasting {
   explicit Lasting(Workspace& of, codec::Version version = codec::Version::v5)
       : workspace(of), peer(of, version), connect(lasting(version)) {}

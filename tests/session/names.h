@@ -1,4 +1,4 @@
-// Short names for what nearly every test of sessions uses.
+// Short aliases for the types and constants that most session tests use.
 #pragma once
 
 #include "mqtt/session/session.h"

@@ -44,8 +44,9 @@ std::string pending_of(const Output& output, std::size_t max = 64) {
   return all;
 }
 
-/// A naive model: a list of packets, of which the first may be partly sent. An urgent packet
-/// overtakes all packets that have not begun, except earlier control packets.
+/// A naive model of Output: a list of packets, of which the first may be partly sent. An urgent
+/// packet jumps the queue, but stays behind a partly sent packet and behind earlier control
+/// packets.
 class Model {
  public:
   void append(std::string packet) { packets_.push_back({std::move(packet), false, false}); }
@@ -150,10 +151,10 @@ BOOST_AUTO_TEST_CASE(control_packets_stay_in_order) {
   output.append(packet_of(10, 9));
   output.append_control(early);  // no overtaking, because little is pending
   output.append(bulk);
-  output.append_control(late);  // ahead of bulk, behind early
+  output.append_control(late);  // goes between `early` and `bulk`
   output.append(more);
   BOOST_CHECK(pending_of(output) == packet_of(10, 9) + early + late + bulk + more);
-  // The urgent packet has been sent and little is pending, so this one is simply appended.
+  // Send almost everything. With so little pending, the next control packet is simply appended.
   output.consume(output.size() - more.size() - 5);
   output.append_control(late);
   BOOST_CHECK_EQUAL(output.size(), more.size() + 5 + late.size());

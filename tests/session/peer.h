@@ -51,9 +51,9 @@ class Inbox {
 
   /// Takes bytes of any number of packets, the last one perhaps unfinished.
   void feed(std::string_view bytes);
-  /// The whole packets that came since the last call.
+  /// Returns the complete packets received since the last call.
   std::vector<Received> take() { return std::exchange(packets_, {}); }
-  /// The first fault of the stream; empty: none.
+  /// The first protocol error found in the stream; empty if there is none.
   const std::string& fault() const { return fault_; }
   /// The number of buffered bytes of an incomplete packet.
   std::size_t unfinished() const { return buffer_.size(); }
@@ -93,8 +93,8 @@ std::string wrong_reason(const std::vector<Received>& packets);
 /// A CONNECT with the defaults of a test.
 codec::Connect connect_of(codec::Version version, std::string client_id = "c");
 
-/// A session and its client. By default, CONNECT is accepted, PUBLISH, SUBSCRIBE and AUTH are
-/// recorded in `noted`, and a PUBLISH is acknowledged with `ack_reason`. Set `on_event` to react
+/// A session and its test client. By default it accepts CONNECT, and acknowledges each PUBLISH with
+/// `ack_reason`. It records PUBLISH, SUBSCRIBE and AUTH packets in `noted`. Set `on_event` to react
 /// differently.
 class Peer {
  public:

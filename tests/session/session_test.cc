@@ -112,7 +112,7 @@ BOOST_AUTO_TEST_CASE(every_packet_when_connected) {
         const bool ends = i == 0 || i == 1 || i == 8 || i == 10 || i == 12 || i == 13;
         BOOST_TEST((peer.session.state() == Session::State::closed) == ends);
         BOOST_TEST((peer.session.end() == End::by_client) == (i == 13));
-        // Closed: nothing is written any more, whatever comes.
+        // A closed session writes nothing, whatever packet it receives.
         if (!ends) peer.session.close(ReasonCode::administrative_action, End::administrative);
         peer.received();
         for (const std::string& late : packets) peer.feed(late);
@@ -146,7 +146,7 @@ struct ConnectCase {
   const char* name;
   Version version;
   std::function<void(codec::Connect&)> change;
-  std::string answer;  // empty: none
+  std::string answer;  // the expected reply; empty if there is none
   End end = End::none;
 };
 
@@ -260,7 +260,9 @@ BOOST_AUTO_TEST_CASE(connack_tells_the_limits) {
 BOOST_AUTO_TEST_CASE(server_keep_alive) {
   struct Case {
     Version version;
-    // `told` is 0 if CONNACK names no keep-alive.
+    // Keep-alive values: `most` is the configured maximum, and `always` the configured override.
+    // `told` is the value in CONNACK (0 if absent), and `held` is the value that the session
+    // enforces.
     std::uint16_t requested, most, always, told, held;
   };
   const Case cases[] = {
@@ -282,8 +284,9 @@ BOOST_AUTO_TEST_CASE(server_keep_alive) {
   }
 }
 
-/// Before CONNACK the server closes without a packet, because all these reasons are temporary.
-/// After CONNACK it uses only codes that v5 allows in DISCONNECT.
+/// The server closes a session for various reasons. Before CONNACK it sends no packet, because all
+/// these reasons are temporary. After CONNACK, a v5 client gets a DISCONNECT with a valid reason
+/// code.
 BOOST_AUTO_TEST_CASE(ends_by_the_server) {
   const std::pair<ReasonCode, End> ends[] = {
       {ReasonCode::session_taken_over, End::taken_over},
@@ -375,7 +378,8 @@ BOOST_AUTO_TEST_CASE(disconnect_rules) {
   }
 }
 
-/// A second CONNECT that fails to decode. The decoder's reason code is not allowed in DISCONNECT.
+/// The client sends a second, malformed CONNECT. The broker must not reply with the decoder's
+/// reason code, because that code is not allowed in DISCONNECT.
 BOOST_AUTO_TEST_CASE(broken_second_connect) {
   Workspace workspace;
   Peer peer(workspace, Version::v5);

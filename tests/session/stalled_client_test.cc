@@ -1,5 +1,5 @@
-// Clients that need an operator's attention: those that keep disconnecting on one message, and
-// those whose window stays full.
+// Tests the detection of clients that need an operator's attention. Such a client keeps
+// disconnecting on the same message, or leaves its send window full.
 #include <boost/test/unit_test.hpp>
 
 #include "mqtt/session/session.h"
@@ -73,8 +73,8 @@ BOOST_AUTO_TEST_CASE(a_careful_resume_sends_one_at_a_time) {
   BOOST_TEST(session.first_unacknowledged() == 4U);
 }
 
-/// After a node dies, all queued messages count as possibly sent. Sending them one at a time must
-/// still end after one window of messages, not at the end of the queue.
+/// After a node dies, any queued message may already have been sent. If the session resumes by
+/// sending one message at a time, it must return to full speed after one send window of messages.
 BOOST_AUTO_TEST_CASE(a_careful_resume_lasts_for_one_window) {
   constexpr std::uint16_t kWindow = 10;
   StoredFlow flow;
@@ -114,7 +114,7 @@ BOOST_AUTO_TEST_CASE(a_full_window_for_a_minute) {
   BOOST_TEST(watch.is_stalled());
   BOOST_TEST(look(std::nullopt, 1) == 0);
   BOOST_TEST(!watch.is_stalled());
-  BOOST_TEST(look(0, 7) == 1);  // 0 is an ordinary position
+  BOOST_TEST(look(0, 7) == 1);  // a stall at send position 0 is detected, too
 }
 
 BOOST_AUTO_TEST_SUITE_END()

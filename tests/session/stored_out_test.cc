@@ -64,7 +64,7 @@ BOOST_AUTO_TEST_CASE(order_gaps_and_repetitions) {
   BOOST_REQUIRE(fetch.has_value());
   BOOST_TEST(fetch->from == 2U);
   BOOST_TEST(fetch->max_messages == 255U);
-  BOOST_TEST(!session.take_fetch(client.peer.now_ms).has_value());  // one at a time
+  BOOST_TEST(!session.take_fetch(client.peer.now_ms).has_value());  // only one read at a time
   BOOST_TEST((client.deliver(2) == Stored::sent));                  // 2 arrives late
   BOOST_TEST((client.fetched(2) == Stored::seen));
   BOOST_TEST((client.fetched(3) == Stored::sent));
@@ -139,7 +139,8 @@ BOOST_AUTO_TEST_CASE(window) {
     }
     BOOST_TEST((client.fetched(seq + 1 + acked) == Stored::no_room));
     session.fetch_done(seq + 100);  // the read went further than the window allows
-    // After this delay, one ack is enough to start a read, without half a free window.
+    // After this delay, a single ack starts the next read. The session no longer waits for half of
+    // the window to be free.
     client.peer.now_ms += 20;
     client.peer.send_ack(PacketType::puback, StoredFlow::packet_id(seq + 1));
     fetch = session.take_fetch(client.peer.now_ms);
@@ -232,7 +233,7 @@ BOOST_AUTO_TEST_CASE(finished_unsent) {
       BOOST_TEST((client.deliver(4) == (sent ? Stored::no_room : Stored::sent)));
     }
   }
-  // A message that may have been sent is completed, although it has expired meanwhile.
+  // An expired message is still delivered if an earlier connection may already have sent it.
   Workspace workspace;
   Lasting client(workspace);
   client.resumes({.session_present = true, .head = 3, .last = 4, .sent_up_to = 3});
@@ -285,8 +286,8 @@ BOOST_AUTO_TEST_CASE(resume_receipts_then_repeats_then_new) {
   }
 }
 
-/// Messages that enter the inbox after the session's Attach but before its CONNACK are fetched
-/// afterwards.
+/// Messages may be queued after the session has attached to its inbox, but before CONNACK is sent.
+/// The session must fetch them after CONNACK.
 BOOST_AUTO_TEST_CASE(noted_while_connecting) {
   Workspace workspace;
   Lasting client(workspace);
@@ -366,8 +367,8 @@ BOOST_AUTO_TEST_CASE(pubrel_after_the_commit) {
   client.peer.received();
   client.peer.send_ack(PacketType::pubrec, 2);
   client.peer.send_ack(PacketType::pubrec, 3);
-  client.peer.send_ack(PacketType::pubrec, 2);   // again, before the commit
-  client.peer.send_ack(PacketType::pubcomp, 2);  // premature
+  client.peer.send_ack(PacketType::pubrec, 2);   // repeated before the first PUBREC is committed
+  client.peer.send_ack(PacketType::pubcomp, 2);  // too early: no PUBREL has been sent yet
   BOOST_TEST(client.peer.received() == Lines{});
   BOOST_TEST(session.take_received() == (Seqs{1, 2}));
   session.received_committed(1);
@@ -376,7 +377,8 @@ BOOST_AUTO_TEST_CASE(pubrel_after_the_commit) {
   BOOST_TEST(client.peer.received() == Lines{"PUBREL 2"});
   client.peer.send_ack(PacketType::pubrec, 2);
   BOOST_TEST(client.peer.received() == Lines{"PUBREL 2"});
-  client.peer.send_ack(PacketType::pubrec, 2, ReasonCode::unspecified_error);  // too late
+  // A PUBREC with an error is ignored once PUBREL has been sent.
+  client.peer.send_ack(PacketType::pubrec, 2, ReasonCode::unspecified_error);
   BOOST_TEST(!session.has_finished());
   client.peer.send_ack(PacketType::pubcomp, 2);
   BOOST_TEST(session.take_finished() == Seqs{1});

@@ -119,7 +119,7 @@ BOOST_AUTO_TEST_CASE(disconnect_changes_the_expiry) {
       {100, 7U, ReasonCode::disconnect_with_will, 7U, false, ""},
       {100, 5000U, ReasonCode::success, 1000U, true, ""},
       {100, {}, ReasonCode::disconnect_with_will, {}, false, ""},
-      // No change: both values are capped at the maximum of 1000.
+      // The session expiry does not change, because both 5000 and 2000 are capped at 1000.
       {5000, 2000U, ReasonCode::success, {}, true, ""},
       {0, 0U, ReasonCode::success, {}, true, ""},
       {0, 1U, ReasonCode::success, {}, false, "DISCONNECT 0x82"},  // MQTT 5.0, 3.14.2.2.2
@@ -252,7 +252,7 @@ BOOST_AUTO_TEST_CASE(publishes_over_a_reconnect) {
     BOOST_TEST(client.take_noted() == (Lines{"b 901 again", "new 1000"}));
     client.publish(4, "b");
     client.publish(3, "a");
-    BOOST_TEST(client.take_noted() == Lines{});  // each is dispatched only once per connection
+    BOOST_TEST(client.take_noted() == Lines{});  // a publish is dispatched only once per connection
     BOOST_TEST(client.peer.received() == Lines{"PUBREC 3"});
     session.acknowledge_deferred(client.tickets[0], ReasonCode::success);
     session.acknowledge_deferred(client.tickets[1], ReasonCode::success);
@@ -286,8 +286,8 @@ BOOST_AUTO_TEST_CASE(acks_stay_in_order) {
   BOOST_TEST(client.peer.received() == (Lines{"PUBACK 1", "PUBREC 3"}));
 }
 
-/// An unfinished QoS 2 publish from an earlier connection counts against Receive Maximum if the
-/// client resends it, but not if the client sends only its PUBREL.
+/// A QoS 2 publish is left unfinished by an earlier connection. It counts against Receive Maximum
+/// only if the client resends the PUBLISH. A PUBREL alone does not count.
 BOOST_AUTO_TEST_CASE(receive_maximum) {
   Workspace workspace;
   workspace.limits.receive_maximum = 2;

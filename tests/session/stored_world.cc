@@ -181,8 +181,8 @@ void StoredWorld::on_event(Session::Event event) {
   session.accept(peer_->identity, now_ms_, &resume);
 }
 
-/// Breaks the connection. Operations that the shell has sent may still commit, or be lost with the
-/// node.
+/// Breaks the connection. Operations already sent to the inbox still commit, unless a simulated
+/// node crash loses them.
 void StoredWorld::disconnect() {
   if (choose_(2) == 0) peer_->received();  // discard output that the client never reads
   const bool crash = choose_(3) == 0;

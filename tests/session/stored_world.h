@@ -28,15 +28,15 @@
 
 namespace skald::session::testing {
 
-/// The client's own memory, which survives its connections.
+/// A model of the client, with the state that it keeps across connections.
 class ClientModel {
  public:
   struct Outgoing {
     std::uint16_t id = 0;
     std::uint64_t number = 0;
     codec::QoS qos = codec::QoS::at_least_once;
-    bool released = false;  // PUBREC came
-    bool counted = false;   // sent on this connection as PUBLISH
+    bool released = false;  // PUBREC was received
+    bool counted = false;   // the PUBLISH was sent on the current connection
   };
 
   /// Begins a connection, and resends the unfinished publishes.
@@ -72,7 +72,7 @@ class ClientModel {
   std::uint64_t last_number_ = 0;
 };
 
-/// A part of a queue that was read.
+/// The result of one read from the inbox's queue.
 struct Reading {
   std::vector<inbox::Seq> seqs;
   inbox::Seq end = 0;
@@ -87,7 +87,7 @@ class StoredWorld {
   void step();
   /// Delivers everything in flight, and then checks that no message is left unfinished.
   void heal();
-  /// The first fault; empty: none.
+  /// The first error found; empty if there is none.
   const std::string& fault() const { return client_.fault.empty() ? fault_ : client_.fault; }
   /// Counts of events, so that a test can check that the events it targets have occurred.
   struct Tally {
@@ -143,7 +143,7 @@ class StoredWorld {
   Workspace workspace_;
   std::unique_ptr<Peer> peer_;
   ClientModel client_;
-  // the inbox
+  // State of the simulated inbox.
   std::map<inbox::Seq, Queued> queue_;
   std::map<std::uint16_t, inbox::Accepted> accepted_;
   std::set<inbox::Seq> received_;

@@ -1,4 +1,5 @@
-// Publishes to the client that have to wait: window, queue, slow sockets.
+// Tests outgoing publishes that have to wait, because the send window is full or the socket is
+// slow.
 #include <boost/test/unit_test.hpp>
 
 #include "config/base/random.h"
@@ -26,7 +27,7 @@ BOOST_AUTO_TEST_CASE(qos1_and_qos2_flows) {
     peer.deliver(numbered(1, kQoS1), {.granted = kQoS2});
     peer.deliver(numbered(2, kQoS2), {.granted = kQoS2});
     BOOST_TEST(peer.received() == (Lines{"PUBLISH q1 #1 t=1", "PUBLISH q2 #2 t=2"}));
-    peer.send_ack(PacketType::pubrec, 1);  // the wrong kind
+    peer.send_ack(PacketType::pubrec, 1);  // the wrong type of ack
     BOOST_TEST(peer.received() == Lines{v5 ? "PUBREL 1 0x92" : "PUBREL 1"});
     peer.send_ack(PacketType::puback, 2);
     peer.send_ack(PacketType::pubcomp, 2);
@@ -93,15 +94,15 @@ BOOST_AUTO_TEST_CASE(queue_limits) {
   for (std::uint16_t id = 1; id <= 4; ++id) peer.send_ack(PacketType::puback, id);
   BOOST_TEST(peer.received().back() == "PUBLISH q1 #5 t=5");
   BOOST_TEST(!peer.session.behind());
-  // While back-pressure blocks the publishers, their messages that are already on the way are
-  // queued even beyond the limit.
+  // Back-pressure blocks the publishers, but some of their messages are already on the way. These
+  // messages are queued even if that exceeds the limit.
   Peer waited_for(workspace, Version::v311);
   waited_for.connect();
   for (std::uint64_t i = 1; i <= 7; ++i) {
     const Outcome outcome = waited_for.deliver(numbered(i), {.granted = kQoS1});
     BOOST_TEST((outcome == (i == 1 ? Outcome::sent : Outcome::queued)));
   }
-  // The limit in bytes.
+  // Now test the queue's limit in bytes.
   workspace.limits.max_queued_messages = 1000;
   workspace.limits.max_queued_bytes = 1000;
   Peer second(workspace, Version::v311);
@@ -119,7 +120,7 @@ BOOST_AUTO_TEST_CASE(queue_limits) {
   BOOST_TEST(second.session.behind());
 }
 
-/// Rights that change while messages wait.
+/// Permissions that the test can change while messages are queued.
 struct Rights final : ReceiveRights {
   std::string forbidden;
   std::string unknown;
@@ -209,7 +210,8 @@ BOOST_AUTO_TEST_CASE(slow_receivers_and_qos0) {
   const Publish publish{.payload = std::string(400, 'p')};
   for (int i = 0; i < 3; ++i) peer.deliver(publish, {});
   BOOST_TEST(peer.session.behind());
-  // Not dropped, because back-pressure blocks its publishers instead.
+  // The receiver has fallen behind, but the message is not dropped. The broker applies
+  // back-pressure to the publishers instead.
   BOOST_TEST((peer.deliver(publish, {}) == Outcome::sent));
   peer.session.set_slow(true);
   BOOST_TEST((peer.deliver(publish, {}) == Outcome::dropped));
@@ -221,8 +223,8 @@ BOOST_AUTO_TEST_CASE(slow_receivers_and_qos0) {
   BOOST_TEST(!peer.session.behind());
 }
 
-/// A message is queued because the output buffer is full. No message awaits an ack, so the draining
-/// of the socket must trigger its sending.
+/// A message is queued because the output buffer is full. It must be sent when the socket drains,
+/// because no ack is outstanding that could trigger the send.
 BOOST_AUTO_TEST_CASE(queue_moves_when_the_socket_does) {
   Workspace workspace;
   workspace.limits.output_high_water_bytes = 1000;

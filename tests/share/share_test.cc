@@ -15,7 +15,8 @@ BOOST_AUTO_TEST_CASE(takes_turns) {
   Chooser chooser(1);
   const std::size_t first = chooser.choose(7, 4, kAllReady);
   for (std::size_t i = 1; i < 40; ++i) {
-    // An explicit turn (6, so member 6 % 4) does not advance the group's round robin.
+    // Passing the turn number 6 selects member 6 % 4, and leaves the round-robin position
+    // unchanged.
     BOOST_CHECK_EQUAL(chooser.choose(7, 4, kAllReady, 6), 2U);
     BOOST_CHECK_EQUAL(chooser.choose(7, 4, kAllReady), (first + i) % 4);
   }

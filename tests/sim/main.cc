@@ -1,14 +1,16 @@
 // The simulator's command line.
-//   sim --seeds N [--first S] [--jobs J] [--findings F]
-//                                             N seeds from S on, until F (10) have a violation;
-//                                             exits with 1 if one has
-//   sim --seed N [--trace] [--shrink]         one seed, told in full
-//   sim --regressions FILE                    the seeds in a file, one "world seed [nodes]" a line
-//   sim --deaths N                            how long a group is unavailable when its leader dies;
-//                                             exits with 1 beyond the promised p99
-// --world group|stores|mqtt|splits|kills|members runs all seeds there; without it even seeds are
-// groups, odd ones stores. --nodes N: how many the worlds with MQTT have (1). What --shrink finds
-// is said again with --without FAULT, --skip STRIKE, --strikes N, --until MS.
+// * sim --seeds N [--first S] [--jobs J] [--findings F]: runs N seeds, starting at S. Stops after F
+//   violations (default 10). Exits with 1 if there is any violation.
+// * sim --seed N [--trace] [--shrink]: runs one seed, and reports it in detail.
+// * sim --regressions FILE: runs the seeds in FILE. Each line is "world seed [nodes]".
+// * sim --deaths N: measures how long a Raft group is unavailable after its leader dies. Exits with
+//   1 if the p99 is higher than promised.
+// Further options:
+// * --world group|stores|mqtt|splits|kills|members selects the simulation. By default, even seeds
+//   use `group` and odd seeds use `stores`.
+// * --nodes N sets the number of nodes in the MQTT simulations (default 1).
+// * --without FAULT, --skip STRIKE, --strikes N and --until MS replay a run that --shrink has
+//   minimised.
 #include <algorithm>
 #include <chrono>
 #include <cstdio>

@@ -34,7 +34,7 @@
 namespace skald::sim {
 namespace {
 
-/// The number of seeds to try before the scripts.
+/// The number of random seeds to try before falling back on the scripted tests.
 constexpr std::uint64_t kSeedsFirst = 200;
 constexpr int kFirstOfMqtt = 200;
 /// Guards from this number on need a simulation with several nodes.
@@ -55,7 +55,8 @@ std::string content(const std::filesystem::path& path) {
   return out.str();
 }
 
-/// The first golden script, by name, that does not come out as recorded.
+/// Runs the golden scripts in name order, and returns the first whose output differs from the
+/// recorded output.
 Catch by_golden_script() {
   std::vector<std::filesystem::path> paths;
   for (const auto& file : std::filesystem::directory_iterator(SKALD_GOLDEN_DIR)) {
@@ -104,7 +105,8 @@ Catch by_seeds(World world, std::uint32_t nodes, std::uint64_t first, std::uint6
   if (seeds < first) return {};
   const BatchResult result = run_batch({first, seeds - first + 1, world, jobs, 0, 1, nodes});
   if (result.findings.empty()) return {};
-  // With several jobs, this may not be the lowest failing seed, but it is still within `seeds`.
+  // With parallel jobs, a lower seed may fail, too. Any failing seed among the first `seeds` will
+  // do.
   const Finding& finding = result.findings.front();
   return {finding.one.seed, "seed " + std::to_string(finding.one.seed), finding.violation.checker};
 }

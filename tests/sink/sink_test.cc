@@ -1,4 +1,5 @@
-// Seeded tests of a sink's core, between a queue and a slow, failing target.
+// Randomised tests of a sink's core, which forwards messages from a queue to a slow, unreliable
+// target.
 #include "mqtt/sink/sink.h"
 
 #include <boost/test/unit_test.hpp>
@@ -18,7 +19,8 @@ namespace {
 using codec::PacketType;
 using Kind = Outcome::Kind;
 
-/// Message n has the packet id n, and one of three topics.
+/// A sink with a simulated queue and target. Message n has the packet id n, and one of three
+/// topics.
 class World {
  public:
   static constexpr std::uint16_t kCount = 300;
@@ -97,8 +99,8 @@ class World {
     put_u8(wire_, is_full ? 0x97 : 0);
   }
 
-  /// Simulates the sink's target. Like Kafka, it may accept part of a batch: the topics that have
-  /// no bad message. Its answer may be lost.
+  /// Simulates the sink's target. Like Kafka, it sometimes accepts part of a batch, and rejects
+  /// just the topics that contain a bad message. Its answer may be lost.
   Outcome be_the_target(const Batch& batch) {
     BOOST_REQUIRE(now_ms_ >= not_before_ms_ && batch.size() <= options_.batch_messages);
     now_ms_ += random_.below(random_.one_in(20) ? 60'000 : 10);

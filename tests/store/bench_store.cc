@@ -1,4 +1,5 @@
-// Stats of the storage engines on a real disk: bench_store [directory]
+// Benchmarks the storage engines on a real disk.
+// Usage: bench_store [directory]
 //
 // Measures synced group commits for various range counts and batch sizes, forced flushes, and the
 // bytes written per entry. Also fills and drains a queue of 1,000,000 messages.
@@ -51,7 +52,7 @@ std::string noise(Random& random, std::size_t bytes) {
   return s;
 }
 
-/// Commits `per_range` entries to each of `ranges` ranges at a time, for two seconds.
+/// Measures group commits for two seconds. Each commit appends `per_range` entries to every range.
 void bench_log(LogStore& log, Random& random, std::uint64_t ranges, std::uint64_t per_range,
                std::uint64_t& next_range) {
   const std::uint64_t first = next_range;

@@ -1,5 +1,5 @@
-// Tests which cluster a data directory belongs to. If the power fails at any point while a node
-// founds a cluster, the partial data is erased. Data that belongs to a cluster stays.
+// Tests how a data directory becomes part of a cluster. If the power fails while a node is creating
+// a cluster, the partial data must be erased. The data of an established cluster must be kept.
 #include <boost/test/unit_test.hpp>
 
 #include "kv/store/data_directory.h"
@@ -68,8 +68,8 @@ BOOST_AUTO_TEST_CASE(a_member_without_its_file_is_refused) {
   BOOST_CHECK(opened.error().message.find("/data/CLUSTER") != std::string::npos);
 }
 
-/// The power fails at each call in turn, also while the directory is being emptied. In the end the
-/// directory either belongs wholly to the cluster, or is as good as new.
+/// Cuts the power at each file system call in turn, including the calls of the cleanup afterwards.
+/// The directory must end up either as a complete member of the cluster, or as good as new.
 BOOST_AUTO_TEST_CASE(an_unfinished_founding_is_nobodys) {
   for (std::uint64_t at = 1; at < 400; ++at) {
     FaultFileSystem files(at);

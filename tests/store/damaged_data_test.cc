@@ -103,7 +103,8 @@ Result<std::pair<LogDump, std::string>> whole(Node& node) {
   return std::pair(std::move(*log), std::move(*data));
 }
 
-/// A stopped node, all of its data flushed and its last commit noted.
+/// Creates the files of a node that has flushed its data and stopped cleanly. Returns the contents
+/// of its log store and data store.
 std::pair<LogDump, std::string> make_node(FaultFileSystem& files) {
   Random random(1);
   Node node = must(start(files));
@@ -318,7 +319,8 @@ BOOST_AUTO_TEST_CASE(a_full_disk_refuses_and_recovers) {
     BOOST_TEST(contains(full.error().message, "No space left on device"), full.error().message);
     const bool log_failed = !node.log->status().ok();
     BOOST_TEST((log_failed || !node.data->status().ok()));
-    // Once there is space again, all that was acked is there and work goes on.
+    // Once the disk has space again, all acknowledged writes must be present, and new writes must
+    // succeed.
     files.space(std::nullopt);
     BOOST_REQUIRE(node.log->reopen().ok());
     BOOST_REQUIRE(node.data->reopen().ok());

@@ -42,7 +42,7 @@ std::vector<std::unique_ptr<DataStore>> both(FaultFileSystem& files) {
   return stores;
 }
 
-/// Range 1 over all keys, in spaces 16 and 17.
+/// Creates range 1, which covers all keys and uses the key spaces 16 and 17.
 ReplicaRecord one_range(DataStore& store) {
   const Space space = store.allocate_space();
   return {.range = RangeId{1},
@@ -147,8 +147,8 @@ BOOST_AUTO_TEST_CASE(a_memory_crash_leaves_some_state_since_the_flush) {
       const DataStep step = workload.next(*store);
       BOOST_REQUIRE(perform(*store, step).ok());
       if (step.kind == DataStep::Kind::kFlush) states.clear();
-      // An install may flush before it switches over. The state before the install is then the
-      // flushed state.
+      // A snapshot install may flush the store before it switches to the new data. After that, a
+      // crash cannot go back further than the state just before the install.
       const bool installs =
           step.kind == DataStep::Kind::kInstall || step.kind == DataStep::Kind::kAbandon;
       if (installs && step.count > 0) states = {states.back()};
@@ -169,7 +169,8 @@ BOOST_AUTO_TEST_CASE(a_cursor_goes_over_extents_in_logical_order) {
   FaultFileSystem files(1);
   for (const auto& store : both(files)) {
     DataBatch batch;
-    // "m".."t" lies in a space with a smaller number than its neighbours.
+    // The middle extent has the lowest key space number (17), so the physical order differs from
+    // the key order.
     const Extents extents = {{{"a", "m"}, 20}, {{"m", "t"}, 17}, {{"t", std::nullopt}, 21}};
     for (const char* k : {"a", "b", "l"}) batch.put(20, k, "x");
     for (const char* k : {"a", "m", "s", "z"}) batch.put(17, k, "y");

@@ -11,20 +11,20 @@ namespace skald::store {
 
 /// All replicas with their applied indexes and data, as one string.
 Result<std::string> dump(DataStore& store);
-/// Keys in spaces that belong to no replica.
+/// Counts the keys in key spaces that no replica owns.
 std::uint64_t count_leaked(DataStore& store);
 
-/// One step, to be carried out on any number of equal stores.
+/// One step of a workload. It can be applied to several stores that have the same state.
 struct DataStep {
   enum class Kind : std::uint8_t { kBatch, kInstall, kAbandon, kCollect, kFlush };
 
   Kind kind = Kind::kBatch;
   // For kBatch, the number of key spaces to allocate first. The batch refers to them as 1, 2, ...
   Space spaces = 0;
-  DataBatch batch;             // kBatch
+  DataBatch batch;             // used by kBatch
   ReplicaRecord fresh;         // for kInstall; its spaces are not yet allocated
-  Applied at;                  // kInstall
-  std::vector<KeyValue> data;  // kInstall, kAbandon
+  Applied at;                  // used by kInstall
+  std::vector<KeyValue> data;  // used by kInstall and kAbandon
   // For kCollect, the limit of the garbage collection. For kInstall and kAbandon, a nonzero value
   // means that the store is flushed before the last batch.
   std::uint64_t count = 0;
@@ -32,14 +32,14 @@ struct DataStep {
 
 Status perform(DataStore& store, const DataStep& step);
 
-/// Makes steps that fit a store's state: writes over several ranges, splits, snapshot installs,
-/// destruction, garbage collection, flushes.
+/// Generates random steps that are valid for a store's current state: writes to several ranges,
+/// splits, snapshot installs, replica removals, garbage collection and flushes.
 class DataWorkload {
  public:
   DataWorkload(std::uint64_t seed, std::size_t value_bytes_max)
       : random_(seed), value_bytes_max_(value_bytes_max) {}
 
-  /// The first step makes the ranges.
+  /// Returns the next step. The first step creates the ranges.
   DataStep next(DataStore& now);
 
  private:

@@ -30,7 +30,7 @@ int FaultFileSystem::enter(bool changes) {
   if (calls_ == crash_at_) {
     crashed_ = true;
     dying_ = true;
-    // The call may still have had its effect.
+    // A call that is interrupted by the crash may or may not take effect.
     return random_.one_in(2) ? 0 : -EIO;
   }
   if (calls_ == fail_at_.first) return -fail_at_.second;
@@ -102,7 +102,7 @@ void FaultFileSystem::restart() {
   }
   pending_.clear();
   names_ = durable_names_;
-  // Files in a lost directory are lost.
+  // If the crash loses a directory, it also loses the files in it.
   for (bool again = true; again;) {
     again = std::erase_if(names_, [this](const auto& item) {
               const std::string parent = directory_of(item.first);

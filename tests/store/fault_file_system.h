@@ -1,10 +1,10 @@
-// A file system in memory that loses what POSIX lets a crash lose, and fails on demand.
+// An in-memory file system that injects errors and crashes. A crash may lose any data that POSIX
+// does not guarantee to be durable.
 //
-// A file is a durable prefix plus unsynced writes; a directory is a durable set of names plus
-// unsynced changes. At a crash, each draws what it keeps:
-// * a file: only its durable part, any longer prefix (torn at any byte), everything, or any subset
-//   of its unsynced 4 KiB pages (the others read as zeros);
-// * a directory: none, all, a prefix or any subset of its unsynced changes.
+// Synced data always survives a crash. The fate of unsynced data is chosen at random:
+// * A file keeps none of it, all of it, a prefix of any length, or any subset of its 4 KiB pages.
+//   Lost pages read as zeros.
+// * A directory keeps none, all, a prefix or any subset of its unsynced changes.
 // Data of a failed sync never becomes durable, even if a later sync succeeds.
 //
 // Mutating calls are counted, so that a crash or failure can be injected at the n-th. After a
@@ -35,7 +35,7 @@ class FaultFileSystem final : public FileSystem {
   void space(std::optional<std::uint64_t> bytes) { space_ = bytes; }
   bool crashed() const { return crashed_; }
   void crash_now() { crashed_ = true; }
-  /// Power is back. Requires: nothing has a file open.
+  /// Makes the file system usable again after a crash. Requires: no file is open.
   void restart();
 
   // Functions for damaging files.
@@ -66,7 +66,7 @@ class FaultFileSystem final : public FileSystem {
   struct Node {
     bool directory = false;
     std::string content;
-    std::size_t durable = 0;  // bytes
+    std::size_t durable = 0;  // number of bytes that are synced
     // After a failed sync, bytes from this offset on never become durable.
     std::optional<std::size_t> doomed_at;
   };
@@ -78,11 +78,11 @@ class FaultFileSystem final : public FileSystem {
   };
   struct OpenFile {
     NodePtr node;
-    std::string locked;  // the path, for a lock
+    std::string locked;  // the locked path, if this handle is a lock
   };
 
-  /// Begins a call, and counts it if it `changes` something. Returns 0 to proceed, or else the
-  /// call's result.
+  /// Runs at the start of each file system call, to inject faults. `changes` marks a mutating call,
+  /// which is counted. Returns 0 if the call may proceed, or else the error to return.
   int enter(bool changes);
   int open_handle(OpenFile file);
   void change(const std::string& directory, Change c);

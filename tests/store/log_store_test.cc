@@ -17,7 +17,7 @@ constexpr std::uint64_t kAll = ~std::uint64_t{0};
 
 DiskLogOptions small_log() {
   return {.path = "/data",
-          .write_buffer_bytes = 64 << 10,  // the least LevelDB takes
+          .write_buffer_bytes = 64 << 10,  // LevelDB's minimum
           .note_every = 8,
           .deletes_per_commit = 3,
           .hold_background = true};
@@ -35,8 +35,8 @@ LogDump must_dump(LogStore& log) {
   return *d;
 }
 
-/// Runs `steps` group commits; crashes at call `crash_at` if that is reached. Checks the state
-/// after the restart. Returns the calls made.
+/// Runs `steps` group commits, and crashes at file system call number `crash_at` if it is reached.
+/// Then checks the state after a restart. Returns the number of file system calls made.
 std::uint64_t run_with_crash(std::uint64_t seed, std::uint64_t crash_at, int steps) {
   FaultFileSystem files(seed * 1000003 + crash_at);
   files.crash_at(crash_at);

@@ -13,15 +13,15 @@ namespace skald::store {
 /// Everything a log store holds.
 struct LogDump {
   LogContents contents;
-  std::vector<std::vector<LogEntry>> entries;  // of each replica
+  std::vector<std::vector<LogEntry>> entries;  // one list per replica
 
   bool operator==(const LogDump&) const = default;
 };
 
 Result<LogDump> dump(LogStore& log);
 
-/// Makes WriteSets that fit a store's state: appends, conflicts, truncations, snapshots, removals,
-/// records, over a few replicas of two stores.
+/// Generates random WriteSets that are valid for a log store's current state. They contain appends,
+/// conflicts, truncations, snapshots, removals and records for a few replicas.
 class LogWorkload {
  public:
   LogWorkload(std::uint64_t seed, std::size_t data_bytes_max)

@@ -1,6 +1,6 @@
-// The in-memory snapshots of routes and retained messages that loops read must stay valid when
-// their store's data fails. The simulator has more such cases (tests/sim/cases/cluster_cases.cc,
-// host_cases.cc).
+// Event loops read routes and retained messages from in-memory snapshots. These tests check that a
+// snapshot stays valid when its store has a storage failure. The simulator has more such cases
+// (tests/sim/cases/cluster_cases.cc, host_cases.cc).
 #include <boost/test/unit_test.hpp>
 
 #include "tests/broker/world.h"

@@ -113,8 +113,9 @@ BOOST_AUTO_TEST_CASE(the_order_in_which_nodes_are_heard_does_not_matter) {
   } while (std::next_permutation(order.begin(), order.end()));
 }
 
-/// Checks the bound in docs/tenants.md. Between two exchanges of usage reports, the cluster may
-/// exceed a limit by at most the amount that all nodes but one admit in that time.
+/// Checks the bound in docs/tenants.md. Nodes admit clients independently between two usage
+/// reports, so the cluster may overshoot a limit. With three nodes, the overshoot is at most the
+/// amount that two of them admit in that interval.
 BOOST_AUTO_TEST_CASE(only_what_is_admitted_unheard_comes_on_top) {
   constexpr std::uint64_t kLimit = 50;
   Random random(3);
@@ -150,7 +151,8 @@ BOOST_AUTO_TEST_CASE(only_what_is_admitted_unheard_comes_on_top) {
 }
 
 BOOST_AUTO_TEST_CASE(what_is_stored_counts_once_however_many_replicas_there_are) {
-  // Nodes 0 and 1 have all ranges, node 2 has one of two. Node 0 leads both.
+  // There are two ranges, both led by node 0. Nodes 0 and 1 have replicas of both, and node 2 has a
+  // replica of only one.
   Cluster cluster(3, kSessions, 10);
   cluster[2].set_has_all(false);
   for (const std::size_t at : {0, 1, 2}) cluster[at].stored("red", kSessions, 4);

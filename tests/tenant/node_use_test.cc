@@ -1,5 +1,5 @@
-// A node's usage report round-trips. Truncated or corrupted bytes are refused or decode to another
-// message, but never crash.
+// Tests that a node's usage report survives encoding and decoding. Truncated or corrupt input must
+// never crash the decoder.
 #include "mqtt/tenant/node_use.h"
 
 #include <boost/test/unit_test.hpp>

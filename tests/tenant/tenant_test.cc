@@ -143,7 +143,7 @@ BOOST_AUTO_TEST_CASE(rates_hold_over_time_and_let_a_burst_of_a_second_pass) {
   BOOST_TEST(!usage.spend("red", kRate, 1, now + 3900));
   BOOST_TEST(usage.spend("red", kRate, 1, now + 4100));
   BOOST_TEST(usage.spend("red", kRate, ~std::uint64_t{0}, now + 9000));
-  // Even a huge excess blocks for only about a minute.
+  // Even a tenant that has far exceeded its rate is blocked for only about a minute.
   BOOST_TEST(usage.spend("red", kRate, 1, now + 9000 + 62'000));
   BOOST_TEST(!usage.spend("red", kRate, 10'000, 1) == false);  // a clock that went back
 }

@@ -1,4 +1,5 @@
-// The persistent map and the filter trie against naive models, old snapshots included.
+// Compares the persistent map and the filter trie with naive models. Also checks that old snapshots
+// stay unchanged.
 #include "mqtt/topic/filter_trie.h"
 
 #include <boost/test/unit_test.hpp>

@@ -1,6 +1,6 @@
-// One writer that changes and publishes, readers that match old snapshots on other threads: nothing
-// is lost, torn or freed too early. Made for ThreadSanitizer and AddressSanitizer; links nothing
-// else.
+// One thread changes a filter trie and publishes snapshots, while other threads match topics
+// against older snapshots. No data may be lost, torn or freed too early. The test is meant for
+// ThreadSanitizer and AddressSanitizer, and links no other code.
 #include <atomic>
 #include <cstdint>
 #include <cstdio>
@@ -21,7 +21,8 @@ constexpr std::uint64_t kFilters = 300;
 
 using Tries = TenantTries<std::uint64_t>;
 
-/// The invariant of a snapshot: filter i has the value of the last step that wrote it.
+/// A snapshot with its expected contents. Each filter must have the value that was last written to
+/// it.
 struct Published {
   Tries tries;
   std::vector<std::uint64_t> values;  // by filter; 0: absent
@@ -52,7 +53,8 @@ bool check(const Published& published, std::uint64_t i) {
   return sum == published.values[i];
 }
 
-/// The reader also copies and drops handles, so that reference counts change on both sides.
+/// A reader thread. It also copies and drops handles, so that readers and the writer change
+/// reference counts concurrently.
 void read(Board& board, std::uint64_t seed, std::atomic<bool>& stop, std::atomic<int>& wrong) {
   Random random(seed);
   std::vector<Published> kept;

@@ -1,4 +1,5 @@
-// Validity of names and filters, and the plain matcher, by table.
+// Table-driven tests for validating topic names and filters, and for matching a name against a
+// filter.
 #include "mqtt/topic/topic.h"
 
 #include <boost/test/unit_test.hpp>

@@ -1,5 +1,6 @@
-// Memory and speed of the filter trie, of dist and of node routes at a million filters. It only
-// prints the figures, because they depend on the machine. Run by `meson test --benchmark`.
+// Measures memory and speed with a million filters, for the filter trie, the dist store and a
+// node's routes. It only prints the figures, because they depend on the machine.
+// Run it with `meson test --benchmark`.
 #include <malloc.h>
 
 #include <chrono>

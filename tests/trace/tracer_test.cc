@@ -1,4 +1,5 @@
-// Which traces get an event, how much is kept, and what a late reader is told.
+// Tests the tracer: matching events to traces, the limit on buffered lines, and readers that fall
+// behind.
 #include "mqtt/trace/tracer.h"
 
 #include <boost/test/unit_test.hpp>
@@ -16,7 +17,7 @@ struct World {
     tracer.tell(
         {.message = {topic, codec::QoS::at_least_once}, .tenant = tenant, .client = client});
   }
-  /// The topics of the lines that are new to the reader.
+  /// Reads the trace lines that follow position `after`, and returns their topics.
   std::string read(const Subject& subject, std::uint64_t& after) {
     const Tracer::Answer answer = tracer.read(subject, after);
     after = answer.last;
@@ -128,7 +129,7 @@ BOOST_AUTO_TEST_CASE(few_traces_at_once) {
   BOOST_TEST(!world.tracer.read({"t", "c0", ""}, 0).refused);
 }
 
-/// A caller may pass any number as `after`.
+/// A reader may pass any position as `after`, including one that the tracer never returned.
 BOOST_AUTO_TEST_CASE(marks_that_no_answer_had) {
   World world;
   world.tracer.read(kClient, ~std::uint64_t{0});

@@ -1,5 +1,6 @@
-// Replaces config/base/release.cc in `skald-trial`, which stands in for the next release. Once its
-// level is raised, it writes log entries, range descriptors and backups that this release refuses.
+// The test binary `skald-trial` imitates the next release by linking this file instead of
+// config/base/release.cc. Once its data format level is raised, it writes log entries, range
+// descriptors and backups that the current release refuses.
 #include "config/base/release.h"
 
 namespace skald {

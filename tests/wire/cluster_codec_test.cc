@@ -1,5 +1,5 @@
-// The nodes' messages about themselves round-trip. Truncated or corrupted bytes are refused or
-// decode to another message, but never crash.
+// Tests that the status messages between nodes survive encoding and decoding. Truncated or corrupt
+// input must never crash the decoder.
 #include "kv/wire/cluster_codec.h"
 
 #include <boost/test/unit_test.hpp>

@@ -35,7 +35,8 @@ bool add(DeliverySender& sender, LivenessEpoch to, const std::string& item, std:
   return sender.add(to, item, 1, waiter);
 }
 
-/// Hands a batch to the receiver; appends the numbers that are new.
+/// Passes a batch to the receiver, and returns its ack. Appends the sequence numbers of the
+/// messages to `got`, skipping duplicates.
 DeliveryAck hand(DeliveryReceiver& receiver, const DeliveryBatch& batch,
                  std::vector<std::uint64_t>& got) {
   const std::size_t skip = receiver.accept(batch);
@@ -70,8 +71,9 @@ BOOST_AUTO_TEST_CASE(a_waiter_is_done_when_the_other_node_has_answered) {
 
 BOOST_AUTO_TEST_CASE(for_a_node_that_is_cut_off_nobody_is_silent) {
   BOOST_TEST(wire::certain_silence_us(600'000, 100'000) == 600'000U);
-  // No majority has answered this node for 550 ms, so it may be cut off itself. The peer's longer
-  // silence proves nothing, because the peer may have been idle before that.
+  // This node has not heard from a majority for 550 ms, so it may be the one that is cut off. It
+  // must not blame a peer that has been silent for longer, because that peer may just have been
+  // idle at first.
   BOOST_TEST(wire::certain_silence_us(900'000, 550'000) == 0U);
   BOOST_TEST(wire::certain_silence_us(5'000'000, 4'950'000) == 0U);
   BOOST_TEST(wire::certain_silence_us(~std::uint64_t{0}, 550'000) == ~std::uint64_t{0});
@@ -145,7 +147,7 @@ BOOST_AUTO_TEST_CASE(publishers_wait_for_a_node_that_takes_its_messages_and_for_
   BOOST_TEST(sender.room() == 1000U);
   add(sender, kReceiver, item(4), 0);
   BOOST_TEST(!sender.take_crowded());
-  // A silent node blocks no publisher.
+  // Publishers are not blocked by a node that has stopped responding.
   DeliverySender other(kSender, 0, {.crowded_bytes = 1000});
   add(other, kReceiver, item(1, 2000), 0);
   other.tick(timing::kSilentUs, kSilent);
@@ -168,7 +170,8 @@ BOOST_AUTO_TEST_CASE(the_end_of_an_epoch_ends_its_waits) {
   BOOST_TEST(!sender.has_done());
   sender.end(kReceiver);
   BOOST_TEST(sender.take_done() == std::vector<std::uint64_t>{7});
-  // Stale routes may still lead to the ended epoch for a while. The sender refuses such messages.
+  // For a while, stale routes may still address the receiver's old liveness epoch. The sender
+  // refuses such messages.
   BOOST_TEST(!add(sender, kReceiver, item(2), 8));
   const LivenessEpoch next{kReceiver.node, EpochNumber{21}};
   BOOST_TEST(add(sender, next, item(3), 9));
@@ -247,7 +250,7 @@ BOOST_AUTO_TEST_CASE(each_publication_arrives_once_and_in_order_over_any_network
       }
       for (; !acks.empty() && !random.one_in(3); acks.pop_front()) sender.on_ack(acks.front());
       for (const std::uint64_t waiter : sender.take_done()) {
-        BOOST_REQUIRE(waiter <= got.size());  // no waiter is released before its delivery
+        BOOST_REQUIRE(waiter <= got.size());  // a message is reported as done only after delivery
         BOOST_REQUIRE(done.insert(waiter).second);
       }
     }

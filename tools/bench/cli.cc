@@ -150,8 +150,8 @@ void fill_in_defaults(Options& options, const Counts& counts) {
   }
 }
 
-/// Options without effect cause a warning, not an error, because scripts pass the same options in
-/// all modes.
+/// Warns about options that have no effect in the chosen mode. They are not errors, because scripts
+/// pass the same options in all modes.
 void warn_of_unused_options(const CLI::App& app, const Options& options) {
   const Mode mode = options.mode;
   const bool conn = mode == Mode::conn;

@@ -16,7 +16,7 @@
 namespace skald::bench {
 namespace {
 
-// Small, so that even with a slow broker only a fraction of a second's messages are in flight.
+// Keep the send buffer small, so that even a slow broker drains it in a fraction of a second.
 constexpr int kPublisherSendBuffer = 64 * 1024;
 
 // Fixed packet ids, because pending subscriptions need not be told apart.

@@ -1,7 +1,8 @@
 // State that the coordinator and the worker threads share: the phase of the run, and counters.
 //
-// The coordinator moves the phase on; each worker looks at it once per turn of its loop and is
-// woken by its eventfd. Counters are written by their worker only, once per turn.
+// The coordinator advances the phase, and wakes each worker through its eventfd. A worker checks
+// the phase and updates its counters once per loop iteration. No other thread writes these
+// counters.
 #pragma once
 
 #include <array>
@@ -26,18 +27,18 @@ enum Count : std::size_t {
   kConnected,   // CONNACK received
   kReady,       // CONNACK received, and SUBACK if the client has a filter
   kSubscribed,  // SUBACKs for Options::more_filters
-  kRefused,     // connection or subscription refused, or no TCP connection: see the first error
+  kRefused,     // failed connection attempts and refused subscriptions
   kClosed,      // established connections that the broker or the network closed
   kProtocolErrors,
   kSent,
-  kDone,       // fully acknowledged or refused; for QoS 0, written
+  kDone,       // publishes fully acknowledged or refused; QoS 0 publishes count once written
   kDelivered,  // PUBLISH packets received, valid or not
   kUnique,     // deliveries that were valid and not duplicates
   kWrongQos,   // deliveries whose QoS is not the lower of the published and the subscribed QoS
   kBytesIn,
-  kLastInNs,     // when the last delivery or ack came
+  kLastInNs,     // time of the last delivery or ack
   kFinished,     // publishers that sent all of their messages
-  kOpenReadyNs,  // when the last client became ready
+  kOpenReadyNs,  // time at which the last client became ready
   kCounts
 };
 
@@ -62,7 +63,7 @@ class Control {
   int wake_fd(std::uint32_t worker) const { return wake_fds_[worker]; }
   void clear_wake(std::uint32_t worker);
 
-  /// Set before Phase::warm_up: when the first paced message is due.
+  /// The time at which a rate-limited run sends its first message. Set before Phase::warm_up.
   std::atomic<std::int64_t> start_ns{0};
 
   void publish(std::uint32_t worker, const Totals& totals);

@@ -195,7 +195,8 @@ class Run {
   }
 
   void take_window(const Sample& from, const Sample& to) {
-    // A run with a fixed message count ends when the last message arrived, not when we noticed.
+    // With a fixed message count, the measurement ends at the arrival time of the last message. The
+    // coordinator notices that arrival only later.
     std::int64_t until = to.at_ns;
     if (options_.messages != 0 && to.totals[kLastInNs] != 0) {
       until = std::max(from.at_ns, static_cast<std::int64_t>(to.totals[kLastInNs]));

@@ -1,4 +1,5 @@
-// A run from beginning to end: connect, warm up, measure, drain, judge.
+// Drives a benchmark run through its phases: connect, warm up, measure, drain, and check the
+// results.
 #pragma once
 
 #include "config/base/result.h"

@@ -33,7 +33,7 @@ class Flow {
   std::uint64_t disordered() const { return disordered_; }
   /// One past the highest sequence seen.
   std::uint64_t end() const { return end_; }
-  /// How many sequence numbers in [first_, sent) have not arrived.
+  /// The number of messages in the sequence range [first_, sent) that have not arrived.
   std::uint64_t lost(std::uint64_t sent) const {
     const std::uint64_t expected = sent > first_ ? sent - first_ : 0;
     return expected > unique() ? expected - unique() : 0;

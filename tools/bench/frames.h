@@ -29,8 +29,9 @@ void put_subscribe(codec::Version version, std::uint16_t packet_id, std::string_
 void put_pingreq(std::string& out);
 void put_disconnect(std::string& out);
 
-/// Encodes a PUBLISH without its payload and with packet id 0. `packet_id_at` gets the offset of
-/// the id. A nonzero `alias` (v5) is included, and so is the topic unless it is empty.
+/// Encodes a PUBLISH without its payload and with packet id 0. Stores the offset of the packet id
+/// in `packet_id_at`. Pass 0 as `alias` for no topic alias, or an empty topic to send only the
+/// alias (v5).
 std::string publish_head(codec::Version version, codec::QoS qos, bool retain,
                          std::string_view topic, std::uint16_t alias, std::size_t payload_bytes,
                          std::size_t& packet_id_at);

@@ -27,7 +27,8 @@ class Histogram {
   std::uint64_t count() const { return count_; }
   std::uint64_t max_ns() const { return max_; }
   double mean_ns() const;
-  /// The value that `share` (0 to 1) of the records do not exceed; 0 when there are none.
+  /// Returns a percentile, for example p99 for a `share` of 0.99. Returns 0 if the histogram is
+  /// empty.
   std::uint64_t percentile_ns(double share) const;
 
  private:

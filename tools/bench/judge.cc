@@ -48,8 +48,8 @@ void sum_receiver(const Plan& plan, const Receiver& receiver, bool learns, const
     outcome.lost += flow.lost(sent) - std::min(flow.lost(sent), refused);
     outcome.duplicates += flow.duplicates();
     if (plan.checks_order) outcome.disordered += flow.disordered();
-    // Sequence numbers beyond the last one sent cannot come from our publisher, although their
-    // checksum is valid. Count them as foreign messages.
+    // Count messages as foreign if their sequence numbers are higher than any that our publisher
+    // has sent, even though their checksums are valid.
     if (!learns && flow.end() > sent) outcome.foreign += flow.end() - sent;
   }
 }

@@ -1,4 +1,4 @@
-// Turns the workers' counters into totals, and into a verdict that names the broken promises.
+// Adds up the workers' counters, and reports the delivery guarantees that the broker has violated.
 #pragma once
 
 #include <memory>

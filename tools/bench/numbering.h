@@ -31,7 +31,8 @@ class Numbering {
     }
   }
 
-  /// True when `text` is `pattern` with `number` at `digits_at`.
+  /// True if `text` equals `pattern` after the digits of `number` are written into it at offset
+  /// `digits_at`.
   static bool is(std::string_view text, std::string_view pattern, std::size_t digits_at,
                  std::uint32_t number) {
     if (text.size() != pattern.size()) return false;

@@ -9,13 +9,14 @@
 
 namespace skald::bench {
 
-/// The pattern of publishers and subscribers. The names are those of emqtt_bench where it has one.
+/// The arrangement of publishers and subscribers. Modes that also exist in emqtt_bench have the
+/// same names here.
 enum class Mode : std::uint8_t {
   conn,    // only connect; if a topic is given, each client also subscribes
-  pub,     // publishers alone; somebody else receives
-  sub,     // subscribers alone; somebody else (a `pub` run) sends
+  pub,     // only publishers; another process subscribes
+  sub,     // only subscribers; a separate run in mode `pub` publishes
   pair,    // publisher i to subscriber i, on a topic of their own
-  fanin,   // all publishers, each on its own topic, to each of the subscribers (usually one)
+  fanin,   // each publisher has its own topic; each subscriber (usually one) gets them all
   fanout,  // few publishers to many subscribers on one topic
   shared,  // all publishers to one shared group
 };
@@ -32,15 +33,16 @@ struct Options {
   std::uint32_t publishers = 50;   // 0 in mode conn
   std::uint32_t subscribers = 50;  // in mode conn, the number of connections
   std::string prefix = "skald-bench";
-  // %i stands for the publisher's number (in modes conn and sub, the client's), %c for its client
-  // id.
+  // The topic pattern. %c stands for the client id, and %i for the publisher's number. In the modes
+  // `conn` and `sub`, %i is the client's number.
   std::string topic;
-  // How many different numbers replace the placeholder %t in `topic`. Each message uses one of
-  // them, in scattered order.
+  // The number of distinct values for the placeholder %t in `topic`. Each message uses one of them,
+  // in scattered order.
   std::uint32_t topics = 0;
   // Pattern of the extra filters, each sent in its own SUBSCRIBE; %t stands for a number.
   std::string more_filter = "more/%t";
-  // Total number of extra filters, divided among the publishers (in mode conn, the connections).
+  // The total number of extra filters. They are divided among the publishers, or among all
+  // connections in mode `conn`.
   std::uint32_t more_filters = 0;
   std::string filter;  // the subscribers' filter; empty: derived from the topic
   std::string group = "bench";
@@ -73,7 +75,8 @@ struct Options {
 
   std::uint32_t threads = 1;
   int broker_pid = 0;  // 0: unknown, no broker stats
-  // Written into every payload. In mode sub, 0 adopts the id of the first message received.
+  // Identifies the run, and is written into every payload. If it is 0 in mode `sub`, the id is
+  // taken from the first message received.
   std::uint32_t run_id = 0;
   std::string json_path;  // "-": standard output
   bool quiet = false;     // no progress line

@@ -51,7 +51,8 @@ struct Outcome : FaultCounts {
   double own_cpu_s = 0;
   double own_threads = 1;
 
-  // Memory of the broker: before the first connection, with all of them, and at the end.
+  // The broker's resident memory before the first client connects, after all have connected, and at
+  // the end.
   std::uint64_t rss_empty = 0;
   std::uint64_t rss_full = 0;
   std::uint64_t rss_end = 0;
@@ -61,7 +62,7 @@ struct Outcome : FaultCounts {
   std::uint64_t total_expected = 0;
   std::uint64_t total_unique = 0;
   std::uint64_t not_connected = 0;
-  std::uint64_t behind = 0;        // paced messages that were due but not sent
+  std::uint64_t behind = 0;        // messages that a rate-limited run was due to send, but did not
   std::uint64_t member_least = 0;  // deliveries to the client that got the fewest
   std::uint64_t member_most = 0;   // deliveries to the client that got the most
   double drain_s = 0;
@@ -75,7 +76,7 @@ struct Outcome : FaultCounts {
   }
   double broker_share() const { return window_s > 0 ? broker_cpu_s / window_s : 0; }
   double own_share() const { return window_s > 0 ? own_cpu_s / window_s / own_threads : 0; }
-  /// CPU seconds of the broker for 100,000 deliveries (mode pub: messages sent).
+  /// The broker's CPU seconds per 100,000 deliveries. In mode `pub`, sent messages count instead.
   double broker_cpu_per_100k() const;
   double own_cpu_per_100k() const;
   /// Names the side that used at least 95 % of a core: broker, generator, both or neither.

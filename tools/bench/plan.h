@@ -1,5 +1,5 @@
-// The plan of a run: clients, their publishes and their expected deliveries, made from the options
-// before the first socket is opened.
+// The plan of a run lists the clients, their topics and their expected deliveries. It is computed
+// from the options before any socket is opened.
 #pragma once
 
 #include <cstdint>

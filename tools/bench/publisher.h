@@ -1,5 +1,5 @@
-// One publisher's side of the protocol: the messages that it may send, their packet ids, and their
-// acks. Writes whole frames into a buffer; knows no socket.
+// The MQTT state of one publisher: its send window, packet ids and pending acks. It writes complete
+// packets into a buffer, and does no I/O.
 #pragma once
 
 #include <cstdint>
@@ -37,7 +37,7 @@ class Publisher {
   /// Publishes with a topic alias from now on. Requires: the topic is constant (has no %t).
   void use_alias();
 
-  /// Messages below this sequence may be sent now.
+  /// Allows sending the messages whose sequence number is below `sequence`.
   void allow_until(std::uint64_t sequence) { allowed_ = sequence; }
   std::uint64_t allowed_until() const { return allowed_; }
   bool may_send() const { return sent_ < allowed_ && in_flight_ < window_; }
@@ -74,7 +74,8 @@ class Publisher {
 
   const PayloadFormat& format_;
   const Plan& plan_;
-  // Offset in head_. Declared before head_, whose initialiser sets it.
+  // Offset of the packet id in head_. It must be declared first, because the initialiser of head_
+  // sets it.
   std::size_t packet_id_at_ = 0;
   std::string head_;
   // Header of the first PUBLISH, which defines the topic alias. Empty once it is sent, or if no

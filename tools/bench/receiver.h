@@ -59,7 +59,8 @@ class Receiver {
   std::uint64_t foreign() const { return foreign_; }
 
  private:
-  // Maximum number of publishers to discover. Messages of others count as foreign.
+  // The maximum number of publishers that a receiver tracks in mode `sub`. Messages from any
+  // further publishers count as foreign.
   static constexpr std::uint32_t kLearnedMax = 1'000'000;
 
   void learn(const PayloadHead& head) {

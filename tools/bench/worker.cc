@@ -16,8 +16,9 @@ namespace skald::bench {
 namespace {
 
 constexpr std::size_t kReadBytes = 256 * 1024;
-constexpr std::size_t kWriteBytes = 256 * 1024;     // published per turn of the loop
-constexpr std::size_t kReadFirstBytes = 64 * 1024;  // a turn that read this much does not publish
+constexpr std::size_t kWriteBytes = 256 * 1024;  // bytes to publish per loop iteration
+// After reading this many bytes in one loop iteration, the worker skips publishing.
+constexpr std::size_t kReadFirstBytes = 64 * 1024;
 constexpr int kEventsMax = 512;
 
 }  // namespace
@@ -221,9 +222,9 @@ void Worker::read(Client& client) {
     fail(client, "a packet larger than any that was asked for");
     return;
   }
-  // epoll is edge-triggered. A read that did not fill the buffer has emptied the socket, so new
-  // data causes a new event. If the buffer was filled or the peer has closed, no further event may
-  // come, so schedule another read.
+  // Schedule another read if the buffer was filled or the peer has closed, because edge-triggered
+  // epoll may not report this socket again. A shorter read has emptied the socket, so new data will
+  // cause a new event.
   if (size == room || client.ending) list_readable(client);
   if (!client.out.empty()) list_sendable(client);
 }

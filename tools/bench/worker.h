@@ -62,7 +62,7 @@ class Worker {
     int fd = -1;
     State state = State::unopened;
     bool writable = false;
-    bool ending = false;       // the broker has closed its side: read up to the end
+    bool ending = false;       // the broker has closed its side, so read until EOF
     bool in_readable = false;  // listed in readable_
     bool in_sendable = false;  // listed in sendable_
     Publisher* publisher = nullptr;

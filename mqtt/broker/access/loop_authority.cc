@@ -12,8 +12,8 @@ using codec::ReasonCode;
 
 namespace {
 
-/// Maps a login result to a verdict. The reason codes of temporary failures are never sent in a
-/// CONNACK (Connection::refuse).
+/// Maps a login result to a verdict. For a temporary failure, the reason code stays internal and is
+/// not sent in a CONNACK (see Connection::refuse).
 auth::ConnectVerdict verdict_of(auth::LoginResult result) {
   using auth::LoginResult;
   switch (result) {
@@ -85,8 +85,8 @@ bool LoopAuthority::ask(std::uint64_t token, const codec::Connect& connect,
     waiting.login->connect.password = connect.password;
     waiting.login->origin = origin;
     const std::string user_name = connect.user_name.value_or("");
-    // Failed logins are limited by name. Without a user name, use the client id, by which the HTTP
-    // service tells such clients apart. The NUL prefix avoids a clash with real user names.
+    // Failed logins are counted per name. If the client sent no user name, count them under its
+    // client id instead. The NUL prefix avoids a clash with real user names.
     const std::string name =
         user_name.empty() ? std::string(1, '\0') + connect.client_id : user_name;
     hand_to_authenticator({.id = id_of(token),
@@ -148,7 +148,8 @@ void LoopAuthority::hand_to_authenticator(auth::Login login, const auth::Identit
   // The login queue serves tenants in turn, and all unknown tenants count as one. Otherwise made-up
   // tenant names could take nearly all turns.
   if (directory().has_tenant(tenant)) login.tenant = tenant;
-  // Apply the connect rate only if the tenant is certain. The HTTP service may name any tenant.
+  // Apply the tenant's connect rate limit only if the tenant is already certain. For example, the
+  // HTTP service may still assign the client to another tenant.
   login.paced = !login.tenant.empty() && login.question.empty() &&
                 (identity == nullptr || identity->tenant == login.tenant);
   loop_.ready.logins.push_back(std::move(login));

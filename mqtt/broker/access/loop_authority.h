@@ -48,7 +48,7 @@ class LoopAuthority final : public auth::Authority {
   };
   struct Waiting {
     OnConnect done;
-    auth::IdentityRef identity;  // null: an unknown name, or not known yet
+    auth::IdentityRef identity;  // null if the user does not exist, or has not been determined yet
     std::unique_ptr<Login> login{};
     std::unique_ptr<auth::ScramLogin> exchange{};
   };

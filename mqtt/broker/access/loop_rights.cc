@@ -92,7 +92,7 @@ Decision LoopRights::decide_will(Connection& client, std::function<void(bool)> d
   if (!access.service || access.service->renew(will, now_ms_)) {
     return was_allowed ? Decision::allowed : Decision::denied;
   }
-  // Use a separate ServiceRights, because the question outlives the connection.
+  // Use a separate ServiceRights, because the HTTP request about the will outlives the connection.
   access.service = std::make_shared<auth::ServiceRights>([](std::string_view, FilterVisitor) {});
   access.service->renew(will, now_ms_);
   const std::uint64_t id = ++last_id_;
@@ -115,8 +115,8 @@ bool LoopRights::may_publish_will(const auth::Identity& identity, std::string_vi
   return judge_.decide(identity, Action::publish, client_id, topic) != Decision::denied;
 }
 
-/// If the right is unknown, queue the message. The client's connection checks it again before
-/// sending.
+/// True if the message may be queued for an offline session. An unknown permission counts as
+/// allowed, because it is checked again before the message is sent.
 bool LoopRights::may_receive(std::string_view tenant, std::string_view user,
                              std::string_view client_id, std::string_view topic) {
   return judge_.decide(auth::stored_identity(tenant, user), Action::receive, client_id, topic) !=
@@ -150,8 +150,9 @@ void LoopRights::on_told(const RightsTold& told) {
   service.answered(told.use, told.result, told.lasts_ms, now_ms_);
   const bool failed = told.result == auth::ServiceResult::failed;
   if (failed) paused_.emplace_back(service.paused_until_ms(), told.token);
-  // Wake the client at once after a failure, or an answer that deliveries wait for. A packet with
-  // many filters is retried only when all of them are answered.
+  // Wake the client at once if the request failed, or if a delivery is waiting for this answer.
+  // Otherwise wake it only when all of its requests are answered, because a packet may need
+  // several.
   go_on(told.token, failed || told.use.renewal);
 }
 
@@ -169,7 +170,7 @@ void LoopRights::go_on(std::uint64_t id, bool wakes) {
   send(id, asker);
   const auth::ServiceRights& service = *asker.access.service;
   if (!wakes && !service.is_idle()) return;
-  const std::function<void()> wake = asker.wake;  // a copy: the call may add and remove askers
+  const std::function<void()> wake = asker.wake;  // copy it, because the call may modify askers_
   if (service.is_idle() && service.paused_until_ms() <= now_ms_) askers_.erase(id);
   wake();
 }

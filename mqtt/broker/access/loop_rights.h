@@ -1,8 +1,8 @@
 // Checks the permissions of one loop's clients, by local rules (auth::Judge) or by asking an HTTP
 // service.
 //
-// A part of the loop's broker. Open questions are bounded by the connections of the loop, each of
-// which has auth::ServiceRights::kOpenMax at most.
+// A part of the loop's broker. Each connection has at most auth::ServiceRights::kOpenMax requests
+// pending at the HTTP service.
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
@@ -39,14 +39,15 @@ class LoopRights final : public session::ReceiveRights, public dispatch::InboxRi
     bridge_states_.set(bridges);
   }
   /// Sets whether the HTTP service decides this client's permissions. Call it after the client's
-  /// login, and again after set_rules(), where it makes the service's earlier answers stale.
+  /// login. Call it again after set_rules(), to expire the service's cached answers.
   void take(Connection& client);
-  /// The connection is over.
+  /// Forgets the client's pending permission requests. Call it when the connection ends.
   void forget(Connection& client);
   /// Returns false if the client may do everything.
   bool restricts(Connection& client);
 
-  /// See auth::Judge::decide(). After await(), publish and subscribe are never `unknown`.
+  /// Checks one permission; see auth::Judge::decide(). Once await() has got the answers for a
+  /// publish or subscribe, the result is never `unknown`.
   auth::Decision decide(auth::Access& access, auth::Action action, std::string_view client_id,
                         std::string_view topic) {
     if (action == auth::Action::publish && !bridge::StateGuard::ignores(topic) &&
@@ -59,17 +60,19 @@ class LoopRights final : public session::ReceiveRights, public dispatch::InboxRi
   bool receives_all(auth::Access& access, std::string_view client_id, std::string_view filter) {
     return judge_.receives_all(access, client_id, filter);
   }
-  /// Asks the service about the topics of the client's next packet. After `goes_on`,
-  /// Connection::rights_known() is called when it is worth trying again. Requires: Access::service.
+  /// Asks the HTTP service whether the client may use the topics in its next packet. If the result
+  /// is `goes_on`, the caller must wait for Connection::rights_known(), and then try again.
+  /// Requires: Access::service is set.
   Wait await(Connection& client, std::span<const auth::TopicUse> uses);
   auth::Decision decide_delivery(const session::Session& session, std::string_view topic) override;
 
-  /// Decides about the will of a connection that has ended. After `unknown`, `done` is called once,
-  /// within a second. If the service has not answered by then, its last answer holds. Requires:
-  /// Connection::will_topic is set.
+  /// Checks whether the will of a closed connection may be published. If the result is `unknown`,
+  /// `done` gets the decision within a second. If the HTTP service does not answer in time, its
+  /// previous answer is used.
+  /// Requires: Connection::will_topic is set.
   auth::Decision decide_will(Connection& client, std::function<void(bool allowed)> done);
-  /// True if decide_will() must check a will when its connection ends, because may_publish_will()
-  /// cannot know the client's rights later.
+  /// True if a client's permissions may be unknown once it has disconnected. Its will must then be
+  /// checked with decide_will() as soon as the connection ends.
   bool decides_wills_early() const { return !judge_.knows_absent_clients(); }
   /// Checks the right to publish a will that is due now.
   bool may_publish_will(const auth::Identity& identity, std::string_view client_id,
@@ -78,7 +81,7 @@ class LoopRights final : public session::ReceiveRights, public dispatch::InboxRi
                    std::string_view topic) override;
 
   void on_told(const RightsTold& told);
-  /// Asks again after failures of the service.
+  /// Retries the requests to the HTTP service that have failed.
   void tick();
 
  private:
@@ -89,7 +92,7 @@ class LoopRights final : public session::ReceiveRights, public dispatch::InboxRi
     std::string client_id;
     std::string address;
     std::function<void()> wake;
-    bool hurries = false;  // wake it after kRetryMs, even without an answer
+    bool hurries = false;  // call `wake` after kRetryMs, even without an answer
   };
 
   void ask(Connection& client);

@@ -91,8 +91,8 @@ void StoredLimits::release(std::uint64_t token) {
   reserved_.erase(found);
 }
 
-/// A persistent or a transient session may take the message later, so it counts against the rates
-/// of both kinds.
+/// The message counts against both the persistent and the transient fan-out rate, because either
+/// kind of session may later take it from the queue.
 std::optional<std::uint64_t> StoredLimits::room_in_queue(std::string_view tenant,
                                                          std::uint64_t bytes, std::size_t earlier) {
   const auto found = tenants_.find(tenant);

@@ -1,9 +1,9 @@
 // Limits of tenants on stored data: retained messages, and space in the queues of their persistent
 // sessions and shared groups.
 //
-// A part of the loop's broker. The retain range enforces a tenant's limits itself. Space in queues
-// is reserved here from an insert until its answer, so that concurrent inserts cannot exceed the
-// limit (TenantUsage).
+// A part of the loop's broker. The limits on retained messages are enforced by the retain range
+// itself. For queues, this class reserves space in TenantUsage while an insert is in flight, so
+// that concurrent inserts cannot exceed the limit.
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
@@ -28,15 +28,15 @@ class StoredLimits {
 
   /// Call this at the start and after a reload.
   void set(const config::Options& options);
-  /// True if no tenant has such limits.
+  /// True if no tenant has a limit on stored data.
   bool empty() const { return tenants_.empty(); }
 
   /// The limits of the tenants that appear in this command for the retain range.
   std::vector<retain::Store::Limit> retain_limits(const retain::Store& store) const;
-  /// Returns how many of `targets` persistent sessions may queue the publication within their
-  /// tenant's limits. The others lose it, as with a full queue. The space is reserved until
-  /// release(token); `token` is 0 if no answer is awaited. `earlier` counts the sessions that
-  /// earlier inserts of this publication have addressed.
+  /// Reserves queue space for the publication in up to `targets` persistent sessions, and returns
+  /// how many fit within the tenant's limits. The remaining sessions lose the message.
+  /// * `earlier`: the number of sessions that earlier inserts of this publication have addressed.
+  /// * `token`: pass it to release() to end the reservation; 0 if no answer is awaited.
   std::size_t room_in_inboxes(const mqtt::Publication& publication, std::size_t targets,
                               std::size_t earlier, std::uint64_t token);
   void release(std::uint64_t token);
@@ -49,7 +49,7 @@ class StoredLimits {
   void release_in_queues(std::string_view tenant, std::uint64_t bytes);
 
  private:
-  /// 0: no limit.
+  /// The limits of one tenant. A value of 0 means unlimited.
   struct Limits {
     std::uint64_t retained_topics = 0;
     std::uint64_t retained_bytes = 0;

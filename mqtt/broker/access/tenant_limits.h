@@ -1,9 +1,9 @@
 // Enforces the limits of tenants on this loop: session limits, numbers of connections and
 // subscriptions, rates, and the fan-out of one message.
 //
-// A part of the loop's broker. Totals are counted for the whole node (TenantUsage); StoredLimits
-// limits the stored data of a tenant. The node's own clients (bridges, commands and streams of
-// operators) are not counted, so they neither keep the tenant's clients out nor are kept out.
+// A part of the loop's broker. Totals are counted for the whole node, in TenantUsage. Limits on
+// stored data are in StoredLimits. The node's internal clients, such as bridges and operator
+// commands, do not count against a tenant's totals, and are never refused because of them.
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
@@ -59,8 +59,8 @@ class TenantLimits final : private dispatch::FanOutLimits {
   absl::flat_hash_map<std::string, const session::Limits*> tenants_;
   // Only for tenants with a fan-out limit.
   absl::flat_hash_map<std::string, dispatch::FanOut> fan_out_;
-  /// The limits of connected sessions after a reload, keyed by their old limits and the tenant's
-  /// new limits.
+  /// Caches the limits that a connected session gets after a reload. The key is (the session's old
+  /// limits, its tenant's new limits).
   absl::flat_hash_map<std::pair<const session::Limits*, const session::Limits*>,
                       const session::Limits*>
       renewed_;

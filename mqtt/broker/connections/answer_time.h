@@ -1,9 +1,9 @@
-// How long a client waits for its CONNACK.
+// Limits on the time that a client waits for its CONNACK.
 //
-// A temporary problem (a full login queue, a full tenant, a failing disk) is never reported in a
-// CONNACK, because common clients treat every error code as final. Instead, the broker retries the
-// CONNECT every kTryAgainMs, because reconnecting is expensive for small devices. It gives up and
-// closes after kKeptOutMs, which is within the connect timeout of all common clients.
+// A temporary problem (a full login queue, a tenant at its limit, a failing disk) is never reported
+// in a CONNACK, because common clients treat every error code as final. Reconnecting is expensive
+// for small devices, so the broker keeps the connection open and retries the CONNECT every
+// kTryAgainMs. It closes the connection after kKeptOutMs, before any common client would time out.
 #pragma once
 
 #include <algorithm>

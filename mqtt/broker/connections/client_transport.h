@@ -1,5 +1,5 @@
-// The carrier of one connection's bytes, as the loop's broker sees it: a socket with the layers
-// between it and MQTT (actors/net/connection_actor.h), or a pipe of the simulator.
+// The interface through which the broker exchanges bytes with one client. It is implemented by a
+// socket and its protocol layers (actors/net/connection_actor.h), and by a pipe in the simulator.
 //
 // Bytes from the client come through Connection::space() and received().
 #pragma once
@@ -17,7 +17,7 @@ class ClientTransport {
  public:
   struct Written {
     std::size_t size = 0;  // bytes taken from the pieces, in order
-    // The transport takes no more for now, and may still hold some of these bytes.
+    // True if the transport accepts no more bytes for now. Some accepted bytes may still be unsent.
     bool full = false;
     bool broken = false;
   };
@@ -30,12 +30,13 @@ class ClientTransport {
   virtual void watch(bool reading) = 0;
   /// Lets the network probe for a vanished client. Used when the client has turned keep alive off.
   virtual void probe() = 0;
-  /// Called when CONNECT has arrived. Fills in the address that a proxy has reported, and the user
-  /// that a certificate names (empty if it names none).
+  /// Called when CONNECT has arrived. If there is a proxy, fills in the client address that it has
+  /// reported. If the listener takes user names from certificates and the client has one, fills in
+  /// that name, which may be empty.
   virtual void introduce(Peer&, std::optional<std::string>&) {}
   /// True if the client's certificate has been revoked since the handshake.
   virtual bool is_revoked() const { return false; }
-  /// Why the transport has aborted the connection; empty if it simply broke.
+  /// The reason for which the transport aborted the connection; empty if the connection just broke.
   virtual const char* failure() const { return ""; }
   /// The client has closed its side and left nothing to be read.
   virtual bool has_ended() const = 0;

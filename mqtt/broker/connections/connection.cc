@@ -17,13 +17,13 @@ using session::Session;
 
 namespace {
 
-/// How long a refused or closed client gets to read its last bytes.
+/// The time that a client gets to read our last packet before we close its socket.
 constexpr std::uint64_t kLingerMs = 2000;
-/// Limit of input that waits for one client. Above it, the client is not read.
+/// Limit on the buffered, unprocessed input of one client. Above it, we stop reading its socket.
 constexpr std::size_t kAsideMax = 64 * 1024;
-/// Per-loop limit on input buffered above kAsideMax. A blocked publisher that still owes acks is
-/// read further, because its acks follow its publishes in the stream, and the receiver that it
-/// waits for may be itself.
+/// Limit on a loop's total buffered input from clients that exceed kAsideMax. A paused publisher
+/// may exceed kAsideMax if it owes us acks, because we must read past its publishes to find them.
+/// Otherwise a client that subscribes to its own messages could end up waiting for itself.
 constexpr std::size_t kAsideOfLoopMax = 64 * 1024 * 1024;
 constexpr std::size_t kPiecesMax = 64;
 
@@ -99,9 +99,9 @@ void Connection::received(std::size_t n) {
     read_enough_ = true;
     rest();
   }
-  // Check the serve lease after the read, not before. A lease that is valid now proves that this
-  // node knows every subscription that was acknowledged, on any node, before the client sent these
-  // bytes.
+  // Check the serve lease after the read, not before. A valid lease means that this node knows all
+  // subscriptions acknowledged so far in the cluster. So the publishes that were just read cannot
+  // miss a subscriber.
   if (!postponed_ && !may_be_served()) [[unlikely]]
     postpone();
   if (aside_ || postponed_) {
@@ -145,7 +145,7 @@ void Connection::ended() {
   if ((question_ != 0 || kept_out_ || will_waits || awaits_admission) && input_.empty())
     waits = false;
   if (!waits) {
-    // Serve pending input first, because its wait may have ended earlier in this round.
+    // Process the buffered input before closing. It may have been unblocked earlier in this round.
     if (!input_.empty() && SKALD_GUARD(Guard::kInputBeforeEnd)) released();
     if (phase_ != Phase::open || session_.state() != Session::State::connected || !must_wait())
       return lost();
@@ -244,8 +244,8 @@ void Connection::refuse(codec::ReasonCode reason, End end, const char* why) {
   if (!processing_) linger();  // otherwise process() does this when it finishes
 }
 
-/// Sends no CONNACK. A refusal would be untrue, because the attach has already changed the inbox,
-/// and the client's will may be on its way.
+/// Closes without a CONNACK. A refusal would be misleading, because the CONNECT may already have
+/// changed the stored session, and the client's will may be published.
 void Connection::overtaken() {
   if (session_.state() != Session::State::connecting) return;
   session_.connection_lost(End::taken_over);
@@ -300,7 +300,7 @@ void Connection::watch() {
   const bool watched = reading_ && !read_enough_;
   if (std::exchange(watched_, watched) == watched) return;
   transport_.watch(watched);
-  // Keep-alive is suspended for a client that is not read.
+  // Keep-alive is suspended while we do not read the client's socket.
   if (watched && session_.state() == Session::State::connected) {
     session_.was_not_read(broker_.now_ms());
   }
@@ -464,8 +464,8 @@ void Connection::on_timer() {
   watch_over(watched_ ? session_.last_received_ms() : broker_.now_ms());
 }
 
-/// Ends a connection whose client is silent for too long or whose login has expired; otherwise sets
-/// the timer for the next look. `heard_ms`: when the client last showed that it is alive.
+/// Closes the connection if its keep-alive or its login has expired. Otherwise sets the timer for
+/// the next check. `heard_ms` is the time of the client's last sign of life.
 void Connection::watch_over(std::uint64_t heard_ms) {
   const std::uint64_t now = broker_.now_ms();
   if (now >= expires_ms_) {

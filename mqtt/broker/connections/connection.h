@@ -1,9 +1,9 @@
-// One client connection: from bytes to packets, and from the events of the session core to the
-// parts of the loop's broker.
+// One client connection. It feeds the client's bytes to the Session, and passes the resulting
+// events to the broker.
 //
-// Owned by its shell, which moves the bytes (client_transport.h). All of it is used on the
-// connection's loop only. Input that has to wait (its CONNECT is being judged, its publishes are
-// held back, the node has no lease) is kept here up to a limit; then the client is not read.
+// Owned by the code that does its I/O (client_transport.h), and used only on its loop's thread.
+// Input is buffered here when it cannot be processed yet: during the login, under back-pressure, or
+// while the node has no lease. When that buffer is full, the socket is no longer read.
 #pragma once
 
 #include <cstddef>
@@ -57,11 +57,11 @@ class Connection {
     char* at = nullptr;
     std::size_t size = 0;
   };
-  /// Where the next bytes of the client are to be put.
+  /// Returns the buffer for the next read from the client.
   Space space();
   /// `n` bytes, perhaps 0, were read into space(). Call this after each space().
   void received(std::size_t n);
-  /// The client has closed its side. Its earlier packets still count.
+  /// The client has closed its side. The packets that it sent before are still processed.
   void ended();
   /// The transport is broken.
   void lost();
@@ -87,11 +87,11 @@ class Connection {
   /// Sends DISCONNECT with `reason` (v5), flushes, and ends the connection.
   void close(codec::ReasonCode reason, session::End end, const char* why = "",
              std::string_view server = {});
-  /// Closes the connection when the HTTP service gives no answer about a packet. The packet gets no
-  /// ack, so the client sends it again.
+  /// Closes the connection because the HTTP service has not answered a packet's permission check.
+  /// The packet gets no ack, so the client sends it again.
   void close_without_rights();
-  /// Called when the HTTP permission service has answered. Retries the check of the will, the next
-  /// packet, or the deliveries that waited for it.
+  /// Called when the HTTP permission service has answered. Resumes the work that waited for the
+  /// answer: the will's check, the next packet, or deliveries.
   void rights_known();
   /// Sends the last bytes that Broker::delays_goodbye() has held back.
   void say_goodbye();
@@ -105,9 +105,9 @@ class Connection {
 
   bool is_open() const { return phase_ == Phase::open; }
   bool awaits_lease() const { return postponed_; }
-  /// Why the last attempt to admit this client failed; empty if none has failed.
+  /// The reason for the last temporary refusal of this client's CONNECT; empty if there was none.
   const char* why_kept_out() const { return why_kept_out_; }
-  /// The client has gone, though the broker has not read that yet.
+  /// True if the client has closed the connection, but the broker has not processed that yet.
   bool has_left() const { return is_open() && (ended_early_ || transport_.has_ended()); }
   /// True if the client's DISCONNECT has arrived, and waits behind earlier packets.
   bool disconnects() const;
@@ -151,7 +151,7 @@ class Connection {
   std::uint32_t position = 0;     // index in the list of connections
   bool buried = false;            // to be destroyed at the end of this round
   bool attached = false;          // attached to its inbox, or to inbox::InMemorySessions
-  bool awaits_admission = false;  // its attach has not been sent yet
+  bool awaits_admission = false;  // its Attach request is still queued in Admission
   bool visits = false;            // its session is in inbox::InMemorySessions
   bool counted = false;           // counts against its tenant's connection limit
   bool lazy = false;              // on PersistentSessions' list of sessions with unsent reports
@@ -160,12 +160,12 @@ class Connection {
   bool read_failed = false;       // retry reading its queue with the next tick
   bool resting = false;           // listed as waiting for bandwidth or the lease
   bool tried_again = false;       // CONNECT is being retried; its refusal is already logged
-  // Takeovers of this client id in quick succession (mqtt/inbox/duel.h).
+  // The number of times that this client id was taken over in quick succession (mqtt/inbox/duel.h).
   std::uint16_t takeovers = 0;
-  std::uint32_t subscribing = 0;   // SUBSCRIBE packets whose routes are awaited
+  std::uint32_t subscribing = 0;   // pending SUBSCRIBEs, +1 until retained messages start
   std::uint32_t published_ms = 0;  // time of the last publish, modulo 2^32; see Linger
   inbox::Incarnation incarnation = 0;
-  std::uint64_t rights_asker = 0;           // its id in LoopRights
+  std::uint64_t rights_asker = 0;           // this connection's id in LoopRights
   std::unique_ptr<std::string> will_topic;  // null if the client has no will
   std::shared_ptr<DurableSession> durable;  // null unless the session is persistent
 

@@ -1,5 +1,5 @@
-// The login of a client, from its CONNECT to its session: authentication and rights. Also the later
-// checks: AUTH packets, and topics that an HTTP service decides about.
+// Authenticates and authorises a connecting client. Also handles AUTH packets, and the later
+// permission checks by an HTTP service.
 #include <string>
 #include <utility>
 #include <vector>
@@ -55,8 +55,8 @@ void Connection::log_in() {
   if (close_if_revoked()) return;  // a reload may have revoked the certificate during the handshake
   std::optional<std::string> certified_user;
   transport_.introduce(peer_, certified_user);
-  // Load the newest users and bans. This must come after the check of the serve lease, which
-  // guarantees that the node has every change acknowledged before that check.
+  // Load the newest users and bans. This must come after the serve lease was checked, because only
+  // a valid lease guarantees that this node's copy is up to date.
   broker_.take_records();
   if (close_if_barred()) return;
   const auth::Origin origin{.address = peer_.address,
@@ -77,7 +77,7 @@ bool Connection::close_if_barred() {
   if (auth::is_address_banned(*users.records(), peer_.address, now_ms) ||
       (who &&
        auth::is_client_banned(*users.records(), who->tenant, who->user, client_id(), now_ms))) {
-    // DISCONNECT has no code for a ban.
+    // MQTT has the reason code Banned only for CONNACK, not for DISCONNECT.
     const bool is_new = session_.state() == Session::State::connecting;
     close(is_new ? codec::ReasonCode::banned : codec::ReasonCode::administrative_action,
           is_new ? End::not_authorized : End::administrative, "banned");
@@ -137,8 +137,8 @@ void Connection::enter() {
   const bool allowed = !will || broker_.rights().decide(access_, auth::Action::publish, client_id(),
                                                         will->topic) == auth::Decision::allowed;
   if (!allowed && will->topic.starts_with(topic::kBridgeStates)) {
-    // Drop the will, but admit the client, as Mosquitto does. Every Mosquitto bridge has this will,
-    // and `topic readwrite #` does not allow it.
+    // Drop the will, but admit the client, as Mosquitto does. Every Mosquitto bridge sets a will on
+    // this $SYS topic, which even the ACL rule `topic readwrite #` does not cover.
     session_.drop_will();
   } else if (!allowed) {
     refuse(codec::ReasonCode::not_authorized, End::not_authorized,
@@ -212,8 +212,8 @@ void Connection::on_authenticated(const auth::ConnectVerdict& verdict) {
 
 // -- topics that an HTTP service decides about
 
-/// Asks the service before the packet at the head of `in` takes effect. Returns false if this
-/// packet and all later ones have to wait, or the connection has ended.
+/// Asks the HTTP service whether the first packet in `in` is permitted. Returns false if input must
+/// wait for the answer, or if the connection has ended.
 bool Connection::has_rights_for(std::string_view in) {
   if (session_.state() != Session::State::connected) return true;
   const Session::Topics topics = session_.topics_of(in);

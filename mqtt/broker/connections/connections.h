@@ -1,8 +1,8 @@
 // The open connections of a loop and their timers, with lists of the connections that are paused
 // (resting) or about to be freed.
 //
-// A part of the loop's broker. Invariant: a session is destroyed only at the end of a round
-// (end_buried), so nobody is in the middle of using it. Until then it is closed and takes nothing.
+// A part of the loop's broker. A closed session is destroyed only at the end of a round, in
+// end_buried(), when no caller can still be using it. Until then it accepts no messages.
 #pragma once
 
 #include <algorithm>
@@ -36,7 +36,8 @@ class Connections {
   /// Returns a copy, so that the caller may close connections while it iterates.
   std::vector<Connection*> all() const { return open_; }
   std::size_t size() const { return open_.size(); }
-  /// The number of connections whose input waits for the node's lease or for room in Admission.
+  /// The number of connections whose input is paused, because the node has no lease or too many
+  /// CONNECTs are queued (see Admission).
   std::size_t unleased() const;
   /// Requires: `position` < size(). The order changes when a connection ends.
   Connection& at(std::size_t position) { return *open_[position]; }

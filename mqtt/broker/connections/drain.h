@@ -31,8 +31,8 @@ class Drain {
   const char* why() const { return node_stops_ ? "the node stops" : "an operator drains the node"; }
   bool is_on() const { return rate_ != kOff; }
 
-  /// How many clients of this loop must leave now. Call it on every tick. After a pause of the
-  /// process, it returns at most one second's worth.
+  /// Returns the number of this loop's clients that must leave now. Call it on every tick. After a
+  /// pause of the process, it returns at most one second's worth.
   std::size_t due(mqtt::TimeMs now_ms) {
     const std::uint64_t passed_ms =
         std::min<std::uint64_t>(now_ms - std::min(now_ms, last_ms_), kMsPerS);

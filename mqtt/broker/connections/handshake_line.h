@@ -1,11 +1,12 @@
-// Limits the handshakes (TLS, or only MQTT) that a loop begins in one round. Serving a connection
-// storm in order of arrival would waste the loop on clients that time out first. So sockets must
-// not queue in the listener's backlog, which is strictly FIFO.
+// Limits the TLS or MQTT handshakes that a loop begins in one round. In a connection storm, the
+// oldest clients often time out before they are served, so serving in order of arrival wastes work.
+// Sockets therefore queue here, not in the listener's backlog, which is strictly FIFO.
 //
-// Sockets above the limit wait here, unread and without a deadline. As in Admission, the newest go
-// first once the oldest has waited long.
+// Queued sockets are not read, and have no timeout. Once the oldest has waited for a long time, the
+// newest are served first, as in Admission.
 //
-// A pure value, owned by the shell of a loop. Bound: its sockets count as connections of the node.
+// This class does no I/O. The queue is bounded, because its sockets count against the node's
+// connection limit.
 #pragma once
 
 #include <algorithm>
@@ -36,7 +37,7 @@ inline bool is_only_connect(std::string_view sent) {
 template <class Socket>
 class HandshakeLine {
  public:
-  /// How many sockets are checked for a hang-up in one round, plus two for each new socket.
+  /// Each round checks this many queued sockets for a hang-up, plus two more for each new socket.
   static constexpr std::size_t kChecksPerRound = 96;
 
   explicit HandshakeLine(std::size_t per_round) : per_round_(per_round) {}
@@ -52,8 +53,8 @@ class HandshakeLine {
     return false;
   }
 
-  /// Ends a round, and returns the sockets whose turn has come. `drop_if_gone` takes away a socket
-  /// whose client has hung up, and tells whether it did.
+  /// Ends a round, and returns the sockets whose handshake may begin. The callback `drop_if_gone`
+  /// must dispose of a socket and return true if its client has hung up.
   template <class Drop>
   std::vector<Socket> end_round(mqtt::TimeMs now_ms, Drop drop_if_gone) {
     std::vector<Socket> turn;

@@ -1,6 +1,6 @@
-// No client waits for ever (docs/waits.md): closes a connection whose ack waits for a range that
-// does not answer. The ack cannot be a refusal, because the command may still be committed; the
-// client reconnects and asks again.
+// Closes a connection whose ack is overdue because a range does not answer (docs/waits.md). The
+// client then reconnects and retries. Sending a refusal instead would be wrong, because the command
+// may still be committed.
 //
 // A part of the loop's broker.
 #pragma once
@@ -16,8 +16,8 @@ class OverdueAnswers {
  public:
   /// Each connection is checked once in this period.
   static constexpr std::uint64_t kPeriodMs = 5000;
-  /// How long an ack may take. Twice `mqtt.slow_receiver_timeout_ms` applies if that is longer,
-  /// because a publish may be held on purpose for that timeout.
+  /// The timeout for an ack. It is raised to at least twice `mqtt.slow_receiver_timeout_ms`,
+  /// because back-pressure may delay a publish on purpose.
   static constexpr std::uint64_t kPatienceMs = 10'000;
 
   OverdueAnswers(LoopState& loop, Connections& connections)

@@ -13,8 +13,8 @@ namespace skald::broker {
 
 class Pace {
  public:
-  /// How many bytes one read or write may transfer, so that no pause is much longer than a second.
-  /// `rate` is in bytes per second; 0: unlimited.
+  /// Returns the size limit for one read or write: at most one second's worth of bytes, to keep the
+  /// following pause short. `rate` is in bytes per second; 0 means unlimited.
   static std::size_t at_once(std::size_t most, std::uint64_t rate) {
     return rate == 0 ? most : static_cast<std::size_t>(std::min<std::uint64_t>(most, rate));
   }

@@ -22,8 +22,7 @@ class StalledClients {
 
   /// Checks some of the connections, so that each is checked every StallWatch::kPeriodMs.
   void tick();
-  /// Logs a stalled persistent session, once its inbox has returned the message that it is stuck
-  /// at.
+  /// Logs a stalled persistent session, together with the fetched message that it is stuck at.
   void on_fetched(Connection& connection, const MessagesFetched& fetched);
   void drop(const Connection& connection);
   std::size_t size() const { return stalled_; }

@@ -37,7 +37,7 @@ class TimingWheel {
   void add(Timer& timer, std::uint64_t deadline_ms) {
     remove(timer);
     timer.deadline_ms = deadline_ms;
-    // The first tick at or after the deadline, but none that has already been served.
+    // Round the deadline up to a tick. If that tick has already passed, use the next one.
     const std::uint64_t due = (deadline_ms + kTickMs - 1) / kTickMs;
     insert(timer, due > tick_ ? due : tick_ + 1);
   }

@@ -22,7 +22,8 @@ class Journal {
   /// limit. If a right was missing, `what` is the topic or filter, as the client wrote it.
   virtual void refused(mqtt::TimeMs now_ms, EventKind kind, std::string_view tenant,
                        const Connection& connection, std::string_view what) = 0;
-  /// A client's request was carried out. `what` is as the client wrote it.
+  /// Reports the outcome of a client's request. `what` is the topic or filter, as the client wrote
+  /// it.
   virtual void done(mqtt::TimeMs now_ms, EventKind kind, std::string_view tenant,
                     std::string_view what, std::string_view client_id) = 0;
   /// The client has acknowledged nothing for a minute, and gets no more messages. `next` is the

@@ -1,5 +1,5 @@
-// Counters of one loop for the monitor: stats of tenants, and totals of its own. Events go to the
-// journal.
+// The counters that one loop reports to the monitor, for each tenant and in total. Events are
+// passed on to the journal.
 //
 // Part of LoopState. Sessions update their tenant's stats directly, so those are never freed.
 #pragma once
@@ -21,7 +21,7 @@ class LoopStats {
  public:
   struct Totals {
     std::uint64_t connections = 0;        // since the start
-    std::uint64_t refused_disk_full = 0;  // publishes that would have had to be stored
+    std::uint64_t refused_disk_full = 0;  // publishes refused because the disk was full
     std::uint64_t stale_routes = 0;       // deliveries routed to an inbox or queue that had ended
   };
 
@@ -43,7 +43,7 @@ class LoopStats {
             std::string_view client_id = {}) {
     journal_.done(now_ms_, kind, tenant, what, client_id);
   }
-  /// Fills in its part of a report.
+  /// Copies these counters into the report.
   void report(LoopReport& to) const;
 
  private:

@@ -1,7 +1,7 @@
 // The stats that one loop's broker reports to the monitor.
 //
-// Counters only grow; gauges have their present value. There are stats for each tenant that users
-// belong to, and they are never removed.
+// Counters only grow; gauges show the current value. Each tenant that has users gets its own stats,
+// which are never removed.
 #pragma once
 
 #include <cstdint>
@@ -25,7 +25,7 @@ struct TenantStats {
   std::uint64_t shared = 0;              // the shared ones among `subscriptions`
   std::uint64_t dropped_inbox_full = 0;  // no room in a persistent session's queue
   std::uint64_t dropped_group_full = 0;  // no room in a shared group or a declared queue
-  // Skipped because the client kept disconnecting without acking them.
+  // Messages that were skipped because the client kept disconnecting without acking them.
   std::uint64_t dropped_set_aside = 0;
   std::uint64_t dropped_fan_out = 0;    // over the per-message or per-second fan-out limit
   std::uint64_t refused_by_rights = 0;  // publishes and subscriptions
@@ -43,8 +43,8 @@ struct LoopLoad {
   std::uint64_t inbox_operations = 0;  // sent to inboxes, unanswered
   std::uint64_t inbox_bytes = 0;       // bytes waiting for inboxes, including publishes to fleets
   std::uint64_t retained_held = 0;     // publishes to be stored before they are matched
-  std::uint64_t feeds = 0;             // sessions that are owed retained messages
-  // Topics that new subscriptions got live, so their retained messages are not sent again.
+  std::uint64_t feeds = 0;             // sessions that still wait for retained messages
+  // The number of topics that RetainedOrder remembers for new subscriptions.
   std::uint64_t fed_lately = 0;
   std::uint64_t handed_out = 0;  // QoS 2 publishes and wills remembered for deduplication
   std::uint64_t receivers_behind = 0;

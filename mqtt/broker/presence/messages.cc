@@ -33,8 +33,9 @@ void put_told(json_writer::Members& json, const codec::UserProperties& propertie
   json.close();
 }
 
-/// Escapes a name for use as one topic level. Some clients disconnect on a control character or a
-/// noncharacter in a topic [MQTT 5.0 1.5.4], so an unescaped name could lock the backend out.
+/// Escapes a name for use as one topic level. Some subscribers disconnect when a topic contains a
+/// control character or a noncharacter [MQTT 5.0 1.5.4]. Without escaping, one bad client id could
+/// keep disconnecting them.
 std::string level_of(std::string_view name) {
   std::string level;
   for (std::string_view rest = whole_characters(name, kToldBytes); !rest.empty();) {

@@ -14,7 +14,8 @@ namespace skald::broker {
 
 class Connection;
 
-/// Requires: the client is connecting. `node`: this node's name.
+/// Describes a connection for its presence events. `node` is this node's name.
+/// Requires: the client is connecting.
 inbox::Presence presence_of(const Connection& client, std::string_view node);
 /// The details of a DISCONNECT, for inbox::Detach.
 std::string details_of(const codec::Disconnect& packet);
@@ -22,7 +23,7 @@ inbox::EndReason reason_of(session::End end);
 
 struct PresenceMessages {
   mqtt::PublicationRef event;  ///< null: only the state changes
-  mqtt::PublicationRef state;  ///< null: none is kept
+  mqtt::PublicationRef state;  ///< null if no state is retained
 };
 PresenceMessages messages_of(const inbox::PresenceEvent& event);
 

@@ -32,9 +32,9 @@ void PresenceEvents::publish(RangeId range, const inbox::PresenceEvent& event) {
   }
 }
 
-/// Report events to their range as done only in order, because a new leader publishes all
-/// unfinished events again. Otherwise it could repeat a "connected" without the later
-/// "disconnected", to a subscriber that has seen neither.
+/// Events are reported as done strictly in order, because a new range leader publishes all
+/// unfinished events again. If a "disconnected" were done before its "connected", only the
+/// "connected" would be repeated. A new subscriber would then believe that the client is online.
 void PresenceEvents::tick() {
   if (!waiting_.empty() && may_publish_events(lease_)) {
     for (const auto& [key, event] : std::exchange(waiting_, {})) publish(key.second, event);

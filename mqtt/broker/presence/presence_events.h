@@ -1,5 +1,5 @@
-// Publishes the presence events of the inbox ranges that this node leads, in their order, and tells
-// the ranges which are done.
+// Publishes, in order, the presence events of the inbox ranges that this node leads. Reports each
+// finished event to its range.
 //
 // A part of the loop's broker. Like wills, events wait for the serve lease (lease_barrier.h).
 // Bound: each range limits a tenant's pending events by inbox::kMaxPresenceBytes.

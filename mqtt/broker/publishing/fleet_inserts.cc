@@ -48,9 +48,9 @@ void InboxInserts::begin_fleet(Message message, session::Session* publisher) {
   parts_.inbox.watch_throttle();
 }
 
-/// Keeps a publisher's messages in order: if an earlier one is still being sent to a fleet, queues
-/// this one behind it and returns true. The publisher's socket is not read meanwhile, but publishes
-/// that first had to be stored may still arrive here.
+/// If an earlier message of the same publisher is still being sent in slices, queues this message
+/// behind it and returns true. Pausing the publisher is not enough to keep the order, because
+/// messages that were read earlier may arrive here after a commit.
 bool InboxInserts::put_behind_fleet(const Message& message) {
   const auto last = last_fleets_.find(publisher_of(message.delivery));
   if (last == last_fleets_.end()) return false;
@@ -96,8 +96,8 @@ void InboxInserts::send_slice(Fleet& fleet) {
   }
 }
 
-/// Removes a pending fleet message, and sends the messages that waited behind it. Returns its id in
-/// OpenPublishes, which the caller must answer.
+/// Removes the pending message `at`, and sends the messages that waited behind it. Returns the id
+/// of its publish, for which the caller must call OpenPublishes::answered().
 std::uint64_t InboxInserts::end_fleet(std::list<Fleet>::iterator at) {
   if (at == fleets_.begin()) slices_.reset();
   const auto last = last_fleets_.find(publisher_of(at->message.delivery));
@@ -117,8 +117,8 @@ std::uint64_t InboxInserts::end_fleet(std::list<Fleet>::iterator at) {
   return fleet.message.publish;
 }
 
-/// Times out pending fleet messages. They are sent one after another, so the timeout counts from
-/// the last progress of any of them.
+/// Times out pending messages that have very many subscribers (fleets). They are sent one after
+/// another, so progress on any of them restarts the timeout for all.
 void InboxInserts::tick_fleets() {
   if (std::ranges::any_of(in_flight_, [this](auto token) { return parts_.inbox.is_held(token); }))
     progress_ms_ = loop_.now_ms;

@@ -1,9 +1,9 @@
-// Divides the very many persistent subscribers of one message (dist::InboxMatches::is_fleet) into
-// slices, in steps of bounded work.
+// Divides the persistent subscribers of one message into slices, when they are too many to serve at
+// once (dist::InboxMatches::is_fleet). Each call does a bounded amount of work.
 //
-// It first sorts the routes by the hash byte of their sessions' keys, using 8 bytes of memory per
-// route. A range stores one copy of the payload for each hash byte in a slice, so sorting keeps the
-// copies few.
+// Each session's key contains a hash byte. Sessions in a slice that have the same hash byte share
+// one stored copy of the payload. So the routes are first sorted by that byte, which takes 8 bytes
+// of memory per route.
 #pragma once
 
 #include <array>
@@ -23,7 +23,7 @@ class FleetSlices {
   FleetSlices(std::string_view tenant, const dist::InboxMatches& fleet)
       : tenant_(tenant), filters_(fleet.filters()) {}
 
-  /// Sorts up to `routes` more routes. Returns true when all are sorted.
+  /// Continues sorting, and handles at most `routes` routes. Returns true when all are sorted.
   bool sort(std::size_t routes);
   /// Takes all routes of the next `inboxes` inboxes; the last slice may be smaller. Requires:
   /// sort() has returned true.

@@ -60,9 +60,9 @@ void HeldPublishes::hold(Connection& from) {
   }
   const std::uint64_t number = hold_.hold(from.session_id, kept, manner);
   parts_.appends.expect(number, publication, session);
-  // If the topic has very many persistent subscribers (a fleet), stop reading the publisher. Such
-  // messages are slow to deliver, and after a reconnect the client would have to wait for all that
-  // it has queued.
+  // If the topic has very many persistent subscribers (a fleet), pause the publisher. Such messages
+  // are slow to deliver. A client that had queued many of them could not reconnect until they were
+  // all done.
   if (loop_.dispatch.reaches_fleet(publication.tenant, publication.topic)) {
     to_fleets_.insert(number);
     loop_.dispatch.back_pressure().hold(session);
@@ -215,8 +215,8 @@ void HeldPublishes::release_one(const dispatch::RetainHold::Held& held) {
   if (epoch_ended_) return parts_.open.settle(publish, kEpochEnded);
   if (retain::is_refused(held.result)) {
     count_refused(publication);
-    // Refuse only a client's publish. Nobody would repeat a will, so subscribers get it even though
-    // it is not retained [MQTT-3.1.2-8].
+    // The message could not be retained. A client's publish is then refused. A will is still
+    // delivered, because nobody could retry it [MQTT-3.1.2-8].
     if (std::holds_alternative<ClientPublish>(publish))
       return parts_.open.settle(publish, refusal_of(held.result));
   } else if (publication.info().retain) {

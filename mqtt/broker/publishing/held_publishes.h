@@ -40,8 +40,8 @@ class HeldPublishes {
   };
   HeldPublishes(LoopState& loop, const Parts& parts);
 
-  /// True if the publish in the workspace must be committed somewhere first, or follows a held
-  /// publish of the same session.
+  /// True if the publish that was just received must wait, either for its own commit or behind an
+  /// earlier publish of the same session.
   bool must_hold(const session::Session& from) const {
     const mqtt::PublicationInfo& info = loop_.workspace.publication.info;
     return (info.retain && SKALD_GUARD(Guard::kRetainFirst)) ||
@@ -50,10 +50,11 @@ class HeldPublishes {
             SKALD_GUARD(Guard::kAcceptFirst));
   }
   void hold(Connection& from);
-  /// If the publish in the workspace is a Sparkplug birth, publishes its retained copy first.
+  /// If the publish that was just received is a Sparkplug birth message, publishes a retained copy
+  /// of it first.
   void copy_birth(session::Session& from);
-  /// If the client has held publishes, makes the SUBSCRIBE or UNSUBSCRIBE in the workspace, and all
-  /// later packets, wait behind them. Returns false if it has none.
+  /// Makes the SUBSCRIBE or UNSUBSCRIBE that was just received wait behind the client's held
+  /// publishes. Later packets wait, too. Returns false if the client has no held publishes.
   bool put_behind(const Connection& from);
   /// The packets from put_behind() that need not wait any more, with their sessions.
   std::vector<std::pair<std::uint64_t, codec::ControlPacket>> take_due();
@@ -82,7 +83,7 @@ class HeldPublishes {
   dispatch::RetainHold hold_;
   route::Router router_;  // to the retain range
   std::uint64_t last_store_ = 0;
-  bool epoch_ended_ = false;  // as reported by the retain range
+  bool epoch_ended_ = false;  // the retain range has reported the end of our liveness epoch
   // Held publishes that the broker has made itself (wills, presence, Sparkplug copies), by number.
   absl::flat_hash_map<std::uint64_t, Publish> own_;
   std::uint64_t last_will_ = 0;

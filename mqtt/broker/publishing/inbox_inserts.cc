@@ -147,8 +147,8 @@ void InboxInserts::tick() {
       continue;
     }
     if (!parts_.open.give_up(wait->publish)) continue;
-    // Keep the InsertWait, because the answer may still come, but unlink it from the publish. Look
-    // it up again, because give_up() may have added entries and invalidated `wait`.
+    // Unlink the InsertWait from the publish, but keep it, because the answer may still come. Do
+    // not use `wait` here: give_up() may have invalidated that pointer.
     parts_.inbox.waiting<InsertWait>(token)->publish = 0;
     if (!traced_.empty()) trace_given_up(token);
   }

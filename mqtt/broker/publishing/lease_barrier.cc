@@ -45,8 +45,9 @@ bool LeaseBarrier::hold(RangeId range, const inbox::PublishWill& will) {
   return true;
 }
 
-/// Counts the time without a lease, after which clients are disconnected. Waiting for routes to
-/// queues does not count, because other nodes lack those routes, too.
+/// Measures the time without a lease; if it grows too long, clients are disconnected. Time spent
+/// waiting for routes to queues is not counted, because clients would have to wait on any other
+/// node, too.
 void LeaseBarrier::tick() {
   lapsed_ms_ = node_.leases().may_act() ? 0 : lapsed_ms_ + TimingWheel::kTickMs;
 }

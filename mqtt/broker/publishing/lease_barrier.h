@@ -1,20 +1,19 @@
 // Holds back a loop's input while its node has no serve lease, because its routes may then be stale
 // (docs/design.md section 4).
 //
-// Clients: all packets except pings wait, so that no publish misses a subscription that this node
-// has not heard of. A node that was only paused regains its lease within some ticks. Otherwise it
-// closes new clients after kRefuseClientsMs and all others after kSendClientsAwayMs, so that they
-// find another node.
+// Clients: all packets except pings wait. Otherwise a publish could miss a subscription that this
+// node has not heard of yet. A node that was only paused regains its lease within a few ticks. If
+// the lease is not renewed, the node disconnects its clients so that they try another node:
+// connecting clients after kRefuseClientsMs, and all others after kSendClientsAwayMs.
 //
-// Wills: the node may still lead an inbox range, but with stale routes a will could miss
-// subscribers. So wills wait until the lease is back. If the node's liveness epoch ends instead,
-// the ranges still list the wills as pending and issue them again. Bound: the wills pending in the
-// ranges.
+// Wills: they wait until the lease is back, because with stale routes they could miss subscribers.
+// If the node's liveness epoch ends first, no will is lost: the inbox ranges still list the wills
+// as pending, and issue them again. Those lists also bound the number of wills held here.
 //
 // Frames from other nodes: while this process was paused, its clients may have moved to other
-// nodes. The store reports that, and its report must be handled before the frames that have piled
-// up. Frames wait at most kHoldFramesMs, because they hold up publishers on all nodes. Bound: the
-// windows of their senders.
+// nodes. The loop must learn that from the inbox store before it delivers the frames that have
+// piled up. Frames wait at most kHoldFramesMs, because they hold up publishers on all nodes. The
+// senders' flow control bounds their number.
 //
 // A part of the loop's broker.
 #pragma once
@@ -32,7 +31,7 @@ namespace skald::broker {
 
 class LeaseBarrier {
  public:
-  /// Keyed by intent and range, which is the order in which the wills fell due.
+  /// The key (intent number, range) sorts the wills in the order in which they became due.
   using Wills = std::map<std::pair<std::uint64_t, RangeId>, inbox::PublishWill>;
 
   explicit LeaseBarrier(const Shared& node, std::uint32_t time_scale = 1)

@@ -41,8 +41,8 @@ void NodeDeliveries::settle() {
   for (const std::uint64_t publish : sender_.take_done()) open_.answered(publish);
 }
 
-/// How many publications from `first` on can be added at once, because they go to one node and
-/// their bytes are contiguous.
+/// Counts the publications, starting at `first`, that can be copied in one piece: they go to the
+/// same node, and their bytes are contiguous.
 std::uint32_t NodeDeliveries::run_from(std::size_t first) const {
   constexpr std::size_t kRunBytes = 16 << 10;  // limits how far a batch can exceed its target size
   const auto& all = to_send_.deliveries;
@@ -54,8 +54,8 @@ std::uint32_t NodeDeliveries::run_from(std::size_t first) const {
   return static_cast<std::uint32_t>(next - first);
 }
 
-/// Adds the pending publications to the channels of their nodes. Returns how many acks the open
-/// publish `publish` must await. `publish` is 0 if nobody waits.
+/// Adds the pending publications to the channels to other nodes, and returns the number of acks to
+/// expect. `publish` is the id in OpenPublishes that waits for those acks, or 0 for none.
 std::uint32_t NodeDeliveries::put_on_channels(std::uint64_t publish) {
   if (!loop_.dispatch.has_to_nodes()) return 0;
   loop_.dispatch.take_to_nodes(to_send_);
@@ -87,8 +87,8 @@ void NodeDeliveries::trace_dropped(std::string_view items) {
 }
 
 void NodeDeliveries::on_batch(const wire::DeliveryBatch& batch) {
-  // Ignore a batch from a node that was paused until its epoch had ended. These publishes were
-  // never acked, and their clients have repeated them elsewhere.
+  // Ignore a late batch from a node whose liveness epoch has ended, for example during a pause.
+  // These publishes were never acked, so their clients have resent them to other nodes.
   const bool is_late = loop_.node.shared.ended(batch.from.node) >= batch.from.number;
   if (is_late && SKALD_GUARD(Guard::kEndedUnheard)) return;
   const bool is_awaited = hand_out(batch);
@@ -96,8 +96,8 @@ void NodeDeliveries::on_batch(const wire::DeliveryBatch& batch) {
   answer(batch, is_awaited);
 }
 
-/// Forwards publications from other nodes to this node's other loops. For flow control, those loops
-/// confirm the bytes, but only some batches ask for that, because each confirmation wakes this
+/// Forwards publications from other nodes to this node's other loops. For flow control, we ask
+/// those loops to confirm the bytes. We ask only now and then, because each confirmation wakes this
 /// loop.
 void NodeDeliveries::send_to_loops() {
   for (auto& [to, batch] : loop_.dispatch.take_batches(nullptr)) {
@@ -149,8 +149,8 @@ void NodeDeliveries::answer(const wire::DeliveryBatch& batch, bool is_awaited) {
   if (owed == owed_.end()) owed = owed_.insert(owed, Owed{});
   owed->ack = ack;
   owed->bytes += batch.items.size();
-  // Delay an ack that nobody waits for, but send it well before the sender reaches its limit of
-  // unacked bytes. That limit is usually the same as ours.
+  // Delay the ack if no publisher waits for it. It must still leave well before the sender reaches
+  // its limit of unacked bytes, which we assume to be the same as ours.
   if (!is_awaited && !ack.gap && owed->bytes < crowded_bytes(loop_) / 4) return;
   if (loops_lag()) return;
   owed_.erase(owed);
@@ -191,8 +191,8 @@ void NodeDeliveries::burst_done(Connection& publisher) {
   held_.push_back(publisher.session_id);
 }
 
-/// Resumes paused publishers, oldest first. Each may add a full socket read at once, so resume only
-/// as many as the channels have room for.
+/// Resumes paused publishers, oldest first, but only as many as the channels have room for. Each
+/// one may immediately send a whole read buffer of messages.
 void NodeDeliveries::release() {
   if (held_.empty()) return;
   const std::uint64_t room = sender_.room();

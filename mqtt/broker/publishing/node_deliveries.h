@@ -49,13 +49,14 @@ class NodeDeliveries final : public ReceiverKind {
     release();
     settle();
   }
-  /// Answers the open publishes that other nodes have acked, or whose node has gone silent.
+  /// Tells OpenPublishes about finished deliveries: the other node has either acked them or stopped
+  /// responding.
   void settle();
   void on_credit(const dispatch::Credit& credit);
   void connected(NodeId node) { sender_.connected(node); }
   void tick(std::uint64_t now_us);
-  /// Call this after a publisher's read burst. Sends full batches at once, so that the other node
-  /// can begin, and holds the publisher if necessary.
+  /// Call this after handling the packets of one socket read. Sends full batches at once, so that
+  /// the other node can start on them, and pauses the publisher if necessary.
   void burst_done(Connection& publisher);
   /// Puts the pending frames into the Ready. Call it at the end of a round.
   void flush(bool only_full = false);
@@ -86,11 +87,12 @@ class NodeDeliveries final : public ReceiverKind {
   wire::DeliverySender sender_;
   wire::DeliveryReceiver receiver_;
   std::vector<Owed> owed_;  // one for each channel
-  /// For each other loop, the bytes sent to it since the last batch that requested a credit return.
+  /// For each other loop, the bytes sent to it since we last asked it for a confirmation.
   std::vector<std::uint64_t> unasked_bytes_;
   std::uint64_t lent_bytes_ = 0;
   dispatch::ToNodes to_send_;
-  std::deque<std::uint64_t> held_;  // sessions that wait for a crowded channel
+  // Publishers paused because a channel has too many unacked bytes.
+  std::deque<std::uint64_t> held_;
   std::uint64_t dropped_ = 0;
 };
 

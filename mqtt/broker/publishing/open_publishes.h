@@ -1,8 +1,9 @@
 // Tracks publishes that wait for answers of their receivers, and sends the ack or refusal after the
 // last answer.
 //
-// A part of the loop's broker. Bound: the credit of publishers (mqtt/dispatch/back_pressure.h), and
-// the outboxes of ranges for wills.
+// A part of the loop's broker. Flow control bounds the number of client publishes here
+// (mqtt/dispatch/back_pressure.h). The number of wills is bounded by those pending in the inbox
+// ranges.
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
@@ -25,9 +26,9 @@ class OpenPublishes {
   /// Starts tracking the publish and returns its id. The count of awaited answers starts at one, so
   /// the caller must call answered() once it has addressed all receivers.
   std::uint64_t open(const Publish& publish);
-  /// Merges the publish in the workspace into the previous one, the open publish `id`, so that both
-  /// are settled together. Call it instead of defer() and open(); it makes long bursts cheap.
-  /// Returns false if `id` is not open.
+  /// Merges the publish that was just received into its predecessor `id`, so that both are acked
+  /// together. This is cheaper than calling defer() and open() for each publish of a long burst.
+  /// Returns false if they cannot be merged.
   bool join(std::uint64_t id, session::Session& from);
 
   void await(std::uint64_t id, std::uint32_t answers = 1) { open_.at(id).answers += answers; }
@@ -43,9 +44,9 @@ class OpenPublishes {
   /// Finishes a publish that all receivers have got, or that was refused. For a publish tracked by
   /// open(), call answered() instead.
   void settle(const Publish& publish, codec::ReasonCode reason);
-  /// Refuses the publish that was just received. This may also be a resent QoS 2 publish that was
-  /// accepted before, because rights are checked each time. Otherwise a client could reuse an
-  /// accepted packet id to publish on any topic.
+  /// Refuses the publish that was just received. Even a resent QoS 2 publish that was accepted
+  /// earlier can be refused, because permissions are checked again. Without that check, a client
+  /// could reuse an accepted packet id to publish on any topic.
   void refuse(session::Session& from, codec::ReasonCode reason, const char* why);
 
  private:

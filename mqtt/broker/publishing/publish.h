@@ -1,5 +1,5 @@
-// A publish that is not settled yet: its publisher, and the ack that is due when all receivers have
-// it.
+// Describes a publish in progress: its publisher, and the ack to send once all receivers have the
+// message.
 #pragma once
 
 #include <cstdint>
@@ -20,8 +20,8 @@ struct ClientPublish {
   std::optional<std::uint32_t> ticket{};  ///< identifies the deferred ack; absent for QoS 0
   std::uint16_t accepted = 0;             ///< the packet id, for QoS 2 from a persistent session
   std::uint64_t sequence = 0;             ///< the sequence of that QoS 2 publish
-  std::size_t lent = 0;                   ///< bytes of the publisher's credit
-  std::uint32_t joined = 0;  ///< how many following publishes are acked together with this one
+  std::size_t lent = 0;                   ///< bytes charged to the publisher's flow-control credit
+  std::uint32_t joined = 0;  ///< number of following publishes that are acked with this one
   bool is_copy = false;      ///< a copy made by the broker (Sparkplug); its refusal is not reported
 };
 
@@ -45,8 +45,8 @@ inline bool may_come_again(const Publish& publish) {
   return client == nullptr || client->accepted != 0;
 }
 
-/// The result of a publish after this node's liveness epoch has ended, when ranges reject its
-/// commands. The client is closed without an ack, so that it publishes again elsewhere. A will
+/// The result of a publish that a range has rejected because this node's liveness epoch has ended.
+/// A client is disconnected without an ack, so that it publishes again on another node. A will
 /// stays pending in its range, and is published again.
 inline constexpr codec::ReasonCode kEpochEnded = codec::ReasonCode::server_shutting_down;
 

@@ -58,7 +58,7 @@ void Publishes::send(Outgoing outgoing, const dispatch::PublishResult& result) {
                  result.only_queues ? ReasonCode::no_matching_subscribers : ReasonCode::success);
 }
 
-/// True if the publish in the workspace must be stored before it is handed to any receiver.
+/// True if the publish that was just received must be stored before any receiver gets it.
 bool Publishes::must_be_stored(const Session& from) const {
   const mqtt::PublicationView& publication = loop_.workspace.publication;
   if (publication.info.retain && !publication.payload.empty()) return true;

@@ -17,17 +17,18 @@ class Publishes {
   Publishes(LoopState& loop, OpenPublishes& open, std::vector<ReceiverKind*> kinds)
       : loop_(loop), open_(open), kinds_(std::move(kinds)) {}
 
-  /// Sends the publish in the workspace to other nodes, inboxes and queues. `result` is what
-  /// Dispatch::publish() has just returned for it.
+  /// Sends the publish that was just received to other nodes, inboxes and queues. `result` comes
+  /// from Dispatch::publish().
   void send(session::Session& from, const dispatch::PublishResult& result);
   /// Dispatches a publication that has waited. `publisher` is null for wills and for sessions that
   /// are gone.
   void hand_out(mqtt::PublicationView& publication, session::Session* publisher,
                 const Publish& publish);
-  /// Dispatches the QoS 2 publish in the workspace again. It was accepted on an earlier connection,
-  /// and may not have reached all receivers.
+  /// Dispatches a resent QoS 2 publish again. It was accepted on an earlier connection, but may not
+  /// have reached all receivers.
   void hand_out_again(session::Session& from);
-  /// Returns true if the burst had publishes that wait for receivers.
+  /// Call this after the packets of one socket read. Returns true if any of them was a publish that
+  /// waits for its receivers.
   bool burst_done() {
     joinable_ = 0;
     return std::exchange(has_sent_, false);
@@ -42,7 +43,8 @@ class Publishes {
   bool is_refused_by_disk(const session::Session& from) const {
     return loop_.disk_full && must_be_stored(from);
   }
-  /// Refuses the publish at once, before anything is promised, so the client may retry.
+  /// Refuses the publish because the disk is full. It has had no effect yet, so the client may
+  /// retry.
   void refuse_by_disk(session::Session& from);
 
  private:
@@ -52,8 +54,9 @@ class Publishes {
   LoopState& loop_;
   OpenPublishes& open_;
   const std::vector<ReceiverKind*> kinds_;
-  // Id of this burst's last open publish, which the next one may join (OpenPublishes::join()). 0 if
-  // there is none, or if it goes to inboxes or queues, which may refuse it.
+  // The id of the previous publish, if the next one may be merged into it (OpenPublishes::join());
+  // otherwise 0. Publishes to inboxes or queues are never merged, because each may be refused
+  // separately.
   std::uint64_t joinable_ = 0;
   bool has_sent_ = false;  // this burst has publishes that wait for receivers
 };

@@ -1,9 +1,9 @@
 // The interface for each kind of receiver that answers asynchronously: other nodes, inboxes,
 // queues.
 //
-// The dispatch core finds the receivers of a publication. Each kind takes its own receivers from
-// that core, calls OpenPublishes::await() for each answer that the publish needs, and later
-// answered().
+// Dispatch finds the receivers of a publication, and each implementation sends it to the receivers
+// of its kind. It calls OpenPublishes::await() for each answer that it expects, and answered() when
+// that answer arrives.
 #pragma once
 
 #include "mqtt/publication.h"
@@ -23,7 +23,7 @@ struct Outgoing {
 
 class ReceiverKind {
  public:
-  /// How long a publish may wait for a range (docs/waits.md).
+  /// The timeout for a publish that waits for a range (docs/waits.md).
   static constexpr mqtt::TimeMs kPatienceMs = 5000;
 
   /// Called right after Dispatch::publish.

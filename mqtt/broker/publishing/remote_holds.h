@@ -1,11 +1,10 @@
-// Back-pressure between nodes: a receiver that is behind holds its publishers on other nodes, just
-// as on other loops (mqtt/dispatch/back_pressure.h). Only those publishers wait; their delivery
-// channel continues for all others.
+// Back-pressure between nodes. When a subscriber cannot keep up, its publishers on other nodes are
+// paused, just like local ones (mqtt/dispatch/back_pressure.h). All other traffic between the nodes
+// continues.
 //
-// A part of the loop's broker that implements both sides. It sends other nodes the lists of their
-// publishers that must wait for this loop's receivers, and pauses the local publishers named in
-// their lists. A list expires if it is not repeated within timing::kStuckUs, or when its node goes
-// silent.
+// A part of the loop's broker. It sends other nodes lists of the publishers that they must pause.
+// It also receives such lists, and pauses the local publishers on them. A list expires if it is not
+// repeated within timing::kStuckUs, or if its sender stops responding.
 //
 // Bound: one list of local sessions per remote loop.
 #pragma once

@@ -1,4 +1,5 @@
-// The retained copies of birth messages that Sparkplug 3.0 asks of an "aware" server. Pure.
+// Builds the retained copies of birth messages that a "Sparkplug Aware" server must publish
+// (Sparkplug 3.0).
 #pragma once
 
 #include <algorithm>

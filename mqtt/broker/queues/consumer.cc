@@ -62,7 +62,7 @@ void Consumer::send(session::WireForms& forms) {
   buffered_bytes_ += buffer_.bytes();
 }
 
-/// Returns false if the claim has to wait.
+/// Tries to send one queue message to the client. Returns false if the message has to wait.
 bool Consumer::send_one(session::WireForms& forms, std::uint64_t claim,
                         mqtt::PublicationView& publication) {
   const auto& [options, id] = subscription_.granted;
@@ -79,7 +79,7 @@ bool Consumer::send_one(session::WireForms& forms, std::uint64_t claim,
     return true;
   }
   if (offer == Session::Offer::taken) {
-    // Must not overtake messages that go through the inbox.
+    // In an ordered queue, wait for earlier messages that are sent through the session's inbox.
     if (is_ordered_ && !handed_.empty()) return false;
     forms.reset(publication, loop_.now_ms);
     offer = session_.send_claim(forms, delivery, {number(), claim});
@@ -107,8 +107,8 @@ void Consumer::hand_over(std::uint64_t claim, mqtt::PublicationView& publication
                     publication.share()},
                    [weak = weak_from_this(), claim,
                     bytes = publication.size_bytes()](const inbox::OperationResult& result) {
-                     // If the consumer has ended, the queue's leader finds out the result of the
-                     // hand-over.
+                     // If the consumer is gone, ignore the result. The queue's leader finds out by
+                     // itself whether the message has reached the inbox.
                      const std::shared_ptr<Consumer> self = weak.lock();
                      if (!self) return;
                      self->handing_bytes_ -= bytes;
@@ -172,9 +172,8 @@ void Consumer::tick() {
 
 void Consumer::leave(bool keeps_sent, QueueCalls::Answered answered) {
   if (!keeps_sent && !handed_.empty()) {
-    // Send an extra Leave first, as a signal to a running backup (mqtt/stores/backup_pause.h). The
-    // Settle that follows removes messages from the queue that then exist only in the session's
-    // inbox.
+    // Send an extra Leave first, to warn a running backup (mqtt/stores/backup_pause.h). The Settle
+    // below removes messages from the queue, and leaves their only copy in the session's inbox.
     calls_.call(session_.tenant(), queue_,
                 queue::Leave{settle_.consumer, buffer_.taken_up_to(), true});
   }

@@ -21,11 +21,12 @@ namespace skald::broker {
 
 class Consumer : public std::enable_shared_from_this<Consumer> {
  public:
-  /// A connection is closed if it holds claims of an ordered queue and settles none for this long.
+  /// A client that has messages from an ordered queue must finish one within this time. Otherwise
+  /// it is disconnected.
   static constexpr mqtt::TimeMs kOrderedPatienceMs = 60'000;
 
   struct Subscription {
-    /// As subscribed, except that `$queue/NAME` has its queue's filter appended.
+    /// The filter from the SUBSCRIBE. `$queue/NAME` is expanded to `$queue/NAME/FILTER`.
     std::string filter;
     session::Session::Subscription granted;
     inbox::Incarnation incarnation = 0;  ///< 0: the session is transient
@@ -39,18 +40,19 @@ class Consumer : public std::enable_shared_from_this<Consumer> {
   /// Takes the messages that the queue has newly assigned to this consumer. Without `has_room` they
   /// are not buffered, and are fetched again later.
   void hear(const queue::Claims& claims, bool has_room);
-  /// Sends claims while the client has room.
+  /// Sends the buffered messages while the client has room for them.
   void send(session::WireForms& forms);
-  /// Requests claims that have not arrived.
+  /// Requests messages that the queue has assigned to this consumer, but that have not arrived.
   void fetch();
   void acknowledged(std::uint64_t claim, bool negatively);
-  /// Sets how many unfinished messages the queue may assign to this consumer. The queue is told
-  /// now, unless `is_told` says that the Join already carries the value.
+  /// Sets the number of unfinished messages that the queue may assign to this consumer, and
+  /// notifies the queue. Set `is_told` to skip the notification if the Join request already carries
+  /// the value.
   void set_credit(std::uint32_t credit, bool is_told);
-  /// Reports finished messages to the queue once they make up half of the consumer's credit, or
-  /// when nothing else is pending.
+  /// Reports finished messages to the queue in batches: when their number reaches half of the
+  /// consumer's limit (its credit), or when no other message is pending.
   void end_round();
-  /// Sends a Settle for all remaining finished claims.
+  /// Reports all remaining finished messages to the queue.
   void tick();
   /// See queue::Leave.
   void leave(bool keeps_sent, QueueCalls::Answered answered = {});
@@ -58,7 +60,7 @@ class Consumer : public std::enable_shared_from_this<Consumer> {
   std::uint64_t number() const { return settle_.consumer.number; }
   session::Session& session() const { return session_; }
   const Subscription& subscription() const { return subscription_; }
-  /// True if claims wait here, at the queue, or in the client's inbox.
+  /// True if this consumer has pending messages: here, at the queue, or in the session's inbox.
   bool has_work() const {
     return !buffer_.empty() || !handed_.empty() || (is_active_ && buffer_.has_gap());
   }
@@ -67,7 +69,7 @@ class Consumer : public std::enable_shared_from_this<Consumer> {
   }
   bool blocks_order() const { return is_ordered_ && stalled_ms_ >= kOrderedPatienceMs; }
 
-  // Flags that the class Consumers keeps here.
+  // These flags are maintained by the owner, Consumers.
   bool has_joined = false;
   bool is_touched = false;
 
@@ -87,9 +89,9 @@ class Consumer : public std::enable_shared_from_this<Consumer> {
   const std::string group_;
   queue::ClaimBuffer buffer_;
   std::size_t& buffered_bytes_;
-  // The last message in the session's inbox when this consumer began. No queue message is moved to
-  // the inbox until the client has received that one. Otherwise each reconnect would take another
-  // window of messages away from the group.
+  // The last message that was in the session's inbox when this consumer was created. Until the
+  // client has received it, nothing more is moved from the queue to the inbox. Otherwise a client
+  // that keeps reconnecting would hoard more of the group's messages each time.
   const inbox::Seq earlier_;
   std::uint32_t in_flight_ = 0;                 // sent to the client
   std::map<std::uint64_t, inbox::Seq> handed_;  // claim -> place in the inbox; 0: no answer yet
@@ -97,7 +99,7 @@ class Consumer : public std::enable_shared_from_this<Consumer> {
   queue::Settle settle_;           // the next Settle to send
   std::uint32_t finished_ = 0;     // claims in settle_
   std::vector<std::uint64_t>
-      rejected_;  // held until the tick, to avoid a busy loop of redeliveries
+      rejected_;  // reported only on the next tick, to avoid a busy loop of redeliveries
   std::uint32_t credit_ = 1;
   mqtt::TimeMs fetch_ms_ = 0;  // earliest time of the next fetch
   mqtt::TimeMs fetch_pause_ms_ = 0;

@@ -83,9 +83,9 @@ void Consumers::join(std::uint64_t session_number, const inbox::Name& name,
   find(join.consumer.number)->set_credit(clients_.at(session_number).credit, false);
 }
 
-/// Returns a function that builds the Join for each attempt. A retry uses the consumer's current
-/// state: it may have left or changed its credit meanwhile, and those commands had no effect
-/// because the queue did not exist yet.
+/// Returns a function that builds the Join request for each attempt. A retry must use the
+/// consumer's current state. The consumer may have left or changed its credit meanwhile, and a
+/// queue that did not exist yet has missed those changes.
 QueueCalls::Founding Consumers::founding(queue::Join join, std::uint64_t session,
                                          const std::string& filter) {
   return [this, join, session, filter,
@@ -124,7 +124,8 @@ void Consumers::resume(Connection& connection) {
     if (!topic::is_shared(filter) || !topic::parse_filter(filter).ok()) continue;
     join(connection.session_id, name, {filter, {stored.options, stored.id}, stored.incarnation}, 0,
          [](SubscribeOutcome) {});
-    // The session is a member already, so its QoS 0 route need not wait for the Join.
+    // Add the route for QoS 0 messages without waiting for join(), because the session is already a
+    // member of the group.
     route_member(*find(connection.session_id, filter), RouteRequest::Kind::add);
   }
 }
@@ -214,8 +215,8 @@ void Consumers::take_acks() {
   loop_.workspace.acknowledged.clear();
 }
 
-/// Sends queue messages to the client, taking its consumers in turn. Sends nothing before SUBACK.
-/// Also sends nothing while the node has no lease, because the queue may have reassigned the
+/// Sends queue messages to the client, taking its consumers in turn. Nothing is sent before SUBACK.
+/// Sending also requires the node's lease, because without it the queue may have reassigned the
 /// messages to other members.
 void Consumers::serve(Session& session, std::size_t tries_in_vain) {
   take_acks();

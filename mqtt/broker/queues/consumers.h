@@ -1,5 +1,6 @@
-// The shared subscriptions of this loop's connections. This class joins and leaves their queues,
-// maintains their routes, and divides each connection's send window among them as credit.
+// Manages the shared subscriptions of this loop's connections. It joins and leaves their queues,
+// and maintains their routes. It also divides each connection's send window among that connection's
+// shared subscriptions.
 //
 // A part of the loop's broker. A subscription first joins its queue, then its routes are added, and
 // then SUBACK is sent. A subscription that replaces another gets a new consumer; the old consumer
@@ -35,8 +36,8 @@ class Consumers {
   Consumers(LoopState& loop, QueueCalls& calls, Departures& departures)
       : loop_(loop), calls_(calls), departures_(departures) {}
 
-  /// Joins the subscription's queue. A persistent session becomes a member even if its connection
-  /// (number `session`) has closed. `max_members`: see queue::Join.
+  /// Joins the subscription's queue for the connection numbered `session`. A persistent session
+  /// joins even if that connection has closed. For `max_members`, see queue::Join.
   void join(std::uint64_t session, const inbox::Name& name,
             const Consumer::Subscription& subscription, std::uint32_t max_members, Joined joined);
   /// Rejoins the queues of a persistent session that has reconnected.
@@ -55,8 +56,8 @@ class Consumers {
   void tick();
 
  private:
-  /// Bounds the work of one pass: once this many consumers of a connection have had work but sent
-  /// nothing, the others wait for the next tick.
+  /// Limits the work of one call of serve(). It stops after trying this many consumers that could
+  /// not send anything. The remaining consumers wait for the next tick.
   static constexpr std::size_t kTriesInVain = 16;
 
   /// The consumers of one connection, by their numbers.

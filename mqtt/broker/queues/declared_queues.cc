@@ -128,9 +128,9 @@ void DeclaredQueues::tick() {
   is_due_ = is_starting_ = false;
 }
 
-/// Declares a queue of the configuration file. The tenant's TotalQueues limit was checked when the
-/// file was loaded, and is bypassed here, so that clients' shared groups cannot use up the quota
-/// first.
+/// Declares a queue from the configuration file. This bypasses the tenant's TotalQueues limit, so
+/// it succeeds even if clients' shared groups have used up the quota. The file was checked against
+/// that limit when it was loaded.
 void DeclaredQueues::declare_of_file(const QueueOptions& wanted) {
   const bool is_new = find(wanted) == nullptr;
   const bool is_awaited = is_new && is_starting_;

@@ -1,10 +1,10 @@
 // Declares the queues that operators define in the configuration or by commands, and carries out
 // their other queue commands.
 //
-// A part of the loop's broker. The first loop declares the queues of the configuration file at the
-// start and at each reload; removing a queue from the file does not delete it. At the start, each
-// loop also declares the queues that it cannot find, and holds its clients until it has the
-// answers, so that no publish misses a queue.
+// A part of the loop's broker. The first loop declares the queues of the configuration file at
+// startup and on each reload. Removing a queue from the file does not delete it. At startup, every
+// loop also declares any queue that it cannot find. Its clients wait meanwhile, so that no publish
+// misses a queue.
 //
 // Bound: kCommandsMax commands under way; further ones are refused.
 #pragma once
@@ -30,9 +30,9 @@ class DeclaredQueues {
 
   DeclaredQueues(LoopState& loop, QueueCalls& calls) : loop_(loop), calls_(calls) {}
 
-  /// Call this at the start and after a reload. It takes effect only with the next tick, so that
-  /// outdated queues are not declared: a loop that is recreated for a new liveness epoch first gets
-  /// the node's initial options, and the current ones right afterwards.
+  /// Call this at startup and after a reload. The queues are declared only on the next tick. The
+  /// delay matters when a loop is recreated: it first gets the node's original options, which may
+  /// be outdated, and then the current ones.
   void set(const config::Options& options);
   void tick();
   bool holds_clients() const;
@@ -58,7 +58,7 @@ class DeclaredQueues {
   bool is_due_ = false;  // the queues in file_ still have to be declared
   bool is_starting_ = true;
   std::size_t of_file_ = 0;  // declarations from file_ that are in flight
-  std::size_t missing_ = 0;  // the new queues among them, which clients wait for
+  std::size_t missing_ = 0;  // declarations of new queues that clients must wait for
   mqtt::TimeMs held_ms_ = 0;
   std::size_t commands_ = 0;
 };

@@ -1,6 +1,7 @@
-// Migrates data from releases without queues. Each persistent member with an old route
-// (dist::OldMember) joins its queue, and then that route is removed. The node serves no client
-// while such a route is left, because publishes would miss its group.
+// Migrates shared subscriptions from older releases, which had no queues. There, each persistent
+// member of a group had its own route (dist::OldMember). The member now joins the group's queue,
+// and its old route is removed. Clients wait until the migration is done, because their publishes
+// would miss these groups.
 //
 // A part of the loop's broker. The first loop of each node does the work, kAtOnce members at a
 // time; each step may be repeated.

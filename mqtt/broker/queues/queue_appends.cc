@@ -90,9 +90,9 @@ void QueueAppends::send(const Outgoing& outgoing) {
   queues.clear();
 }
 
-/// Adds the message to the queue's next Append. A message over its tenant's quota is still sent, in
-/// an Append marked Room::none, because only the queue can tell if it is a duplicate of a stored
-/// message. If it is not, the queue refuses or drops it, depending on its settings.
+/// Adds the message to the queue's next Append. If the tenant's quota is full, the message is sent
+/// anyway, marked Room::none. It may be a duplicate of a stored message, which only the queue can
+/// tell. The queue refuses or drops any new message with that mark.
 void QueueAppends::add(Line& line, const Outgoing& outgoing, std::size_t earlier) {
   const std::optional<std::uint64_t> reserved =
       limits_.room_in_queue(line.tenant, outgoing.publication.size_bytes(), earlier);
@@ -135,8 +135,8 @@ void QueueAppends::add(Line& line, const Outgoing& outgoing, std::size_t earlier
 /// always has QoS 1, so that the sink acknowledges each message.
 mqtt::PublicationView QueueAppends::for_sink(const Outgoing& outgoing) {
   if (last_id_ == 0) {
-    // Choose a random first message id. Ids are visible outside the node, and must not reveal the
-    // seed, which also keys hash tables. So use the sum of two hashes.
+    // Choose a random first message id. Ids are public, so add two hashes to hide the seed. The
+    // seed must stay secret, because hash tables use it, too.
     const std::uint64_t seed = loop_.node.seed;
     last_id_ =
         Random(seed + loop_.now_ms).next() + Random(~seed ^ loop_.node.epoch.number.value).next();
@@ -179,8 +179,8 @@ void QueueAppends::add_dead_letter(session::Session& sink) {
     letter = for_sink({letter});
   const std::uint64_t publish = open_.open(open_.defer(sink));
   queue::Append append = begin(queue->incarnation);
-  // Ignore the limits of node and tenant, because the message only moves between queues. Otherwise
-  // a backlog that has reached them could never drain.
+  // Ignore the node's and the tenant's space limits, because the message only moves between queues.
+  // Otherwise a backlog that has used up the space could never drain.
   append.room = queue::Append::Room::any;
   queue::add_message(append, letter);
   calls_.call(

@@ -1,12 +1,12 @@
 // Delivers publishes to queues. The messages of a round are batched into one block per queue, and
 // their publishes wait until the queue has committed it.
 //
-// Each answer tells how much room a group has (queue::Admission). While more than this loop's share
-// of that room is in flight, a publisher to the group is not read, for `slow_receiver_timeout_ms`
-// at most.
+// Each answer from a queue reports how many more bytes it takes before publishers must wait
+// (queue::Admission). This loop may use a share of that room. While more than that share is in
+// flight, publishers to the queue are paused, for at most `slow_receiver_timeout_ms`.
 //
-// A part of the loop's broker. Bound: the credit of publishers; QoS 0 is dropped and counted while
-// more than kUnawaitedBytes wait for inbox ranges.
+// A part of the loop's broker. The flow control of publishers bounds its memory. QoS 0 messages are
+// dropped and counted while more than kUnawaitedBytes wait for inbox ranges.
 #pragma once
 
 #include <deque>
@@ -25,9 +25,9 @@ namespace skald::broker {
 class QueueAppends final : public ReceiverKind {
  public:
   static constexpr std::size_t kUnawaitedBytes = 64 << 20;
-  /// Each queue gets its own copy of a message. A publish to several queues is refused if its extra
-  /// copies would raise the bytes pending for inbox ranges above this limit. Above an eighth of the
-  /// limit, its publisher is paused.
+  /// Limits the memory for publishes to several queues, each of which needs its own copy. The limit
+  /// covers the extra copies plus all bytes pending for inbox ranges. Above an eighth of it, the
+  /// publisher is paused. Above the full limit, the publish is refused.
   static constexpr std::size_t kCopiesBytes = 256 << 20;
 
   QueueAppends(LoopState& loop, QueueCalls& calls, OpenPublishes& open, StoredLimits& limits)
@@ -37,21 +37,21 @@ class QueueAppends final : public ReceiverKind {
   /// An Append without messages, with the current limits.
   queue::Append begin(std::uint64_t route) const;
 
-  /// Counts a publish against its queues' room in advance, while it waits to be stored elsewhere
-  /// (held_publishes.h), until forget_expected(). Otherwise back-pressure would reach its publisher
-  /// only when the publisher's whole credit is used up.
+  /// Announces a publish that will reach its queues only after another commit (held_publishes.h).
+  /// It counts against the queues' room from now until forget_expected(). This lets a queue that is
+  /// behind pause the publisher early.
   void expect(std::uint64_t number, const mqtt::PublicationView& publication,
               session::Session& publisher);
   void forget_expected(std::uint64_t number);
   /// Records a will's client id and user, which sinks get with the message. `held` is the will's
   /// number in HeldPublishes, or 0 if it is dispatched now.
   void name_will(const inbox::PublishWill& will, std::uint64_t held);
-  /// Queues the publish in the workspace as a sink's dead letter (mqtt/sink/message.h).
+  /// Appends the publish that a sink has just sent to its dead-letter queue (mqtt/sink/message.h).
   void add_dead_letter(session::Session& sink);
   void send(const Outgoing& outgoing) override;
   void send_rest() override;
   void tick();
-  /// Asks the queues that publishers are waiting for whether they have room again. Called by
+  /// Asks each queue that has paused publishers whether it has room again. Called by
   /// Broker::tick_throttle().
   void watch();
   /// The number of groups that publishers are waiting for.
@@ -74,7 +74,7 @@ class QueueAppends final : public ReceiverKind {
     std::string tenant;
     std::string id;
     std::uint64_t route = 0;
-    queue::Append append;  // the Append being gathered; `messages` runs parallel to append.heads
+    queue::Append append;  // The next Append to send. `messages[i]` belongs to `append.heads[i]`.
     std::vector<Message> messages;
     std::size_t calls = 0;      // unanswered calls
     std::uint64_t on_way = 0;   // bytes in unanswered calls, in `append`, and announced by expect()

@@ -71,8 +71,8 @@ void QueueCalls::change_route(RouteRequest request, Done done) {
   loop_.ready.route_requests.push_back(std::move(request));
 }
 
-/// A removal leaves a tombstone, so that a late add cannot bring the route back. Late adds happen
-/// because the node of each member adds the route.
+/// Removing the route leaves a tombstone. Every node with a member of the group adds the same
+/// route, and a delayed add must not bring it back.
 void QueueCalls::change_route(RouteRequest::Kind kind, std::string_view tenant, std::string_view id,
                               queue::Route route, Done done) {
   change_route({.kind = kind,

@@ -38,9 +38,9 @@ class QueueCalls {
   /// Builds a Join or a Declare; `may_found` says whether it may create the queue. Returns nullopt
   /// if the operation is no longer wanted.
   using Founding = std::function<std::optional<queue::Operation>(bool may_found)>;
-  /// Like call(), for an operation that may create a queue and so counts against the tenant's
-  /// TotalQueues. If the quota is full only because of other calls' reservations, it retries: those
-  /// calls may create no queue, or the same one.
+  /// Like call(), but for an operation that may create a queue, which counts against the tenant's
+  /// TotalQueues. It retries if the remaining quota is merely reserved by other calls, because they
+  /// may turn out not to need it.
   void call_to_found(const std::string& tenant, const std::string& id, const Founding& make,
                      const Answered& answered, bool is_last = false);
   /// Removes a persistent session from the members of a queue. `filter` is the shared filter as the
@@ -51,14 +51,15 @@ class QueueCalls {
                  std::function<void(const inbox::OperationResult&)> answered) {
     inbox_.submit(std::move(hand_over), QueueWait{std::move(answered)});
   }
-  /// Runs an operator's Declare, Undeclare, Purge or MoveBack, which is in effect on all nodes once
-  /// answered. Sets `may_found` in a Declare if the tenant has room for another queue.
+  /// Runs an operator's Declare, Undeclare, Purge or MoveBack. The answer comes once the operation
+  /// is in effect on all nodes. A Declare may create a queue only if the tenant's quota allows it.
+  /// The caller can bypass the quota by setting `may_found`.
   void manage(const std::string& tenant, const std::string& id, queue::Operation operation,
               Answered answered);
 
   /// Calls `done` when the change is visible on all nodes.
   void change_route(RouteRequest request, Done done = {});
-  /// Changes the route that is stored under the queue's own filter.
+  /// Adds or removes the route from the queue's topic filter to the queue `id`.
   void change_route(RouteRequest::Kind kind, std::string_view tenant, std::string_view id,
                     queue::Route route, Done done = {});
   /// See queue::Reroute.

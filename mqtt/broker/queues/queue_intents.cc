@@ -27,8 +27,8 @@ void QueueIntents::resign(RangeId range, const inbox::RemoveRoutes& ended) {
     const bool is_shared = topic::is_shared(filter);
     const QueueCalls::Done both = QueueCalls::after(2, one);
     is_shared ? calls_.resign(ended.name, filter, incarnation, both) : both();
-    // Shared subscriptions have no route to the session's inbox that would need removing. The
-    // exception is `$queue/...`, which releases without queues treated as an ordinary filter.
+    // A shared subscription has no route to the session's inbox, so there is none to remove. A
+    // `$queue/...` filter may have one, because older releases treated it as an ordinary filter.
     if (is_shared && !filter.starts_with(topic::kQueue)) {
       both();
     } else {

@@ -1,6 +1,6 @@
-// Carries out the work that queues need done in other ranges: changes routes, removes members whose
-// subscription has ended, and transfers claims that no connection holds (queue::Transfer). Runs on
-// the first loop of the node that leads the queue's range.
+// Carries out the tasks of queues that involve other ranges. It changes routes, removes members
+// whose subscription has ended, and moves messages to inboxes or other queues when no connection
+// holds them (queue::Transfer). It runs on the first loop of the node that leads the queue's range.
 //
 // A part of the loop's broker. It keeps nothing that the next leader would need: each step may be
 // repeated, also by two nodes at once.

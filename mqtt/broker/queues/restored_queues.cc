@@ -22,9 +22,9 @@ Status RestoredQueues::take(const inbox::ParsedKey& key, const range::Record& re
                          queue::decode(record.value, queues_[std::string(key.prefix)].header);
     return is_good ? Status{} : unreadable();
   }
-  // Drop members, which are rebuilt from the subscriptions, and the tombstones of former members. A
-  // tombstone may be newer than the backup of its session, and only guards against late Joins,
-  // which cannot come from the old cluster.
+  // Drop the member records, which are rebuilt from the subscriptions. Also drop the tombstones of
+  // former members, which may be newer than the backed-up sessions. Tombstones only block delayed
+  // Join requests, and none of those can reach the new cluster.
   const bool is_tombstone = tag == queue::Tag::recent && key.rest.starts_with('\0');
   if (tag == queue::Tag::member || is_tombstone) return {};
   std::string value(record.value);

@@ -1,8 +1,8 @@
 // Turns the queues of a backup into those of a new cluster.
 //
-// A queue and the sessions of its members lie in different ranges, which were copied at different
-// moments. So members are rebuilt from the subscriptions, and routes from the queues. A missing
-// queue is created, because backups of releases without queues have none. A group that is left
+// A backup copies each range at a different moment, so a queue and its members' sessions may
+// disagree. Members are therefore rebuilt from the subscriptions, and routes from the queues.
+// Missing queues are created, because backups from older releases have none. A group that is left
 // without members ends with the first Tick. All consumers count as disconnected.
 //
 // A pure value, one for the whole backup. It keeps the headers and members of all queues in memory.
@@ -27,8 +27,8 @@ struct RestoredRecords {
 
 class RestoredQueues {
  public:
-  /// Requires: `key` is the parsed key of `record` and belongs to a queue. Fails if the record
-  /// cannot be decoded.
+  /// Restores one record of a queue. Fails if the record cannot be decoded.
+  /// Requires: `key` is the parsed key of `record`, and belongs to a queue.
   Status take(const inbox::ParsedKey& key, const range::Record& record, RestoredRecords& out);
   /// Requires: `filter` is a valid shared filter.
   void subscribed(const inbox::Name& session, std::string_view filter,

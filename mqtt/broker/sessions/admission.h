@@ -1,11 +1,12 @@
-// Limits the attaches that a loop has in flight to each inbox range. A storm of CONNECTs thus
-// queues here, where a client that gives up costs nothing more, instead of delaying the commands of
-// connected clients.
+// Limits the Attach requests, one per CONNECT, that a loop has in flight to each inbox range. In a
+// connection storm, the excess waits here, so it does not delay the commands of connected clients.
+// A client that gives up while it waits causes no further work.
 //
 // Once the oldest CONNECT for a range has waited long, the newest go first, because their clients
 // will still be there when the answer comes (adaptive LIFO; Maurer, "Fail at Scale", 2015).
 //
-// A pure value, owned by Attachments. Bound: kWaitingBytes; beyond it no further CONNECT is served.
+// Owned by Attachments; does no I/O. While more than kWaitingBytes are queued, no further CONNECT
+// is processed.
 #pragma once
 
 #include <cstddef>

@@ -22,7 +22,7 @@ using session::Session;
 
 namespace {
 
-/// How long a client may wait while the disk refuses writes.
+/// The timeout for a connecting client while the disk refuses writes.
 constexpr std::uint64_t kAttachMs = 5000;
 
 /// Returns false if the client has left. The connection is then destroyed at the end of this round.
@@ -92,7 +92,7 @@ void Attachments::admit(bool is_busy) {
     Attaching& attaching = attaching_.at(*session);
     const RangeId range = *std::exchange(attaching.line, std::nullopt);
     attaching.connection->awaits_admission = false;
-    // The timeout for waiting on an earlier connection starts only now.
+    // Start the takeover timeout only now, so that the time spent in the queue does not count.
     attaching.arrival = inbox::Arrival(loop_.now_ms);
     deadlines_.emplace_back(loop_.now_ms + inbox::Arrival::kPatienceMs, *session);
     is_connecting(*attaching.connection) ? submit(*attaching.connection, range)
@@ -223,7 +223,7 @@ void Attachments::refuse(const AttachWait& wait, Connection& connection,
   }
   if (result.result == inbox::Result::over_total) {
     if (!loop_.node.usage.exhausted(tenant, TenantKey::total_persistent_sessions)) {
-      submit(connection);  // retry: the quota is only reserved, by attaches that may not need it
+      submit(connection);  // retry: other clients have reserved the quota, but may not need it
     } else {
       loop_.stats.refused(EventKind::out_of_tenant_resource, tenant, connection,
                           "persistent sessions");
@@ -353,9 +353,9 @@ void Attachments::previous_gone(const Evicted& evicted) {
   go_on(evicted.owner.session, found->second.arrival.previous_gone());
 }
 
-/// Handles a connection that has lost its session to a newer one before its CONNACK. It is accepted
-/// and then closed as taken over. If accepting it would need a stored session's state or a presence
-/// event, it is closed without CONNACK.
+/// Handles a connection whose session was taken over before it got its CONNACK. With a clean start
+/// and no presence events, it is accepted and then closed as taken over. In all other cases it is
+/// closed without CONNACK.
 void Attachments::overtaken(Connection& connection) {
   if (connection.session().clean_start() &&
       !(has_presence(connection) && SKALD_GUARD(presence::Guard::kNoConnackUntold))) {
@@ -382,8 +382,8 @@ void Attachments::tick() {
   for (const std::uint64_t session : std::exchange(ask_again_, {})) {
     if (attaching_.contains(session)) go_on(session, inbox::Arrival::Next::enter);
   }
-  // Stop waiting for old connections on nodes whose liveness epoch has ended. A node that restarts
-  // at once is never reported to lapsed(), so check on every tick.
+  // A takeover need not wait for an old connection on a node that has died. Check this on every
+  // tick, because lapsed() is not called for a node that restarts immediately.
   take_from_lapsed();
   if (loop_.cannot_commit) refuse_waiting();
 }
@@ -432,8 +432,8 @@ void Attachments::detach(Connection& connection, bool stopping) {
   departures_.leave(connection.session_id, std::move(detach));
 }
 
-/// Rights from tokens and services are known only while the client is connected, so the will is
-/// authorised when the connection ends. The Detach waits for the service's answer.
+/// Checks the permission for the will when the connection ends, because permissions from a token or
+/// an HTTP service are not available later. The Detach waits for the service's answer.
 bool Attachments::may_leave_will(Connection& client) {
   if (!client.will_topic || !loop_.rights.decides_wills_early()) return true;
   const auto refuse = [this, tenant = client.identity()->tenant, topic = *client.will_topic] {

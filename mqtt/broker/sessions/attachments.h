@@ -36,16 +36,19 @@ class Attachments {
   void attach(Connection& connection);
   void completed(const AttachWait& wait, const inbox::Completion& completion);
   void on_state(const SessionStateFound& found);
-  /// Sends the new quota to a connected client's inbox, if the change of limits affects it.
+  /// Call this when a connected client's limits change. If they change its inbox's quota, sends the
+  /// new quota to the inbox.
   void limits_changed(const Connection& connection, const session::Limits& before);
-  /// Reports the end of the connection to its inbox, which decides the consequences.
+  /// Reports the end of the connection to its inbox, which then handles the will and the session's
+  /// expiry.
   void detach(Connection& connection, bool stopping);
 
   /// Closes a connection for a takeover. The new connection is notified once the inbox has all
   /// operations of the old one. If the old one is still connecting, it gets its CONNACK first.
   void evict(const inbox::Evict& evict);
   void previous_gone(const Evicted& evicted);
-  /// Sets the complete list of liveness epochs whose nodes currently do not serve their clients.
+  /// Replaces the list of nodes that currently do not serve their clients. Nodes are identified by
+  /// their liveness epochs.
   void lapsed(std::vector<LivenessEpoch> epochs);
   /// See inbox::Settled.
   void settled(std::uint64_t session);

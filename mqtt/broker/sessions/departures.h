@@ -38,15 +38,16 @@ class Departures {
     carry_out(session, sequencer_.leave(session, std::move(detach)));
   }
   void drop_will(std::uint64_t session) { sequencer_.drop_will(session); }
-  /// Details of a displaced connection, for its successor.
+  /// Describes the old connection in a takeover, for the new connection.
   struct Displaced {
     std::string address;
     std::uint16_t takeovers = 0;
   };
-  /// `displaced`: absent when the connection is over already.
+  /// Registers a takeover. `displaced` describes the old connection, and is absent if that has
+  /// already closed.
   void evict(const inbox::Evict& evict, std::optional<Displaced> displaced);
-  /// Updates the count of consecutive takeovers for a connection that has already been displaced
-  /// itself, so that its successor gets the right count.
+  /// Corrects the count of consecutive takeovers that `session` passes on to its successor. This is
+  /// needed if the connection is taken over before it learns its own count.
   void in_a_row(std::uint64_t session, std::uint16_t takeovers);
   void completed(const DetachWait& wait, const inbox::Completion&);
 
@@ -65,7 +66,8 @@ class Departures {
   LoopState& loop_;
   InboxCalls& inbox_;
   inbox::DetachSequencer sequencer_;
-  /// The last kMaxDisplaced displaced connections, by session. Each may have several successors.
+  /// The last kMaxDisplaced connections that were taken over, by session number. Several new
+  /// connections may need the same entry.
   absl::flat_hash_map<std::uint64_t, Displaced> displaced_;
   std::deque<std::uint64_t> displaced_line_;
   absl::flat_hash_map<std::uint64_t, Connection*> awaiting_;  // open sockets, by session

@@ -41,9 +41,9 @@ struct DurableSession {
   inbox::Deliver::Leader leader;  // the inbox leader that sent the last QoS 0 message
   session::Stuck stuck;           // the message on which earlier connections got stuck
   bool asks_why_stalled = false;  // the next fetch result goes to StalledClients
-  /// Queued subscription changes by filter; only the first of each filter is in flight. A
-  /// subscription is stored both in the inbox and as a route, not atomically, so concurrent changes
-  /// could leave one without the other.
+  /// Queued subscription changes, by filter. Each filter has only one change in flight, because a
+  /// change takes two steps: it updates the inbox and the route. Interleaved changes could leave
+  /// those two inconsistent.
   using Changes = std::map<std::string, std::deque<SubscriptionChange>>;
   static constexpr std::size_t kMaxChanges = 1000;  // per filter
 

@@ -25,7 +25,7 @@ struct AttachWait {
   std::uint64_t session = 0;
   inbox::Name name;
   bool reserved = false;  // a slot in the tenant's quota of persistent sessions is reserved
-  std::optional<RangeId> admitted{};  // the range whose Admission window this attach occupies
+  std::optional<RangeId> admitted{};  // the range in which this request holds an Admission slot
 };
 struct DetachWait {
   std::uint64_t session = 0;
@@ -59,7 +59,8 @@ struct ReceivedWait {
 struct ReleaseWait {
   std::uint64_t session = 0;
   std::uint16_t packet_id = 0;
-  std::optional<std::uint32_t> ticket{};  // a refused publish to acknowledge after the release
+  // For a refused publish: the ack to send once the inbox has released the packet id.
+  std::optional<std::uint32_t> ticket{};
   codec::ReasonCode reason = codec::ReasonCode::success;
 };
 struct FeedWait {
@@ -95,7 +96,7 @@ class InboxCalls {
   /// True if part of this insert is delayed because connected subscribers are behind
   /// (mqtt/inbox/insert_throttle.h).
   bool is_held(std::uint64_t token) const { return client_.is_held(token); }
-  /// Asks the shell for tick_throttle(), so that inserts that are held back leave in time.
+  /// Requests a later call of tick_throttle(), which sends the delayed inserts.
   void watch_throttle() { loop_.ready.watch_throttle = true; }
   void tick_throttle(std::uint64_t now_us);
   /// The wait for `token`; null if already answered. Requires: the wait is a T.

@@ -36,10 +36,9 @@ void PersistentSessions::deliver(const inbox::Deliver& delivery) {
   if (session == nullptr || !session->persistent()) return;
   auto* connection = &Connection::of(*session);
   mqtt::PublicationView publication = mqtt::PublicationView::of(delivery.publication);
-  // A message is superseded, and not sent, if the session gets the topic's retained message or a
-  // newer one by another path. That never applies to a shared group's message, because shared
-  // subscriptions get no retained messages. A group's message is recognised by having both is_fed
-  // and a retain_number.
+  // Skip the message as superseded if the session gets the same or a newer retained value by
+  // another path. Never skip a shared group's message, because shared subscriptions get no retained
+  // messages. Only a group's message has both is_fed and a retain_number.
   const bool is_of_group = delivery.is_fed && publication.info.retain_number != 0;
   const bool is_superseded =
       !is_of_group && !feeds_.takes_stored(*session, publication, delivery.retain);

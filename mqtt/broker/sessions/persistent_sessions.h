@@ -34,8 +34,9 @@ class PersistentSessions {
   void collect(Connection& connection);
   /// Call when a QoS 2 publish of the client has reached all its receivers.
   void handed_out(Connection& connection, const ClientPublish& publish);
-  /// Call when an accepted QoS 2 publish is refused. The inbox forgets the packet id before
-  /// `ticket` is answered; otherwise the next message with this id would count as a duplicate.
+  /// Call this to refuse a QoS 2 publish whose packet id the inbox has already recorded. The id is
+  /// removed before the refusal is sent. Otherwise the client's next message with this id would
+  /// count as a duplicate.
   void forget(const session::Session& session, std::uint16_t packet_id,
               std::optional<std::uint32_t> ticket, codec::ReasonCode reason);
   /// Call when the connection ends. Sends all pending reports to its inbox.

@@ -78,7 +78,7 @@ Status RestoredSessions::take_subscription(std::string_view filter, std::string_
                                            Out& out) const {
   const std::optional<inbox::Subscription> subscription = inbox::read_subscription(value);
   topic::Filter parsed = topic::parse_filter(filter, {});
-  // In releases without queues, `$queue/#` is a plain filter. Restore it as such.
+  // Older releases treated `$queue/#` as an ordinary filter. Restore it as one.
   if (!parsed.ok() && filter.starts_with(topic::kQueue)) {
     parsed = {topic::check_plain_filter(filter), {}, filter};
   }

@@ -1,8 +1,8 @@
 // Turns the sessions of a backup into those of a new cluster.
 //
-// All liveness epochs of the old cluster have ended, so connected sessions are detached and their
-// wills are published. A backup has no routes. They are rebuilt from the subscriptions here, so
-// that the two agree no matter when each range was copied.
+// The old cluster's connections are gone, so their sessions are detached and their wills are
+// published. A backup has no routes. They are rebuilt from the subscriptions, so routes and
+// subscriptions agree no matter when each range was copied.
 //
 // The packet ids of unfinished QoS 2 publishes are dropped. Their clients may have completed the
 // handshake after the backup, so a new message under the same id would be discarded as a duplicate.

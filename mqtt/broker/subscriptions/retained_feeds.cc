@@ -15,7 +15,8 @@ using session::Session;
 
 namespace {
 
-/// Limits per round, so that other clients get their turn: messages of one feed, and feeds served.
+/// Limits per round, so that other clients get their turn: the retained messages for one session,
+/// and the number of sessions served.
 constexpr std::size_t kFeedPerRound = 128;
 constexpr std::size_t kFeedsPerRound = 4;
 /// Limits the search for one session's retained messages in one round, to about a quarter of a
@@ -24,13 +25,13 @@ constexpr std::size_t kFeedStepsPerRound = 2048;
 /// The longest delay between storing a subscription and its route becoming visible.
 constexpr mqtt::TimeMs kFeedGraceMs = 10'000;
 
-/// How long to wait for a newly retained message to arrive live before sending the stored copy.
-/// RetainedOrder remembers live arrivals for longer than this.
+/// The time to wait for a new retained message to arrive from its publisher, before the stored copy
+/// is sent instead. RetainedOrder remembers such arrivals for longer than this.
 constexpr mqtt::TimeMs kChangedMs = 5000;
 /// Limit on topics to check again. Beyond it, a session may miss a message; see Changed.
 constexpr std::size_t kChangedMax = 10'000;
 
-/// True if the feed must skip this message.
+/// True if this retained message must not be sent to the subscription.
 bool is_left_out(const Session& session, const mqtt::PublicationInfo& info,
                  const retain::Feed::Wanted& wanted) {
   if (mqtt::is_presence(info.publisher) && !config::names_presence(wanted.filter)) return true;
@@ -46,8 +47,8 @@ bool may_match(const std::shared_ptr<const retain::RetainSnapshot>& retained,
   if (filter.find_first_of("+#") == std::string_view::npos) {
     return retained->find(tenant, filter) != nullptr;
   }
-  // A walk that has not taken a step yet reports done() only if the tenant has no retained
-  // messages.
+  // Only check that the tenant has any retained messages. If it has none, a new walk is done at
+  // once.
   return !retain::RetainWalk(retained, tenant, filter).done();
 }
 
@@ -81,9 +82,9 @@ bool RetainedFeeds::judge(const Session& session, const mqtt::PublicationView& l
   return verdict.is_taken;
 }
 
-/// True if the session has already had a newer live message on the topic of the retained message
-/// `fed`. Returns false if `fed` may really be a live will: a will that the retain range had no
-/// room for lacks a retain_number, so it looks like a stored retained message.
+/// True if the retained message `fed` is outdated, because the session has already received a newer
+/// message on its topic. Returns false if `fed` may be a newly published will. A will that could
+/// not be retained has no retain_number, so we cannot tell it from a stored message.
 bool RetainedFeeds::is_overtaken(const Session& session, const mqtt::PublicationView& fed) const {
   if (!order_.is_overtaken(session.number, fed.topic)) return false;
   const bool may_be_live =
@@ -121,7 +122,7 @@ void RetainedFeeds::start(Session& session, const retain::Feed::Wanted& wanted) 
   order_.begin(session.number, wanted.filter, retained_ ? retained_->number() : 0);
   if (!retained_ || !may_match(retained_, session.tenant(), wanted.filter)) {
     if (session.persistent()) tell_fed(session, wanted.filter);
-    end_feed(0);  // only releases the snapshot, if no feed needs it
+    end_feed(0);  // ends no feed; only releases the snapshot if it is unused
     return;
   }
   const std::uint64_t id = session.number;
@@ -244,15 +245,15 @@ void RetainedFeeds::round() {
   if (!ready_.empty()) send_more();
 }
 
-/// True if the session could take more at once. Otherwise the feed resumes when the session makes
-/// progress.
+/// Sends the session its next retained messages. Returns true if it could take more right away.
+/// Otherwise sending resumes when the session has room again.
 bool RetainedFeeds::feed(Session& session, Owed& owed) {
   retain::Feed& feed = owed.feed;
   std::size_t steps = kFeedStepsPerRound;
   auto& connection = Connection::of(session);
   if (session.persistent() && connection.durable->feeding) return false;
-  // Once the session has sent the backlog that blocked its retained messages earlier, they get one
-  // turn, even if live messages have filled the session again.
+  // Keep live messages from starving retained ones. Once the earlier backlog has been sent,
+  // retained messages get one turn, even if the session is full again.
   const bool has_turn = owed.behind && session.is_beyond(*owed.behind);
   if (has_turn) owed.behind.reset();
   std::uint64_t token = 0;  // shared by the inserts into the session's queue
@@ -291,9 +292,9 @@ bool RetainedFeeds::feed(Session& session, Owed& owed) {
   return token == 0;
 }
 
-/// Schedules a second look at topics whose retained message has changed since the SUBSCRIBE, in
-/// case the publisher's node died before delivering it live. Without a cluster this is unnecessary,
-/// because the subscriber would be disconnected, too.
+/// Schedules a recheck of topics whose retained message has changed since the SUBSCRIBE. The
+/// publisher's node may have stored the new message and died before delivering it. A single node
+/// needs no recheck, because its crash disconnects the subscriber, too.
 void RetainedFeeds::watch_changed(const Session& session, retain::Feed& feed) {
   for (retain::Feed::Changed& one : feed.take_changed()) {
     if (loop_.node.is_alone() || changed_.size() >= kChangedMax) return;
@@ -317,8 +318,8 @@ void RetainedFeeds::feed_changed() {
   }
 }
 
-/// Feeds the message of a changed topic if the session still needs it. Returns false if it is so
-/// new that it may still arrive live.
+/// Sends a topic's changed retained message if the session still needs it. Returns false if it is
+/// too early to tell, because the message may still arrive from its publisher.
 bool RetainedFeeds::feed_changed(Session& session, const mqtt::PublicationRef& message,
                                  const retain::Feed::Wanted& wanted) {
   const mqtt::PublicationInfo& info = message->info();
@@ -381,7 +382,8 @@ void RetainedFeeds::drop(std::uint64_t session) {
   end_feed(session);
 }
 
-/// Ending the last feed releases the snapshot, which would otherwise keep replaced messages alive.
+/// Stops sending retained messages to the session. If no session needs the snapshot any more,
+/// releases it to free the old messages.
 void RetainedFeeds::end_feed(std::uint64_t session) {
   owed_.erase(session);
   if (!owed_.empty()) return;

@@ -35,14 +35,14 @@ class RetainedFeeds {
   void subscribed(std::uint64_t session, const retain::Feed::Wanted& wanted) {
     order_.subscribed(session, wanted, loop_.now_ms);
   }
-  /// Whether to deliver a message that comes straight from its publisher. False if the retained
-  /// messages sent for a new subscription include this message or a later one on its topic
+  /// True if the session should get this live message, which comes straight from its publisher.
+  /// False if a new subscription gets the same or a newer value as a retained message
   /// (retained_order.h).
   bool takes_live(const session::Session& session, const mqtt::PublicationView& live) {
     return live.info.retain_number == 0 || !order_.watches(session.number) || judge(session, live);
   }
-  /// Like takes_live(), for a message that the session's inbox delivers with the RETAIN flag
-  /// `retain`. It may be a live publish, or a retained message that this class has queued there.
+  /// Like takes_live(), but for a message from the session's inbox. That may be a live publish, or
+  /// a retained message that this class has queued there. `retain` is the RETAIN flag to send.
   bool takes_stored(const session::Session& session, const mqtt::PublicationView& message,
                     bool retain) {
     const mqtt::PublicationInfo& info = message.info;
@@ -52,9 +52,9 @@ class RetainedFeeds {
   /// Starts sending the retained messages for a subscription. Call just before its SUBACK is
   /// written.
   void start(session::Session& session, const retain::Feed::Wanted& wanted);
-  /// When a session reconnects, restarts the retained messages of subscriptions that had not
-  /// received all of them. Messages published after the SUBSCRIBE are skipped, because the session
-  /// has received or queued them already.
+  /// When a session reconnects, restarts any unfinished delivery of retained messages. Messages
+  /// published after the SUBSCRIBE are skipped, because the session has received or queued them
+  /// already.
   void resume(Connection& connection);
   /// The client has unsubscribed.
   void cancel(std::uint64_t session, std::string_view filter);
@@ -79,8 +79,9 @@ class RetainedFeeds {
   struct Owed {
     retain::Feed feed;
     bool ready = false;  // in ready_
-    /// True while the publishes that follow the client's SUBSCRIBE wait for the feed to begin.
-    /// Otherwise the client's own newer message would arrive before the retained one.
+    /// True while the client's publishes are paused until its retained messages start. Otherwise a
+    /// message that it publishes right after SUBSCRIBE would reach it before the older retained
+    /// one.
     bool holds = false;
     /// The session's backlog when it had no room for a retained message. Once that much has been
     /// sent, retained messages get a turn even if the session is full again. Otherwise a steady
@@ -117,7 +118,7 @@ class RetainedFeeds {
   absl::flat_hash_map<std::uint64_t, Owed> owed_;  // by session
   std::deque<std::uint64_t> ready_;                // sessions that may take more, each once
   std::vector<std::uint64_t> waiting_;             // sessions whose feeds resume with the next tick
-  /// Feeds that are postponed because the node's retained messages may be stale.
+  /// Subscriptions that must wait, because this node's copy of the retained messages may be stale.
   std::vector<std::pair<std::uint64_t, retain::Feed::Wanted>> early_;
   std::deque<Changed> changed_;                             // ordered by due time
   std::shared_ptr<const retain::RetainSnapshot> retained_;  // kept while there are feeds

@@ -59,9 +59,10 @@ RetainedOrder::Verdict RetainedOrder::judge(std::uint64_t session,
     had->second.publisher = info.publisher;
     had->second.sequence = info.sequence;
     had->second.overtakes_feed = info.retain_number > one->fed_up_to;
-    // A message is late if it is older than the subscription's snapshot. Retain numbers track the
-    // clock in microseconds. A message older by kWindowMs or more does not count as late, because
-    // it was in the session's queue ahead of the retained messages.
+    // A live message is late if it is older than the subscription's snapshot of retained messages.
+    // Messages that are older by kWindowMs or more are exempt: they were queued ahead of the
+    // retained messages, so they arrive in order. Retain numbers are roughly timestamps in
+    // microseconds.
     const bool is_late = one->fed_up_to != kNotYet && info.retain_number < one->fed_up_to &&
                          one->fed_up_to - info.retain_number < kWindowMs * 1000;
     if (is_late && !std::exchange(had->second.is_fed_again, true)) {

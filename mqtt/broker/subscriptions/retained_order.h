@@ -6,16 +6,16 @@
 // copies, and any that arrive before the snapshot is taken. So no value comes twice, or after a
 // newer one.
 //
-// A late live publish cannot be skipped if the subscription replaces another [MQTT-3.8.4-4], or if
-// an older subscription also matches, because these must miss nothing. Then the publish is
-// delivered, and the topic's current retained message is sent again after it.
+// An existing subscription must not miss any publish. So a late live copy is still delivered if the
+// new subscription replaces an old one [MQTT-3.8.4-4], or if an older subscription also matches.
+// The topic's current retained message is then sent again, so that the newest value comes last.
 //
 // A persistent session gets retained messages through its queue. If another node inserts a newer
 // publish on the same topic first, the session skips the outdated retained message.
 //
 // Owned by the loop's RetainedFeeds. It remembers a session for at least kWindowMs after its last
-// feed. Bounds: one entry per subscription, and kTopicsMax topics; further topics may be fed again
-// needlessly.
+// retained messages. It keeps one entry per subscription, and at most kTopicsMax topics. Beyond
+// that limit, a retained message may be resent needlessly.
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
@@ -42,8 +42,8 @@ class RetainedOrder {
   /// Call when the session gains a subscription that wants retained messages. Later, call either
   /// begin() or cancel() for it.
   void subscribed(std::uint64_t session, const retain::Feed::Wanted& wanted, mqtt::TimeMs now_ms);
-  /// Records `number`, the last retain number covered by the snapshot from which the subscription
-  /// gets its retained messages.
+  /// Call this when the subscription's snapshot of retained messages is taken. `number` is the last
+  /// retain number in that snapshot.
   void begin(std::uint64_t session, std::string_view filter, std::uint64_t number);
   void cancel(std::uint64_t session, std::string_view filter);
   void drop(std::uint64_t session);
@@ -53,17 +53,18 @@ class RetainedOrder {
     bool is_taken = true;
     std::vector<retain::Feed::Changed> to_feed_again{};
   };
-  /// Judges a live publish that has a retain_number. `matching`: how many of the session's
-  /// subscriptions match it. Requires: watches(session).
+  /// Decides whether the session gets a live publish that was also retained. `matching` is the
+  /// number of the session's subscriptions that match it.
+  /// Requires: watches(session).
   Verdict judge(std::uint64_t session, const mqtt::PublicationView& live, std::size_t matching);
-  /// True if the topic's retained message is outdated for this session: each recent subscription
-  /// that matches the topic has had a live message newer than its snapshot.
+  /// True if the topic's retained message is outdated for this session, because all its new
+  /// matching subscriptions have already received a newer live message.
   bool is_overtaken(std::uint64_t session, std::string_view topic) const;
   /// Call when the topic's retained message is sent again from a newer snapshot, so that it does
   /// not count as overtaken.
   void feed_anew(std::uint64_t session, std::string_view topic);
-  /// True if the topic's last live message since the subscription was `message`, or a later one
-  /// from the same publisher.
+  /// True if the subscription has already received `message` live, or a later message from the same
+  /// publisher. Only the last live message on the topic is compared.
   bool has_had(std::uint64_t session, std::string_view filter,
                const mqtt::Publication& message) const;
 
@@ -86,7 +87,7 @@ class RetainedOrder {
   };
   struct Watched {
     std::map<std::string, Subscription, std::less<>> subscriptions;  // by filter
-    bool is_active = false;  // recently subscribed or fed: survives the next expiry check
+    bool is_active = false;  // recently used, so it survives the next expiry check
   };
 
   absl::flat_hash_map<std::uint64_t, Watched> sessions_;

@@ -19,7 +19,7 @@ using dispatch::SubscribeOutcome;
 /// The number of the route keeper's command channel. Each loop's channel has the loop's index.
 constexpr std::uint32_t kKeeperChannel = 1000;
 constexpr std::size_t kCommandsInFlight = 4;
-/// A smaller batch of changes waits until no command is in flight.
+/// A batch with fewer changes than this waits until no command is in flight.
 constexpr std::size_t kWorthACommand = 256;
 
 SubscribeOutcome outcome_of(dist::RouteResult result) {
@@ -73,9 +73,9 @@ void RouteKeeper::on_core_result(std::uint64_t batch, const route::Router::Resul
 }
 
 void RouteKeeper::on_passed_result(const Passed& passed, const route::Router::Result& result) {
-  // This node's liveness epoch has ended. Do not report a failure, because an earlier try may have
-  // been applied. The waiting clients are closed soon, and the inbox range's next leader repeats
-  // its intents.
+  // This node's liveness epoch has ended. Do not report a failure, because an earlier attempt may
+  // have succeeded. Nobody needs an answer: the waiting clients are disconnected soon, and the
+  // inbox range's next leader repeats its pending requests.
   if (result.outcome == range::Outcome::kEnded) return;
   dist::Reply reply;
   if (result.outcome == range::Outcome::kDone) {

@@ -1,11 +1,11 @@
 // A node's only path for changing routes in the dist range, used by its loops, sessions and groups.
 //
-// dispatch::NodeRoutes merges transient subscribers into one route per (filter, liveness epoch);
-// routes of group members and of inboxes pass through. Everything goes on one command channel, in
-// order. While a command is in flight, further changes are batched for the next.
+// dispatch::NodeRoutes merges this node's transient subscribers into one route per filter. Routes
+// to group members and inboxes are forwarded unchanged. All changes are sent in order on one
+// command channel. While a command is in flight, further changes are batched for the next.
 //
-// A pure value; after each input its shell (actors/route_keeper_actor.h) calls take_ready() until
-// that is empty, and carries it out in field order.
+// This class does no I/O. After each input, its owner (actors/route_keeper_actor.h) calls
+// take_ready() until the result is empty, and processes each result's fields in order.
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
@@ -45,8 +45,8 @@ class RouteKeeper {
   std::size_t filters() const { return core_.filters(); }
 
  private:
-  /// The party to notify when a route change of an inbox or group member is done: either a loop
-  /// (`token` is 0 if no loop waits), or the inbox range whose intent the change completes.
+  /// The requester to notify when a route to an inbox or group member has been changed. It is
+  /// either a loop or an inbox range. `token` is 0 if no loop waits.
   struct Waiter {
     std::uint16_t loop = 0;
     std::uint64_t token = 0;

@@ -30,9 +30,9 @@ topic::Filter parsed_again(std::string_view filter) { return topic::parse_filter
 
 // -- serialising the changes of a filter
 
-/// Queues a change behind earlier changes of the same filter, and starts it if there are none.
-/// False if too many are queued. Requires: a removal that starts at once refers to an existing
-/// subscription.
+/// Starts a change, or queues it behind earlier changes of the same filter. Returns false if too
+/// many are queued.
+/// Requires: for a removal, the subscription exists or an earlier change is pending.
 bool Subscriptions::enqueue_change(const PendingAck& pending, const std::string& filter,
                                    const SubscriptionChange& change) {
   auto& changes = pending.durable->changes;
@@ -111,9 +111,9 @@ void Subscriptions::submit_subscribe(const PendingAck& pending, SubscribeWait wa
   parts_.inbox.submit(std::move(subscribe), std::move(wait));
 }
 
-/// Resubmits a subscription that was refused for the tenant's quota, because other pending requests
-/// may have reserved quota that they do not need. Returns false instead if the quota is really used
-/// up.
+/// Retries a subscription that was refused for lack of quota. The tenant's quota may only have been
+/// reserved by other requests that did not need it. Returns false, without retrying, if the quota
+/// is really used up.
 bool Subscriptions::try_again(const SubscribeWait& wait) {
   const PendingAck& pending = pending_.at(wait.ack.pending);
   if (loop_.node.usage.exhausted(pending.name.tenant, total_of(wait.filter))) {

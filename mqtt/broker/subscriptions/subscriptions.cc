@@ -1,5 +1,5 @@
-// Handles the packets and acks of all sessions, and the subscriptions of transient sessions. For
-// those of persistent sessions see subscription_changes.cc.
+// Handles SUBSCRIBE, UNSUBSCRIBE and their acks, and changes the subscriptions of transient
+// sessions. The subscriptions of persistent sessions are changed in subscription_changes.cc.
 #include "mqtt/broker/subscriptions/subscriptions.h"
 
 #include <algorithm>
@@ -136,9 +136,9 @@ void Subscriptions::finish_packet(Session& session, std::uint64_t key, PendingAc
   pending_.emplace(key, std::move(pending));
 }
 
-/// True if the SUBACK is postponed to the next tick because this node lacks the retain lease. The
-/// retained messages are snapshotted before SUBACK, and without the lease they may lack
-/// acknowledged publishes.
+/// Postpones the SUBACK to the next tick and returns true if this node lacks the retain lease. The
+/// subscription's retained messages are chosen just before SUBACK, and without the lease our copy
+/// of them may be stale.
 bool Subscriptions::awaits_lease(std::uint64_t key, PendingAck& pending) {
   if (pending.wants.empty() || loop_.node.shared.leases().has_retained()) return false;
   if (loop_.dispatch.find(pending.session) == nullptr || !SKALD_GUARD(Guard::kSubackLeased)) {
@@ -238,8 +238,8 @@ ReasonCode Subscriptions::judge_queue(Connection& from, std::string& filter) {
   const bool is_short = parsed.refusal == topic::Refusal::queue_without_filter;
   if (!parsed.ok() && !is_short) return ReasonCode::topic_filter_invalid;
   const Session& session = from.session();
-  // `why` uses underscores, because the log escapes white space in values that begin with client
-  // input.
+  // `why` uses underscores instead of spaces. It is appended to the client's filter, in which the
+  // log escapes white space.
   const auto refuse = [&](ReasonCode reason, const char* why) {
     loop_.stats.refused(EventKind::sub_action_disallow, session.tenant(), from, filter + why);
     return reason;
@@ -333,8 +333,8 @@ void Subscriptions::want_retained(const topic::Filter& parsed,
                                   std::uint32_t entry, PendingAck& pending) {
   const auto handling = subscription.options.retain_handling;
   const bool again = handling == codec::RetainHandling::send_if_new && replaced;
-  // Exception: when one of this node's bridges subscribes again, it still gets the retained
-  // messages of QoS 0, because its queue did not keep them while it was away.
+  // This node's bridges are an exception to "send if new". When a bridge subscribes again, it gets
+  // the retained QoS 0 messages, because those were not queued while it was offline.
   if (handling == codec::RetainHandling::do_not_send || (again && !pending.of_bridge)) return;
   pending.wants.push_back({.wanted = {.filter = std::string(parsed.filter),
                                       .qos = subscription.options.qos,
@@ -352,7 +352,8 @@ void Subscriptions::want_retained(const topic::Filter& parsed,
 ReasonCode Subscriptions::unsubscribe_one(Connection& from, std::string& filter, AckEntry ack,
                                           PendingAck& pending) {
   Session& session = from.session();
-  // Look up before validating: releases without queues could store filters like `$queue/#`.
+  // Look the filter up before validating it. Older releases could store filters that are now
+  // invalid, such as `$queue/#`.
   if (from.durable && from.durable->subscriptions.contains(filter)) {
     return unsubscribe_kept(from, filter, ack, pending);
   }
@@ -434,7 +435,8 @@ void Subscriptions::routed(const Token& done, dispatch::SubscribeOutcome outcome
   if (!done.inbox || !finish_in_inbox(done, outcome)) answer(done, outcome);
 }
 
-/// Settles one filter of a SUBSCRIBE or UNSUBSCRIBE. The ack is sent after the last one.
+/// Records the result for one filter of a SUBSCRIBE or UNSUBSCRIBE. The ack is sent after the last
+/// filter.
 void Subscriptions::answer(const Token& done, dispatch::SubscribeOutcome outcome) {
   PendingAck& pending = pending_.at(done.ack.pending);
   const std::shared_ptr<DurableSession> durable = pending.durable;

@@ -1,9 +1,9 @@
 // Handles SUBSCRIBE and UNSUBSCRIBE: updates the session, requests routes, and decides when to send
 // the ack.
 //
-// A part of the loop's broker. SUBACK waits until the route of every filter is visible to every
-// loop and node that may publish (design.md section 4); then no publish misses the subscriber. For
-// a persistent session, the inbox stores the subscription and dist its route
+// A part of the loop's broker. SUBACK waits until all loops and nodes that may publish can see the
+// new routes, so that no later publish misses the subscriber (design.md section 4). A persistent
+// session's subscription is stored in its inbox, and its route in the dist range
 // (subscription_changes.cc).
 #pragma once
 
@@ -46,17 +46,17 @@ class Subscriptions {
   };
   Subscriptions(LoopState& loop, const Parts& parts) : loop_(loop), parts_(parts) {}
 
-  /// Handles the SUBSCRIBE or UNSUBSCRIBE packet in the loop's workspace.
+  /// Handles the SUBSCRIBE or UNSUBSCRIBE that was just received.
   void change(Connection& from);
   /// Removes the subscriptions of a closed connection, except those stored in an inbox.
   void drop_all(session::Session& session);
 
-  /// An operator's SUBSCRIBE or UNSUBSCRIBE for a client. It needs no right to subscribe;
-  /// the client still gets only the messages that it may receive.
+  /// A SUBSCRIBE or UNSUBSCRIBE that an operator makes on behalf of a client. The client's
+  /// permission to subscribe is not checked, but its permission to receive each message still is.
   struct OperatorChange {
     std::string filter;
     std::optional<codec::QoS> qos;  ///< absent: unsubscribe
-    /// Receives the ack's reason code instead of the client. May be called at once or later.
+    /// Called with the reason code, either at once or later. The client gets no ack.
     std::function<void(codec::ReasonCode)> done;
   };
   void change(Connection& client, OperatorChange wanted);
@@ -92,13 +92,13 @@ class Subscriptions {
     inbox::Incarnation incarnation = 0;
     std::uint32_t max_group_members = 0;
     bool of_bridge = false;
-    /// The outcome is unknown, because the liveness epoch has ended or the session was taken over.
-    /// The client gets no ack; the same cause closes its connection.
+    /// True if the outcome is unknown, because this node's liveness epoch has ended or the session
+    /// was taken over. In both cases the connection is about to close, and no ack is sent.
     bool is_fenced = false;
     std::function<void(codec::ReasonCode)> to_operator{};  // see OperatorChange
   };
-  /// The context of a request to the route keeper: which entry of which SUBSCRIBE, and how to undo
-  /// it if it is refused.
+  /// A pending request to the route keeper. It identifies one filter of a SUBSCRIBE, and has the
+  /// data to undo that subscription if the route is refused.
   struct Token {
     AckEntry ack;
     std::string filter;    // as subscribed

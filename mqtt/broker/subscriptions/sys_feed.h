@@ -1,4 +1,4 @@
-// The broker's own topics on one loop: the newest values, and the connections that get them.
+// Keeps the newest values of the $SYS topics, and delivers them to the subscribers on one loop.
 //
 // A part of the loop's broker. Values of $SYS come from the monitor and go to the subscribers of
 // this loop at QoS 0. They have no routes, and never reach another loop, an inbox or a Raft log. A
@@ -27,7 +27,8 @@ class SysFeed {
   /// Adds a $SYS subscription of a connected persistent session to the loop's own table.
   void join(session::Session& session, std::string_view filter,
             const inbox::Subscription& subscription, bool replace);
-  /// Adds or removes all $SYS subscriptions of a persistent session that reconnects or disconnects.
+  /// Call these when a persistent session reconnects or disconnects, to add or remove its $SYS
+  /// subscriptions.
   void resume(Connection& connection);
   void leave(Connection& connection);
   void update(const SysUpdate& update);

@@ -20,27 +20,28 @@
 
 namespace skald::checker {
 
-/// A period in which nodes were frozen or partitioned, perhaps for more than 500 ms. It lasts until
-/// the resulting backlog has been delivered.
+/// A period in which nodes were frozen or partitioned, and so may not have heard each other for
+/// over 500 ms. It includes the time needed to deliver the resulting backlog.
 struct Silence {
   std::uint64_t from_us = 0;
   std::uint64_t until_us = ~std::uint64_t{0};
 };
 
 struct Options {
-  /// How far apart the broker's and the clients' view of one moment may be.
+  /// The maximum difference between the times at which the broker and a client see the same event.
   std::uint64_t eps_us = 1'000'000;
-  /// How long the broker may go on with a SUBSCRIBE or UNSUBSCRIBE whose connection has ended. The
-  /// expiry of the session begins after that.
+  /// The time that the broker may need to finish a SUBSCRIBE or UNSUBSCRIBE after its connection
+  /// has ended. The session's expiry interval starts only then.
   std::uint64_t request_us = 0;
-  /// How long after a killed broker is up again it may take to end its old liveness epochs and to
-  /// publish the wills of its former clients.
+  /// The time that a killed broker may need, once it is up again, to end its old liveness epochs
+  /// and publish the wills of its former clients.
   std::uint64_t kill_grace_us = 10'000'000;
-  /// How long after a takeover the old connection may still be open.
+  /// The maximum time for which the old connection may stay open after a takeover.
   std::uint64_t close_grace_us = 5'000'000;
-  /// If set, a QoS 2 message is promised only from PUBCOMP on. Skald promises it from PUBREC on.
+  /// If set, delivery of a QoS 2 message is required only once the publisher has its PUBCOMP. Skald
+  /// guarantees delivery already at PUBREC.
   bool promise_at_pubcomp = false;
-  /// Wills of sessions that end with their connection may be lost by a kill (not so in Skald).
+  /// If set, a killed broker may lose the wills of transient sessions. Skald does not lose them.
   bool weak_wills = false;
   /// If set, a shared group may lose any messages when a member's session ends. Skald may lose only
   /// that member's QoS 2 messages in flight.
@@ -50,14 +51,14 @@ struct Options {
   bool strict = false;
   /// Requires that overlapping subscriptions of a session yield one copy. Implied by `strict`.
   bool one_copy = false;
-  /// If set, a transient session may miss a message that was acked while nodes were frozen or
-  /// partitioned, if the publisher's node then dies. Promises P1 and P5 in docs/design.md allow
-  /// this.
+  /// If set, a transient session may miss an acked message in one case: the ack was sent during a
+  /// freeze or partition, and the publisher's node then died. Promises P1 and P5 in docs/design.md
+  /// allow this.
   bool weak_transients = false;
-  /// Periods in which nodes were frozen or partitioned, in addition to those recorded in the
-  /// history. A publisher's ack does not wait for a transient receiver on an unreachable node (P1
-  /// in docs/design.md). So a message in flight during such a period may arrive after later ones
-  /// that the publisher sent through another node.
+  /// Periods in which nodes were frozen or partitioned, in addition to those in the history. In
+  /// such a period, a publish may be acked before it reaches a transient session on an unreachable
+  /// node (P1 in docs/design.md). If the publisher then moves to another node, its later messages
+  /// may arrive first.
   std::vector<Silence> silences{};
   /// Step limit of the linearizability search per topic. A topic that needs more is left unjudged.
   std::uint64_t search_steps = 20'000'000;

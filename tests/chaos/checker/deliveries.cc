@@ -33,8 +33,8 @@ class Deliveries {
     if (m.topic != e.text) phantom("delivered on another topic", {m.first, i});
     if (e.qos() > m.qos) phantom("delivered at a higher QoS than sent", {m.first, i});
     if (e.has(kRetain) && !m.retain) phantom("marked retained, but was not", {m.first, i});
-    // A message refused as not authorized, topic name invalid or payload format invalid must reach
-    // nobody.
+    // A refused message must reach nobody if the reason was "Not authorized", "Topic Name invalid"
+    // or "Payload format invalid".
     const bool forbidden = m.reason == 0x87 || m.reason == 0x90 || m.reason == 0x99;
     if (m.outcome == Outcome::kFailed && forbidden && m.ack < i) {
       phantom("refused and yet delivered", {m.first, m.ack, i});
@@ -86,7 +86,7 @@ class Deliveries {
   void in_time(std::uint32_t i, const Event& e, const Message& m) {
     report_.judge(Invariant::kExpiry);
     const std::uint64_t eps = model_.options.eps_us;
-    std::uint64_t received = kForever;  // the latest time at which the broker can have received it
+    std::uint64_t received = kForever;  // latest time at which the broker can have got the message
     if (m.will) {
       received = kForever;
     } else if (m.outcome == Outcome::kOk) {

@@ -181,7 +181,7 @@ void append(std::string& out, const char* key, std::uint64_t value) {
   out += std::to_string(value);
 }
 
-/// The key whose value Event::number holds for this kind of line.
+/// Returns the name of the key that is stored in Event::number for this kind of line.
 const char* number_key(Kind kind) {
   switch (kind) {
     case Kind::kConnack:

@@ -9,8 +9,8 @@
 // <= 0x20, 0x7f and `%` are written as %XX. Flags are 0 or 1, and default to 0. An unknown kind or
 // key is an error, so that a typo in a driver cannot disable a check.
 //
-// Write an event that a client *starts* (connect, sub, unsub, pub, repub, disconnect, ack, rec)
-// just before the bytes leave, and one that it *sees* just after they came, before acting on them.
+// Record an outgoing packet (connect, sub, unsub, pub, repub, disconnect, ack, rec) just before
+// sending it. Record an incoming packet just after it arrives, before acting on it.
 //
 // Connections. c is a number that no other connection of the history has.
 //   connect    c id [tn] [v=5] [clean] [exp] [rm] [will wt [wq] [wr] [wd] [wx]] [n] [pr]
@@ -185,7 +185,7 @@ class Strings {
   std::vector<const std::string*> texts_;
 };
 
-/// The events in order of time, and the things that they name.
+/// The events sorted by time, with the tables that they refer to.
 struct History {
   std::vector<Event> events;
   std::vector<Connection> connections;

@@ -1,7 +1,11 @@
-// checker [options] history...: the command line. See history.h for the format.
+// The checker's command line program. See history.h for the input format.
+// Usage: checker [options] history...
 //
-// Exit code: 0 nothing broken, 1 violations, 2 the history or the command line is wrong, 3 nothing
-// broken but too little judged (--require).
+// Exit codes:
+// * 0: no violations
+// * 1: violations found
+// * 2: invalid history or command line
+// * 3: no violations, but fewer cases were checked than --require demands
 #include <cstdio>
 #include <cstdlib>
 #include <fstream>

@@ -7,7 +7,7 @@
 namespace skald::checker {
 namespace {
 
-/// Time allowed after a silence for its backlog to be delivered.
+/// Time allowed for delivering the backlog after a freeze or partition.
 constexpr std::uint64_t kCaughtUpUs = 6'000'000;
 
 std::uint64_t op_key(const Event& e) { return (std::uint64_t{e.connection} << 32) | e.number; }
@@ -178,8 +178,8 @@ void Model::collect_subscriptions() {
         break;
     }
   }
-  // A subscription is guaranteed messages only until the first moment at which its session may have
-  // legitimately ended.
+  // Deliveries to a subscription are required only up to the earliest time at which its session may
+  // have legitimately ended.
   for (Subscription& s : subscriptions) {
     const auto& ends = sessions[s.session].possible_ends;
     const auto end = std::lower_bound(ends.begin(), ends.end(), s.sure_from);
@@ -434,8 +434,9 @@ bool Model::was_silent(std::uint64_t from, std::uint64_t until) const {
   });
 }
 
-/// True if the session is transient, a silence occurred between the publish and its ack, and any
-/// node was killed between the publish and `until`.
+/// A transient session is excused if both of these hold:
+/// * Nodes were frozen or partitioned between the publish and its ack.
+/// * A node was killed between the publish and `until`.
 bool Model::is_weak(const Message& m, std::uint32_t session, std::uint64_t until) const {
   return options.weak_transients && was_silent(time(m.first), time(m.ack)) &&
          ended_by_kill(m, session, until);

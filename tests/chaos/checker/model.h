@@ -1,5 +1,6 @@
-// The history as objects instead of lines: messages with outcomes, subscriptions with intervals,
-// sessions with their possible ends, deliveries by message. Built once, read by every check.
+// An indexed view of the history, built once and read by every check. It holds each message's
+// outcome and deliveries, each subscription's lifetime, and the times at which each session may
+// have ended.
 //
 // When the exact time of a change is unknown, the model stores the bound that cannot cause a false
 // alarm. For example, a subscription must get messages only from its SUBACK to its UNSUBSCRIBE, but
@@ -28,7 +29,7 @@ struct Message {
   std::uint32_t ack = kNone;    // event that decided the outcome
   std::uint32_t topic = kNone;
   std::uint32_t expiry_s = kNone;
-  std::uint32_t last_sent = kNone;  // event: the last pub or repub
+  std::uint32_t last_sent = kNone;  // index of the last `pub` or `repub` event
   std::uint32_t sends = 1;
   std::uint8_t qos = 0;
   bool retain = false;
@@ -64,7 +65,7 @@ struct Filter {
 };
 
 struct Drained {
-  std::uint64_t from = 0;  // messages promised before this time should have arrived
+  std::uint64_t from = 0;  // messages acked before this time should have arrived
   std::uint64_t time = 0;
   std::uint32_t event = kNone;
 };
@@ -81,13 +82,13 @@ struct ConnectionInfo {
   std::uint32_t connack = kNone;
   std::uint32_t disconnect = kNone;
   std::uint32_t close = kNone;
-  std::uint32_t incarnation = kNone;  // connections that resumed one session share it
+  std::uint32_t incarnation = kNone;  // changes when the client gets a new session
   std::uint64_t ended_by_kill = kForever;
   bool accepted = false;
   int unanswered = 0;  // SUBSCRIBE and UNSUBSCRIBE packets without an ack
 };
 
-/// One delivery, sorted by (message, session, event).
+/// One delivery of a message to a session. Deliveries are sorted by (message, session, event).
 struct Delivery {
   std::uint32_t message = kNone;
   std::uint32_t session = kNone;
@@ -101,7 +102,7 @@ struct BrokerEvent {
   std::uint32_t node = kNone;  // kNone: the whole broker
 };
 
-/// The node did nothing from `from` until `until`.
+/// A period in which a node was frozen.
 struct Standstill {
   std::uint64_t from = 0;
   std::uint64_t until = kForever;
@@ -125,7 +126,7 @@ class Model {
   std::vector<Silence> silences;  // from both the options and the history
   std::vector<std::pair<std::uint32_t, std::uint32_t>> named_drops;  // (message, session), sorted
   std::uint64_t global_drops = 0;
-  /// For each event, whether it is a delivery that an honest client hands to its application as a
+  /// Indexed by event. True for a delivery that a correct client would hand to its application as a
   /// new message.
   std::vector<bool> new_flow;
   std::uint64_t end_us = 0;
@@ -146,8 +147,8 @@ class Model {
   const std::vector<std::uint32_t>& filters_for(std::uint32_t topic) const;
   /// True if the session may have legitimately ended in [from, until].
   bool may_have_ended(std::uint32_t session, std::uint64_t from, std::uint64_t until) const;
-  /// The session's first `drained` event by which all messages acked before the time `promised`
-  /// should have arrived.
+  /// Finds the session's first `drained` event that covers all messages acked before the time
+  /// `promised`.
   const Drained* drained_after(std::uint32_t session, std::uint64_t promised) const;
   /// The subscriptions of one session to one filter, in order of time.
   std::span<const std::uint32_t> subscriptions_of(std::uint32_t filter,
@@ -164,13 +165,13 @@ class Model {
   bool ended_by_kill(const Message& m, std::uint32_t session, std::uint64_t until) const;
   /// Like ended_by_kill(), but the node was frozen or cut off, and then closed the connection.
   bool ended_by_standstill(std::uint32_t session, std::uint64_t from, std::uint64_t until) const;
-  /// The earliest time at which other nodes may have ended a connection that its frozen node kept
-  /// open until `close`.
+  /// A frozen node kept this connection open until `close`. Returns the earliest time at which the
+  /// other nodes may have regarded the connection as ended.
   std::uint64_t ended_elsewhere(std::uint32_t connection, std::uint64_t close) const;
-  /// Whether one of `silences` overlaps [from, until].
+  /// True if one of `silences` overlaps [from, until].
   bool was_silent(std::uint64_t from, std::uint64_t until) const;
-  /// The end of the last standstill of the connection's node that overlaps [from, until]; 0 if
-  /// there is none.
+  /// If the connection's node was frozen during [from, until], returns the end of the last such
+  /// freeze. Otherwise returns 0.
   std::uint64_t still_until(std::uint32_t connection, std::uint64_t from,
                             std::uint64_t until) const;
   /// True if Options::weak_transients excuses the session's deliveries of `m` up to `until`.

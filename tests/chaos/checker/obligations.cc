@@ -120,8 +120,8 @@ class Obligations {
                     {sub.suback, m.first, m.ack});
   }
 
-  /// Offsets losses against the drop counts that the broker reported: first the session's count,
-  /// then the global one.
+  /// Excuses as many losses as the broker has reported drops. Uses up the session's own drop count
+  /// first, then the global one.
   void settle() {
     std::uint64_t common = model_.global_drops;
     for (std::uint32_t s = 0; s < lost_.size(); ++s) {

@@ -1,5 +1,7 @@
-// I2: QoS 2 reaches an application once. I3: first deliveries keep the order of the publisher,
-// redeliveries come after a reconnect only, and in order too [MQTT-4.4.0-1, MQTT-4.6.0-1..6].
+// Checks duplicates and order [MQTT-4.4.0-1, MQTT-4.6.0-1..6]:
+// * I2: a QoS 2 message reaches the application only once.
+// * I3: messages arrive in publish order. They are redelivered only after a reconnect, again in
+//   order.
 #include <algorithm>
 #include <unordered_map>
 
@@ -30,7 +32,7 @@ struct StreamHash {
 };
 
 struct Last {
-  std::uint32_t published = kNone;  // event: the pub of the last message
+  std::uint32_t published = kNone;  // index of the last message's `pub` event
   std::uint32_t delivered = kNone;
 };
 
@@ -43,7 +45,8 @@ bool only_shared(const Model& model, std::uint32_t topic, std::uint32_t session)
   return true;
 }
 
-/// How many copies overlapping subscriptions may make [MQTT-3.3.4-2].
+/// Returns how many copies of a message the session may get through overlapping subscriptions
+/// [MQTT-3.3.4-2].
 std::uint32_t copies(const Model& model, std::uint32_t topic, std::uint32_t session) {
   std::uint32_t shared = 0;
   std::uint32_t own = 0;
@@ -65,9 +68,8 @@ std::size_t most_on_one(const Model& model, const std::vector<std::uint32_t>& de
   return most;
 }
 
-/// The largest number of these deliveries that went to one session of the client, which may have
-/// had several in turn. All its transient sessions count as one, because the broker deduplicates
-/// across them.
+/// Groups one client's deliveries by session, and returns the size of the largest group. All the
+/// client's transient sessions count as one, because the broker deduplicates across them.
 std::size_t most_in_one_session(const Model& model, const std::vector<std::uint32_t>& deliveries) {
   std::size_t most = 0;
   std::unordered_map<std::uint32_t, std::size_t> by_session;
@@ -151,10 +153,12 @@ class Order {
     const bool first_copy = m.sends == 2 && (i < m.last_sent || got_both(session, e, m));
     const bool missed = !subscribed_before(session, m, m.first, i);
     if (m.sends > 1 && !first_copy && (missed || first_copy_has_expired(e, m))) {
-      // The publisher resent this message, and the receiver's session never got the first copy: it
-      // had not subscribed yet, or the copy expired in its queue. Resent copies may arrive after
-      // later messages, so their order is checked only among themselves. With more than two sends,
-      // or with a SUBSCRIBE in flight, we cannot tell which copy this is, and skip the check.
+      // This delivery comes from the publisher's resend. The receiver missed the original, because
+      // it had not subscribed yet or the original expired. Resent messages may arrive after newer
+      // ones, so compare their order only with each other.
+      //
+      // Skip the check if we cannot tell which send was delivered. That happens with more than two
+      // sends, or with a concurrent SUBSCRIBE.
       if (m.sends > 2 || (missed && (!subscribed_before(session, m, m.last_sent, i) ||
                                      may_be_subscribed(session, m)))) {
         report_.excuse(Invariant::kOrder);
@@ -179,9 +183,9 @@ class Order {
     // Skip the order check for shared subscriptions, because a member may get another member's
     // unfinished messages at any point.
     if (only_shared(model_, m.topic, model_.session_of(e.connection))) return;
-    // A message that its publisher resent may be queued twice, each copy in its own place
-    // [MQTT-4.3.2], and we cannot tell which copy this is. At QoS 2 only one copy is queued: the
-    // second, if the receiver had not subscribed before the first.
+    // Skip the check if this delivery may come from the publisher's resend, which has a later place
+    // in the queue. At QoS 1, both sends may be queued [MQTT-4.3.2]. At QoS 2, the resend is queued
+    // only if the receiver subscribed too late for the original.
     const bool is_second = !subscribed_before(model_.session_of(e.connection), m, m.first, i);
     if (m.last_sent != m.first && (m.qos == 1 || is_second)) {
       report_.excuse(Invariant::kOrder);
@@ -190,9 +194,9 @@ class Order {
     follow(again_, stream(e.connection, e, m, 1), i, m, "sent again out of order");
   }
 
-  /// True if the session got both the original and the resent publish, i.e. more deliveries than
-  /// one publish can cause. Its first delivery is then the original, which was never acked and so
-  /// may have matched a later SUBSCRIBE.
+  /// True if the session got both the original publish and its resend, i.e. more deliveries than
+  /// one publish can cause. The first delivery is then the original. This is possible even if the
+  /// session subscribed later, because an unacked publish may be processed late.
   bool got_both(std::uint32_t session, const Event& delivery, const Message& m) const {
     const auto flows = std::ranges::count_if(
         model_.deliveries_of(delivery.message, session), [this](const Delivery& one) {
@@ -201,7 +205,8 @@ class Order {
     return flows > copies(model_, m.topic, session);
   }
 
-  /// A message that its publisher sends again begins its expiry interval again [MQTT-3.3.2-5].
+  /// The original may have expired while the resent copy is still valid, because a resend starts a
+  /// new expiry interval [MQTT-3.3.2-5].
   bool first_copy_has_expired(const Event& delivery, const Message& m) const {
     return m.expiry_s != kNone && delivery.time_us >= model_.time(m.first) + m.expiry_s * kSecond;
   }

@@ -101,7 +101,7 @@ class PresenceCheck {
   const Model& model_;
   Report& report_;
   std::map<std::uint32_t, Watcher> watchers_;
-  std::map<std::uint32_t, std::uint32_t> states_;  // events, by session
+  std::map<std::uint32_t, std::uint32_t> states_;  // index of each session's `state` event
 };
 
 }  // namespace

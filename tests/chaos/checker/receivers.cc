@@ -104,9 +104,9 @@ class Players {
            });
   }
 
-  /// The earliest time at which the broker can have sent a delivery: after the CONNACK of its
-  /// connection. The arrival time is no substitute, because it may lie after the end of the
-  /// session.
+  /// Returns the earliest time at which the broker can have sent a delivery, which is just after
+  /// the connection's CONNACK. We cannot use the arrival time, because a delivery may arrive after
+  /// its session has ended.
   std::uint64_t sent_from(std::uint32_t delivery) const {
     return model_.time(model_.connections[model_.event(delivery).connection].connack) + 1;
   }

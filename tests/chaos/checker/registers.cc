@@ -50,8 +50,8 @@ class Collector {
           index_.try_emplace(key, static_cast<std::uint32_t>(registers_.size()));
       if (fresh) registers_.emplace_back().topic = m.topic;
       Register& r = registers_[it->second];
-      // Only an acked publish has a known end. A refused one may still have been stored, so its
-      // outcome counts as unknown.
+      // Only an acked publish has a known completion time. A refused publish may still have been
+      // stored, so its outcome counts as unknown.
       const bool done = m.outcome == Outcome::kOk && m.qos > 0;
       r.writes.push_back({i, first.time_us, done ? model_.time(m.ack) : kForever, m.empty});
       if (m.expiry_s != kNone) r.expires = true;
@@ -114,7 +114,8 @@ class Collector {
     report_.violate(Invariant::kPhantom, "a retained message that no subscribe asked for", {i});
   }
 
-  /// Adds an empty read for each matching topic for which a finished subscribe got no message.
+  /// If a completed SUBSCRIBE got no message for a matching topic, records that it read the topic
+  /// as empty.
   void absent(const Filter& f) {
     if (!f.group.empty()) return;
     std::vector<std::uint32_t> matching;

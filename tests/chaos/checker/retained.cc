@@ -1,6 +1,6 @@
-// I4, I5: a subscribe reads the last retained write. This finds reads that are wrong in any order
-// of concurrent writes: the read returned write A, although write B began after A had ended, and
-// ended before the read began. That needs no search, and is sound with unknown outcomes and expiry.
+// Checks that a SUBSCRIBE gets the latest retained message (I4, I5). A read of write A is certainly
+// stale if another write B began after A ended, and B ended before the read began. This check needs
+// no search, and remains valid when messages expire or writes have unknown outcomes.
 #include <algorithm>
 #include <unordered_map>
 
@@ -19,7 +19,8 @@ struct Done {
   std::vector<Write> by_end;
   std::vector<std::size_t> latest;
 
-  /// The write that began last of those that ended before `time`, or null.
+  /// Among the writes that ended before `time`, returns the one that began last. Null if there is
+  /// none.
   const Write* before(std::uint64_t time) const {
     const auto n = std::partition_point(by_end.begin(), by_end.end(),
                                         [time](const Write& w) { return w.end < time; }) -
@@ -46,7 +47,7 @@ Done done_writes(const Register& r) {
 /// expired.
 struct Emptied {
   std::uint64_t from;
-  std::uint64_t end;  // end of the write; after preparation, the running maximum
+  std::uint64_t end;  // end time of the write; later replaced by the maximum up to this entry
 };
 
 std::vector<Emptied> emptied(const Register& r, const Model& model) {
@@ -110,10 +111,10 @@ class Registers {
     }
   }
 
-  /// True if `m` may have been stored after `newest`. The unanswered first attempt of a resent QoS
-  /// 1 publish may take effect late, when its node is reachable again (docs/known-gaps.md,
-  /// principle 1). It never replaces a later write of the same client. search() allows for this,
-  /// too.
+  /// True if `m` may have been stored after `newest`. When a QoS 1 publish is resent, the first
+  /// attempt may be stuck on an unreachable node and take effect later (docs/known-gaps.md,
+  /// principle 1). It can then overwrite a newer message, but only one from another client.
+  /// search() allows for this, too.
   bool may_land_behind(const Message& m, const Write& newest) const {
     const auto session = [this](const Message& of) {
       return model_.session_of(model_.event(of.first).connection);
@@ -165,9 +166,9 @@ class Registers {
                        [&](const Read& read) { return node(read) != node(r.reads.front()); });
   }
 
-  /// Moves the start of a read back to the start of the oldest write that was then still unacked.
-  /// Each node reads its own replica, and replicas may differ until a write is acked, so the read
-  /// may see that older state.
+  /// Returns the start time to assume for a read. If writes were in flight when the read began,
+  /// this is the start of the oldest one. Replicas may differ until a write is acked, and each node
+  /// reads its own replica, so the read may see a state that old.
   static std::uint64_t before_open_writes(const Register& r, const Read& read) {
     for (const Write& w : r.writes) {  // sorted by invoke
       if (w.invoke >= read.start) break;

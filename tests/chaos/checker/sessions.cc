@@ -52,7 +52,8 @@ class Walk {
     if (!model_.history.connections[model_.event(i).connection].clean) return;
     ++clean_pending_;
     session_.possible_ends.push_back(model_.time(i));
-    // The session may have expired before this clean start, and no later event would show it.
+    // The session may already have expired before this clean start. Record that possibility now,
+    // because no later event would reveal it.
     if (owner_ == kNone && end_low_ < model_.time(i)) session_.possible_ends.push_back(end_low_);
   }
 
@@ -122,9 +123,9 @@ class Walk {
   std::uint64_t latest_end(const ConnectionInfo& info) const {
     const std::uint64_t close = model_.time(info.close);
     std::uint64_t killed = info.ended_by_kill;
-    // A node that is killed just after the close may not have committed the disconnect yet
-    // (docs/known-gaps.md, principle 1), so treat the connection as ended by that kill. request_us
-    // allows for a slow disk.
+    // If the node is killed just after the close, treat the connection as ended by the kill. The
+    // node may not have committed the disconnect yet (docs/known-gaps.md, principle 1). request_us
+    // allows extra time for a slow disk.
     const std::uint32_t node = model_.history.connections[model_.event(info.close).connection].node;
     const BrokerEvent* down = model_.next_down(close, node);
     if (down != nullptr && down->kind == Kind::kKill &&
@@ -207,9 +208,9 @@ class Walk {
   std::uint32_t pending_ = 0;        // connects without an answer yet
   std::uint32_t clean_pending_ = 0;  // the pending connects with clean start
   std::uint64_t clean_doubt_until_ = 0;
-  std::uint32_t open_ = 0;        // accepted and not yet closed
+  std::uint32_t open_ = 0;        // number of accepted connections that are still open
   std::uint32_t owner_ = kNone;   // the last accepted connection, until it closes
-  std::uint32_t last_ = kNone;    // event that shows that the session was there
+  std::uint32_t last_ = kNone;    // the last event that proves that the session existed
   std::uint64_t expiry_low_ = 0;  // lower bound of the session expiry interval
   std::uint64_t expiry_high_ = 0;
   // The earliest expiry of the session while nobody is connected.

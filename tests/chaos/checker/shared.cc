@@ -1,7 +1,7 @@
-// I9: each message goes to one member of a shared group. Some member must have it once all members
-// are drained. It may be redelivered only after a connection that had it has ended, and never at
-// QoS 2 [MQTT-4.8.2-4..6].
-// I3: an ordered group as a whole gets each topic in order.
+// Checks shared groups [MQTT-4.8.2-4..6]:
+// * I9: each message goes to one member, and must have arrived once all members are drained. It may
+//   go to a second member only after the first one's connection has ended, and never at QoS 2.
+// * I3: an ordered group as a whole gets each topic's messages in order.
 //
 // While a group has members, a message may be lost in only two ways. Either the broker has reported
 // its drop, or it was in flight at QoS 2 to a member whose session ended.
@@ -86,8 +86,8 @@ class Shared {
       if (all[a.connection].incarnation == all[b.connection].incarnation) return;
     } else if ((m.sends > 1 && m.qos == 1) || has_returned(a, b.time_us) ||
                has_returned(b, b.time_us)) {
-      // An allowed duplicate. Both deliveries are tested above, because the two clients may record
-      // them in either order.
+      // This duplicate is allowed. has_returned() is tried on both deliveries, because the history
+      // may list them in either order.
       return;
     }
     report_.violate(Invariant::kShared, "two members of a group got it", {m.first, one, other});
@@ -97,8 +97,8 @@ class Shared {
     return delivery.qos() < 2 && ended_by(delivery.connection, time);
   }
 
-  /// True if the broker may regard the connection as ended by `time`. If the cluster has given up
-  /// its node, the client notices only later.
+  /// True if the broker may regard the connection as ended by `time`. This can be earlier than the
+  /// client sees the close, if the cluster has declared the connection's node dead.
   bool ended_by(std::uint32_t connection, std::uint64_t time) const {
     const ConnectionInfo& c = model_.connections[connection];
     const std::uint64_t limit = time + model_.options.eps_us;
@@ -114,7 +114,7 @@ class Shared {
   /// Checks the order within an ordered group. Called for each message in publish order, with its
   /// first delivery to any member.
   void follow(const Message& m, std::uint32_t filter, std::uint32_t delivery) {
-    // A message must precede those of its publisher's next connection only if it was acked; see
+    // Across a reconnect of the publisher, only acked messages must keep their order; see
     // is_unordered below.
     const std::uint32_t connection = model_.event(m.first).connection;
     const std::uint32_t incarnation = model_.connections[connection].incarnation;
@@ -136,9 +136,9 @@ class Shared {
                     {earlier.first, m.first, delivery, last});
   }
 
-  /// True if later messages of the group may overtake this delivery. When a member's connection
-  /// ends, only its QoS 1 messages go to another member. The others stay with it, and the group
-  /// does not wait for them.
+  /// True if later messages of the group may overtake this delivery. When a member disconnects,
+  /// only its QoS 1 messages move to another member. The group continues without waiting for its
+  /// QoS 0 and QoS 2 messages.
   bool was_left_behind(const Message& m, const Event& delivery) const {
     if (delivery.qos() == 0) return true;  // the group does not wait for QoS 0 to arrive
     const std::uint32_t connect = model_.history.connections[delivery.connection].connect;
@@ -181,8 +181,10 @@ class Shared {
       const auto& all = session.drained;
       const Drained* last =
           all.empty() || all.back().from < model_.time(m.ack) ? nullptr : &all.back();
-      // No loss can be proved if this member has not been drained since the ack, has reported
-      // drops, or has subscribed with QoS 0.
+      // A loss cannot be proved if any of these holds for the member:
+      // * It has no `drained` event after the ack.
+      // * The broker has reported drops for it.
+      // * It subscribed with QoS 0.
       const bool is_unknown = last == nullptr || session.reported_drops > 0 || sub.qos == 0;
       if (is_unknown && sub.may_until >= model_.time(m.first))
         return report_.excuse(Invariant::kShared);
@@ -204,9 +206,9 @@ class Shared {
                     {witness->suback, m.first, m.ack, until->event});
   }
 
-  /// Tries to explain the loss of `m` by a member's session that ended with it in flight
-  /// [MQTT-4.8.2-5]. Takes the earliest such session that has not yet explained a full in-flight
-  /// window of losses. Returns false if there is none.
+  /// Tries to excuse the loss of `m`: it may have been in flight to a member whose session ended
+  /// [MQTT-4.8.2-5]. Each of the member's connections can excuse at most Receive Maximum losses,
+  /// and the earliest to end is used first. Returns false if no connection can excuse this loss.
   bool take_with_a_session(const Message& m, std::uint32_t filter, std::uint64_t until) {
     const bool is_weak = model_.options.weak_groups;
     std::pair<std::uint64_t, std::uint32_t> first{kForever, kNone};  // (end time, connection)
@@ -235,8 +237,7 @@ class Shared {
   const Model& model_;
   Report& report_;
   std::set<std::pair<std::uint32_t, std::string>> drops_;  // message, "tenant/id"
-  /// For each filter, topic and publisher, the latest event in which a message first reached the
-  /// group.
+  /// The most recent delivery event for each (filter, topic, publisher). Redeliveries do not count.
   std::map<std::tuple<std::uint32_t, std::uint32_t, std::uint32_t>, std::uint32_t> latest_;
   std::map<std::uint32_t, std::uint32_t> taken_;  // losses charged to each connection
 };

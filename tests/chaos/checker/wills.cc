@@ -1,5 +1,6 @@
-// I8: a will is published once when its connection ends without a clean DISCONNECT and the client
-// is not back within the will's delay; never otherwise [MQTT-3.1.2-8, MQTT-3.1.2-10, MQTT-3.1.3-9].
+// Checks wills (I8). A will must be published exactly once if its connection ends without a clean
+// DISCONNECT, unless the client returns within the will delay. It must not be published in any
+// other case [MQTT-3.1.2-8, MQTT-3.1.2-10, MQTT-3.1.3-9].
 #include <algorithm>
 
 #include "tests/chaos/checker/model.h"
@@ -57,8 +58,8 @@ class Wills {
       const bool sure = is_read || (!model_.killed_between(from, d.time_us + eps) &&
                                     model_.still_until(index, d.time_us, d.time_us + eps) == 0);
       if (d.reason != 4) {
-        // Another connection with this client id may have taken over first, because nothing orders
-        // a DISCONNECT and the CONNECT of another connection.
+        // If the client reconnects at about the same time, the broker may see the new CONNECT
+        // before this DISCONNECT. That is a takeover, which may publish the will.
         v.expect =
             sure && next_connect(index) > plus(d.time_us, eps) ? Expect::kMustNot : Expect::kMay;
         return v;
@@ -74,8 +75,8 @@ class Wills {
     return v;
   }
 
-  /// The time at which the connection's node died, if it died with the connection or too soon after
-  /// the close to have stored it. Otherwise kForever.
+  /// Returns the time at which the connection's node died, if the node may not have stored the
+  /// close by then. Otherwise returns kForever.
   std::uint64_t node_died(std::uint32_t index, std::uint64_t close) const {
     const std::uint64_t killed = model_.connections[index].ended_by_kill;
     if (killed != kForever || close == kForever) return killed;
@@ -201,8 +202,8 @@ class Wills {
     return it == all.end() ? kForever : model_.time(model_.history.connections[*it].connect);
   }
 
-  /// Finds, for each connection, the event by which all earlier CONNECTs of its client were
-  /// answered.
+  /// Fills answered_before_. For each connection, this is the last event that answered or closed an
+  /// earlier connection attempt of the same client.
   void collect_answers() {
     answered_before_.assign(model_.connections.size(), 0);
     for (const SessionInfo& s : model_.sessions) {
@@ -248,8 +249,8 @@ class Wills {
       if (!model_.subscriptions_of(f, session).empty()) ++allowed;
     }
     if (flows.size() <= std::max<std::size_t>(allowed, 1)) return;
-    // Below QoS 2, a kill may make the broker forget that an earlier connection has received the
-    // will.
+    // At QoS 0 and 1, a subscriber may get the will again on a new connection if the broker was
+    // killed in between.
     const Event& last = model_.event(flows.back());
     const bool exactly =
         last.qos() == 2 || last.connection == model_.event(flows.front()).connection;

@@ -38,7 +38,8 @@ Violation a_publish_waits_for_the_retained_publish_before_it() {
   return {"I3", "a publish has overtaken the retained one before it"};
 }
 
-/// Guard 211: the client sends PUBLISH and SUBSCRIBE without waiting.
+/// Guard 211: a client sends a retained PUBLISH, immediately followed by a SUBSCRIBE to the same
+/// topic. It must get the message as a retained message.
 Violation a_subscribe_waits_for_the_retained_publish_before_it() {
   World world;
   MqttConnection& client = world.connect(world.stage.session("c", 0));
@@ -72,7 +73,8 @@ Violation a_new_subscription_gets_a_message_live_or_as_retained() {
   return {};
 }
 
-/// Guard 213: the connection is lost in the middle of the retained messages.
+/// Guard 213: the connection is lost while retained messages are being sent. The client must get
+/// the rest after it reconnects.
 Violation a_session_that_returns_gets_the_rest_of_its_retained_messages() {
   constexpr std::size_t kRetained = 1000;
   World world;
@@ -115,7 +117,7 @@ Violation what_a_member_has_not_finished_goes_to_another() {
   return count == 10 ? Violation{} : Violation{"I9", std::to_string(count) + " of 10 came"};
 }
 
-/// An offline group member has a full inbox.
+/// One offline member of a shared group has a full inbox. The group must still lose no message.
 Violation a_full_inbox_of_a_member_costs_its_group_nothing() {
   MqttNodeOptions options;
   options.config.mqtt.max_queued_messages = 3;
@@ -199,7 +201,8 @@ Violation a_packet_id_is_free_after_pubcomp() {
   return count == 1 ? Violation{} : Violation{"I1", "the second message was taken for the first"};
 }
 
-/// Guard 224: the receiver did not read for a while.
+/// Guard 224: a subscriber stops reading, which blocks the publisher. The publisher must resume
+/// when the subscriber reads again.
 Violation publishers_go_on_when_their_receiver_reads() {
   MqttNodeOptions options;
   options.socket_bytes = 1000;
@@ -223,7 +226,7 @@ Violation publishers_go_on_when_their_receiver_reads() {
   return count == 300 ? Violation{} : Violation{"liveness", std::to_string(count) + " of 300"};
 }
 
-/// Guard 225.
+/// Guard 225: messages that a client has acknowledged must not be resent after it reconnects.
 Violation what_a_client_has_finished_does_not_come_again() {
   World world;
   MqttSession& session = world.stage.session("r", kHour);
@@ -240,8 +243,8 @@ Violation what_a_client_has_finished_does_not_come_again() {
   return count == 0 ? Violation{} : Violation{"I2", std::to_string(count) + " came again"};
 }
 
-/// Guard 226: two clients of one loop subscribe to the same filter. The second must not get its
-/// SUBACK at once.
+/// Guard 226: two clients on the same event loop subscribe to the same filter, and so share one
+/// route. The second client's SUBACK must also wait until that route is in effect.
 Violation a_second_subscriber_waits_for_the_route_too() {
   World world({.loops = 1, .nodes = 3, .voters = 3});
   MqttConnection& writer = world.connect_to(1, world.stage.session("w", 0));

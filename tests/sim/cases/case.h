@@ -1,4 +1,5 @@
-// Identifies one run: a world, a seed, and the faults that are left out.
+// Identifies one simulator run by its kind of simulation ("world"), its seed, and the faults that
+// are disabled.
 #pragma once
 
 #include <cstdint>

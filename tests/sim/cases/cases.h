@@ -15,7 +15,7 @@ namespace skald::sim {
 struct ScriptedCase {
   const char* name;
   Violation (*run)();
-  int guard = 0;  ///< the guard whose absence it detects; 0: several
+  int guard = 0;  ///< the case fails if this guard is switched off; 0: it covers several guards
 };
 
 std::span<const ScriptedCase> scripted_cases();

@@ -21,8 +21,8 @@ void connect_with_will(Cluster& world, std::size_t number, MqttSession& session)
   world.pass(500 * kMillisecond);
 }
 
-/// Lets the node begin a new liveness epoch when others have ended its old one, as the real process
-/// does.
+/// Makes the node behave like the real process: when its peers declare it dead, it begins a new
+/// liveness epoch.
 void begin_anew_by_itself(MqttNode& node) {
   node.on_begin_anew = [] {};
 }
@@ -37,7 +37,7 @@ std::string got(std::size_t count) { return "delivered " + std::to_string(count)
 
 }  // namespace
 
-/// Guard 231.
+/// Guard 231: PUBACK must wait until the subscriber's node has received the message.
 Violation an_ack_waits_for_the_subscribers_node() {
   Cluster world(kThree);
   MqttConnection& reader = world.connect_to(2, world.stage.session("r", 0));
@@ -53,7 +53,7 @@ Violation an_ack_waits_for_the_subscribers_node() {
   return count == 1 ? Violation{} : Violation{"I1", got(count)};
 }
 
-/// Guard 232.
+/// Guard 232: when a client reconnects through another node, its old connection must be closed.
 Violation a_takeover_from_another_node_closes_the_earlier_connection() {
   Cluster world(kThree);
   MqttSession& session = world.stage.session("c", kHour);
@@ -63,8 +63,8 @@ Violation a_takeover_from_another_node_closes_the_earlier_connection() {
   return first.is_closed() ? Violation{} : Violation{"I6", "two connections of one client"};
 }
 
-/// Guards 233, 250: a node that may lead the session's range dies while it is asked for the
-/// session's state and queue.
+/// Guards 233, 250: a node dies while it is being asked for a session's state and queue. The
+/// request must be retried.
 Violation a_question_to_a_node_that_dies_is_asked_again() {
   for (const std::size_t number : {1U, 2U, 3U}) {
     for (Micros moment = 0; moment < 80 * kMillisecond; moment += 2 * kMillisecond) {
@@ -87,7 +87,7 @@ Violation a_question_to_a_node_that_dies_is_asked_again() {
   return {};
 }
 
-/// Guard 234.
+/// Guard 234: when a node dies for good, the other nodes must publish the wills of its clients.
 Violation a_node_that_never_returns_leaves_its_wills() {
   Cluster world(kThree);
   MqttConnection& watcher = world.connect_to(1, world.stage.session("watcher", kHour));
@@ -99,8 +99,8 @@ Violation a_node_that_never_returns_leaves_its_wills() {
   return count == 1 ? Violation{} : Violation{"I8", "a will was " + got(count)};
 }
 
-/// Guard 235: the leader of the dist range ends a node's liveness epoch in that range, and dies
-/// before it has told the other ranges.
+/// Guard 235: the leader of the dist range declares a node dead by ending its liveness epoch. The
+/// leader then dies before it has told the other ranges.
 Violation the_end_of_an_epoch_outlives_the_leader_that_decided_it() {
   // Try both nodes that may lead the dist range after node 3 has died.
   for (const std::size_t leader : {0U, 1U}) {
@@ -151,7 +151,7 @@ Violation an_epoch_ends_in_every_range_though_a_connection_breaks() {
   return {};
 }
 
-/// Guard 237.
+/// Guard 237: a dead node's routes must be removed when its liveness epoch ends.
 Violation no_route_of_an_ended_epoch_is_left() {
   Cluster world(kThree);
   MqttConnection& reader = world.connect_to(3, world.stage.session("r", 0));
@@ -176,7 +176,7 @@ Violation a_node_whose_epoch_was_ended_closes_its_clients() {
   return client.is_closed() ? Violation{} : Violation{"I6", "still connected"};
 }
 
-/// Guard 324.
+/// Guard 324: when the node of a shared group's member dies, another member must get its messages.
 Violation messages_of_a_member_whose_node_dies_go_to_another() {
   Cluster world(kThree);
   MqttConnection& first = world.connect_to(2, world.stage.session("first", 0));
@@ -194,8 +194,8 @@ Violation messages_of_a_member_whose_node_dies_go_to_another() {
   return count == 5 ? Violation{} : Violation{"I9", got(count) + ", not 5"};
 }
 
-/// Guard 240: the connection to the session's node breaks while the message is on its way, and no
-/// other message follows.
+/// Guard 240: a message is lost on its way to the subscriber's node, because the link breaks. The
+/// session must fetch it from its queue, even though no later message reveals the gap.
 Violation a_message_whose_delivery_was_lost_is_read_from_the_queue() {
   for (const std::size_t number : {1U, 2U, 3U}) {
     Cluster world(kThree);
@@ -217,7 +217,8 @@ Violation a_message_whose_delivery_was_lost_is_read_from_the_queue() {
   return {};
 }
 
-/// Guard 241: the session is taken by force while the earlier connection's node is cut off.
+/// Guard 241: a session is taken over while the node of its old connection is cut off. The order to
+/// close the old connection is lost, and must be repeated.
 Violation an_eviction_that_was_lost_is_repeated() {
   Cluster world(kThree);
   MqttSession& session = world.stage.session("c", kHour);
@@ -232,10 +233,10 @@ Violation an_eviction_that_was_lost_is_repeated() {
   return first.is_closed() ? Violation{} : Violation{"I6", "two connections of one client"};
 }
 
-/// Guard 240: the leader of the session's range dies between the commit and the delivery, and no
-/// other message follows.
+/// Guard 240: the leader of the session's range commits a message, and dies before delivering it.
+/// The new leader must notify the session, because no later message reveals the gap.
 Violation a_new_leader_tells_sessions_of_their_queues() {
-  for (const std::size_t dead : {1U, 2U, 3U}) {  // try each node, to hit the leader
+  for (const std::size_t dead : {1U, 2U, 3U}) {  // try each node, because any may be the leader
     for (Micros moment = 0; moment < 20 * kMillisecond; moment += kMillisecond) {
       Cluster world(kThree);
       MqttConnection& reader = world.connect_to(dead % 3 + 1, world.stage.session("r", kHour));
@@ -250,8 +251,8 @@ Violation a_new_leader_tells_sessions_of_their_queues() {
   return {};
 }
 
-/// Guard 241: the range's leader grants a takeover, and dies before its eviction reaches the node
-/// of the old connection.
+/// Guard 241: the range's leader grants a takeover, and dies before its order to close the old
+/// connection has arrived.
 Violation an_eviction_outlives_the_leader_that_ordered_it() {
   // Try both nodes that may lead the session's range while node 2 is cut off.
   for (const std::size_t dead : {1U, 3U}) {
@@ -270,9 +271,9 @@ Violation an_eviction_outlives_the_leader_that_ordered_it() {
   return {};
 }
 
-/// Guard 242: the publisher's node freezes before it has forwarded a message, or before it has
-/// noticed that the forwarded copy was lost. Its liveness epoch ends, and the client resends the
-/// message through another node. The old copy must not arrive afterwards.
+/// Guard 242: the publisher's node freezes while it still has a message to forward. The other nodes
+/// declare it dead, and the client resends the message through one of them. When the frozen node
+/// wakes up, its old copy must not be delivered.
 Violation nothing_comes_late_from_an_ended_epoch() {
   // Allow time for elections. If the frozen node led the dist range, its liveness timeout starts
   // again under the new leader.
@@ -307,7 +308,7 @@ Violation nothing_comes_late_from_an_ended_epoch() {
   return {};
 }
 
-/// Guard 243.
+/// Guard 243: a QoS 2 message must arrive exactly once, even if the publisher's node dies.
 Violation a_qos_2_publish_comes_once_though_its_node_dies() {
   Cluster world(kThree);
   MqttConnection& reader = world.connect_to(2, world.stage.session("r", 0));
@@ -323,10 +324,11 @@ Violation a_qos_2_publish_comes_once_though_its_node_dies() {
   return count == 1 ? Violation{} : Violation{"I2", got(count)};
 }
 
-/// Guard 243: the leader dies after the will has reached its subscribers, but before the range
-/// records that. None of these subscribers has a queue that could detect the duplicate.
+/// Guard 243: a leader publishes a will, and dies before recording that it has done so. The next
+/// leader publishes the will again. No subscriber may get it twice, even without a queue that
+/// detects duplicates.
 Violation a_will_comes_once_though_the_next_leader_repeats_it() {
-  for (const std::size_t dead : {1U, 2U, 3U}) {  // try each node, to hit the leader
+  for (const std::size_t dead : {1U, 2U, 3U}) {  // try each node, because any may be the leader
     Cluster world(kThree);
     const std::size_t other = dead % 3 + 1;
     MqttConnection& transient = world.connect_to(other, world.stage.session("t", 0));
@@ -349,9 +351,9 @@ Violation a_will_comes_once_though_the_next_leader_repeats_it() {
   return {};
 }
 
-/// Guard 244: QoS 0 messages go through the Raft log to stay behind earlier QoS 1 messages. The
-/// leader of the session's range freezes before delivering them, and must not deliver them late
-/// when it wakes. Each node is frozen in turn, to hit the leader.
+/// Guard 244: QoS 0 messages go through the Raft log so that they do not overtake earlier QoS 1
+/// messages. The leader of the session's range freezes before delivering them. It must not deliver
+/// them out of order when it wakes up. The test tries each node, because any may be the leader.
 Violation a_leader_that_stood_still_passes_nothing_old_on() {
   for (const std::size_t still : {1U, 2U, 3U}) {
     for (Micros moment = 0; moment < 12 * kMillisecond; moment += kMillisecond) {

@@ -17,10 +17,9 @@ using Cluster = broker::World;
 
 }  // namespace
 
-/// Guards 301, 302, 303, 305: the connection between the publisher's and the subscriber's node
-/// breaks repeatedly during a stream of publishes. Some are lost in flight. Others go over the next
-/// connection before the sending loop has heard of the reconnect, and that connection soon breaks,
-/// too.
+/// Guards 301, 302, 303, 305: the link from the publisher's node to the subscriber's node keeps
+/// breaking during a stream of messages. Some messages are lost in flight. Some are sent over a new
+/// connection before the sender has learned of the reconnect.
 static Violation break_again_and_again(Micros message_delay) {
   Cluster world({.nodes = 3, .voters = 3, .message_delay = message_delay});
   MqttConnection& reader = world.connect_to(2, world.stage.session("r", 0));
@@ -58,7 +57,8 @@ Violation what_a_broken_connection_lost_comes_once() {
   return {};
 }
 
-/// Guard 304.
+/// Guard 304: messages from a node must still arrive after it has restarted in a new liveness
+/// epoch.
 Violation publications_of_a_new_epoch_arrive() {
   Cluster world(kThree);
   MqttConnection& reader = world.connect_to(2, world.stage.session("r", 0));
@@ -75,7 +75,8 @@ Violation publications_of_a_new_epoch_arrive() {
   return count == 6 ? Violation{} : Violation{"I1", std::to_string(count) + " of 6 have arrived"};
 }
 
-/// Guard 306.
+/// Guard 306: if the subscriber's node is frozen, the publisher must still get its PUBACK within a
+/// second.
 Violation a_node_that_says_nothing_delays_an_ack_only_briefly() {
   Cluster world(kThree);
   MqttConnection& reader = world.connect_to(2, world.stage.session("r", 0));
@@ -87,7 +88,8 @@ Violation a_node_that_says_nothing_delays_an_ack_only_briefly() {
   return world.count("puback") == 1 ? Violation{} : Violation{"liveness", "no ack for a second"};
 }
 
-/// The publisher's node dies as soon as it has acknowledged.
+/// A shared group's only online member is on a node that is cut off. The publisher's node dies
+/// right after sending PUBACK. Another member must still get the message.
 Violation a_message_for_a_silent_node_goes_to_another_member() {
   Cluster world(kThree);
   MqttConnection& writer = world.connect_to(1, world.stage.session("w", 0));

@@ -16,7 +16,7 @@ using broker::kThree;
 using broker::World;
 using codec::QoS;
 
-/// Enough for stores and network to enter idle mode.
+/// The time after which the stores and the network have certainly entered idle mode.
 constexpr Micros kUntilIdle = 3 * kSecond;
 
 /// The time until `is_so` returns true, capped at `most`.
@@ -36,7 +36,8 @@ Micros time_of_hand_over(World& world, MqttNode& node) {
                     [&node] { return node.state().phase == node::Phase::closing_clients; });
 }
 
-/// A publisher whose messages go into a session's queue, so their acks wait for one range's leader.
+/// A client that publishes to an offline persistent session. Each PUBACK therefore depends on the
+/// leader of that session's range.
 class SteadyWriter {
  public:
   explicit SteadyWriter(World& world) : world_(world) {
@@ -106,7 +107,7 @@ Violation idle_nodes_keep_their_leases() {
   return {};
 }
 
-/// Guard 405.
+/// Guard 405: a delayed will must be published on time, even if the node is in idle mode.
 Violation an_idle_node_publishes_a_delayed_will_in_time() {
   World world;
   MqttConnection& watcher = world.connect("watcher");
@@ -149,7 +150,8 @@ Violation a_request_to_a_store_that_has_failed_is_asked_again() {
   return took < timing::kRequestTimeoutUs ? Violation{} : late("PUBACK", took);
 }
 
-/// Guards 407, 408, 483.
+/// Guards 407, 408, 483: a node hands over its leaderships, and then freezes. Publishers must not
+/// have to wait for an election.
 Violation no_ack_waits_for_an_election_after_a_hand_over() {
   World world(kThree);
   SteadyWriter writer(world);
@@ -161,7 +163,7 @@ Violation no_ack_waits_for_an_election_after_a_hand_over() {
   return {"hand-over", late("PUBACK", took).what};
 }
 
-/// Guard 409.
+/// Guard 409: a node's attempt to hand over its leaderships must end even if no peer is reachable.
 Violation a_hand_over_ends_though_the_other_nodes_are_gone() {
   World world(kThree);
   MqttNode& node = SteadyWriter(world).leader();

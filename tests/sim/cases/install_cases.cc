@@ -1,5 +1,5 @@
-// Cases about snapshots. Whichever side crashes, at whatever step, the receiver ends with the old
-// state or the new one.
+// Scripted cases for installing Raft snapshots. The sender or the receiver may crash at any step.
+// The receiver must end up with either the old state or the new state.
 #include <algorithm>
 
 #include "tests/sim/cases/cases.h"
@@ -76,7 +76,8 @@ Violation late_first_chunk_of_a_snapshot() {
     }
   };
   stores.heal();
-  // Four chunks may be in flight, so by the sixth the sender has the ack of the second.
+  // Wait for chunk 6. At most four chunks are in flight, so by then the sender has the ack for
+  // chunk 2.
   if (!stores.run_until([&highest] { return highest >= 6; })) {
     return {"sanity", "the snapshot has too few chunks"};
   }

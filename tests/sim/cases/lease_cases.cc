@@ -33,12 +33,12 @@ Violation serve_lease_after_a_paused_leader() {
   LeaseHolder replica;
   replica.published(10);
   LeaseGranter old_leader(0, 10);
-  const Micros anchor = 5 * kSecond;  // the last round of the old leader that a quorum acked
+  const Micros anchor = 5 * kSecond;  // time of the old leader's last acked heartbeat round
   if (!renew(replica, old_leader, kReplica, anchor, anchor + kMillisecond)) {
     return {"liveness", "no lease from a healthy leader"};
   }
-  // The old leader is now paused. The new one is elected as early as possible, and assumes that all
-  // replicas hold grants.
+  // The old leader is now paused. The new leader is elected as early as possible, and assumes that
+  // every replica still holds a lease.
   const Micros elected = anchor + 500 * kMillisecond;
   LeaseGranter new_leader(elected, 11);
   if (new_leader.may_reply(12, elected + kMillisecond) &&
@@ -63,9 +63,9 @@ Violation serve_lease_after_a_paused_leader() {
   return {};
 }
 
-/// A replica that holds a serve lease is cut off. The leader delays its replies until that lease
-/// has expired even by a slow clock, so that the replica has stopped serving. The replica gets no
-/// new lease until it has caught up.
+/// A replica that holds a serve lease is cut off. The leader must delay its replies until that
+/// lease has expired, allowing for a slow clock on the replica. The replica gets no new lease until
+/// it has caught up.
 Violation serve_lease_after_a_cut_off_replica() {
   LeaseHolder near;
   LeaseHolder cut_off;

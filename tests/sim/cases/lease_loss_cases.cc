@@ -50,9 +50,9 @@ Violation a_will_waits_for_the_routes_of_its_node() {
   return {};
 }
 
-/// Guard 246: the retain range refuses a publish because its node's liveness epoch has ended. The
-/// message itself is not at fault, so the node must send no ack. The client then resends it, and a
-/// will stays pending.
+/// Guard 246: the retain range refuses a publish because the publisher's node has been declared
+/// dead. Nothing is wrong with the message, so the node must close the connection without an ack.
+/// The client then resends the message. A will that is refused in this way stays pending.
 Violation an_ended_epoch_answers_no_retained_publish() {
   broker::World world(kThree);
   MqttConnection& writer = world.connect_to(3, world.stage.session("w", 0));
@@ -65,8 +65,8 @@ Violation an_ended_epoch_answers_no_retained_publish() {
   return writer.is_closed() ? Violation{} : Violation{"liveness", "the client goes on waiting"};
 }
 
-/// Guard 247: the client has moved to another node while its old node was frozen, and a message
-/// waits there.
+/// Guard 247: a client moves to another node while its old node is frozen. When the old node wakes
+/// up, it must not deliver newer messages to the old connection.
 Violation a_node_that_stood_still_hears_of_takeovers_first() {
   for (const std::size_t still : {1U, 2U, 3U}) {
     broker::World world(kThree);
@@ -85,8 +85,8 @@ Violation a_node_that_stood_still_hears_of_takeovers_first() {
   return {};
 }
 
-/// Guard 248: a node is cut off while it reads a session's queue. When it retries, its liveness
-/// epoch has ended, so it must not get the message that was queued meanwhile.
+/// Guard 248: a node is cut off while it reads a session's queue, and its liveness epoch ends. When
+/// it retries the read, it must not get the message that was queued in the meantime.
 Violation an_epoch_that_has_ended_reads_no_queue() {
   for (const Machine away : {1U, 2U, 3U}) {
     for (Micros moment = 0; moment < 30 * kMillisecond; moment += kMillisecond) {
@@ -111,8 +111,8 @@ Violation an_epoch_that_has_ended_reads_no_queue() {
   return {};
 }
 
-/// The only member leaves messages unfinished on a node that is cut off. Another member has
-/// joined elsewhere.
+/// The only member of a shared group disconnects with unacknowledged messages while its node is cut
+/// off. A new member has meanwhile joined on another node, and must get these messages.
 Violation a_message_waits_for_members_that_its_node_has_not_heard_of() {
   for (const Machine away : {1U, 2U, 3U}) {
     broker::World world(kThree);
@@ -135,8 +135,8 @@ Violation a_message_waits_for_members_that_its_node_has_not_heard_of() {
   return {};
 }
 
-/// Guard 421: a client of a node that is cut off publishes after another one has subscribed
-/// elsewhere.
+/// Guard 421: the publisher's node is cut off, and so misses a new subscription on another node. It
+/// must not acknowledge a later publish without delivering it to that subscriber.
 Violation a_publish_waits_for_the_lease_of_its_node() {
   std::size_t acked = 0;
   for (const Machine away : {1U, 2U, 3U}) {

@@ -39,7 +39,7 @@ struct NewerSite : Site {
 
 }  // namespace
 
-/// Guard 800.
+/// Guard 800: the data format level must not be raised while a node runs the older release.
 Violation the_level_stays_while_a_node_has_the_older_release() {
   NewerSite site;
   site.by.install(site[3], kLevelNow);
@@ -63,12 +63,13 @@ Violation the_level_stays_while_a_member_is_silent() {
   return site.by.violation();
 }
 
-/// Guard 802.
+/// Guard 802: once the data format level is raised, a node with the older release must be refused.
 Violation an_older_release_is_refused_after_the_raise() {
   NewerSite site;
   const auto leader = static_cast<Machine>(site[1].leader_of_dist().value);
   const Machine absent = leader % 3 + 1;
-  // This node misses the raise of the level. It was heard too recently to prevent it.
+  // Cut this node off, so that it misses the new format level. Raising the level still succeeds,
+  // because the leader has heard from the node recently.
   site.cut_off(absent, true);
   SKALD_ASSERT(site[leader].raise_level(kNextLevel).ok());
   site.by.kill(site[absent]);

@@ -84,8 +84,8 @@ Violation removed_while_away_stays_dead() {
   return stores.finish();
 }
 
-/// Crashes at every step of appending, replicating and committing the joint and the target
-/// configuration. The victims are the leader, an outgoing voter and a new voter.
+/// Crashes a store at every step of a joint-consensus membership change. The crashed store is in
+/// turn the leader, an outgoing voter and a new voter.
 Violation crash_at_every_step_of_a_joint_change() {
   for (const Machine victim : {1u, 2u, 4u}) {
     std::uint64_t took = 0;

@@ -39,7 +39,8 @@ MqttNode& other_dist_voter(Site& site, const MqttNode& than) {
 
 }  // namespace
 
-/// Guard 431.
+/// Guard 431: if the first seed node restarts with an empty disk, it must not create a second
+/// cluster.
 Violation a_first_seed_that_lost_its_disk_founds_no_second_cluster() {
   Site site(3);
   MqttNode& blank = site.by.replace(site[1], true);
@@ -50,7 +51,7 @@ Violation a_first_seed_that_lost_its_disk_founds_no_second_cluster() {
   return site.in_balance();
 }
 
-/// Guard 432.
+/// Guard 432: a new cluster must not serve clients until it can survive the loss of its first node.
 Violation a_new_cluster_serves_when_it_survives_the_loss_of_its_founder() {
   Site site(3, 0, false);
   for (MqttNode* node : site.by.members()) site.by.start(*node);
@@ -60,7 +61,7 @@ Violation a_new_cluster_serves_when_it_survives_the_loss_of_its_founder() {
   return site.by.violation();
 }
 
-/// Guard 433.
+/// Guard 433: a request to remove a node must be refused while the cluster has no quorum.
 Violation no_node_is_removed_without_a_quorum() {
   Site site(3);
   site.by.kill(site[2]);
@@ -70,7 +71,7 @@ Violation no_node_is_removed_without_a_quorum() {
   return {"removal", "a removal is accepted that can never be carried out"};
 }
 
-/// Guard 434.
+/// Guard 434: the leaders of all ranges must learn that a node has been removed.
 Violation a_removal_reaches_the_leaders_of_all_ranges() {
   Site site(4);
   SKALD_ASSERT(remove_by(site[2], site[1]).ok());
@@ -94,7 +95,7 @@ Violation a_removed_node_serves_and_is_heard_until_its_ranges_have_moved() {
   return site.in_balance();
 }
 
-/// Guard 437.
+/// Guard 437: a node that was removed in its absence must learn of the removal when it returns.
 Violation a_node_that_was_away_learns_of_its_removal() {
   Site site(4);
   site.by.kill(site[4]);
@@ -107,7 +108,7 @@ Violation a_node_that_was_away_learns_of_its_removal() {
   return site.by.violation();
 }
 
-/// Guard 481.
+/// Guard 481: a removed node must not serve clients after a restart.
 Violation a_removed_node_does_not_begin_to_serve() {
   Site site(4);
   switch_replica_cnt(site[1], false);
@@ -119,7 +120,7 @@ Violation a_removed_node_does_not_begin_to_serve() {
   return site[4].serves() ? Violation{"removal", "a removed node serves again"} : Violation{};
 }
 
-/// Guard 438.
+/// Guard 438: drained nodes must accept clients again when the last undrained node dies.
 Violation drained_nodes_take_clients_when_the_last_other_one_dies() {
   Site site(3);
   site.by.drain(site[1], 10);
@@ -144,7 +145,7 @@ Violation a_drain_outlasts_a_restart() {
   return site[3].serves() ? Violation{} : Violation{"liveness", "the node does not serve"};
 }
 
-/// Guard 439.
+/// Guard 439: a new node at a dead node's address must replace the dead node as a voter.
 Violation a_new_node_at_the_address_of_a_dead_one_gets_its_seats() {
   Site site(3);
   site.by.replace(site[2], true);
@@ -168,7 +169,8 @@ Violation four_nodes_keep_three_voters_when_one_is_replaced() {
   return {};
 }
 
-/// Guard 447.
+/// Guard 447: a third node joins while the second node is down. It must not report ready, because
+/// it has no copy of the sessions yet.
 Violation a_third_node_is_not_ready_while_the_second_is_silent() {
   Site site(2);
   site.by.await_ready(site.by.replace(site[2], true));  // a replacement is not a third node
@@ -194,7 +196,8 @@ Violation a_node_that_lost_its_seats_in_a_silence_gets_those_of_a_dead_one() {
   return site.in_balance();
 }
 
-/// Guard 750: the founders are in two zones, and the third zone comes later.
+/// Guard 750: the cluster starts in two zones, and a node in a third zone joins later. After that,
+/// every range must keep its quorum when one zone fails.
 Violation the_loss_of_one_of_three_zones_costs_no_quorum() {
   Site site(2, 0, true, 3);
   MqttNode& late = site.cluster.add();
@@ -203,7 +206,7 @@ Violation the_loss_of_one_of_three_zones_costs_no_quorum() {
   late.is_retired = false;
   site.by.start(late);
   site.by.await_ready(late);
-  site.pass(10 * kSecond);  // a live voter is replaced only by a node that is ready
+  site.pass(10 * kSecond);  // now that the new node is ready, give it time to replace voters
   for (const std::size_t of_first_zone : {1U, 4U}) site.by.kill(site[of_first_zone]);
   site.pass(2 * timing::kUnreadyUs);
   const auto margin = [](cluster::Cluster& cluster) { return std::to_string(cluster.margin()); };
@@ -211,7 +214,7 @@ Violation the_loss_of_one_of_three_zones_costs_no_quorum() {
   return {"zones", "a range has lost its quorum with one zone"};
 }
 
-/// Guard 440.
+/// Guard 440: a voter that is unreachable for only a few seconds must not be replaced.
 Violation a_voter_that_is_away_for_some_seconds_keeps_its_seat() {
   Site site(4);
   const auto voters = dist_voters(site[1]);
@@ -232,7 +235,8 @@ Violation a_broken_link_kills_no_node() {
   return dist_voters(leader) == voters ? Violation{} : Violation{"replacement", "a seat has moved"};
 }
 
-/// Guard 441.
+/// Guard 441: a node returns after all its former peers have been replaced. Its outdated replicas
+/// must still be removed.
 Violation a_replica_whose_members_are_all_gone_is_removed() {
   Site site(3, 3);
   site.by.kill(site[3]);
@@ -251,7 +255,8 @@ Violation a_replica_whose_members_are_all_gone_is_removed() {
   return found.none() ? found : Violation{"left over", found.what};
 }
 
-/// Guards 461, 462: the node is first restarted while it reaches no other node.
+/// Guards 461, 462: a node starts from an old copy of its data directory, and its peers must refuse
+/// it. This must work even if the node first restarts several times in isolation.
 Violation a_node_on_an_old_copy_of_its_directory_is_never_heard() {
   Site site(3);
   MqttNode& node = site[3];
@@ -279,7 +284,8 @@ Violation a_node_on_an_old_copy_of_its_directory_is_never_heard() {
   return node.directory().is_outdated ? Violation{} : Violation{"outdated", "the node goes on"};
 }
 
-/// Guard 485, and guard 423 of mqtt/broker/guards.h.
+/// Guard 485, and guard 423 of mqtt/broker/guards.h: a node that is cut off must report that it is
+/// not ready, and disconnect its clients.
 Violation a_node_that_is_cut_off_turns_unready_and_lets_its_clients_go() {
   Site site(3);
   const MqttConnection& client = site.connect_to(3, site.stage.session("c", 0));
@@ -313,7 +319,8 @@ Violation a_stop_waits_for_acknowledged_messages_to_a_silent_node() {
   return site.delivered(reader) == 1 ? Violation{} : Violation{"I1", "the message is lost"};
 }
 
-/// Guard 484: without a quorum, the stopping node cannot commit the Detach of its sessions.
+/// Guard 484: without a quorum, a stopping node cannot record that its clients have disconnected.
+/// It must stop anyway.
 Violation a_node_without_a_majority_stops_all_the_same() {
   Site site(3);
   site.connect_to(3, site.stage.session("c", broker::kHour));

@@ -17,8 +17,8 @@ MqttNodeOptions three_with_events() {
   return options;
 }
 
-/// Devices in all ranges reconnect to the node repeatedly, and finally stay connected. Returns the
-/// number of their events.
+/// Makes six devices reconnect to `node` repeatedly for `duration`, and leaves them connected.
+/// Returns the number of presence events that this should cause.
 std::size_t reconnect(broker::World& world, std::size_t node, Micros duration) {
   std::vector<MqttConnection*> devices(6);
   std::size_t connections = 0;
@@ -43,7 +43,8 @@ Violation expect_events(broker::World& world, std::size_t owed) {
 
 }  // namespace
 
-/// The leader of an inbox range loses its lease, and then its epoch, while events keep coming.
+/// The node that leads an inbox range loses its serve lease, and then its liveness epoch. Devices
+/// keep reconnecting meanwhile, and none of their presence events may be lost.
 Violation events_outlast_the_epoch_of_their_leader() {
   for (const std::size_t number : {1U, 2U, 3U}) {
     broker::World world(three_with_events());

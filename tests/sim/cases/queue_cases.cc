@@ -26,7 +26,8 @@ struct Worker {
   bool hangs = false;
 };
 
-/// Nodes are numbered relative to the first leader of kGroup's queue, which is node 0.
+/// The test cluster for these cases. Node 0 is the initial leader of kGroup's queue, and the other
+/// nodes are numbered from there.
 class Shop : public broker::World {
  public:
   using World::World;
@@ -92,7 +93,8 @@ class Shop : public broker::World {
 
 }  // namespace
 
-/// Guard 333: the leader dies between the commit and the delivery, and no other message follows.
+/// Guard 333: the queue's leader assigns a message to a member, and dies before delivering it. The
+/// new leader must deliver it without waiting for another publish.
 Violation a_new_leader_tells_consumers_of_their_claims() {
   for (Micros moment = 0; moment < 16 * kMillisecond; moment += 2 * kMillisecond) {
     Shop shop(kThree);
@@ -107,7 +109,7 @@ Violation a_new_leader_tells_consumers_of_their_claims() {
   return {};
 }
 
-/// Guard 333.
+/// Guard 333: a broken link loses a message on its way to a member. The queue must send it again.
 Violation a_claim_that_a_broken_link_lost_is_told_again() {
   Shop shop(kThree);
   const MqttConnection& member = shop.join(1);
@@ -120,8 +122,9 @@ Violation a_claim_that_a_broken_link_lost_is_told_again() {
   return shop.verdict();
 }
 
-/// While a member's node is cut off, it misses both the order to close the taken-over connection
-/// and the messages that the queue assigns to that connection.
+/// A member's session is taken over while its old node is cut off. The queue keeps assigning
+/// messages to the old connection. When the node is reachable again, it must close that connection
+/// without delivering them.
 Violation a_member_that_was_taken_over_is_closed_before_it_gets_claims() {
   for (Micros moment = 0; moment < 800 * kMillisecond; moment += 100 * kMillisecond) {
     Shop shop(kThree);
@@ -143,7 +146,7 @@ Violation a_member_that_was_taken_over_is_closed_before_it_gets_claims() {
   return {};
 }
 
-/// Guards 323, 336.
+/// Guards 323, 336: a member on a frozen node may hold up at most one send window of messages.
 Violation a_member_whose_node_stands_still_holds_one_window() {
   for (const QoS qos : {QoS::at_least_once, QoS::exactly_once}) {
     Shop shop(kThree);
@@ -163,7 +166,8 @@ Violation a_member_whose_node_stands_still_holds_one_window() {
   return {};
 }
 
-/// Guard 321.
+/// Guard 321: when sixty members leave at once, their unacknowledged messages must return to the
+/// queue.
 Violation claims_return_when_sixty_members_leave_at_once() {
   Shop shop(kThree);
   std::vector<MqttConnection*> leavers;
@@ -178,7 +182,8 @@ Violation claims_return_when_sixty_members_leave_at_once() {
   return shop.verdict();
 }
 
-/// Guard 322.
+/// Guard 322: the queue assigns QoS 2 messages to a member before it learns that the member has
+/// left. These messages must go to another member.
 Violation a_qos_2_claim_that_crosses_a_leave_returns() {
   Shop shop(kThree);
   MqttConnection& leaver = shop.join(1, {.qos = QoS::exactly_once});
@@ -195,7 +200,8 @@ Violation a_qos_2_claim_that_crosses_a_leave_returns() {
   return shop.verdict();
 }
 
-/// Guard 325: the publisher's node dies before PUBREC, and the members change.
+/// Guard 325: the publisher's node dies before sending PUBREC, so the client resends its message.
+/// The group must get the message only once, even though its members have changed.
 Violation a_publish_that_comes_again_is_appended_once() {
   Shop shop(kThree);
   MqttConnection& first = shop.join(0, {.qos = QoS::exactly_once});
@@ -213,9 +219,9 @@ Violation a_publish_that_comes_again_is_appended_once() {
   return shop.verdict();
 }
 
-/// Guards 326, 327: a member's node dies after moving one of two QoS 2 messages from the group's
-/// queue into the member's inbox. The queue's leader then moves both, but freezes at some step, and
-/// the next leader starts again. Each message must still arrive once.
+/// Guards 326, 327: two QoS 2 messages must move from a group's queue into a member's inbox. The
+/// member's node dies after moving one. The queue's leader takes over the job, but freezes partway,
+/// so the next leader starts again. Each message must still arrive exactly once.
 Violation a_claim_that_two_leaders_hand_over_comes_once() {
   for (Micros moment = 0; moment <= 9 * kMillisecond; moment += 3 * kMillisecond) {
     Shop shop(kThree);
@@ -265,8 +271,9 @@ Violation a_member_joins_while_the_last_one_leaves() {
   return shop.verdict();
 }
 
-/// A command to add a route arrives after its queue has ended. The removed route's tombstone
-/// refuses it. If there is no tombstone, the next publish removes the stale route.
+/// A command to add a queue's route arrives after the queue has been deleted. The command is
+/// refused if the old route has left a tombstone. Otherwise the next publish removes the stale
+/// route.
 Violation a_late_route_to_an_ended_queue_does_not_stay() {
   Shop shop(kThree);
   MqttConnection& member = shop.join(1);
@@ -286,7 +293,8 @@ Violation a_late_route_to_an_ended_queue_does_not_stay() {
   return shop.verdict();
 }
 
-/// Guard 328.
+/// Guard 328: a member that never acknowledges may hold up at most one send window of messages. The
+/// queue must still free the storage of later messages.
 Violation a_member_that_never_acknowledges_holds_one_window() {
   constexpr std::size_t kJobs = 4 * queue::Segments::kMessages;
   Shop shop;
@@ -307,7 +315,8 @@ Violation a_member_that_never_acknowledges_holds_one_window() {
   return shop.verdict();
 }
 
-/// Guard 331.
+/// Guard 331: one message crashes every member that receives it. Only that message may become a
+/// dead letter, not the messages behind it.
 Violation only_the_message_that_ends_its_members_is_a_dead_letter() {
   Shop shop;
   shop.declare("$share/dead/none", {});
@@ -328,8 +337,8 @@ Violation only_the_message_that_ends_its_members_is_a_dead_letter() {
   return shop.verdict();
 }
 
-/// Guard 330: the message is too large for all members. A group drops it, a declared queue keeps
-/// it.
+/// Guard 330: a message is too large for every member. An ordinary shared group drops it, but a
+/// queue that an operator has declared keeps it.
 Violation a_message_that_all_members_pass_does_not_go_round() {
   for (const bool is_declared : {false, true}) {
     Shop shop;
@@ -355,7 +364,8 @@ Violation a_message_that_all_members_pass_does_not_go_round() {
   return {};
 }
 
-/// Guard 329.
+/// Guard 329: in an ordered group, only one member at a time may have unacknowledged messages of a
+/// topic.
 Violation a_topic_of_an_ordered_group_is_open_at_one_member() {
   Shop shop(kThree);
   MqttConnection& holder = shop.join(1, {.filter = "$oshare/g/+", .hangs = true});
@@ -373,8 +383,8 @@ Violation a_topic_of_an_ordered_group_is_open_at_one_member() {
   return shop.verdict();
 }
 
-/// Both messages are published after the member's node has died, but before the queue has learned
-/// of that.
+/// An ordered group gets a QoS 1 and a QoS 2 message after a member's node has died, but before the
+/// queue knows that. The messages must stay in order.
 Violation qos_2_does_not_overtake_qos_1_that_returns_to_an_ordered_group() {
   Shop shop(kThree);
   MqttSession& session = shop.new_session(kHour);
@@ -402,7 +412,7 @@ Violation a_join_after_its_resign_founds_no_queue() {
   return shop.verdict();
 }
 
-/// Guard 334.
+/// Guard 334: PUBACK must wait until the group's queue has stored the message.
 Violation an_ack_waits_for_the_queue() {
   Shop shop(kThree);
   const MqttConnection& member = shop.join(2);
@@ -416,7 +426,7 @@ Violation an_ack_waits_for_the_queue() {
   return shop.verdict();
 }
 
-/// Guard 335.
+/// Guard 335: a slow group must apply back-pressure to its publisher instead of losing messages.
 Violation a_slow_group_holds_its_publisher() {
   MqttNodeOptions options = kThree;
   options.config.mqtt.max_group_bytes = 4096;
@@ -428,7 +438,8 @@ Violation a_slow_group_holds_its_publisher() {
   return shop.verdict();
 }
 
-/// Guard 324.
+/// Guard 324: a member stops acknowledging, and then its node dies. Another member must get its
+/// messages.
 Violation messages_of_a_worker_that_hangs_outlive_its_node() {
   Shop shop(kThree);
   shop.join(0, {.hangs = true});

@@ -18,13 +18,13 @@ inline constexpr RangeId kFirstRange{1};
 
 class ScriptedStores final : private StoreObserver {
  public:
-  /// Starts at rest, with the first range on stores 1 to `voters`. Flushed log entries are not
-  /// kept, so a lagging replica soon needs a snapshot.
+  /// Starts idle stores, with the first range on stores 1 to `voters`. Log entries are discarded
+  /// once they are flushed, so a lagging replica soon needs a snapshot.
   explicit ScriptedStores(std::uint32_t stores, std::uint32_t voters, bool serve_leases = false);
 
   // Functions that advance time. Each stops at the first violation.
 
-  /// One event; false if something was violated.
+  /// Runs one event. Returns false if a checker has found a violation.
   bool step();
   void run(Micros duration);
   /// Returns false if `done` is not true within `limit`.
@@ -35,7 +35,7 @@ class ScriptedStores final : private StoreObserver {
   /// Starts a write through the router, and returns its number for acked().
   std::uint64_t write(const std::string& key);
   bool acked(std::uint64_t op) const { return acked_.contains(op); }
-  /// Writes and waits; reports "liveness" if it is never acked.
+  /// Writes `key` and waits for the ack. Reports a liveness violation if no ack comes.
   void must_write(const std::string& key);
   /// Repeats the request until the leader reports success.
   void must_manage(RangeId range, decltype(range::ManageRequest::body) body);

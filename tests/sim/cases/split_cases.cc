@@ -44,7 +44,8 @@ Violation split_in_order(std::span<const Step> order, bool has_split_in_log, Mic
   stores.must_manage(kFirstRange, range::SplitAt{"k50", kChild});
   stores.run(50 * kMillisecond);
   stores.block(late, kFirstRange);
-  for (int i = 0; i < 10; ++i) {  // push the entries that the late follower lacks out of the logs
+  // Write so much that the logs are truncated past the lagging follower's position.
+  for (int i = 0; i < 10; ++i) {
     stores.must_write("k20");
     stores.must_write("k70");
   }
@@ -88,9 +89,9 @@ Violation lagging_parent_beside_its_moved_child() {
   return stores.finish();
 }
 
-/// A late follower applies the split, gets the parent's snapshot, gets the child's, and crashes, in
-/// all 24 orders. Each order runs with and without the split in its log, and with three lengths of
-/// pause between the steps.
+/// Four events happen to a lagging follower: it applies the split, gets the parent's snapshot, gets
+/// the child's snapshot, and crashes. The test runs all 24 orders. It also varies the pause between
+/// the events, and whether the follower's log contains the split.
 Violation split_and_snapshots_in_every_order() {
   for (const bool in_log : {true, false}) {
     for (const Micros pause : {20 * kMillisecond, 3 * kSecond, 12 * kSecond}) {

@@ -31,7 +31,7 @@ void count_up(broker::World& world, MqttConnection& writer, int count) {
   }
 }
 
-/// CONNACK, SUBACK and the PUBACK of a retained message come within 30 ms each.
+/// Returns true if CONNACK, SUBACK and the PUBACK of a retained message each arrive within 30 ms.
 bool is_served_at_once(Site& site, std::size_t node, const std::string& name) {
   MqttConnection& client = site.begin_to_connect(node, site.stage.session(name, 0));
   site.pass(30 * kMillisecond);
@@ -69,7 +69,7 @@ MqttConnection& fill(Site& site, std::size_t messages) {
 
 }  // namespace
 
-/// Guard 252.
+/// Guard 252: a slow subscriber must apply back-pressure to a publisher on another node.
 Violation a_slow_reader_on_another_node_holds_its_publisher() {
   constexpr std::size_t kMessages = 3000;
   for (const std::size_t node : {1U, 2U}) {
@@ -96,7 +96,8 @@ Violation a_slow_reader_on_another_node_holds_its_publisher() {
   return {};
 }
 
-/// Guard 253.
+/// Guard 253: a publisher that is blocked by a slow subscriber must resume when the subscriber's
+/// node dies.
 Violation a_held_publisher_goes_on_when_the_node_of_its_reader_dies() {
   broker::World world(with_short_queues());
   MqttConnection& reader = world.connect_to(3, world.stage.session("r", 0));
@@ -113,7 +114,7 @@ Violation a_held_publisher_goes_on_when_the_node_of_its_reader_dies() {
   return writer.room() > 0 ? Violation{} : Violation{"liveness", "the publisher is still held"};
 }
 
-/// Guard 424.
+/// Guard 424: a node that has lost its lease must still answer PINGREQ.
 Violation a_node_without_a_lease_answers_pings() {
   broker::World world(kThree);
   MqttConnection& client = world.connect_to(3, world.stage.session("c", 0));
@@ -129,7 +130,8 @@ Violation a_node_without_a_lease_answers_pings() {
   return world.count("puback") == 1 ? Violation{} : Violation{"liveness", "no PUBACK"};
 }
 
-/// Guard 212.
+/// Guard 212: clients subscribe while a retained value keeps changing. They must never see a value
+/// twice, or an older value after a newer one.
 Violation retained_values_never_go_backwards() {
   broker::World world(kThree);
   MqttConnection& writer = world.connect_to(1, world.stage.session("w", 0));
@@ -152,7 +154,8 @@ Violation retained_values_never_go_backwards() {
   return {};
 }
 
-/// Guard 259: the reader's node cannot reach its inbox for a moment, at any step of a SUBSCRIBE.
+/// Guard 259: during a SUBSCRIBE, the subscriber's node briefly loses contact with the session's
+/// inbox. The retained message must not arrive after a newer live message.
 Violation a_fed_message_is_not_queued_behind_a_newer_one() {
   for (Micros delay = 0; delay < 24 * kMillisecond; delay += 500) {
     broker::World world(kThree);
@@ -176,8 +179,9 @@ Violation a_fed_message_is_not_queued_behind_a_newer_one() {
   return {};
 }
 
-/// Guard 254: the live delivery of the older of two retained values is delayed. It arrives after
-/// the new subscription has got its retained messages.
+/// Guard 254: two retained values are published, and the live delivery of the older one is delayed.
+/// It arrives after a new subscription has received its retained messages. The subscriber must
+/// still end up with the newer value.
 Violation a_subscription_that_replaces_another_ends_with_the_newest_value() {
   for (const Machine slow : {1U, 2U, 3U}) {
     broker::World world(kThree);
@@ -200,7 +204,8 @@ Violation a_subscription_that_replaces_another_ends_with_the_newest_value() {
   return {};
 }
 
-/// Guard 255: the node's copy of the retained messages has failed.
+/// Guard 255: a node's retain store has failed. A SUBSCRIBE must wait for it to recover, but an
+/// ordinary publish must go through.
 Violation only_what_needs_retained_messages_waits_for_their_lease() {
   broker::World world(kThree);
   MqttConnection& client = world.connect_to(3, world.stage.session("c", 0));
@@ -217,7 +222,7 @@ Violation only_what_needs_retained_messages_waits_for_their_lease() {
   return world.delivered(client) == 1 ? Violation{} : Violation{"I4", "no retained message"};
 }
 
-/// Guards 46, 47, 443.
+/// Guards 46, 47, 443: a slow disk on one node must not delay the clients of other nodes.
 Violation one_slow_disk_delays_no_client_of_another_node() {
   for (const std::size_t slow : {1U, 2U, 3U}) {
     Site site(3);
@@ -235,7 +240,8 @@ Violation one_slow_disk_delays_no_client_of_another_node() {
   return {};
 }
 
-/// Guard 444.
+/// Guard 444: during a rolling replacement, it must be safe to replace the next node as soon as the
+/// previous replacement reports ready.
 Violation nodes_are_replaced_one_by_one_as_soon_as_they_are_ready() {
   for (const std::uint32_t nodes : {3U, 5U}) {
     Site site(nodes);
@@ -271,8 +277,8 @@ Violation a_node_is_ready_when_its_copies_have_caught_up() {
   return site.in_balance();
 }
 
-/// Guard 136: a snapshot transfer is so slow that the leader would truncate the following log
-/// entries meanwhile. The new replica would then need one snapshot after another.
+/// Guard 136: during a slow snapshot transfer, the leader must keep the log entries that follow the
+/// snapshot. Otherwise the new replica would need one snapshot after another.
 Violation a_busy_range_is_copied_though_that_takes_long() {
   Site site(3);
   MqttNode& fresh = site.by.replace(site[3], true);
@@ -286,7 +292,8 @@ Violation a_busy_range_is_copied_though_that_takes_long() {
   return fresh.is_ready() ? Violation{} : Violation{"liveness", "the copy does not end"};
 }
 
-/// Guard 137.
+/// Guard 137: a new node dies while it receives a snapshot. The unfinished transfer must not delay
+/// the node that replaces it.
 Violation a_node_that_dies_during_its_copy_does_not_hold_up_the_next() {
   Site site(3);
   MqttNode& first = site.by.replace(site[3], false);
@@ -297,7 +304,7 @@ Violation a_node_that_dies_during_its_copy_does_not_hold_up_the_next() {
   return second.is_ready() ? Violation{} : Violation{"liveness", "the second one is not ready"};
 }
 
-/// Guard 446.
+/// Guard 446: a node that loses its disk returns with a new id. The cluster must forget the old id.
 Violation a_node_that_lost_its_disk_leaves_no_id_behind() {
   Site site(3);
   site.by.await_ready(site.by.replace(site[2], true));
@@ -353,7 +360,8 @@ Violation wills_outlast_the_epoch_of_their_leader() {
   return {};
 }
 
-/// Guard 258: the route of a SUBSCRIBE is held up on its way.
+/// Guard 258: the command that adds a subscription's route is delayed until after the client has
+/// unsubscribed. It must then be refused.
 Violation a_route_that_comes_after_its_removal_is_refused() {
   for (const Machine home : {1U, 2U, 3U}) {
     broker::World world(kThree);
@@ -381,8 +389,9 @@ Violation a_route_that_comes_after_its_removal_is_refused() {
   return {};
 }
 
-/// Guard 260: a CONNECT with a short session expiry goes to a node that is cut off. Its late Attach
-/// must not affect the session that the client has since begun elsewhere.
+/// Guard 260: a client sends CONNECT with a short session expiry to a node that is cut off, and
+/// then connects elsewhere. The first node's request to attach the session arrives late, and must
+/// not affect the newer session.
 Violation a_late_attach_spares_the_newer_session() {
   for (const Machine home : {1U, 2U, 3U}) {
     broker::World world(kThree);
@@ -422,8 +431,10 @@ Violation a_disconnect_behind_a_subscribe_counts() {
   return world.delivered(watcher) == 0 ? Violation{} : Violation{"I8", "a will is false"};
 }
 
-/// Guard 850: back-pressure from a slow subscriber delays the client's last publishes, and so its
-/// Detach. The delay is longer than the client's next connection waits for that Detach.
+/// Guard 850: a node sends a client away, and the client reconnects elsewhere. Its will must not be
+/// published. In this case, back-pressure delays the client's last publishes, and therefore its
+/// Detach command. The delay exceeds the time that a new connection waits for the old one to
+/// detach.
 Violation a_client_that_is_sent_away_and_returns_has_no_will() {
   MqttNodeOptions options = kThree;
   options.config.mqtt.max_queued_messages = 400;
@@ -437,7 +448,7 @@ Violation a_client_that_is_sent_away_and_returns_has_no_will() {
   MqttSession& device = world.stage.session("device", 0);
   const MqttWill will{.message = world.stage.history.new_message(), .topic = "will"};
   MqttConnection& first = world.begin_to_connect(1, device, will);
-  std::vector<MqttConnection*> others;  // their messages wait ahead of the client's
+  std::vector<MqttConnection*> others;  // publishers whose messages queue up ahead of the device's
   for (int i = 0; i < 80; ++i) {
     others.push_back(&world.begin_to_connect(1, world.stage.session(std::to_string(i), 0)));
   }
@@ -454,7 +465,8 @@ Violation a_client_that_is_sent_away_and_returns_has_no_will() {
   return world.delivered(watcher) == 0 ? Violation{} : Violation{"I8", "a will is false"};
 }
 
-/// Guard 257.
+/// Guard 257: a thousand clients connect while the disks stall, and give up before CONNACK. The
+/// node must skip most of these CONNECTs instead of creating their sessions.
 Violation a_storm_of_clients_that_give_up_leaves_no_work() {
   broker::World world(kThree);
   for (const auto& node : world.cluster.nodes) node->disk().stall(500 * kMillisecond);

@@ -28,7 +28,7 @@ class Disk {
  public:
   struct Job {
     std::function<void()> persist;  ///< makes the write durable
-    std::function<void()> done;     ///< tells the machine
+    std::function<void()> done;     ///< notifies the machine that the write is durable
   };
   struct Counters {
     std::uint64_t jobs = 0;
@@ -41,9 +41,9 @@ class Disk {
       : scheduler_(scheduler), random_(random), options_(options) {}
 
   void submit(Job job);
-  /// Power is lost, or the process dies.
+  /// Simulates a power loss or the death of the process.
   void crash();
-  /// From now on each sync takes `by` longer.
+  /// Adds the delay `by` to every later sync.
   void slow_down(Micros by) { slower_ = by; }
   void stall(Micros duration);
   /// The next sync fails and calls `failed`. Either all or none of its data becomes durable.

@@ -24,7 +24,7 @@ enum class Fault : std::uint8_t {
   kDiskFailure,  ///< EIO: the failed sync has written either nothing or everything
   kDiskFull,     ///< ENOSPC: nothing is written until there is space again
   kDataFailure,  ///< the data engine's write or flush fails
-  kDrift,        ///< clocks run 1 % fast or slow; wall clocks are off and step at restarts
+  kDrift,        ///< clocks run 1 % fast or slow; wall clocks are wrong, and jump at restarts
   kMembership,
   kTransfer,
   kSplit,
@@ -38,13 +38,14 @@ const char* name_of(Fault fault);
 /// False if there is no such fault.
 bool find_fault(const std::string& name, Fault& fault);
 
-/// The faults to leave out when a failing run is minimised. A "strike" is one injected fault.
-/// Strikes are drawn and numbered even if they are skipped, so skipping one changes no other.
+/// The faults to leave out when a failing run is minimised. A "strike" is one injected fault. A
+/// skipped strike still uses up its number and its random values, so the other strikes stay the
+/// same.
 struct Reduction {
   FaultSet without{};
   std::uint64_t strikes_max = ~std::uint64_t{0};  ///< strikes from this number on are skipped
   std::set<std::uint64_t> skip;                   ///< numbers of further strikes to skip
-  Micros safety = 0;                              ///< length of the phase with faults; 0: as drawn
+  Micros safety = 0;  ///< length of the phase with faults; 0: the seed decides
 
   bool allows(std::uint64_t strike) const { return strike < strikes_max && !skip.contains(strike); }
 };

@@ -64,8 +64,8 @@ void Network::reset(Machine a, Machine b) {
   tell(b, a);
 }
 
-/// Reports a broken connection, usually at once. One in half_open_one_in (0: none) stays half open
-/// for seconds.
+/// Notifies `machine` that its connection to `peer` has broken. Occasionally the notification is
+/// delayed by up to 3 s, to simulate a half-open connection.
 void Network::tell(Machine machine, Machine peer) {
   const bool half_open = options_.half_open_one_in > 0 && random_.one_in(options_.half_open_one_in);
   const Micros delay = half_open ? random_.between(1, 3000) * kMillisecond : random_.below(1000);

@@ -1,5 +1,5 @@
-// A network between numbered machines, under the scheduler. A message is an action to run at the
-// other end, so that any protocol can use it.
+// A simulated network between numbered machines. A message is a callback that runs at the receiver,
+// so any protocol can use this network.
 //
 // There are two modes:
 // * Streams keep their order per (from, to, channel). Only a reset loses messages: it drops an
@@ -27,12 +27,12 @@ struct NetworkOptions {
   bool streams = true;
   Micros delay_min = 500;
   Micros delay_spread = 1500;        ///< uniformly distributed extra delay
-  std::uint32_t slow_per_mille = 0;  ///< messages that take `slow` longer
+  std::uint32_t slow_per_mille = 0;  ///< share of messages that get the extra delay `slow`
   Micros slow = 200 * kMillisecond;
   std::uint32_t loss_per_mille = 0;       ///< datagrams only
   std::uint32_t duplicate_per_mille = 0;  ///< datagrams only
   std::uint32_t reset_per_mille = 0;      ///< streams only, per message
-  /// One in this many resets is noticed by an end only seconds later.
+  /// One in this many connection resets goes unnoticed by a machine for up to 3 s. 0 disables this.
   std::uint32_t half_open_one_in = 8;
 };
 
@@ -66,7 +66,7 @@ class Network {
   void heal_all();
   bool is_cut(Machine from, Machine to) const { return cut_.contains({from, to}); }
   void reset(Machine a, Machine b);
-  /// Ends all network faults and cuts, for the liveness phase.
+  /// Ends all network faults and partitions, so that the run can check that the system recovers.
   void calm();
   const Counters& counters() const { return counters_; }
 
@@ -75,7 +75,7 @@ class Network {
     std::uint64_t epoch = 0;
     Micros cut_time = 0;  ///< messages sent before the last reset still arrive until this time
     Micros last_delivery = 0;
-    bool broken = false;  ///< something was lost: a reset is on its way
+    bool broken = false;  ///< a message was lost, and a reset is scheduled
   };
 
   void send_stream(Machine from, Machine to, std::uint32_t channel, Micros delay, Deliver deliver);

@@ -19,21 +19,21 @@ struct Violation {
 enum class Count : std::uint8_t {
   kSeeds,
   kEvents,
-  kMicros,  ///< simulated
-  kAcked,   ///< commands whose client was told that they are done
-  kReads,   ///< answered
+  kMicros,  ///< simulated time
+  kAcked,   ///< commands acknowledged to their client
+  kReads,   ///< reads answered
   kElections,
   kConfigs,  ///< committed configurations
   kTransfers,
   kSplits,
-  kSnapshots,  ///< installed
+  kSnapshots,  ///< snapshots installed
   kMade,       ///< replicas created by a message
   kDestroyed,
   kStarts,  ///< process starts
   kMessages,
   kLost,
   kSyncs,
-  kServed,  ///< stale-read checks of replicas that hold a serve lease
+  kServed,  ///< checks for stale reads, made on replicas that hold a serve lease
 };
 inline constexpr std::size_t kCounts = 17;
 const char* name_of(Count count);
@@ -52,7 +52,7 @@ struct Stats {
 /// Converts stats to and from a line of space-separated numbers.
 std::string to_line(const Stats& stats);
 Stats parse_stats(const std::string& line);
-/// Two readable lines: the work done, and the faults.
+/// Formats the stats as two lines: one for the work done, and one for the injected faults.
 std::string describe(const Stats& stats);
 
 struct Outcome {

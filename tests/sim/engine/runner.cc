@@ -13,7 +13,7 @@ namespace {
 struct Child {
   pid_t pid = 0;
   int from = -1;
-  std::string text;  ///< not yet a whole line
+  std::string text;  ///< output of the child that does not yet form a complete line
   std::uint64_t running = 0;
   std::string last_words;
 };
@@ -27,7 +27,8 @@ void write_all(int to, const std::string& text) {
   }
 }
 
-/// Forks; the child's standard error and `body`'s lines arrive at the returned descriptor.
+/// Runs `body` in a child process. The parent can read the lines that `body` writes, and the
+/// child's standard error, through the returned Child.
 Child spawn(const std::function<void(int to)>& body) {
   int ends[2];
   SKALD_ASSERT(::pipe(ends) == 0);

@@ -31,7 +31,7 @@ struct Batch {
   std::uint64_t twice = 50;  ///< seeds divisible by this run twice, and must give the same trace
   std::size_t findings_max = 10;
   std::uint32_t nodes = 1;  ///< only for the worlds with MQTT
-  /// Called for each finding at once, because a batch may take hours.
+  /// Called as soon as a violation is found, because the whole batch may take hours.
   std::function<void(const Finding&)> on_finding{};
 };
 

@@ -2,8 +2,8 @@
 //
 //   Script live(World& world) { ...; co_await stage.pass(5 * kMillisecond); ... }
 //
-// It starts at once, and runs until its first sleep. Its owner may destroy it during a sleep, but
-// the scheduler must then run no more events.
+// A script starts at once, and runs until its first sleep. A sleeping script may be destroyed, but
+// only if the scheduler runs no more events afterwards.
 #pragma once
 
 #include <coroutine>

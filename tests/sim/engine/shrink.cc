@@ -41,8 +41,8 @@ class Shrinker {
     }
   }
 
-  /// Bisects the length of the fault phase. This works because a run that fails with one length
-  /// usually fails with any greater one.
+  /// Finds the shortest fault phase that still fails, by binary search. This works because a
+  /// failing run usually also fails with a longer fault phase.
   void safety() {
     Micros low = 0;
     Micros high = best_.less.safety != 0 ? best_.less.safety : kLongest;

@@ -1,4 +1,5 @@
-// Hashes all events into one number, which two runs of a seed must agree on. Prints them on demand.
+// Hashes all events of a run, to check determinism: two runs of the same seed must give the same
+// hash. Can also print the events.
 #pragma once
 
 #include <cstdint>

@@ -22,9 +22,9 @@ void restart(Operator& by, MqttNode& node, Random& random) {
   by.drain(node, std::nullopt);
 }
 
-/// A node that dies silently seems alive for another second. If its replacement starts in that
-/// time, a cluster of four appears to have five nodes, and its ranges grow to five voters. Only
-/// removing the dead node corrects that.
+/// Replaces a lost node. A node that dies silently seems alive for another second. With the
+/// replacement, a cluster of four may then appear to have five nodes, and its ranges grow to five
+/// voters. To undo that, the dead node is also removed explicitly.
 void replace(Operator& by, MqttNode& lost, bool same_address) {
   const bool may_keep_a_seat = !same_address && by.members().size() == 4;
   by.replace(lost, same_address);

@@ -122,9 +122,9 @@ void MqttConnection::on_bytes(std::string_view bytes) {
   }
 }
 
-/// Logs a presence event about a device of begin_presence_events(). All members of a shared group
-/// are logged as one watcher. That watcher may see a duplicate without DUP, when a message moves
-/// from one member to another.
+/// Logs a received presence event for the checker. All members of a shared group are logged as one
+/// watcher. Their events are always marked as possible duplicates, because a message that moves to
+/// another member arrives without the DUP flag.
 void MqttConnection::on_presence(const session::testing::Message& message) {
   if (message.packet_id != 0)
     send(codec::ControlPacket(session::testing::ack_of(PacketType::puback, message.packet_id)));

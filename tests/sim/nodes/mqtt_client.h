@@ -1,5 +1,6 @@
-// An honest MQTT client for the simulator, and the history that it writes for the checker
-// (tests/chaos/checker/history.h defines it). The C++ twin of tools/chaoslib/client.py.
+// A well-behaved MQTT client for the simulator. It records a history of its actions for the
+// checker, in the format of tests/chaos/checker/history.h. It is the C++ counterpart of
+// tools/chaoslib/client.py.
 #pragma once
 
 #include <cstdint>
@@ -37,7 +38,7 @@ class MqttHistory {
     sent_.push_back(scheduler_.now());
     return ++messages_;
   }
-  /// How long ago the message was published.
+  /// The time since the message was published.
   Micros age(std::uint64_t message) const {
     return message == 0 || message > messages_ ? 0 : scheduler_.now() - sent_[message - 1];
   }
@@ -72,7 +73,7 @@ struct MqttSession {
   std::set<std::uint16_t> unreleased{};  // ids of received QoS 2 messages that await PUBREL
   std::uint16_t last_packet_id = 0;
   std::map<std::string, std::uint64_t> newest{};  // the last live QoS 2 message of each topic
-  bool is_watched = false;                        // its presence events are judged
+  bool is_watched = false;  // the checker verifies this client's presence events
 
   std::uint16_t next_packet_id();
   Outgoing* find(std::uint16_t packet_id);
@@ -102,7 +103,7 @@ class MqttConnection final : public MqttClientEnd {
   bool is_open() const { return accepted_ && !closed_; }  // after CONNACK
   bool is_closed() const { return closed_; }
   bool session_present() const { return session_present_; }
-  /// How many publishes may be sent now.
+  /// The number of publishes that may be sent now.
   std::size_t room() const;
   Micros last_received() const { return last_received_; }
   /// The age of the last live message on arrival. It is high when a slow client has a backlog.
@@ -110,7 +111,7 @@ class MqttConnection final : public MqttClientEnd {
 
   void publish(const std::string& topic, codec::QoS qos, bool retain = false, bool empty = false,
                std::optional<std::uint32_t> expiry_s = std::nullopt);
-  /// Both return the operation's number, for answer().
+  /// subscribe() and unsubscribe() return an operation number, which can be passed to answer().
   std::uint32_t subscribe(const std::string& filter, codec::SubscriptionOptions options);
   std::uint32_t unsubscribe(const std::string& filter);
   std::optional<codec::ReasonCode> answer(std::uint32_t operation) const;
@@ -128,8 +129,8 @@ class MqttConnection final : public MqttClientEnd {
   const std::string& client() const { return session_.client; }
   std::uint64_t number() const { return number_; }
   const MqttNode& node() const { return node_; }
-  std::vector<std::string> retained_topics;  // of messages received with RETAIN
-  std::string fault;                         // a fault found in the broker's stream
+  std::vector<std::string> retained_topics;  // topics of the messages received with RETAIN
+  std::string fault;                         // a protocol error found in the broker's output
 
  private:
   void on_bytes(std::string_view bytes) override;

@@ -8,7 +8,8 @@
 namespace skald::sim {
 namespace {
 
-/// Shorter than timing::kConnectionSilenceUs and kPingControlUs.
+/// The simulator uses shorter times than the real node (timing::kConnectionSilenceUs and
+/// kPingControlUs).
 constexpr Micros kSilence = 3 * kSecond;
 constexpr Micros kPingAfter = 100 * kMillisecond;
 
@@ -47,10 +48,10 @@ void MqttLinks::dial_later(Machine a, Machine b) {
   scheduler_.after(random_.between(5, 300) * kMillisecond, [this, a, b] { dial(a, b); });
 }
 
-/// Connects `a` and `b`. An end that has not noticed the loss of their previous connection is told
-/// now.
+/// Connects machines `a` and `b`. If either has not yet noticed that their previous connection
+/// broke, it is notified now.
 void MqttLinks::dial(Machine a, Machine b) {
-  // A stopped machine dials by itself when it starts.
+  // No retry is needed for a stopped machine, because it dials its peers when it starts.
   if (!running_.contains(a) || !running_.contains(b)) return;
   const Side& of_a = sides_[{a, b}];
   const Side& of_b = sides_[{b, a}];
@@ -82,7 +83,8 @@ void MqttLinks::lose(Machine machine, Machine peer) {
   }
 }
 
-/// One end in eight notices the break only when it is dialled again, or after a long silence.
+/// Marks the connection as broken. In one case out of eight, `machine` does not notice until the
+/// connection is redialled or times out.
 void MqttLinks::broken(Machine machine, Machine peer) {
   Side& side = sides_[{machine, peer}];
   if (side.number == 0) return;
@@ -149,7 +151,8 @@ void MqttLinks::calm() {
   for (const auto& [ends, side] : sides_) network_.heal(ends.first, ends.second);
 }
 
-/// This also times out connections to a machine that has lost power and never returns.
+/// Pings quiet peers, and closes connections that stay silent. This also detects a peer that has
+/// lost power for good.
 void MqttLinks::tick(Machine machine) {
   auto at = sides_.lower_bound({machine, 0});
   for (; at != sides_.end() && at->first.first == machine; ++at) {

@@ -20,7 +20,7 @@ namespace skald::sim {
 
 class MqttLinks {
  public:
-  /// A node, as its connections see it.
+  /// The interface through which the connections talk to their node.
   class End {
    public:
     enum class Answer : std::uint8_t { kAccepted, kRefused, kRemoved };
@@ -29,7 +29,8 @@ class MqttLinks {
     virtual Answer meet(const gossip::Hello& theirs) = 0;
     /// Called when the peer refuses this node's hello.
     virtual void refused(Answer answer) = 0;
-    /// Both connections to `peer` are up, or one of them broke.
+    /// Called when both connections to `peer` (control and bulk) are up, or when one of them
+    /// breaks.
     virtual void on_peer(Machine peer, bool connected) = 0;
     /// False while the node's process is frozen.
     virtual bool answers() const = 0;
@@ -40,7 +41,7 @@ class MqttLinks {
 
   MqttLinks(Scheduler& scheduler, Random random, const NetworkOptions& options);
 
-  /// The process of the machine has started, and dials all others that run.
+  /// Call this when the machine's process starts. Dials all other running machines.
   void start(Machine machine, End& end);
   /// The machine's process has ended. Its peers usually notice at once.
   void stop(Machine machine);
@@ -56,18 +57,18 @@ class MqttLinks {
   void flush(Machine from);
   /// True if all nodes answer, and there is no bulk traffic.
   bool is_idle(Machine at) const;
-  /// How long nothing has come from `peer`; ~0 when it is not connected.
+  /// The time since the last frame from `peer`; ~0 if it is not connected.
   Micros silent_us(Machine at, Machine peer) const;
   /// Sends pings, and closes silent connections. Call it on every tick of a node.
   void tick(Machine machine);
 
   /// Lets tests cut and reset links.
   Network& network() { return network_; }
-  /// The faults have ended.
+  /// Ends all network faults.
   void calm();
 
  private:
-  /// What one end knows of its connection to another.
+  /// The state of a connection, as seen from one end.
   struct Side {
     std::uint64_t number = 0;  // identifies the connection; 0: there is none
     Micros heard = 0;

@@ -1,4 +1,4 @@
-// The loops of a simulated node and their sockets: what actors/loop/loop_actor.cc does.
+// The event loops of a simulated node, and their sockets. Stands in for actors/loop/loop_actor.cc.
 #include <algorithm>
 #include <utility>
 
@@ -13,7 +13,8 @@
 namespace skald::sim {
 namespace {
 
-/// The id of the full queue that `reason` names; empty if the drop had another cause.
+/// If a message was dropped because a queue was full, extracts that queue's id from `reason`.
+/// Otherwise returns an empty string.
 std::string full_queue_in(const std::string& reason) {
   const std::size_t begin = reason.find('$');
   const std::size_t end = reason.find(", which has no room");
@@ -86,7 +87,7 @@ void MqttNode::input(Loop& loop, const std::function<void(broker::Broker&)>& wha
   read_trace(loop);
   what(*loop.broker);
   read_trace(loop);
-  if (random_.one_in(2)) carry_out(loop);  // otherwise the end of the round does it
+  if (random_.one_in(2)) carry_out(loop);  // otherwise the output waits for end_round()
   if (std::exchange(loop.round_comes, true)) return;
   after(random_.below(options_.message_delay + 1), [this, &loop] { end_round(loop); });
 }
@@ -204,7 +205,7 @@ void MqttNode::answer_for_earlier_epoch(const wire::DeliveryBatch& batch) {
   });
 }
 
-/// See NodeState::act_until_us.
+/// Returns the times at which the node's leases expire. See NodeState::act_until_us.
 broker::Leases MqttNode::leases() const {
   if (alone()) return {};
   return {scheduler_.now(), std::min(store(StoreKind::dist).serve_until(), epoch_until_),

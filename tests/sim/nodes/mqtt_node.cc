@@ -320,8 +320,8 @@ void MqttNode::begin_epoch(EpochNumber number) {
 void MqttNode::serve() {
   served_.push_back(epoch_.number);
   const std::uint64_t seed = random_.next();
-  // On half of the nodes, lower the thresholds so that even a few persistent subscribers are served
-  // in slices, like a large fleet.
+  // The broker delivers to a large number of persistent subscribers in batches ("slices"). On half
+  // of the nodes, lower the thresholds so that a few subscribers are enough to exercise that code.
   const auto fleet =
       seed % 2 == 0 ? dispatch::FleetOptions{}
                     : dispatch::FleetOptions{.above = 1 + seed / 2 % 3, .slice = 1 + seed / 6 % 3};
@@ -367,7 +367,7 @@ void MqttNode::end_loops() {
   }
 }
 
-// -- what is published to all
+// -- state shared by all loops
 
 std::string_view MqttNode::intern(std::string_view tenant) {
   const auto found = names_.find(tenant);

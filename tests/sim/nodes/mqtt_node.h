@@ -51,13 +51,13 @@ namespace skald::sim {
 struct MqttNodeOptions {
   std::uint16_t loops = 2;
   std::uint32_t nodes = 1;
-  /// Voters of each range in the initial cluster. With 0, the nodes start blank and found a
-  /// cluster.
+  /// The number of voters per range in the initial cluster. With 0, the nodes start with empty
+  /// disks and form the cluster themselves.
   std::uint32_t voters = 1;
   bool balances =
       false;  ///< false: all balancers are off, so ranges stay where a script expects them
-  /// The node behaves as without a `[cluster]` section; see broker::Node::in_memory_sessions.
-  /// Applies only to a single node.
+  /// If set, a single node behaves as if its configuration had no `[cluster]` section (see
+  /// broker::Node::in_memory_sessions). Ignored if there are several nodes.
   bool has_in_memory_sessions = true;
   config::Options config{};
   DiskOptions disk{};
@@ -91,22 +91,22 @@ class MqttClientEnd {
 class MqttNode;
 class MqttSocket;
 
-/// The nodes and what connects them.
+/// The simulated nodes and the network between them.
 struct MqttCluster {
   MqttCluster(const MqttNodeOptions& options, const NetworkOptions& network, Scheduler& scheduler,
               Trace& trace, Random random);
 
   MqttNode& node(NodeId id) { return *nodes[id.value - 1]; }
 
-  /// A node with an empty disk and a new address. It does not run yet.
+  /// Adds a node with an empty disk and a new address, without starting it.
   MqttNode& add();
   /// The nodes that are not retired.
   std::vector<MqttNode*> in_use() const;
   std::uint32_t voter_count() const { return options_.config.inbox_store.voter_count; }
 
   MqttLinks links;
-  std::vector<std::unique_ptr<MqttNode>> nodes;  // number 1 comes first
-  std::vector<std::string> seeds;                // the same for every node
+  std::vector<std::unique_ptr<MqttNode>> nodes;  // node n is at index n - 1
+  std::vector<std::string> seeds;  // seed addresses, which are the same for every node
 
  private:
   const MqttNodeOptions options_;
@@ -135,7 +135,7 @@ class MqttNode final : private broker::Shared {
   ~MqttNode();
 
   NodeId id() const { return id_; }
-  /// The process starts; it serves some time later.
+  /// Starts the node's process. It begins to serve clients some time later.
   void start();
   void crash();
   /// Freezes the process for `duration`.
@@ -155,7 +155,7 @@ class MqttNode final : private broker::Shared {
   /// Copies the disk, and returns a function that restores the copy. The node must be down for
   /// both.
   std::function<void()> copy_disk();
-  /// The next write of that store's data fails, and the data cannot be reopened for `duration`.
+  /// Makes the store's next data write fail. Reopening the data then fails for `duration`.
   void break_data(StoreKind kind, Micros duration);
   /// Closes all clients at once: Broker::send_away().
   void send_clients_away();
@@ -179,16 +179,17 @@ class MqttNode final : private broker::Shared {
   /// The descriptors of this node's initialised replicas.
   std::vector<std::pair<StoreKind, range::Descriptor>> replicas() const;
   std::vector<range::Range*> ranges(StoreKind kind) const;
-  /// The keys of all records of one of ranges().
+  /// Returns the keys of all records in `range`, which must come from ranges().
   std::vector<std::string> keys(StoreKind kind, const range::Range& range) const;
   /// Runs `what` in the first loop, like an operator's request. Requires: the node serves.
   void call_queues(std::function<void(broker::QueueCalls&)> what);
-  /// Says why the brokers and stores are not at rest; empty if they are.
+  /// Describes work that is still pending in the brokers or stores; empty if they are idle.
   std::string unrest();
-  /// The newest ended liveness epochs of all nodes, as far as the ranges here know.
+  /// Updates `newest` with the latest liveness epoch of each node that the local replicas know to
+  /// have ended.
   void gather_ended(std::map<NodeId, EpochNumber>& newest) const;
-  /// Describes a local replica that has not applied the end of one of these liveness epochs, or
-  /// still has routes of one. Empty if there is none. Call it only when no work is pending.
+  /// Checks that every local replica has applied the end of these liveness epochs, and has removed
+  /// their routes. Returns the problem, or an empty string. Call it only when no work is pending.
   std::string left_of(const std::map<NodeId, EpochNumber>& ended) const;
 
   // -- for clients. `socket` identifies a connection, even one of an earlier process.
@@ -198,14 +199,14 @@ class MqttNode final : private broker::Shared {
   void write(std::uint64_t socket, std::string bytes);
   /// The client closes its connection. With `abort`, its last bytes may be lost.
   void close(std::uint64_t socket, bool abort);
-  /// Whether the client reads.
+  /// Makes the client stop or resume reading from its socket.
   void set_reading(std::uint64_t socket, bool reading);
 
   Disk& disk() { return disk_; }
   /// Called when the broker reports a dropped message. `client` is the id of a client or of a
   /// queue.
   std::function<void(const std::string& client, std::string_view payload)> on_drop;
-  /// Called when other nodes end this node's epoch, whether it knows or not.
+  /// Called when other nodes end this node's liveness epoch, even if this node is unaware of it.
   std::function<void()> on_epoch_over;
   /// Called when the node stops accepting clients.
   std::function<void()> on_stopping;
@@ -215,7 +216,7 @@ class MqttNode final : private broker::Shared {
   Micros chunk_delay = 0;  ///< delay of each inbox snapshot chunk sent to this node
   const std::string& zone() const { return options_.config.node.zone; }
   std::string address;      ///< takes effect at the next start
-  bool is_retired = false;  ///< no client is sent to it
+  bool is_retired = false;  ///< if set, clients no longer connect to this node
   /// The highest format level that the node's release supports. Change it only while the node is
   /// down.
   std::uint32_t supported_level = kLevelNow;
@@ -253,8 +254,8 @@ class MqttNode final : private broker::Shared {
   static constexpr Actor kKeeper = 100;
   static constexpr Actor kMain = 101;
   static constexpr Actor kControl = 102;
-  // The ids by which stores address their replies are offset by this much for each liveness epoch,
-  // so that no two epochs share an id.
+  // Stores address their replies by the requester's id. Each new liveness epoch shifts these ids by
+  // this amount, so that no id is reused across epochs.
   static constexpr Actor kAskersOfEpoch = 1000;
   static constexpr Actor kStores = 200;  // a store's actor id is kStores plus its StoreKind
   StoreShell& store(StoreKind kind) const { return *stores_[static_cast<std::size_t>(kind) - 1]; }
@@ -290,7 +291,8 @@ class MqttNode final : private broker::Shared {
   void stop_loops();
   bool are_loops_idle() const;
   void read_trace(Loop& loop);
-  /// Gives a broker the time and the node's state, then the input; a round follows.
+  /// Updates the broker's clock and node state, runs `what` on it, and schedules the end of the
+  /// loop's round.
   void input(Loop& loop, const std::function<void(broker::Broker&)>& what);
   void tell(std::uint16_t loop, std::function<void(broker::Broker&)> what);
   void tell_loop_of(std::uint64_t session, std::function<void(broker::Broker&)> what);
@@ -314,7 +316,8 @@ class MqttNode final : private broker::Shared {
   bool up_ = false;
   bool serves_ = false;
   LivenessEpoch epoch_;
-  std::vector<EpochNumber> served_;  // all epochs in which it has served, also in earlier processes
+  // The liveness epochs in which this node has served, including those before a restart.
+  std::vector<EpochNumber> served_;
 
   // State of the current process:
   std::unique_ptr<Control> control_;

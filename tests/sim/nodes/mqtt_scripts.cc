@@ -36,7 +36,7 @@ struct Reader {
   bool slow = false;   // sometimes stops reading
   bool hangs = false;  // sometimes stops acknowledging, and may disconnect meanwhile
   std::uint16_t receive_maximum = 100;
-  std::shared_ptr<std::size_t> subacks{};  // counts its subscriptions
+  std::shared_ptr<std::size_t> subacks{};  // counts the SUBACKs that this reader receives
 };
 
 /// Keeps a session with its subscriptions online, apart from occasional absences.
@@ -98,7 +98,7 @@ struct Writer {
   std::uint64_t burst = 6;
 };
 
-/// Publishes in bursts, and comes back whenever its connection is gone.
+/// Publishes in bursts, and reconnects whenever the connection is lost.
 Script write(MqttStage& stage, Writer writer) {
   MqttSession& session = stage.session(writer.client, writer.expiry_s, writer.v5);
   Random& random = stage.random();
@@ -274,8 +274,9 @@ Script device(MqttStage& stage, std::size_t i) {
         session, std::nullopt,
         MqttWill{.message = stage.history.new_message(), .topic = topic, .retain = true});
     while (!connection.is_open() && !connection.is_closed()) co_await stage.pass(kLook);
-    // Record whether CONNACK came before its timeout. After the timeout, the broker stops waiting
-    // for earlier connections (design.md section 5), so their will may follow our "online".
+    // Before CONNACK, the broker waits a limited time for the client's earlier connections to end
+    // (design.md section 5). Record whether CONNACK came within that time. If not, an old will may
+    // legitimately arrive after our "online" message.
     online.in_time &= stage.now() < began + inbox::Arrival::kPatienceMs * kMillisecond;
     if (connection.is_closed()) {
       co_await stage.pass_up_to(50 * kMillisecond);
@@ -410,8 +411,8 @@ void begin_group(MqttStage& stage, const Group& group, std::size_t size) {
   }
 }
 
-/// Starts three of seven kinds of groups; the first may be large. The queue of a fourth group is
-/// deleted and recreated all the time.
+/// Starts three shared groups, chosen at random from seven kinds. The first group may be large. A
+/// fourth group has short-lived members, so its queue is constantly deleted and recreated.
 void begin_groups(MqttStage& stage) {
   using enum Group::Sessions;
   std::vector<std::string> topics = {"w4/0", "w4/1", "w4/2"};
@@ -482,7 +483,7 @@ Script come_and_go(MqttStage& stage, std::string client, std::shared_ptr<std::si
 }
 
 Script read_states(MqttStage& stage) {
-  co_await stage.pass(2 * kSecond);  // short sessions expire
+  co_await stage.pass(2 * kSecond);  // let sessions with a short expiry expire
   MqttConnection& connection = stage.connect(stage.session("w9-last", 0));
   while (!connection.is_open()) co_await stage.pass(kLook);
   connection.subscribe("$SYS/brokers/cluster/state/+", {});

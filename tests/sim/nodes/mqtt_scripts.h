@@ -1,5 +1,5 @@
-// What the clients of a simulated node do: the workloads of the chaos tests (tools/chaoslib),
-// smaller and under virtual time.
+// Workloads for the clients of simulated nodes. They are smaller versions of the chaos tests'
+// workloads (tools/chaoslib), and run in virtual time.
 #pragma once
 
 #include <cstddef>
@@ -26,16 +26,16 @@ class MqttStage {
       : history(scheduler), cluster_(cluster), scheduler_(scheduler), random_(random) {}
 
   MqttHistory history;
-  /// While set, clients stop publishing and going offline. They still reconnect if needed.
+  /// While this is set, clients neither publish nor go offline. They still reconnect if needed.
   bool paused = false;
   bool stopping = false;
-  std::size_t group_size = 3;  ///< applies to one of the shared groups
+  std::size_t group_size = 3;  ///< number of members in the first shared group
   /// If set, group queues are small enough to drop messages. Groups then use the topics "w4/#",
   /// which are traced so that the checker learns of each drop.
   bool has_small_groups = false;
 
-  /// How long retained messages may take to arrive. In a cluster they wait until the node hears its
-  /// peers.
+  /// The time allowed for retained messages to arrive. It is longer in a cluster, where a node
+  /// sends them only when it is in contact with its peers.
   Micros feed_time() const { return (cluster_.nodes.size() == 1 ? 1 : 10) * kSecond; }
   Sleep pass(Micros duration) { return {scheduler_, duration}; }
   Sleep pass_up_to(Micros most) { return pass(random_.below(most + 1)); }
@@ -49,10 +49,10 @@ class MqttStage {
   MqttConnection& connect(MqttSession& session, std::optional<bool> clean = std::nullopt,
                           const std::optional<MqttWill>& will = std::nullopt);
 
-  /// The message by which a device went online. No other message may follow it on its topic.
+  /// A device's latest "online" message. It must remain the last message on the device's topic.
   struct Online {
     std::uint64_t message = 0;  // 0: the device is offline
-    bool in_time = true;        // none of its connections timed out waiting for earlier ones
+    bool in_time = true;  // false if the broker may have timed out waiting for an old connection
   };
   std::map<std::string, Online> devices;  // by topic
 
@@ -61,7 +61,7 @@ class MqttStage {
   /// Names a device that is connected, but appears offline to the watcher. Call it after the
   /// watcher has read all messages.
   std::string offline(const std::string& watcher) const;
-  /// A fault in any of the broker's streams; empty if there is none.
+  /// A protocol error that any client has found in the broker's output; empty if there is none.
   std::string fault() const;
 
  private:
@@ -84,15 +84,16 @@ enum class MqttLoad : std::uint8_t {
 };
 inline constexpr std::size_t kMqttLoads = 7;
 
-/// Starts the scripts of a load.
+/// Starts the client scripts of a workload.
 void begin(MqttStage& stage, MqttLoad load);
-/// A load for small queue limits, which replaces all other loads. Its topics "w8/#" must be traced.
+/// Starts a workload that overflows small queues. It runs instead of all other workloads. The nodes
+/// must trace its topics, "w8/#".
 void begin_full_queues(MqttStage& stage);
 /// Starts devices that connect, disconnect and take over sessions, and subscribers (including an
 /// ordered group) that watch their presence events.
 void begin_presence_events(MqttStage& stage);
-/// Reads the retained presence states for the checker, which takes feed_time(). Call it when no
-/// work is pending.
+/// Reads the retained presence states for the checker. Call it when no work is pending, and allow
+/// feed_time() for it to finish.
 void read_presence_states(MqttStage& stage);
 /// Reads each retained topic once more. Call it after the last fault, when everything is at rest.
 void read_retained(MqttStage& stage);

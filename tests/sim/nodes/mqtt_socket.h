@@ -21,9 +21,10 @@ class MqttSocket final : public broker::ClientTransport {
   struct Around {
     Scheduler& scheduler;
     std::uint64_t number;  ///< broker::Peer::number
-    /// Runs something on the connection's loop, as an input of its broker.
+    /// Runs a callback on the broker of the connection's event loop.
     std::function<void(const std::function<void(broker::Broker&)>&)> input;
-    /// The broker has forgotten the connection: the socket may be freed, but not at once.
+    /// Called when the broker has released the connection. The socket may be freed later, but not
+    /// from within this call.
     std::function<void()> gone;
     Micros delay;
     std::size_t buffer;

@@ -16,19 +16,19 @@
 namespace skald::sim {
 namespace {
 
-/// How long everything may take to come to rest after the last fault.
+/// The time allowed for all pending work to finish after the last fault.
 constexpr Micros kPatience = 60 * kSecond;
-/// How long clients may go on reading what is queued for them: 40,000 messages take 2,000 s with a
-/// window of one and 50 ms for each round trip.
+/// The time allowed for clients to read their queued messages. For example, 40,000 messages take
+/// 2,000 s with a window of one and a round trip of 50 ms.
 constexpr Micros kReading = 3600 * kSecond;
 constexpr Micros kQuiet = 1500 * kMillisecond;
-/// How much later frozen or partitioned nodes may see a client's action.
+/// The maximum delay until a frozen or partitioned node sees a client's action.
 constexpr Micros kApart = 10 * kSecond;
-/// How long ranges may lack a leader after a node dies. Clients' actions may take effect this much
-/// later.
+/// The maximum time that a range is without a leader after a node dies. A client's action may be
+/// delayed by this much.
 constexpr Micros kLeaderless = 3 * kSecond;
-/// Time after a silence until connections are up again (3 s to notice, as in mqtt_links.cc) and
-/// delivery channels have resent lost frames.
+/// The time that nodes need to recover from a freeze or partition. They take 3 s to notice a dead
+/// connection (see mqtt_links.cc), and then reconnect and resend the lost frames.
 constexpr Micros kCaughtUp = 6 * kSecond;
 
 // Nodes trace these topics, so that the checker hears of each message that a full queue drops.
@@ -94,7 +94,8 @@ class MqttWorld {
   bool has_presence() const { return options_.seed >= kFirstSeedOfPresence; }
   bool all_serve() const { return std::ranges::all_of(operator_.members(), &MqttNode::serves); }
 
-  /// Blank nodes start one after the other, and one may die while they found their cluster.
+  /// Starts the nodes. Nodes with empty disks start one after the other, and one may crash while
+  /// they form the cluster.
   void start_nodes() {
     const bool are_blank = options_.node.voters == 0;
     if (are_blank && options_.crashes > 0) {
@@ -110,7 +111,8 @@ class MqttWorld {
     if (are_blank) operator_.await_balance();
   }
 
-  /// Clients work and faults strike for `load_time`, however long `work` takes.
+  /// Runs `work` while clients are active and faults are injected. The faults last for `load_time`,
+  /// regardless of how long `work` takes.
   void under_faults(const std::function<void()>& work) {
     const Micros end = scheduler_.now() + options_.load_time;
     Disk& slow = operator_.any_member().disk();
@@ -187,8 +189,8 @@ class MqttWorld {
   Violation come_to_rest() {
     stage_.paused = true;
     cluster_.links.calm();
-    // With full queues, wait twice as long: a loop keeps its throttle state for a long queue for a
-    // minute (mqtt/inbox/insert_throttle.h).
+    // Wait twice as long if the workload fills queues, because the state that throttles their
+    // publishers lingers for a minute (mqtt/inbox/insert_throttle.h).
     const Micros end =
         scheduler_.now() + (options_.node.traced == kOfFullQueues ? 2 : 1) * kPatience;
     std::string why;
@@ -302,9 +304,9 @@ void draw_cluster(Random& random, MqttOptions& options) {
   options.network.reset_per_mille = 0;
 }
 
-/// From this seed up to kFirstSeedOfGroups, the world `members` upgrades its cluster.
+/// For seeds from here up to kFirstSeedOfGroups, the `members` simulation upgrades its cluster.
 constexpr std::uint64_t kFirstSeedOfUpgrades = 19'000'000;
-/// From this seed on, groups are the only load.
+/// From this seed on, only the shared-group workload runs.
 constexpr std::uint64_t kFirstSeedOfGroups = 20'000'000;
 
 void draw_groups(MqttOptions& options) {

@@ -1,6 +1,5 @@
-// MQTT in the simulator: one node or a cluster of them, with real loop brokers and real ranges,
-// scripted clients, and faults at any moment. What the clients saw goes to the checker of
-// tests/chaos.
+// Simulates one MQTT node or a cluster, using the real broker and range code, scripted clients and
+// random faults. The checker of tests/chaos verifies the clients' history.
 #pragma once
 
 #include <array>
@@ -15,7 +14,7 @@
 
 namespace skald::sim {
 
-/// From this seed on, presence events are the only load.
+/// From this seed on, only the presence-event workload runs.
 inline constexpr std::uint64_t kFirstSeedOfPresence = 60'000'000;
 
 struct MqttOptions {
@@ -35,14 +34,15 @@ struct MqttOptions {
   Micros load_time = 8 * kSecond;  // duration of the phase with load and faults
 };
 MqttOptions draw_mqtt_options(std::uint64_t seed, std::uint32_t nodes);
-/// A long run whose only faults are kills.
+/// Configures a long run in which the only faults are killed nodes.
 void die_often(MqttOptions& options);
-/// Blank nodes found a cluster, whose members then change.
+/// Configures a run in which new nodes form a cluster, and its membership then changes.
 void change_members(MqttOptions& options);
 std::string describe(const MqttOptions& options);
 
-/// The possible violations are the checker's invariants, "a client's stream" and "liveness". With
-/// `loud`, prints the events, and the history of a failed run.
+/// Runs the simulation. It fails if an invariant of the checker is broken, a client receives
+/// invalid data, or progress stops. With `loud`, prints the events, and the history of a failed
+/// run.
 Outcome run_mqtt(const MqttOptions& options, bool loud);
 
 }  // namespace skald::sim

@@ -72,7 +72,7 @@ void MqttNode::Control::stop(Letter then) {
   on_stopped_ = std::move(then);
   node_.serves_ = false;
   if (node_.on_stopping) node_.on_stopping();
-  if (state_.phase != node::Phase::serving) return;  // it is closing its clients already
+  if (state_.phase != node::Phase::serving) return;  // the node is already closing its clients
   tell_lifecycle([](node::Lifecycle& lifecycle) { lifecycle.stop(); });
 }
 
@@ -139,7 +139,7 @@ void MqttNode::Control::take(node::Step step) {
       for (const auto& store : node_.stores_) {
         store->tell([](stores::Service& service) { service.store().hand_over(); });
       }
-      return lifecycle_.handed_over();  // the cluster has nothing to hand over here
+      return lifecycle_.handed_over();  // in the simulator, only the stores hand anything over
     case node::Step::close_clients:
       return node_.stop_loops();
     case node::Step::end_loops:

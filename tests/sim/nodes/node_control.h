@@ -22,16 +22,16 @@ class MqttNode::Control final : public MqttLinks::End, private cluster::Environm
  public:
   explicit Control(MqttNode& node);
 
-  /// Every timing::kTickMs.
+  /// Call this every timing::kTickMs.
   void beat(std::uint64_t beat_ms);
-  /// Both deliver their input through a mailbox.
+  /// These two functions post `input` to a mailbox, so it runs later.
   void tell_lifecycle(std::function<void(node::Lifecycle&)> input);
   void tell_cluster(std::function<void(cluster::Cluster&)> input);
-  /// An operator's command: it runs at once.
+  /// Runs an operator's command immediately.
   Result<std::string> command(const Command& command);
-  /// Leaves as the process does after SIGTERM.
+  /// Begins an orderly shutdown, as the real process does on SIGTERM.
   void leave(Letter then);
-  /// The process ends, because its data directory is an old copy.
+  /// Ends the process because its data directory has turned out to be an outdated copy.
   void end_as_outdated();
 
   const node::State& state() const { return state_; }
@@ -80,7 +80,7 @@ class MqttNode::Control final : public MqttLinks::End, private cluster::Environm
   std::optional<cluster::Cluster> cluster_;
   std::deque<Balancer> balancers_;
   gossip::StoredCounters stored_;
-  gossip::Counters counters_;  // the network's copy
+  gossip::Counters counters_;  // working copy of stored_, exchanged with peers in hellos
   std::set<NodeId> connected_;
   std::set<NodeId> gone_;
   std::string waits_for_;

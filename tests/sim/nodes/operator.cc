@@ -20,8 +20,8 @@ std::string only_has_voters(const range::Descriptor& range) {
   return text;
 }
 
-/// True if the range's voters are spread evenly over the zones. They are not if a zone with a
-/// non-voting node has at least two voters fewer than another zone.
+/// True if the range's voters are spread over the zones as evenly as possible. A zone that still
+/// has a spare node may have at most one voter fewer than any other zone.
 bool is_spread(const range::Descriptor& range, const std::vector<MqttNode*>& members) {
   const auto voters = balancers::standing_of(range).voters;
   std::map<std::string, std::size_t> seats;
@@ -58,7 +58,8 @@ void Operator::start(MqttNode& node) {
   node.on_drop = [this](const std::string& client, std::string_view payload) {
     stage_.history.log("drop id=" + client + " m=" + std::string(payload));
   };
-  // To its clients, the end of a node's epoch is like a kill.
+  // Log the end of a node's liveness epoch as a kill, because the effect on its clients is the
+  // same.
   node.on_epoch_over = [this, &node] { log("kill", node); };
   node.on_stopping = [this, &node] { log("stop", node); };
   node.on_begin_anew = [this, &node] { await_service(node); };
@@ -98,8 +99,8 @@ void Operator::stop(MqttNode& node) {
   kept_down_.insert(node.id());
   if (!node.state().has_loops()) return crash(node);  // the node has no clients to close
   node.stop();
-  // A real node aborts if its clients are not closed 10 s after it has handed over its leaderships,
-  // so a longer stop is a violation.
+  // Report a violation if the stop takes too long. A real node aborts unless it has closed its
+  // clients within 10 s of handing over its leaderships.
   await(
       "liveness", [&] { return node.is_up() ? title(node) + " does not stop" : ""; }, 20 * kSecond);
 }

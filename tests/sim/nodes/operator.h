@@ -1,8 +1,9 @@
 // Simulates the operators and the service manager. It restarts nodes that have died, and changes
 // the cluster's members as docs/replace-nodes.md describes.
 //
-// Its calls block while the scheduler runs. A call that times out records a violation, and all
-// later calls return at once. Each end and start of a node goes into the clients' history.
+// The Operator's methods block, and run the scheduler meanwhile. A call that times out records a
+// violation, and all later calls return at once. Every stop and start of a node is recorded in the
+// clients' history.
 #pragma once
 
 #include <cstdint>
@@ -22,18 +23,18 @@ class Operator {
   Operator(MqttCluster& cluster, MqttStage& stage, Scheduler& scheduler, Random random)
       : cluster_(cluster), stage_(stage), scheduler_(scheduler), random_(random) {}
 
-  /// From now on the node is started again whenever it has ended.
+  /// Starts the node, and from now on restarts it whenever its process ends.
   void start(MqttNode& node);
-  /// The node restarts within a second.
+  /// Crashes the node. It restarts within a second.
   void crash(MqttNode& node);
-  /// Both keep the node down until start().
+  /// After kill() or stop(), the node stays down until start() is called.
   void kill(MqttNode& node);
   void stop(MqttNode& node);
   /// Adds a blank node, at a new address or at the address of a permanently lost node.
   MqttNode& add();
   MqttNode& replace(MqttNode& lost, bool same_address);
 
-  /// Both repeat their request to a serving node until it agrees.
+  /// remove() and drain() retry their request until a serving node accepts it.
   void remove(const MqttNode& node);
   void drain(const MqttNode& node, std::optional<std::uint64_t> rate);
 
@@ -51,7 +52,9 @@ class Operator {
   void await(const std::string& checker, const std::function<std::string()>& why_not,
              Micros patience = 60 * kSecond);
   void await_ready(const MqttNode& node);
-  /// Waits until all nodes are ready, and every range has its voters on them and no other replica.
+  /// Waits until all nodes are ready and the ranges are balanced. Each range must have enough
+  /// voters, all on current members and spread over the zones. No outdated replica may remain on a
+  /// member.
   void await_balance(Micros patience = 90 * kSecond);
   void fail(Violation violation);
 

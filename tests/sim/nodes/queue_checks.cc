@@ -100,8 +100,8 @@ std::string wrong_routes(const MqttNode& node, Queues queues) {
       }
     }
   }
-  // Only a queue without consumers may lack its route. A member whose node died before its SUBACK
-  // adds the route when it reconnects.
+  // Every queue with consumers must have a route. A queue without consumers may lack one if a
+  // member's node died before sending SUBACK. That member adds the route when it reconnects.
   for (const auto& [id, queue] : queues) {
     if (!queue->consumers().empty()) return id + " has no route";
   }

@@ -1,5 +1,5 @@
-// Looks into the queues of shared groups (mqtt/queue/), in the replicas of all nodes that run. Each
-// check returns what is wrong, or nothing.
+// Checks the queues of shared groups (mqtt/queue/) in the replicas of all running nodes. Each check
+// returns a description of the problem, or an empty string.
 #pragma once
 
 #include <memory>

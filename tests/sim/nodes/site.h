@@ -1,4 +1,5 @@
-// For scripted cases: blank nodes that found a cluster, with balancers and an operator.
+// A fixture for scripted cases: new nodes that form a cluster, with balancers and a simulated
+// operator.
 #pragma once
 
 #include "tests/broker/world.h"

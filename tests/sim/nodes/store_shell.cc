@@ -23,8 +23,8 @@ void MqttNode::StoreShell::start() {
                           .hash_seed = node_.hash_seed_,
                           .sweep = 3};
   options.store.name = std::to_string(static_cast<int>(kind_));
-  options.store.host.range.keep_entries = 20;  // so that snapshots are sent, too
-  options.store.host.range.hold_entries = 40;  // so that entries are read from disk, too
+  options.store.host.range.keep_entries = 20;  // a short log, to exercise snapshots
+  options.store.host.range.hold_entries = 40;  // a small cache, to exercise reads from disk
   options.store.host.range.level = node_.supported_level;
   options.store.alone = node_.alone();
   options.store.apply_bytes = 4000;
@@ -180,8 +180,8 @@ void MqttNode::StoreShell::carry_out() {
   ready.clear();
 }
 
-/// A "lazy" frame is one that may be delayed. The receiver, too, holds it until its next tick or
-/// the next urgent frame.
+/// Sends a frame to another node. A "lazy" frame may be delayed at both ends. The receiver
+/// processes it only on its next tick, or when an urgent frame arrives.
 bool MqttNode::StoreShell::send(const host::Frame& frame) {
   if (node_.alone() || frame.to == node_.id_) return false;
   const bool is_lazy = frame.channel == host::Frame::Channel::lazy;

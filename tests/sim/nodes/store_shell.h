@@ -37,9 +37,10 @@ class MqttNode::StoreShell final : private stores::Node {
   std::function<void()> copy_disk();
   /// The next write of the data fails, and the data cannot be reopened for `duration`.
   void break_data(Micros duration);
-  /// Delivers the input through the mailbox. A round follows, after this input or a later one.
+  /// Posts `input` to the store's mailbox. The store may handle several inputs before it produces
+  /// output.
   void tell(Input input);
-  /// Every timing::kTickMs.
+  /// Call this every timing::kTickMs.
   void beat(std::uint64_t beat_ms);
   void on_peer(NodeId node, bool connected);
   /// Submits a balancer's command. `done` is called if the range carries it out.
@@ -93,7 +94,7 @@ class MqttNode::StoreShell final : private stores::Node {
     ++node_.retained_version_;
   }
   inbox::InMemorySessions& in_memory_sessions() override { return *node_.in_memory_sessions_; }
-  // This world limits neither memory nor what tenants store.
+  // The simulation has no memory limits and no storage quotas for tenants.
   void add_queue_memory(std::uint64_t) override {}
   bool wants_stored() const override { return false; }
   void stored(std::string_view, config::TenantKey, std::int64_t) override {}

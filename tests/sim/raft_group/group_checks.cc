@@ -13,7 +13,7 @@ std::uint64_t hash_of_entry(const raft::Entry& entry) {
   return mix(static_cast<std::uint64_t>(entry.kind), entry.data ? hash_of(*entry.data) : 0);
 }
 
-/// Whether that disk holds the log up to (index, term): as an entry or inside its snapshot.
+/// Returns true if the disk holds the entry (index, term), either in its log or in its snapshot.
 bool holds(const Durable& durable, raft::Index index, raft::Term term) {
   if (index + 1 < durable.log.first_index()) return true;
   return durable.log.term(index) == term;
@@ -77,8 +77,8 @@ void GroupChecks::check_event(GroupNode& node, const raft::Event& event) {
   if (event.kind == raft::Event::Kind::kBecameLeader && node.raft().leads()) check_election(node);
 }
 
-/// Each term has at most one leader. Its votes are on disk, and it has all earlier committed
-/// entries.
+/// Checks that each term has at most one leader. The votes for that leader must be on disk, and its
+/// log must contain all entries committed earlier.
 void GroupChecks::check_election(GroupNode& node) {
   const raft::Term term = node.raft().term();
   const ReplicaId id = node.id();
@@ -160,8 +160,8 @@ void GroupChecks::check_config(GroupNode& node, const raft::Write& write) {
   }
 }
 
-/// A leader begins a change only after committing an entry of its term and the previous change. It
-/// changes voters only through a joint configuration.
+/// Checks the rules for configuration changes. A leader must first commit an entry in its own term,
+/// and the previous change must be committed. Voters may change only through a joint configuration.
 void GroupChecks::check_new_config(GroupNode& node, const raft::Entry& entry,
                                    const raft::Config& before) {
   const raft::Raft& raft = node.raft();
@@ -217,13 +217,13 @@ void GroupChecks::check_durable(GroupNode& node, const raft::Message& message, r
   };
   if (durable.hard_state.term < message.term) complain("the term is not synced");
   if (index > durable.log.last_index()) complain("the entries are not synced");
-  // The log may have been overwritten since that earlier term.
+  // Skip a message from an earlier term, because the log may have been overwritten since then.
   if (message.term != node.raft().term()) return;
   const std::optional<raft::Term> term = node.raft().log().term(index);
   if (term && !holds(durable, index, *term)) complain("other entries are synced");
 }
 
-/// An entry that is committed anywhere stays so, everywhere.
+/// Checks that an entry committed on one replica is never replaced on any replica.
 void GroupChecks::check_commit(GroupNode& node) {
   const raft::Raft& raft = node.raft();
   Watch& seen = watch(node);
@@ -234,7 +234,7 @@ void GroupChecks::check_commit(GroupNode& node) {
   if (raft.commit() == seen.checked_commit) return;
   for (raft::Index index = seen.checked_commit + 1; index <= raft.commit(); ++index) {
     const std::optional<raft::Term> term = raft.log().term(index);
-    if (!term) continue;  // inside a snapshot
+    if (!term) continue;  // the entry has been compacted into a snapshot
     const auto [place, first] = committed_.try_emplace(index, Commitment{*term, raft.term()});
     if (!first && place->second.term != *term) {
       report("committed never lost",

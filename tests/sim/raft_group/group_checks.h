@@ -1,8 +1,8 @@
 // Invariants of a Raft group, checked with a view of all disks and all logs.
 //
-// The simulation reports to it every apply, delivery and tick, and every Ready before it is carried
-// out. It is independent of the Raft code: it counts quorums from the contents of the disks. The
-// first violation ends the run.
+// The simulation reports every apply, delivery and tick to this checker. It also reports every
+// Ready before carrying it out. The checker does not rely on the Raft code: it counts quorums from
+// the contents of the disks. The first violation ends the run.
 #pragma once
 
 #include <cstdint>
@@ -57,7 +57,7 @@ class GroupChecks {
     raft::Term seen_in;  ///< the term of the first replica that saw the commit
   };
   struct Watch {
-    raft::Index checked_commit = 0;  ///< commits up to here were looked at
+    raft::Index checked_commit = 0;  ///< commits up to this index have been checked
     raft::Index config_index = 0;
     raft::Config config;                            ///< the configuration at the last check
     std::map<ReplicaId, std::uint64_t> heard;       ///< the tick at which a peer was last heard
@@ -84,7 +84,8 @@ class GroupChecks {
   void check_contact(GroupNode& node, Watch& seen);
   void check_disk(GroupNode& node, Watch& seen);
 
-  /// Whether `holds` is true for a majority of both sets of voters.
+  /// Returns true if `holds` is true for a majority of the voters. A joint configuration needs a
+  /// majority of both the old and the new voters.
   template <class Holds>
   static bool quorum(const raft::Config& config, const Holds& holds);
 
@@ -97,7 +98,7 @@ class GroupChecks {
   std::unordered_map<std::uint64_t, Content> contents_;
   std::map<raft::Index, Commitment> committed_;
   std::unordered_map<raft::Index, std::uint64_t> states_;
-  std::map<raft::Index, raft::Config> configs_;  ///< committed
+  std::map<raft::Index, raft::Config> configs_;  ///< committed configurations, by log index
   raft::Config committed_config_;
   std::set<ReplicaId> members_ever_;  ///< members of any committed configuration
   std::uint64_t config_changes_ = 0;

@@ -1,4 +1,4 @@
-// The faults of a simulated group: what breaks, when, and for how long.
+// Chooses faults, and injects them into a simulated Raft group.
 #include <algorithm>
 
 #include "tests/sim/engine/partitions.h"

@@ -166,7 +166,8 @@ void GroupNode::drain() {
   maybe_fetch();
 }
 
-/// After a cache miss of the core, the log engine reads the entries on its own thread.
+/// Simulates the log engine's thread, which reads entries from disk after the Raft core has missed
+/// them in the cache.
 void GroupNode::maybe_fetch() {
   if (!up() || fetching_ || view_->wanted() == 0) return;
   fetching_ = true;
@@ -217,7 +218,8 @@ void GroupNode::apply_later(std::vector<raft::Entry> entries) {
       std::max(apply_free_at_, scheduler_.now()) + random_.below(options_.apply_delay_max + 1);
   scheduler_.at(apply_free_at_, process_.mine([this, entries = std::move(entries)] {
     for (const raft::Entry& entry : entries) {
-      if (entry.index == state_.index + 1) apply(entry);  // unless a snapshot has overtaken it
+      // Skip entries that a snapshot has covered.
+      if (entry.index == state_.index + 1) apply(entry);
     }
     raft_->applied(entries.back().index);
     drain();

@@ -71,9 +71,9 @@ class GroupObserver {
   virtual void on_read(GroupNode& node, const raft::ReadResult& read) = 0;
   virtual void on_delivered(GroupNode& node, const raft::Message& message) = 0;
   virtual void on_tick(GroupNode& node) = 0;
-  /// A message for a replica that this machine does not host (any more, or yet).
+  /// Called when a message arrives for a replica that this machine does not currently host.
   virtual void on_stranger(GroupNode& node, const raft::Message& message) = 0;
-  /// A message has crossed the network; the machine's receive() is next.
+  /// Called when a message arrives, just before the machine's receive().
   virtual void on_arrival(Machine to, const raft::Message& message, const GroupState& snapshot) = 0;
 };
 
@@ -93,7 +93,7 @@ class GroupNode {
   void create(ReplicaId id, const raft::Config& config);
   void restart();
   void crash();
-  /// Crashes and forgets everything: the replica was removed.
+  /// Stops a removed replica, and erases all its state.
   void destroy();
   void pause(Micros duration) { process_.pause(duration); }
   void wake() { process_.wake(); }
@@ -145,7 +145,7 @@ class GroupNode {
   Process process_{scheduler_};
   Micros tick_length_;
   GroupState state_;
-  GroupState staged_;         ///< from the snapshot that waits for its write
+  GroupState staged_;         ///< state of a received snapshot that is not yet on disk
   Micros apply_free_at_ = 0;  ///< the apply thread is busy until then
   bool draining_ = false;
   bool fetching_ = false;

@@ -1,4 +1,4 @@
-// Clients and operators of the simulated group, and the promises that they rely on.
+// Simulates the clients and operators of a Raft group, and checks the guarantees that they rely on.
 #include <algorithm>
 
 #include "kv/raft/text.h"
@@ -71,7 +71,7 @@ GroupWorld::Client& GroupWorld::client(GroupNode& node) {
 void GroupWorld::propose() {
   GroupNode* const node = random_work_.one_in(5) ? any_up() : leader();
   if (node == nullptr) return;
-  // Apply back-pressure: propose nothing while too many entries are not applied yet.
+  // Back-pressure: stop proposing while the backlog of unapplied entries is too long.
   if (node->raft().last_index() > node->state().index + kBacklogMax) return;
   const std::uint64_t burst = random_work_.one_in(10) ? random_work_.between(2, 20) : 1;
   for (std::uint64_t i = 0; i < burst; ++i) {
@@ -181,17 +181,18 @@ void GroupWorld::transfer() {
   node->drain();
 }
 
-/// Whether the replica may be a member, now or once a machine comes back. A replica that a
-/// committed configuration has removed is gone for good, whatever lagging replicas believe.
+/// Returns true if the replica is a member, or could still become one. Once a committed
+/// configuration has removed a replica, it is gone for good, even if lagging replicas still list
+/// it.
 bool GroupWorld::may_matter(ReplicaId id) {
   if (!id) return false;
   if (checks_.committed_config().is_member(id)) return true;
   if (checks_.was_member(id)) return false;
   for (auto& [machine, node] : nodes_) {
     if (!node.exists() || node.id() == id) continue;
-    // Replica `id` can still become a member through an uncommitted configuration in this node's
-    // log. That is impossible if the log ends in a term before the committed one, because the node
-    // can then win no election.
+    // An uncommitted configuration in this node's log could still make `id` a member, but only if
+    // this node can win an election. It cannot win if its last entry has an older term than the
+    // last committed entry.
     const raft::MemoryLog& log = node.durable().log;
     const raft::Term last_term =
         node.up() ? node.raft().log().last_term() : *log.term(log.last_index());

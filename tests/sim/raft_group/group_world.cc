@@ -82,7 +82,7 @@ void GroupWorld::calm() {
 
 bool GroupWorld::at_rest() { return unrest().empty(); }
 
-/// Why the group is not at rest; empty if it is.
+/// Returns the reason why the group has not settled yet, or an empty string if it has.
 std::string GroupWorld::unrest() {
   GroupNode* const node = leader();
   if (node == nullptr) return "nobody leads";

@@ -20,7 +20,8 @@ class GroupWorld final : private GroupObserver {
  public:
   GroupWorld(const GroupOptions& options, bool loud);
   Outcome run();
-  /// How long nothing is acked after the leader of a healthy group dies.
+  /// Kills the leader of a healthy group, and returns the time until a proposal is acknowledged
+  /// again.
   Micros failover();
 
  private:

@@ -25,8 +25,8 @@ struct Served {
   raft::Index applied = 0;
 };
 
-/// One leadership. After `cut`, its heartbeat rounds are no longer acked, but it does not know
-/// that.
+/// A leader during one term. From the time `cut` on, its heartbeats get no acks, but it still
+/// believes that it leads.
 struct Leader {
   Clock clock;
   std::unique_ptr<range::LeaseGranter> granter;

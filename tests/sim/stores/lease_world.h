@@ -9,9 +9,9 @@
 
 namespace skald::sim {
 
-/// Returns the violation "no stale match" if a replica held a lease while an already answered
-/// command was not yet visible on it. Returns "liveness" if no command was answered or no replica
-/// got a lease.
+/// Runs one seed. The possible violations are:
+/// * "no stale match": a replica held a lease, but did not yet show an acknowledged command.
+/// * "liveness": no command was acknowledged, or no replica got a lease.
 Violation run_leases(std::uint64_t seed);
 
 }  // namespace skald::sim

@@ -1,6 +1,6 @@
-// Checks for stale reads. Once a command has been answered, no replica whose serve lease is valid
-// by its own clock may show a state from before that command. This holds for every range and store
-// in which the key can be looked up.
+// Checks for stale reads. Once a command has been acknowledged, every replica that holds a serve
+// lease must show its effect. A lease counts as valid by the replica's own clock. The check covers
+// every range and store in which the key can be looked up.
 #pragma once
 
 #include <cstdint>
@@ -17,9 +17,9 @@ class ServeChecks {
 
   explicit ServeChecks(const Nodes& nodes) : nodes_(nodes) {}
 
-  /// The first replica applied the command.
+  /// Call this when a command is applied for the first time on any replica.
   void on_command(std::uint64_t client, std::uint64_t op, const std::string& key);
-  /// The command's reply has arrived. Returns the fault; empty if there is none.
+  /// Call this when the command's reply arrives. Returns the violation, or an empty string.
   std::string on_acked(std::uint64_t client, std::uint64_t op);
   /// Call this when the store has published a state, or its lease was extended.
   std::string look_at(const StoreNode& node);

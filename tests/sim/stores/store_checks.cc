@@ -106,7 +106,9 @@ void StoreChecks::check_quorum(range::Range& range, raft::Index index) {
   for (const ReplicaId voter : voters) {
     const auto home = homes_.find({range.key().range, voter});
     if (home == homes_.end()) {
-      sure += voter == range.id() ? 1 : 0;  // this voter has never sent a message
+      // The voter has never sent a message, so its store is unknown. Count it only if it is this
+      // replica.
+      sure += voter == range.id() ? 1 : 0;
       continue;
     }
     StoreNode& node = *nodes_.at(static_cast<Machine>(home->second.value));
@@ -205,9 +207,9 @@ void StoreChecks::check_command(range::Range& replica, const KvApply& apply) {
   last_value_[apply.key] = std::to_string(apply.client) + " " + std::to_string(apply.op);
 }
 
-/// Checks that the newest descriptors of all ranges cover each key exactly once. Unless `whole` is
-/// set, gaps are allowed: a split's new range is unknown if the first store to apply the split has
-/// no replica of it.
+/// Checks that the ranges' newest descriptors do not overlap. With `whole`, they must also leave no
+/// gaps. Gaps are normal during a run, because the checker may learn of a split before it sees the
+/// new range.
 void StoreChecks::check_cover(bool whole) {
   std::map<std::string, const range::Descriptor*> by_start;
   for (const auto& [id, descriptor] : latest_) {

@@ -24,9 +24,9 @@ class StoreChecks {
   void on_applied(StoreNode& node, RangeId range);
   void on_packet(const range::Packet& packet);
   void on_served(const StoreNode& node);
-  /// A client was told that its command is done.
+  /// Call this when a client receives the ack for its command.
   void on_acked(std::uint64_t client, std::uint64_t op);
-  /// Everything has come to rest.
+  /// Runs the final checks. Call it once all stores are idle.
   void at_the_end();
 
   const Violation& violation() const { return violation_; }
@@ -65,7 +65,7 @@ class StoreChecks {
   std::map<std::pair<RangeId, raft::Term>, ReplicaId> leaders_;
   std::map<std::pair<RangeId, ReplicaId>, range::StoreId> homes_;
   std::map<std::pair<range::StoreId, RangeId>, ReplicaId> destroyed_;
-  std::map<std::pair<RangeId, ReplicaId>, Vote> votes_;  ///< durable
+  std::map<std::pair<RangeId, ReplicaId>, Vote> votes_;  ///< the votes that are on disk
   std::map<std::pair<RangeId, raft::Index>, State> states_;
   std::map<std::pair<RangeId, raft::Index>, std::pair<std::uint64_t, std::uint64_t>> entries_;
   std::map<std::pair<std::uint64_t, std::uint64_t>, std::pair<RangeId, raft::Index>> ops_;

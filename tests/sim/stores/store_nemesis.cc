@@ -1,4 +1,4 @@
-// The faults of simulated stores, and what one seed decides about a run.
+// Injects faults into simulated stores, and derives a run's options from its seed.
 #include <algorithm>
 #include <sstream>
 

@@ -58,7 +58,7 @@ class StoreObserver {
  public:
   virtual ~StoreObserver() = default;
   virtual void on_ready(StoreNode& node, const range::HostReady& ready) = 0;
-  /// `set` has become durable.
+  /// Called when `set` has become durable.
   virtual void on_durable(StoreNode& node, const store::WriteSet& set) = 0;
   virtual void on_applied(StoreNode& node, RangeId range) = 0;
   /// The store has made new state visible to readers, or its serve lease was extended.
@@ -67,7 +67,7 @@ class StoreObserver {
   virtual void on_packet(const range::Packet& packet) = 0;
   /// The store failed to start, or returned an error although its data engine is healthy.
   virtual void on_broken(StoreNode& node, const std::string& why) = 0;
-  /// The data engine has failed: this process ends.
+  /// Called when the data engine fails, which ends the store's process.
   virtual void on_failed(StoreNode& node) = 0;
 };
 
@@ -119,7 +119,7 @@ class StoreNode {
   const std::map<RangeId, Published>& published() const { return published_; }
   const std::map<RangeId, std::uint64_t>& serve_until() const { return serve_until_; }
   Micros clock() const;
-  /// Whether this run uses serve leases.
+  /// Returns true if this run uses serve leases.
   bool serves() const { return options_.range.serve_lease_us != 0; }
   const Counters& counters() const { return counters_; }
   KvMachine& kv(range::Range& range) { return static_cast<KvMachine&>(range.machine()); }

@@ -1,4 +1,5 @@
-// Checks that ranges are at rest: each has one leader, equal members, and no leftover replica.
+// Checks that the ranges have settled: each has one leader, its replicas agree, and no removed
+// replica remains.
 #pragma once
 
 #include <string>
@@ -7,7 +8,7 @@
 
 namespace skald::sim {
 
-/// The leader of that range, if it is awake; otherwise null.
+/// Returns the range's leader, or null if there is none or it is paused.
 StoreNode* leader_of(const StoreChecks::Nodes& nodes, RangeId range);
 /// Returns false, and sets `why`, if a range in `latest` is not at rest yet.
 bool ranges_at_rest(const StoreChecks::Nodes& nodes,

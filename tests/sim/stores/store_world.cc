@@ -8,7 +8,7 @@
 namespace skald::sim {
 namespace {
 
-constexpr std::uint64_t kRequestShift = 40;  ///< client in the upper bits of a request id
+constexpr std::uint64_t kRequestShift = 40;  ///< a request id has the client in its upper bits
 constexpr std::size_t kReadsMax = 50;
 constexpr std::size_t kRangesWanted = 10;
 constexpr std::uint64_t kCalmWork = 10;  ///< operations of each client after the faults end
@@ -166,7 +166,8 @@ void StoreWorld::schedule_client(std::uint64_t client) {
   });
 }
 
-/// When the faults have ended, each client does a little more and comes to rest.
+/// Issues the client's next operations. After the faults have ended, each client issues a few more
+/// and then stops.
 void StoreWorld::work(std::uint64_t client, Client& state) {
   if (calm_ && state.work() >= state.work_when_calm + kCalmWork) return;
   if (random_.one_in(6)) ask_read(client);
