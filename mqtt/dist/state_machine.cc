@@ -48,26 +48,6 @@ std::uint64_t incarnation_of(const Receiver& receiver) {
 
 }  // namespace
 
-const char* to_string(RouteResult result) {
-  switch (result) {
-    case RouteResult::done:
-      return "done";
-    case RouteResult::unchanged:
-      return "unchanged";
-    case RouteResult::newer_present:
-      return "a newer route is present";
-    case RouteResult::wrong_range:
-      return "outside the range";
-    case RouteResult::invalid:
-      return "invalid route";
-    case RouteResult::foreign_epoch:
-      return "route of another liveness epoch";
-    case RouteResult::full:
-      return "group is full";
-  }
-  return "unknown";
-}
-
 StateMachine::Applied StateMachine::apply(const range::ApplyContext& context,
                                           const Command& command) {
   SKALD_ASSERT(!rebuilding_);

@@ -129,9 +129,6 @@ enum class RouteResult : std::uint8_t {
 /// True if a route command was not carried out and never will be.
 constexpr bool is_refused(RouteResult result) { return result >= RouteResult::wrong_range; }
 
-/// For logs; never null.
-const char* to_string(RouteResult result);
-
 struct Reply {
   std::vector<RouteResult> results;  // one for each RouteChange
   bool more = false;                 // for EndEpoch: repeat the command

@@ -63,11 +63,6 @@ void InsertThrottle::answered(Key key, Answer answer, std::size_t bytes) {
   if (is_idle(inbox) && !inbox.is_watched) inboxes_.erase(found);
 }
 
-bool InsertThrottle::is_slow(Key key) const {
-  const auto found = inboxes_.find(key);
-  return found != inboxes_.end() && found->second.slow;
-}
-
 void InsertThrottle::press(Inbox& inbox) {
   if (std::exchange(inbox.pressed, true)) return;
   inbox.since_us = kNow;

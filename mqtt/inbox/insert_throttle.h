@@ -74,9 +74,6 @@ class InsertThrottle {
 
   /// True if an insert with this token waits here. Always false for token 0.
   bool holds(std::uint64_t token) const { return tokens_.contains(token); }
-  /// True if the inbox has been more than half full for `wait_us`. Inserts do not wait for a slow
-  /// inbox to drain. It counts as slow until its client has caught up.
-  bool is_slow(Key inbox) const;
   std::size_t waiting() const { return waiting_; }
   std::size_t waiting_bytes() const { return bytes_; }
   /// The number of inboxes that are over half full or have inserts held back.
