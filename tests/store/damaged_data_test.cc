@@ -9,6 +9,7 @@
 
 #include "kv/store/crc32c.h"
 #include "kv/store/data_directory.h"
+#include "kv/store/disk_engine.h"
 #include "kv/store/record_log.h"
 #include "kv/store/replayable.h"
 #include "tests/store/data_workload.h"
@@ -167,6 +168,36 @@ BOOST_AUTO_TEST_CASE(each_flipped_bit_is_refused_or_harmless) {
   }
   BOOST_TEST_MESSAGE("flipped bits: " << refused << " refused, " << harmless << " harmless");
   BOOST_TEST(refused > 5 * harmless);
+}
+
+/// A large store opens without reading its tables, and checks them afterwards. Once that has found
+/// damage, the next start refuses the store.
+BOOST_AUTO_TEST_CASE(damage_of_a_large_store_is_found_after_the_start) {
+  FaultFileSystem files(1);
+  make_node(files);
+  const DiskEngineOptions large{
+      .path = "/data/stores/inbox", .hold_background = true, .verify_at_open_bytes = 0};
+  const auto open_and_verify = [&] {
+    const std::unique_ptr<Engine> engine = must(open_disk_engine(files, large));
+    BOOST_TEST(engine->has_unverified());
+    Status status;
+    while (status.ok() && engine->has_unverified()) status = engine->verify_next();
+    return status;
+  };
+  BOOST_TEST(open_and_verify().ok());
+
+  const std::vector<std::string> paths = files.paths();
+  const auto table = std::ranges::find_if(paths, [&](const std::string& path) {
+    return path.starts_with(large.path) && path.ends_with(".ldb");
+  });
+  BOOST_REQUIRE(table != paths.end());
+  std::string content = files.content(*table);
+  content[content.size() / 2] ^= 1;
+  files.set_content(*table, content);
+  const Status damaged = open_and_verify();
+  BOOST_REQUIRE(!damaged.ok());
+  BOOST_TEST(contains(damaged.error().message, table->substr(large.path.size() + 1)));
+  BOOST_TEST(!open_disk_engine(files, large).ok());
 }
 
 BOOST_AUTO_TEST_CASE(each_missing_file_is_refused_or_harmless) {
