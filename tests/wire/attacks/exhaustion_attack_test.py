@@ -222,16 +222,16 @@ def test_28_sighup_without_descriptors():
 def test_41_the_node_stands_still():
     """Stopped for longer than keep alives and connect timeouts, and woken: clients that have
     written meanwhile are served, those that have not are put out."""
-    with Node(2, {"mqtt.connect_timeout_ms": 1000}) as broker:
-        silent = broker.client("silent", 4, keep_alive=1)
-        busy = broker.client("busy", 4, keep_alive=1)
+    with Node(2, {"mqtt.connect_timeout_ms": 2500}) as broker:
+        silent = broker.client("silent", 4, keep_alive=2)
+        busy = broker.client("busy", 4, keep_alive=2)
         free = broker.client("free", 4)
         late = broker.socket(4)
         broker.process.send_signal(signal.SIGSTOP)
         try:
             busy.send(PINGREQ)
             late.send(connect("late", 4))
-            elapse(2.5)
+            elapse(4)
         finally:
             broker.process.send_signal(signal.SIGCONT)
         busy.expect(PINGRESP)

@@ -137,7 +137,7 @@ def test_24_delayed_wills_of_who_lost_the_right():
         subscribes(watcher, "home/#", 0)
         for name, topic in (("evil", "home/will"), ("fine", "news/will")):
             bob = broker.user("bob", name, clean=False, properties=prop(0x11, 600),
-                              will=(topic, b"w", 0, True, prop(0x18, 1)))
+                              will=(topic, b"w", 0, True, prop(0x18, 3)))
             bob.reset()
         broker.reload(user("bob", rules=NARROW) + user("all"))
         fine = broker.user("all", "fine watcher")

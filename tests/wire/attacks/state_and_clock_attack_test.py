@@ -232,7 +232,7 @@ def test_41_the_wall_clock_steps():
     with folder() as place:
         clock = WallClock(place)
         with clock.broker(place + "/data") as broker:
-            busy = broker.client("busy", 5, keep_alive=2)
+            busy = broker.client("busy", 5, keep_alive=20)  # far less than a step
             watcher = broker.subscriber(("will/#", 0))
             publisher = broker.client()
             for step in (DAY, -DAY, 0):
@@ -243,8 +243,8 @@ def test_41_the_wall_clock_steps():
                 publisher.exchange(publish("mine/long", "x", 1, 1, properties=prop(0x02, 3600)),
                                    puback(1))
                 retain(publisher, "kept", str(step), properties=prop(0x02, 3600))
-                dying.reset()
                 started = time.monotonic()
+                dying.reset()
                 clock.step(step)
                 watcher.expect(publish("will/dying", "x"))
                 check(0.8 < time.monotonic() - started < 5, "the will's delay")

@@ -84,7 +84,7 @@ def by_name(question):
     if name == "root":
         return {"result": "allow", "is_superuser": True, "client_attrs": {"tenant": "home"}}
     if name == "short":
-        return {"result": "allow", "expire_at": int(time.time()) + 2}
+        return {"result": "allow", "expire_at": int(time.time()) + 3}
     return {"local": {"result": "ignore"}, "ok": 204, "no": 403}.get(name, {"result": "deny"})
 
 

@@ -5,7 +5,7 @@ import time
 from tests.wire.auth.auth_test import (BAD_PASSWORD, NOT_AUTHORIZED, OWN, SEVEN, Guarded, passwd,
                                        quiet, user)
 from tests.wire.harness import main, memory, time_factor
-from tools.testbed import check, equal
+from tools.testbed import check, equal, until
 from tools.testbed.packets import connect, publish
 
 HOME = "127.7.7.7"
@@ -68,15 +68,16 @@ def test_clients_that_have_gone_keep_nobody_waiting():
 @OWN
 def test_one_tenants_storm_does_not_hold_up_another():
     # Wrong ones, all different: each would have to be compared.
-    config = "[auth]\nmax_failures_user = 0\nmax_failures_address = 0\n"
+    config = "[auth]\nhash_threads = 1\nmax_failures_user = 0\nmax_failures_address = 0\n"
     with Guarded(config + entry("red/bob") + entry("blue/eve")) as broker:
         flood = [broker.socket() for _ in range(200)]
         for number, one in enumerate(flood):
             one.send(connect("x", user_name="red/bob", password=f"no{number}"))
-        started = time.monotonic()
+        until(lambda: any(one.readable(0) for one in flood), "the first of red is refused")
         quiet(broker.user("blue/eve"))
-        took = time.monotonic() - started
-        check(took < 1 * time_factor(), f"blue waited {took:.1f} s for red")
+        # In one line for all, blue would be the last.
+        ahead = sum(1 for one in flood if one.readable(0))
+        check(ahead < 150, f"blue waited for {ahead} of red's 200")
 
 
 @OWN

@@ -190,7 +190,7 @@ def test_maximum_qos():
 def test_no_disconnect_before_connack():
     """However a connection without CONNACK ends, it is with one that refuses, or without a word
     [MQTT-3.14.0-1]: no CONNECT in time, garbage, a takeover while it waits, a node that stops."""
-    with Node(2, {"mqtt.connect_timeout_ms": 500}) as broker:
+    with Node(2, {"mqtt.connect_timeout_ms": 2500}) as broker:
         silent, part = broker.socket(), broker.socket()
         part.send(connect("never complete", 5)[:-1])
         broken = []

@@ -204,11 +204,11 @@ def test_expiry_does_not_break_a_flow():
         publisher = broker.client()
         for packet_id in (1, 2):
             publisher.exchange(publish("expires", str(packet_id), 2, packet_id,
-                                       properties=prop(0x02, 1)), pubrec(packet_id))
+                                       properties=prop(0x02, 3)), pubrec(packet_id))
         publisher.exchange(publish("expires", "3", 1, 3), puback(3))
         first = receiver.next()
-        check(first.properties[0x02] <= 1, "what is left")
-        elapse(1.3)
+        check(first.properties[0x02] <= 3, "what is left")
+        elapse(3.3)
         for packet_id in (1, 2):
             publisher.exchange(pubrel(packet_id), pubcomp(packet_id))
         receiver.exchange(pubrec(first.packet_id), pubrel(first.packet_id))

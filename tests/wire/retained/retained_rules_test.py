@@ -1,6 +1,7 @@
 """Retained messages in detail [MQTT-3.3.1-5..13]: stored, replaced, cleared, refused; what a
 subscription has to say about them."""
 import sys
+import time
 
 from tests.wire.harness import brokers, main
 from tests.wire.retained.helpers import retain, retained_now, silent
@@ -210,18 +211,25 @@ def test_no_local(broker):
 
 def test_message_expiry(broker):
     publisher = broker.client("p", 5)
+    began = time.monotonic()
+
+    def least():
+        """What must be left of 100 s, however long the case has taken so far."""
+        return 99 - int(time.monotonic() - began)
     retain(publisher, "expiry/long", "x", properties=prop(0x02, 100))
     retain(publisher, "expiry/short", "x", properties=prop(0x02, 1))
     retain(publisher, "expiry/kept", "x")
     client = broker.subscriber("expiry/long")
-    check(99 <= client.next().properties[0x02] <= 100, "what is left")
+    left = client.next().properties[0x02]
+    check(least() <= left <= 100, "what is left")
     old = broker.subscriber("expiry/long", version=4)
     old.expect(publish("expiry/long", "x", version=4, retain=True))
     wanted = {"expiry/long": b"x", "expiry/kept": b"x"}
     until(lambda: retained_now(broker, "expiry/#") == wanted, "one has expired")
     elapse(0.5)
     client = broker.subscriber("expiry/long")
-    check(97 <= client.next().properties[0x02] <= 99, "less is left")
+    left = client.next().properties[0x02]
+    check(least() <= left <= 99, "less is left")
     retain(publisher, "expiry/long", "y")  # replaced: no expiry any more
     client = broker.subscriber("expiry/long")
     check(0x02 not in client.next().properties, "never expires")

@@ -4,6 +4,7 @@ import sys
 import threading
 import time
 
+from tests.wire.admin.monitor_test import Seen
 from tests.wire.harness import brokers, main, memory
 from tools.testbed import Node, check, equal, until
 from tools.testbed.packets import (connect, prop, puback, pubcomp, publish, pubrec, pubrel, suback,
@@ -216,19 +217,21 @@ def test_burst_at_a_group():
 @memory(24)
 def test_reader_that_stands_still_holds_publishers_up_once():
     """What the queue holds waits for it in order; what is over is dropped, not refused."""
-    with Node(1, env={**LIMIT, "mqtt.slow_receiver_timeout_ms": 500}) as broker:
+    wait_s = 4  # far more than a burst takes that is not held up
+    with Seen(loops=1, env={**LIMIT, "mqtt.slow_receiver_timeout_ms": wait_s * 1000}) as broker:
         client = reader(broker, 1)
         began = time.monotonic()
         first = Publisher(broker, 0, 1, COUNT)
         first.start()
         first.done()
-        check(0.4 < first.ended - began < 10, f"it took {first.ended - began:.1f} s")
+        check(wait_s - 0.1 < first.ended - began < 10, f"it took {first.ended - began:.1f} s")
+        broker.until_metric("skald_slow_receivers_total", 1)
         second = Publisher(broker, 1, 1, COUNT)
         began = time.monotonic()
         second.start()
         second.done()
-        check(second.ended - began < 0.4 + (first.ended - began) / 2,
-              f"held up again: {second.ended - began:.1f} s")
+        check(second.ended - began < wait_s - 0.1, f"held up again: {second.ended - began:.1f} s")
+        equal(broker.metric("skald_slow_receivers_total"), 1, "times that it was waited for")
         got = take(client, 200, 1)
         equal(list(got), [0])
         equal(got[0][:150], list(range(150)))

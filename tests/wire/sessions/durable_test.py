@@ -406,8 +406,9 @@ def test_will_waits_for_its_delay():
             clear(broker, name)
             client = durable(broker, name, expiry=expiry,
                              will=(f"wd/{name}", "x", 0, False, prop(0x18, delay)))
+            before = time.monotonic()
             client.reset()
-            return time.monotonic()
+            return before
         for name, delay, expiry in (("delay", 1, 60), ("expiry", 60, 1), ("none", 0, 60)):
             since = dies(name, delay, expiry)
             equal(watcher.next().topic, f"wd/{name}")

@@ -251,11 +251,11 @@ def test_what_was_sent_does_not_expire():
         publisher = broker.client()
         for packet_id, qos in ((1, 1), (2, 2), (3, 1)):
             publisher.ask(publish("kept/expires", str(packet_id), qos, packet_id,
-                                  properties=prop(0x02, 1)))
+                                  properties=prop(0x02, 3)))
         publisher.exchange(pubrel(2), pubcomp(2))
         first = [client.next(), client.next()]
         client.reset()
-        elapse(2.2)
+        elapse(4.2)
         client = durable(broker, "expired", present=1)
         again = [client.next(), client.next()]
         equal([(p.packet_id, p.payload, p.qos, p.dup) for p in again],
@@ -296,9 +296,11 @@ def test_wills_of_kept_sessions():
     the session is discarded [MQTT-3.1.2-8, 3.1.2-10, 3.1.3-9]."""
     with Node(2) as broker:
         watcher = broker.subscriber("kw/#")
+        born = {}  # surely before the delay of each will begins
 
         def willing(name, delay, expiry=60):
             clear(broker, name)
+            born[name] = time.monotonic()
             return durable(broker, name, expiry=expiry,
                            will=(f"kw/{name}", "x", 1, False, prop(0x18, delay)))
 
@@ -306,7 +308,8 @@ def test_wills_of_kept_sessions():
             started = time.monotonic()
             equal(watcher.next().topic, f"kw/{name}")
             took = time.monotonic() - started
-            check(least <= took < most, f"{name}: {took:.1f} s")
+            check(took < most, f"{name}: {took:.1f} s")
+            check(time.monotonic() - born[name] >= least, f"{name}: too early")
         for delay in (0, 1):  # no will, neither at the end of the session
             leave(willing("clean", delay, 1))
             client = willing("clean 2", delay)

@@ -63,7 +63,7 @@ def test_keep_alive_is_reset_by_a_packet_that_arrives_in_pieces():
 @OWN
 def test_connect_timeout():
     """Half-open sockets: nothing, a part of CONNECT, bytes that trickle in."""
-    with Node(2, {"mqtt.connect_timeout_ms": 700}) as broker:
+    with Node(2, {"mqtt.connect_timeout_ms": 2500}) as broker:
         fine = broker.client("fine", 5)
         started = time.monotonic()
         silent, part, trickle = broker.socket(), broker.socket(), broker.socket()
@@ -73,7 +73,7 @@ def test_connect_timeout():
         for client in (silent, part, trickle):
             client.expect_end()
             took = time.monotonic() - started
-            check(0.6 <= took < 5, f"{took:.2f} s for a connect timeout of 0.7 s")
+            check(2.4 <= took < 6.8, f"{took:.2f} s for a connect timeout of 2.5 s")
         fine.exchange(PINGREQ, PINGRESP)
         until(lambda: broker.descriptors() < 60, "the sockets are closed")
 

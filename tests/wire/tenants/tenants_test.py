@@ -438,10 +438,11 @@ def test_bandwidth_of_a_client():
                 writer.send(*(publish("t", payload) for payload in payloads))
                 got = []
                 while len(got) < len(payloads):
-                    if watch.readable(0.3):
+                    if watch.readable(0.1):
                         packet = watch.next()
                         if packet.type == 3:
                             got.append(packet.payload)
+                            watch.send(PINGREQ)  # receiving does not keep it alive
                     else:
                         watch.send(PINGREQ)
                     if setting == "OutBoundBandWidth":  # else it is alive by what it has sent
