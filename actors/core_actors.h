@@ -22,7 +22,7 @@ namespace skald::actors {
 
 class CoreActors {
  public:
-  /// `otherwise` handles the messages that no call is waiting for.
+  /// `otherwise` is the fallback for messages that match none of the handlers in take_mail().
   CoreActors(caf::actor_system& system, caf::message_handler otherwise)
       : main_(system), otherwise_(std::move(otherwise)) {}
 

@@ -6,8 +6,8 @@
 //                          (actors/rpc/network.h), as if it were full
 //   delay PORT MS          frames for that port reach their actor MS milliseconds later
 //
-// A node starts with the fail points in the variable FAIL_POINTS; `fail` in the console replaces
-// them. Other builds have no fail points.
+// At startup, the fail points come from the environment variable FAIL_POINTS. The console command
+// `fail` replaces them. Only test builds have fail points.
 #pragma once
 
 #include <string>

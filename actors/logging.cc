@@ -24,8 +24,8 @@ constexpr std::size_t kQueuedLinesMax = 8192;
 constexpr auto kWhenFull = spdlog::async_overflow_policy::overrun_oldest;
 /// The time for which an exiting process waits for a slow reader of the log.
 constexpr std::chrono::seconds kLastLinesGrace{3};
-/// In JSON format, an event's message begins with its fields, enclosed in this character. Fields
-/// are escaped, so they never contain it.
+/// The delimiter around an event's fields. In JSON format, the fields are passed to the formatter
+/// as a prefix of the message. They are escaped, so they never contain this character.
 constexpr char kAroundFields = '\x1e';
 
 bool json_lines = false;            // set before any thread logs
@@ -67,7 +67,7 @@ class LevelName final : public spdlog::custom_flag_formatter {
   }
 };
 
-/// Escapes text that a client chose, so that it cannot end the string around it.
+/// Appends `text`, escaped so that untrusted input cannot break out of a JSON string.
 template <class Out>
 void append_json(std::string_view text, Out& out) {
   for (const char c : config::escaped(text)) {

@@ -114,7 +114,7 @@ struct RangeReplies {
 struct StepReplica {
   range::Inputs inputs;
 };
-/// Disk thread -> store: all that was submitted up to this commit is synced.
+/// Disk thread -> store: the store's log writes up to and including `commit` are synced to disk.
 struct LogSynced {
   std::uint64_t commit = 0;
 };
@@ -153,12 +153,14 @@ struct EndEpochEverywhere {
 /// Store -> node: the other nodes have ended this node's epoch.
 struct EpochEnded {};
 
-/// Cluster -> node. `then`, if set, is called once the news is applied and stored.
+/// Cluster -> node: news about the cluster, such as a change of members. If the callback `then` is
+/// set, it is called once the news is applied and stored.
 struct ClusterNews {
   cluster::News news;
   std::function<void(const Status&)> then;
 };
-/// Cluster -> RangeBootstrap. Answered by BootstrapPlanned.
+/// Cluster -> RangeBootstrap: asks for a bootstrap plan based on this view. Answered by
+/// BootstrapPlanned.
 struct BootstrapLook {
   balancers::BootstrapView view;
 };
@@ -260,7 +262,7 @@ struct ApiAnswered {
   std::uint64_t number = 0;
   admin::Answer answer;
 };
-/// Console gateway -> admin: whether its port is open.
+/// Console gateway -> admin: the result of opening the console's port.
 struct ConsoleOpened {
   admin::Answer answer;
 };

@@ -57,8 +57,8 @@ Result<cluster::Start> Membership::read() {
   self.endpoint = config::to_string(config::Endpoint{options.host, options.port});
   self.cluster = data_.cluster();
   if (!self.cluster && data_.in_use()) {
-    // The node has run standalone so far, so it founds a cluster with its data. If it has no data,
-    // it may give that cluster up and join another (`yields`).
+    // The node has run standalone so far, so it founds a new cluster. If the node holds no data, it
+    // may later abandon that cluster and join another (`yields`).
     const Result<bool> keeps = keeps_something(data_);
     if (!keeps) return keeps.error();
     self.cluster = ClusterId{random_u64()};

@@ -35,7 +35,7 @@ class LoopActor final : public Pinned, private Loop::Client, private broker::Sha
   caf::behavior make_behavior() override;
   void on_exit() override;
 
-  // -- for the connections of this loop
+  // -- called by the connections of this loop
 
   broker::Broker& broker() { return broker_; }
   /// Updates the broker's time and its snapshots of shared data. Call it before passing any input

@@ -48,7 +48,7 @@ std::string state_of(const Session& session) {
   return state;
 }
 
-/// Describes for ShowRoute how the client gets a message on the topic.
+/// Tells an operator whether this client can receive messages on `topic` (for admin::ShowRoute).
 const char* way_to(const Session& session, std::string_view topic) {
   if (!session.may_receive(topic)) return "not at all: no right to the topic";
   return session.slow() ? "connected, but too slow for QoS 0" : "connected";

@@ -16,8 +16,8 @@
 
 namespace skald::actors {
 
-/// Converts an admin::SubscribeClient or UnsubscribeClient, leaving `done` unset. Returns nullopt
-/// for any other question.
+/// Converts an admin::SubscribeClient or UnsubscribeClient into a change for the broker. The
+/// change's `done` callback is left unset. Returns nullopt for any other question.
 std::optional<std::pair<admin::ClientName, broker::Subscriptions::OperatorChange>>
 subscription_change(const admin::Question& question);
 
@@ -31,7 +31,8 @@ class LoopSurvey {
   /// Computes this loop's part of an answer, and passes it to `done`. That happens before look()
   /// returns, unless the question changes subscriptions.
   void look(const PartWanted& wanted, const std::function<void(admin::Part)>& done);
-  /// Carries out a command of admin::Handler::first_loop. `done` is called at once or later.
+  /// Carries out an operator's command on a queue, such as declare or purge. The first loop handles
+  /// these commands (admin::Handler::first_loop). `done` may be called before obey() returns.
   void obey(const admin::Question& command, std::function<void(admin::Answer)> done);
 
  private:

@@ -163,7 +163,8 @@ constexpr TenantMetric kDrops[] = {
 };
 // clang-format on
 
-/// One value for each field of `record`, with the field's name as the last label.
+/// Writes one sample for each field of `record`. An extra label, named `label`, holds the field's
+/// name.
 void add_fields(auto record, Labels labels, const char* label, Families& out) {
   labels.push_back({label, ""});
   record.each_field([&](std::string_view field, std::uint64_t count) {

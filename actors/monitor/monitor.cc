@@ -20,7 +20,8 @@ namespace {
 constexpr std::uint64_t kUsPerSecond = 1'000'000;
 constexpr std::uint64_t kQuestionUs = 60 * kUsPerSecond;
 
-/// Reads /proc/self, which never waits for a disk.
+/// Returns the process's CPU time, memory use and thread count. Reading /proc/self never waits for
+/// a disk, so this is safe on a loop.
 ProcessStats process_stats() {
   ProcessStats stats;
   rusage usage{};
@@ -41,7 +42,8 @@ ProcessStats process_stats() {
   return stats;
 }
 
-/// Called only for a scrape, because it takes milliseconds with very many connections.
+/// Counts the open file descriptors. This takes milliseconds if there are very many connections, so
+/// it is done only when the metrics are scraped.
 void count_descriptors(ProcessStats& stats) {
   if (DIR* folder = opendir("/proc/self/fd")) {
     while (const dirent* entry = readdir(folder)) stats.open_fds += entry->d_name[0] != '.';

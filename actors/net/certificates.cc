@@ -19,7 +19,8 @@ namespace {
 using Certificate = std::unique_ptr<X509, FreeBy<X509_free>>;
 using File = std::unique_ptr<BIO, FreeBy<BIO_free_all>>;
 
-/// Finds the earliest expiry in the file, because a client checks the whole chain.
+/// Finds the earliest expiry time among the certificates in the file. Clients reject the whole
+/// chain once any of its certificates has expired.
 void read_end(Certificates& read) {
   const File file(BIO_new_file(read.file.c_str(), "r"));
   while (file) {

@@ -100,7 +100,7 @@ void ConnectionActor::serve_transport() {
   if (transport_.has_input() && wanted_) event_active(&read_event_, EV_READ, 0);
 }
 
-// -- for the broker's connection
+// -- called by the broker's connection
 
 broker::ClientTransport::Written ConnectionActor::write(const session::Output::Piece* pieces,
                                                         std::size_t count) {

@@ -26,10 +26,11 @@ struct ProxyHeader {
   const char* why = "";
 };
 
-/// Longest header that is accepted: the addresses, and the fields that proxies add about TLS.
+/// The maximum size of a header. It leaves room for the TLS details that some proxies add after the
+/// addresses.
 inline constexpr std::size_t kProxyHeaderMax = 4096;
 
-/// Reads the header at the start of `bytes`, which may hold more than that.
+/// Parses the header at the start of `bytes`. Other data may follow the header.
 ProxyHeader read_proxy_header(std::string_view bytes);
 
 }  // namespace skald::actors::net

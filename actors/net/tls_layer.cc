@@ -112,7 +112,8 @@ Io TlsLayer::read(char* at, std::size_t size) {
   input_ = unread;
   if (unread.empty() && SSL_pending(ssl_) == 0) {
     Workspace& space = workspace();
-    // Read at least a whole record, because a partial record cannot be decrypted.
+    // Ask for enough bytes to cover a whole TLS record, because a partial record cannot be
+    // decrypted.
     const std::size_t wanted =
         std::clamp<std::size_t>(size, SSL3_RT_MAX_PACKET_SIZE, sizeof space.received);
     const Io io = below_.read(space.received, wanted);
@@ -127,7 +128,8 @@ Io TlsLayer::read(char* at, std::size_t size) {
   }
   if (given > 0) return {Io::Status::done, given};
   if (end_ != Io::Status::done) return {end_, 0};
-  // After its last handshake message, a client may hold back its CONNECT until it gets our TCP ACK.
+  // Send the TCP ACK now. After the handshake, a client may hold back its CONNECT until this ACK
+  // arrives (Nagle's algorithm).
   below_.acknowledge();
   return {Io::Status::waiting, 0};
 }
@@ -216,8 +218,8 @@ void TlsLayer::introduce(Introduction& client) const {
   }
 }
 
-/// Sends close_notify, once and only after a handshake. Otherwise a client treats the close as an
-/// error.
+/// Sends close_notify, so that the peer does not treat the close as an error. It is sent at most
+/// once, and only after a successful handshake.
 void TlsLayer::say_goodbye() {
   const bool may = end_ != Io::Status::failed && SSL_is_init_finished(ssl_) == 1 &&
                    (SSL_get_shutdown(ssl_) & SSL_SENT_SHUTDOWN) == 0;
