@@ -109,7 +109,8 @@ StoreResult StateMachine::store(const mqtt::PublicationRef& publication, std::st
   if (!boundary_.contains(key)) return StoreResult::wrong_range;
   if (is_outdated(*publication) && SKALD_GUARD(mqtt::Guard::kStoredOnce)) return StoreResult::done;
   if (publication->payload().empty()) {
-    remove(tenant, topic);
+    const mqtt::PublicationRef* stored = tries().find(tenant, topic);
+    if (stored != nullptr && !is_later(**stored, *publication)) remove(tenant, topic);
     return StoreResult::done;
   }
   StoreResult result = StoreResult::done;

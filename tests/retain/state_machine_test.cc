@@ -299,7 +299,7 @@ BOOST_AUTO_TEST_CASE(what_a_client_has_published_last_stays) {
   BOOST_CHECK_EQUAL(store("device", 150, "offline"), "offline");
 }
 
-BOOST_AUTO_TEST_CASE(a_late_will_does_not_undo_a_clear_of_its_client) {
+BOOST_AUTO_TEST_CASE(a_late_will_does_not_undo_a_later_publish_of_its_client) {
   StateMachine machine;
   const auto is_retained = [&](std::string_view client, std::uint64_t ms,
                                std::string_view payload) {
@@ -316,6 +316,10 @@ BOOST_AUTO_TEST_CASE(a_late_will_does_not_undo_a_clear_of_its_client) {
   BOOST_TEST(is_retained("device", 30, "offline"));
   BOOST_TEST(!is_retained("device", 40, ""));
   BOOST_TEST(is_retained("other", 10, "offline"));
+  // A will with an empty payload clears the topic, but only of its client's earlier messages.
+  BOOST_TEST(is_retained("device", 60, "online"));
+  BOOST_TEST(is_retained("device", 50, ""));
+  BOOST_TEST(!is_retained("other", 20, ""));
 }
 
 /// The client has seen no PUBREC, and resends its publish after another client has written.
