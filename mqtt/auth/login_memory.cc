@@ -37,7 +37,8 @@ void LoginMemory::age(std::uint64_t now_ms) {
   if (passed < keep_ms_ / 2 && young_.size() < most_ / 2) return;
   old_ = passed < keep_ms_ ? std::exchange(young_, {}) : absl::flat_hash_set<Digest>();
   young_ = {};
-  since_ms_ = now_ms;
+  // If this call comes late, the generation has already begun; otherwise old_ would live too long.
+  since_ms_ = passed < keep_ms_ ? std::min(now_ms, since_ms_ + keep_ms_ / 2) : now_ms;
 }
 
 void LoginMemory::add(const Digest& digest, std::uint64_t now_ms) {

@@ -20,7 +20,7 @@ namespace {
 constexpr std::size_t kHashBytes = 32;    // length of the argon2id hashes that Skald makes
 constexpr std::size_t kSha512Bytes = 64;  // hash length in both Mosquitto formats
 constexpr std::size_t kScramBytes = 32;
-constexpr std::size_t kMaxFieldBytes = 1024;  // largest salt or hash that is accepted
+constexpr std::size_t kMaxHashTextBytes = 2048;
 constexpr std::uint32_t kMaxMemoryKib = 1 << 20;
 constexpr std::uint32_t kMaxPasses = 64;
 constexpr std::uint32_t kMaxLanes = 64;
@@ -136,9 +136,9 @@ Result<PasswordHash> PasswordHash::parse_scram(std::string_view text) {
   const std::vector<std::string_view> keys = split(parts[2], ':');
   if (cost.size() != 2 || keys.size() != 2) return wrong;
   const auto iterations = number(cost[0], kMaxIterations);
-  const auto salt = from_base64(cost[1].substr(0, kMaxFieldBytes));
-  const auto stored = from_base64(keys[0].substr(0, kMaxFieldBytes));
-  const auto server = from_base64(keys[1].substr(0, kMaxFieldBytes));
+  const auto salt = from_base64(cost[1]);
+  const auto stored = from_base64(keys[0]);
+  const auto server = from_base64(keys[1]);
   if (!iterations || !salt || salt->empty() || !stored || !server) return wrong;
   if (stored->size() != kScramBytes || server->size() != kScramBytes) return wrong;
   PasswordHash read;
@@ -151,6 +151,9 @@ Result<PasswordHash> PasswordHash::parse_scram(std::string_view text) {
 }
 
 Result<PasswordHash> PasswordHash::parse(std::string_view text) {
+  if (text.size() > kMaxHashTextBytes) {
+    return Error{"password hash: longer than " + std::to_string(kMaxHashTextBytes) + " characters"};
+  }
   if (text.starts_with("SCRAM-SHA-256$")) return parse_scram(text);
   const std::vector<std::string_view> parts = split(text, '$');
   const Error unknown{
@@ -181,8 +184,8 @@ Result<PasswordHash> PasswordHash::parse(std::string_view text) {
   } else {
     return unknown;
   }
-  const auto salt_bytes = from_base64(salt.substr(0, kMaxFieldBytes));
-  const auto hash_bytes = from_base64(hash.substr(0, kMaxFieldBytes));
+  const auto salt_bytes = from_base64(salt);
+  const auto hash_bytes = from_base64(hash);
   // argon2 itself takes no salt below 8 bytes; an empty hash would match anything.
   const std::size_t least_salt = read.kind_ == Kind::argon2id ? 8 : 1;
   const bool sizes = salt_bytes && hash_bytes && salt_bytes->size() >= least_salt &&

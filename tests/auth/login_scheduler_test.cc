@@ -292,6 +292,15 @@ BOOST_AUTO_TEST_CASE(guesses_are_stopped_and_learn_nothing) {
   BOOST_TEST(scene.is(scene.take("t/kim"), LoginResult::limited));
 }
 
+BOOST_AUTO_TEST_CASE(an_unused_login_is_forgotten_within_the_period) {
+  LoginMemory memory("key", 100);
+  memory.set_period(1000);
+  memory.add(memory.digest({"early"}), 5000);
+  memory.add(memory.digest({"late"}), 5990);
+  BOOST_TEST(!memory.has(memory.digest({"early"}), 6000));
+  BOOST_TEST(memory.has(memory.digest({"late"}), 6490));
+}
+
 BOOST_AUTO_TEST_CASE(a_bounded_number_is_remembered) {
   LoginMemory memory("key", 100);
   memory.set_period(1000);

@@ -24,6 +24,15 @@ constexpr std::string_view kForeign[] = {
     "$c2l4dGVlbiBieXRlcyBvaw$foeGkAPMcBMeNhwdoPv9qUTR8VDcxyryFa5xivtGQmw",
 };
 
+BOOST_AUTO_TEST_CASE(a_long_salt_is_read_whole_or_refused) {
+  const auto with_salt = [](std::size_t size) {
+    return "$7$101$" + std::string(size, 'A') + "$" + std::string(86, 'A') + "==";
+  };
+  const Result<PasswordHash> read = PasswordHash::parse(with_salt(1200));
+  BOOST_TEST((read.ok() && read->text() == with_salt(1200)));
+  BOOST_TEST(!PasswordHash::parse(with_salt(4000)).ok());
+}
+
 BOOST_AUTO_TEST_CASE(hashes_of_other_programs) {
   for (const std::string_view text : kForeign) {
     BOOST_TEST_CONTEXT(text) {
