@@ -382,7 +382,7 @@ BOOST_AUTO_TEST_CASE(plans_name_topics_filters_and_receivers) {
   };
   const Case cases[] = {
       {Mode::pair, 3, 3, "", 3, 1, "bench/2", "bench/0"},
-      {Mode::pair, 2, 2, "x/%c/%i/y", 2, 1, "x/p-s1/1/y", "x/p-p0/0/y"},
+      {Mode::pair, 2, 2, "x/%c/%i/y", 2, 1, "x/p-p1/1/y", "x/p-p0/0/y"},
       {Mode::fanin, 3, 2, "", 2, 2, "bench/#", "bench/0"},
       {Mode::fanin, 3, 1, "n%i", 1, 1, "#", "n0"},
       {Mode::fanout, 1, 4, "", 4, 4, "bench/all", "bench/all"},

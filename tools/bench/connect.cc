@@ -165,11 +165,13 @@ void Worker::on_suback(Client& client, std::string_view body) {
     fail(client, "malformed or unexpected SUBACK");
     return;
   }
+  const bool is_extra = read_u16(body.data()) == kMoreFilters;
   if (*reason >= 0x80) {
-    fail(client, "SUBACK with reason " + std::to_string(*reason) + " for " + client.plan->filter);
+    const std::string& filter = is_extra ? options_.more_filter : client.plan->filter;
+    fail(client, "SUBACK with reason " + std::to_string(*reason) + " for " + filter);
     return;
   }
-  if (read_u16(body.data()) == kMoreFilters) {
+  if (is_extra) {
     ++client.more_acked;
     ++totals_[kSubscribed];
     if (client.more_acked + options_.window / 2 < client.more_sent) return;

@@ -36,11 +36,15 @@ std::string topic_or_default(const Options& options) {
   return options.mode == Mode::fanout ? "bench/all" : "bench/%i";
 }
 
+std::string publisher_id(const Options& options, std::uint32_t number) {
+  return options.prefix + "-p" + std::to_string(number);
+}
+
 void add_publishers(const Options& options, Plan& plan) {
   const std::string topic = topic_or_default(options);
   for (std::uint32_t i = 0; i < options.publishers; ++i) {
     ClientPlan client;
-    client.id = options.prefix + "-p" + std::to_string(i);
+    client.id = publisher_id(options, i);
     client.publisher = i;
     client.worker = i % options.threads;
     std::string filled = fill_in(topic, i, client.id);
@@ -65,7 +69,8 @@ void add_subscribers(const Options& options, Plan& plan) {
   for (std::uint32_t i = 0; i < options.subscribers; ++i) {
     ClientPlan client;
     client.id = options.prefix + (options.mode == Mode::conn ? "-c" : "-s") + std::to_string(i);
-    client.filter = fill_in(filter, i, client.id);
+    const bool follows_publisher = options.mode == Mode::pair && options.filter.empty();
+    client.filter = fill_in(filter, i, follows_publisher ? publisher_id(options, i) : client.id);
     const std::size_t number = client.filter.find("%t");
     if (number != std::string::npos) client.filter.replace(number, 2, "+");
     // All members of a shared group record their messages in one Receiver, so they must run on the
