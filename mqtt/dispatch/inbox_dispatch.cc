@@ -20,7 +20,7 @@ bool Dispatch::reaches_fleet(std::string_view tenant, std::string_view topic) {
 /// Lists and counts the deliveries to the matching inboxes.
 void Dispatch::deliver_to_inboxes(const std::shared_ptr<const dist::InboxMatches>& matches,
                                   mqtt::PublicationView& publication) {
-  counters_.to_inboxes += list_deliveries(matches, publication);
+  if (list_deliveries(matches, publication) > 0) ++counters_.to_inboxes;
 }
 
 void Dispatch::deliver_slice(const mqtt::PublicationRef& publication,
