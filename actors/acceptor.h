@@ -1,4 +1,5 @@
-// Listens, and hands each accepted socket to the loop with the fewest connections.
+// The actor that accepts client connections, and hands each socket to the loop with the fewest
+// connections.
 //
 // A single acceptor serves all listeners, on the first loop. It does not set SO_REUSEPORT, because
 // a second instance of the program could then silently take half of the clients. At the connection
@@ -25,9 +26,9 @@ class Acceptor final : public Pinned {
   void on_exit() override { close_all(); }
 
  private:
-  /// Large enough to empty a listen backlog in one wake-up. During a connection storm, new
-  /// connections then wait in the loops (mqtt/broker/connections/handshake_line.h) and do not
-  /// overflow the backlog.
+  /// Maximum number of connections accepted in one wake-up. It is large enough to empty a listen
+  /// backlog, so during a connection storm new connections wait in the loops
+  /// (mqtt/broker/connections/handshake_line.h) and do not overflow the backlog.
   static constexpr int kAcceptsPerWake = 1024;
 
   static void on_acceptable(evutil_socket_t fd, short what, void* self) noexcept;

@@ -1,10 +1,10 @@
 // Verifies passwords as scheduled by mqtt/auth/login_scheduler.h. Also dispatches token checks and
 // requests to HTTP services.
 //
-// The authenticator runs on CAF's workers and only calls the scheduler. Each hasher has its own
-// thread, because verifying a password takes tens of milliseconds and would delay routes and
-// sessions on a worker. The token checker (token_checker.h) has its own thread, too. Loops never
-// wait; they get a CredentialVerdict, Vouched or RightsTold.
+// The authenticator runs on CAF's worker threads and does no slow work itself. Each hasher has its
+// own thread, because verifying a password takes tens of milliseconds and would delay other actors
+// on a worker. The token checker (token_checker.h) has its own thread, too. Loops never block on a
+// check. They get the result in a CredentialVerdict, Vouched or RightsTold message.
 #pragma once
 
 #include <caf/actor.hpp>
@@ -22,7 +22,8 @@
 
 namespace skald::actors {
 
-/// Handles Credentials, TokenCheck, ServiceQuestion, ClientLeft, HashDone, LoginTold and NewRules.
+/// The state of the authenticator actor, which handles the messages Credentials, TokenCheck,
+/// ServiceQuestion, ClientLeft, HashDone, LoginTold and NewRules.
 struct AuthenticatorState {
   static inline const char* name = "authenticator";
 
@@ -38,8 +39,9 @@ struct AuthenticatorState {
 using AuthenticatorActor = Carded<caf::stateful_actor<AuthenticatorState>>;
 caf::behavior authenticator(AuthenticatorActor* self, NodeState* node);
 
-/// Handles Credentials; answers with HashDone. Keep at least one parameter after `self`: without
-/// one, CAF 0.17 dereferences a null pointer when it starts the actor, and UBSan reports that.
+/// The actor that verifies the password in a Credentials message, and answers with HashDone. Keep
+/// at least one parameter after `self`: without one, CAF 0.17 dereferences a null pointer when it
+/// starts the actor, and UBSan reports that.
 caf::behavior hasher(caf::event_based_actor* self, AuthCounters* counters);
 
 }  // namespace skald::actors

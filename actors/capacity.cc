@@ -19,7 +19,7 @@ namespace {
 /// File descriptors reserved for files, listeners and peers.
 constexpr std::uint64_t kReservedDescriptors = 200;
 
-/// Returns the new limit.
+/// Raises the soft limit on open file descriptors to the hard limit, and returns the new limit.
 std::uint64_t raise_descriptor_limit() {
   rlimit limit{};
   getrlimit(RLIMIT_NOFILE, &limit);

@@ -17,8 +17,9 @@ struct Capacity {
   std::uint64_t queue_bytes_max = 0;  ///< limit for the queues of all sessions together
 };
 
-/// Values that the options leave unset are derived from the CPUs and memory that the process may
-/// use. Raises the process's file descriptor limit as far as the system allows.
+/// Computes the node's capacity. Values that the options leave unset are derived from the CPUs and
+/// memory that the process may use. Also raises the process's file descriptor limit as far as the
+/// system allows.
 Capacity capacity_for(const config::Options& options);
 
 }  // namespace skald::actors

@@ -31,11 +31,11 @@ class Clock {
   void settle();
   bool is_settled() const { return settled_.load(std::memory_order_relaxed); }
 
-  /// Milliseconds since the epoch by node time.
+  /// Node time, in milliseconds since 1970.
   std::uint64_t now_ms() const;
-  /// Microseconds since the epoch by node time.
+  /// Node time, in microseconds since 1970.
   std::uint64_t now_us() const;
-  /// Milliseconds since the epoch by the current wall clock, for comparing with external time
+  /// The current wall clock, in milliseconds since 1970. Use it to compare with external time
   /// stamps.
   static std::uint64_t wall_ms();
   /// Microseconds of CLOCK_BOOTTIME.
@@ -43,7 +43,8 @@ class Clock {
   /// Cluster time (kv/timing.h): monotonic_us() divided by time_scale().
   static std::uint64_t cluster_us() { return monotonic_us() / time_scale_; }
   static std::uint64_t time_scale() { return time_scale_; }
-  /// Call it before any thread of the node runs.
+  /// Sets the factor by which cluster time runs slower than real time. Call it before any thread of
+  /// the node runs.
   static void set_time_scale(std::uint64_t scale) { time_scale_ = scale; }
 
  private:

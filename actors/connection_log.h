@@ -1,10 +1,10 @@
 // Log lines about connections. They follow Mosquitto's format, so that existing fail2ban filters
 // match them.
 //
-// Values that clients choose (ids, user names, topics) are cut at 256 bytes; white space, control
-// characters, brackets, single quotes and backslashes are written as \xNN. So a client cannot forge
-// a line, or inject a phrase with an address into one. A fail2ban pattern with white space or a
-// bracket never matches inside such a value, so no client can get others banned.
+// Values that clients choose (ids, user names, topics) are cut at 256 bytes. White space, control
+// characters, brackets, single quotes and backslashes in them are written as \xNN. So a client can
+// neither forge a line nor get another address banned, because a fail2ban pattern that contains
+// white space or a bracket never matches inside such a value.
 #pragma once
 
 #include <deque>
@@ -18,7 +18,7 @@
 
 namespace skald::actors {
 
-/// `text` with all special characters escaped, for a log line.
+/// Returns `text` truncated and escaped as described above, for use in a log line.
 std::string escaped(std::string_view text);
 
 /// Logs a new connection, up to kLinesPerSecond a second. Call on the connection's loop.
@@ -58,7 +58,7 @@ class ConnectionLog final : public broker::Journal {
   };
 
   EventLog events_;
-  std::deque<Duel> duels_;  // logged in the last ten minutes, oldest first
+  std::deque<Duel> duels_;  // recently logged warnings, oldest first
 };
 
 }  // namespace skald::actors

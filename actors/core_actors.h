@@ -1,5 +1,5 @@
-// The main thread's view of a node's essential actors: it monitors them while the node serves, and
-// stops them in order at the end.
+// Lets the main thread monitor a node's essential actors while the node serves, and stop them in
+// order at shutdown.
 //
 // Used from the main thread only.
 #pragma once

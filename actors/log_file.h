@@ -19,10 +19,12 @@ namespace skald::actors {
 
 class LogFile final : public spdlog::sinks::base_sink<std::mutex> {
  public:
-  /// Creates the file if necessary, readable by owner and group; its folder must exist.
+  /// Opens the file, whose folder must exist. A missing file is created, readable by owner and
+  /// group.
   static Result<std::shared_ptr<LogFile>> open(const std::string& path);
 
-  /// Any thread may call this. After a failure, the old file stays in use.
+  /// Opens the same path again, for log rotation. If that fails, the old file stays in use.
+  /// Thread-safe.
   Status reopen();
   std::uint64_t lost() const { return lost_.load(std::memory_order_relaxed); }
 

@@ -22,14 +22,15 @@ namespace {
 
 constexpr std::size_t kQueuedLinesMax = 8192;
 constexpr auto kWhenFull = spdlog::async_overflow_policy::overrun_oldest;
-/// The time for which an exiting process waits for a slow reader of the log.
+/// The maximum time that an exiting process waits for the queued log lines to be written.
 constexpr std::chrono::seconds kLastLinesGrace{3};
 /// The delimiter around an event's fields. In JSON format, the fields are passed to the formatter
 /// as a prefix of the message. They are escaped, so they never contain this character.
 constexpr char kAroundFields = '\x1e';
 
-bool json_lines = false;            // set before any thread logs
-std::shared_ptr<LogFile> log_file;  // set before any thread logs; null: standard error
+bool json_lines = false;  // whether lines are JSON; set before any thread logs
+// The log file, or null if the log goes to standard error. Set before any thread logs.
+std::shared_ptr<LogFile> log_file;
 
 spdlog::level::level_enum level_of(config::LogLevel level) {
   switch (level) {

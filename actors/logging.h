@@ -11,8 +11,9 @@
 
 namespace skald::actors {
 
-/// Call once, before any thread logs. A full queue drops its oldest lines and counts them. Fails if
-/// the file cannot be written. `node`: the node's name, shown in the JSON format.
+/// Sets up the log. Call it once, before any thread logs. Fails if the log file cannot be written.
+/// `node` is the node's name, which JSON lines include. When the log's queue is full, the oldest
+/// lines are dropped and counted.
 Status start_logging(const config::LogOptions& options, std::string_view node);
 /// Reopens the log file, which may have been moved away. If that fails, the log continues in the
 /// old file and says so there.

@@ -66,8 +66,10 @@ struct AcceptedSockets {
 /// node.
 struct OwnClient {
   int fd = -1;
-  auth::IdentityRef identity;                         // made by auth::own_identity()
-  std::shared_ptr<const dist::InboxMatches> queue{};  // see broker::Peer
+  auth::IdentityRef identity;  // made by auth::own_identity()
+  // If set, all publishes of this client go into this queue, whatever their topics. Used by
+  // importers.
+  std::shared_ptr<const dist::InboxMatches> queue{};
 };
 
 /// Node -> bridge: its new settings; null stops the bridge.
@@ -118,13 +120,14 @@ struct StepReplica {
 struct LogSynced {
   std::uint64_t commit = 0;
 };
-/// Disk thread -> store: the store's part of the log (LogWriter::read).
+/// Disk thread -> store: the answer to LogWriter::read(), in `found`, or to LogWriter::fetch(), in
+/// `key` and `entries`.
 struct LogRead {
   std::shared_ptr<Result<range::HostStart>> found;  ///< null in a reply to LogWriter::fetch()
   store::ReplicaKey key{};
   std::vector<raft::Entry> entries{};
 };
-/// Background -> store: a flush of the data has ended.
+/// Background thread -> store: a flush of the store's data to disk has finished or failed.
 struct DataFlushed {
   Status status;
 };
@@ -185,7 +188,7 @@ struct StoresSeen {
 struct BalancersLook {
   std::shared_ptr<const balancers::View> view;
 };
-/// Balancer -> store; answered by RangeManaged.
+/// Balancer -> store: carry out this command on a range. Answered by RangeManaged.
 struct ManageRange {
   balancers::Command command;
 };
@@ -202,7 +205,7 @@ struct LookWanted {
 struct ClusterSeen {
   std::uint64_t round = 0;
   ClusterId cluster;
-  std::vector<admin::NodeSeen> nodes;  // without their epochs
+  std::vector<admin::NodeSeen> nodes;  // NodeSeen::epoch is left for the admin actor to fill in
   std::vector<std::string> balancers_off;
   std::vector<admin::SettingSeen> balancer_settings{};
 };
@@ -217,7 +220,8 @@ struct OperatorCommand {
   std::uint64_t asker = 0;
   admin::Question command;
 };
-/// Cluster, store, first loop -> admin: the answer to a command of `skald ctl`.
+/// To the admin actor: the result of an operator's command, from the actor or thread that carried
+/// it out.
 struct Commanded {
   std::uint64_t asker = 0;
   admin::Answer answer;
@@ -246,8 +250,8 @@ struct PartSeen {
   std::size_t actor = 0;
   admin::Part part;
 };
-/// Console gateway -> admin: a question of `skald console`, encoded. `answer` takes the bytes of
-/// the answer, on any thread.
+/// Console gateway -> admin: an encoded question from `skald console`. The admin actor passes the
+/// encoded answer to `answer`, which may be called on any thread.
 struct ConsoleAsked {
   std::string question;
   std::function<void(std::string)> answer;
@@ -317,7 +321,7 @@ struct LoginTold {
   auth::Login login;
   auth::LoginAnswer answer;
 };
-/// HTTP client -> token checker: the answer of `auth.token_jwks_url`.
+/// HTTP client -> token checker: the response to a request for the keys at `auth.token_jwks_url`.
 struct KeysFetched {
   long status = 0;
   std::string body;

@@ -177,7 +177,8 @@ class Node {
 
   const char* why_begin_anew() const { return lifecycle_->why_begin_anew(); }
 
-  /// Returns true if all actors ended in time.
+  /// Shuts the node down in order: clients, stores, cluster, then threads. Returns true if all
+  /// actors ended in time.
   bool stop() {
     is_stopping_ = true;
     if (!stop_clients(&node::Lifecycle::stop)) return false;
@@ -203,8 +204,8 @@ class Node {
     return true;
   }
 
-  /// Returns the name of a core actor that has ended unexpectedly, or empty. Call it five times a
-  /// second.
+  /// Does the main thread's periodic work, and handles its messages. Returns the name of a core
+  /// actor that has ended unexpectedly, or an empty string. Call it five times a second.
   std::string look() {
     caf::anon_send(state_.route_keeper, Tick{});
     rules_.look();
@@ -291,7 +292,8 @@ class Node {
     }
   }
 
-  /// The order matters: stop accepting, then close the clients, then end the actors that they need.
+  /// Stops serving clients, and returns false on timeout. The order matters: stop accepting, then
+  /// close the clients, then end the actors that they need.
   bool stop_clients(void (node::Lifecycle::*why)()) {
     sinks_.stop();
     std::vector<caf::actor> all = bridges_.actors();
@@ -417,7 +419,7 @@ class Node {
     return {};
   }
 
-  /// Requires: the cluster actor has ended.
+  /// Destroys the network to the other nodes. Requires: the cluster actor has ended.
   void close_network() {
     network_.reset();
     state_.network = nullptr;
@@ -558,7 +560,8 @@ class Node {
     tell_of({state_.epoch, state_.loop_actors, state_.route_keeper});
   }
 
-  /// The node that runs the bridges of a cluster also runs its sinks.
+  /// Returns the interface through which sinks use this node. In a cluster, sinks run on the node
+  /// that runs the bridges.
   SinkHost sink_host() {
     return {&state_.sinks,
             [this] { return state_.network == nullptr || state_.bridges.run_here(); },

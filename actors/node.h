@@ -1,4 +1,5 @@
-// A node: connects loops and actors together, serves until told to stop, and stops in order.
+// Runs a node: creates its loops and actors, serves clients until told to stop, and then shuts down
+// in order.
 #pragma once
 
 #include <caf/actor_system.hpp>

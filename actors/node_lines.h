@@ -1,4 +1,5 @@
-// Log lines of a node about itself, at the start and at a reload.
+// Functions that log errors, warnings and advice about a node's configuration, at startup and on a
+// reload.
 #pragma once
 
 #include <string>
@@ -13,7 +14,8 @@ namespace skald::actors {
 /// Logs each line of `text`, prefixed with `before`.
 void log_errors(std::string_view before, const std::string& text);
 void log_warnings(const std::vector<std::string>& lines);
-/// Logs changed keys that need a restart.
+/// Logs the settings that differ between `running` and `wanted` and take effect only after a
+/// restart.
 void log_waiting_for_restart(const config::Options& running, const config::Options& wanted);
 /// Logs whether anonymous clients may connect. Also warns if users are configured but all listeners
 /// are on loopback addresses.

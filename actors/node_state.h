@@ -108,9 +108,11 @@ struct NodeState {
   Clock clock;
   LivenessEpoch epoch;
   std::uint64_t seed = 0;
-  std::uint64_t connections_max = 0;  // follows from the file descriptor limit
+  // Maximum number of client connections, derived from the file descriptor limit.
+  std::uint64_t connections_max = 0;
   std::size_t hash_threads = 1;
-  /// The users at startup. A reload sends a new directory to each loop.
+  /// The users that were configured at startup. A reload does not change this member, but sends a
+  /// new auth::Directory to each loop.
   auth::DirectoryRef users;
   AuthCounters auth_counters;
   QueueMemory queue_memory;
@@ -120,10 +122,11 @@ struct NodeState {
   SinkBoard sinks;
   BalancerBoard balancers;
   ReloadBoard reloads;
-  // Published by the monitor: readings of the last hour, then the current one.
+  // The node's stats over the last hour, oldest first and ending with the current values. Published
+  // by the monitor.
   Published<std::vector<admin::NodeStats>> stats;
   admin::SocketCounters ctl;
-  net::Expiries expiries;  // when the certificates of listeners and cluster expire
+  net::Expiries expiries;  // expiry times of the listeners' and the cluster's certificates
   TenantUsage usage;
   Published<TenantRules> tenant_rules;  // published by the main thread
   // The users, bans and other records that operators have stored. Published by the dist store;
@@ -151,7 +154,8 @@ struct NodeState {
   node::State state() const { return lifecycle; }
   std::atomic<unsigned> stores_failing{0};  // stores whose data is not open
 
-  // Published by the cluster actor, which also writes the next three members.
+  // The voter counts of the ranges that this node leads. Published by the cluster actor, which also
+  // writes the next three members.
   Published<std::vector<cluster::RangeVoters>> voters;
   std::atomic<std::int64_t> margin{0};  // further node failures that the cluster can survive
   std::atomic<std::uint32_t> nodes{1};  // connected nodes, including this one
@@ -161,7 +165,7 @@ struct NodeState {
   SharedCounters counters;
   /// The network to other nodes; null without a cluster.
   Network* network = nullptr;
-  WaitsFor waits_for;  // empty while clients are served
+  WaitsFor waits_for;  // why the node does not serve clients yet; empty once it does
   /// The times at which this node's leases expire, by Clock::cluster_us():
   /// * serve_until_us: until then, its copies of routes and retained messages count as current.
   /// * epoch_until_us: until then, its liveness epoch is valid.

@@ -30,7 +30,7 @@ class Published {
     version = version_.load(std::memory_order_relaxed);
     return current_;
   }
-  /// Returns null if no snapshot has been published yet.
+  /// Returns the latest snapshot, or null if none has been published yet.
   std::shared_ptr<const T> newest() const {
     std::uint64_t none = 0;
     return newer(none);

@@ -1,4 +1,4 @@
-// The part of this machine's memory that the queues of all sessions may take.
+// Tracks and limits the memory that the message queues of all sessions use on this node.
 //
 // Messages for persistent sessions are on disk, and take only a few bytes of memory each. Without a
 // data directory they are entirely in memory. Inbox ranges report their usage periodically, so a
@@ -15,7 +15,7 @@
 namespace skald::actors {
 
 struct QueueMemory {
-  std::uint64_t max = 0;  // set before any actor runs
+  std::uint64_t max = 0;  // the limit in bytes; set before any actor runs
   std::atomic<std::uint64_t> kept{0};
 
   bool full() const { return kept.load(std::memory_order_relaxed) > max; }
@@ -24,7 +24,7 @@ struct QueueMemory {
 /// Tells operators when the queues are full, and when they have room again.
 class QueueWatch {
  public:
-  /// Call it five times a second.
+  /// Logs a line if the queues have become full or have room again. Call it five times a second.
   void look(const QueueMemory& memory);
 
  private:

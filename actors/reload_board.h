@@ -19,13 +19,14 @@ class ReloadBoard {
 
   struct Outcome {
     std::string digest;  ///< digest of the files in effect; see actors/watched_files.h
-    std::string error;   ///< empty: the last reload has succeeded
-    std::vector<std::string> needs_restart;  ///< changed keys that are not in force
+    std::string error;   ///< why the last reload failed; empty if it succeeded
+    std::vector<std::string> needs_restart;  ///< changed settings that apply only after a restart
   };
-  /// Called on the main thread.
+  /// A callback that gets the outcome of a reload. It runs on the main thread.
   using Asker = std::function<void(const Outcome&)>;
 
-  /// Returns false if kAskersMax askers are already waiting.
+  /// Requests a reload, after which `asker` is called. Returns false if kAskersMax askers are
+  /// already waiting.
   bool ask(Asker asker) {
     const std::lock_guard lock(mutex_);
     if (askers_.size() == kAskersMax) return false;

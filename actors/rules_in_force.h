@@ -19,7 +19,7 @@ class RulesInForce {
 
   /// Initializes the rules from the startup configuration. The loops start with the same rules.
   void begin();
-  /// Applies the rules of a reload. Returns when they are in effect on the whole node.
+  /// Applies the rules of a reload. Returns when all loops have confirmed them, or after a timeout.
   void set(auth::DirectoryRef users, std::shared_ptr<const config::Options> options);
   /// Reads the limits that operators have changed. Returns true if the loops need an update.
   bool take_limits();
@@ -39,10 +39,12 @@ class RulesInForce {
   NodeState& node_;
   CoreActors& core_;
   auth::DirectoryRef users_;
-  std::shared_ptr<const config::Options> options_;  // as configured
+  // The options from the configuration, without the operators' changes in changes_.
+  std::shared_ptr<const config::Options> options_;
   tenant::Changes changes_;
-  std::uint64_t version_ = 0;      // version of the records that were last read
-  bool has_stored_users_ = false;  // the existence of stored users has been logged
+  std::uint64_t version_ = 0;  // version of the records that were last read
+  // The records have had stored users, and we have logged who may connect as a result.
+  bool has_stored_users_ = false;
 };
 
 }  // namespace skald::actors

@@ -10,7 +10,8 @@
 
 namespace skald::actors {
 
-/// Settings from the process's environment, read by tools/.
+/// The settings that the service manager passes in environment variables. The code in tools/ reads
+/// them.
 struct Supervision {
   std::string socket;             // NOTIFY_SOCKET: a path, or '@' and an abstract name; empty: none
   std::uint64_t watchdog_us = 0;  // WATCHDOG_USEC, when it is for this process; 0: none
@@ -33,7 +34,7 @@ class ServiceManager {
   void tell(std::string_view state);
 
   std::string socket_;
-  std::uint64_t every_us_;  // 0: no watchdog
+  std::uint64_t every_us_;  // minimum time between watchdog notifications; 0: no watchdog
   std::uint64_t told_us_ = 0;
   int fd_ = -1;
 };

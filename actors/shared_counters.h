@@ -29,7 +29,8 @@ class SharedCounters {
     const std::lock_guard lock(mutex_);
     proof_ = std::move(proof);
   }
-  /// The proof that this node's directory is outdated, or empty.
+  /// Returns the reason why this node's data directory is outdated, or an empty string if none is
+  /// known.
   std::string outdated() const {
     const std::lock_guard lock(mutex_);
     return proof_;

@@ -23,7 +23,7 @@ class SharedReceivers final : public dispatch::NodeReceivers {
 
   void refresh(dispatch::ReceiverTries& seen, std::uint64_t& version) const override {
     if (version_.load(std::memory_order_acquire) == version) return;
-    dispatch::ReceiverTries old;  // released outside the lock
+    dispatch::ReceiverTries old;  // declared before the lock, so that it is freed after unlocking
     const std::lock_guard lock(mutex_);
     version = version_.load(std::memory_order_relaxed);
     old = std::exchange(seen, tries_);

@@ -36,7 +36,8 @@ class SharedMessages final : public retain::Messages {
 /// The node's retained messages, which are those of its current replica.
 class SharedRetained {
  public:
-  /// To be called after each change.
+  /// Makes `messages` the current set, and lets readers see that it has changed. The retain store
+  /// calls this after each change.
   void changed(const std::shared_ptr<retain::Messages>& messages) {
     if (messages != last_) {
       last_ = messages;
@@ -60,7 +61,8 @@ class SharedRetained {
   }
 
  private:
-  std::shared_ptr<const retain::Messages> last_;  // used only on the store's thread
+  // The same pointer as messages_, so that the store's thread can compare it without the lock.
+  std::shared_ptr<const retain::Messages> last_;
   std::atomic<std::uint64_t> version_{0};
   mutable std::mutex mutex_;
   std::shared_ptr<const retain::Messages> messages_;  // guarded by mutex_

@@ -1,5 +1,5 @@
-// Checks JSON Web Tokens, and fetches their issuer's keys when mqtt/auth/jwks_cache.h asks for
-// them.
+// The actor that checks JSON Web Tokens. It also fetches the issuer's keys whenever the key cache
+// (mqtt/auth/jwks_cache.h) needs them.
 //
 // It has its own thread, because checking a token takes up to half a millisecond and must not wait
 // behind password checks. The authenticator starts it, and limits the number of pending checks.
@@ -18,17 +18,18 @@ namespace skald::actors {
 
 inline const auth::LoginAnswer kTokensBusy{auth::ServiceResult::failed, "too many tokens to check"};
 
-/// Handles TokenCheck, KeysFetched, NewRules and Tick. Sends the result of each check to the
-/// requesting loop as a Vouched message.
+/// The state of the token checker actor. The actor handles TokenCheck, KeysFetched, NewRules and
+/// Tick, and sends the result of each check to the requesting loop as a Vouched message.
 struct TokenCheckerState {
   static inline const char* name = "token checker";
 
   auth::JwksCache keys;
   bool ticks = false;
-  bool failing = false;  // so that a failure is logged only once
+  // True if the last attempt to fetch the keys failed. Used to log a run of failures only once.
+  bool failing = false;
   http::Counters counters;
-  /// Separate from the authenticator's HTTP client, whose `auth.http_headers` may hold credentials
-  /// that must not reach the token issuer.
+  /// The HTTP client that fetches the keys. The authenticator's client is not used for this,
+  /// because its `auth.http_headers` may hold credentials that must not reach the token issuer.
   std::unique_ptr<http::Client> http;
 };
 using TokenCheckerActor = caf::stateful_actor<TokenCheckerState>;

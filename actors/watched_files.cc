@@ -20,8 +20,8 @@ namespace {
 
 using FileStamp = std::array<std::int64_t, 4>;
 
-/// Returns all zeros if the path is not a regular file. The stamp includes the inode's ctime, which
-/// changes even when `cp -p` preserves the modification time.
+/// Returns the file's inode number, size and ctime, or all zeros if the path is not a regular file.
+/// Unlike the modification time, the ctime changes even with `cp -p`.
 FileStamp stamp_of_file(const std::string& path) {
   struct stat file {};
   if (stat(path.c_str(), &file) != 0 || !S_ISREG(file.st_mode)) return {};

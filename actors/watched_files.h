@@ -17,13 +17,14 @@ namespace skald::actors {
 /// Records each file's state before the file is read, so that no change goes unnoticed.
 class WatchedFiles {
  public:
-  /// `config_file`: empty if there is none.
+  /// `config_file` is the path of the configuration file, or empty if the node has none.
   explicit WatchedFiles(std::string config_file);
 
   /// Records the current state of all files. Call it when a reload begins.
   void note();
-  /// Watches the files named in `wanted` and those named in `at_start`. The latter are still
-  /// needed, because a reload does not change listeners.
+  /// Watches the files named in the new configuration (`wanted`) and in the one that the node
+  /// started with (`at_start`). The files of `at_start` stay in use, because a reload does not
+  /// change listeners.
   void watch(const config::Options& at_start, const config::Options& wanted);
   /// Returns a file that has changed since note(), or empty. Changes count only after all files
   /// have been stable for a second, because a certificate and its key are written one after the
@@ -31,7 +32,8 @@ class WatchedFiles {
   std::string changed(std::uint64_t now_us);
 
  private:
-  using Stamps = std::map<std::string, std::array<std::int64_t, 4>>;  // by path
+  // Maps the path of each file to its inode number, size and ctime.
+  using Stamps = std::map<std::string, std::array<std::int64_t, 4>>;
 
   Stamps look() const;
 

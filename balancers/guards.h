@@ -1,6 +1,6 @@
 // The safety checks of the cluster and its balancers that a test build can switch off
-// (config/base/guard.h). They have the numbers 431 to 459, 750 and 800 to 802, and are tested by
-// the simulation `members`.
+// (config/base/guard.h). The numbers 431 to 459, 750 and 800 to 802 are reserved for them. The
+// simulation `members` tests them.
 #pragma once
 
 #include "config/base/guard.h"

@@ -1,4 +1,4 @@
-// NodeDrain: lets other nodes lead the ranges of a node that an operator drains.
+// NodeDrain: moves range leaderships away from a node that is being drained or has a slow disk.
 //
 // A pure function. All leaderships move at once, each to the live, undrained voter that leads the
 // fewest ranges. A range without such a voter keeps its leader.

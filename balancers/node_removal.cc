@@ -9,7 +9,7 @@ namespace skald::balancers {
 
 namespace {
 
-/// Moving a range's replicas needs a quorum of live voters.
+/// True if a majority of the range's voters is alive. Only then can its replicas be moved.
 bool has_live_quorum(const range::Descriptor& range, const std::vector<StoreSeen>& stores) {
   std::size_t voters = 0, alive = 0;
   for (const range::Replica& replica : range.replicas) {

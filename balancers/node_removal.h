@@ -34,12 +34,13 @@ bool has_replicas(range::StoreId store, const Ranges& ranges);
 
 /// The removed nodes. The set only grows, and every node sends all of it to the others.
 ///
-/// Bound: landscape::kRemovedMax.
+/// It holds at most landscape::kRemovedMax nodes.
 class Removals {
  public:
   explicit Removals(std::vector<landscape::KnownNode> known) : all_(std::move(known)) {}
 
-  /// Returns true if any node is new. The caller must then store the set and tell the other nodes.
+  /// Adds `nodes` to the set. Returns true if any of them is new; the caller must then store the
+  /// set and tell the other nodes.
   bool learn(const std::vector<landscape::KnownNode>& nodes);
   bool has(NodeId node) const;
   const std::vector<landscape::KnownNode>& all() const { return all_; }

@@ -6,8 +6,8 @@
 // balancer keeps proposing a command that was already sent, it is repeated with exponential
 // backoff.
 //
-// Pure. There is one Pace per balancer and store. It keeps at most one entry for each range that
-// this node leads.
+// Pure. There is one Pace per balancer and store. For each range, it remembers only the command
+// that is currently planned and the command that was last sent.
 #pragma once
 
 #include <cstdint>
@@ -23,9 +23,11 @@ class Pace {
  public:
   explicit Pace(std::uint64_t patience_us) : patience_us_(patience_us) {}
 
-  /// The commands of `plan` to send now. A command for a leader is sent only on the leader's node.
+  /// Returns the commands of `plan` that should be sent now. Commands that go to a range's leader
+  /// are skipped unless this node leads that range.
   std::vector<Command> due(std::vector<Command> plan, const View& view, std::uint64_t now_us);
-  /// Call it when the range has answered. An unanswered command times out.
+  /// Records that the range has answered its last command. A different command may then be sent
+  /// without waiting for the last one to time out.
   void answered(RangeId range);
 
  private:

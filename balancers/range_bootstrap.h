@@ -46,7 +46,7 @@ struct BootstrapPlan {
   Action action = Action::kWait;
   ClusterId cluster;
   std::string waits_for;
-  /// Conflicts between this node and others, which both sides log.
+  /// Describes each conflict between this node and another one. Both nodes log the conflict.
   std::vector<std::string> conflicts;
 };
 

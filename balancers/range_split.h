@@ -16,7 +16,8 @@ namespace skald::balancers {
 
 struct SplitLimits {
   range::SplitPolicy load;
-  std::size_t ranges_max = 64;  ///< per kind of store; each range costs heartbeats
+  /// Splitting stops when a store has this many ranges, because each range adds heartbeat traffic.
+  std::size_t ranges_max = 64;
 };
 
 std::vector<Command> range_split(const View& view, const SplitLimits& limits);

@@ -44,8 +44,8 @@ void Rebalance::sent_away(std::uint64_t count) {
   if (count > 0) idle_ms_ = 0;
 }
 
-/// Plans moves from the fullest node to the other nodes. The further a node is below `share`, the
-/// more clients it gets.
+/// Plans one step's moves, taking each client from the node that currently has the most. The
+/// further a node is below `share`, the more clients it gets.
 std::vector<Rebalance::Move> Rebalance::plan(std::vector<std::uint64_t> clients,
                                              std::uint64_t share) {
   referred_.resize(clients.size());

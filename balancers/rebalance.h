@@ -23,7 +23,8 @@ class Rebalance {
     clients_stick,  ///< clients reconnect, but not to the nodes that have too few
     clients_stay_away,
   };
-  /// Nodes are given by their index.
+  /// A request to move `count` clients between two nodes. `from` and `to` are indexes into the
+  /// vector that was passed to step().
   struct Move {
     std::size_t from = 0;
     std::size_t to = 0;
@@ -34,7 +35,7 @@ class Rebalance {
     std::vector<Move> moves{};
   };
 
-  /// `rate`: clients per second, for all nodes together.
+  /// `rate` is the maximum number of clients to move per second, across all nodes.
   explicit Rebalance(std::uint64_t rate) : rate_(rate) {}
 
   /// Call it every kStepMs with each node's client count. Requires: always the same nodes, and at
@@ -48,8 +49,9 @@ class Rebalance {
   std::vector<Move> plan(std::vector<std::uint64_t> clients, std::uint64_t share);
 
   const std::uint64_t rate_;
-  std::uint64_t credit_ = 0;  // rate budget, in thousandths of a client
-  std::uint64_t total_ = 0;   // number of clients before the first move
+  // The number of clients that the rate limit still allows to be moved, in thousandths.
+  std::uint64_t credit_ = 0;
+  std::uint64_t total_ = 0;  // number of clients before the first move
   std::uint64_t moved_ = 0;
   // The smallest imbalance seen so far, used to detect progress. The imbalance adds up how far each
   // node is below the mean number of clients.

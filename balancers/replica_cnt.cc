@@ -163,10 +163,11 @@ bool are_enough(std::ptrdiff_t stores, const ReplicaCount& wanted) {
   return stores >= std::max<std::ptrdiff_t>(3, wanted.voters);
 }
 
-/// Marks stores with `hold_replicas = false` as leaving, if there are enough other stores to hold
-/// the replicas. Dead stores normally count towards that number, except in two cases:
-/// * The store to be marked is a voter. Only a live store can take over its vote.
-/// * Its node is starting. The node must not become ready until the range can survive a failure.
+/// Marks stores with `hold_replicas = false` as leaving, if enough other stores can hold the
+/// replicas. Normally those other stores may be dead. They must be alive in two cases:
+/// * The store to be marked is a voter, because only a live store can take over its vote.
+/// * The store to be marked is starting, because its node must not become ready until the range can
+///   survive a failure.
 void spare_those_that_decline(Picture& picture, const std::vector<StoreSeen>& stores,
                               const ReplicaCount& wanted) {
   const auto willing = std::ranges::count_if(stores, is_willing);

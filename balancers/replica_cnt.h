@@ -19,10 +19,10 @@
 namespace skald::balancers {
 
 struct ReplicaCount {
-  /// 0 means automatic: 1 voter with fewer than three nodes, 3 with three or four, and 5 with more.
-  /// A dead node never lowers the count.
+  /// The wanted number of voters. 0 means automatic: 1 voter with fewer than three nodes, 3 with
+  /// three or four nodes, and 5 with more. A dead node never lowers the count.
   std::uint32_t voters = 0;
-  std::int32_t learners = -1;  ///< -1: all other nodes
+  std::int32_t learners = -1;  ///< wanted number of learners; -1 means all non-voting nodes
 };
 
 /// The number of voters that a range should have in a cluster of `nodes` nodes.
@@ -43,8 +43,8 @@ bool survives_a_loss(const range::Descriptor& range, const ReplicaCount& wanted,
 std::string zone_with_majority(const range::Descriptor& range,
                                const std::vector<StoreSeen>& stores);
 
-/// The command for the range's leader; nothing if the range is as it should be, or cannot be
-/// changed now. `stores`: one for each node of the cluster, dead ones included.
+/// Returns the membership change that the range's leader should make, or nullopt if the range needs
+/// none or cannot be changed now. `stores` has one entry per node, including dead nodes.
 std::optional<range::ChangeReplicas> replica_cnt(const range::Descriptor& range,
                                                  const std::vector<StoreSeen>& stores,
                                                  const ReplicaCount& wanted);

@@ -15,8 +15,8 @@ namespace skald::balancers {
 /// The balancer's keys, except `enabled`. Empty if it has none, or if there is no such balancer.
 std::vector<const config::Key*> settings_of(std::string_view balancer);
 
-/// On an Error, which names the allowed values, `options` are unchanged. Requires: `key` comes from
-/// settings_of().
+/// Sets `key` to `value` in `options`. If the value is invalid, changes nothing and returns an
+/// Error that names the allowed values. Requires: `key` comes from settings_of().
 Status change_setting(config::Options& options, const config::Key& key, std::string_view value);
 
 }  // namespace skald::balancers

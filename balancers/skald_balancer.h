@@ -21,7 +21,7 @@ extern "C" {
 #define SKALD_BALANCER_VERSION 1
 #define SKALD_REPLICAS_MAX 16
 
-// There is one store per node.
+// One node's store of the kind that is being balanced.
 struct skald_store {
   uint64_t id;
   const char* node;  // the node's name; "" if unknown

@@ -22,7 +22,7 @@ namespace skald::balancers {
 
 struct StoreSeen {
   range::StoreId store;
-  std::uint64_t silent_us = 0;  ///< 0: the store is alive
+  std::uint64_t silent_us = 0;  ///< how long a dead store has been silent; 0 if it is alive
   /// True if an operator is removing the node. Another store then replaces it as a voter at once.
   /// If no store is available, the range shrinks to the number of voters that suits the remaining
   /// nodes.
@@ -40,7 +40,7 @@ struct StoreSeen {
   /// True if another node has taken over this store's address. Once the store is declared dead, it
   /// is replaced as a voter without the usual delay, and ahead of other dead voters.
   bool is_replaced = false;
-  /// `node.zone`. A store without a zone is its own failure domain.
+  /// The node's `node.zone` setting. A store without a zone is its own failure domain.
   std::string zone{};
 };
 
@@ -57,7 +57,7 @@ struct View {
   config::StoreOptions settings = {};
 
   bool is_alive(range::StoreId store) const;
-  /// Returns 0 if no leader is known.
+  /// Returns the store that leads `range`, or 0 if no leader is known.
   range::StoreId leader_of(RangeId range) const;
   /// The leader of the first range in key order. The node that leads the first inbox range runs the
   /// cluster's bridges.
@@ -67,7 +67,7 @@ struct View {
   }
 };
 
-/// The replica on this node asks these stores whether it is still a member.
+/// A command that makes this node's replica ask `stores` whether it is still a member of its range.
 struct MembershipRequest {
   std::set<range::StoreId> stores;
 
@@ -93,7 +93,7 @@ range::ManageRequest request_of(const Command& command);
 void change_replicas(std::vector<Command>& commands, const range::Descriptor& range,
                      range::ChangeReplicas members);
 
-/// Describes a command for the log: "has 3 voters and 0 learners", "is to be led by node2".
+/// Describes a command for the log: "has 3 voters and 0 learners", "will be led by node2".
 std::string describe(const Command& command, const View& view);
 
 /// The voters and learners of a range. `is_changing` is set if a membership change is under way;

@@ -1,8 +1,9 @@
 // The tables of users and tenants: `[[user]]` and `[tenant.<name>]`.
 //
-// These lists have any length, so they are not rows of config/keys.cc, and only a file can set
-// them. This part checks that each key is known and has a value of the right type. mqtt/auth checks
-// topic filters and password hashes, and reports them with their place in the file.
+// There can be any number of users and tenants, so they are not in the key table (config/keys.cc),
+// and neither the environment nor flags can set them. The code here checks that each key is known
+// and has a value of the right type. mqtt/auth checks topic filters and password hashes, and
+// reports invalid ones with their place in the file.
 #pragma once
 
 #include <string>
@@ -28,7 +29,7 @@ struct AccountTables {
 
 /// Prints the users and tenants as TOML, with their password hashes hidden.
 std::string print_accounts(const Options& options);
-/// The reference of these tables, in Markdown.
+/// Returns the Markdown reference documentation for `[[user]]` and `[tenant.<name>]`.
 std::string account_reference();
 
 }  // namespace skald::config

@@ -9,7 +9,7 @@ namespace {
 constexpr std::size_t kNameMax = 64;
 constexpr std::size_t kHashDigits = 64;
 
-/// Takes the text before the next space.
+/// Returns the text before the first space, and removes both from `rest`.
 std::string_view take_word(std::string_view& rest) {
   const std::string_view word = rest.substr(0, rest.find(' '));
   rest.remove_prefix(std::min(rest.size(), word.size() + 1));

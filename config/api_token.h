@@ -20,7 +20,7 @@ enum class Role : std::uint8_t { read, watch, operate };
 inline constexpr std::array<std::string_view, 3> kRoleNames = {"read", "watch", "operate"};
 
 struct ApiToken {
-  std::string name;  ///< for the log
+  std::string name;  ///< identifies the token in the log
   Role role = Role::read;
   std::string hash;  ///< SHA-256 of the token, 64 hexadecimal digits in lower case
 };

@@ -30,7 +30,7 @@ struct BridgeTopic {
   bool operator==(const BridgeTopic&) const = default;
 };
 
-/// The error message describes the problem, but does not quote the line.
+/// Parses one entry of `topics`. An error describes the problem, but does not quote the line.
 Result<BridgeTopic> parse_bridge_topic(std::string_view line);
 
 struct BridgeFault {
@@ -39,7 +39,7 @@ struct BridgeFault {
   std::string what;
 };
 
-/// Requires: each key is valid by itself.
+/// Returns the inconsistencies among the bridges' settings. Requires: each key is valid by itself.
 std::vector<BridgeFault> faults_of_bridges(const Options& options);
 
 }  // namespace skald::config

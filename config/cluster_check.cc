@@ -102,7 +102,8 @@ class Check {
     }
   }
 
-  /// Without TLS, any program that reaches the port is taken for a node and gets all data.
+  /// Rejects a cluster port that is open to other machines without TLS, unless `trusted_network` is
+  /// set. Any program that reaches such a port could join as a node and read all data.
   void check_exposure() {
     const std::string& bind = cluster_.bind.empty() ? cluster_.host : cluster_.bind;
     if (bind == kLocalhost || is_loopback(bind)) return;

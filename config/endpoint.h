@@ -1,4 +1,4 @@
-// "host:port" as operators write it for other nodes.
+// Parses and formats the "host:port" addresses in the configuration.
 #pragma once
 
 #include <cstdint>
@@ -15,7 +15,7 @@ struct Endpoint {
   bool operator==(const Endpoint&) const = default;
 };
 
-/// An IPv4 or IPv6 address.
+/// True if `text` is a numeric IPv4 or IPv6 address.
 bool is_address(const std::string& text);
 /// True for an IP address, or for text with only the characters of a DNS name.
 bool is_host(const std::string& text);

@@ -58,7 +58,7 @@ inline constexpr std::string_view kStoreSection = "store";
 /// A listener with this address binds to 127.0.0.1, and also to ::1 if available, because clients
 /// may resolve "localhost" to either.
 inline constexpr std::string_view kLocalhost = "localhost";
-/// These sections are not in the table; see config/accounts.h.
+/// The sections for users and tenants. Their keys are not in keys(); see config/accounts.h.
 inline constexpr std::string_view kUserSection = "user";
 inline constexpr std::string_view kTenantSection = "tenant";
 
@@ -83,7 +83,7 @@ std::string allowed(const Key& key);
 std::string list_text(const std::vector<std::string>& list);
 /// The key's value in `options`, written as TOML, without the part that is secret.
 std::string value_text(const Key& key, const Options& options, std::size_t listener);
-/// True if the key has the same value in both, secrets included.
+/// True if the key has the same value in `a` and `b`. Secret parts are compared too.
 bool has_same_value(const Key& key, const Options& a, const Options& b, std::size_t listener);
 /// The reference of all keys for docs/configuration.md: one Markdown table per section.
 std::string reference();

@@ -19,7 +19,8 @@ inline constexpr std::size_t kMaxBridgeTopics = 1000;
 /// file.
 inline constexpr std::size_t kMaxUsers = 10'000;
 inline constexpr std::size_t kMaxTenants = 1'000;
-/// Maximum levels of a topic or filter, because matching recurses once per level.
+/// Maximum number of levels in a topic or filter. It is limited because matching recurses once per
+/// level.
 inline constexpr std::uint32_t kMaxTopicLevels = 200;
 /// Maximum topic filters in one list of a user, and maximum bytes of a name or password hash.
 inline constexpr std::size_t kMaxRules = 10'000;

@@ -43,9 +43,10 @@ class Faults {
     faults_.push_back({at_, key, std::move(what)});
   }
 
-  /// By default, anonymous clients are admitted on loopback only (design.md section 5), so a public
-  /// listener needs some way to log in. A node with a data directory is exempt, because operators
-  /// can add users at run time. Until they do, remote clients are refused.
+  /// Checks that the listener's address is valid and does not conflict with an earlier listener. A
+  /// public listener also needs some way to log in, because by default anonymous clients are
+  /// admitted on loopback only (design.md section 5). A node with a data directory is exempt from
+  /// that rule: it refuses remote clients until operators add users at run time.
   void check_address(const Listener& listener) {
     const auto meets = [&listener](const Listener& other) {
       return overlap(listener.bind, listener.port, other.bind, other.port);
@@ -68,8 +69,8 @@ class Faults {
     }
   }
 
-  /// Rejects TLS keys that have no effect, because they would suggest that connections are
-  /// encrypted.
+  /// Checks that a TLS listener has a certificate. Rejects TLS settings on any other listener,
+  /// because they would wrongly suggest that its connections are encrypted.
   void check_tls(const Listener& listener) {
     if (has_tls(listener.protocol)) {
       if (listener.certificate_file.empty()) add("protocol", "needs a certificate_file");

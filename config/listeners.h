@@ -19,7 +19,8 @@ struct ListenerFault {
   std::string what;
 };
 
-/// Requires: each key is valid by itself.
+/// Returns the inconsistencies among the listeners' settings. Requires: each key is valid by
+/// itself.
 std::vector<ListenerFault> faults_of_listeners(const Options& options);
 
 /// True if `bind` is the path of a unix socket.

@@ -77,7 +77,8 @@ std::optional<std::string> as_text(const SettingValue& value) {
   return std::nullopt;
 }
 
-/// Also accepts comma-separated text, as used in environment variables and by BifroMQ.
+/// Converts `value` to a list of strings. Besides a TOML array, it accepts comma-separated text, as
+/// used in environment variables and by BifroMQ.
 std::optional<StringList> as_list(const SettingValue& value) {
   if (const auto* v = std::get_if<StringList>(&value)) return *v;
   const std::optional<std::string> text = as_text(value);
@@ -447,7 +448,7 @@ class Loader {
 
   Loaded loaded_;
   std::vector<std::string> errors_;
-  std::vector<std::string> ignored_;  // names of variables
+  std::vector<std::string> ignored_;  // environment variables that warn_of_ignored() reports
 };
 
 }  // namespace

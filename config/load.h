@@ -26,7 +26,7 @@ struct ConfigFile {
 
 /// A flag of the command line that stands for a key.
 struct Override {
-  std::string flag;  // "--data", as errors and --print-config name it
+  std::string flag;  // the flag's name for errors and --print-config, such as "--data"
   std::string section;
   std::string key;
   std::string value;
@@ -49,7 +49,7 @@ using Origins = std::map<std::string, std::string>;
 struct Loaded {
   Options options;
   Origins origins;
-  /// Warnings for the operator about settings without effect, one line each.
+  /// Warnings for the operator about settings that are risky or have no effect, one line each.
   std::vector<std::string> warnings;
 };
 

@@ -11,8 +11,8 @@
 namespace skald::config {
 namespace {
 
-/// Longer names get no suggestion. They cannot be misspelled keys, and distance() takes quadratic
-/// time.
+/// The maximum length of a name that gets a suggestion. A longer name cannot be a misspelled key,
+/// and distance() takes quadratic time.
 constexpr std::size_t kMaxLength = 64;
 
 /// The smallest number of letters to insert, remove or replace (Levenshtein).

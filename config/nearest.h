@@ -14,7 +14,8 @@ std::string nearest_key(std::string_view section, std::string_view name);
 /// If `value` is a synonym of an allowed value, returns a hint that names the allowed one. For
 /// example, it suggests "ws" for `protocol = "websockets"`. Otherwise returns an empty string.
 std::string nearest_choice(std::string_view name, std::string_view value);
-/// The most similar section, or the list of all sections.
+/// Returns a hint for an unknown section. It names the most similar section, or lists the known
+/// sections if none is similar.
 std::string nearest_section(std::string_view section);
 /// Guesses which part of a key's value is secret. The key may be misspelled or in the wrong table.
 Secret likely_secret(std::string_view name);

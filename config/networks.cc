@@ -14,7 +14,8 @@ namespace {
 constexpr unsigned kMappedPrefix = 96;  // ::ffff:0:0/96 holds the IPv4 addresses
 constexpr unsigned kBits = 128;
 
-/// Returns false if `text` is not an address. `is_ipv4` says in which form it was written.
+/// Parses an IP address into `bits`, using the IPv4-mapped form for IPv4. Sets `is_ipv4` if `text`
+/// is in IPv4 notation. Returns false if `text` is not an address.
 bool read_address(std::string_view text, std::array<unsigned char, 16>& bits, bool& is_ipv4) {
   const std::string address(text);
   bits = {};

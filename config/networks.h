@@ -14,10 +14,10 @@ namespace skald::config {
 
 class Networks {
  public:
-  /// The error names the invalid entry.
+  /// Parses a list of networks separated by spaces or commas. An error names the invalid entry.
   static Result<Networks> parse(std::string_view text);
 
-  /// Returns false if `address` is not a numeric IPv4 or IPv6 address.
+  /// True if `address` is a numeric IPv4 or IPv6 address that lies in one of the networks.
   bool contains(std::string_view address) const;
 
   using Bits = std::array<unsigned char, 16>;  // an IPv6 address

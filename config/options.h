@@ -88,7 +88,8 @@ struct MqttOptions {
   std::uint16_t max_client_id_length = 65'535;
   std::uint16_t max_topic_length = 65'535;
   std::uint16_t max_topic_levels = 128;
-  std::uint16_t receive_maximum = 10'000;  // paho for Java reads values above 32,767 as negative
+  // The default stays below 32,768, because Paho for Java reads higher values as negative.
+  std::uint16_t receive_maximum = 10'000;
   std::uint16_t max_inflight = 256;
   std::uint16_t topic_alias_maximum = 10;
   std::uint16_t topic_alias_maximum_out = 10;
@@ -203,10 +204,14 @@ struct BridgeOptions {
   // 20, because Mosquitto closes a 3.1.1 connection with more QoS 2 messages than that in flight.
   std::uint16_t max_inflight = 20;
   std::uint32_t retry_max_s = 30;
-  std::uint16_t set_aside_after = 5;  // 0: never
+  // The bridge gives up on a message or filter once the other broker has closed this many
+  // connections with only that item in flight. 0 means that it never gives up.
+  std::uint16_t set_aside_after = 5;
   bool outgoing_retain = true;
   bool tell_remote = false;
-  std::string state_topic;  // empty: below $SYS/broker/connection/
+  // The topic on which the bridge publishes whether it is connected. If empty,
+  // `$SYS/broker/connection/NAME/state` is used.
+  std::string state_topic;
 
   bool operator==(const BridgeOptions&) const = default;
 };
@@ -234,7 +239,7 @@ enum class SinkType : std::uint8_t { http, postgresql, kafka };
 /// The format of an HTTP sink's request body: a JSON array, one JSON object per line, or the
 /// payload of one message.
 enum class SinkFormat : std::uint8_t { json, lines, payload };
-/// The key of a record in Kafka.
+/// Selects what a Kafka sink uses as the key of each record.
 enum class SinkKey : std::uint8_t { topic, client_id };
 enum class SinkSasl : std::uint8_t { plain, scram_sha_256, scram_sha_512 };
 
@@ -336,7 +341,8 @@ struct StoreOptions {
   bool range_leader = true;
   bool unreachable_replica_removal = true;
   bool range_split = true;  // this and the split limits apply only to `[store.inbox]`
-  std::uint32_t split_commands_per_s = 10'000;  // a range that gets more is split
+  // A range that gets more commands per second than this is split.
+  std::uint32_t split_commands_per_s = 10'000;
   std::uint32_t split_mib_per_s = 32;
   std::uint32_t split_stored_mib = 1024;  // a range that holds more on disk is split
   std::uint32_t ranges_max = 64;          // no splits beyond this many ranges

@@ -1,4 +1,5 @@
-// Declared queues (docs/queues.md): the rules for their settings, from a file or from an operator.
+// Validates the settings of declared queues (docs/queues.md), whether they come from the
+// configuration file or from an operator's command.
 //
 // Pure.
 #pragma once
@@ -18,7 +19,7 @@ inline constexpr std::size_t kMaxQueueNameBytes = 64;
 inline constexpr std::size_t kMaxQueueFilterBytes = 4096;
 inline constexpr std::uint64_t kMinQueueBytes = 1024;
 inline constexpr std::uint64_t kMaxQueueBytes = std::uint64_t{8} << 30;
-/// Indexed by WhenFull.
+/// The configuration's names for the values of WhenFull, in the order of the enum.
 inline constexpr std::string_view kWhenFull[] = {"refuse", "drop_newest", "drop_oldest"};
 /// A queue declared without a filter gets this prefix plus its name as its filter. Clients cannot
 /// publish there.

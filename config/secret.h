@@ -12,8 +12,8 @@ namespace skald::config {
 enum class Secret : std::uint8_t {
   no,
   whole,
-  in_url,     // the user and password before the host, and the query
-  in_header,  // the value of "Name: value"
+  in_url,     // the value is a URL whose user, password and query are secret
+  in_header,  // the value is a header ("Name: value") whose part after the colon is secret
 };
 
 inline constexpr std::string_view kHidden = "(hidden)";

@@ -11,7 +11,7 @@ namespace {
 /// The dead-letter queue is this much larger than the sink's queue. A dead letter also carries the
 /// reason for its failure, and even the largest message must still fit with that added.
 constexpr std::uint64_t kRoomForReason = 4096;
-/// Indexed by SinkType.
+/// The two URL schemes that each type of sink accepts, indexed by SinkType.
 constexpr std::string_view kSinkSchemes[][2] = {
     {"http://", "https://"}, {"postgresql://", "postgres://"}, {"kafka://", "kafkas://"}};
 constexpr std::pair<std::string_view, SinkType> kKeysOfOneType[] = {

@@ -1,4 +1,4 @@
-// Sinks (docs/sinks.md): the rules for `[[sink]]`, and the queues that come with one.
+// Validates `[[sink]]` tables (docs/sinks.md), and derives the settings of each sink's queues.
 //
 // Pure.
 #pragma once
@@ -14,7 +14,7 @@
 namespace skald::config {
 
 inline constexpr std::size_t kMaxSinks = 64;
-/// Indexed by SinkType.
+/// The configuration's names for the values of SinkType, in the order of the enum.
 inline constexpr std::string_view kSinkTypes[] = {"http", "postgresql", "kafka"};
 /// The name of a sink's queue is one of these prefixes plus the sink's name. It cannot collide with
 /// the name of a `[[queue]]`, which may not contain a colon.

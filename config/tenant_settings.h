@@ -1,4 +1,5 @@
-// Settings of a tenant, under BifroMQ's names, and the totals that limit a tenant.
+// The settings of a tenant, including the limits on its total usage. Settings that BifroMQ also has
+// use BifroMQ's names.
 //
 // A pure table. Values are integers; a boolean is 0 or 1. A tenant starts from a profile: `home`
 // limits little, `iot` is for many small devices, `bifromq` has BifroMQ's own defaults. A setting

@@ -29,7 +29,8 @@ std::string place(const std::string& file, const toml::source_region& region) {
   return file + ":" + std::to_string(region.begin.line);
 }
 
-/// Formats the value in TOML syntax.
+/// Formats a value for an error message. Tables and arrays are only named; other values are written
+/// in TOML syntax.
 std::string shown(const toml::node& node) {
   if (node.is_table()) return "a table";
   if (node.is_array()) return "an array";
@@ -40,7 +41,7 @@ std::string shown(const toml::node& node) {
   return out.str();
 }
 
-/// An array of strings as a list; absent for other arrays.
+/// Converts a TOML array of strings to a list. Returns nullopt for any other value.
 std::optional<StringList> list_of(const toml::node& node) {
   const toml::array* array = node.as_array();
   if (array == nullptr) return std::nullopt;

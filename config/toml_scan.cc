@@ -41,7 +41,8 @@ class Scanner {
     return {.problem = ScanProblem{line_, why}, .ascii = {}};
   }
 
-  /// Reads the next character, which is beyond ASCII. Returns why it is not allowed, or null.
+  /// Consumes the next character, which is not ASCII, and appends an ASCII substitute to the
+  /// output. Returns null on success, or the reason why the character is not allowed here.
   const char* beyond_ascii() {
     const Character next = character_at(rest());
     if (next.size == 0) return "is not UTF-8";
@@ -119,8 +120,9 @@ class Scanner {
   std::size_t line_ = 1;
   std::string ascii_;
   bool in_comment_ = false;
-  char last_ = '\n';        // the last character that is not white space
-  std::string_view quote_;  // closing quote of the string around `at_`
+  char last_ = '\n';  // the last character read, ignoring spaces, tabs and carriage returns
+  // The delimiter that will close the current string. Empty outside strings.
+  std::string_view quote_;
 };
 
 }  // namespace

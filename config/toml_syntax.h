@@ -1,4 +1,4 @@
-// Syntax errors of TOML in plain words.
+// Explains TOML syntax errors in plain words.
 //
 // Pure.
 #pragma once

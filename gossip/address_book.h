@@ -4,7 +4,8 @@
 // Pure: the caller passes the time. Addresses come from the configuration and from other nodes
 // (`learned`), so one live seed is enough to find all nodes.
 //
-// Bounds: kMaxAddresses; a learned address that did not answer for kForgetAddressUs is forgotten.
+// The book holds at most kMaxAddresses addresses. A learned address is forgotten once it has not
+// answered for kForgetAddressUs.
 #pragma once
 
 #include <cstdint>
@@ -24,7 +25,7 @@ class AddressBook {
   static constexpr std::size_t kMaxAddresses = 1000;
 
   enum class Outcome : std::uint8_t {
-    met,      ///< `node` answered; not dialled again while connected
+    met,      ///< A node answered. The address is not dialled again while that node is connected.
     itself,   ///< the address is this node's own
     refused,  ///< a node answered, but the handshake was refused
     failed,
@@ -56,7 +57,7 @@ class AddressBook {
   std::uint64_t jitter(std::uint64_t us) { return random_.between(us / 2, us); }
 
   Random random_;
-  std::map<std::string, Entry> entries_;  // by config::to_string
+  std::map<std::string, Entry> entries_;  // keyed by "host:port"
 };
 
 }  // namespace skald::gossip

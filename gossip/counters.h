@@ -60,8 +60,9 @@ class StoredCounters {
   }
 
   const Counters& get() const { return stored_; }
-  /// Call it several times a second with the node's current counters. `write` must sync, and return
-  /// false on failure. Returns true if the count has gone up and must be announced.
+  /// Increments this node's count when that is due, and stores the counters through `write` if they
+  /// have changed. Call it several times a second with the current counters. `write` must sync, and
+  /// return false on failure. Returns true if the count has gone up and must be announced.
   bool keep(Counters known, std::uint64_t now_us, bool has_lease,
             const std::function<bool(const Counters&)>& write);
 

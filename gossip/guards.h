@@ -1,5 +1,5 @@
-// The safety checks of gossip that a test build can switch off (config/base/guard.h). They have the
-// numbers 461 to 479, and are tested by the simulation `members`.
+// The safety checks of gossip that a test build can switch off (config/base/guard.h). The numbers
+// 461 to 479 are reserved for them. The simulation `members` tests them.
 #pragma once
 
 #include "config/base/guard.h"

@@ -21,16 +21,19 @@ inline constexpr std::uint32_t kProtocol = 7;  // Skald 1.0
 inline constexpr std::uint32_t kOldestProtocol = 7;
 
 struct Hello {
-  std::uint64_t cluster = 0;  ///< 0: the node may still join any cluster
+  std::uint64_t cluster = 0;  ///< the sender's cluster id; 0 if it may still join any cluster
   std::string env;
   NodeId node;
-  std::string name;           ///< `node.name`, for log lines
-  std::uint64_t process = 0;  ///< random for each start; the network sets it
+  std::string name;  ///< `node.name`, for log lines
+  /// A random number that identifies this run of the sender's process. The network layer sets it.
+  std::uint64_t process = 0;
   std::uint32_t oldest_protocol = kOldestProtocol;
   std::uint32_t protocol = kProtocol;
-  std::uint32_t time_scale = 1;  ///< leases are safe only if all nodes agree on it
-  std::string version;           ///< the program's version, for log lines
-  /// Node time at sending, set by the network. 0: the hello is too old for comparing clocks.
+  /// The sender's `cluster.time_scale`. Leases are safe only if all nodes use the same value.
+  std::uint32_t time_scale = 1;
+  std::string version;  ///< the program's version, for log lines
+  /// The sender's node time when the hello was sent, set by the network layer. It is 0 if the hello
+  /// is too stale to be used for comparing clocks.
   std::uint64_t clock_ms = 0;
   bool has_epoch = false;             ///< the node serves or is about to; set by the network
   std::uint64_t accounts_digest = 0;  ///< digest of users, rights and tenants

@@ -19,8 +19,8 @@
 
 namespace skald::gossip {
 
-/// Grows with each change of a node's entries. It starts at the current time, so it also grows
-/// across restarts.
+/// The version of a node's entries, which grows with each change. It starts at the current time, so
+/// it also grows across restarts.
 using Version = std::uint64_t;
 
 struct Entry {

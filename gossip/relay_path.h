@@ -5,9 +5,9 @@
 // A pure core. The RPC thread drives one RelayPath for each other node. It sends a probe to the
 // node through a neighbour, and an answer proves that this path works in both directions.
 //
-// Once a relay works, the silent direct connection is closed, so that its old frames cannot arrive
-// after newer ones. To avoid closing a merely slow link again and again, the timeout doubles with
-// each close within kRelayStableUs.
+// Once a relay works, the silent direct connection is closed after a timeout, so that its old
+// frames cannot arrive after newer ones. To avoid closing a merely slow link again and again, that
+// timeout doubles with each close. It is reset after kRelayStableUs without a close.
 //
 // When a direct connection loses frames, both ends find out. Callers rely on this, so a relayed
 // path must give the same guarantee. A relay that may have lost frames tells the sender. We call
@@ -37,8 +37,8 @@ class RelayPath {
     std::vector<NodeId> probes;  ///< send a probe through each of these neighbours
     /// The node is alive but its direct connection is dead: close the connection.
     bool is_broken = false;
-    /// If not 0, some of our frames may have been lost. Send this id of the loss to the other node
-    /// through the relay.
+    /// The id of the latest possible loss of our frames, or 0 if there is none to report. The
+    /// caller sends it to the other node through the relay.
     std::uint64_t gap = 0;
     /// Frames from or to the node may have been lost. Notify the code that uses the connection,
     /// just as after a reconnect.
@@ -78,7 +78,8 @@ class RelayPath {
   std::uint64_t gap_ = 0;        // time of our last possible frame loss; also used as its id
   std::uint64_t their_gap_ = 0;
   bool has_lost_frames_ = false;  // frames were lost, and tick() has yet to report it
-  std::uint64_t repeat_us_ = 0;   // earliest time for the next loss notice
+  // The earliest time at which tick() may set Step::has_lost_frames again.
+  std::uint64_t repeat_us_ = 0;
 };
 
 }  // namespace skald::gossip

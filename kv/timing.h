@@ -32,7 +32,8 @@ inline constexpr std::uint64_t kSnapshotRetryUs = 1'000'000;
 inline constexpr std::uint64_t kSnapshotGiveUpUs = 30'000'000;
 /// The receiver drops a snapshot after this long without a chunk.
 inline constexpr std::uint64_t kSnapshotIdleUs = 20'000'000;
-/// A leader keeps log entries for a follower that it has heard within this time.
+/// A leader keeps old log entries for a follower only if it has heard from that follower within
+/// this time.
 inline constexpr std::uint32_t kHoldLogTicks = 400;
 /// A disk counts as slow once it has synced far more slowly than the other replicas' disks for this
 /// long (kv/range/slow_disk.h). It counts as normal again after kForgetSlowDiskTicks without a slow
@@ -103,8 +104,8 @@ inline constexpr std::uint64_t kFetchClaimsAgainMaxMs = 1600;
 /// the node waits up to kAwaitHandOverUs for its stores.
 inline constexpr std::uint64_t kHandOverMs = 2000;
 inline constexpr std::uint64_t kAwaitHandOverUs = 5'000'000;
-/// A store flushes its data after kQuietMs without a command, so that a start replays nothing. A
-/// busy store flushes at least every kFlushAfterMs.
+/// A store flushes its data after kQuietMs without a command, so that a restart has no log to
+/// replay. A busy store flushes at least every kFlushAfterMs.
 inline constexpr std::uint64_t kQuietMs = 3000;
 inline constexpr std::uint64_t kFlushAfterMs = 10 * 60 * 1000;
 /// The pause between attempts to reopen a data store after a failed write.
@@ -186,7 +187,8 @@ inline constexpr std::uint64_t kGossipRoundUs = 500'000;
 inline constexpr std::uint64_t kLeaveUs = 6 * kGossipRoundUs;
 /// A node reports a peer as alive for this long after it last heard from the peer.
 inline constexpr std::uint64_t kHeardUs = 1'000'000;
-/// A node that no other node has heard is dead after kDeadUs, and forgotten after kForgetNodeUs.
+/// A node counts as dead once no other node has heard from it for kDeadUs. It is forgotten after
+/// kForgetNodeUs.
 inline constexpr std::uint64_t kDeadUs = 4'000'000;
 inline constexpr std::uint64_t kForgetNodeUs = 7 * 24 * 3'600'000'000ULL;
 /// When a node decides whether to found a cluster, it ignores other nodes' answers that are older
@@ -195,8 +197,8 @@ inline constexpr std::uint64_t kFoundingAnswerUs = 5'000'000;
 /// A node that may found a cluster by itself first waits this long for an existing cluster to
 /// connect to it.
 inline constexpr std::uint64_t kWaitForCallUs = 10'000'000;
-/// A new node that finds its peers by a domain name waits this long for one of them to have a
-/// cluster. Then it gives up.
+/// A new node that looks up its peers by domain name gives up if, after this long, it has found
+/// none that belongs to a cluster.
 inline constexpr std::uint64_t kFindFounderUs = 2 * kWaitForCallUs;
 /// A node reports "not ready" once it has had no lease for this long, or once most inbox ranges
 /// have had no leader for this long.

@@ -1,6 +1,6 @@
-// Checks that tools/chaos switches off in real processes (config/base/guard.h), to prove that it
-// detects the resulting faults; see kv/raft/guards.h for the table. They have the numbers 501 to
-// 511. The simulator does not test them.
+// Safety checks that tools/chaos switches off in real processes (config/base/guard.h), to prove
+// that it detects the resulting faults. The simulator does not test them. The numbers 501 to 511
+// are reserved for them. kv/raft/guards.h explains the format of the table.
 #pragma once
 
 #include "kv/raft/guards.h"

@@ -54,12 +54,12 @@ inline bool is_presence(const Publisher& publisher) { return publisher.epoch == 
 /// The metadata of a publication.
 struct PublicationInfo {
   Publisher publisher;
-  std::uint64_t sequence = 0;  // counts within the publisher's session
+  std::uint64_t sequence = 0;  // sequence number within the publisher's session
   // The position of this publish in the order of all retained publishes
   // (retain::Reply::first_number); 0 if it was not retained.
   std::uint64_t retain_number = 0;
   TimeMs stamp_ms = 0;   // the time at which the broker received it
-  TimeMs expiry_ms = 0;  // deadline; 0: never
+  TimeMs expiry_ms = 0;  // the time at which the message expires; 0: never
   codec::QoS qos = codec::QoS::at_most_once;
   bool retain = false;
 };
@@ -109,7 +109,7 @@ class Publication {
   std::string_view payload() const {
     return {bytes() + tenant_size_ + topic_size_ + properties_size_, payload_size_};
   }
-  /// Size in memory: the unit of byte limits.
+  /// Returns the size of this publication in memory, including the object itself.
   std::size_t size_bytes() const {
     return sizeof(Publication) + tenant_size_ + topic_size_ + properties_size_ + payload_size_;
   }
@@ -135,7 +135,7 @@ struct PublicationView {
   PublicationInfo info;
   std::string_view tenant;
   std::string_view topic;
-  std::string_view properties;  // forwarded unaltered, encoded (codec::PublishView)
+  std::string_view properties;  // the encoded properties to forward unaltered (codec::PublishView)
   std::string_view payload;
   /// The original PUBLISH packet, if it can be forwarded by changing only its first byte and packet
   /// id. Otherwise empty.

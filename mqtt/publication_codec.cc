@@ -7,7 +7,7 @@ constexpr unsigned kRetain = 1U << 2;
 constexpr std::size_t kMaxName = 65535;  // the longest tenant or topic that a Publication can hold
 constexpr std::size_t kMaxBytes = std::size_t{1} << 28;  // no MQTT packet is larger
 
-/// The largest encoded head: a byte, a fixed-width number and six varints.
+/// Maximum size of an encoded PublicationInfo: one byte, one 64-bit number and six varints.
 constexpr std::size_t kMaxHead = 1 + 8 + 6 * 10;
 
 char* write_varint(char* at, std::uint64_t v) {

@@ -1,5 +1,5 @@
-// Tombstones keep a late or repeated command from undoing a newer one. Each key has a number, and
-// commands up to that number are outdated.
+// Tombstones keep a late or repeated command from undoing a newer one. A tombstone stores a number
+// for a key. A command for that key is outdated unless it carries a higher number.
 //
 // This class is part of a state machine, and stores one record per key. The record's value is: u8
 // version (1) | varint number. The number is an incarnation or a publisher's sequence number; both
@@ -8,8 +8,9 @@
 // Tombstones do not expire, but only recent ones matter. A command can be only seconds late,
 // because ranges reject commands from an ended liveness epoch.
 //
-// Bound: kMax keys, and kBytesMax in total. Beyond that, the tombstone with the lowest number is
-// forgotten, and a command that it would have blocked takes effect.
+// There are at most kMax tombstones, whose keys take at most kBytesMax bytes in total. Beyond that,
+// the tombstone with the lowest number is forgotten, and a command that it would have blocked takes
+// effect.
 #pragma once
 
 #include <cstdint>
@@ -31,8 +32,9 @@ class Tombstones {
   static constexpr std::size_t kBytesMax = 16 << 20;
 
   bool outdates(std::string_view key, std::uint64_t number) const;
-  /// Marks commands on `key` up to `number` as outdated. take_writes() then returns the records to
-  /// put and erase.
+  /// Records that a command for `key` is outdated unless its number is greater than `number`. Does
+  /// nothing if the key lies outside `boundary`. take_writes() then returns the records to put and
+  /// erase.
   void add(const std::string& key, std::uint64_t number, const range::Boundary& boundary);
   void take_writes(std::vector<range::Write>& writes);
 

@@ -82,7 +82,8 @@ class Backup {
     return admin::expect<admin::RangeCopy>(ask_(question));
   }
 
-  /// Opens the copies of all ranges at about the same time, so that the backup shows one moment.
+  /// Opens a point-in-time copy of every range. All are opened at about the same time, so that the
+  /// backup is consistent. Retries for up to kOpenPatience.
   Status open_copies() {
     const auto give_up = Steady::now() + kOpenPatience;
     Error why{"some ranges have no leader"};
@@ -148,7 +149,8 @@ class Backup {
     return marks;
   }
 
-  /// Errors are ignored, because the node closes an unused copy after a timeout.
+  /// Tells the node to close the copy. Errors are ignored, because the node closes an unused copy
+  /// after a timeout anyway.
   void close(Copy& copy) const {
     copy.question.closes = true;
     static_cast<void>(ask_(copy.question));
@@ -194,7 +196,8 @@ class Backup {
     return {};
   }
 
-  /// Reads a page of each range in turn, because a copy that is not read times out.
+  /// Writes the records of all ranges to the backup. It reads one page from each range in turn,
+  /// because a copy that is left unread times out.
   Status write_records() {
     const auto begun = Steady::now();
     std::vector<Copy*> open;
@@ -244,7 +247,7 @@ class Backup {
   std::uint64_t bytes_ = 0;
   const std::uint64_t bytes_per_second_;
   std::uint64_t number_ = actors::random_u64();
-  std::optional<Marks> marks_;  // taken before the first of copies_ was opened
+  std::optional<Marks> marks_;  // result of take_marks() before the first copy was opened
   std::map<RangeId, Copy> copies_;
   range::BackupWriter writer_;
 };

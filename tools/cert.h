@@ -1,4 +1,5 @@
-// `skald cert`: certificates for the nodes of a cluster, and a small authority that signs them.
+// `skald cert` creates and revokes certificates for the nodes of a cluster. It also creates the
+// certificate authority that signs them.
 #pragma once
 
 #include <CLI/CLI.hpp>
@@ -16,7 +17,7 @@ struct CertArguments {
 };
 
 CLI::App* add_cert_command(CLI::App& app, CertArguments& arguments);
-/// Returns the exit code.
+/// Runs `skald cert`, and returns the exit code.
 int run_cert(const CertArguments& arguments);
 
 }  // namespace skald::tools

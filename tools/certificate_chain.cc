@@ -15,7 +15,8 @@ namespace {
 
 using Owned = std::unique_ptr<X509, decltype(&X509_free)>;
 
-/// Empty if the file cannot be read; the node reports that error later.
+/// Reads all certificates from a PEM file. Returns none if the file cannot be read; the node
+/// reports that error later.
 std::vector<Owned> certificates_of(const std::string& path) {
   std::vector<Owned> read;
   const std::unique_ptr<BIO, decltype(&BIO_free)> file(BIO_new_file(path.c_str(), "r"), &BIO_free);

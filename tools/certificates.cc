@@ -34,7 +34,8 @@ std::string text_of(BIO* memory) {
   return {data, static_cast<std::size_t>(size)};
 }
 
-/// Returns null if the text holds no such PEM object.
+/// Parses PEM text with the OpenSSL function `read`. Returns null if the text holds no object of
+/// that type.
 template <class Owner, class Read>
 Owner from_pem(const std::string& text, Read read) {
   const Memory memory(BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));
@@ -51,7 +52,7 @@ bool extend(X509* paper, X509* issuer, int what, const char* value) {
   return added;
 }
 
-/// A certificate without extensions, not signed yet.
+/// Creates an unsigned certificate without extensions.
 Paper blank(const std::string& common_name, EVP_PKEY* key, int days) {
   Paper paper(X509_new());
   std::uint64_t serial = 0;

@@ -26,7 +26,8 @@ namespace skald::tools {
 
 namespace {
 
-// Number of connection attempts. An attempt may fail if somebody is flooding the console's port.
+// Maximum number of attempts to connect. An attempt may fail if somebody is flooding the console's
+// port.
 constexpr int kTries = 5;
 constexpr std::chrono::milliseconds kTryAgain{500};
 constexpr int kRefreshMs = 2000;
@@ -72,8 +73,8 @@ class Connection {
   std::unique_ptr<actors::ConsoleClient> client_;
 };
 
-/// Shows what a node is busy with, refreshing until Enter is pressed. Without a terminal, prints it
-/// once.
+/// Shows what a node is busy with, and refreshes the display until Enter is pressed. Without a
+/// terminal, the display is printed only once.
 class Top {
  public:
   explicit Top(const AskFunction& ask) : ask_(ask) {}
@@ -262,6 +263,7 @@ std::vector<std::string> completions(const std::string& before, const std::strin
   return words;
 }
 
+/// Reads and runs commands until `quit`, `exit` or the end of input, and returns the exit code.
 /// With `json`, all answers are printed as JSON.
 int run_lines(bool json, const AskFunction& ask) {
   const auto picture = admin::expect<admin::Picture>(ask(admin::Look{}));

@@ -11,11 +11,11 @@ namespace skald::tools {
 
 struct ConsoleArguments {
   std::string data;
-  OperatorArguments command;  ///< if none is given, the console reads commands line by line
+  OperatorArguments command;  ///< the command to run; without one, commands are read from stdin
 };
 
 CLI::App* add_console_command(CLI::App& app, ConsoleArguments& arguments);
-/// Returns the exit code.
+/// Runs `skald console`, and exits the process with the command's exit code.
 int run_console(const ConsoleArguments& arguments);
 
 }  // namespace skald::tools

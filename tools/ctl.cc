@@ -32,7 +32,7 @@ Error no_node(const std::string& data) {
   return {std::move(why)};
 }
 
-/// Reads to the end; the node closes the connection after its answer.
+/// Reads from `fd` until the node closes the connection, which it does after its answer.
 std::string receive_all(int fd) {
   std::string all;
   char piece[16 << 10];

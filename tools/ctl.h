@@ -13,14 +13,14 @@ namespace skald::tools {
 
 struct CtlArguments {
   std::string data;
-  std::string backup;                   ///< file to write
-  std::uint64_t backup_megabytes = 32;  ///< per second
-  std::uint64_t rebalance_rate = 100;   ///< clients per second
+  std::string backup;                   ///< the file that `backup` writes
+  std::uint64_t backup_megabytes = 32;  ///< maximum speed of `backup`, in megabytes per second
+  std::uint64_t rebalance_rate = 100;   ///< clients that `rebalance` moves per second
   OperatorArguments command;
 };
 
 CLI::App* add_ctl_command(CLI::App& app, CtlArguments& arguments);
-/// Returns the exit code.
+/// Runs `skald ctl`, and returns the exit code.
 int run_ctl(const CtlArguments& arguments);
 
 /// Connects to the admin socket (actors/admin/socket.h) of the node that uses the data directory

@@ -6,9 +6,9 @@
 
 namespace skald::tools {
 
-/// Rejects empty values for the named options of `command` and its subcommands. Otherwise `--tenant
-/// "$UNSET"` would act on the default tenant. `--after ""` is allowed, and asks for the first page.
-/// Call it after all options are added.
+/// Rejects empty values for the non-positional options of `command` and its subcommands. Without
+/// this, `--tenant "$UNSET"` would act on the default tenant. The exception is `--after ""`, which
+/// asks for the first page. Call this function after all options have been added.
 inline void reject_empty_values(CLI::App& command) {
   for (CLI::Option* option : command.get_options()) {
     if (option->get_positional() || option->get_expected_min() == 0) continue;

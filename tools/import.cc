@@ -146,8 +146,8 @@ Status check(const std::string& name, const old::Translation& made) {
 }
 
 /// Writes the translated configuration. The file is never world-readable, because it may contain a
-/// bridge's password. An existing file is renamed to FILE.old. The new file then gets the same
-/// owner and group, with the same permissions for both.
+/// bridge's password. An existing file is renamed to FILE.old, and the new file inherits its owner,
+/// its group, and the owner and group permissions.
 Status write_file(const std::string& path, const std::string& text) {
   struct stat before {};
   const bool replaces = stat(path.c_str(), &before) == 0;

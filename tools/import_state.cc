@@ -35,7 +35,7 @@ using mosquitto::StoredSession;
 /// The number of sessions imported in parallel, so that they can share disk syncs. Each uses a
 /// connection to the admin socket, so this must be below admin::Socket::kConnectionsMax.
 constexpr std::size_t kAtOnce = 12;
-/// Limits on unanswered packets per connection.
+/// The maximum numbers of unanswered SUBSCRIBE and PUBLISH packets on one connection.
 constexpr std::size_t kSubscribesOpen = 100;
 constexpr std::size_t kPublishesOpen = 500;
 
@@ -54,8 +54,8 @@ struct Counts {
   std::size_t subscriptions = 0;
   std::size_t queued = 0;
   std::size_t open = 0;     // QoS 2 publishes from clients that still await PUBREL
-  std::size_t expired = 0;  // messages and sessions
-  std::size_t refused = 0;  // messages and subscriptions
+  std::size_t expired = 0;  // messages and sessions skipped because they have expired
+  std::size_t refused = 0;  // messages and subscriptions that the node refused
   std::size_t newer = 0;    // retained messages skipped because the node has one for the topic
   std::size_t met = 0;      // sessions whose client has already connected to the node
   std::size_t clean = 0;    // sessions counted in `met` that are transient on the node
@@ -71,7 +71,8 @@ struct Counts {
 /// The state that clients have created on the running node. It is newer than the imported state.
 struct Present {
   std::set<std::string> topics;  // the default tenant's topics with a retained message
-  std::map<admin::ClientName, bool> sessions;  // true: persistent
+  // The sessions that exist on the node. The value is true if the session is persistent.
+  std::map<admin::ClientName, bool> sessions;
 };
 
 template <class Page>
@@ -159,11 +160,11 @@ class StateMover {
       return static_cast<std::uint32_t>(std::max<std::int64_t>(session.expires_at_s - now_s_, 0));
     }
     if (session.expiry_s != mosquitto::kNeverExpires) return session.expiry_s;
-    const std::uint32_t usual = options_.mqtt.v3_session_expiry_s;  // 0: for ever
+    const std::uint32_t usual = options_.mqtt.v3_session_expiry_s;  // 0 means no expiry
     return usual == 0 ? mosquitto::kNeverExpires : usual;
   }
 
-  /// The message, or null if it has expired.
+  /// Looks up a stored message by key. If it has expired, counts that and returns null.
   const StoredMessage* message_of(std::uint64_t key) {
     const StoredMessage& message = database_.messages.at(key);
     if (message.expires_s == 0 || message.expires_s > now_s_) return &message;
@@ -254,7 +255,8 @@ class StateMover {
     return queued.progress != mosquitto::Progress::received && !message.topic.starts_with('$');
   }
 
-  /// Imports the whole session, or only its queue if the client has already connected to the node.
+  /// Imports one session. If the client already has a persistent session on the node, imports only
+  /// the queued messages. If it has a transient one, imports nothing.
   Status move(const std::string& id, const StoredSession& session) {
     const std::string tenant = owner_of(session)->tenant;
     const auto here = present_.sessions.find({tenant, id});

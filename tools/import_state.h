@@ -2,13 +2,13 @@
 // The target is the node that runs on the data directory. If none is running, a temporary node is
 // started (private_node.h).
 //
-// The import uses MQTT, so that the node keeps all its promises. Except for filling the queues, it
-// does only what clients could do:
-//   1. It publishes the retained messages, unless the topic has a newer one.
+// The import goes through MQTT, so that the node's usual guarantees apply to the imported data.
+// Except for filling the queues, it does only what clients could do:
+//   1. It publishes each retained message, unless the node already has one for the topic.
 //   2. It opens each session, fills its queue, and restores its subscriptions.
 //   3. It resends QoS 2 publishes that await their PUBREL, in the name of their client.
-// Clients that have already connected to the node keep their sessions, and only get their queued
-// messages.
+// A client that has already connected to the node keeps its session there. If that session is
+// persistent, the queued messages are added to it.
 #pragma once
 
 #include "config/base/result.h"

@@ -10,8 +10,8 @@
 namespace skald::tools {
 
 /// Imports the users in `lines` in batches. Each request is a copy of `model` with one batch of
-/// lines, and `saved` is called with its answer. Stops at the first invalid line; the error says
-/// which lines were imported.
+/// lines, and `saved` is called with each answer. Stops at the first batch that fails; the error
+/// says how many lines were imported.
 Status import_users(std::string_view lines, admin::ImportUsers model, const AskFunction& ask,
                     const std::function<void(const admin::Saved&)>& saved);
 

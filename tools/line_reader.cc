@@ -46,7 +46,7 @@ LineReader::LineReader(std::string history, Complete complete)
 
 LineReader::~LineReader() {
   if (!is_terminal_ || history_.empty()) return;
-  const mode_t mask = umask(077);  // the history may contain payloads
+  const mode_t mask = umask(077);  // keep the file private, because it may contain payloads
   write_history(history_.c_str());
   umask(mask);
 }

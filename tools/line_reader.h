@@ -21,7 +21,7 @@ class LineReader {
   LineReader(const LineReader&) = delete;
   LineReader& operator=(const LineReader&) = delete;
 
-  /// Returns nullopt at the end of input.
+  /// Reads the next line. Returns nullopt at the end of input.
   std::optional<std::string> next(const std::string& prompt);
 
  private:

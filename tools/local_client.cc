@@ -82,8 +82,8 @@ void LocalClient::await_room(std::size_t open) {
   while (status_ && client_.open() > open) await(Kind::done);
 }
 
-/// Sends a final ping. Its answer shows that the node has also processed the messages that get no
-/// ack.
+/// Sends a PINGREQ before disconnecting. The PINGRESP shows that the node has also processed the
+/// messages that get no ack.
 Status LocalClient::finish(std::uint32_t session_expiry_s) {
   await_room(0);
   client_.send(codec::Pingreq{});

@@ -17,7 +17,8 @@ namespace skald::tools {
 
 class LocalClient {
  public:
-  /// Waits for the CONNACK.
+  /// Connects to the node, sends `packet`, and waits for the CONNACK. A failure is reported by
+  /// status().
   LocalClient(const std::string& data_dir, const admin::OpenClient& as,
               const codec::Connect& packet);
   ~LocalClient();
@@ -32,7 +33,7 @@ class LocalClient {
   void await_room(std::size_t open);
   /// Waits for all answers, disconnects, and waits until the node has closed the connection.
   Status finish(std::uint32_t session_expiry_s);
-  /// Requests that the node has answered with an error.
+  /// The number of requests that the node has answered with an error.
   std::size_t refused() const { return refused_; }
 
  private:

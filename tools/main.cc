@@ -1,4 +1,4 @@
-// The only binary. Its commands:
+// The entry point of the `skald` binary, which has these commands:
 // * `node` runs the broker.
 // * `passwd`, `cert` and `token` create password entries, node certificates and HTTP tokens.
 // * `ctl` and `console` inspect and control a running node.
@@ -169,10 +169,11 @@ skald::actors::Supervision supervision() {
 
 /// Disables glibc's "fast bins". They collect small freed blocks, which some later allocator call
 /// merges all at once. After a million routes are freed, that call would block Raft's ticks for 0.7
-/// s.
+/// seconds.
 void merge_freed_memory_at_once() { mallopt(M_MXFAST, 0); }
 
-/// Problems of sinks are only warnings; the node still starts.
+/// Prints a warning for each sink whose secrets cannot be loaded, or whose queue would be lost in a
+/// restart. These problems do not keep the node from starting.
 void warn_of_sinks(const skald::config::Options& options) {
   for (const skald::config::SinkOptions& one : options.sinks) {
     const auto warn = [&one](const std::string& what) {

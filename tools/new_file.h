@@ -23,7 +23,7 @@ class NewFile {
   NewFile(const NewFile&) = delete;
   NewFile& operator=(const NewFile&) = delete;
 
-  /// Call this first.
+  /// Creates the temporary file. Call it before the other methods.
   Status create();
   Status write(std::string_view bytes);
   /// Sets the file's owner, group and mode. If we may not change the owner, the file stays ours. If

@@ -28,8 +28,8 @@ namespace {
 
 bool is_capital(char c) { return c >= 'A' && c <= 'Z'; }
 
-/// On a terminal, prints table titles in bold. A title is a line in capitals that comes first or
-/// follows an empty line.
+/// Prints `text` with control characters escaped. On a terminal, table titles are printed in bold.
+/// A title is a line in capitals that comes first or follows an empty line.
 int print(const std::string& text) {
   const bool plain = isatty(STDOUT_FILENO) == 0 || std::getenv("NO_COLOR") != nullptr;
   const std::string safe = config::escaped_lines(text);
@@ -89,7 +89,7 @@ void add_parameter(Command& command, const admin::Parameter& parameter) {
   }
 }
 
-/// Translates the operator's names of ranges and nodes into the ids that the question needs.
+/// Translates the range and node names on the command line into the ids that the request needs.
 Status find_ids(Command& command, const admin::Picture& picture) {
   for (const auto& one : admin::descriptor_of(command.question).parameters(command.question)) {
     if (one.word.empty()) continue;
@@ -270,8 +270,8 @@ int perform(const Command& command, admin::ListQueues& list, const Invocation& c
   return print(admin::rates_text(*before, *now, passed.count(), call.picture));
 }
 
-/// DeclareQueue replaces all settings of a queue. So fill in the current value of each setting that
-/// the operator has left out.
+/// Declares a queue. DeclareQueue replaces all of its settings, so this first fills in the current
+/// value of each setting that the operator has left out.
 int perform(const Command& command, admin::DeclareQueue& declare, const Invocation& call) {
   const auto found = admin::expect<admin::QueueDetail>(
       call.ask(admin::PeekQueue{declare.tenant, declare.name, 1}));
@@ -414,7 +414,8 @@ void add_command(CLI::App& to, const admin::Descriptor& descriptor, OperatorArgu
   line.callback([&arguments, run] { arguments.run = run; });
 }
 
-/// Adds the shorthand commands, which show a part of `status` or are variants of `publish`.
+/// Adds the shorthand commands. `nodes` and `ranges` each show a part of `status`, and `clear`
+/// publishes an empty retained message.
 void add_shorthands(CLI::App& to, OperatorArguments& arguments) {
   const auto add = [&](const char* name, const char* help, auto run) {
     return to.add_subcommand(name, help)->callback([&arguments, run] { arguments.run = run; });

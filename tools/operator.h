@@ -29,13 +29,14 @@ struct Invocation {
 
 struct OperatorArguments {
   bool json = false;
-  std::function<int(const Invocation&)> run;  ///< the command that was given; empty: none
+  std::function<int(const Invocation&)> run;  ///< runs the parsed command; empty if there is none
 };
 
 /// Adds all commands as subcommands of `to`. Each sets OperatorArguments::run when it is parsed.
 void add_operator_commands(CLI::App& to, OperatorArguments& arguments);
 
-/// Prints the answer, and returns the exit code. `program` is the prefix of error messages.
+/// Runs the parsed command, prints its answer, and returns the exit code. `program` is the prefix
+/// of error messages.
 int run_operator(const OperatorArguments& arguments, const AskFunction& ask,
                  const std::string& program);
 

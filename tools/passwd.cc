@@ -27,13 +27,13 @@ constexpr std::uint32_t kIterations = 210'000;
 constexpr std::uint32_t kMemoryKib = 19 * 1024;
 constexpr std::uint32_t kPasses = 2;
 
-termios terminal_before{};  // used by the signal handler; there is only one standard input
+termios terminal_before{};  // the terminal settings to restore; global for the signal handler
 
 /// Restores the terminal, then lets the signal have its usual effect.
 void restore_terminal(int signal) {
   tcsetattr(STDIN_FILENO, TCSAFLUSH, &terminal_before);
   std::signal(signal, SIG_DFL);
-  raise(signal);  // delivered when this returns
+  raise(signal);  // the signal is delivered when this handler returns
 }
 
 /// Turns terminal echo off during its lifetime. The user's shell must not be left without echo, so
@@ -65,7 +65,7 @@ class WithoutEcho {
   bool terminal_;
 };
 
-/// Reads one line without its line break; absent at the end of input.
+/// Reads one line from standard input, without its line break. Returns nullopt at the end of input.
 std::optional<std::string> read_line() {
   std::string line;
   for (int c = std::getchar(); c != EOF; c = std::getchar()) {
@@ -119,7 +119,7 @@ Result<auth::PasswordHash> make_hash(const PasswdArguments& arguments) {
                                        .passes = arguments.passes.value_or(kPasses)});
 }
 
-/// Makes a [[user]] table, and checks that it loads again.
+/// Returns a [[user]] table for the configuration file, after checking that a node can load it.
 Result<std::string> make_table(const std::string& user, const auth::PasswordHash& hash) {
   std::string text = "[[user]]\nname = " + config::quoted(user) +
                      "\npassword = " + config::quoted(hash.text()) + "\n";

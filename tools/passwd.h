@@ -12,7 +12,7 @@ namespace skald::tools {
 
 struct PasswdArguments {
   std::string user;
-  std::string file;  // empty: print an entry
+  std::string file;  // the password file to change; if empty, a [[user]] table is printed
   bool from_stdin = false;
   bool remove = false;
   bool pbkdf2 = false;
@@ -25,7 +25,7 @@ struct PasswdArguments {
 Result<std::string> ask_for_hash();
 
 CLI::App* add_passwd_command(CLI::App& app, PasswdArguments& arguments);
-/// Returns the exit code.
+/// Runs `skald passwd`, and returns the exit code.
 int run_passwd(const PasswdArguments& arguments);
 
 }  // namespace skald::tools

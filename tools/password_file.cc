@@ -26,8 +26,9 @@ Error failed(const std::string& path, const char* what) {
   return Error{path + ": cannot " + what + ": " + std::strerror(errno)};
 }
 
-/// Locks the folder, so that nobody else changes its files meanwhile. A lock on the file itself
-/// would not help, because the file is replaced. The end of the process releases the lock, too.
+/// Holds an advisory lock on a folder, so that concurrent runs of `skald passwd` take turns. A lock
+/// on the password file itself would not help, because that file is replaced. The lock is also
+/// released if the process ends.
 class FolderLock {
  public:
   explicit FolderLock(const std::string& folder)
@@ -94,7 +95,8 @@ Status check(const std::string& path, const std::string& text) {
 
 using Change = std::function<Result<std::string>(const std::string& path, const Lines& lines)>;
 
-/// Changes the file. If `named` is a link, changes the file that it points to.
+/// Replaces the password file `named` with the text that `changed` returns. If `named` is a
+/// symbolic link, the file that it points to is replaced.
 Status change(const std::string& named, const std::string& user, const Change& changed) {
   std::error_code error;
   const std::filesystem::path path =

@@ -26,7 +26,7 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr auto kPoll = 20ms;
-constexpr int kStartPolls = 3000;  // these polls take one minute in total
+constexpr int kStartPolls = 3000;  // maximum polls while the node starts (one minute)
 
 bool serves(const std::string& data_dir) {
   const Result<admin::Answer> answer = ask_by_socket(data_dir, admin::Look{});

@@ -20,9 +20,9 @@ class PrivateNode {
   PrivateNode(const PrivateNode&) = delete;
   PrivateNode& operator=(const PrivateNode&) = delete;
 
-  /// Blocks until the node accepts clients.
+  /// Starts the node, and blocks until it accepts clients.
   Status start(const std::string& data_dir);
-  /// An orderly stop: afterwards everything is on the disk.
+  /// Shuts the node down in an orderly way, so that all its data is on disk afterwards.
   Status stop();
 
  private:

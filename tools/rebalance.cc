@@ -20,7 +20,8 @@ struct ReadyNode {
   admin::Moved at_first;
 };
 
-/// Fails if the node does not answer, or accepts no clients.
+/// Sends a MoveClients command, and returns the node's answer. Fails if the node does not answer,
+/// or is not ready.
 Result<admin::Moved> move_clients(const Invocation& call, const admin::MoveClients& command) {
   Result<admin::Moved> moved = admin::expect<admin::Moved>(call.ask(command));
   if (moved && moved->scope.silent.empty() && moved->is_ready) return moved;

@@ -37,7 +37,8 @@ std::set<std::string> files_of(const config::Options& options) {
   return files;
 }
 
-/// Tests access in a child process that runs as `user`, so that folder permissions and ACLs count.
+/// Returns true if `user` can read the file. The test runs in a child process as that user, so that
+/// folder permissions and ACLs are taken into account.
 bool can_read(const passwd& user, const std::string& file) {
   const pid_t child = fork();
   if (child == 0) {

@@ -1,4 +1,5 @@
-// Helps commands that run as root to keep files usable for the service's user.
+// Helpers for commands that run as root. They make sure that the user `skald`, under which the
+// service runs, can access the files that it needs.
 #pragma once
 
 #include <sys/types.h>
@@ -28,7 +29,8 @@ struct FutureOwner {
   gid_t group = 0;
 };
 FutureOwner owner_of(const std::string& directory);
-/// Gives the directory and all files in it to this owner.
+/// Changes the owner of the directory and of everything in it. Does nothing unless `owner.known` is
+/// set.
 Status give_to(const FutureOwner& owner, const std::string& directory);
 
 }  // namespace skald::tools

@@ -12,7 +12,7 @@ struct TokenArguments {
 };
 
 CLI::App* add_token_command(CLI::App& app, TokenArguments& arguments);
-/// Returns the exit code.
+/// Runs `skald token`, and returns the exit code.
 int run_token(const TokenArguments& arguments);
 
 }  // namespace skald::tools

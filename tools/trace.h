@@ -1,4 +1,5 @@
-// `trace` of `skald ctl` and `skald console`: follows a client or a topic live, over all nodes.
+// The `trace` command of `skald ctl` and `skald console`. It shows the live events of a client or a
+// topic from all nodes.
 #pragma once
 
 #include <cstdint>
@@ -8,7 +9,7 @@
 
 namespace skald::tools {
 
-/// Prints lines until Ctrl-C, or until `seconds` have passed. Returns the exit code.
+/// Prints trace lines until Ctrl-C is pressed or `seconds` have passed. Returns the exit code.
 int run_trace(admin::ReadTrace question, std::uint64_t seconds, const Invocation& call);
 
 }  // namespace skald::tools

@@ -124,7 +124,7 @@ struct BanSeen {
   std::string kind;
   std::string tenant;
   std::string name;
-  std::uint64_t until_ms = 0;  ///< since 1970; 0: forever
+  std::uint64_t until_ms = 0;  ///< when the ban ends, in ms since 1970; 0: never
   std::string reason;
   SKALD_RECORD(kind, tenant, name, until_ms, reason)
 };

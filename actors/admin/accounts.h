@@ -16,7 +16,7 @@
 namespace skald::admin {
 
 struct Accounts {
-  const auth::Directory& users;  ///< includes the stored users
+  const auth::Directory& users;  ///< users from both the files and the stored records
   const config::Options& files;
   std::uint64_t now_ms = 0;  ///< since 1970
 };

@@ -27,10 +27,11 @@ namespace skald::actors {
 namespace {
 
 constexpr std::uint64_t kPatienceUs = 2'000'000;
-constexpr std::uint64_t kForgetUs = 60'000'000;  // unanswered commands are dropped after this
+// Time after which the actor forgets a question or command that is still unanswered.
+constexpr std::uint64_t kForgetUs = 60'000'000;
 constexpr std::uint64_t kUsPerS = 1'000'000;
 
-/// An empty name means the default tenant.
+/// True if `name` is a well-formed tenant name, or is empty, which means the default tenant.
 bool may_be_tenant(const std::string& name) { return name.empty() || auth::is_tenant_name(name); }
 
 }  // namespace
@@ -153,6 +154,7 @@ bool AdminActor::lend(std::uint64_t asker, const Result<admin::Question>& questi
   return true;
 }
 
+/// Handles a question from `skald ctl` or `skald console`. `by` names the sender for the audit log.
 /// `answer_bytes` is called with the encoded Answer, now or later.
 void AdminActor::asked(const Result<admin::Question>& question, const char* by,
                        std::function<void(std::string)> answer_bytes) {

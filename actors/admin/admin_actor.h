@@ -8,7 +8,8 @@
 // Other answers are collected in small parts from loops, stores and nodes (gathering.h). The admin
 // actor's own contributions are in own_parts.h.
 //
-// Limits: kFromPeersMax questions from other nodes; see also admin::Socket and ConsoleGateway.
+// At most kFromPeersMax questions from other nodes may be open at a time. admin::Socket and
+// ConsoleGateway have their own limits.
 #pragma once
 
 #include <cstdint>
@@ -39,7 +40,8 @@ class AdminActor final : public Pinned {
  public:
   static constexpr std::size_t kFromPeersMax = 64;
 
-  /// `fd` comes from admin::Socket::listen_in(). With -1, `skald ctl` cannot reach this node.
+  /// `fd` is the listening socket from admin::Socket::listen_in(). If it is -1, `skald ctl` cannot
+  /// reach this node.
   AdminActor(caf::actor_config& config, NodeState& node, int fd);
 
   const char* name() const override { return "admin"; }

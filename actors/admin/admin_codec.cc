@@ -15,7 +15,7 @@ namespace skald::admin {
 
 namespace {
 
-constexpr unsigned kItemsMax = 200'000;  // limit on the items of a list
+constexpr unsigned kItemsMax = 200'000;  // maximum number of items in a decoded list
 
 template <class T>
 void write_value(schema::Value::Builder to, std::string_view name, T& value) {

@@ -12,7 +12,7 @@ namespace skald::admin {
 
 std::string encode(Question question);
 std::string encode(Answer answer);
-/// If this release does not know the question, the error gives the question's name.
+/// Decodes a question. If this release does not know it, the error contains the question's name.
 Result<Question> decode_question(std::string_view bytes);
 /// Decodes the answer to `question`.
 Result<Answer> decode_answer(std::string_view bytes, const Question& question);

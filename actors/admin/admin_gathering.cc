@@ -25,7 +25,7 @@ std::string frame_of(Frame kind, std::uint64_t number, const std::string& bytes)
   return frame + bytes;
 }
 
-/// Returns 0 if the question names no node.
+/// Returns the question's `node` field, or 0 if it has no such field.
 NodeId named_node(const admin::Question& question) {
   return std::visit(
       [](const auto& one) {

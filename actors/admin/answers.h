@@ -31,7 +31,8 @@ constexpr std::uint64_t rows_of(std::uint64_t limit) {
   return limit == 0 || limit > kRowsMax ? kRowsMax : limit;
 }
 
-/// A client, or its session: client ids are unique within a tenant.
+/// Identifies a client or its session. It includes the tenant, because client ids are unique only
+/// within a tenant.
 struct ClientName {
   std::string tenant;
   std::string id;
@@ -40,10 +41,10 @@ struct ClientName {
   auto operator<=>(const ClientName&) const = default;
 };
 
-/// The nodes that an answer covers.
+/// Tells which node was asked, and which nodes are missing from the answer.
 struct Scope {
   NodeId asked;                ///< the node that was asked
-  std::vector<NodeId> silent;  ///< nodes that did not finish answering; data is missing
+  std::vector<NodeId> silent;  ///< nodes whose part of the answer is missing or incomplete
   SKALD_RECORD(asked, silent)
 };
 
@@ -69,16 +70,17 @@ struct RangeSeen {
   RangeId id;
   std::uint64_t conf_ver = 0;
   std::uint64_t boundary_ver = 0;
-  NodeId leader;  ///< 0: none that this node knows of
+  NodeId leader;  ///< the range's leader; 0 if this node knows of none
   std::vector<NodeId> voters;
   std::vector<NodeId> learners;
   bool changing = false;  ///< a membership change is in progress
-  /// This node has a copy. If false, `applied`, `last`, `bytes` and `halted` are unset.
+  /// True if this node has a copy of the range. If false, `applied`, `last`, `bytes` and `halted`
+  /// are unset.
   bool here = false;
   std::uint64_t applied = 0;
   std::uint64_t last = 0;   ///< index of the log's last entry
   std::uint64_t bytes = 0;  ///< approximate size on disk
-  std::string halted;       ///< why this copy has halted
+  std::string halted;       ///< why this copy has halted; empty if it has not
   std::string start;        ///< prefix of the range's first key, in hexadecimal; empty: unbounded
   std::uint64_t level = 1;
   SKALD_RECORD(store, id, conf_ver, boundary_ver, leader, voters, learners, changing, here, applied,
@@ -87,7 +89,7 @@ struct RangeSeen {
 
 /// A numeric balancer setting that operators can change with `skald ctl tune`.
 struct SettingSeen {
-  std::string balancer;  ///< "inbox.range_split"
+  std::string balancer;  ///< the balancer's name, such as "inbox.range_split"
   std::string name;
   std::uint64_t value = 0;
   std::uint64_t configured = 0;  ///< the value configured on the asked node
@@ -99,12 +101,14 @@ struct Picture {
   NodeId self;
   std::string version;
   std::uint64_t uptime_s = 0;
-  ClusterId cluster;               ///< 0: none, or not decided yet
+  ClusterId cluster;               ///< the cluster's id; 0: no cluster, or not decided yet
   std::vector<std::string> waits;  ///< why this node does not serve clients; empty if it serves
-  std::vector<NodeSeen> nodes;     ///< including this node
+  std::vector<NodeSeen> nodes;     ///< all known nodes, including this one
   std::vector<RangeSeen> ranges;
-  std::vector<std::string> balancers_off;    ///< on this node, such as "inbox.range_leader"
-  std::vector<std::string> bridge_troubles;  ///< on this node, such as "cloud: down: ..."
+  /// The balancers that are switched off on this node, such as "inbox.range_leader".
+  std::vector<std::string> balancers_off;
+  /// The current problems of this node's bridges, such as "cloud: down: ...".
+  std::vector<std::string> bridge_troubles;
   std::uint64_t may_fail = 0;  ///< how many more nodes may fail before a range loses its quorum
   std::string reload_error{};  ///< why the last reload of this node has failed
   std::uint64_t level = 1;     ///< the cluster's data format version (docs/upgrades.md)
@@ -125,16 +129,17 @@ struct ClientSeen {
   std::uint64_t keep_alive_s = 0;
   std::uint64_t silent_ms = 0;     ///< time since the client's last packet
   std::uint64_t unsent_bytes = 0;  ///< output that the socket has not taken yet
-  std::uint64_t in_flight = 0;     ///< QoS 1 and 2 messages that it has not acknowledged
-  std::string state;               ///< a remark, if any: "takes messages too slowly"
+  std::uint64_t in_flight = 0;     ///< QoS 1 and 2 messages not yet acknowledged by the client
+  std::string state;               ///< an optional remark, such as "takes messages too slowly"
   bool persistent = false;         ///< the session outlives the connection
   std::uint64_t expires_s = 0;     ///< session expiry interval; 4294967295: never
   std::uint64_t subscriptions = 0;
   std::uint64_t queued = 0;  ///< messages queued for the client
   std::uint64_t queued_bytes = 0;
-  std::uint64_t since_ms = 0;  ///< time of connect or disconnect, since 1970; 0: unknown
+  /// When the client connected or, if it is offline, disconnected, in ms since 1970. 0 if unknown.
+  std::uint64_t since_ms = 0;
   std::string last_reason;     ///< why the last connection of a persistent session ended
-  std::uint64_t listener = 0;  ///< the port that it is connected to; 0: none
+  std::uint64_t listener = 0;  ///< the local port of the client's connection; 0: none
   SKALD_RECORD(name, user, connected, node, address, version, keep_alive_s, silent_ms, unsent_bytes,
                in_flight, state, persistent, expires_s, subscriptions, queued, queued_bytes,
                since_ms, last_reason, listener)
@@ -147,7 +152,7 @@ struct Clients {
 };
 
 struct SubscriptionSeen {
-  std::string filter;  ///< as subscribed, with $share/GROUP/ or the like
+  std::string filter;  ///< the topic filter, including any prefix such as $share/GROUP/
   std::uint64_t qos = 0;
   std::uint64_t id = 0;  ///< subscription identifier; 0: none
   bool no_local = false;
@@ -211,7 +216,8 @@ struct QueueSeen {
   NodeId node;  ///< the leader of the queue's range
   bool declared = false;
   bool ordered = false;
-  std::uint64_t max_bytes = 0;  ///< 0 for a group that has had no message yet
+  /// The queue's size limit. It is 0 for a shared group that has had no message yet.
+  std::uint64_t max_bytes = 0;
   std::uint64_t max_age_s = 0;
   std::string when_full;
   std::uint64_t max_deliveries = 0;
@@ -239,14 +245,14 @@ struct ConsumerSeen {
   std::string state;   ///< a description such as "connected" or "away"
   NodeId node{};       ///< the node that has the connection
   std::uint64_t qos = 0;
-  std::uint64_t claims = 0;  ///< messages that it holds
-  std::uint64_t credit = 0;  ///< messages that it may hold
+  std::uint64_t claims = 0;  ///< number of messages that the consumer holds
+  std::uint64_t credit = 0;  ///< maximum number of messages that the consumer may hold
   SKALD_RECORD(client, state, node, qos, claims, credit)
 };
 struct QueueDetail {
   Scope scope;
   std::vector<QueueSeen> queue;         ///< one element, or empty if there is no such queue
-  std::vector<ConsumerSeen> consumers;  ///< the kRowsMax consumers with the most claims
+  std::vector<ConsumerSeen> consumers;  ///< at most kRowsMax, those with the most claims first
   std::vector<QueuedMessage> messages;  ///< waiting messages, in delivery order
   bool more = false;                    ///< there are more messages
   SKALD_RECORD(scope, queue, consumers, messages, more)
@@ -256,7 +262,9 @@ struct ReceiverSeen {
   std::string client;  ///< client id; empty if the receiver is the group's queue
   std::string filter;  ///< the matching filter
   std::string group;   ///< the shared group, if any; one member gets the message
-  std::string way;     ///< "connected", "through its queue", or why the message is not delivered
+  /// How the message would reach the receiver, such as "connected" or "through its queue", or why
+  /// it would not.
+  std::string way;
   /// The node that the client is connected to. 0 if the client is offline, or if the route does not
   /// tell its node.
   NodeId node;
@@ -266,7 +274,7 @@ struct ReceiverSeen {
 };
 struct Route {
   Scope scope;
-  std::vector<ReceiverSeen> receivers;  ///< in no particular order
+  std::vector<ReceiverSeen> receivers;  ///< sorted by group, client and filter
   bool more = false;
   SKALD_RECORD(scope, receivers, more)
 };
@@ -305,12 +313,12 @@ struct Actors {
 };
 
 struct BalancerSeen {
-  std::string name;  ///< "inbox.range_leader"
+  std::string name;  ///< the balancer's name, such as "inbox.range_leader"
   NodeId node;       ///< the node that made the decision
   bool on = true;
-  std::uint64_t decided_ms = 0;  ///< since 1970; 0: no decision yet
-  std::string decision;          ///< human-readable
-  std::string outcome;           ///< human-readable
+  std::uint64_t decided_ms = 0;  ///< time of the last decision, in ms since 1970; 0: none yet
+  std::string decision;          ///< the last decision, worded for operators
+  std::string outcome;           ///< the result of that decision, worded for operators
   SKALD_RECORD(name, node, on, decided_ms, decision, outcome)
 };
 struct Balancers {
@@ -343,7 +351,7 @@ struct NodeStats {
   std::uint64_t uptime_s = 0;
   std::uint64_t clients = 0;
   std::uint64_t sessions = 0;  ///< persistent sessions, connected or not
-  std::uint64_t queued = 0;    ///< messages that wait for these sessions
+  std::uint64_t queued = 0;    ///< messages queued for persistent sessions
   std::uint64_t retained = 0;
   std::uint64_t received = 0;        ///< messages from clients
   std::uint64_t sent = 0;            ///< messages to clients
@@ -378,7 +386,7 @@ struct Listeners {
   SKALD_RECORD(scope, listeners)
 };
 
-/// A bridge on one node. The counters run from the bridge's start on that node.
+/// The state of a bridge on one node. The counters start at 0 when the bridge starts there.
 struct BridgeSeen {
   std::string name;
   NodeId node;
@@ -386,7 +394,7 @@ struct BridgeSeen {
   std::uint64_t connects = 0;
   std::uint64_t sent = 0;  ///< messages to the other broker
   std::uint64_t received = 0;
-  std::uint64_t dropped = 0;  ///< in both directions
+  std::uint64_t dropped = 0;  ///< messages dropped, summed over both directions
   std::vector<std::string> troubles;
   SKALD_RECORD(name, node, up, connects, sent, received, dropped, troubles)
 };
@@ -396,7 +404,7 @@ struct Bridges {
   SKALD_RECORD(scope, bridges)
 };
 
-/// A sink. The counters run from the sink's start on its node.
+/// The state of a sink. The counters start at 0 when the sink starts on its node.
 struct SinkSeen {
   std::string name{};
   std::string tenant{};
@@ -462,7 +470,7 @@ struct RangeCopy {
   bool bounded = false;
   std::string end;  ///< valid only if `bounded`
   std::string records;
-  std::string next;  ///< `from` of the next page; empty at the end
+  std::string next;  ///< pass as CopyRange::from to get the next page; empty on the last page
   /// A counter that changes whenever a message may have moved from this range to another. A backup
   /// that sees it change starts over, because it could miss that message
   /// (mqtt/stores/backup_pause.h).
@@ -476,7 +484,7 @@ struct CopySeen {
   std::string store;
   RangeId range;
   bool led = false;            ///< the copy is the leader or follows one
-  std::uint64_t conf_ver = 0;  ///< the newest configuration that it has applied
+  std::uint64_t conf_ver = 0;  ///< version of the newest membership that the copy has applied
   std::uint64_t term = 0;      ///< term of the last log entry
   std::uint64_t last = 0;      ///< index of the last log entry
   SKALD_RECORD(node, store, range, led, conf_ver, term, last)
@@ -494,7 +502,7 @@ struct TraceLine {
   std::string client;  ///< client id; empty: not about a single client
   std::string event;   ///< "received", "sent", "not read", "refused", "passed on", "queued",
                        ///< "dropped" or "closed"
-  std::string packet;  ///< "PUBLISH"; empty: not about a packet
+  std::string packet;  ///< packet type, such as "PUBLISH"; empty: not about a packet
   std::uint64_t packet_id = 0;
   std::string topic;  ///< a topic, or the filter of a subscription
   std::uint64_t qos = 0;
@@ -505,7 +513,7 @@ struct TraceLine {
 struct Trace {
   Scope scope;
   std::vector<TraceLine> lines;  ///< sorted by time
-  std::uint64_t left_out = 0;    ///< at least this many excess lines were dropped
+  std::uint64_t left_out = 0;    ///< lower bound on the number of lines that were dropped
   std::string next;              ///< pass as `after` to get the following lines
   bool more = false;             ///< more lines are already available
   bool busy = false;  ///< Some lines are missing, because a loop was running too many other traces.
@@ -522,7 +530,8 @@ struct LimitSeen {
   /// True if `used` is valid. Usage is tracked only for limits on a tenant's totals. Most of these
   /// totals are not tracked until their limit is set.
   bool counted = false;
-  std::uint64_t used = 0;  ///< cluster-wide; for a rate: the demand in the last second
+  /// The usage in the whole cluster. For a rate limit, this is the demand in the last second.
+  std::uint64_t used = 0;
   SKALD_RECORD(tenant, name, value, configured, changed, counted, used)
 };
 struct Limits {
@@ -544,7 +553,7 @@ struct Refused {
 
 /// The command has been carried out, or will be.
 struct Done {
-  std::string text;  ///< the command's consequences
+  std::string text;  ///< tells the operator what the command has done or will do
   SKALD_RECORD(text)
 };
 

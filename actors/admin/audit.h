@@ -7,8 +7,9 @@
 
 namespace skald::admin {
 
-/// Returns one line without secrets, hashes or payloads, such as `ban kind="client"
-/// name="meter-7"`. Returns empty if the question changes nothing.
+/// Describes the command in one line, without secrets, hashes or payloads. An example is `ban
+/// kind="client" name="meter-7"`. Returns an empty string unless the question is a command
+/// (Descriptor::is_command()) that asks for a change.
 std::string audit_text(Question question);
 
 }  // namespace skald::admin

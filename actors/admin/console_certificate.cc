@@ -21,7 +21,8 @@ using Key = std::unique_ptr<EVP_PKEY, FreeBy<EVP_PKEY_free>>;
 using Paper = std::unique_ptr<X509, FreeBy<X509_free>>;
 
 constexpr long kDay = 24 * 3600;
-constexpr long kDays = 365;  // validity; a console may stay open for a long time
+// Days for which the certificate is valid. A console may stay open for a long time.
+constexpr long kDays = 365;
 
 Paper signed_by(EVP_PKEY* key) {
   Paper paper(X509_new());

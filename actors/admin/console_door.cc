@@ -56,7 +56,7 @@ class Tls {
   session_ptr session_;
 };
 
-/// One connection.
+/// One TLS connection to the console port.
 class Guest final : public caf::io::scribe {
  public:
   Guest(Poller& poller, int fd, session_ptr session, std::shared_ptr<Guests> guests)
@@ -160,7 +160,7 @@ class Doorman final : public network::doorman_impl {
   admin::SocketCounters& counters_;
   std::shared_ptr<Guests> guests_ = std::make_shared<Guests>();
   std::uint64_t second_us_ = 0;
-  std::uint32_t strangers_ = 0;  // new connections in this second
+  std::uint32_t strangers_ = 0;  // connection attempts in the second that began at second_us_
 };
 
 class Middleman final : public caf::io::middleman_actor_impl {

@@ -53,7 +53,7 @@ class Gateway final : public caf::event_based_actor {
 
   const char* name() const override { return "console_gateway"; }
   void on_exit() override {
-    open_.clear();  // promises keep the actor alive
+    open_.clear();  // pending response promises would keep the actor alive
     on_end_();
   }
 

@@ -1,4 +1,5 @@
-// Lets `skald console` ask this node, over CAF's middleman.
+// The gateway through which `skald console` sends questions to this node. It uses CAF's network
+// layer, the middleman.
 //
 // The middleman has no access control: a connected peer may send any message to any actor of the
 // system. So consoles connect to a separate actor system with a single actor, the gateway, which
@@ -10,9 +11,9 @@
 // every kIdleS seconds and closes if no question has arrived since the last check. Its threads run
 // at a lower priority.
 //
-// Limits: ConsoleDoor::kGuestsMax connections, and kQuestionsMax open questions of up to
-// admin::Socket::kQuestionMax bytes. A console asks for one page at a time, so its pending output
-// is at most the answers to its questions.
+// The gateway allows at most ConsoleDoor::kGuestsMax connections and kQuestionsMax open questions,
+// each of up to admin::Socket::kQuestionMax bytes. Pending output is bounded too, because a console
+// gets only answers to its questions, one page at a time.
 #pragma once
 
 #include <atomic>
@@ -42,7 +43,7 @@ class ConsoleGateway {
   /// `counters` must outlive this object.
   ConsoleGateway(const std::string& data_dir, admin::SocketCounters& counters, Asked asked,
                  Opened opened);
-  /// Waits until its threads have ended.
+  /// Closes the gateway, and waits until its threads have ended.
   ~ConsoleGateway();
   ConsoleGateway(const ConsoleGateway&) = delete;
   ConsoleGateway& operator=(const ConsoleGateway&) = delete;
@@ -57,14 +58,14 @@ class ConsoleGateway {
   void wait_until_idle();
   void close();
 
-  const std::string certificate_;  // path
+  const std::string certificate_;  // path of the file with the certificate and its key
   admin::SocketCounters& counters_;
   const Asked asked_;
   const Opened opened_;
   std::mutex mutex_;
   std::condition_variable changed_;
   bool closing_ = false;         // guarded by mutex_
-  std::uint64_t questions_ = 0;  // guarded by mutex_
+  std::uint64_t questions_ = 0;  // number of questions received; guarded by mutex_
   std::atomic<bool> ended_{false};
   std::thread thread_;
 };

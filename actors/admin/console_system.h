@@ -6,8 +6,8 @@
 
 namespace skald::actors {
 
-/// `certificate`: a file with a certificate and its key. Both sides use this certificate and trust
-/// no other.
+/// Configures an actor system for console connections. `certificate` is the path of a file with a
+/// certificate and its key. Both sides use this certificate and trust no other.
 void configure_console(caf::actor_system_config& config, const std::string& certificate);
 
 }  // namespace skald::actors

@@ -1,4 +1,5 @@
-// Descriptors. Each one completely defines an operator question or command.
+// Defines Descriptor, which holds the name, parameters, handler and text format of one operator
+// question or command.
 //
 // The commands of `skald ctl` and `skald console`, the HTTP API with its OpenAPI document, the
 // messages between nodes and the admin actor's dispatch are all derived from the descriptors. They
@@ -30,11 +31,12 @@ struct Parameter {
   /// Empty: not on the command line.
   std::string_view word{};
   const char* help = "";
-  bool required = false;          ///< required in the HTTP API
-  std::string_view if_empty{};    ///< the default that the node uses for an empty value
-  std::pair<int, int> between{};  ///< range allowed on the command line; unset: any
-  bool is_client = false;         ///< the console completes it with client ids
-  bool is_secret = false;         ///< the log does not show it
+  bool required = false;        ///< required in the HTTP API
+  std::string_view if_empty{};  ///< the default that the node uses for an empty value
+  /// The minimum and maximum that the command line accepts. If unset, it accepts any number.
+  std::pair<int, int> between{};
+  bool is_client = false;  ///< the value is a client id, which the console can complete
+  bool is_secret = false;  ///< the value is hidden in the audit log
 };
 using Parameters = std::vector<Parameter>;
 inline constexpr bool kRequired = true;
@@ -50,8 +52,8 @@ struct Handler {
     cluster,     ///< the cluster actor, which gets an OperatorCommand
     store,       ///< the store that the question names, which gets an OperatorCommand
     first_loop,  ///< the first loop, in LoopSurvey::obey()
-    parts,       ///< merged from the answers of `actors` on `nodes` (gathering.h)
-    records,     ///< accounts.h; the dist store commits the changes
+    parts,       ///< `actors` on `nodes`, whose partial answers are merged (gathering.h)
+    records,     ///< the functions of accounts.h; the dist store commits their changes
     stream,      ///< the monitor, for as long as an HTTP client listens
   };
   /// Bit flags for the actors to ask. If the question has a `store` field, only that one of the
@@ -79,13 +81,14 @@ template <class Q, class A = Done>
 struct DescriptorOf {
   /// The name on the command line, in the HTTP path after "/api/", and between nodes.
   const char* name;
-  std::string_view help{};     ///< one line; empty: an internal question, not offered to operators
+  /// One line of help. It is empty for internal questions, which are not offered to operators.
+  std::string_view help{};
   std::string_view details{};  ///< sentences for the OpenAPI document
   /// The lowest role that an API token needs for this question. Questions that need `operate` use
   /// POST. If unset, the HTTP API does not offer the question.
   std::optional<config::Role> role{};
   Handler handler{};
-  /// All fields of the question.
+  /// Returns a Parameter for each field of the question.
   std::function<Parameters(Q&)> parameters = [](Q&) { return Parameters(); };
   /// Validates the question on the node, before any actor gets it. May fill in fields.
   std::function<Status(Q&)> check = [](Q&) { return Status(); };

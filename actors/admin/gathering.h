@@ -6,7 +6,8 @@
 // did not reply. An actor with much to scan replies in pieces, and each Part says where to resume.
 // So no actor works on a question for long or keeps state for it.
 //
-// Limits: the admin actor limits the number of open questions; a part has at most kRowsMax rows.
+// Memory use is bounded, because the admin actor limits the number of open questions, and a part
+// has at most kRowsMax rows.
 #pragma once
 
 #include <cstddef>
@@ -24,7 +25,7 @@ namespace skald::admin {
 /// The partial answer of one loop, store or admin actor.
 struct Part {
   Answer answer;
-  std::string resume;  ///< if not empty, ask again with this to get more
+  std::string resume;  ///< position at which to ask for the next part; empty if this is the last
 };
 
 class Gatherings {
@@ -36,15 +37,17 @@ class Gatherings {
       std::string resume;
     };
     std::vector<PartRequest> part_requests;
-    std::vector<std::pair<std::uint64_t, Answer>> answers;  ///< with the question's number
+    /// The finished answers, each with the number of its question.
+    std::vector<std::pair<std::uint64_t, Answer>> answers;
 
     bool empty() const { return part_requests.empty() && answers.empty(); }
   };
 
   explicit Gatherings(NodeId self) : self_(self) {}
 
-  /// Starts collecting an answer from `actors` local actors and from `nodes`. `number` identifies
-  /// the question in later calls. The caller must send the question to `nodes` itself.
+  /// Starts collecting an answer. `actors` is the number of local actors to ask, and `nodes` are
+  /// the other nodes to wait for. `number` identifies the question in later calls. The caller must
+  /// send the question to `nodes` itself.
   void begin(std::uint64_t number, const Question& question, std::size_t actors,
              std::set<NodeId> nodes, std::uint64_t now_us);
   void heard(std::uint64_t number, std::size_t actor, Part part);
@@ -52,7 +55,7 @@ class Gatherings {
   /// Stops waiting for a node whose connection broke.
   void lost(NodeId node);
   void tick(std::uint64_t now_us);
-  /// Returns null if the question is already answered.
+  /// Returns the open question with this number, or null if it is already answered.
   const Question* find(std::uint64_t number) const;
 
   Ready take_ready() { return std::exchange(ready_, {}); }
@@ -64,7 +67,7 @@ class Gatherings {
     Answer answer;
     std::set<std::size_t> actors;  // actors that have not finished
     std::set<NodeId> nodes;        // nodes that have not finished
-    std::vector<NodeId> silent;    // nodes lost since they were asked
+    std::vector<NodeId> silent;    // nodes that refused the question, or whose connection broke
     std::uint64_t since_us = 0;
   };
   using Open = std::map<std::uint64_t, Gathering>;

@@ -24,7 +24,7 @@ json_t* make_text(const std::string& value) {
   return json_string("(not UTF-8)");
 }
 
-/// The caller owns the result.
+/// Converts an answer, or any field of one, to JSON. The caller owns the result.
 template <class T>
 json_t* make_json(T& value) {
   if constexpr (Record<T>) {

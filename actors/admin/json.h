@@ -1,4 +1,4 @@
-// Answers as JSON. Pure functions.
+// Pure functions that format the answers to operators' questions as JSON.
 #pragma once
 
 #include <string>

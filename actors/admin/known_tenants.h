@@ -1,4 +1,4 @@
-// Checks whether a tenant that an operator names exists.
+// Checks that the tenant named in an operator's request exists.
 //
 // The check keeps mistyped tenant names from staying forever. Some operator requests connect an
 // internal client to the tenant, and a node never forgets a tenant that has had a client.

@@ -101,8 +101,8 @@ std::string sinks_text(const Sinks& answer, const Picture& picture) {
   return table(rows) + notes + below(answer.scope, picture, false);
 }
 
-/// Merges to one row per sink. The state comes from the node that runs the sink, the lag from the
-/// leader of its queue.
+/// Merges the nodes' answers into one row per sink. The state comes from the node that runs the
+/// sink, and the lag from the node that leads the range with the sink's queue.
 void merge_sinks(Sinks& to, Sinks& from, const ListSinks&) {
   join(to.sinks, from.sinks, [](const SinkSeen& one) {
     return std::tuple(one.name, one.tenant, !one.node, one.type.empty());

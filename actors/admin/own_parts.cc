@@ -17,7 +17,7 @@ namespace skald::actors {
 
 namespace {
 
-// Steps through the retained messages per call (about 1 ms).
+// Maximum number of steps that one call takes in a walk over the retained messages (about 1 ms).
 constexpr std::size_t kStepsAtOnce = 10'000;
 constexpr std::uint64_t kLongUs = 1'000'000;
 

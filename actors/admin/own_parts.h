@@ -30,7 +30,8 @@ class OwnParts {
  private:
   struct Progress {
     std::uint64_t handled = 0;
-    std::uint64_t since_us = 0;  // when the actor stopped handling its waiting messages
+    // When `handled` was first seen at this value with messages waiting.
+    std::uint64_t since_us = 0;
   };
 
   /// Specialised for each question that this class helps to answer (admin::Handler::own).
@@ -38,8 +39,9 @@ class OwnParts {
   admin::Part part(std::uint64_t number, const Question& question);
 
   NodeState& node_;
-  std::map<std::uint64_t, retain::RetainWalk> walks_;  // by question
-  std::map<std::uint64_t, Progress> progress_;         // by actor
+  // Unfinished walks over the retained messages, keyed by question number.
+  std::map<std::uint64_t, retain::RetainWalk> walks_;
+  std::map<std::uint64_t, Progress> progress_;  // keyed by the number of the actor's ActorCard
 };
 
 }  // namespace skald::actors

@@ -2,7 +2,8 @@
 //
 // Send one Question to the admin actor (admin_actor.h) and get one Answer: the struct that the
 // question's descriptor names, or Refused. The descriptor (descriptor.h) also explains the question
-// and its parameters. This file explains only the questions that are internal to programs.
+// and its parameters. So this file mainly explains the internal questions, which operators do not
+// type themselves.
 #pragma once
 
 #include <cstddef>
@@ -84,8 +85,8 @@ struct Publish {
   bool retain = false;
 };
 
-/// Turns this connection into an MQTT connection of the kind auth::ClientKind::importer. Accepted
-/// only on the Unix socket.
+/// Turns the connection on which it arrives into an MQTT connection of the kind
+/// auth::ClientKind::importer. Accepted only on the Unix socket.
 struct OpenClient {
   std::string tenant{};
   std::string user{};                 ///< the owner of the new session; empty: anonymous
@@ -204,7 +205,7 @@ struct CopyRange {
   RangeId range;
   std::uint64_t copy = 0;       ///< an id that the asker chooses for each backup
   std::string from;             ///< RangeCopy::next of the page before
-  std::uint64_t max_bytes = 0;  ///< 0: only open the copy
+  std::uint64_t max_bytes = 0;  ///< size limit of the page; 0: only open the snapshot
   bool closes = false;
   bool marks = false;  ///< inbox ranges: ask only for RangeCopy::mark
 };

@@ -1,4 +1,4 @@
-// Helpers for questions about queues, beyond their descriptors. Pure.
+// Pure helper functions for operators' questions about queues.
 #pragma once
 
 #include "actors/admin/questions.h"
@@ -6,7 +6,8 @@
 
 namespace skald::admin {
 
-/// Requires: prepare() has accepted `declare`.
+/// Converts the command's parameters into queue options. Requires: prepare() has accepted
+/// `declare`.
 config::QueueOptions options_of(const DeclareQueue& declare);
 /// Formats a table of message rates per second, for the queues that are in both answers.
 std::string rates_text(const Queues& before, const Queues& now, double seconds,

@@ -42,7 +42,7 @@ class Socket {
   static constexpr std::size_t kQuestionMax = 128 << 10;
   static constexpr timeval kPatience{60, 0};
 
-  /// Called with each question. Its answer goes to answer(), now or later.
+  /// Called with each question. The owner replies by calling answer(), now or later.
   using Asked = std::function<void(std::uint64_t asker, const std::string& question)>;
 
   /// Opens the listening socket. Requires: no other process uses the directory.

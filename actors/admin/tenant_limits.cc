@@ -23,7 +23,8 @@ Tables by_name(const std::vector<TenantOptions>& tenants) {
   return tables;
 }
 
-/// A tenant without a configuration section has the default settings (the profile "home").
+/// Returns the tenant's settings, or the defaults (the profile "home") if it has no configuration
+/// section.
 config::TenantSettings settings_of(const Tables& tables, const std::string& tenant) {
   const auto found = tables.find(tenant);
   return found == tables.end() ? config::TenantSettings() : found->second;

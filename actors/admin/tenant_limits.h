@@ -8,7 +8,7 @@
 
 namespace skald::actors {
 
-/// Returns Limits, or a refusal with its reason.
+/// Lists the limits and their usage. The answer is an admin::Limits or an admin::Refused.
 admin::Answer list_limits(const admin::ListLimits& question, NodeState& node);
 
 /// Checks that the tenant may exist, and that the limit's name and value are valid.

@@ -1,7 +1,8 @@
 // Records how far an operator has read a trace, separately for each loop of each node. Passed as
 // text in ReadTrace::after and Trace::next.
 //
-// A pure value. Its text is for programs only: "NODE.LOOP.NUMBER", joined by "_".
+// A pure value. The text form is meant for programs only. It consists of entries of the form
+// "NODE.LOOP.NUMBER", joined by "_".
 #pragma once
 
 #include <cstdint>
@@ -17,7 +18,7 @@ namespace skald::admin {
 class TraceMarks {
  public:
   TraceMarks() = default;
-  /// Ignores text that it cannot parse.
+  /// Parses the output of text(), ignoring what is malformed.
   explicit TraceMarks(std::string_view text);
 
   /// The read position on this loop of this node; 0 if nothing has been read there.
@@ -28,7 +29,8 @@ class TraceMarks {
   std::string text() const;
 
  private:
-  std::map<std::pair<std::uint64_t, std::uint64_t>, std::uint64_t> numbers_;  // by node and loop
+  // Read positions, keyed by node and loop.
+  std::map<std::pair<std::uint64_t, std::uint64_t>, std::uint64_t> numbers_;
 };
 
 }  // namespace skald::admin

@@ -13,7 +13,7 @@ namespace skald::admin {
 /// Remembers column widths between calls, so that new lines align with those already printed.
 class TraceView {
  public:
-  /// Formats the lines. Column titles precede the first lines of the trace.
+  /// Formats the next lines of the trace. The first output begins with the column titles.
   std::string add(const std::vector<TraceLine>& lines, const Picture& picture);
 
  private:

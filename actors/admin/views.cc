@@ -137,7 +137,9 @@ std::vector<RangeSeen> ranges_without_quorum(const Picture& picture) {
 }
 
 bool is_losing_quorum(const Picture& picture) {
-  constexpr std::uint64_t kNoticedMs = 3000;  // well beyond an election timeout
+  // Time after which every replica has noticed that a node is lost. It is well beyond an election
+  // timeout.
+  constexpr std::uint64_t kNoticedMs = 3000;
   const bool is_lately = std::ranges::any_of(picture.nodes, [&](const NodeSeen& node) {
     return !is_reached(picture, node) && !node.name.empty() && node.silent_ms < kNoticedMs;
   });

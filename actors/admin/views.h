@@ -19,7 +19,8 @@ std::string ranges_text(const Picture& picture);
 
 /// Escapes untrusted text for a table cell; "-" if it is empty.
 std::string or_dash(const std::string& text);
-/// The first row has the titles. Numbers are aligned to the right.
+/// Formats the rows as a table, with numbers aligned to the right. The first row holds the column
+/// titles.
 std::string table(const Rows& rows);
 /// Returns a table's footer, which tells the operator if rows are missing.
 std::string below(const Scope& scope, const Picture& picture, bool more);
@@ -34,7 +35,8 @@ Result<NodeId> find_node(const Picture& picture, std::string_view word);
 /// Finds a range by a prefix of its id.
 Result<RangeSeen> find_range(const Picture& picture, std::string_view word);
 
-/// The ranges that have a copy on this node and too few live voters to elect a leader.
+/// Returns the leaderless ranges that have a copy on this node and too few reachable voters to
+/// elect a leader.
 std::vector<RangeSeen> ranges_without_quorum(const Picture& picture);
 /// True if a range has just lost its quorum, but still reports a leader. ranges_without_quorum()
 /// does not list such a range yet.

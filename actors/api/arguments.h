@@ -13,12 +13,13 @@
 
 namespace skald::api {
 
-/// Values as text, by name.
+/// Maps the name of each request parameter to its value as text.
 using Arguments = std::map<std::string, std::string, std::less<>>;
 
 /// Adds the arguments of a query string such as "a=b&c=%20d".
 Status add_query(std::string_view query, Arguments& to);
-/// Adds the members of a JSON object: text, numbers, true and false.
+/// Adds each member of the JSON object in `body` as an argument. Values may be strings, numbers or
+/// booleans.
 Status add_json(std::string_view body, Arguments& to);
 
 /// Builds the operation's question from the arguments. The error names the invalid argument.

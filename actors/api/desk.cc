@@ -21,8 +21,8 @@ namespace {
 constexpr const char* kJson = "application/json";
 constexpr std::string_view kBytes = "application/octet-stream";
 constexpr std::string_view kBearer = "bearer ";
-/// Larger answers are refused. This bounds memory use, because each HTTP connection may buffer a
-/// whole answer for a slow reader.
+/// Maximum size of an answer in bytes; larger ones are refused. This bounds memory use, because
+/// each HTTP connection may buffer a whole answer for a slow reader.
 constexpr std::size_t kAnswerMax = 4 << 20;
 
 Response json_response(int status, std::string text) {
@@ -109,7 +109,8 @@ const config::ApiToken* Desk::token_of(const Request& request) const {
   return find(hash_of(header.substr(kBearer.size())));
 }
 
-/// Looks at all tokens, and compares hashes in constant time.
+/// Returns the token with this hash, or null. To resist timing attacks, it checks all tokens and
+/// compares hashes in constant time.
 const config::ApiToken* Desk::find(std::string_view hash) const {
   const config::ApiToken* found = nullptr;
   for (const auto* list : {&stored_, &tokens_}) {

@@ -25,7 +25,8 @@ inline constexpr std::string_view kRoot = "/api/";
 class Desk {
  public:
   struct Reply {
-    std::optional<Response> response;              ///< absent: respond when `question` is answered
+    /// The response to send at once. If unset, the caller responds when `question` is answered.
+    std::optional<Response> response;
     std::optional<admin::Question> question;       ///< for the admin actor
     const admin::Descriptor* operation = nullptr;  ///< the question's descriptor
     std::optional<config::ApiToken> token;         ///< the request's token, if it is valid
@@ -38,7 +39,7 @@ class Desk {
   /// tokens, so its tokens get only the role `read`.
   void set_records(const records::Table& table, bool is_current);
 
-  /// Requires: the path begins with kRoot.
+  /// Authorizes and parses an API request. Requires: the path begins with kRoot.
   Reply take(const Request& request) const;
   /// True if a token with this hash exists and has at least this role. Used to recheck open streams
   /// after the tokens have changed.
@@ -50,7 +51,8 @@ class Desk {
 
   std::vector<config::ApiToken> tokens_;
   std::vector<config::ApiToken> stored_;
-  std::pair<std::uint64_t, bool> stored_as_of_;  // revision of stored_, and whether it was current
+  // The revision of the records from which stored_ was loaded, and whether they were up to date.
+  std::pair<std::uint64_t, bool> stored_as_of_;
 };
 
 /// Builds the response for a token of this role. Roles below `watch` get no payloads.

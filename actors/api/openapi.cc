@@ -88,8 +88,8 @@ json_t* reference_to(const char* kind, std::string_view name) {
   return json_pack("{s:o}", "$ref", text(path));
 }
 
-/// The name of the answer's schema. Commands that answer Done share one; the others are named after
-/// their operation.
+/// Returns the name of the answer's schema. All commands that answer Done share the schema "done".
+/// Every other schema is named after its operation.
 std::string schema_name(const admin::Descriptor& operation) {
   return std::holds_alternative<admin::Done>(operation.answer) && operation.is_command()
              ? "done"

@@ -6,7 +6,7 @@
 
 namespace skald::api {
 
-/// The document does not change while the process runs.
+/// Returns the OpenAPI document, which does not change while the process runs.
 const std::string& openapi_document();
 
 }  // namespace skald::api

@@ -6,7 +6,7 @@
 
 namespace skald::api {
 
-/// SHA-256, in hexadecimal digits.
+/// Returns the token's SHA-256 hash in hexadecimal.
 std::string hash_of(std::string_view token);
 
 }  // namespace skald::api

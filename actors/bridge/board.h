@@ -22,10 +22,10 @@ struct BridgeStats {
   std::uint64_t received_set_aside = 0;
   std::uint64_t sent_stuck = 0;  // 1 if sending is stuck, otherwise 0
   std::uint64_t received_stuck = 0;
-  std::vector<std::string> troubles{};  // for operators
+  std::vector<std::string> troubles{};  // current problems, worded for operators
 };
 
-/// Thread-safe.
+/// Holds the latest stats of each bridge, and records which node runs the bridges. Thread-safe.
 class BridgeBoard {
  public:
   void set(const std::string& bridge, const BridgeStats& stats) {
@@ -66,8 +66,8 @@ class BridgeBoard {
     names_of_runner_ = std::move(names);
   }
   bool run_here() const { return run_here_; }
-  /// One node runs all bridges of a cluster. If that node's configuration lacks `bridge`, returns
-  /// the node's name. Otherwise returns an empty string.
+  /// Returns the name of the node that runs the cluster's bridges, if that is another node whose
+  /// configuration lacks `bridge`. In all other cases, returns an empty string.
   std::string runner_without(const std::string& bridge) const {
     const std::lock_guard lock(mutex_);
     const bool knows = names_of_runner_.find('/' + bridge + '/') != std::string::npos;

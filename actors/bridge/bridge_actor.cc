@@ -49,8 +49,8 @@ void BridgeActor::take(const BridgeWanted& wanted) {
   tick();
 }
 
-/// In a cluster, one node runs all bridges. mqtt/bridge/bridge.h explains what happens if two nodes
-/// run the same bridge.
+/// True if this node should run the bridge. In a cluster, one node runs all bridges.
+/// mqtt/bridge/bridge.h explains what happens if two nodes run the same bridge.
 bool BridgeActor::runs_here() const { return node_.network == nullptr || node_.bridges.run_here(); }
 
 void BridgeActor::end() {
@@ -125,7 +125,7 @@ bool BridgeActor::connect_or_close(Side side) {
   return plug.state() != before;
 }
 
-/// Returns true if the core has consumed any input.
+/// Reads from one connection and passes the bytes to core_. Returns true if core_ consumed any.
 bool BridgeActor::read(Side side) {
   if (!core_->reads(side)) return false;
   Plug& plug = *plugs_[side];

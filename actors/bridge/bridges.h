@@ -38,7 +38,7 @@ class Bridges {
   caf::actor_system& system_;
   NodeState& node_;
   CoreActors& core_;
-  std::unique_ptr<Loop> loop_;  // made for the first bridge
+  std::unique_ptr<Loop> loop_;  // created when the first bridge starts
   // Keyed by name. A removed bridge keeps its entry, with an empty `options.name`.
   std::map<std::string, Running> all_;
 };

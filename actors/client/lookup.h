@@ -35,7 +35,7 @@ class Lookup {
   /// Starts a lookup, replacing any earlier one.
   void start(const config::Endpoint& to);
   bool running() const { return question_ != nullptr; }
-  /// Returns the answer if it has arrived, and only once.
+  /// Returns the answer if it has arrived. Each answer is returned only once.
   std::optional<Answer> take();
   void abandon();
 

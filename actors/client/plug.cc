@@ -103,7 +103,8 @@ void Plug::on_connected() {
   await(transport_->has_output() ? EV_READ | EV_WRITE : EV_READ);
 }
 
-/// The server sends no data before our CONNECT, so the read only advances the TLS handshake.
+/// Advances the TLS handshake by reading. The read should yield no data, because a broker sends
+/// nothing before our CONNECT.
 void Plug::shake_hands() {
   char early = 0;
   const net::Io io = transport_->read(&early, 1);
@@ -185,7 +186,7 @@ void Plug::watch(bool reading) {
   await(static_cast<short>((reading ? EV_READ : 0) | (writing ? EV_WRITE : 0)));
 }
 
-// -- bytes
+// -- reading and writing
 
 void Plug::read(std::string& in) {
   if (state_ != State::open) return;

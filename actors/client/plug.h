@@ -32,10 +32,10 @@ class Plug {
 
   enum class State : std::uint8_t { closed, connecting, open, failed };
 
-  /// Connects to the remote broker. Requires: closed.
+  /// Starts connecting to the remote broker. Requires: the state is `closed`.
   void connect(const config::BridgeOptions& options, const std::string& address);
   /// Connects to the local node through a socket pair whose other end the acceptor serves.
-  /// Requires: closed.
+  /// Requires: the state is `closed`.
   void connect(const caf::actor& acceptor, auth::IdentityRef identity);
   /// Advances the connection attempt without blocking.
   void poll();
@@ -46,7 +46,8 @@ class Plug {
   /// The reason for State::failed.
   const std::string& why() const { return why_; }
 
-  /// Reads once, about 64 KiB at most, and appends the bytes to `in`.
+  /// Appends the available input to `in`: up to 64 KiB, plus whatever the transport has already
+  /// buffered.
   void read(std::string& in);
   /// Sends the bytes of `out`, and empties it. Leaves `out` untouched while bytes from an earlier
   /// call are still unsent.
@@ -71,7 +72,7 @@ class Plug {
   config::BridgeOptions options_;
   std::string host_;
   Lookup lookup_;
-  std::vector<SocketAddress> addresses_;  // not tried yet
+  std::vector<SocketAddress> addresses_;  // the host's addresses that are still to be tried
   int fd_ = -1;                           // the socket, until transport_ takes it over
   std::shared_ptr<SSL_CTX> trust_;
   std::unique_ptr<net::Transport> transport_;

@@ -31,7 +31,7 @@ class BalancerActor final : public Pinned {
 
   NodeState& node_;
   const StoreKind store_;
-  const std::string full_name_;  // "inbox.range_leader"
+  const std::string full_name_;  // store and balancer, such as "inbox.range_leader"
   const balancers::Balancer balancer_;
   balancers::Pace pace_;
   // Descriptions of pending commands, at most one for each range that this node leads.

@@ -12,7 +12,7 @@
 
 namespace skald::actors {
 
-/// Thread-safe.
+/// Records whether each balancer is on, and its last decision with the outcome. Thread-safe.
 class BalancerBoard {
  public:
   void set_on(const std::string& name, bool on) {

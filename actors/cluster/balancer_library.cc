@@ -36,8 +36,8 @@ struct Library {
   std::string path;
   std::string kind;
   Balance balance = nullptr;
-  std::future<Wanted> call = {};  ///< invalid if no call is running
-  unsigned looks = 0;             ///< balancer runs since the call began
+  std::future<Wanted> call = {};  ///< result of the pending call; invalid if there is none
+  unsigned looks = 0;             ///< number of balancer runs that found the call unfinished
   std::string failure = {};
 };
 
@@ -131,8 +131,8 @@ Wanted ask(Balance balance, const View& view, const std::string& kind) {
 }
 
 /// Starts a call of the library, or collects the result of the running call. A late result is
-/// harmless. Its command carries the version (epoch) of the range that the library saw, so the
-/// range refuses it if it is outdated.
+/// harmless, because the command carries the range epoch that the library saw, and a range refuses
+/// commands with an outdated epoch.
 Wanted ask_or_collect(Library& library, const View& view) {
   const bool begins = !library.call.valid();
   if (begins) {
@@ -164,7 +164,7 @@ std::vector<Command> plan(Library& library, const View& view) {
 
 }  // namespace
 
-/// The library stays loaded: its code may be in use until the process ends.
+/// The library is never unloaded, because its code may be in use until the process ends.
 Result<balancers::Balancer> open_balancer(const std::string& path, const std::string& kind) {
   // Without a slash, dlopen() would search the system's libraries, not the working directory.
   const std::string file = path.starts_with('/') ? path : "./" + path;

@@ -1,4 +1,4 @@
-// A user's own balancer, from a shared library (balancers/skald_balancer.h).
+// Loads a custom balancer from a shared library (balancers/skald_balancer.h).
 //
 // Each call of the library runs on its own thread, so that the library cannot block the control
 // loop. The loop waits briefly for the answer; a late answer is used in the next balancer run. A
@@ -17,7 +17,8 @@ namespace skald::actors {
 /// measured by the clock, because a pause of the whole process would then look like a hung library.
 inline constexpr unsigned kBalancerPatienceLooks = 10;
 
-/// `kind`: "dist", "inbox" or "retain". An Error says why the library cannot be used.
+/// Loads the library at `path` as a balancer for the store `kind` ("dist", "inbox" or "retain"). An
+/// Error says why the library cannot be used.
 Result<balancers::Balancer> open_balancer(const std::string& path, const std::string& kind);
 
 }  // namespace skald::actors

@@ -24,7 +24,7 @@ namespace skald::actors {
 
 class ClusterActor final : public Pinned, private cluster::Environment {
  public:
-  /// `main` receives ClusterNews.
+  /// `main` is the address of the main thread, to which this actor sends ClusterNews.
   ClusterActor(caf::actor_config& config, NodeState& node, cluster::Start start, caf::actor main);
 
   const char* name() const override { return "cluster"; }

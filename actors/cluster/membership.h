@@ -25,8 +25,9 @@ class Membership {
   Result<cluster::Start> read();
   /// Stores the members and the removed nodes. Fails only if a removal cannot be stored.
   Status keep(const cluster::News& news);
-  /// Ends the process if the data directory is outdated. Call it several times a second. It deletes
-  /// nothing: if several nodes were rolled back, this directory may be the best copy left.
+  /// Saves the counters to disk when they are due, and ends the process if they show that the data
+  /// directory is outdated. Call it several times a second. An outdated directory is not deleted:
+  /// if several nodes were rolled back, it may be the best copy left.
   void watch_counters();
 
  private:

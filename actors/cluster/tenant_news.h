@@ -23,7 +23,8 @@ class TenantNews {
 
   /// Announces this node's usage if it has changed since the last call.
   void tell(gossip::Gossip& gossip, std::uint64_t now_ms);
-  /// Call it when this node's clients are about to move to other nodes.
+  /// Releases this node's share of the tenants' limits, and tells the other nodes. Call it when
+  /// this node's clients are about to move there.
   void leave(gossip::Gossip& gossip, std::uint64_t now_ms) {
     usage_.leave();
     tell(gossip, now_ms);

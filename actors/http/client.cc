@@ -13,7 +13,8 @@ namespace skald::actors::http {
 namespace {
 
 /// The extra time that a request may stay queued after its timeout, provided that the service is
-/// still answering other requests. After that, the MQTT client has probably given up.
+/// still answering other requests. After that, the MQTT client has probably given up. This limit
+/// does not apply to renewals.
 constexpr std::uint64_t kInLineMs = 30'000;
 constexpr int kWakeMs = 200;  // interval between checks of the queued requests
 
@@ -211,7 +212,7 @@ void Client::start(Request request) {
   running_.push_back(std::move(exchange));
 }
 
-/// True if a request has ended.
+/// Passes the responses of finished requests to their callbacks. Returns true if there were any.
 bool Client::finish_some() {
   bool ended = false;
   int left = 0;

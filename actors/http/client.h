@@ -27,9 +27,9 @@ namespace skald::actors::http {
 /// Counters for metrics. Any thread may read them.
 struct Counters {
   std::atomic<std::uint64_t> requests{0};  // requests sent
-  std::atomic<std::uint64_t> failures{0};  // the service gave no answer, or an unusable one
+  std::atomic<std::uint64_t> failures{0};  // requests that got no answer, or an unusable one
   std::atomic<std::uint64_t> remembered{0};
-  std::atomic<std::uint64_t> refused{0};  // queue full, or timed out in the queue
+  std::atomic<std::uint64_t> refused{0};  // requests that found the queue full, or expired in it
   std::atomic<std::uint64_t> waiting{0};
   std::atomic<std::uint64_t> running{0};
 };
@@ -40,8 +40,8 @@ class Client {
     // The timeout of one request. If the service is not answering, it also limits the time that a
     // request waits in the queue.
     std::uint32_t timeout_ms = 3000;
-    std::uint32_t requests = 32;   // concurrent requests of each kind
-    std::uint32_t remember_s = 0;  // cache time for status 200 and 204
+    std::uint32_t requests = 32;   // maximum number of concurrent requests of each kind
+    std::uint32_t remember_s = 0;  // how long answers with status 200 or 204 are cached
     std::string ca_file{};         // empty: use the system's trusted CAs
     std::vector<std::string> headers{};
 
@@ -51,19 +51,21 @@ class Client {
   struct Response {
     long status = 0;  // HTTP status; 0: no answer
     std::string body{};
-    std::uint64_t lasts_ms = 0;                           // remaining time in the cache
+    std::uint64_t lasts_ms = 0;  // how much longer the answer may be reused
     const char* error = "too many requests are waiting";  // a literal that explains status 0
   };
-  /// Called on the HTTP client's thread.
+  /// Receives the response. It is called on the HTTP client's thread, except that post() calls it
+  /// directly if the queue is full.
   using Done = std::function<void(const Response&)>;
   struct Request {
     Kind kind = Kind::login;
     std::string url;
-    std::string body;  // JSON, for a POST; empty: a GET
+    std::string body;  // the JSON to POST; if empty, the request is a GET
     Done done;
   };
 
-  static constexpr std::size_t kWaitingMax = 16 << 20;  // queued bytes per Kind
+  // Maximum total size, in bytes, of the queued request bodies of each Kind.
+  static constexpr std::size_t kWaitingMax = 16 << 20;
   static constexpr std::size_t kAnswerMax = 64 * 1024;
 
   /// `secret`: random bytes for the answer cache. `counters` must outlive the client.

@@ -8,7 +8,7 @@ namespace skald::actors::http {
 
 struct Request {
   std::string method;
-  std::string path;   ///< as it was sent, without the query
+  std::string path;   ///< the URL path without the query, not decoded
   std::string query;  ///< the text after the question mark
   std::string authorization;
   std::string content_type;

@@ -36,7 +36,7 @@ Response refusal(const boost::system::error_code& error) {
   return plain(400, "no HTTP/1.1 request\n");
 }
 
-/// Sends close_notify; otherwise a client treats the close as an error.
+/// Sends the TLS alert close_notify, without which a client treats the close as an error.
 void say_goodbye(bufferevent* events) {
   SSL* const tls = bufferevent_openssl_get_ssl(events);
   if (tls == nullptr || SSL_is_init_finished(tls) == 0) return;
@@ -62,8 +62,8 @@ struct Server::Connection {
   bool trusted = false;
   bool is_head = false;
   bool answered = false;               // the response is in the output buffer
-  bool closing = false;                // everything is written; waits until the peer closes
-  std::function<void()> stream_ended;  // set only for a stream
+  bool closing = false;                // the response is sent, and we wait for the peer to close
+  std::function<void()> stream_ended;  // called when the stream ends; unset if not a stream
 
   ~Connection() {
     event_free(first_byte);
@@ -208,8 +208,8 @@ void Server::read(Connection& connection) {
   evbuffer_drain(input, used);
   const auto& message = connection.parser.get();
   if (error == beast::error::need_more || (!error && !connection.parser.is_done())) {
-    // Send "100 Continue" if expected. Without it, curl waits a second before it sends a large
-    // body.
+    // Send "100 Continue" if the request has an Expect header. Without that reply, curl waits a
+    // second before it sends a large body.
     const bool waits = connection.parser.is_header_done() && message[beast::field::expect] != "";
     if (waits && !std::exchange(connection.told_to_go_on, true)) {
       evbuffer_add_printf(bufferevent_get_output(connection.events),

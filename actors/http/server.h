@@ -49,7 +49,7 @@ class Server {
     std::uint64_t requests = 0;
     std::uint64_t refused = 0;  // requests that are not understood
     std::uint64_t timeouts = 0;
-    std::uint64_t displaced = 0;  // closed because kConnectionsMax was reached
+    std::uint64_t displaced = 0;  // connections closed because kConnectionsMax was reached
   };
 
   /// Takes ownership of the socket. Requires: `socket.listener` is set.

@@ -6,7 +6,8 @@ namespace skald::actors {
 
 namespace {
 
-/// A process-wide registry, like the log, because actors are created in many places.
+/// The registry of all ActorCards. It is global, like the log, because actors are created in many
+/// places.
 struct Cards {
   std::mutex mutex;
   std::map<std::uint64_t, const ActorCard*> all;  // the oldest first
@@ -19,8 +20,8 @@ struct Cards {
   }
 };
 
-/// Never destroyed: if the shutdown hangs, actors may still use the registry while static
-/// destructors run.
+/// Returns the registry. It is never destroyed, because after a hung shutdown actors may still use
+/// it while static destructors run.
 Cards& cards() {
   static Cards& all = *new Cards;
   return all;

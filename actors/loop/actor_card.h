@@ -52,7 +52,7 @@ class ActorCard {
   std::atomic<const char*> kind_{nullptr};
   std::atomic<std::uint64_t> queued_{0};
   std::atomic<std::uint64_t> handled_{0};
-  std::string state_;  // guarded by the lock of all cards
+  std::string state_;  // the remark set by say(); guarded by the card registry's mutex
   // Declared last, because its initializer registers the card, after which other threads may read
   // the other members.
   const std::uint64_t number_;

@@ -21,7 +21,7 @@ namespace skald::actors {
 
 class LightActor : public caf::local_actor, public caf::resumable {
  public:
-  using behavior_type = caf::behavior;  // makes caf::actor the type of its handles
+  using behavior_type = caf::behavior;  // makes CAF use caf::actor as this actor's handle type
 
   /// The mailbox limit; further messages are bounced or dropped.
   static constexpr std::size_t kMessagesMax = 1024;

@@ -55,14 +55,16 @@ class Loop final : public caf::execution_unit {
     run_jobs_behind(waiting);
   }
 
-  /// Set before start(), or from the loop's thread.
+  /// Sets the Client that is called after each round. Call this before start(), or on the loop's
+  /// thread.
   void set_client(Client* client) { client_ = client; }
   event_base* base() { return base_; }
   std::uint16_t index() const { return index_; }
   const std::string& name() const { return name_; }
 
  private:
-  static constexpr std::size_t kJobsPerRound = 256;  // limited so that I/O gets its turn
+  // Maximum number of jobs that run in one round, so that I/O gets its turn.
+  static constexpr std::size_t kJobsPerRound = 256;
   static constexpr std::size_t kMessagesPerJob = 64;
 
   static void on_wake(evutil_socket_t fd, short what, void* self) noexcept;

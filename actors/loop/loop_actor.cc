@@ -182,7 +182,7 @@ void LoopActor::ended_behind(const inbox::Name& name, inbox::Incarnation birth, 
   node_.stuck.ended(name, birth, seq);
 }
 
-// -- carrying out the broker's Ready
+// -- carrying out the broker's output (broker::Ready)
 
 void LoopActor::send_all(broker::Ready ready) {
   enter();

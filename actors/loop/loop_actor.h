@@ -99,7 +99,8 @@ class LoopActor final : public Pinned, private Loop::Client, private broker::Sha
   std::optional<Ticker> ticker_;
   std::optional<Alarm> alarm_;
   event* throttle_event_ = nullptr;  // pending while inserts into an inbox are throttled
-  std::uint64_t abandoned_ = 0;      // sockets that were closed unread
+  // Number of accepted sockets that were closed unread, because the client had already gone.
+  std::uint64_t abandoned_ = 0;
   caf::strong_actor_ptr stop_asked_by_;
   mutable std::shared_ptr<const std::map<NodeId, EpochNumber>> ended_;
   mutable std::uint64_t ended_version_ = 0;

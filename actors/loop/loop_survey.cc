@@ -186,8 +186,8 @@ admin::Part LoopSurvey::part(const admin::ShowQueue& question, const std::string
   return {std::move(found), std::move(next)};
 }
 
-/// Lists this loop's clients with transient sessions that match the topic. Persistent sessions are
-/// listed by the admin actor of the node that the operator asked.
+/// Lists this loop's transient sessions that have a subscription matching the topic. Persistent
+/// sessions are listed by the admin actor of the node that the operator asked.
 template <>
 admin::Part LoopSurvey::part(const admin::ShowRoute& question, const std::string&) {
   admin::Route found;
@@ -276,7 +276,7 @@ admin::Part LoopSurvey::part(const admin::Kick& command, const std::string& resu
 }
 
 /// Redirects this loop's share of `command.count` clients. If the count does not divide evenly, the
-/// loops take turns with the remainder. Otherwise it might always go to a loop without clients.
+/// loops take turns with the remainder, so that it does not always fall to a loop without clients.
 template <>
 admin::Part LoopSurvey::part(const admin::MoveClients& command, const std::string&) {
   const std::size_t loops = node_.connections.size();

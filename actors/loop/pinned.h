@@ -35,7 +35,7 @@ class Pinned : public Carded<caf::event_based_actor> {
   Loop* loop_;
 };
 
-/// Spawns a Pinned actor; `Options` as for caf::actor_system::spawn.
+/// Spawns an actor that runs only on `loop`. `Options` are those of caf::actor_system::spawn.
 template <class Actor, caf::spawn_options Options = caf::no_spawn_options, class... Args>
 caf::actor spawn_pinned(Loop& loop, Args&&... args) {
   caf::actor_config config{&loop};

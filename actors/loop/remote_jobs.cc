@@ -15,7 +15,7 @@ RemoteJobs::~RemoteJobs() {
   while (!jobs_.empty()) {
     caf::resumable* job = jobs_.back();
     jobs_.pop_back();
-    caf::intrusive_ptr_release(job);  // this may end an actor, which may push again
+    caf::intrusive_ptr_release(job);  // this may end an actor, which may queue more jobs
   }
   close(fd_);
 }

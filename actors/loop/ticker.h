@@ -18,15 +18,15 @@
 
 namespace skald::actors {
 
-/// Lets a thread without a Loop wake together with the tickers. Returns the microseconds until the
-/// next tick of a Ticker with `period_ms`, which is always above 0. `behind_ms` shifts all ticks by
-/// that time.
+/// Returns the microseconds, always more than 0, until the next tick of a Ticker with `period_ms`.
+/// This lets a thread without a Loop wake together with the tickers. `behind_ms` shifts all ticks
+/// by that time.
 std::uint64_t until_beat_us(std::uint64_t period_ms, std::uint64_t behind_ms = 0);
 
 class Ticker {
  public:
-  /// Calls `tick` every `period_ms`; it must not throw. Ticks that a busy loop misses are skipped.
-  /// The loop then gets a whole period to read its input before the next tick.
+  /// Calls `tick`, which must not throw, every `period_ms`. Ticks that a busy loop misses are
+  /// skipped. The loop then gets a whole period to read its input before the next tick.
   Ticker(event_base* base, std::uint64_t period_ms, std::function<void()> tick);
   ~Ticker();
   Ticker(const Ticker&) = delete;

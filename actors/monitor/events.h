@@ -25,10 +25,12 @@ using broker::kEventKinds;
 
 class EventLog {
  public:
-  /// Limit on lines per kind and second; further lines are only counted.
+  /// Maximum number of log lines per second for each kind of event. Further events are only
+  /// counted.
   static constexpr std::uint32_t kLinesPerSecond = 1000;
 
-  /// Notes an event that happened `times` times. `text` is called only if the line is written.
+  /// Counts an event `times` times, and logs it once if the log level and the rate limit allow.
+  /// `text` returns the line, and is called only if the line is written.
   template <class Text>
   void note(EventKind kind, LineLevel level, std::uint64_t now_ms,
             std::initializer_list<LineField> fields, Text&& text, std::uint64_t times = 1) {
@@ -39,7 +41,7 @@ class EventLog {
   void note(EventKind kind, LineLevel level, std::uint64_t now_ms,
             std::initializer_list<LineField> fields, std::uint64_t times = 1);
 
-  /// Counts the event without a line.
+  /// Counts the event without logging it.
   void count(EventKind kind) { ++counts_[static_cast<std::size_t>(kind)]; }
   const EventCounts& counts() const { return counts_; }
   /// Logs the number of lines that the rate limit has suppressed. Call it once a second.

@@ -29,14 +29,15 @@ class LiveMessages {
              const config::ApiToken& token);
   /// Ends the streams whose token has been revoked or no longer grants the role `watch`.
   void end_revoked(const api::Desk& desk);
-  /// Ensures that each reader gets some output at least every 10 s. Call it once a second.
+  /// Sends each reader a keep-alive every 10 s, and closes the streams whose MQTT client has ended.
+  /// Call it once a second.
   void tick();
 
  private:
   struct Stream {
     std::unique_ptr<OperatorClient> client;
     std::string token_hash;
-    std::uint64_t left_out = 0;  // messages dropped because the reader was too slow
+    std::uint64_t left_out = 0;  // messages dropped for a slow reader and not yet reported to it
   };
 
   void tell(std::uint64_t number, const std::string& head, const std::string& data);

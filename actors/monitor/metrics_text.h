@@ -1,8 +1,8 @@
-// The stats of a node in the text format of Prometheus. Pure.
+// Pure functions that format a node's stats in the Prometheus text format.
 //
 // Labels name things such as tenants, stores, ranges, peers and queues. There is no label for a
-// topic or a client id. Only the first kMetricTenants tenants by name are listed; a metric counts
-// the others.
+// topic or a client id. Tenants are sorted by name, and only the first kMetricTenants are listed.
+// The metric skald_tenants_not_listed tells how many are left out.
 #pragma once
 
 #include <map>
@@ -65,18 +65,20 @@ struct NodeFacts {
   std::uint64_t queue_memory = 0;
   std::uint64_t queue_memory_max = 0;
   std::vector<std::pair<std::string, bool>> stores_failing;
-  std::vector<std::pair<std::string, std::int64_t>> certificates;  // expiry time of each file
+  // Each certificate file with its expiry time, in seconds since 1970.
+  std::vector<std::pair<std::string, std::int64_t>> certificates;
   EventCounts events{};  // events that the monitor itself noted
   AuthStats logins;
   ProcessStats process;
   std::vector<std::pair<std::string, StoreLoad>> stores;
   std::vector<tenant::Usage::Limited> limited;
-  const LogStats* log = nullptr;  // outlives the call
+  const LogStats* log = nullptr;  // must stay valid until metrics_text() returns
   std::vector<PeerStats> peers;
   std::int64_t margin = 0;  // further node failures that the cluster can survive
   std::map<std::string, BridgeStats> bridges;
   std::vector<admin::SinkSeen> sinks;
-  std::shared_ptr<const std::vector<cluster::RangeVoters>> voters;  // null: there is no cluster
+  // The voter counts of the ranges that this node leads; null without a cluster.
+  std::shared_ptr<const std::vector<cluster::RangeVoters>> voters;
   std::uint64_t filters = 0;
   std::uint64_t lines_dropped = 0;
   std::uint64_t http_connections = 0;

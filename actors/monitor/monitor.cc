@@ -48,7 +48,7 @@ void count_descriptors(ProcessStats& stats) {
   if (DIR* folder = opendir("/proc/self/fd")) {
     while (const dirent* entry = readdir(folder)) stats.open_fds += entry->d_name[0] != '.';
     closedir(folder);
-    --stats.open_fds;  // the descriptor of the open folder itself
+    --stats.open_fds;  // do not count the descriptor that opendir() used
   }
   rlimit limit{};
   if (getrlimit(RLIMIT_NOFILE, &limit) == 0) stats.max_fds = limit.rlim_cur;
@@ -273,7 +273,8 @@ SysValues Monitor::sys_values(const std::string& tenant, const TenantSummary& su
   return sys.topics.values(whole_of(summary_), &node, uptime_s, passed_ms);
 }
 
-/// Sends the changed $SYS values to every loop: every sys_interval_s, and at once for a new tenant.
+/// Sends the changed $SYS values to all loops once per sys_interval_s. The values of a new tenant
+/// are sent at once.
 void Monitor::publish_sys() {
   const std::uint64_t interval_s = node_.options.admin.sys_interval_s;
   if (interval_s == 0) return;

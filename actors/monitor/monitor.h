@@ -33,7 +33,7 @@ class Monitor final : public Pinned {
   /// The maximum number of API requests that may wait for an answer from the admin actor.
   static constexpr std::size_t kQuestionsMax = 16;
 
-  /// `http`: where to serve HTTP, if at all.
+  /// `http` is the listening socket of the admin port. If it is nullopt, no HTTP is served.
   Monitor(caf::actor_config& config, NodeState& node, std::optional<net::ListeningSocket> http);
 
   const char* name() const override { return "monitor"; }
@@ -75,7 +75,7 @@ class Monitor final : public Pinned {
 
   NodeState& node_;
   const std::uint64_t started_us_;
-  const double started_s_;  // since 1970
+  const double started_s_;  // start time, in seconds since 1970
   std::optional<net::ListeningSocket> socket_;
   std::unique_ptr<http::Server> http_;
   std::unique_ptr<LiveMessages> live_;
@@ -86,7 +86,7 @@ class Monitor final : public Pinned {
   std::size_t awaited_ = 0;
   std::vector<LoopReport> loops_;
   std::vector<StoreReport> stores_;
-  std::vector<bool> failing_;  // by store
+  std::vector<bool> failing_;  // for each store, whether its disk was failing at the last report
   NodeSummary summary_;
   std::vector<admin::NodeStats> history_;       // the last hour's readings, then the current one
   std::shared_ptr<const std::string> metrics_;  // cached metrics text, built in metrics_round_

@@ -22,7 +22,8 @@ std::optional<http::Response> Monitor::answer(std::uint64_t number, const http::
   return metrics_or_health(request.path);
 }
 
-/// Passes a question on to the admin actor.
+/// Handles an API request. Returns the response if it is known at once, or nullopt if a stream has
+/// begun or the question was passed to the admin actor.
 std::optional<http::Response> Monitor::ask(std::uint64_t number, const http::Request& request) {
   follow_stored_tokens();
   api::Desk::Reply reply = desk_.take(request);

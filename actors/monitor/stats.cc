@@ -6,7 +6,7 @@ namespace skald::actors {
 
 namespace {
 
-/// Adds two structs that consist of std::uint64_t only.
+/// Adds each field of `more` to the same field of `to`. All fields of T must be std::uint64_t.
 template <class T>
 void add_all(T& to, const T& more) {
   static_assert(std::is_trivially_copyable_v<T> && sizeof(T) % sizeof(std::uint64_t) == 0);

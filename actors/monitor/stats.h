@@ -35,7 +35,7 @@ struct StoreLoad {
   std::uint64_t asks = 0;  // requests not answered yet
   std::uint64_t routes = 0;
   std::uint64_t intents = 0;       // pending work that inbox ranges have recorded for other ranges
-  std::uint64_t memory_bytes = 0;  // memtables, or all data of an in-memory store
+  std::uint64_t memory_bytes = 0;  // size of the memtables, or of all data if in-memory
   std::uint64_t unflushed_bytes = 0;
   std::uint64_t disk_bytes = 0;
   std::uint64_t batches_total = 0;
@@ -45,30 +45,32 @@ struct StoreLoad {
   std::uint64_t copies = 0;         // open copies of ranges, for backups
   std::uint64_t tick_delay_us = 0;  // the longest delay of a tick
 };
-/// The declared queues and shared groups of the inbox store.
+/// Stats of the declared queues and shared groups in the inbox store.
 struct QueuesReport {
   static constexpr std::size_t kListedMax = 500;
 
-  /// The queues in the ranges that this node leads: declared queues first, then the largest groups.
-  /// Their names are labels of metrics.
+  /// Up to kListedMax queues from the ranges that this node leads. Declared queues are preferred,
+  /// then the largest groups. The number is limited because queue names become metric labels.
   std::vector<admin::QueueSeen> listed;
   std::uint64_t not_listed = 0;
   // Usage by tenant, summed over all replicas of this store.
   std::map<std::string, queue::Usage, std::less<>> tenants;
-  std::uint64_t remembered = 0;  // see queue::RecentNumbers
+  // Number of publishers and former members that queues remember in order to recognize repeated
+  // requests (queue::RecentNumbers).
+  std::uint64_t remembered = 0;
   std::uint64_t forgotten = 0;
 };
-/// Store -> monitor.
+/// Store -> monitor: the store's stats, in reply to ReportWanted.
 struct StoreReport {
   std::uint64_t round = 0;
-  std::uint16_t store = 0;  // StoreKind
+  std::uint16_t store = 0;  // the reporting store's StoreKind, as a number
   bool failing = false;     // the store's disk or the log's disk is failing
   StoreLoad load;
   std::map<std::string, inbox::Usage, std::less<>> inboxes;
-  std::vector<inbox::Expired> expired;  // since the last report
+  std::vector<inbox::Expired> expired;  // sessions that have expired since the last report
   std::map<std::string, retain::StateMachine::Usage, std::less<>> retained;
-  /// Usage of the ranges that this node leads, so that the sum over all nodes counts each session
-  /// once.
+  /// Inbox usage in only those ranges that this node leads. Summing it over all nodes therefore
+  /// counts each session once.
   inbox::Usage led;
   QueuesReport queues;
 };
@@ -108,7 +110,8 @@ admin::QueueDrops drops_of(const queue::Counters& counters);
 /// The stats of the whole node, as if it were one tenant; includes traffic that belongs to no
 /// tenant.
 TenantSummary whole_of(const NodeSummary& summary);
-/// Requires: one report of each loop and store.
+/// Sums the reports for each tenant and for the node. Requires: one report from each loop and
+/// store.
 NodeSummary summary_of(const std::vector<LoopReport>& loops,
                        const std::vector<StoreReport>& stores);
 

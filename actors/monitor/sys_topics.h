@@ -18,7 +18,7 @@ namespace skald::actors {
 
 using broker::kSysRoot;
 
-/// Topic and value, in a fixed order.
+/// Pairs of a $SYS topic and its value, in a fixed order.
 using SysValues = std::vector<std::pair<std::string, std::string>>;
 
 /// Values that exist only for a whole node.

@@ -21,12 +21,13 @@ struct Certificates {
   std::vector<std::string> warnings;
 };
 
-/// The error names the file and says what is wrong with it.
+/// Reads the listener's certificate files into a TLS context. An error names the file and says what
+/// is wrong with it.
 Result<Certificates> load_certificates(const config::Listener& listener);
 
 /// The certificate's expiry time, in seconds since 1970.
 std::int64_t expiry_of(const X509* certificate);
-/// Empty if the certificate has no common name.
+/// Returns the certificate's common name (CN), or an empty string if it has none.
 std::string common_name_of(const X509* certificate);
 
 /// The user name in a client's verified certificate. Empty if there is no such certificate, or it

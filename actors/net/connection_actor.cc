@@ -156,7 +156,7 @@ void ConnectionActor::end() {
   loop_actor_.closed();
   enter();
   cleanup(caf::exit_reason::user_shutdown, &loop());
-  self_ = nullptr;  // often the last reference: *this may be gone
+  self_ = nullptr;  // this often drops the last reference and destroys *this
 }
 
 }  // namespace skald::actors

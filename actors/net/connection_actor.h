@@ -55,7 +55,7 @@ class ConnectionActor final : public LightActor, private broker::ClientTransport
   const net::Listener& listener_;
   net::Transport transport_;
   const bool from_proxy_;   // the peer is a trusted proxy
-  bool announced_ = false;  // the new connection has been logged
+  bool announced_ = false;  // announce() has run, so it must not log again
   event read_event_{};
   event* write_event_ = nullptr;
   bool wanted_ = true;  // the broker wants input from the client

@@ -8,8 +8,8 @@
 
 namespace skald::actors::net {
 
-/// Limit on the bytes of a layer's own replies (TLS alerts, WebSocket pongs) that are buffered for
-/// a client that does not read.
+/// Limit on the unsent bytes that a layer buffers for a client that does not read. Beyond it, the
+/// TLS layer fails the connection, and the WebSocket layer stops answering pings.
 inline constexpr std::size_t kUnsentMax = 128 * 1024;
 
 /// Sends the bytes left over in `unsent`, followed by `encoded`. Afterwards `encoded` is empty, and

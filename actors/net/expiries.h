@@ -13,14 +13,14 @@ namespace skald::actors::net {
 
 struct Expiry {
   std::string file;
-  std::int64_t at_s = 0;  // since 1970
+  std::int64_t at_s = 0;  // when the certificate expires, in seconds since 1970
 };
 
 class Expiries {
  public:
   /// Replaces all entries. If a file is listed twice, the earlier time counts.
   void set(std::vector<Expiry> all);
-  /// One entry per file.
+  /// Returns the expiry time of each certificate file.
   std::vector<Expiry> all() const;
   /// Warns of certificates that expire within 30 days. Call it often; it logs only once a day and
   /// after set().

@@ -1,4 +1,5 @@
-// One `[[listener]]` while the node runs: the common settings of all its connections.
+// The run-time state of one `[[listener]]`: the settings and certificates that all its connections
+// share.
 //
 // Created at startup, and shared by the acceptor and the loops. A reload changes only the
 // certificates; open connections keep their old ones.
@@ -19,7 +20,8 @@ namespace skald::actors::net {
 
 class Listener {
  public:
-  /// Reads the certificates. Requires: `options` come from a validated configuration.
+  /// Creates a listener and reads its certificates. Requires: `options` come from a validated
+  /// configuration.
   static Result<std::shared_ptr<Listener>> make(const config::Listener& options);
 
   const config::Listener& options() const { return options_; }

@@ -33,7 +33,8 @@ void set_int(int fd, int level, int option, int value) {
   setsockopt(fd, level, option, &value, sizeof value);
 }
 
-/// Accepted sockets inherit these options, which saves system calls at every connect.
+/// Sets TCP options on a listening socket. Accepted sockets inherit them, which saves system calls
+/// at every connect.
 void set_inherited_options(int fd) {
   set_int(fd, IPPROTO_TCP, TCP_NODELAY, 1);
   set_int(fd, IPPROTO_TCP, TCP_KEEPIDLE, kIdleS);

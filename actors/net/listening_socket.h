@@ -15,7 +15,7 @@ struct ListeningSocket {
   int fd = -1;
   std::string address;                       // numeric, or the path of a unix socket
   std::uint16_t port = 0;                    // the bound port, even if 0 was requested
-  std::shared_ptr<const Listener> listener;  // null if the socket is for other nodes
+  std::shared_ptr<const Listener> listener;  // null for the cluster port
 };
 
 /// Returns a name such as "127.0.0.1:1883", or the path of a Unix socket.

@@ -18,8 +18,9 @@
 namespace skald::actors::net {
 
 struct NodeCertificates {
-  std::shared_ptr<SSL_CTX> context;  ///< for dialling and accepting; null: no TLS
-  std::vector<Expiry> expiries;      ///< expiry of the node's certificate and of its authority
+  /// The TLS context for both outgoing and incoming connections; null if nodes talk without TLS.
+  std::shared_ptr<SSL_CTX> context;
+  std::vector<Expiry> expiries;  ///< expiry of the node's certificate and of its authority
 };
 
 /// Loads this node's certificates. Fails if other nodes would refuse them, or if the common name is

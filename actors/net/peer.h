@@ -15,7 +15,10 @@ namespace skald::actors::net {
 struct Peer {
   std::string address;  // numeric; "unix" for a unix socket
   std::uint16_t port = 0;
-  bool loopback = false;  // true for a loopback address or a unix socket
+  // True if the peer counts as local. It is set for a loopback address or a Unix socket. It is
+  // cleared for a client behind a proxy, unless both are known to be local (client_behind()), and
+  // for a WebSocket opened by a web page from another machine.
+  bool loopback = false;
 
   bool operator==(const Peer&) const = default;
 };
@@ -40,7 +43,7 @@ struct Introduction {
   /// The user name from the client's certificate. If nullopt, the name in CONNECT is used instead.
   /// An empty string means that the certificate lacks a name, and the client is refused.
   std::optional<std::string> user;
-  const ssl_st* tls = nullptr;  // lives as long as the connection; null: it has no TLS
+  const ssl_st* tls = nullptr;  // the TLS state, owned by the connection; null without TLS
 };
 
 }  // namespace skald::actors::net

@@ -12,9 +12,11 @@ namespace skald::actors::net {
 namespace {
 
 constexpr std::string_view kTextStart = "PROXY ";
-constexpr std::size_t kTextMax = 107;  // with its CR LF
+constexpr std::size_t kTextMax = 107;  // maximum length of a version 1 header, including CR LF
 constexpr std::string_view kBinaryStart{"\r\n\r\n\0\r\nQUIT\n", 12};
-constexpr std::size_t kBinaryHead = 16;  // signature, version and command, family, length
+// Size of the fixed part of a version 2 header: signature, version and command, address family, and
+// length.
+constexpr std::size_t kBinaryHead = 16;
 
 ProxyHeader invalid(const char* why) {
   return {.status = ProxyHeader::Status::invalid, .size = 0, .peer = {}, .why = why};

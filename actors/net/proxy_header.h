@@ -22,7 +22,7 @@ struct ProxyHeader {
   Status status = Status::incomplete;
   std::size_t size = 0;  // if complete: offset where MQTT, TLS or HTTP begins
   std::optional<Peer>
-      peer;  // absent: the connection is the proxy's own, a health check for instance
+      peer;  // the client's address; absent if the header has none, as in a health check
   const char* why = "";
 };
 

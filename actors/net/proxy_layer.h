@@ -1,4 +1,5 @@
-// Takes the PROXY header off a connection; from then on all bytes pass unchanged.
+// The transport layer that reads the PROXY header at the start of a connection. All later bytes
+// pass through unchanged.
 #pragma once
 
 #include <string>

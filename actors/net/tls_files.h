@@ -1,4 +1,5 @@
-// Reading PEM files into an SSL_CTX, with errors that name the file. For servers and clients.
+// Helpers that load PEM files into the SSL_CTX of a TLS server or client. Their errors name the
+// file.
 #pragma once
 
 #include <openssl/ssl.h>
@@ -10,8 +11,8 @@
 
 namespace skald::actors::net {
 
-/// Builds the error for a file, including OpenSSL's reason, and clears OpenSSL's errors. `setting`:
-/// the key that names the file, such as "ca_file".
+/// Builds the error for a file, including OpenSSL's reason, and clears OpenSSL's errors. `setting`
+/// is the configuration key that names the file, such as "ca_file".
 Error tls_failure(std::string_view setting, const std::string& file, const char* what);
 /// Fails for a missing or unreadable file, so that it is not reported as malformed.
 Status check_readable(std::string_view setting, const std::string& file);

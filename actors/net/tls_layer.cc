@@ -28,7 +28,7 @@ struct Workspace {
   char
       // Joins small pieces into one TLS record, because each record adds at least 22 bytes.
       record[SSL3_RT_MAX_PLAIN_LENGTH];
-  std::string records;  // encrypted, to be sent
+  std::string records;  // encrypted TLS records that are about to be sent
 };
 
 Workspace& workspace() {
@@ -174,7 +174,7 @@ Io TlsLayer::write(const iovec* pieces, std::size_t count) {
   return {end_ == Io::Status::failed ? end_ : status, taken};
 }
 
-/// Encrypts up to the limit of one write(), and returns the number of bytes consumed.
+/// Encrypts up to kEncryptedAtOnce bytes of `pieces`, and returns the number of bytes consumed.
 std::size_t TlsLayer::encrypt(const iovec* pieces, std::size_t count) {
   Workspace& space = workspace();
   std::size_t joined = 0;  // bytes collected in space.record

@@ -1,8 +1,8 @@
 // The TLS layer between the socket and the session, based on OpenSSL.
 //
-// OpenSSL works on per-thread buffers, never on the socket. So a read burst costs one recv()
-// however many records it holds, and a write of the session costs one send(). A connection keeps
-// only leftovers: bytes that the caller had no room for, and bytes that the socket did not take.
+// OpenSSL works on per-thread buffers, never on the socket. So each read() costs one recv(),
+// however many TLS records arrive, and each write() costs one send(). A connection buffers only
+// leftovers: input that the caller had no room for, and output that the socket did not take.
 #pragma once
 
 #include <openssl/ssl.h>
@@ -53,10 +53,11 @@ class TlsLayer final : public Layer {
 
   Transport below_;
   SSL* ssl_;
-  std::string_view input_;             // input not yet given to OpenSSL; valid only within read()
-  std::string unread_;                 // the rest of input_, if the caller had no more room
-  std::string unsent_;                 // records that the socket did not take
-  Io::Status end_ = Io::Status::done;  // if `ended` or `failed`, read() keeps returning it
+  std::string_view input_;  // input not yet given to OpenSSL; valid only within read()
+  std::string unread_;      // the rest of input_, if the caller had no more room
+  std::string unsent_;      // records that the socket did not take
+  // `done` while the connection is open. Once it is `ended` or `failed`, every read() returns it.
+  Io::Status end_ = Io::Status::done;
   config::UserFrom user_from_ = config::UserFrom::connect;
   const char* failure_ = "";
 };

@@ -56,7 +56,8 @@ class Layer {
 
 class Transport {
  public:
-  /// Takes over the socket, which must be non-blocking. Without a layer: plain TCP.
+  /// Takes over the socket, which must be non-blocking. If `layer` is null, the socket is read and
+  /// written directly.
   explicit Transport(int fd, std::unique_ptr<Layer> layer = nullptr);
 
   int fd() const { return fd_; }
@@ -68,7 +69,7 @@ class Transport {
 
   /// True if a layer has buffered input for read(), even if the socket has none.
   bool has_input() const { return layer_ != nullptr && layer_->has_input(); }
-  /// True if a layer holds bytes of its own that wait to be sent.
+  /// True if a layer has buffered output that the socket has not taken yet.
   bool has_output() const { return layer_ != nullptr && layer_->has_output(); }
 
   /// Adds the facts that the layers have learnt about the client. Call it once CONNECT has arrived.

@@ -1,4 +1,5 @@
-// MQTT over WebSocket: binary frames in, binary frames out (RFC 6455, [MQTT-6.0.0-1] to 6.0.0-4).
+// The transport layer for MQTT over WebSocket, which carries the MQTT byte stream in binary frames
+// (RFC 6455, [MQTT-6.0.0-1] to 6.0.0-4).
 //
 // The frames' payloads form one stream, so a frame boundary may fall anywhere in an MQTT packet.
 // wslay parses the frames; its 4 KB context is kept only while a frame is incomplete.
@@ -45,16 +46,18 @@ class WebSocketLayer final : public Layer {
   const WebSocketRules& rules_;
   wslay_frame_context_ptr context_ = nullptr;
   std::string_view input_;        // input not yet given to wslay; valid only within read()
-  std::uint64_t frame_left_ = 0;  // payload of the current frame that has not come yet
+  std::uint64_t frame_left_ = 0;  // payload bytes of the current frame that are still to come
   std::size_t undecoded_ = 0;     // bytes that wslay has buffered but not yet decoded
   Phase phase_ = Phase::request;
-  bool relayed_ = false;               // the request came through an HTTP proxy
-  bool foreign_page_ = false;          // opened by a web page from another machine
-  bool in_message_ = false;            // the last data frame was not the final one of its message
-  Io::Status end_ = Io::Status::done;  // if `ended` or `failed`, read() keeps returning it
-  std::string partial_;                // an incomplete request or control frame payload
-  std::string unsent_;                 // frames that the transport below did not take
-  std::string forwarded_for_;          // the client's address, as reported by an HTTP proxy
+  bool relayed_ = false;       // the request came through an HTTP proxy
+  bool foreign_page_ = false;  // see WebSocketAnswer::foreign_page
+  bool in_message_ = false;    // the last data frame was not the final one of its message
+  // `done` while the connection is open. Once it is `ended` or `failed`, every read() returns it.
+  Io::Status end_ = Io::Status::done;
+  // The bytes received so far of the HTTP request, or of a control frame's payload.
+  std::string partial_;
+  std::string unsent_;         // frames that the transport below did not take
+  std::string forwarded_for_;  // the client's address, as reported by an HTTP proxy
   const char* failure_ = "";
 };
 

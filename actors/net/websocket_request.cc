@@ -13,7 +13,8 @@ namespace skald::actors::net {
 namespace {
 
 constexpr std::string_view kHeadEnd = "\r\n\r\n";
-/// RFC 6455, 1.3.
+/// The constant that is appended to the client's key to compute Sec-WebSocket-Accept (RFC 6455,
+/// 1.3).
 constexpr std::string_view kAcceptGuid = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
 
 /// Removes and returns the text before `separator`, or all of it if there is no separator.
@@ -108,8 +109,8 @@ WebSocketAnswer refuse(const char* status, const char* why, const char* header =
           .why = why};
 }
 
-/// The subprotocol to speak, in the client's spelling [MQTT-6.0.0-3]. MQTT 3.1 clients use an older
-/// name.
+/// Chooses the subprotocol from those that the client offers: "mqtt" [MQTT-6.0.0-3], or else
+/// "mqttv3.1", which MQTT 3.1 clients use. Empty if the client offers neither.
 std::string subprotocol(std::string_view headers) {
   std::string chosen;
   each_value(headers, "Sec-WebSocket-Protocol", [&chosen](std::string_view value) {
@@ -118,7 +119,8 @@ std::string subprotocol(std::string_view headers) {
   return chosen;
 }
 
-/// `head`: the request line and the headers, without the empty line.
+/// Validates a complete request and builds the response. `head` holds the request line and the
+/// headers, without the final empty line.
 WebSocketAnswer answer_head(std::string_view head, const WebSocketRules& rules) {
   std::string_view headers = head;
   std::string_view line = take_until(headers, "\r\n");

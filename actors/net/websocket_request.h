@@ -12,12 +12,12 @@ namespace skald::actors::net {
 
 /// A listener's requirements on the HTTP request.
 struct WebSocketRules {
-  std::string path;            // empty: any
+  std::string path;            // the required URL path; empty: any
   std::string origins;         // allowed browser origins, separated by spaces; empty: any
   bool forwarded_for = false;  // the listener's proxies set X-Forwarded-For
 };
 
-/// Longest request that is accepted, with the cookies that browsers add.
+/// Maximum size of a request in bytes. It leaves room for the cookies that browsers add.
 inline constexpr std::size_t kRequestMax = 16 * 1024;
 
 struct WebSocketAnswer {
@@ -27,8 +27,8 @@ struct WebSocketAnswer {
   std::string text;           // the response: 101 Switching Protocols, or an error
   std::string forwarded_for;  // the client's address from X-Forwarded-For, if any
   const char* why = "";       // the reason, if refused
-  /// The refused request did not ask for a WebSocket at all; a load balancer's health check, for
-  /// example.
+  /// True if the request was refused and did not ask for a WebSocket at all, like a load balancer's
+  /// health check.
   bool plain_http = false;
   /// The accepted request has a header that HTTP proxies add, so the socket's peer is not the
   /// client.
@@ -38,7 +38,8 @@ struct WebSocketAnswer {
   bool foreign_page = false;
 };
 
-/// Reads the request at the start of `bytes`, which may hold more than that.
+/// Parses the HTTP request at the start of `bytes`, and builds the response. Other data may follow
+/// the request.
 WebSocketAnswer answer_request(std::string_view bytes, const WebSocketRules& rules);
 
 }  // namespace skald::actors::net

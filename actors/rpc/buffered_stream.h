@@ -6,8 +6,8 @@
 // of one event loop turn together, and reads all available input at once. Large pieces are not
 // copied.
 //
-// The buffer stays small, because the library waits for each large write, and Peer limits the calls
-// in flight.
+// The buffer stays small, because Cap'n Proto waits for each large write to finish, and Peer limits
+// the calls in flight.
 #pragma once
 
 #include <kj/async-io.h>

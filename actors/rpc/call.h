@@ -19,12 +19,12 @@
 
 namespace skald::actors {
 
-/// The outcome of a call.
+/// The outcome of a connection attempt.
 struct CallResult {
   gossip::AddressBook::Outcome outcome = gossip::AddressBook::Outcome::failed;
   NodeId node;
   std::string reason;       // set if the attempt was refused or has failed
-  bool is_removed = false;  // refused, because an operator has removed the caller
+  bool is_removed = false;  // refused because an operator has removed this node
 };
 
 class Call {

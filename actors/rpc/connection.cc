@@ -10,8 +10,9 @@
 namespace skald::actors {
 namespace {
 
-/// These limits must never change: a receiver with a smaller limit than the sender's would close
-/// the connection. Calls stay far below them (kCallBytes).
+/// Returns the limits for reading incoming RPC messages. They must never change, because a receiver
+/// with a smaller limit than the sender's would close the connection. Our calls stay far below them
+/// (Peer::kCallBytes).
 capnp::ReaderOptions reader_options() {
   capnp::ReaderOptions options;
   options.traversalLimitInWords = (64 << 20) / sizeof(capnp::word);

@@ -35,7 +35,7 @@ class Connection {
   /// An incoming connection: this node serves `handshake`.
   Connection(Stream stream, schema::Handshake::Client handshake);
 
-  /// Requires: this node has dialled the connection.
+  /// Returns the other node's Handshake interface. Requires: this node has dialled the connection.
   schema::Handshake::Client handshake();
   /// Returns a promise that is fulfilled when the connection ends. Use it to detect a disconnect.
   /// The exception of a failed RPC call is not reliable for that, because other failures have the

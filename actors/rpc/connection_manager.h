@@ -98,14 +98,14 @@ class ConnectionManager final : public KjPinned,
 
   Clock& clock_;
   SharedCounters& counters_;
-  bool had_epoch_ = false;  // the clock had settled when we last announced our hello
+  bool had_epoch_ = false;  // whether Clock::is_settled() was true when we last sent our hello
   gossip::Hello hello_;
   std::shared_ptr<SSL_CTX> tls_;
   std::shared_ptr<Lines> lines_;
   kj::Own<kj::ConnectionReceiver> receiver_;
   Random random_;
   gossip::AddressBook book_;
-  std::map<std::string, kj::Own<Call>> calls_;  // by address
+  std::map<std::string, kj::Own<Call>> calls_;  // connection attempts in progress, by address
   std::uint64_t last_guest_ = 0;
   std::map<std::uint64_t, Guest> guests_;
   std::map<NodeId, Known> peers_;
@@ -117,7 +117,7 @@ class ConnectionManager final : public KjPinned,
   bool hello_changed_ = false;
   std::uint64_t hang_up_us_ = 0;
   bool is_ending_ = false;
-  std::size_t ending_ = 0;  // peers that are ending
+  std::size_t ending_ = 0;  // number of peer actors that were told to end and still run
   kj::Own<kj::TaskSet> tasks_;
 };
 

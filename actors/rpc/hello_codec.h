@@ -7,8 +7,8 @@
 namespace skald::actors {
 
 void write_hello(const gossip::Hello& hello, schema::Hello::Builder to);
-/// Throws on malformed input, as Cap'n Proto's readers do. Use it in RPC handlers, where the
-/// exception goes to the remote caller.
+/// Decodes a hello. It throws on malformed input, as Cap'n Proto's readers do, so call it only in
+/// RPC callbacks, where an exception just fails the call.
 gossip::Hello read_hello(schema::Hello::Reader from);
 
 }  // namespace skald::actors

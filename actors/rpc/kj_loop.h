@@ -40,8 +40,8 @@ class KjLoop final : public caf::execution_unit, private kj::TaskSet::ErrorHandl
   KjLoop(const KjLoop&) = delete;
   KjLoop& operator=(const KjLoop&) = delete;
 
-  /// Starts the thread; `prepare` runs there first and may wait on promises. An exception there
-  /// becomes the error.
+  /// Starts the thread. `prepare` runs first on that thread, and may wait on promises. If it
+  /// throws, start() returns the exception as an Error.
   Status start(std::function<void(KjLoop&)> prepare);
   /// Ends the thread. The pinned actors must have ended. Do not call this on the loop's own thread.
   void stop();
@@ -57,20 +57,22 @@ class KjLoop final : public caf::execution_unit, private kj::TaskSet::ErrorHandl
   kj::AsyncIoContext& io() { return *io_; }
   /// Sets the callback for each tick, replacing the previous one.
   void on_tick(std::function<void()> callback) { on_tick_ = std::move(callback); }
-  /// Call it from the tick callback.
+  /// Switches idle mode on or off. Call it from the tick callback.
   void set_idle_mode(bool in_idle_mode) {
     in_idle_mode_.store(in_idle_mode, std::memory_order_relaxed);
   }
   /// Runs `promise` to its end; a failure is logged.
   void run(kj::Promise<void> promise) { tasks_->add(kj::mv(promise)); }
-  /// Destroys `object` when none of its callbacks is running.
+  /// Destroys `object` in a later turn of the event loop, so it is safe to call this from one of
+  /// the object's own callbacks.
   template <class T>
   void discard(T object) {
     run(kj::evalLater([object = kj::mv(object)]() mutable { T gone = kj::mv(object); }));
   }
 
  private:
-  static constexpr std::size_t kJobsPerRound = 256;  // limited so that I/O gets its turn
+  // Maximum number of jobs that run in one round, so that I/O gets its turn.
+  static constexpr std::size_t kJobsPerRound = 256;
   static constexpr std::size_t kMessagesPerJob = 64;
 
   void taskFailed(kj::Exception&& exception) override;
@@ -87,7 +89,7 @@ class KjLoop final : public caf::execution_unit, private kj::TaskSet::ErrorHandl
   bool running_jobs_ = false;
   RemoteJobs remote_jobs_;
   std::thread thread_;
-  // Valid while the thread runs.
+  // These pointers are valid only while the thread runs.
   kj::AsyncIoContext* io_ = nullptr;
   kj::UnixEventPort::FdObserver* observer_ = nullptr;
   kj::TaskSet* tasks_ = nullptr;

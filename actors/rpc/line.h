@@ -4,7 +4,7 @@
 // them (gossip/relay_path.h).
 //
 // Each channel has a window that limits the bytes queued or not yet acknowledged. Frames beyond the
-// window are refused, because the library itself would queue without a limit.
+// window are refused, because Cap'n Proto itself would queue without a limit.
 #pragma once
 
 #include <array>
@@ -22,7 +22,8 @@
 
 namespace skald::actors {
 
-/// Large enough for the largest MQTT packet with its header, and for a piece of a snapshot.
+/// Maximum size of a frame. It is large enough for the largest MQTT packet with its header, and for
+/// a piece of a snapshot.
 inline constexpr std::size_t kMaxFrameBytes = 300 << 20;
 
 class Line {
@@ -31,7 +32,7 @@ class Line {
   struct Piece {
     Port port = Port::cluster;
     std::string bytes;
-    std::size_t rest = 0;  ///< bytes of the frame that follow
+    std::size_t rest = 0;  ///< bytes of the same frame that follow in later pieces
     NodeId to{};           ///< if set, the peer relays the frame to this node
     NodeId from{};         ///< if set, we relay the frame from this node
     bool soon = false;     ///< not urgent; see Network::send_soon()
@@ -44,7 +45,8 @@ class Line {
 
   /// See Network::send().
   bool send(Channel channel, Port port, std::string frame);
-  /// See Network::send_soon(). The frame leaves with the next frame, or at the peer's next tick.
+  /// Queues a frame that is not urgent (Network::send_soon()). It is sent with the next urgent
+  /// frame, or at the peer actor's next tick.
   bool send_soon(Port port, std::string frame);
   /// Queues a frame on the direct connection, never through a relay. If `to` is set, the peer
   /// relays the frame to that node. If `from` is set, we are relaying it for that node.
@@ -61,7 +63,8 @@ class Line {
   // Only the RPC thread may call the following functions.
 
   void set_peer(caf::actor peer);
-  /// A disconnect drops the queued frames.
+  /// Records whether the node is connected directly, and clears the relay. A disconnect drops the
+  /// queued frames.
   void set_connected(bool connected, const std::string& name);
   /// Routes this Line's frames through `way`, the Line of a relay node. Null means no relay.
   /// Returns true if the relay has changed.
@@ -70,8 +73,8 @@ class Line {
   void set_round_trip(std::uint64_t us);
   /// The peer actor calls this on receiving FramesWait, so that the next send() wakes it again.
   void noticed();
-  /// Removes and returns the data for one RPC call: either whole frames, or a piece of a large
-  /// frame. Empty if nothing is queued.
+  /// Removes and returns the data for one RPC call, up to `max_bytes`. A larger frame is split over
+  /// several calls, and its last piece may be followed by whole frames. Empty if nothing is queued.
   std::vector<Piece> take(Channel channel, std::size_t max_bytes);
   /// Called when the other node has acknowledged bytes from take().
   void answered(Channel channel, std::uint64_t bytes);
@@ -97,11 +100,11 @@ class Line {
 
   const NodeId node_;
   const std::array<std::uint64_t, kChannels> windows_;
-  std::atomic<std::uint64_t> heard_us_{0};  // by KjLoop::awake_us
+  std::atomic<std::uint64_t> heard_us_{0};  // time of the last answer, by KjLoop::awake_us()
   mutable std::mutex mutex_;                // guards all members below
   std::array<Queue, kChannels> queues_;
   caf::actor peer_;
-  std::shared_ptr<Line> way_;  // the relay; set only while not connected
+  std::shared_ptr<Line> way_;  // the relay node's Line; null while connected directly
   std::string name_;
   bool connected_ = false;
   bool notified_ = false;

@@ -41,12 +41,13 @@ class Lines {
   std::string refusal() const;
   bool is_own(const std::string& endpoint) const;
   bool is_removed() const { return is_removed_; }
-  /// Bytes that actors have been given and not handled yet.
+  /// Total size of the received frames that were passed to actors, but are not handled yet.
   std::uint64_t unhandled_bytes() const { return unhandled_->load(std::memory_order_relaxed); }
 
   // Only the RPC thread may call the following functions.
 
-  /// Returns null if there are too many nodes, or if forget() was called for this node.
+  /// Returns the node's Line, creating it if necessary. Returns null if there are too many nodes,
+  /// or if forget() was called for this node.
   std::shared_ptr<Line> make(NodeId node);
   /// Passes frames to the port's listener, or drops them if there is none. With `may_wait`, a
   /// listener that polls collect() is not woken.

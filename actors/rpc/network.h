@@ -89,20 +89,22 @@ class Network {
   /// send_soon() delays frames twice as long, and listeners may call collect() half as often.
   /// Thread-safe.
   virtual bool in_idle_mode() const { return false; }
-  /// From now on frames for `port` go to `actor`; those that came before are dropped.
+  /// Makes `actor` the receiver of the frames for `port`. Frames that arrive while a port has no
+  /// listener are dropped.
   virtual void listen(Port port, caf::actor actor) = 0;
   /// Like listen(), but the actor polls for its frames. It must call collect() on each of its
   /// ticks, and whenever it gets PeerFrames or PeerChanged. The network wakes it, with an empty
   /// PeerFrames, only for urgent frames or a large backlog.
   virtual void listen_lazily(Port port, caf::actor actor) { listen(port, std::move(actor)); }
-  /// The frames for the lazy listener on `port` since its last collect(), in order.
+  /// Removes and returns, in order, the frames that have arrived for `port` since the last call.
+  /// For actors that use listen_lazily().
   virtual std::vector<PeerFrames> collect(Port port) {
     static_cast<void>(port);
     return {};
   }
-  /// Microseconds since `node` last answered; ~0 if it is unreachable. A node is pinged after
-  /// timing::kPingControlUs of silence. Only answers count, because other traffic does not prove
-  /// that `node` hears us.
+  /// Microseconds since `node` last answered, or UINT64_MAX if it is unreachable. A node is pinged
+  /// after timing::kPingControlUs of silence. Only answers count, because other traffic does not
+  /// prove that `node` hears us.
   virtual std::uint64_t silent_us(NodeId node) const = 0;
   /// Declares that this node has permanently founded or joined `cluster`. Until then it talks to
   /// all nodes with the same `cluster.env` setting. Afterwards it disconnects from nodes of other

@@ -1,4 +1,5 @@
-// Opens the network of `[cluster]`, for code that does not need its internals.
+// Creates the Network to other nodes from the `[cluster]` settings, without exposing its RPC
+// implementation.
 #pragma once
 
 #include <openssl/ssl.h>

@@ -24,8 +24,8 @@ constexpr std::size_t kBytesUnderWay = 8 << 20;
 /// tick. Once this many calls or bytes are unanswered, we answer at once.
 constexpr std::size_t kUnansweredCalls = 8;
 constexpr std::size_t kUnansweredBytes = 128 << 10;
-/// Back-pressure: while the actors' mailboxes hold more bytes than this, bulk calls are not
-/// answered.
+/// While the received frames that actors have not handled yet exceed this many bytes, we do not
+/// answer bulk calls. That makes the senders pause.
 constexpr std::uint64_t kUnhandledBytes = 256 << 20;
 
 /// True if the RPC message should point to the piece's bytes instead of copying them. That requires
@@ -69,7 +69,7 @@ capnp::Request<schema::Link::PushParams, schema::Link::PushResults> request_for(
 
 constexpr Channel kBoth[] = {Channel::control, Channel::bulk};
 
-/// The frames that one call has brought for one port.
+/// The frames for one port that arrived in one RPC call.
 struct Arrived {
   std::vector<std::string> frames;
   bool may_wait = true;

@@ -1,9 +1,9 @@
 // Manages the two connections to one other node. It makes the RPC calls on them, and checks that
 // the node still answers.
 //
-// A CAF actor pinned to the RPC thread. Senders write to its Line and wake it with one message per
-// burst; one RPC call then carries all queued frames. The connection manager, on the same thread,
-// hands it its connections by direct function calls.
+// Peer is a CAF actor pinned to the RPC thread. Senders queue frames on its Line and wake it with
+// one message per burst. It then batches the queued frames into few RPC calls. The connection
+// manager runs on the same thread, and passes connections to the Peer by direct function calls.
 #pragma once
 
 #include <kj/async.h>
@@ -34,7 +34,7 @@ class Peer final : public KjPinned, private kj::TaskSet::ErrorHandler {
 
   /// Callbacks by which the peer notifies the connection manager.
   struct Reports {
-    /// The other node has sent a changed hello.
+    /// Called when the other node has sent a changed hello.
     std::function<void(Peer&)> told;
     /// Called when the peer has relayed frames from the node `from` to us, before they are
     /// delivered.
@@ -102,9 +102,9 @@ class Peer final : public KjPinned, private kj::TaskSet::ErrorHandler {
     schema::Link::Client link = nullptr;
     std::uint64_t answered_us = 0;
     bool pinging = false;
-    std::size_t calls = 0;  // in flight
-    std::size_t bytes = 0;  // in flight
-    bool is_full = false;   // frames wait until a call is answered
+    std::size_t calls = 0;  // number of our calls that are not answered yet
+    std::size_t bytes = 0;  // frame bytes in those calls
+    bool is_full = false;   // sending is paused, because `calls` or `bytes` is at its limit
     std::string partial;    // the pieces of a large frame received so far
     // We delay answering the other node's calls, and confirming its answers, until our next call.
     // Each separate message would wake that node.

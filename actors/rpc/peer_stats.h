@@ -17,8 +17,8 @@ struct ChannelStats {
   std::uint64_t bytes_sent = 0;
   std::uint64_t frames_received = 0;
   std::uint64_t bytes_received = 0;
-  std::uint64_t refused = 0;        ///< frames refused because the window was full
-  std::uint64_t waiting_bytes = 0;  ///< queued or in flight
+  std::uint64_t refused = 0;        ///< frames refused for a full send queue or excessive size
+  std::uint64_t waiting_bytes = 0;  ///< bytes that are queued, or sent but not acknowledged
 };
 
 struct PeerStats {

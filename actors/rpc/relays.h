@@ -27,8 +27,9 @@ class Relays {
 
   explicit Relays(std::shared_ptr<Lines> lines) : lines_(std::move(lines)) {}
 
-  /// Call it every kNetworkTickMs with the nodes that we may talk to. Returns the nodes that answer
-  /// through a relay but not directly; the caller should close their direct connections.
+  /// Probes and chooses relays. Call it every kNetworkTickMs with the nodes that we may talk to.
+  /// Returns the nodes that answer through a relay but not directly; the caller should close their
+  /// direct connections.
   std::vector<NodeId> tick(const Silence& nodes, std::uint64_t now_us);
   /// Handles the frames of Port::relay: path probes, their answers, and notices of lost frames.
   void hear(const PeerFrames& frames, std::uint64_t now_us);

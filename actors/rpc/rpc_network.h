@@ -1,4 +1,5 @@
-// The Network of real nodes: Cap'n Proto RPC over TCP, on a thread of its own.
+// The production implementation of Network. It uses Cap'n Proto RPC over TCP, on a thread of its
+// own.
 //
 // It keeps dialling the seeds and all members that it learns of, and accepts their connections.
 #pragma once
@@ -26,13 +27,16 @@ namespace skald::actors {
 struct RpcOptions {
   std::string bind = "127.0.0.1";
   std::uint16_t port = 0;  ///< 0: any free port
-  /// From net::load_node_certificates(); null: no TLS.
+  /// The TLS context from net::load_node_certificates(), or null for no TLS.
   std::shared_ptr<SSL_CTX> tls;
-  /// This node's introduction. If `port` is 0, the bound port is filled into its address.
+  /// The hello with which this node introduces itself. If `port` is 0, the port that was actually
+  /// bound is put into the hello's address.
   gossip::Hello hello;
   /// The node's clock, which must outlive the network. If null, the network uses its own.
   Clock* clock = nullptr;
-  SharedCounters* counters = nullptr;  ///< must outlive the network; if null, it uses its own
+  /// The counters that detect an outdated data directory. They must outlive the network. If null,
+  /// the network uses its own.
+  SharedCounters* counters = nullptr;
   /// Limits on the bytes queued or in flight to one node, by Channel.
   std::array<std::uint64_t, kChannels> windows = {16 << 20, 64 << 20};
 };

@@ -18,9 +18,10 @@ kj::Exception disconnected(const std::string& reason) {
   return {kj::Exception::Type::DISCONNECTED, __FILE__, __LINE__, kj::str(reason.c_str())};
 }
 
-/// OpenSSL works on two memory buffers; this class moves bytes between them and the socket. After
-/// the handshake a read never writes: any TLS records that it produces leave with the next write.
-/// The buffers hold about one read of kReadBytes and the records of one write.
+/// A KJ stream that adds TLS to a socket. OpenSSL works on two memory buffers, and this class moves
+/// bytes between them and the socket. After the handshake, a read never writes to the socket: any
+/// TLS records that it produces are sent with the next write. The input buffer holds about
+/// kReadBytes, and the output buffer holds the records of one write.
 class TlsStream final : public kj::AsyncIoStream {
  public:
   TlsStream(kj::Own<kj::AsyncIoStream> inner, SSL_CTX* context, TlsSide side)

@@ -1,8 +1,8 @@
-// TLS between nodes: OpenSSL on a stream of KJ. Both sides show a certificate of the cluster's
-// authority (actors/net/node_certificates.h).
+// Adds TLS to the KJ stream between two nodes, using OpenSSL. Both sides present a certificate
+// signed by the cluster's authority (actors/net/node_certificates.h).
 //
 // KJ's own TLS is not used, because it takes no revocation lists and hides the peer's certificate.
-// All certificates share one DNS name, which the dialling side checks. Only on the RPC thread.
+// All certificates share one DNS name, which the dialling side checks. Used only on the RPC thread.
 #pragma once
 
 #include <kj/async-io.h>

@@ -11,7 +11,7 @@
 
 namespace skald::actors {
 
-/// Thread-safe.
+/// Holds the state that each sink has last reported. Thread-safe.
 class SinkBoard {
  public:
   void set(const admin::SinkSeen& sink) {

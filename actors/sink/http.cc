@@ -1,4 +1,4 @@
-// An HTTP server as the target of a sink: one POST for each batch.
+// The sink target that sends each batch of messages to an HTTP server in one POST request.
 #include <curl/curl.h>
 #include <openssl/hmac.h>
 
@@ -158,9 +158,9 @@ class HttpTarget final : public Target {
     set(CURLOPT_NOSIGNAL, 1L);
     set(CURLOPT_USERAGENT, "skald");
     set(CURLOPT_PROXY, "");  // a proxy from the environment must not see credentials
-    // For a large body, let curl send "Expect: 100-continue", by skipping our first header, which
-    // suppresses it. Otherwise a server that finds the body too large may close during the upload,
-    // and we would never see its 413.
+    // Our first header suppresses curl's "Expect: 100-continue". Skip that header for a large body.
+    // Without Expect, a server that finds the body too large may close the connection during the
+    // upload, and we would never see its 413.
     if (body.size() > (1 << 20)) set(CURLOPT_HTTPHEADER, headers->next);
     answer_.clear();
     curl_multi_add_handle(multi_, easy_);

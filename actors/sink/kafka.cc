@@ -1,4 +1,4 @@
-// Kafka as the target of a sink: one record for each message.
+// The sink target that writes each message to Kafka as one record.
 #include <librdkafka/rdkafka.h>
 
 #include <algorithm>
@@ -76,7 +76,7 @@ class KafkaTarget final : public Target {
   static constexpr Code kUnanswered = RD_KAFKA_RESP_ERR__IN_PROGRESS;
   static constexpr int kMetadataMs = 1000;
 
-  // The library calls these within its poll and flush.
+  // Callbacks that librdkafka calls from rd_kafka_poll() and rd_kafka_flush().
   static void on_report(rd_kafka_t*, const rd_kafka_message_t* report, void*) {
     *static_cast<Code*>(report->_private) = report->err;
   }
@@ -96,7 +96,8 @@ class KafkaTarget final : public Target {
     }
   }
 
-  /// Returns why the producer cannot be created; empty on success.
+  /// Creates the Kafka producer and its topic handle. Returns an error text, or an empty string on
+  /// success.
   std::string make_producer() {
     char error[512] = "";
     std::unique_ptr<rd_kafka_conf_t, void (*)(rd_kafka_conf_t*)> conf(rd_kafka_conf_new(),
@@ -157,7 +158,7 @@ class KafkaTarget final : public Target {
   Outcome deliver(const sink::Batch& batch) override {
     Outcome outcome = producer_ == nullptr ? open() : Outcome{};
     if (outcome.kind != Outcome::Kind::taken) return outcome;
-    rd_kafka_poll(producer_, 0);  // drain stale errors from the idle time
+    rd_kafka_poll(producer_, 0);  // discard errors that arose since the last batch
     trouble_.clear();
     is_hopeless_ = false;
     reports_.assign(batch.size(), kUnanswered);
@@ -194,7 +195,9 @@ class KafkaTarget final : public Target {
   rd_kafka_topic_t* topic_ = nullptr;
   std::vector<Code> reports_;  // the delivery result of each message
   std::string trouble_;        // the last error with a Kafka broker
-  bool is_hopeless_ = false;   // fail without waiting for the timeout
+  // True after an error that makes it pointless to wait for the timeout, such as all Kafka brokers
+  // being down.
+  bool is_hopeless_ = false;
 };
 
 }  // namespace

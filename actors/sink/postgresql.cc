@@ -1,4 +1,5 @@
-// PostgreSQL as the target of a sink: one statement for each batch, with an array for each column.
+// The sink target that writes messages to PostgreSQL. Each batch is one statement, whose parameters
+// are arrays with the values of each column.
 #include <libpq-fe.h>
 #include <poll.h>
 #include <strings.h>
@@ -13,7 +14,7 @@
 namespace skald::actors {
 namespace {
 
-/// docs/sinks.md shows this definition.
+/// The column definitions of the sink's table. Keep docs/sinks.md in step with them.
 constexpr const char* kTableColumns =
     " (id uuid PRIMARY KEY, time timestamptz NOT NULL, topic text NOT NULL, client_id text NOT "
     "NULL,"
@@ -30,9 +31,10 @@ constexpr const char* kWithMessages =
     " unnest($6::int2[]), unnest($7::bool[]), unnest($8::text[]), unnest($9::bytea[]), "
     "unnest($10::bool[]))"
     " AS m (id, time, topic, client_id, username, qos, retain, properties, payload, is_json))";
-/// The element types of the statement's array parameters.
+/// The PostgreSQL type OIDs of the elements of the array parameters $1 to $10.
 constexpr std::array<Oid, 10> kElementTypes = {25, 1184, 25, 25, 25, 21, 16, 25, 17, 16};
-constexpr std::uint64_t kYear2000 = 946'684'800'000;  // ms since 1970; PostgreSQL counts from there
+// PostgreSQL's time origin, 2000-01-01, in ms since 1970.
+constexpr std::uint64_t kYear2000 = 946'684'800'000;
 
 /// Encodes the batch as one array per column, in the binary format of array_recv().
 std::vector<std::string> arrays_of(const sink::Batch& batch, bool has_unicode) {
@@ -63,7 +65,8 @@ std::vector<std::string> arrays_of(const sink::Batch& batch, bool has_unicode) {
   return arrays;
 }
 
-/// The comma-separated value of `key`, such as "a,b,c", rotated left by `times` entries.
+/// Returns the value of the connection option `key`, a list such as "a,b,c", rotated left by
+/// `times` entries.
 std::string rotated(const PQconninfoOption* option, std::string_view key, std::size_t times) {
   while (option->keyword != key) ++option;
   std::string list = option->val == nullptr ? "" : option->val;

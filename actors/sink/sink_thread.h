@@ -31,8 +31,8 @@ class SinkThread : public std::enable_shared_from_this<SinkThread> {
   /// Stops sending new batches. The batch in flight gets a moment to finish, which avoids
   /// duplicates.
   void begin_stop();
-  /// After this call the thread no longer uses its SinkHost. A thread that is blocked in a library
-  /// is detached, and ends later.
+  /// Waits briefly for the thread to end. A thread that is blocked in a library is detached, and
+  /// ends later. After this call the thread no longer uses its SinkHost.
   void finish_stop();
 
  private:
@@ -51,9 +51,10 @@ class SinkThread : public std::enable_shared_from_this<SinkThread> {
   const Result<config::SinkOptions> with_secrets_;
   const std::uint64_t boot_ms_;  // boot time, in ms since 1970
   std::mutex mutex_;
-  std::optional<SinkHost> host_;                    // guarded by mutex_
-  std::atomic<std::uint64_t> stop_ms_{UINT64_MAX};  // deadline for the last batch
-  std::optional<ActorCard> card_;                   // exists while the sink runs
+  std::optional<SinkHost> host_;  // guarded by mutex_
+  // The time by which the last batch must finish; UINT64_MAX until begin_stop() is called.
+  std::atomic<std::uint64_t> stop_ms_{UINT64_MAX};
+  std::optional<ActorCard> card_;  // exists while the sink runs
   std::promise<void> ended_;
   std::thread thread_;
   // Used only by the sink's thread.

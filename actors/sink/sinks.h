@@ -16,7 +16,7 @@ namespace skald::actors {
 
 class SinkThread;
 
-/// The node as a sink's thread sees it. Any thread may call these.
+/// The parts of the node that a sink's thread uses. All members may be used from any thread.
 struct SinkHost {
   SinkBoard* board = nullptr;
   std::function<bool()> runs_here;

@@ -25,8 +25,8 @@ class Target {
                                               std::function<bool()> is_wanted);
   virtual ~Target() = default;
 
-  /// Returns within `timeout_ms`. An empty batch only connects, and runs the checks that need no
-  /// message.
+  /// Delivers the batch to the target, and returns within `timeout_ms`. With an empty batch it only
+  /// connects, and runs the checks that need no message.
   Outcome send(const sink::Batch& batch);
   /// Tests the target for an operator. On success, `why` says what was checked.
   Outcome test();
@@ -52,7 +52,8 @@ class Target {
   std::uint64_t until_us_ = 0;
 };
 
-/// The options with the contents of `password_file`, `headers_file` and `signing_secret_file`.
+/// Returns `options` with the secrets filled in from `password_file`, `headers_file` and
+/// `signing_secret_file`.
 Result<config::SinkOptions> with_secrets(config::SinkOptions options);
 
 // The factories that Target::make() uses.

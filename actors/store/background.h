@@ -1,7 +1,7 @@
-// Runs slow disk work in the background: flushes, garbage collection and compactions.
+// Runs slow work on a background thread, such as flushes, compactions and password hashing.
 //
-// A single thread runs the tasks in order. Owned by the node or by a FlushBarrier, and must be
-// stopped before the objects that the tasks use are destroyed.
+// A single thread runs the tasks in order. The owner must stop it before destroying the objects
+// that the tasks use.
 #pragma once
 
 #include <condition_variable>
@@ -20,9 +20,10 @@ class Background {
   Background& operator=(const Background&) = delete;
 
   void start();
-  /// Drops waiting tasks.
+  /// Waits for the running task, ends the thread, and drops the tasks that are still queued.
   void stop();
-  /// Any thread may call this. Each caller bounds the number of its tasks.
+  /// Queues a task. Thread-safe. The queue has no limit, so each caller must bound the number of
+  /// its own tasks.
   void submit(std::function<void()> task);
 
  private:

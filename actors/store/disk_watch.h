@@ -7,7 +7,8 @@ namespace skald::actors {
 
 class DiskWatch {
  public:
-  /// Call it five times a second. Logs each change.
+  /// Returns true if free disk space is below the configured reserve, and logs when that changes.
+  /// Call it five times a second.
   bool is_low(const config::NodeOptions& options);
 
  private:

@@ -27,8 +27,8 @@ class FlushBarrier {
 
   /// Holds back later writes until the current contents of the data store are flushed.
   void flush_first();
-  /// See LogWriter::submit(). After a flush has failed, `set` is dropped, as it would be in a
-  /// crash.
+  /// Passes the write to LogWriter::submit() once any earlier flush has finished. After a flush has
+  /// failed, `set` is dropped, as it would be in a crash.
   void submit(store::WriteSet set, std::uint64_t commit, caf::actor who);
   /// Returns an Error if a flush has failed.
   Status status() const;
@@ -41,7 +41,7 @@ class FlushBarrier {
   store::DataStore& data_;
   LogWriter& log_;
   mutable std::mutex mutex_;
-  std::size_t tasks_ = 0;  // tasks on thread_; guarded by mutex_
+  std::size_t tasks_ = 0;  // number of unfinished tasks on thread_; guarded by mutex_
   Status status_;          // guarded by mutex_
   // Created by the first flush. Declared last, because it uses the other members.
   std::optional<Background> thread_;

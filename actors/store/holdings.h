@@ -1,4 +1,5 @@
-// Checks whether a data directory holds client data that would be lost if it were emptied.
+// Checks whether a data directory holds data of clients or operators that would be lost if it were
+// emptied.
 #pragma once
 
 #include "config/base/result.h"
@@ -6,9 +7,9 @@
 
 namespace skald::actors {
 
-/// Returns false if the directory has no persistent session, declared queue or retained message.
-/// Opens the databases and closes them again. Client commands that are only in the log, as after a
-/// kill, count as data.
+/// Returns true if the directory has a persistent session, a declared queue, a retained message or
+/// an operator's record. Commands of clients and operators that are only in the log, as after a
+/// kill, count too. Opens the databases and closes them again.
 Result<bool> keeps_something(store::DataDirectory& directory);
 
 }  // namespace skald::actors

@@ -17,11 +17,11 @@ struct LogStats {
       100'000, 200'000, 500'000, 1'000'000, 2'000'000, 5'000'000};
 
   std::array<std::atomic<std::uint64_t>, kBoundsUs.size() + 1> syncs{};  // histogram of durations
-  std::atomic<std::uint64_t> sync_us{0};                                 // total duration
+  std::atomic<std::uint64_t> sync_us{0};  // Total duration of all synced writes.
   std::atomic<std::uint64_t> entries{0};
   std::atomic<std::uint64_t> bytes{0};  // bytes written
   std::atomic<std::uint64_t> failures{0};
-  std::atomic<std::uint64_t> waiting{0};  // submitted, not synced
+  std::atomic<std::uint64_t> waiting{0};  // writes that are submitted but not yet synced
   std::atomic<std::uint64_t> garbage{0};  // entries truncated but not yet deleted
   // Size of the memtable, or of the whole in-memory log.
   std::atomic<std::uint64_t> memory_bytes{0};

@@ -162,7 +162,7 @@ void LogWriter::run() {
   }
 }
 
-/// Writes and syncs once.
+/// Makes one attempt to write `set` to the log and sync it.
 Status LogWriter::append(const store::WriteSet& set) {
   const auto begun = std::chrono::steady_clock::now();
   Status written = log_->append(set);
@@ -212,7 +212,8 @@ bool LogWriter::write_until_done(const store::WriteSet& set) {
   return true;
 }
 
-/// Waits until the log store may be reopened. Returns false if the node stops.
+/// Waits until no compaction is running, so that the log store can be reopened. Returns false if
+/// the node stops first.
 bool LogWriter::wait_for_compaction() {
   std::unique_lock lock(mutex_);
   wake_.wait(lock, [this] { return stopping_ || !compacting_; });

@@ -1,4 +1,5 @@
-// The disk thread of a data directory: group commit over all ranges of all stores.
+// The disk thread, which writes the Raft log of a data directory. It combines the writes of all
+// ranges of all stores into group commits.
 //
 // Store actors submit changes that must be synced. The thread merges all pending changes into one
 // WriteSet and one synced write, and sends LogSynced to each submitter. More changes collect during
@@ -8,10 +9,11 @@
 // reopens it and retries the write once a second, which is safe because writes are idempotent.
 // Meanwhile nothing is acked, and once enough proposals are pending, new ones are refused.
 //
-// A failure during idle-time cleanup also makes the log unusable. The next write or read then
-// reopens it. A read cannot leave that to the next write, because there may never be one.
+// A failure during idle-time cleanup also makes the log unusable. The next write or read() then
+// reopens the log. read() cannot wait for a write to do so, because no write may ever come.
 //
-// Bounds: the queue is bounded by the ranges' limits of uncommitted bytes (raft/options.h).
+// The queue of pending writes has no limit of its own. It stays bounded because each range limits
+// its uncommitted bytes (raft/options.h).
 #pragma once
 
 #include <atomic>
@@ -50,7 +52,7 @@ class LogWriter {
   /// Sends `who` a LogRead with the store's log, including all writes submitted so far.
   /// Thread-safe.
   void read(store::StoreNumber number, range::AppliedIndexes applied, caf::actor who);
-  /// Like read(), but for selected entries.
+  /// Sends `who` a LogRead with the log entries that `fetch` selects. Thread-safe.
   void fetch(const range::LogFetch& fetch, caf::actor who);
 
   store::LogStore& log() { return *log_; }
@@ -86,8 +88,8 @@ class LogWriter {
   bool stopping_ = false;    // guarded by mutex_
   bool compacting_ = false;  // a background compaction is running; guarded by mutex_
   std::atomic<bool> failing_{false};
-  // This and the next members are used only by the disk thread. `noted_` is true if nothing was
-  // written since LogStore::note_idle().
+  // True if nothing was written since the last LogStore::note_idle(). Only the disk thread uses
+  // this member and the `compacted_*` and `measured_at_` members below.
   bool noted_ = true;
   // The total bytes written to the log at the time of the last compaction. The initial value forces
   // an early compaction, because a previous run may have left many deleted entries.

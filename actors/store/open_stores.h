@@ -1,4 +1,5 @@
-// Opens the log and the databases of a node, and makes the parts of its three stores from them.
+// Opens the Raft log and the databases of a node, and builds a StoreSetup for each of its three
+// stores.
 #pragma once
 
 #include <memory>
@@ -14,11 +15,12 @@
 namespace skald::actors {
 
 struct OpenedStores {
-  std::unique_ptr<LogWriter> log;  // not started; outlives the stores
+  // The disk thread, which the caller must start. It must outlive the stores.
+  std::unique_ptr<LogWriter> log;
   std::vector<std::shared_ptr<StoreSetup>> setups;
 };
 
-/// If `directory` is null, the same code runs on the in-memory engines. The other arguments must
+/// Opens the stores in `directory`, or in memory if `directory` is null. The other arguments must
 /// outlive the stores. Errors are worded for the operator.
 Result<OpenedStores> open_stores(NodeState& node, store::DataDirectory* directory,
                                  Background& background);

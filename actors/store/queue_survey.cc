@@ -21,7 +21,7 @@ namespace {
 
 constexpr std::size_t kQueuesAtOnce = 200;
 constexpr std::size_t kPeekBytes = 4 << 20;
-/// Indexed by queue::Stage.
+/// The text that operators see for each state of a consumer, indexed by queue::Stage.
 constexpr const char* kStageWords[] = {"connected",
                                        "has unsubscribed",
                                        "its node is gone",

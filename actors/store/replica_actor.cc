@@ -33,7 +33,8 @@ void ReplicaActor::step(const range::Inputs& inputs) {
       continue;
     command_ = ", last command: " + range::describe(command->request);
   }
-  if (ticked) show();  // not on every input, because show() locks and formats a string
+  // Update the status line only on ticks, because show() takes a lock and formats a string.
+  if (ticked) show();
 }
 
 void ReplicaActor::show() {

@@ -239,15 +239,18 @@ class Restoring {
   }
 
   BackupFile& backup_;
-  /// The dist range's number in the backup file; older backups have no dist range. Routes are never
-  /// backed up, but rebuilt from the subscriptions and queues.
+  /// The number of the dist range in the backup file. It keeps its initial value if the file has no
+  /// dist range, as in older backups. The restore fills this range with routes, which it rebuilds
+  /// from the subscriptions and queues because backups do not contain them.
   std::uint64_t dist_ = ~std::uint64_t{0};
   std::uint64_t stamp_us_ = 0;
   std::uint64_t retained_ = 0;
   broker::RestoredQueues checked_queues_;
   broker::RestoredQueues queues_;
-  std::map<std::string, store::Space> inbox_spaces_;  // by the first key of their range
-  std::map<std::uint64_t, Fresh> ranges_;             // by their number in the file
+  // The storage space of each inbox range, keyed by the range's first key.
+  std::map<std::string, store::Space> inbox_spaces_;
+  // The new ranges, keyed by their number in the backup file.
+  std::map<std::uint64_t, Fresh> ranges_;
   std::map<std::uint64_t, broker::RestoredSessions> checked_;
   std::map<StoreKind, std::unique_ptr<store::DataStore>> stores_;
 };

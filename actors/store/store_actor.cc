@@ -81,8 +81,8 @@ caf::behavior StoreActor::make_behavior() {
             if (!serves.epoch.number) std::ranges::fill(askers_, nullptr);
             service_.serve(serves.epoch);
           },
-          [](Tick) {},  // only wakes the loop: there is more to apply
-          [this](const ReportWanted& wanted) { return report(wanted); },
+          // A Tick only wakes the event loop, so that the store continues to apply log entries.
+          [](Tick) {}, [this](const ReportWanted& wanted) { return report(wanted); },
           [this](LookWanted wanted) { return look_at_ranges(service_, wanted); },
           [this](const OperatorCommand& wanted) { command(wanted); },
           [this](RecordsWanted& wanted) { write_records(wanted); },

@@ -72,7 +72,8 @@ class StoreActor final : public Pinned, private Loop::Client {
   StoreBackups backups_;
   std::optional<Ticker> ticker_;
   std::map<RangeId, caf::actor> replicas_;
-  NodeServes serves_;               // empty until the node serves
+  // The node's liveness epoch and the actors that serve in it. Empty until the node serves.
+  NodeServes serves_;
   std::vector<caf::actor> askers_;  // requesting actors, indexed by host::Asker
   std::map<LivenessEpoch, caf::actor> ends_asked_by_;
   caf::actor hands_over_for_;

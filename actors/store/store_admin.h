@@ -10,9 +10,11 @@
 
 namespace skald::actors {
 
-/// Lists the ranges of this kind of store across the whole cluster, in key order.
+/// Lists, in key order, all known ranges of the service's kind (dist, inbox or retain), including
+/// those that have no replica on this node.
 RangesSeen look_at_ranges(stores::Service& service, LookWanted wanted);
-/// Runs `skald ctl transfer`, `split` or `skip`. `done` is called once, immediately or later.
+/// Runs an operator's command to transfer a range's leadership, split a range, skip a log entry or
+/// raise the level. `done` is called once, immediately or later.
 void run_command(stores::Service& service, const admin::Question& command,
                  std::function<void(admin::Answer)> done);
 /// Runs `skald ctl recover`.

@@ -10,7 +10,8 @@ namespace skald::actors {
 
 namespace {
 
-/// Pages are small, so that reading one does not block this thread for long.
+/// The maximum size of a backup page. It is small, so that reading a page does not block the
+/// store's thread for long.
 constexpr std::uint64_t kPageBytes = 256 << 10;
 
 admin::RangeCopy describe_copy(const range::BackupRange& head) {
@@ -73,8 +74,8 @@ admin::Part StoreBackups::answer(const admin::CopyRange& question) {
   return {admin::RangeCopy{}, {}};
 }
 
-/// A failure is only logged. The backup tool's next request either retries, or finds that another
-/// node now leads the range.
+/// Opens a snapshot of the range. A failure is only logged: the backup tool's next request either
+/// retries, or finds that another node now leads the range.
 void StoreBackups::open(const range::RangeCopies::Key& key) {
   const range::Range* range = store_.find(key.second);
   if (range == nullptr) return;

@@ -1,6 +1,6 @@
 // Serves snapshots of a store's ranges to `skald ctl backup`, one page per request.
 //
-// Owned by the store actor. Bounds: range::RangeCopies::kOpenMax.
+// Owned by the store actor. At most range::RangeCopies::kOpenMax snapshots are open at a time.
 #pragma once
 
 #include <cstddef>
@@ -26,7 +26,8 @@ class StoreBackups {
 
   host::Store& store_;
   range::RangeCopies copies_;
-  std::set<range::RangeCopies::Key> confirming_;  // waiting for confirmation of leadership
+  // Snapshots that will be opened once the voters confirm that this node still leads the range.
+  std::set<range::RangeCopies::Key> confirming_;
 };
 
 }  // namespace skald::actors

@@ -10,7 +10,8 @@ namespace skald::actors {
 
 namespace {
 
-// Several ranges, so that one busy tenant does not make one range hot (design.md section 6).
+// The number of inbox ranges in a new cluster. There are several, so that the load of one busy
+// tenant does not fall on a single range (design.md section 6).
 constexpr unsigned kInboxRanges = 8;
 
 class StoreEnvironment final : public stores::Node {

@@ -43,7 +43,8 @@ bool fits(const admin::ListClients& question, const admin::ClientSeen& seen) {
          seen.name > question.after;
 }
 
-/// `resume` holds the id of a range and the key of the last session visited there.
+/// Lists the clients that have a persistent session in the ranges that this node leads. The scan
+/// continues after `resume`, which holds a range id and the key of the last session visited there.
 admin::Part part(host::Store& store, const admin::ListClients& question,
                  const std::string& resume) {
   admin::Clients found;

@@ -18,13 +18,14 @@ using Level = Notice::Level;
 
 constexpr std::uint64_t kDrainRateMax = 100'000;
 
-/// The registry key that says whether a node holds replicas of that store: "yes" or "no".
+/// The gossip key under which a node says whether it is configured to hold replicas of `store`
+/// ("yes" or "no").
 std::string holds_key(StoreKind store) { return std::string("holds.") + store_name(store); }
 
 /// Under this gossip key, a node publishes "yes" once it is a voter in all ranges that need it as
 /// one, and "no" before that.
 constexpr std::string_view kSeatedKey = "seated";
-/// The registry key that says whether a node is about to stop.
+/// The gossip key under which a node says whether it is about to stop.
 constexpr std::string_view kStopsKey = "stops";
 /// The gossip keys for a node's zone, the digest of its configuration files, and the result of its
 /// last reload.
@@ -295,7 +296,8 @@ bool Cluster::ranges_have_voters() const {
   if (!SKALD_GUARD(Guard::kVotersAwaited)) return true;
   // Wait for the operators' settings, which may say that this node is being drained.
   if (!controls_.knows_settings()) return false;
-  std::size_t nodes = 1;  // members, and nodes about to join
+  // Counts this node and the reachable peers that are members or have no cluster yet.
+  std::size_t nodes = 1;
   for (const auto& [node, peer] : peers_.all()) {
     const bool joins = !peer.says.cluster || peers_.is_member(node);
     nodes += joins && !removals_.has(node) && peers_.is_heard(node) ? 1 : 0;
@@ -396,7 +398,7 @@ bool Cluster::hears_quorums() const {
 
 bool Cluster::starts(NodeId node) const { return entry_of(node, kSeatedKey) == "no"; }
 
-/// Returns empty if the node has published no such entry.
+/// Returns the value that `node` has gossiped under `key`, or an empty string if there is none.
 std::string Cluster::entry_of(NodeId node, std::string_view key) const {
   const gossip::Entry* entry = gossip_.registry().find(node, key);
   return entry == nullptr ? std::string() : entry->value;
@@ -607,8 +609,8 @@ Result<std::string> Cluster::drain(NodeId node, std::optional<std::uint64_t> rat
                      : ", and asks " + std::to_string(*rate) + " of its clients a second to leave");
 }
 
-/// A drain takes effect only while another node can take the clients, so that clients always find a
-/// node.
+/// Starts or ends the drain of this node, following the operators' settings. A drain takes effect
+/// only while another node can take the clients, so that clients always find a node.
 void Cluster::follow_drain() {
   const bool has_refuge = has_refuge_from(self_.node) || !SKALD_GUARD(Guard::kDrainNeedsRefuge);
   const auto rate = has_refuge ? controls_.drain_rate(self_.node) : std::nullopt;

@@ -2,8 +2,9 @@
 // members, and removes and drains nodes. It also decides when this node may start serving, and
 // builds the input for the balancers.
 //
-// A pure core, one per node; the cluster actor and the simulator are its shells. After each input
-// the shell carries out take_ready(). Errors are worded as answers to operators' commands.
+// There is one instance per node, and it does no I/O. Its owner (the cluster actor or the
+// simulator) calls take_ready() after each input and carries out the result. Errors are worded as
+// answers to operators' commands.
 #pragma once
 
 #include <cstdint>
@@ -55,8 +56,8 @@ class Cluster {
   /// Applies the decision whether to found a cluster, join one or wait. range_bootstrap() computes
   /// it from Ready::bootstrap.
   void decide(const balancers::BootstrapPlan& plan);
-  /// Call it once the cluster id is stored in the data directory. The id is not announced earlier,
-  /// because a crash could undo it.
+  /// Starts announcing the cluster id to other nodes. Call it only once the id is stored in the
+  /// data directory, so that a crash cannot make this node forget an id that it has announced.
   void settle();
   /// Records whether this node serves clients. Pass false when its liveness epoch has ended. Other
   /// nodes may then have replaced it as a voter, so it reports not ready until it is a voter again.
@@ -77,9 +78,10 @@ class Cluster {
 
   // -- operators
 
-  /// The caller must write Ready::news to disk before it answers the operator.
+  /// Starts the permanent removal of `node` from the cluster. The caller must write Ready::news to
+  /// disk before it answers the operator.
   Result<std::string> remove(NodeId node);
-  /// `rate` is in clients per second; nullopt ends the drain.
+  /// Requests that `node` be drained at `rate` clients per second; nullopt ends the drain.
   Result<std::string> drain(NodeId node, std::optional<std::uint64_t> rate);
   /// Returns how many more nodes may fail before a range loses its quorum, assuming that the node
   /// `without` is already down. Negative if a quorum is already lost. A node also counts as down if
@@ -91,8 +93,8 @@ class Cluster {
   /// every node that is a member, holds a replica, or is about to join.
   Result<LevelVerdict> check_level(std::uint64_t wanted) const;
   Controls& controls() { return controls_; }
-  /// All nodes, starting with this node. A silent node that shares its name with another gets its
-  /// id appended.
+  /// Lists all nodes, starting with this one. If a disconnected node shares its name with another
+  /// node, its id is appended to the name.
   std::vector<NodeSeen> nodes() const;
 
   const Introduction& self() const { return self_; }
@@ -142,13 +144,19 @@ class Cluster {
   landscape::NodeStatus status_;
   landscape::NodeStatus told_;
   std::string waits_for_;
-  std::set<std::string> conflicts_;                 // configuration conflicts already logged
-  std::map<StoreKind, std::string> crowded_zones_;  // last logged zone with a voter majority
+  std::set<std::string> conflicts_;  // configuration conflicts already logged
+  // For each store, the zone that we last warned about because it has a majority of a range's
+  // voters.
+  std::map<StoreKind, std::string> crowded_zones_;
   bool is_settled_ = false;
   bool serves_ = false;
-  bool has_slow_disk_ = false;  // the state that was last logged
-  bool is_spared_ = true;  // false once we have warned that hold_replicas = false has no effect
-  bool has_news_ = true;   // send self_ to the peers at once
+  // Whether this node's disk was slow at the last check. Used to log only changes.
+  bool has_slow_disk_ = false;
+  // False while `hold_replicas = false` has no effect on this node. Used to warn only when that
+  // begins.
+  bool is_spared_ = true;
+  // True if the next tick must send our introduction to the peers, ahead of the regular interval.
+  bool has_news_ = true;
   bool peers_changed_ = false;  // a peer has changed since RangeBootstrap last ran
   std::uint64_t introduced_us_ = 0;
   std::uint64_t balanced_us_ = 0;

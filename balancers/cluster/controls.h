@@ -31,15 +31,16 @@ class Controls {
   /// Registers a balancer that runs on this node. Returns its name for operators:
   /// "inbox.range_leader".
   std::string add(StoreKind store, const balancers::Balancer& balancer);
-  /// An operator's switch overrides the configuration. A balancer that has failed is off.
+  /// True if the balancer should run on this node. An operator's switch overrides the
+  /// configuration, and a balancer that has failed is always off.
   bool is_on(const std::string& balancer) const;
   std::vector<std::string> switched_off() const;
   Result<std::string> switch_balancer(const std::string& balancer, bool on);
   /// Switches a balancer off on this node only, until the node restarts or this is called with `on`
   /// set. It needs no commit, so it works without a quorum.
   Result<std::string> switch_here(const std::string& balancer, bool on);
-  /// Without `setting` and `value`, only reports the current values. An empty `value` restores the
-  /// configured one.
+  /// Changes a numeric setting of a balancer, and returns all its settings as text. An empty
+  /// `value` restores the configured value. If `setting` is empty too, nothing is changed.
   Result<std::string> tune(const std::string& balancer, const std::string& setting,
                            const std::string& value);
   struct Number {
@@ -56,7 +57,8 @@ class Controls {
     return balancers::options_of(store, tuned_);
   }
 
-  /// In clients per second; nullopt if the node is not being drained.
+  /// The rate at which `node` is being drained, in clients per second; nullopt if it is not
+  /// drained.
   std::optional<std::uint32_t> drain_rate(NodeId node) const;
   void set_drain(NodeId node, std::optional<std::uint32_t> rate);
 
@@ -85,7 +87,8 @@ class Controls {
   const Environment& environment_;
   Ready& ready_;
   std::map<std::string, Known> balancers_;
-  config::Options tuned_;  // only the store options are used
+  // The configuration with the changes made by tune(). Only its store options are filled in.
+  config::Options tuned_;
   Settings settings_;
   bool knows_settings_ = false;
   std::set<std::string> off_here_;

@@ -50,7 +50,8 @@ class Landscapes {
  private:
   struct Kind {
     landscape::Landscape landscape;
-    std::shared_ptr<const landscape::Landscape> shared;  // as last sent to the store
+    // An immutable copy of `landscape`, made when it was last sent to the local store.
+    std::shared_ptr<const landscape::Landscape> shared;
     std::map<RangeId, range::LoadReport> loads;
     bool runs_here = false;
     bool has_changed = false;

@@ -7,7 +7,8 @@
 namespace skald::cluster {
 namespace {
 
-/// Empty if every node supports the level.
+/// Describes the nodes that prevent raising the cluster to `level`. Empty if every node supports
+/// it.
 std::string obstacles_to(std::uint64_t level, const std::vector<NodeLevel>& nodes) {
   std::string all;
   const auto add = [&all](const std::string& one) { all += (all.empty() ? "" : "; ") + one; };

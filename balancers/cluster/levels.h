@@ -12,7 +12,8 @@ namespace skald::cluster {
 
 struct NodeLevel {
   std::string name;
-  std::uint32_t supported = 0;  ///< highest supported level; 0: unknown, the node is silent
+  /// The highest level that the node's release supports, or 0 if that is unknown.
+  std::uint32_t supported = 0;
 };
 
 struct LevelVerdict {

@@ -36,7 +36,8 @@ class Peers {
   bool forget(NodeId node);
 
   const std::map<NodeId, Peer>& all() const { return peers_; }
-  /// Includes members known from before a restart, until they are removed or replaced.
+  /// The other members of the cluster. Members known from before a restart stay listed until they
+  /// are removed or replaced.
   const std::vector<KnownNode>& members() const { return members_; }
   const std::set<NodeId>& connected() const { return connected_; }
   /// The time at which the node connected. Requires: it is connected.
@@ -47,7 +48,7 @@ class Peers {
   /// True if the node has introduced itself as a member of this cluster.
   bool is_member(NodeId node) const;
   gossip::Nodes members_heard() const;
-  /// Name and address are empty if the node is unknown.
+  /// Returns the name and address of `node`. Both are empty if the node is unknown.
   KnownNode find(NodeId node) const;
   /// The member that has taken over the address of `node`; 0 if there is none.
   NodeId successor_of(NodeId node) const;

@@ -25,11 +25,12 @@ using landscape::KnownNode;
 /// The operators' settings (controls.h), by name.
 using Settings = std::map<std::string, std::string>;
 
-/// The core's access to clocks and network, implemented by the shell.
+/// Gives Cluster access to the clocks, the state of the network and the operators' settings. The
+/// cluster actor and the simulator implement it.
 class Environment {
  public:
   virtual std::uint64_t now_us() const = 0;   ///< monotonic
-  virtual std::uint64_t wall_us() const = 0;  ///< node time
+  virtual std::uint64_t wall_us() const = 0;  ///< the node's wall-clock time
   /// The time since a connected node last answered.
   virtual std::uint64_t silent_us(NodeId node) const = 0;
   /// The reason that another node last gave for refusing our connection. Empty if no node has
@@ -72,7 +73,7 @@ struct News {
 /// The core's output. The shell carries it out in field order.
 struct Ready {
   std::vector<Notice> notices;
-  std::optional<std::string> waits_for;  ///< tells operators why the node does not serve yet
+  std::optional<std::string> waits_for;  ///< tells operators why the node is not ready yet
 
   std::optional<Introduction> introduction;  ///< to be sent to all connected nodes
   bool is_urgent = false;                    ///< send the introduction at once, without batching

@@ -20,7 +20,7 @@ namespace skald {
 
 inline void put_u8(std::string& out, std::uint8_t v) { out.push_back(static_cast<char>(v)); }
 
-/// Fixed width, most significant byte first: sorts as the number does.
+/// Appends `v` in fixed-width big-endian form, so that the bytes sort in numeric order.
 template <std::unsigned_integral T>
 void put_be(std::string& out, T v) {
   for (int shift = static_cast<int>(sizeof(T) - 1) * 8; shift >= 0; shift -= 8) {
@@ -107,7 +107,7 @@ class Reader {
     return 0;
   }
 
-  /// `n` raw bytes.
+  /// Reads the next `n` bytes.
   std::string_view raw(std::uint64_t n) {
     if (n > rest_.size()) {
       fail();

@@ -1,8 +1,8 @@
 // Fail points: faults built into a test build (meson -Dfail_points=true), and switched at run time
 // in the console (actors/fail_points.h).
 //
-// The code asks `fail_point(FailPoint::apply_ms)`. In every other build the answer is the constant
-// 0, so the fault is compiled out.
+// Code reads a fault's current value with a call such as `fail_point(FailPoint::apply_ms)`. In
+// builds without fail points, the call returns the constant 0, so the fault is compiled out.
 #pragma once
 
 namespace skald {
@@ -10,8 +10,8 @@ namespace skald {
 enum class FailPoint {
   power,        ///< 1: unsynced data is lost with the process, as in a power failure
   sync_ms,      ///< extra duration of each sync
-  sync_error,   ///< errno of each sync; 5 is EIO
-  write_error,  ///< errno of each write; 28 is ENOSPC
+  sync_error,   ///< if nonzero, each sync fails with this errno (5 is EIO)
+  write_error,  ///< if nonzero, each write fails with this errno (28 is ENOSPC)
   apply_ms,     ///< delay before a store applies committed entries
   clock_ms,     ///< offset added to the wall clock
   count,
@@ -20,7 +20,8 @@ inline constexpr const char* kFailPointNames[] = {"power",       "sync_ms",  "sy
                                                   "write_error", "apply_ms", "clock_ms"};
 
 #ifdef SKALD_FAIL_POINTS
-/// Access only through __atomic functions, because one thread writes while others read.
+/// The current value of each fail point. Access only through __atomic functions, because one thread
+/// writes while others read.
 inline int fail_points[static_cast<int>(FailPoint::count)] = {};
 inline int fail_point(FailPoint point) {
   return __atomic_load_n(&fail_points[static_cast<int>(point)], __ATOMIC_RELAXED);

@@ -11,7 +11,8 @@
 
 namespace skald {
 
-/// `what` names the record, for example "range descriptor".
+/// Returns the Error for a record that `reader` could not decode. `what` names the record, for
+/// example "range descriptor".
 inline Error unreadable(const Reader& reader, std::string_view what) {
   const bool is_newer = reader.newer_version() != 0;
   return Error{std::string(what) +

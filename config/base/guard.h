@@ -19,8 +19,8 @@ inline int sabotaged_guard = 0;
 #elif defined(SKALD_FAIL_POINTS)
 namespace skald {
 inline constexpr int kGuardNumbers = 1024;
-/// Indexed by guard number. Access only through __atomic functions, because one thread writes while
-/// others read.
+/// True for each guard that is switched off, indexed by guard number. Access only through __atomic
+/// functions, because one thread writes while others read.
 inline bool guards_off[kGuardNumbers] = {};
 inline bool guard_holds(int number) {
   return !__atomic_load_n(&guards_off[number], __ATOMIC_RELAXED);

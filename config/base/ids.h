@@ -7,7 +7,8 @@
 
 namespace skald {
 
-/// A u64 that only compares with its own kind. `Tag` is never defined.
+/// A 64-bit id that can be compared only with ids of the same `Tag`. `Tag` only distinguishes the
+/// types, and needs no definition.
 template <class Tag>
 struct Id {
   std::uint64_t value = 0;

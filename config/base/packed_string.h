@@ -11,7 +11,7 @@ namespace skald {
 
 class PackedString {
  public:
-  /// Requires: less than 4 GiB.
+  /// Requires: `text` is shorter than 4 GiB.
   explicit PackedString(std::string_view text)
       : bytes_(std::make_unique_for_overwrite<char[]>(sizeof(std::uint32_t) + text.size())) {
     const auto size = static_cast<std::uint32_t>(text.size());

@@ -42,7 +42,7 @@ class Random {
     return below(denominator) < numerator;
   }
 
-  /// An independent stream, so that drawing from one does not shift another.
+  /// Returns a new, independent generator. Drawing numbers from it does not affect this one.
   constexpr Random fork() { return Random(next()); }
 
  private:

@@ -1,4 +1,4 @@
-// The stores of a node.
+// The kinds of store that a node has, and their names.
 #pragma once
 
 #include <cstddef>

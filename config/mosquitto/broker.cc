@@ -15,7 +15,7 @@ namespace skald::config::mosquitto {
 namespace {
 
 constexpr std::string_view kRepeated = "log_dest log_type websockets_origin";
-/// The only login options that make Mosquitto open the default listener.
+/// The login options, apart from boolean ones, that make Mosquitto open its default listener.
 constexpr std::string_view kOpening = "password_file psk_file";
 /// Listener options that do not open the default listener.
 constexpr std::string_view kQuiet =
@@ -33,7 +33,7 @@ constexpr std::string_view kFlags =
     "retained_persistence use_identity_as_username use_subject_as_username "
     "use_username_as_clientid";
 
-/// `names` are separated by spaces.
+/// True if `name` occurs in the space-separated list `names`.
 bool is_one_of(std::string_view names, std::string_view name) {
   const std::vector<std::string_view> words = words_of(names);
   return std::find(words.begin(), words.end(), name) != words.end();
@@ -96,7 +96,7 @@ class Understanding {
   }
 
  private:
-  /// Special values of a listener index.
+  /// Special listener indexes: kDefault stands for the default listener, kAll for all listeners.
   static constexpr std::size_t kDefault = ~std::size_t{0};
   static constexpr std::size_t kAll = kDefault - 1;
 
@@ -270,7 +270,7 @@ class Understanding {
   OldBroker broker_;
   OldListener default_;
   LineMap logins_;                          // login options that apply to all listeners
-  std::map<std::size_t, Current> current_;  // by file
+  std::map<std::size_t, Current> current_;  // keyed by Line::file
   std::vector<LoadedPlugin> plugins_;
   std::string errors_;
 };

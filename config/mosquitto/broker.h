@@ -26,10 +26,11 @@ using LineMap = std::map<std::string, Line, std::less<>>;
 struct OldListener {
   std::string place;
   std::uint16_t port = 1883;
-  // Address or host name, or a socket path if the port is 0; empty: all addresses.
+  // The address or host name to listen on; empty means all addresses. If the port is 0, this is the
+  // path of a Unix socket.
   std::string host;
-  LineMap options;       // includes login options, even broker-wide ones
-  bool implied = false;  // opened without a `listener` line
+  LineMap options;       // The listener's own options, plus the broker-wide login options.
+  bool implied = false;  // True for a default listener whose port is not set by any `port` line.
   /// A line that only some versions of Mosquitto assign to this listener.
   std::optional<Line> unclear;
 };
@@ -48,20 +49,22 @@ struct OldBroker {
   /// The lines of plug-ins that are no obstacle to the import. Such a plug-in is either unused, or
   /// was converted to an equivalent option such as `password_file`.
   std::vector<Line> settled;
-  LineMap options;  // broker-wide; login options are in the listeners
+  // The broker-wide options, except login options, which are copied into each listener.
+  LineMap options;
   std::vector<OldListener> listeners;
   std::vector<OldBridge> bridges;
 };
 
-/// `first_version` says that the file is for Mosquitto 1.x, which serves remote clients even
-/// without a `listener` line. Fails if the file contradicts that.
+/// Groups the lines into broker-wide options, listeners and bridges. `first_version` says that the
+/// file is for Mosquitto 1.x, which serves remote clients even without a `listener` line. Fails on
+/// invalid or misplaced lines, and on lines that need Mosquitto 2 if `first_version` is set.
 Result<OldBroker> understand(const std::vector<Line>& lines, bool first_version);
 
 /// The MQTT protocol levels that the listener accepts, as a subset of "345".
 std::string versions_of(const OldListener& listener);
-/// The option, or null.
+/// Returns the line that sets the option `name`, or null if there is none.
 const Line* find_line(const LineMap& lines, std::string_view name);
-/// True for "true" and "1", false for "false" and "0"; Mosquitto refuses anything else.
+/// True if `line` is not null and its value is "true" or "1".
 bool is_on(const Line* line);
 
 }  // namespace skald::config::mosquitto

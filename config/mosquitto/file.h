@@ -1,6 +1,6 @@
 // Reads the lines of mosquitto.conf and of the folders that it includes, as Mosquitto reads them.
 //
-// Pure: folders are read through `include`.
+// It does no I/O: the caller supplies an Include callback that reads the folders.
 #pragma once
 
 #include <cstddef>
@@ -27,13 +27,15 @@ struct Line {
   std::string word() const { return rest.substr(0, rest.find(' ')); }
 };
 
-/// The files of a folder that end with `.conf`, in Mosquitto's order (see sort_included()).
+/// A callback that reads the `*.conf` files in a folder, and returns them in Mosquitto's order (see
+/// sort_included()).
 using Include = std::function<Result<std::vector<ConfigFile>>(const std::string& folder)>;
 
 /// Sorts case-insensitively. If two names differ only in case, capitals come first.
 void sort_included(std::vector<std::string>& names);
 
-/// Fails on unknown options, and lists all such lines.
+/// Returns the option lines of `file` and of the files that it includes. Fails if an option is
+/// unknown or has no value; the error lists those lines.
 Result<std::vector<Line>> read_lines(const ConfigFile& file, const Include& include);
 
 }  // namespace skald::config::mosquitto

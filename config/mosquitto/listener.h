@@ -1,4 +1,5 @@
-// One listener of Mosquitto as a `[[listener]]`, or the reason why it is left out.
+// Translates one Mosquitto listener into a `[[listener]]` table, or explains why it cannot be
+// imported.
 //
 // Pure.
 #pragma once
@@ -17,7 +18,7 @@ struct NewListener {
   std::string name;  // as shown in the import report: "listener 1883"
   Table table{"[[listener]]"};
   std::vector<Row> rows;
-  bool left_out = false;  // `rows` says why
+  bool left_out = false;  // true if the listener cannot be imported; `rows` says why
 };
 
 NewListener translate_listener(const OldBroker& broker, const OldListener& listener,

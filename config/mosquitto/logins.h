@@ -39,8 +39,9 @@ std::string conflict(const AccountFiles& files, const OldLogins& listener);
 
 /// The skald.toml settings that admit anonymous clients.
 struct AnonymousKeys {
-  bool everywhere = false;                 // `[mqtt] allow_anonymous`
-  std::vector<std::string> of_listener{};  // `anonymous` for each listener, or empty
+  bool everywhere = false;  // `[mqtt] allow_anonymous`
+  // The value of the `anonymous` key for each listener. An empty string leaves the key unset.
+  std::vector<std::string> of_listener{};
 };
 
 /// Requires: no listener has a conflict() with `files`.

@@ -16,7 +16,7 @@ enum class Group : std::uint8_t {
   broker,
   login,     // broker-wide, or per listener with `per_listener_settings true`
   listener,  // belongs to the preceding `listener`, or else to the default listener
-  tls,       // scoped like `listener`
+  tls,       // a TLS option; it belongs to a listener by the same rule as `listener`
   bridge,    // belongs to the preceding `connection`
 };
 
@@ -35,7 +35,7 @@ struct Option {
   std::string_view section;  // Skald's section, such as "mqtt"; empty if no single key matches
   std::string_view key;
   std::string_view note;  // explains how Skald differs, or what to do instead
-  /// Skald's value for Mosquitto's 0, which means "no limit".
+  /// The value to use in Skald if the option is set to 0, which means "no limit" in Mosquitto.
   std::int64_t for_zero = 0;
   /// Only for unsupported options that may restrict access (Fate::guards). Lists the values that
   /// restrict nothing and can safely be ignored, separated by spaces.
@@ -56,7 +56,8 @@ std::string note_of(const Option& option);
 /// The whole table in Markdown; docs/mosquitto-options.md holds it.
 std::string reference();
 /// The hint for a Mosquitto option found in skald.toml: "; Mosquitto's max_inflight_messages: write
-/// max_inflight of [mqtt]". Empty if Mosquitto has no such option.
+/// max_inflight of [mqtt]". Empty for unknown options, options within a bridge, and generic names
+/// such as `user`.
 std::string hint(std::string_view name);
 
 }  // namespace skald::config::mosquitto

@@ -17,8 +17,8 @@ namespace skald::config::mosquitto {
 struct Row {
   Fate fate = Fate::taken;
   std::string place;
-  std::string old;   // "max_inflight_messages 20"
-  std::string now;   // "[mqtt] max_inflight = 20"; empty: nothing
+  std::string old;   // the Mosquitto setting, such as "max_inflight_messages 20"
+  std::string now;   // what it became, such as "[mqtt] max_inflight = 20"; may be empty
   std::string note;  // explains how Skald differs, or what to do instead
 };
 
@@ -31,7 +31,7 @@ class Table {
  public:
   explicit Table(std::string title) : title_(std::move(title)) {}
 
-  /// `value` is TOML. `origin` becomes a comment.
+  /// Sets `key` to `value`, which must be in TOML syntax. `origin` is written as a comment on it.
   void set(std::string_view key, std::string value, std::string origin);
   bool empty() const { return entries_.empty(); }
   std::string text() const;

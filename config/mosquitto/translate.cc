@@ -20,7 +20,8 @@ constexpr const char* kAsHere = "as here";
 constexpr std::string_view kTenant = "tenant.default";
 constexpr std::string_view kOneOfSeveral = "Skald has no such limit for one listener of several";
 
-/// Parses a number like atoi(), which Mosquitto uses.
+/// Parses the number at the start of the value; nullopt if there is none. Trailing text is ignored,
+/// because Mosquitto uses atoi().
 std::optional<std::int64_t> number_of(const Line& line) {
   const std::string word = line.word();
   std::int64_t number = 0;
@@ -355,7 +356,8 @@ class Translator {
   AccountFiles files_;
   std::vector<Table> new_;
   std::vector<Table> bridges_;
-  std::map<std::string, std::int64_t> aliases_;  // highest topic alias limits of any listener
+  // For each topic alias option, the highest value that any listener gives it.
+  std::map<std::string, std::int64_t> aliases_;
   Table node_{"[node]"};
   Table mqtt_{"[mqtt]"};
   Table auth_{"[auth]"};

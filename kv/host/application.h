@@ -21,7 +21,7 @@ class Application {
   /// Called at the end of a round of work. It is the last chance to add to that round's output (the
   /// Ready).
   virtual void on_round_end() {}
-  /// True keeps the store out of idle mode.
+  /// Returns true to keep the store out of idle mode.
   virtual bool is_busy() const { return false; }
   /// Called when a range is new, or its boundary or members have changed. The range may have no
   /// replica here.

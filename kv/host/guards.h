@@ -1,5 +1,5 @@
-// The checks of a store that a sabotage build can switch off; see kv/raft/guards.h. They have the
-// numbers 401 to 420, and run in the simulator's world `mqtt`.
+// The safety checks of a store that a test build can switch off (config/base/guard.h). The numbers
+// 401 to 420 are reserved for them. The simulation `mqtt` tests them.
 #pragma once
 
 #include "kv/raft/guards.h"

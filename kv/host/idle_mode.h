@@ -36,8 +36,9 @@ class IdleMode {
   bool wake();
   /// Call it for each incoming packet that has only keep-alive traffic (see is_routine()).
   void heard(const range::Packet& packet);
-  /// Chooses the channel, and tells the receiver whether we wait for its answer. `lease_left_us` is
-  /// the time left on this store's serve lease, or ~0 without a lease.
+  /// Wraps the packet in a frame and chooses its channel. Also sets Packet::idle if the receiver
+  /// may delay its answer. `lease_left_us` is the time left on this store's serve lease, or ~0
+  /// without a lease.
   Frame frame_for(range::Packet packet, std::uint64_t lease_left_us) const;
 
  private:
@@ -48,7 +49,8 @@ class IdleMode {
   Ready& ready_;
   bool is_on_ = false;
   std::uint64_t period_ms_ = timing::kTickMs;
-  std::uint32_t quiet_ticks_ = 0;  // ticks since the last request, write or message
+  // Ticks since the last request, log write or non-routine packet, capped at timing::kIdleTicks.
+  std::uint32_t quiet_ticks_ = 0;
   // Another store is waiting for our answers, so send them without delay for this many more ticks.
   std::uint32_t awaited_ticks_ = 0;
 };

@@ -11,13 +11,16 @@ namespace skald::host {
 struct Options {
   std::string name;  ///< the store's name for operators
   range::HostOptions host;
-  bool alone = true;       ///< there is no cluster
-  bool in_memory = false;  ///< no log is needed, and flushes are free
+  bool alone = true;  ///< there is no cluster
+  /// True if the data is kept only in memory. The store then writes no log to disk.
+  bool in_memory = false;
   /// If false, an in-memory store skips writing records to its data store. That is safe if its
   /// state machines answer all reads from their own memory.
   bool reads_data = true;
-  std::size_t apply_bytes = 256 << 10;  ///< limit per range and step
-  std::size_t flush_bytes = 64 << 20;   ///< this much unflushed log triggers a flush
+  /// The maximum bytes of log entries that one range applies in one step.
+  std::size_t apply_bytes = 256 << 10;
+  /// The data is flushed once this many bytes have been logged since the last flush.
+  std::size_t flush_bytes = 64 << 20;
   std::uint64_t seed = 0;
 };
 

@@ -47,12 +47,13 @@ class Placement {
 
   /// True if local replicas cover all keys.
   bool holds_all() const;
-  /// Returns an announcement if a range has changed or the last announcement is old.
+  /// Returns a new announcement if a range or `has_caught_up` has changed since the last one, or if
+  /// timing::kAnnounceMs has passed.
   std::optional<Announcement> announce(std::uint64_t now_ms, bool has_caught_up);
   /// Builds the announcement that the store sends when it closes its replicas after a write
   /// failure.
   Announcement announce_failure();
-  /// Returns a value if this store is ready to serve clients.
+  /// Returns the report for Ready::started, or nullopt if this store cannot serve clients yet.
   std::optional<Started> started(std::uint64_t now_us) const;
 
  private:

@@ -34,11 +34,12 @@ struct Frame {
   std::uint8_t tag = 0;  ///< chosen by the application, and passed to Application::not_sent()
 };
 
-/// One background job that frees disk space. If `compact` is set, the job compacts that key
-/// interval. Otherwise it collects garbage.
+/// One background maintenance job on the data store. By default, it collects garbage. If `compact`
+/// is set, it compacts that key interval instead.
 struct Tidy {
   std::optional<store::Garbage> compact;
-  bool verifies = false;  ///< run DataStore::verify_next() instead
+  /// If true, the job only checks data for corruption, with DataStore::verify_next().
+  bool verifies = false;
 };
 
 struct Announcement {
@@ -49,8 +50,9 @@ struct Announcement {
 
 /// Reports that this store is ready to serve clients.
 struct Started {
-  EpochNumber ended;  ///< this node's latest liveness epoch that any range has recorded as ended
-  std::uint64_t stamp_us = 0;  ///< time stamp of the newest command in any range
+  /// The latest liveness epoch of this node that a local replica has recorded as ended.
+  EpochNumber ended;
+  std::uint64_t stamp_us = 0;  ///< time stamp of the newest command that a local replica applied
   std::vector<range::Descriptor> ranges;
 };
 
@@ -86,15 +88,17 @@ struct Ready {
   /// write is still waiting for a flush.
   bool reopen = false;
 
-  std::uint64_t tick_period_ms = 0;  ///< the new period; 0: unchanged
-  std::uint64_t tick_within_ms = 0;  ///< deadline for the next tick; 0: none
+  std::uint64_t tick_period_ms = 0;  ///< the new interval between ticks; 0 if unchanged
+  std::uint64_t tick_within_ms = 0;  ///< if not 0, the next tick must come within this time
 
   std::vector<Notice> notices;
   std::optional<bool> failing;  ///< true: writes have begun to fail; false: they work again
   std::optional<Announcement> announcement;  ///< to be sent to the stores of all nodes
-  std::optional<Started> started;            ///< set once per start
-  bool handed_over = false;                  ///< Store::hand_over() has finished
-  /// Send the replies last, even after the application's output.
+  /// Set once when the store becomes ready to serve, and once more after each Store::start_again().
+  std::optional<Started> started;
+  bool handed_over = false;  ///< Store::hand_over() has finished
+  /// The replies for each local sender of requests. Send them last, even after the application's
+  /// output.
   std::vector<std::pair<Asker, Replies>> replies;
 
   void notice(Notice::Level level, const std::string& store, const std::string& text) {

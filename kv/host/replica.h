@@ -44,7 +44,8 @@ class Replica {
   /// the range's needs_rebuild() returns false. The last call puts the old state into `ready` to be
   /// freed. Fails if the records cannot be read.
   Status rebuild(store::DataStore& data, std::size_t records, Ready& ready);
-  /// Releases the data. Called when the store no longer has the range, or has failed.
+  /// Abandons any rebuild, and calls gone(). Called when the store no longer has the range, or has
+  /// failed.
   void end();
 
   // -- for the application to override. The first three require has_machine().
@@ -65,7 +66,8 @@ class Replica {
   virtual std::string_view bulk_prefix(std::string_view /*key*/) const { return {}; }
 
  protected:
-  /// Called after the other inputs of the round, and only if has_machine().
+  /// Lets the application do periodic work. Called in each round that includes a tick, after all
+  /// inputs have been handled, and only if has_machine().
   virtual void tick() {}
   /// Return true to keep getting tick() calls even when there are no new commands and no deadline
   /// has passed.

@@ -10,7 +10,8 @@ namespace skald::host {
 
 namespace {
 
-constexpr std::size_t kRebuildRecords = 1000;  // limit per step, for all ranges together
+// The maximum number of records that rebuilds read in one step, across all ranges.
+constexpr std::size_t kRebuildRecords = 1000;
 
 }  // namespace
 

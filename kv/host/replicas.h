@@ -42,7 +42,8 @@ class Replicas {
   Replica* find(RangeId range) const;
   const std::map<RangeId, std::shared_ptr<Replica>>& all() const { return all_; }
 
-  /// `wall_ms`: the node's time at the last tick.
+  /// Returns and clears the pending work for the replicas' owners. `wall_ms` is the node's time at
+  /// the last tick.
   Mail take_mail(std::uint64_t wall_ms);
   /// Returns true if there was something to rebuild or apply, and an Error if the data store has
   /// failed.

@@ -1,10 +1,11 @@
 // Tracks the open requests to a store's ranges: assigns their ids, forwards them to other nodes,
 // and routes each reply back to its origin.
 //
-// A part of a store (store.h). Requests and replies of a round leave together, with flush().
+// A part of a store (store.h). The requests and replies of one round are collected, and flush()
+// sends them together.
 //
-// Bounds: the command channels' windows, and Raft's limit of uncommitted bytes (then ranges answer
-// kBusy).
+// This class sets no limit on open requests. They are bounded by the command channels' windows, and
+// by Raft's limit on uncommitted bytes, beyond which ranges answer kBusy.
 #pragma once
 
 #include <cstdint>
@@ -22,7 +23,8 @@ using Done = std::function<void(const range::Reply&)>;
 
 class Requests {
  public:
-  /// The reply goes to `done` if set, else to `peer` if set, else to `asker`.
+  /// The sender of a request. The reply goes to `done` if set, else to `peer` if set, else to
+  /// `asker`.
   struct Origin {
     Done done{};
     NodeId peer{};
@@ -54,8 +56,8 @@ class Requests {
   /// Call it for requests that could not be sent. It answers them with kUnknown. Replies to local
   /// senders (Asker) go into `ready` at once.
   void not_sent(NodeId to, const std::vector<wire::Request>& requests, Ready& ready);
-  /// Drops all requests when the ranges are gone. Command channels and other nodes get no reply;
-  /// they will retry.
+  /// Drops all requests when the ranges are gone. Callbacks (Done) get kUnknown. Command channels
+  /// and other nodes get no reply; they will retry.
   void drop_all();
   void flush(Ready& ready);
 

@@ -26,13 +26,15 @@ class Snapshots {
   /// Starts the snapshots that the ranges request, and continues transfers whose chunks were
   /// acknowledged.
   Status carry_out(const range::HostReady& from, std::uint64_t now_us);
-  /// Call it on every tick.
+  /// Sends the chunks that are due, and drops incoming snapshots that have gone idle. Call it on
+  /// every tick.
   Status poll(std::uint64_t now_us);
 
   /// Queues the packet's chunks for write_chunk().
   void hear(const range::Packet& packet);
   bool has_chunk() const { return !chunks_.empty(); }
-  /// Requires: has_chunk().
+  /// Writes the oldest queued chunk to the data store, and answers its sender. Requires:
+  /// has_chunk().
   Status write_chunk(std::uint64_t now_us);
 
  private:

@@ -70,8 +70,9 @@ class Store {
 
   // -- requests
 
-  /// Ends idle mode and updates the ranges' clocks. Call it before changing ranges through host().
-  /// A range knows only the time of its last tick, and in idle mode that time is stale.
+  /// If the store is in idle mode, ends it and updates the ranges' clocks. Call it before changing
+  /// ranges through host(). A range knows only the time of its last tick, and in idle mode that
+  /// time is stale.
   void wake();
   /// Takes the requests of a command channel. They are dropped while the store has failed.
   void request(Asker asker, const std::vector<route::Router::Request>& requests);
@@ -131,7 +132,8 @@ class Store {
   const Placement& placement() const { return placement_; }
   const Requests& requests() const { return requests_; }
   const Upkeep& upkeep() const { return upkeep_; }
-  /// Environment::now_us() and wall_us() at the last tick, in milliseconds.
+  /// Environment::now_us() and wall_us() in milliseconds, as read at the last tick or when wake()
+  /// last ended idle mode.
   std::uint64_t now_ms() const { return now_ms_; }
   std::uint64_t wall_ms() const { return wall_ms_; }
   /// Logs a message for operators, prefixed with the store's name.

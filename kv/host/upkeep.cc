@@ -11,13 +11,13 @@ namespace {
 
 /// When the store goes quiet, it flushes early if at least this many bytes are unflushed.
 constexpr std::size_t kFlushQuietBytes = 64 << 10;
-/// Under modest load, the flush threshold is divided by this, to limit heap fragmentation. Freed
-/// log entries and memtables leave holes between long-lived objects, and those holes cannot be
-/// returned to the OS.
+/// The flush threshold is divided by this under modest load, that is, when the last flush began at
+/// least timing::kQuietMs ago. Smaller flushes limit heap fragmentation: freed log entries and
+/// memtables leave holes between long-lived objects, and those holes cannot be returned to the OS.
 constexpr std::size_t kModestShare = 8;
-/// A compaction is due after this many keys have been erased. The first threshold applies under
-/// load, the second when the store is quiet. A quiet store skips the compaction if it would rewrite
-/// more than kCompactRewrites times the bytes written since the last one.
+/// A compaction is due after this many keys have been erased. kCompactAfterErased always applies.
+/// The lower kCompactQuietErased applies only when the store is quiet, and only if the compaction
+/// would rewrite at most kCompactRewrites times the bytes logged since the last one.
 constexpr std::uint64_t kCompactAfterErased = 200'000;
 constexpr std::uint64_t kCompactQuietErased = 100;
 constexpr std::uint64_t kCompactRewrites = 4;
@@ -54,7 +54,9 @@ Result<std::optional<store::Garbage>> tidy(store::DataStore& data, const Tidy& p
 
 void Upkeep::begin(const range::StoreHost& host, std::uint64_t now_ms) {
   logged_ms_ = flushed_ms_ = began_ms_ = now_ms;
-  freed_bytes_ = kTrimQuietBytes;  // return the memory freed during startup to the system
+  // Start at the trim threshold, so that the memory freed during startup is returned to the system
+  // once the store is quiet.
+  freed_bytes_ = kTrimQuietBytes;
   to_compact_.clear();
   bulk_.clear();
   unflushed_bytes_ = 0;

@@ -23,8 +23,8 @@ Result<std::optional<store::Garbage>> tidy(store::DataStore& data, const Tidy& p
 
 class Upkeep {
  public:
-  /// `flush_bytes`: the amount of unflushed log that triggers a flush. That log stays in memory,
-  /// and would be replayed at a start.
+  /// The data is flushed once `flush_bytes` have been logged since the last flush. Until then,
+  /// those log entries stay in memory, and would have to be replayed after a restart.
   Upkeep(store::DataStore& data, Ready& ready, std::size_t flush_bytes)
       : data_(data), ready_(ready), flush_bytes_(flush_bytes) {}
 
@@ -69,7 +69,8 @@ class Upkeep {
   bool verifies_ = false;
   std::uint64_t began_ms_ = 0;
   std::size_t unflushed_bytes_ = 0;
-  std::size_t freed_bytes_ = 0;  // log freed since the last memory trim
+  // Bytes of log entries flushed since free memory was last returned to the system.
+  std::size_t freed_bytes_ = 0;
   std::uint64_t logged_ms_ = 0;  // time at which the last command was logged
   std::uint64_t flushed_ms_ = 0;
   std::uint64_t erased_ = 0;  // keys erased since the last compaction
@@ -83,7 +84,8 @@ class Upkeep {
   // The key intervals in which large records have been erased, by Replica::bulk_prefix(). An
   // interval is removed when its size is measured, and added again when another record is erased.
   std::map<std::string, store::Garbage, std::less<>> bulk_;
-  std::string bulk_measured_;  // the prefix that was measured last
+  // The prefix whose size next_bulk() measured last. The next search continues after it.
+  std::string bulk_measured_;
   std::optional<store::Garbage> bulk_under_way_;
   std::uint64_t bulk_not_before_ms_ = 0;
 };

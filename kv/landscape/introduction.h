@@ -14,12 +14,12 @@ struct Introduction {
   NodeId node;
   std::string name;      ///< for log lines
   std::string endpoint;  ///< host:port at which other nodes can reach the node
-  ClusterId cluster;     ///< 0: none yet
+  ClusterId cluster;     ///< the id of the node's cluster; 0 if it has none yet
   /// The node founded its cluster alone and has no client data, so it may give that cluster up and
   /// join another like a new node.
   bool yields = false;
-  bool bootstrap = false;               ///< [cluster] bootstrap
-  std::vector<std::string> seeds;       ///< host:port, as configured
+  bool bootstrap = false;               ///< true if the node has `cluster.bootstrap` set
+  std::vector<std::string> seeds;       ///< the node's configured seeds, each as host:port
   std::vector<KnownNode> removed = {};  ///< the removed nodes that the sender knows of
   std::uint32_t level = 1;            ///< the format level of its cluster, as far as the node knows
   std::uint32_t supported_level = 1;  ///< the highest format level that its release understands

@@ -10,7 +10,8 @@
 
 namespace skald::landscape {
 
-/// Limit on removed nodes; beyond it, no more can be removed.
+/// The maximum number of removed nodes that a cluster remembers. Once it is reached, no further
+/// node can be removed.
 inline constexpr std::size_t kRemovedMax = 1000;
 
 struct KnownNode {

@@ -8,7 +8,7 @@
 // * Announcements of the same store are compared by version.
 // Announcements do not say whether a store is alive; gossip membership tracks that.
 //
-// Bounds: kStoresMax stores, route::kRangesMax ranges; further ones are not added.
+// It holds at most kStoresMax stores and route::kRangesMax ranges. Further ones are ignored.
 #pragma once
 
 #include <cstdint>
@@ -28,8 +28,10 @@ struct StoreAnnouncement {
   range::StoreId store;
   NodeId node;
   std::uint64_t version = 0;
-  bool has_caught_up = false;  ///< see host::CatchUp
-  bool has_slow_disk = false;  ///< see range::SlowDisk; also set if writes fail
+  /// True if the store's replicas have caught up with their leaders (see host::CatchUp).
+  bool has_caught_up = false;
+  /// True if the store's disk is slow (see range::SlowDisk), or if its writes fail.
+  bool has_slow_disk = false;
   struct Replica {
     range::Descriptor descriptor;
     bool leads = false;
@@ -47,13 +49,14 @@ struct StoreView {
 };
 
 struct RangeView {
-  range::StoreId leader;   ///< 0: no store claims to lead
+  range::StoreId leader;   ///< the store that claims to lead the range; 0 if none does
   std::uint64_t term = 0;  ///< the newest term in which a store claimed to lead
 };
 
 class Landscape {
  public:
-  /// Returns true if the announcement was new.
+  /// Merges the announcement. Returns false if it is ignored, because it is not newer than the
+  /// store's previous one or because kStoresMax is reached.
   bool announce(const StoreAnnouncement& announcement);
   /// Learns a descriptor from another source, such as a stale-epoch reply.
   bool learn(const range::Descriptor& descriptor);

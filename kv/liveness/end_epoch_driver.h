@@ -28,7 +28,9 @@ class KeyCover {
   bool whole() const { return has({}); }
 
  private:
-  std::map<std::string, std::optional<std::string>> parts_;  ///< start -> end
+  /// Maps the start key of each interval to its end key. nullopt means that there is no upper
+  /// bound.
+  std::map<std::string, std::optional<std::string>> parts_;
 };
 
 class EndEpochDriver {
@@ -46,7 +48,8 @@ class EndEpochDriver {
   void open(LivenessEpoch epoch) { open_.try_emplace(epoch); }
   void close(LivenessEpoch epoch) { open_.erase(epoch); }
   bool empty() const { return open_.empty(); }
-  /// Returns the requests to send to the ranges' leaders now. `tables`: the routes of every store.
+  /// Returns the requests to send to the ranges' leaders now. `tables` lists the known ranges of
+  /// each store.
   std::vector<Send> tick(std::uint64_t now_us, const Tables& tables);
   /// Called when a range has applied EndEpoch and finished its cleanup. `boundary` is the range's
   /// key interval at that time.

@@ -57,8 +57,8 @@ class LivenessLedger {
   /// Call it on becoming leader, with all liveness epochs that the range knows. Each epoch gets a
   /// new deadline, so that its node has time to renew it with this leader.
   void begin(const std::vector<LivenessEpoch>& epochs, std::uint64_t now_us);
-  /// Returns the duration to grant. `anchor_us` is the leader's lease_anchor(), or nullopt while it
-  /// has no quorum.
+  /// Handles a node's request to renew `epoch`. Returns the lease duration to grant, or 0 for none.
+  /// `anchor_us` is the leader's lease_anchor(), or nullopt while it has no quorum.
   std::uint64_t renew(LivenessEpoch epoch, std::optional<std::uint64_t> anchor_us,
                       std::uint64_t now_us);
   /// Returns the epochs that have expired; they are never renewed again. `anchor_us` is the
@@ -67,7 +67,9 @@ class LivenessLedger {
 
  private:
   std::uint64_t ticked_us_ = 0;
-  std::map<LivenessEpoch, std::uint64_t> due_us_;  ///< ~0: already reported as over
+  /// The time at which each epoch expires unless it is renewed. ~0 marks an epoch that tick() has
+  /// already reported as expired.
+  std::map<LivenessEpoch, std::uint64_t> due_us_;
 };
 
 }  // namespace skald::liveness

@@ -19,7 +19,7 @@ struct Renewal {
 
 struct RenewalAnswer {
   std::uint64_t number = 0;
-  std::uint64_t duration_us = 0;  ///< 0: nothing granted for now
+  std::uint64_t duration_us = 0;  ///< length of the granted lease; 0 if none is granted for now
   bool ended = false;             ///< the epoch is over for good
 };
 

@@ -16,7 +16,7 @@
 
 namespace skald::raft {
 
-/// More members than this are refused: no sensible group has them.
+/// The maximum number of members in a Raft group. Larger configurations are refused.
 inline constexpr std::size_t kMembersMax = 128;
 
 struct Config {

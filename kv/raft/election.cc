@@ -67,8 +67,8 @@ void Raft::pre_campaign() {
   count_votes();
 }
 
-/// The vote requests refer to a log and a vote that must survive a crash, so they wait until both
-/// are synced. This replica's own vote also counts only then.
+/// Becomes a candidate in the next term. The vote requests are sent, and this replica's own vote is
+/// counted, only after its log and its vote have been synced, because both must survive a crash.
 void Raft::start_election(bool forced) {
   leave_role();
   role_ = Role::kCandidate;
@@ -148,8 +148,9 @@ void Raft::on_vote_request(const Message& message, const VoteRequest& request) {
           SKALD_GUARD(Guard::kVoteDurable));
 }
 
-/// If two replicas ask for pre-votes at the same moment, one must withdraw to avoid a split vote.
-/// The replica with the more up-to-date log continues. On a tie, the lower id continues.
+/// Returns false if this replica should refuse a pre-vote in favour of its own candidacy. When two
+/// replicas ask for pre-votes at the same moment, one must withdraw to avoid a split vote. The
+/// replica with the more up-to-date log continues; on a tie, the one with the lower id does.
 bool Raft::yields_to(const Message& message, const VoteRequest& request) const {
   if (!request.pre || role_ != Role::kPreCandidate) return true;
   const bool better = request.last_index != last_index() || request.last_term != log_.last_term();

@@ -1,7 +1,7 @@
 // The safety checks of the Raft core that a sabotage build can switch off (config/base/guard.h).
 //
-// The table defines each guard: its number, its name, and the checker that must notice its absence.
-// Raft has the numbers 1 to 99, which are never reused.
+// The table gives each guard's number, its name, the rule that it enforces, and the checker that
+// must notice its absence. Raft has the numbers 1 to 99, which are never reused.
 #pragma once
 
 #include "config/base/guard.h"

@@ -40,7 +40,8 @@ class Log {
   /// Returns the last index <= `index` whose term is <= `at`.
   /// The result is at least first_index() - 1.
   Index last_not_after(Index index, Term at) const;
-  /// Entries [low, high). Requires: low < high <= last_index() + 1.
+  /// Returns a prefix of the entries [low, high), limited by `bytes_max` as in LogView::entries().
+  /// Requires: low < high <= last_index() + 1.
   Fetch entries(Index low, Index high, std::size_t bytes_max) const;
 
   /// The last entry known to be durable here; 0 while a snapshot waits to be installed.

@@ -1,6 +1,6 @@
 // The stable part of a log, as the Raft core sees it. Owned by the shell, read by the core.
 //
-// There are two implementations: MemoryLog and range::ReplicaLog. The core reads only durable
+// Outside tests, it is implemented by MemoryLog and range::ReplicaLog. The core reads only durable
 // entries. These either existed at startup, or were reported by Raft::written().
 //
 // Calls must not block, so terms and bounds are kept in memory. A request for entries that are only
@@ -22,7 +22,8 @@ struct Fetch {
   enum class Status : std::uint8_t { kOk, kPending, kCompacted };
 
   Status status = Status::kOk;
-  std::vector<Entry> entries;  ///< kOk: a non-empty prefix of what was asked for
+  /// If `status` is kOk, this holds a non-empty prefix of the requested entries.
+  std::vector<Entry> entries;
 };
 
 class LogView {

@@ -10,7 +10,8 @@ namespace skald::raft {
 
 class MemoryLog final : public LogView {
  public:
-  /// A log that begins after `index`, whose entry had `term`.
+  /// Creates an empty log. It begins at index 1, or after the entry with the given `index` and
+  /// `term`.
   MemoryLog() : MemoryLog(0, 0) {}
   MemoryLog(Index index, Term term) : base_index_(index), base_term_(term) {}
 

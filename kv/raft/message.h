@@ -38,9 +38,10 @@ struct Append {
   std::vector<Entry> entries;
 };
 
-/// `index` is the last entry that matches the leader's log *and is synced*. A rejected append names
-/// the `prev_index` that did not match, and a hint: the follower's last entry that could match
-/// (index and term). So one round trip skips a whole term.
+/// A follower's answer to an Append. On success, `index` is its last entry that matches the
+/// leader's log *and is synced*. On rejection, `rejected_index` is the `prev_index` that did not
+/// match, and the hint gives the index and term of the follower's last entry that could match. The
+/// hint lets the leader skip a whole term in one round trip.
 struct AppendResponse {
   bool rejected = false;
   Index index = 0;
@@ -98,7 +99,8 @@ struct Message {
   Body body;
 };
 
-/// True for votes, heartbeats and reads; false for messages that belong on the bulk connection.
+/// True if the message belongs on the control connection. All messages do, except Append and
+/// InstallSnapshot, which use the bulk connection.
 inline bool is_control(const Message& message) {
   return !std::holds_alternative<Append>(message.body) &&
          !std::holds_alternative<InstallSnapshot>(message.body);

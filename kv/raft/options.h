@@ -25,19 +25,24 @@ struct Options {
   /// A snapshot without progress for this long is abandoned, and sent again if it is still needed.
   std::uint32_t snapshot_ticks = timing::kSnapshotTicks;
 
-  std::size_t append_bytes_max = 1u << 20;  ///< limit per Append; one entry always fits
+  /// The maximum bytes of entries in one Append. A larger entry is sent on its own.
+  std::size_t append_bytes_max = 1u << 20;
   /// The limit on unacked Appends per follower. It is high enough to keep sending during one slow
   /// sync.
   std::size_t inflight_messages_max = 8192;
-  std::size_t inflight_bytes_max = 8u << 20;  ///< bytes of unacked entries to one follower
+  /// The maximum bytes of entries that were sent to one follower and are not yet acked.
+  std::size_t inflight_bytes_max = 8u << 20;
   /// The size limit of one entry. A larger proposal is always refused, so callers must keep
   /// commands below it. It leaves room for the largest possible MQTT packet (256 MiB).
   std::size_t entry_bytes_max = 258u << 20;
   /// A proposal is refused temporarily if it would raise the uncommitted bytes above this limit. As
   /// an exception, a single large proposal may overshoot it (see refuses_proposal()).
   std::size_t uncommitted_bytes_max = 32u << 20;
-  std::size_t apply_bytes_max = 4u << 20;  ///< committed entries handed out and not yet applied
-  std::size_t reads_max = 4096;            ///< unanswered reads; further ones are refused
+  /// The maximum bytes of committed entries that were handed out in a Ready and are not yet
+  /// applied.
+  std::size_t apply_bytes_max = 4u << 20;
+  /// The maximum number of unanswered reads. Further ones are refused.
+  std::size_t reads_max = 4096;
 
   /// Reduces the number of messages; meant for groups whose followers serve no reads. New commands
   /// are sent at once only to the followers that formed the quorum of the last commit. The other
@@ -56,7 +61,7 @@ struct Options {
 struct Restart {
   HardState hard_state;
   Index applied = 0;
-  Config config;  ///< in force at `applied`
+  Config config;  ///< the configuration that is in force at index `applied`
 };
 
 }  // namespace skald::raft

@@ -52,8 +52,10 @@ struct Progress {
   /// A probe is in flight: wait for its answer, or for the answer to a later heartbeat round.
   bool probe_sent = false;
   std::uint64_t probe_round = 0;  ///< the last heartbeat round before the probe
-  bool poke = false;              ///< in kReplicate: send an empty Append to detect a lost one
-  bool recently_active = false;   ///< heard from since the last CheckQuorum
+  /// True if an empty Append should be sent, to find out whether an earlier one was lost. Used only
+  /// in kReplicate.
+  bool poke = false;
+  bool recently_active = false;  ///< True if the follower has answered since the last CheckQuorum.
   /// New entries go to this follower late and in batches, because the last commit did not need its
   /// ack (see Options::thrifty).
   bool deferred = false;
@@ -67,7 +69,8 @@ struct Progress {
   void become_replicate();
   void become_snapshot();
 
-  /// Returns true if this ack is new.
+  /// Records that the follower has acked all entries up to `index`. Returns true if `match` has
+  /// advanced.
   bool acked(Index index);
   /// Chooses where to probe after a rejected Append. Returns false if the rejection is stale.
   bool rejected(Index rejected_index, Index hint);

@@ -1,4 +1,5 @@
-// Terms, the three inputs (tick, step, written), and the output of take_ready().
+// The parts of Raft that all roles share: changes of term, the inputs tick(), step() and written(),
+// and the assembly of the output in take_ready().
 #include "kv/raft/raft.h"
 
 #include <algorithm>
@@ -102,7 +103,7 @@ void Raft::dispatch(const Message& message) {
   std::visit(Visitor{*this, message}, message.body);
 }
 
-/// Returns false if the message must be ignored.
+/// Handles a message whose term is higher than ours. Returns false if it must be ignored.
 bool Raft::on_higher_term(const Message& message) {
   if (const auto* request = std::get_if<VoteRequest>(&message.body)) {
     if (!request->forced && hears_leader()) {
@@ -199,8 +200,9 @@ void Raft::send(ReplicaId to, Term term, Body body) {
   outbox_.push_back({id(), to, term, std::move(body)});
 }
 
-/// Sends the message once our term and vote are durable. Only the newest waiting message per peer
-/// and type is kept, so that messages cannot pile up behind a stalled disk.
+/// Sends the message. If `wait` is set, holds it back until our term and vote are durable. Only the
+/// newest waiting message per peer and type is kept, so that messages cannot pile up behind a
+/// stalled disk.
 void Raft::promise(ReplicaId to, Body body, bool wait) {
   if (!wait || hard_state_write_ <= log_.last_done()) {
     send(to, std::move(body));

@@ -36,16 +36,17 @@ namespace skald::raft {
 
 enum class Role : std::uint8_t { kFollower, kPreCandidate, kCandidate, kLeader };
 
-/// Reasons to refuse a request. All but the last three may succeed later.
+/// The reasons for refusing a request. A later retry may succeed, except after kTooLarge, kInvalid
+/// or kAlready.
 enum class Refusal : std::uint8_t {
   kNone,
-  kNotLeader,       ///< ask leader()
+  kNotLeader,       ///< this replica does not lead; leader() may say which one does
   kTransferring,    ///< leadership is moving
   kOverloaded,      ///< too many uncommitted bytes, or too many reads
   kChangeUnderWay,  ///< the previous configuration is not committed, or still joint
   kNotReady,        ///< the leader has not yet committed an entry of its term
   kTooLarge,        ///< the proposal exceeds the size limit of an entry
-  kInvalid,         ///< the change or the target makes no sense
+  kInvalid,         ///< the membership change or the transfer's target is invalid
   kAlready,         ///< the configuration is already the requested one
 };
 
@@ -68,7 +69,8 @@ class Raft {
 
   // Inputs. Call take_ready() after any of them.
 
-  /// Advances time by one tick. `now`: the shell's monotonic clock, only for lease_anchor().
+  /// Advances time by one tick. `now` is the time on the shell's monotonic clock, and is used only
+  /// to compute lease_anchor().
   void tick(std::uint64_t now);
   void step(const Message& message);
   Proposal propose(Payload command);
@@ -92,7 +94,8 @@ class Raft {
   void written(std::uint64_t write_number);
   void applied(Index index);
   void snapshot_progress(ReplicaId to);
-  /// The snapshot at `index` was sent, or could not be sent (`ok` is false).
+  /// Reports that the transfer of the snapshot at `index` to replica `to` has ended. `ok` says
+  /// whether it succeeded.
   void snapshot_finished(ReplicaId to, Index index, bool ok);
 
   Ready take_ready();
@@ -253,7 +256,9 @@ class Raft {
   // Followers.
   std::uint32_t leader_silence_ = 0;  ///< ticks since the leader was heard
   bool leader_link_broken_ = false;
-  Index matched_ = 0;  ///< the log equals the leader's up to here, durable or not
+  /// The last index up to which our log is known to match the leader's. These entries may not be
+  /// durable yet.
+  Index matched_ = 0;
   bool ack_owed_ = false;
   /// The last index acked to the leader. Used to avoid sending the same ack again while a sync is
   /// pending.
@@ -264,12 +269,12 @@ class Raft {
   bool own_vote_pending_ = false;
 
   // Leaders.
-  std::map<ReplicaId, Progress> progress_;  ///< all other members, and replicas that are leaving
+  std::map<ReplicaId, Progress> progress_;  ///< one per other member or replica in `departing_`
   /// Removed replicas, each with the ticks since its removal was committed.
   std::map<ReplicaId, std::uint32_t> departing_;
   std::uint32_t heartbeat_elapsed_ = 0;
   std::uint64_t round_ = 0;
-  /// (heartbeat round, time at which it began).
+  /// The number and start time of recent heartbeat rounds, from which lease_anchor() is derived.
   std::deque<std::pair<std::uint64_t, std::uint64_t>> round_stamps_;
   std::optional<std::uint64_t> anchor_;
   std::deque<Sized> uncommitted_;

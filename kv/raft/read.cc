@@ -25,8 +25,8 @@ void Raft::on_read_request(const Message& message, const ReadRequest& request) {
   leader_read(message.from, request.id);
 }
 
-/// Defers the read until this leader's no-op is committed. Before that, it may not know its
-/// predecessor's last commits.
+/// Queues a read on the leader. The read gets its index only once the leader has committed an entry
+/// of its own term. Before that, the leader may not know its predecessor's last commits.
 void Raft::leader_read(ReplicaId from, std::uint64_t id) {
   if (!commit_is_current() && SKALD_GUARD(Guard::kReadOwnTerm)) {
     reads_.early.push_back({from, id, 0, 0});

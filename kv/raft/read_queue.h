@@ -24,14 +24,18 @@ struct WaitingRead {
 
 /// A read on a follower, forwarded to its leader.
 struct ForwardedRead {
-  std::uint64_t id = 0;  ///< unique over restarts, so that a late answer cannot match another read
+  /// The id sent in the ReadRequest. It is unique across restarts, so that a late answer cannot
+  /// match another read.
+  std::uint64_t id = 0;
   std::uint64_t context = 0;
   std::uint32_t ticks = 0;
 };
 
 struct ReadQueue {
-  std::deque<WaitingRead> early;    ///< reads that wait for the leader's first commit in its term
-  std::deque<WaitingRead> waiting;  ///< in order of rounds; reads without a round are last
+  std::deque<WaitingRead> early;  ///< reads that wait for the leader's first commit in its term
+  /// Reads that wait for a quorum to answer their heartbeat round, sorted by round. Reads whose
+  /// round has not begun come last.
+  std::deque<WaitingRead> waiting;
   std::deque<ForwardedRead> forwarded;
 
   std::size_t size() const { return early.size() + waiting.size() + forwarded.size(); }

@@ -31,8 +31,10 @@
 
 namespace skald::raft {
 
-/// One atomic batch for the disk. In this order, `snapshot` replaces log and state, `entries`
-/// replace everything in the log from their first index on, and `hard_state` replaces the last one.
+/// One atomic batch for the disk. Its parts take effect in this order:
+/// * `snapshot` replaces the log and the state machine's data.
+/// * `entries` replace everything in the log from their first index on.
+/// * `hard_state` replaces the stored hard state.
 struct Write {
   std::uint64_t number = 0;
   std::optional<SnapshotMeta> snapshot;
@@ -59,7 +61,7 @@ struct Event {
     kPreCampaign,
     kCampaign,
     kBecameFollower,
-    kSteppedDown,       ///< a leader of `term` no longer leads
+    kSteppedDown,       ///< this replica, the leader of `term`, has stepped down
     kLostQuorum,        ///< stepped down because no quorum answered (CheckQuorum)
     kDiskStalled,       ///< stepped down because a write did not finish in time
     kLeftGroup,         ///< stepped down because its own removal is committed
@@ -68,7 +70,8 @@ struct Event {
     kConfigAppended,    ///< a configuration was appended at `index`, and is now in force
     kConfigCommitted,   ///< the configuration at `index` was committed
     kSnapshotRestored,  ///< the snapshot at `index` was restored
-    /// `peer` reports our removal: verify through a quorum, then destroy the replica.
+    /// `peer` says that this replica was removed. The shell must have a quorum confirm that before
+    /// it destroys the replica.
     kToldRemoved,
     kProtocolViolation,  ///< `peer` sent an invalid message, which was ignored
     /// This replica has lost entry `index`, which it once acked to `peer`. It must stop.

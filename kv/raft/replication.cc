@@ -12,7 +12,8 @@ constexpr std::size_t kRoundStampsMax = 64;
 /// When a proposal is checked against uncommitted_bytes_max, its size is capped at this value.
 /// Otherwise a steady stream of small proposals could starve a large one.
 constexpr std::size_t kProposalCountsMax = 8u << 20;
-/// A disk that writes less than this in a tick counts as stalled.
+/// The assumed minimum disk throughput, in bytes per tick. The timeout for a stalled disk is
+/// extended by the time needed to write the uncommitted bytes at this rate.
 constexpr std::size_t kWrittenPerTick = 2u << 20;
 /// With Options::thrifty, some followers get their entries late and in batches. This limits the
 /// size of a batch; larger ones would save nothing.

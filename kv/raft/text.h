@@ -15,7 +15,7 @@ std::string describe(const Event& event);
 std::string describe(const Progress& progress);
 const char* describe(Role role);
 const char* describe(Refusal refusal);
-/// One line for each thing to do, in field order; empty if there is nothing.
+/// Describes the contents of `ready`, one line per item, in field order. Empty if it has none.
 std::string describe(const Ready& ready);
 
 }  // namespace skald::raft

@@ -18,7 +18,8 @@ namespace skald::raft {
 using Term = std::uint64_t;
 using Index = std::uint64_t;
 
-/// Immutable bytes shared by log, messages and state machine; null is empty.
+/// Immutable bytes that the log, messages and the state machine share. A null pointer stands for an
+/// empty payload.
 using Payload = std::shared_ptr<const std::string>;
 
 inline Payload make_payload(std::string bytes) {
@@ -26,9 +27,11 @@ inline Payload make_payload(std::string bytes) {
 }
 
 enum class EntryKind : std::uint8_t {
-  kNoop = 0,     ///< a leader's first entry: commits what came before it (Raft 5.4.2, 6.4)
+  /// An entry without effect. A new leader appends one to commit the entries of earlier terms (Raft
+  /// 5.4.2, 6.4). Raft::propose_noop() also appends one.
+  kNoop = 0,
   kCommand = 1,  ///< bytes for the state machine
-  kConfig = 2,   ///< an encoded ConfigEntry (config.h), in force from its append
+  kConfig = 2,   ///< an encoded ConfigEntry (config.h); takes effect when it is appended
 };
 
 /// The overhead per entry that every byte limit adds to the payload size.

@@ -1,7 +1,8 @@
 // The replicated state of a range and how committed entries change it.
 //
-// Deterministic: equal entries lead every replica to equal descriptors, command channels, stamps,
-// machine writes and replies. Owned by one Range; could run on an apply thread of its own.
+// Applying is deterministic: given the same entries, all replicas get the same descriptor, command
+// channels, time stamps, state machine writes and replies. An Applier is owned by one Range, but
+// could run on a separate thread.
 //
 // Invariant: all changes made by an entry are written in one DataBatch, together with the new
 // applied index. So a crash never leaves an entry half applied, and replay resumes at the stored
@@ -51,7 +52,7 @@ struct ApplyResult {
   std::optional<SplitOff> split;  ///< set if the last entry in the batch is a split
   bool descriptor_changed = false;
   bool visible = false;         ///< the results of topic matches may have changed
-  std::size_t entries = 0;      ///< number of given entries that were applied
+  std::size_t entries = 0;      ///< how many of the entries passed to apply() were applied
   std::optional<Error> halted;  ///< set if the next entry cannot be understood
 };
 

@@ -13,7 +13,8 @@ constexpr std::string_view kMagic = "skald-backup ";
 constexpr std::string_view kFirstLine = "skald-backup 1\n";
 constexpr std::size_t kHeadBytes = 5;
 constexpr std::size_t kSealBytes = 4;
-/// Larger than the largest MQTT packet plus its topic. A larger block counts as damaged.
+/// The maximum size of a block's body; a larger block counts as damaged. The limit leaves room for
+/// the largest MQTT packet plus its topic.
 constexpr std::uint32_t kMaxBody = 300U << 20;
 
 enum class Kind : std::uint8_t { range = 1, records, end };

@@ -31,7 +31,8 @@ std::string encode_batch_reply(std::uint8_t version, const Reply& reply) {
   return out;
 }
 
-/// Decodes a reply. A result above `last` is invalid. `what` names the reply in error messages.
+/// Decodes a reply with at most `most` results. `last` is the highest valid value of the result
+/// enum. `what` names the reply in error messages.
 template <class Reply, class Outcome>
 Result<Reply> decode_batch_reply(std::string_view bytes, std::uint8_t version, std::size_t most,
                                  Outcome last, std::string_view what) {

@@ -68,7 +68,8 @@ struct Command {
 };
 
 std::string encode(const Command& command);
-/// `level`: the highest command level that the caller understands.
+/// Decodes a command. Fails if it is malformed or needs a higher level than `level`, the highest
+/// that the caller supports.
 Result<Command> decode_command(std::string_view bytes, std::uint32_t level = kRelease.level);
 /// Reads only the level from the head of an encoded command. Returns 0 if the head is unreadable.
 std::uint32_t level_of_command(std::string_view bytes);

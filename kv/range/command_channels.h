@@ -38,15 +38,17 @@ class CommandChannels {
  public:
   enum class Verdict : std::uint8_t {
     apply,     // the next command of its channel
-    answered,  // a repetition of one of the last kChannelWindow commands: here is its reply
+    answered,  // repeats one of the last kChannelWindow commands; Check::reply has its reply
     stale,     // a duplicate so old that its reply is gone; the sender should already have it
     gap,       // an earlier command is missing: refused, must be proposed again in order
-    ended,     // the epoch has ended
+    ended,     // the sender's liveness epoch has ended
     too_many,  // the epoch already has kMaxChannelsPerEpoch channels
   };
   struct Check {
     Verdict verdict = Verdict::apply;
-    std::string_view reply;  // when answered; valid until the next record() or end_epoch()
+    // The original reply, if the verdict is `answered`. Valid until the next record() or
+    // end_epoch().
+    std::string_view reply;
   };
 
   /// Decides what to do with command `seq` of `channel`. The first command of a channel is 1.
@@ -83,7 +85,8 @@ class CommandChannels {
   }
 
  private:
-  /// The reply to command n is in slot (n - 1) % kChannelWindow.
+  /// A channel's last applied sequence number and its most recent replies. The reply to command n
+  /// is in replies[(n - 1) % kChannelWindow].
   struct Last {
     std::uint64_t seq = 0;
     std::vector<std::string> replies;

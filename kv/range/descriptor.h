@@ -32,7 +32,7 @@
 
 namespace skald::range {
 
-/// Identifies a store among those of its kind, by the identity of its data directory.
+/// Identifies a store among those of its kind. It equals the id of the store's node.
 using StoreId = Id<struct StoreIdTag>;
 
 inline constexpr std::uint64_t kIdsPerTerm = 1 << 20;

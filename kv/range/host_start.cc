@@ -141,7 +141,8 @@ Status StoreHost::start_data(const store::ReplicaRecord& record, const store::Ap
   return {};
 }
 
-/// Handles a log without data. Its replica was destroyed, or never got a snapshot.
+/// Handles a Raft log that has no replica in the data store. Such a replica was destroyed, or never
+/// got a snapshot.
 Status StoreHost::start_log(const HostStart::Log& found) {
   const std::optional<ReplicaId> dead = tombstone(found.key.range);
   if (dead && *dead >= found.key.replica) {

@@ -40,7 +40,8 @@ bool LoadMeter::on_command(std::size_t bytes, std::uint64_t now_us) {
   return true;
 }
 
-/// Replaces a random old key by the new one, so the sample shows recent work.
+/// Adds `key` to the sample. Once the sample is full, the key replaces a random older one, so that
+/// the sample reflects recent commands.
 void LoadMeter::sample(std::string_view key) {
   std::string kept(key.substr(0, kSampleKeyBytes));
   if (samples_.size() < kSamples) {

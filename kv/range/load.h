@@ -3,7 +3,7 @@
 // A pure value. Counters lose half of their value every kHalfLifeUs, so a report covers about the
 // last minute. The median key is that of a sample of keys that were recently written.
 //
-// Bound: kSamples keys of at most kSampleKeyBytes.
+// The sample holds at most kSamples keys, each truncated to kSampleKeyBytes.
 #pragma once
 
 #include <cstdint>
@@ -33,9 +33,12 @@ struct StoredHalves {
 
 struct LoadReport {
   std::uint64_t commands_per_s = 0;
-  std::uint64_t bytes_per_s = 0;      ///< rate of command bytes
-  std::optional<std::string> median;  ///< the median key of recent accesses
-  StoredHalves stored = {};           ///< the store fills it in, not LoadMeter
+  std::uint64_t bytes_per_s = 0;  ///< total size of the commands per second
+  /// The median key of recent commands. Unset if there are too few samples, or if a split at that
+  /// key would leave almost no load in the lower half.
+  std::optional<std::string> median;
+  /// The size of the range's two halves on disk. LoadMeter leaves it empty; the store fills it in.
+  StoredHalves stored = {};
 
   bool operator==(const LoadReport&) const = default;
 };

@@ -23,8 +23,8 @@ class Machine {
  public:
   virtual ~Machine() = default;
 
-  /// Returns an Error if the command cannot be understood. The replica then halts; only an operator
-  /// can make it skip the command.
+  /// Applies one committed command. Returns an Error if the command cannot be understood. The
+  /// replica then halts; only an operator can make it skip the command.
   virtual Result<MachineResult> apply(const ApplyContext& context, std::string_view command) = 0;
   virtual void boundary_changed(const Boundary& boundary) = 0;
   virtual Effects leader_started(std::uint64_t term, std::uint64_t stamp_us) = 0;

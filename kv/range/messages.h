@@ -15,8 +15,8 @@
 
 namespace skald::range {
 
-/// `conf_ver` is the sender's configuration version. Its upper bits (the generation) count forced
-/// recoveries, and messages from another generation are ignored.
+/// A Raft message for one range. `conf_ver` is the sender's configuration version, whose upper bits
+/// (the generation) count forced recoveries. Messages from another generation are ignored.
 struct RaftMessage {
   RangeId range;
   std::uint64_t conf_ver = 0;
@@ -49,7 +49,7 @@ struct SnapshotChunk {
   ReplicaId from;
   ReplicaId to;
   raft::Term term = 0;
-  std::uint64_t id = 0;  ///< given by the sending store; a new id means a new snapshot
+  std::uint64_t id = 0;  ///< identifies the snapshot transfer; assigned by the sending store
   std::uint64_t number = 0;
   store::DataSnapshot::Part part = store::DataSnapshot::Part::kLocal;
   bool last = false;
@@ -60,10 +60,12 @@ struct SnapshotChunk {
 
 struct SnapshotAck {
   enum class Status : std::uint8_t {
-    kNext,    ///< all earlier chunks are stored; send chunk `next`
-    kDone,    ///< the whole snapshot has been received and stored
-    kLater,   ///< retry later: too many snapshots at once, or a split will bring the data
-    kRefuse,  ///< not wanted
+    kNext,  ///< all earlier chunks are stored; send chunk `next`
+    kDone,  ///< the whole snapshot has been received and stored
+    /// The receiver cannot take the snapshot now, so retry later. For example, it is receiving too
+    /// many snapshots, or a pending split will bring the data.
+    kLater,
+    kRefuse,  ///< the receiver rejects the snapshot, which ends the transfer
   };
 
   RangeId range;
@@ -80,7 +82,8 @@ struct VisibleReport {
   RangeId range;
   ReplicaId replica;
   raft::Term term = 0;
-  /// Echoed in the grant, so that the replica can look up when it sent this report.
+  /// The number of this report. The grant echoes it, so that the replica can look up when it sent
+  /// the report.
   std::uint64_t number = 0;
   raft::Index visible = 0;
 };

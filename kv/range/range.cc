@@ -8,7 +8,8 @@
 namespace skald::range {
 namespace {
 
-/// Limit on replies that are held back until all lease holders see their result.
+/// The maximum number of replies that wait until their command is visible on all lease holders. At
+/// this limit, new requests are answered with kBusy.
 constexpr std::size_t kHeldMax = 100'000;
 
 raft::Options with_id(raft::Options options, ReplicaId id) {

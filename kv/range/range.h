@@ -1,5 +1,5 @@
-// One replica of a range: Raft, command channels, range epochs, requests, and the calls to the
-// state machine.
+// One replica of a range. It drives Raft, checks requests against their command channel and the
+// range epoch, and applies committed commands to the state machine.
 //
 // Owned by a StoreHost. A Range does no I/O: it takes inputs such as ticks and messages, and
 // returns a RangeReady that tells the caller what to do. A replica that was created by an incoming
@@ -38,19 +38,25 @@ namespace skald::range {
 struct RangeOptions {
   raft::Options raft;
   StoreId store;
-  std::uint64_t keep_entries = 1000;    ///< flushed entries kept for slow followers
-  std::uint64_t hold_entries = 10'000;  ///< limit on entries kept in memory for an active follower
+  /// Number of log entries that are kept for slow followers even though their results are already
+  /// flushed to the data store.
+  std::uint64_t keep_entries = 1000;
+  /// The leader keeps the log entries that an active follower needs in memory only if the follower
+  /// lags by at most this many entries.
+  std::uint64_t hold_entries = 10'000;
   /// The maximum bytes of old log entries that are kept on disk for lagging followers; 0 keeps
   /// none. A follower that falls further behind needs a new snapshot.
   std::uint64_t hold_bytes = 0;
-  std::uint64_t catch_up_entries = 100;  ///< a learner within this lag may become a voter
+  /// A learner may become a voter once it lags by at most this many log entries.
+  std::uint64_t catch_up_entries = 100;
   /// Time limits of a membership change. Learners have catch_up_ticks to catch up. Then a majority
   /// of the new voters has trial_ticks to write a test entry.
   std::uint32_t catch_up_ticks = timing::kCatchUpTicks;
   std::uint32_t trial_ticks = timing::kTrialTicks;
   /// After this long without a leader, a replica asks whether it is still a member.
   std::uint32_t ask_ticks = timing::kAskMembershipTicks;
-  /// A leader with this many entries to apply refuses commands, which may be retried.
+  /// Maximum number of log entries that may wait to be applied. Beyond that, the leader refuses new
+  /// commands with kBusy.
   std::uint64_t unapplied_entries = 20'000;
   /// The duration of serve leases (serve_lease.h). Replies to commands wait until the result is
   /// visible on every replica that holds a lease. 0: no leases; replies leave when the command is
@@ -140,7 +146,8 @@ struct RangeReady {
   std::vector<ApplyResult::Effect> effects;
   std::vector<raft::SnapshotRequest> snapshots;
   std::vector<raft::Event> events;
-  bool ask_membership = false;  ///< this replica may have been removed: find out
+  /// Tells the caller to ask other stores whether this replica has been removed from the range.
+  bool ask_membership = false;
 
   bool empty() const {
     return !serve_until_us && messages.empty() && !report && grants.empty() && !install &&
@@ -241,7 +248,8 @@ class Range {
   /// True if this replica is the leader and has applied an entry of its own term. Turns false as
   /// soon as leadership is lost, even before take_ready() tells the state machine.
   bool leads_up_to_date() const { return leading_ && raft_.leads(); }
-  /// True if no change is in progress, and the applied configuration is the last in the log.
+  /// True if the members are not changing: the latest configuration in the log has been applied,
+  /// and is not a joint one.
   bool settled() const;
   /// True if this replica was once a member, but is missing from the applied configuration. Being
   /// missing is not enough, because a new replica may start from a snapshot taken before it was
@@ -323,14 +331,17 @@ class Range {
   std::unique_ptr<Applier> applier_;
   bool rebuild_begun_ = false;
   bool rebuilding_ = false;
-  std::map<ReplicaId, StoreId> stores_;  ///< stores of the members of all relevant configurations
+  /// The store of each known replica, learned from configurations and from incoming messages.
+  std::map<ReplicaId, StoreId> stores_;
   raft::Raft raft_;
 
   std::deque<raft::Write> issued_;
   std::deque<raft::Entry> committed_;
-  std::optional<StagedSnapshot> staged_;  ///< given to Raft, which has not accepted it yet
+  /// A snapshot that was passed to Raft, and that Raft has not accepted yet.
+  std::optional<StagedSnapshot> staged_;
   std::unique_ptr<Applier> replaced_;
-  std::unique_ptr<Machine> next_machine_;  ///< for the snapshot that is being installed
+  /// The new state machine that will hold the state of the staged or installing snapshot.
+  std::unique_ptr<Machine> next_machine_;
   /// A snapshot that the StoreHost is installing, and that is not durable yet.
   std::optional<StagedSnapshot> installing_;
   std::optional<store::LogBase> truncate_;
@@ -340,7 +351,7 @@ class Range {
   std::multimap<raft::Index, PendingRead> due_reads_;
   std::uint64_t next_read_ = 1;
   std::optional<Change> change_;
-  std::uint64_t ids_given_ = 0;  ///< replica ids assigned in this term
+  std::uint64_t ids_given_ = 0;  ///< number of replica ids assigned in the term `ids_term_`
   raft::Term ids_term_ = 0;
   std::uint64_t last_stamp_us_ = 0;
   bool leading_ = false;
@@ -352,7 +363,8 @@ class Range {
     /// The snapshot sent to this follower reaches at least this log index.
     raft::Index copied_from = 0;
   };
-  std::map<ReplicaId, Follower> followers_;  ///< only on a leader
+  /// What the leader knows about each follower. Filled only while this replica leads.
+  std::map<ReplicaId, Follower> followers_;
   std::uint64_t ticks_ = 0;
   bool may_hold_ = true;
   SlowDisk disk_;
@@ -365,7 +377,8 @@ class Range {
     Reply reply;
   };
   LeaseHolder lease_;
-  std::optional<LeaseGranter> granter_;  ///< only on a leader; created at its first tick
+  /// Grants serve leases. Exists only on a leader, from its first tick after the election.
+  std::optional<LeaseGranter> granter_;
   raft::Term granter_term_ = 0;
   std::map<ReplicaId, LeaseHolder::Report> asked_;  ///< lease requests to answer at the next tick
   /// Replies that wait until all lease holders see their result, by log index.

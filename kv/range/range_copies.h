@@ -23,7 +23,7 @@ namespace skald::range {
 
 class RangeCopies {
  public:
-  static constexpr std::size_t kOpenMax = 512;  ///< two backups of 256 ranges
+  static constexpr std::size_t kOpenMax = 512;  ///< enough for two backups of 256 ranges each
   static constexpr std::uint64_t kIdleUs = 60'000'000;
 
   /// Identifies a copy by backup id and range. The requester chooses the backup id.
@@ -36,9 +36,9 @@ class RangeCopies {
 
   explicit RangeCopies(store::DataStore& data) : data_(data) {}
 
-  /// `head` describes the range that is copied.
+  /// Opens a copy of the range's current state. `head` describes that range.
   Status open(const Key& key, BackupRange head, std::uint64_t now_us);
-  /// Null if no such copy is open.
+  /// Returns the description that was passed to open(), or null if no such copy is open.
   const BackupRange* find(const Key& key) const;
   /// Reads about `max_bytes` of records, starting at key `from`; at least one unless none is left.
   Result<Page> read(const Key& key, std::string_view from, std::uint64_t max_bytes,

@@ -147,8 +147,9 @@ raft::Refusal Range::propose_members(const std::vector<ReplicaId>& voters,
   return raft_.propose_config({voters, learners, encode(context)}).refusal;
 }
 
-/// True if the replica is close enough to become a voter. Existing learners are checked, too,
-/// because a voter that lags could cost the group its quorum.
+/// True if the replica's log is complete enough for it to become a voter. Replicas that were
+/// learners before this change are checked, too, because a lagging voter could cost the group its
+/// quorum.
 bool Range::caught_up(ReplicaId replica) const {
   if (replica == id() || raft_.config().is_voter(replica)) return true;
   const auto at = raft_.progress().find(replica);
@@ -235,7 +236,8 @@ void Range::maybe_truncate(const store::Applied& applied) {
   const raft::Index flushed = std::min(to, raft_.stable());
   to = std::min(to - std::min(to, options_.keep_entries), raft_.stable());
   if (options_.hold_bytes > 0 && flushed <= view_.last_index()) {
-    constexpr std::size_t kKeptBytes = 64 << 10;  // kept in memory; the rest stays on disk
+    // Maximum bytes of the `keep_entries` that stay in memory. The others are kept on disk only.
+    constexpr std::size_t kKeptBytes = 64 << 10;
     to = first_within(view_.memory(), to + 1, flushed, kKeptBytes) - 1;
   }
   if (raft_.leads()) {

@@ -7,10 +7,10 @@
 
 namespace skald::range {
 
-/// Forces the local replica to become the range's only voter. It appends such a configuration in a
-/// new term, and restarts. All entries in its log become committed, and entries that only other
-/// replicas had are lost. The range's generation is raised, so the old replicas are ignored if they
-/// come back. Does nothing if the replica is already the only voter.
+/// Forces the local replica to become the range's only voter, by appending such a configuration in
+/// a new term and restarting the replica. All entries in its log become committed, and entries that
+/// only other replicas had are lost. The range's generation is raised, so the old replicas are
+/// ignored if they come back. Does nothing if the replica is already the only voter.
 Status StoreHost::recover(RangeId id) {
   Range* range = find(id);
   if (range == nullptr || !range->initialised() || range->is_installing() || !range->replayed()) {

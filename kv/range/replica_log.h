@@ -40,7 +40,7 @@ class ReplicaLog final : public raft::LogView {
   void fetched(std::vector<raft::Entry> entries);
 
  private:
-  /// Entries of one term, up to and including `index`.
+  /// Consecutive disk-only entries that have the same term. `index` is that of the last one.
   struct Run {
     raft::Index index = 0;
     raft::Term term = 0;

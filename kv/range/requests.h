@@ -25,7 +25,9 @@ struct DataRequest {
 /// reply's next_seq is that channel's next sequence number.
 struct ReadRequest {
   std::uint64_t id = 0;
-  std::uint64_t boundary_ver = 0;  ///< 0 if the range was not looked up by key
+  /// The version of the range's boundary that the sender knows, or 0 if the sender did not look the
+  /// range up by key.
+  std::uint64_t boundary_ver = 0;
   CommandChannelId channel;
 };
 
@@ -39,10 +41,10 @@ struct ChangeReplicas {
   bool operator==(const ChangeReplicas&) const = default;
 };
 
-/// Splits the range near `hint`, where the machine allows it.
+/// Splits the range at a key near `hint`. The state machine chooses the exact key.
 struct SplitAt {
   std::string hint;
-  RangeId child;  ///< an unused id, chosen by the caller
+  RangeId child;  ///< the id of the new range; the caller must choose an unused one
 
   bool operator==(const SplitAt&) const = default;
 };

@@ -10,8 +10,8 @@ namespace skald::range {
 
 void LeaseHolder::published(raft::Index index) { visible_ = std::max(visible_, index); }
 
-/// Grants that are still in flight will be ignored, too. They were requested for a state that this
-/// replica no longer has.
+/// Drops the lease and forgets the visible index. Grants that are still in flight will be ignored,
+/// because they were requested for a state that this replica no longer has.
 void LeaseHolder::reset() {
   visible_ = 0;
   revoke();

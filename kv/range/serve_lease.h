@@ -44,7 +44,8 @@ namespace skald::range {
 class LeaseHolder {
  public:
   struct Report {
-    std::uint64_t number = 0;  ///< increases, even across process restarts
+    /// The report's sequence number. It increases even across process restarts.
+    std::uint64_t number = 0;
     raft::Index visible = 0;
   };
 
@@ -132,12 +133,16 @@ class LeaseGranter {
 
   const std::uint64_t lease_us_;
   const std::uint64_t all_until_us_;
-  std::vector<ReplicaId> holders_;  ///< possible holders of earlier leaders' grants; empty: unknown
+  /// The replicas that may still hold a lease from an earlier leader. Empty if they are not known.
+  std::vector<ReplicaId> holders_;
   raft::Index replied_;
-  raft::Index replied_lately_;  ///< `replied_`, sampled every half patience_us()
+  /// The latest sample of `replied_`. await() takes one at most every patience_us() / 2.
+  raft::Index replied_lately_;
   raft::Index replied_before_;  ///< an earlier value of replied_, at least patience_us() / 2 old
   std::uint64_t turned_us_ = 0;
-  std::map<ReplicaId, Grant> grants_;  ///< expired grants are erased
+  /// The replicas that replies must wait for: those that hold a lease, and those that await()
+  /// treats as if they did. on_report() erases expired entries.
+  std::map<ReplicaId, Grant> grants_;
 };
 
 }  // namespace skald::range

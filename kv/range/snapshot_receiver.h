@@ -4,8 +4,8 @@
 // Used on the store's apply thread. Owned by the store's shell. After a crash, the data store
 // deletes staged snapshots.
 //
-// Bounds: `staged_max` at a time; other senders are told to try later. A snapshot that gets nothing
-// for `idle_us` is dropped.
+// Bounds: at most `staged_max` snapshots are received at a time; further senders are told to try
+// later. A snapshot is dropped if no chunk of it arrives for `idle_us`.
 #pragma once
 
 #include <cstdint>

@@ -106,7 +106,7 @@ void SnapshotSenders::on_ack(const SnapshotAck& ack, std::uint64_t now_us) {
   running.next = std::max(running.next, running.acked);
 }
 
-/// Continues after the last acked chunk.
+/// Goes back to the first unacknowledged chunk, so that it and all later chunks are sent again.
 void SnapshotSenders::rewind(Running& running) {
   running.next = running.acked;
   running.positions.resize(1);

@@ -68,7 +68,8 @@ class SnapshotSenders {
     std::deque<Position> positions;  ///< where chunks `acked`, `acked` + 1, ... begin
     std::uint64_t heard_us = 0;      ///< time when `acked` last grew
     std::uint64_t sent_us = 0;
-    std::uint64_t wait_until_us = 0;  ///< pause until then: the receiver has no room
+    /// No chunk is sent before this time. Set when the receiver answers "retry later".
+    std::uint64_t wait_until_us = 0;
   };
 
   static void rewind(Running& running);

@@ -47,8 +47,10 @@ struct ApplyContext {
   std::uint64_t term = 0;      // the entry's term
   std::uint64_t stamp_us = 0;  // hybrid logical clock; greater than that of any command before
   std::uint32_t level = 0;     // the highest format version that the range has committed
-  CommandChannelId channel;    // the proposer's command channel; all zero: the range itself
-  std::uint64_t seq = 0;       // within the channel, from 1
+  // The command channel on which the command was sent. All zero if the range issued the command
+  // itself.
+  CommandChannelId channel;
+  std::uint64_t seq = 0;  // the command's sequence number in its channel, from 1
 };
 
 /// One change to the store.

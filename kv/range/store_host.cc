@@ -223,9 +223,9 @@ store::DataBatch StoreHost::apply(RangeId id, std::size_t bytes_max,
   return split(range, std::move(*result.split), std::move(result.batch), allocate);
 }
 
-/// True if a split should create the child's replica on this store. It should not if that replica
-/// already got its data from a snapshot, or has already been destroyed. The caller then discards
-/// the child's half of the parent's data.
+/// True if a split should create the child's replica on this store. False if that replica already
+/// got its data from a snapshot, or has been destroyed or replaced; in that case the caller
+/// discards the child's half of the parent's data.
 bool StoreHost::wants_child(RangeId child, ReplicaId replica) {
   const auto grave = tombstones_.find(child);
   if (grave != tombstones_.end() && grave->second.highest >= replica &&

@@ -40,7 +40,7 @@ namespace skald::range {
 inline constexpr std::size_t kMaxUninitialised = 1000;
 
 struct HostOptions {
-  RangeOptions range;  ///< the caller must also set `range.store`
+  RangeOptions range;  ///< options for all replicas; `range.store` must be set to this store
   store::StoreNumber number = 0;
   std::function<std::unique_ptr<Machine>()> make_machine;
 };
@@ -156,8 +156,8 @@ class StoreHost {
   void request(RangeId range, DataRequest request);
   void read(RangeId range, const ReadRequest& request);
   void manage(RangeId range, ManageRequest request);
-  /// The inputs that the functions above have queued for each replica. The caller steps each
-  /// replica with its inputs before take_ready().
+  /// Removes and returns the inputs that the functions above have queued for each replica. The
+  /// caller must pass them to the replicas (step() in input.h) before it calls take_ready().
   std::vector<std::pair<RangeId, Inputs>> take_inputs();
   bool has_inputs() const { return !addressed_.empty(); }
   /// Takes the inputs and steps the replicas with them. For callers that do not run each replica in
@@ -165,7 +165,8 @@ class StoreHost {
   void step_ranges();
 
   void logged(std::uint64_t commit);
-  /// Needed with serve leases; see Range::published.
+  /// Reports that topic matching now sees the range's entries up to `index`. Only stores that use
+  /// serve leases need to call this; see Range::published.
   void published(RangeId range, raft::Index index);
   void flushed(RangeId range, const store::Applied& applied, bool may_hold = true);
   void fetched(const store::ReplicaKey& key, std::vector<raft::Entry> entries);
@@ -219,12 +220,14 @@ class StoreHost {
     ReplicaId replica;
     std::uint64_t instance = 0;
     std::uint64_t write_number = 0;
-    bool destroyed = false;  ///< the commit deletes the log; delete the data afterwards
+    /// True if the commit deletes the replica's log. The replica's data is deleted once the commit
+    /// is synced.
+    bool destroyed = false;
   };
   struct Slot {
     std::uint64_t instance = 0;
     bool dying = false;
-    std::uint64_t born = 0;   ///< the tick of its creation
+    std::uint64_t born = 0;   ///< the tick at which the replica was created
     StoreId maker;            ///< the store whose message created the replica
     std::set<StoreId> hints;  ///< stores that may know if the replica is still a member
     Inputs inputs;
@@ -279,7 +282,8 @@ class StoreHost {
   std::set<RangeId> touched_;
   std::map<std::pair<StoreId, bool>, Packet> outbox_;
   HostReady pending_;
-  std::map<std::uint64_t, std::vector<Issued>> issued_;  ///< keyed by group commit number
+  /// The replicas' writes in each group commit that is not synced yet, keyed by commit number.
+  std::map<std::uint64_t, std::vector<Issued>> issued_;
   std::vector<Issued> to_issue_;
   std::vector<store::ReplicaWrite> births_;
   std::vector<RangeId> dying_;  ///< replicas to destroy with the next commit
@@ -293,7 +297,9 @@ class StoreHost {
     RangeId range;
     ReplicaId replica;
   };
-  std::map<std::uint64_t, Query> queries_;  ///< by read id; these ids have the top bit set
+  /// Membership queries from other stores that wait for a linearizable read, keyed by the read's
+  /// request id. These ids have the top bit set.
+  std::map<std::uint64_t, Query> queries_;
   std::uint64_t next_query_ = std::uint64_t{1} << 63;
   HostCounters counters_;
 };

@@ -22,10 +22,11 @@ inline constexpr std::size_t kRangesMax = 100'000;
 
 class RouteTable {
  public:
-  /// Returns true if the descriptor was new.
+  /// Stores the descriptor if its range is unknown, or if it is newer than the stored one. Returns
+  /// true if it was stored.
   bool learn(const range::Descriptor& descriptor);
 
-  /// Null if no known range has the key.
+  /// Returns the range that contains the key, or null if no known range does.
   const range::Descriptor* find(std::string_view key) const;
   const range::Descriptor* range(RangeId id) const;
   const std::map<RangeId, range::Descriptor>& ranges() const { return ranges_; }

@@ -36,7 +36,8 @@
 namespace skald::route {
 
 struct RouterOptions {
-  std::size_t window = 32;  ///< at most range::kChannelWindow
+  /// Maximum number of commands in flight to one range. Must not exceed range::kChannelWindow.
+  std::size_t window = 32;
   std::uint64_t retry_us = timing::kRequestRetryUs;
   std::uint64_t timeout_us = timing::kRequestTimeoutUs;
 };
@@ -50,7 +51,8 @@ class Router {
   };
   struct Result {
     std::uint64_t op = 0;
-    range::Outcome outcome = range::Outcome::kDone;  ///< may also be kTooOld, kEnded or kTooLarge
+    /// kDone, kTooOld, kEnded or kTooLarge. After any other outcome the router retries.
+    range::Outcome outcome = range::Outcome::kDone;
     std::string bytes;
   };
   struct Out {
@@ -65,7 +67,8 @@ class Router {
   /// The level (format version) of the key's range, as far as the router knows. The next command
   /// for this key may use the formats of that level, and submit() marks it with that level.
   std::uint32_t level_for(std::string_view key) const;
-  /// `op` is the caller's id for the command.
+  /// Queues the command `bytes` for the range that owns `key`. `op` is the caller's id for the
+  /// command, and comes back in its Result.
   void submit(std::uint64_t op, std::string key, std::string bytes);
   void on_reply(std::uint64_t request, const range::Reply& reply);
   void tick(std::uint64_t now_us);
@@ -84,7 +87,8 @@ class Router {
     std::uint64_t boundary_ver = 0;  ///< the range's boundary version when `seq` was assigned
     std::uint64_t request = 0;       ///< id of the request in flight; 0: must be sent
     std::uint64_t sent_us = 0;
-    /// Known to be applied. Only its reply is missing, so later commands on its key need not wait.
+    /// True if the command is known to have been applied. Only its reply is missing, so later
+    /// commands on its key need not wait.
     bool applied = false;
     bool given_up = false;  ///< the command was too large, so `bytes` was cleared
   };
@@ -121,11 +125,15 @@ class Router {
   RouteTable table_;
   std::map<RangeId, Line> lines_;
   std::deque<Op> homeless_;
-  std::map<std::string, Home> homes_;          ///< keys with commands that are not answered
-  std::map<std::uint64_t, RangeId> requests_;  ///< requests in flight
+  /// For each key with outstanding commands: how many there are, and the range for which they are
+  /// queued. New commands on the key join the same queue, which keeps them in order.
+  std::map<std::string, Home> homes_;
+  /// The range to which each request in flight was sent, by request id.
+  std::map<std::uint64_t, RangeId> requests_;
   std::uint64_t next_request_ = 1;
   std::uint64_t now_us_ = 0;
-  /// Before the first tick the time is unknown, so timeouts start at that tick.
+  /// True once tick() has been called. The time is unknown until then, so the timeouts of earlier
+  /// requests start at the first tick.
   bool has_ticked_ = false;
   Out out_;
 };

@@ -2,11 +2,12 @@
 // prefixes), and the keys that await deletion. It is kept in memory and stored in space 0. The
 // catalog does no I/O; the data store writes its changes together with each batch.
 //
-//   n         the next space and the next garbage number
-//   a range   applied index
-//   r range   replica record
-//   p space   given out but not yet part of a replica: becomes garbage at the next start
-//   g number  garbage, and where its deletion has got to
+// The records, by key:
+//   n         the next unused space number and garbage number
+//   a range   the applied index of the range's replica
+//   r range   the ReplicaRecord of the range's replica
+//   p space   an allocated space that no replica uses yet; it becomes garbage at the next start
+//   g number  an interval of unused keys that remains to be deleted
 #pragma once
 
 #include <map>
@@ -26,7 +27,7 @@ std::string physical_end(Space space, const std::optional<std::string>& end);
 
 class Catalog {
  public:
-  /// Loads one record at the start. Records may come in any order.
+  /// Loads one stored catalog record when the store is opened. Records may come in any order.
   Status load(std::string_view key, std::string_view value);
   /// Turns the spaces of unfinished snapshots into garbage. Call it after the last `load`.
   void recycle_pending();

@@ -39,7 +39,7 @@ std::string sealed(std::string text) {
 
 constexpr std::size_t kSealBytes = 16;
 
-/// The text without its checksum line; absent if the text was changed.
+/// Returns the text without its checksum line, or nothing if the checksum does not match.
 std::optional<std::string> unsealed(const std::string& content) {
   if (content.size() < kSealBytes) return std::nullopt;
   std::string text = content.substr(0, content.size() - kSealBytes);

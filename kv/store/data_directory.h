@@ -33,8 +33,8 @@ namespace skald::store {
 
 class DataDirectory {
  public:
-  /// Makes the directory (not its parents) and its identity on the first start. `fresh` is the
-  /// identity that a new directory gets.
+  /// Opens and locks the directory. On the first start, creates it (but not its parents) and stores
+  /// `fresh` as the node's id.
   static Result<std::unique_ptr<DataDirectory>> open(FileSystem& files, std::string path,
                                                      NodeId fresh);
   ~DataDirectory();
@@ -42,7 +42,7 @@ class DataDirectory {
   DataDirectory& operator=(const DataDirectory&) = delete;
 
   NodeId node() const { return node_; }
-  /// 0 if the directory has never belonged to a cluster.
+  /// The cluster that the directory belongs to, or 0 if there is none.
   ClusterId cluster() const { return cluster_; }
   /// True if databases have been created in the directory.
   bool in_use() const { return !databases_.empty(); }
@@ -69,7 +69,8 @@ class DataDirectory {
 
   /// Opens the log store. Overrides `path` and `must_exist` in the options.
   Result<std::unique_ptr<LogStore>> open_log(DiskLogOptions options);
-  /// `name` consists of lowercase letters, digits, '-' and '_'.
+  /// Opens or creates the data store in stores/<name>. `name` must consist of lowercase letters,
+  /// digits, '-' and '_'.
   Result<std::unique_ptr<DataStore>> open_store(const std::string& name, DiskEngineOptions options);
 
  private:

@@ -59,7 +59,8 @@ Status DataStore::reopen() {
   return load();
 }
 
-/// Requires: `order_` is held, and the catalog is already updated.
+/// Applies the writes and the catalog's pending changes to the engine in one batch. Requires:
+/// `order_` is held, and the catalog is already updated.
 Status DataStore::commit(std::vector<EngineWrite> writes, std::vector<WriteView> views) {
   {
     const std::lock_guard lock(mutex_);

@@ -41,7 +41,8 @@ class DataCursor {
   /// Requires: valid(). The views are valid until the next call.
   std::string_view key() const { return cursor_->key().substr(sizeof(Space)); }
   std::string_view value() const { return cursor_->value(); }
-  /// Check this when `valid` turns false.
+  /// Returns the read error, if any. Check it when valid() turns false, to tell a failure from the
+  /// end of the keys.
   Status status() const { return cursor_->status(); }
 
  private:
@@ -50,7 +51,7 @@ class DataCursor {
   std::unique_ptr<EngineCursor> cursor_;
   Extents extents_;
   std::size_t extent_ = 0;
-  std::string end_;  // physical end of the current extent
+  std::string end_;  // the database key at which the current extent ends (exclusive)
   bool valid_ = false;
 };
 
@@ -122,12 +123,12 @@ class DataStore {
   /// time if nothing was written since the last flush. Writes continue meanwhile.
   Status flush();
 
-  /// Allocates a space (a key prefix) to install a snapshot into. If no replica record refers to
-  /// the space by the next restart, its keys are deleted.
+  /// Allocates an unused space (a key prefix), for example to install a snapshot into. If no
+  /// replica record refers to the space by the next restart, its keys are deleted.
   Space allocate_space();
   Status abandon_space(Space space);
 
-  /// Null if there is no such replica.
+  /// Takes a snapshot of the data of the range's replica. Returns null if there is no such replica.
   Result<std::shared_ptr<DataSnapshot>> snapshot(RangeId range);
 
   std::uint64_t memory_bytes() { return engine_->memory_bytes(); }
@@ -149,7 +150,7 @@ class DataStore {
   Status verify_next() { return engine_->verify_next(); }
 
   Status status() const { return engine_->status(); }
-  /// Ends all snapshots, reopens the engine and reads its records.
+  /// Invalidates all snapshots, reopens the engine and reloads the catalog.
   Status reopen();
   DataCounters counters() const;
 
@@ -159,7 +160,8 @@ class DataStore {
   Status commit(std::vector<EngineWrite> writes, std::vector<WriteView> views = {});
 
   const std::unique_ptr<Engine> engine_;
-  std::mutex order_;  // held over a write, so that catalog and engine change in the same order
+  // Held for the whole of each write, so that the catalog and the engine change in the same order.
+  std::mutex order_;
   mutable std::mutex mutex_;  // guards the members below; locked after `order_`
   Catalog catalog_;
   std::map<RangeId, std::pair<ReplicaId, Applied>> flushed_;

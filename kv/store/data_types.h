@@ -27,7 +27,8 @@ struct ReplicaRecord {
   ReplicaId replica;
   Space local_space = 0;
   Extents extents;
-  std::string config;  // opaque to the store: boundary, epoch, members
+  // The encoded range descriptor (boundary, epoch and members). The store does not interpret it.
+  std::string config;
 
   bool operator==(const ReplicaRecord&) const = default;
 };

@@ -40,7 +40,7 @@ struct DatabaseOptions {
   /// Set if the database has existed before. A missing database then means data loss, not a first
   /// start.
   bool must_exist = false;
-  /// No write-ahead log (disk_env.h).
+  /// If set, LevelDB's write-ahead log is not written to disk (disk_env.h).
   bool discard_logs = false;
   std::size_t write_buffer_bytes = 0;
   std::size_t block_bytes = 0;
@@ -71,7 +71,8 @@ class Database {
   Database(const Database&) = delete;
   Database& operator=(const Database&) = delete;
 
-  /// Opens the database, or closes and opens it again. Refused while iterators exist (`pins`).
+  /// Opens the database, or closes and opens it again. Fails while an iterator or snapshot holds a
+  /// pin().
   Status open();
 
   /// Returns ok, or the failure that has made the database unusable.
@@ -84,7 +85,8 @@ class Database {
   leveldb::DB& db();
 
   Status write(leveldb::WriteBatch& batch, bool sync);
-  /// Puts everything written before on disk, in tables. Concurrent writes are allowed.
+  /// Makes all earlier writes durable by writing the memtable to table files. Concurrent writes are
+  /// allowed.
   Status flush();
   /// Compacts the key interval, which frees the space of deleted and overwritten records. An empty
   /// `end` means no upper bound. Blocks until it is done.
@@ -97,7 +99,8 @@ class Database {
   /// For tests: runs the background work that `hold_background` has delayed.
   void settle();
 
-  /// An error for a LevelDB status; for damage, it names the damaged files.
+  /// Turns a failed LevelDB status into an Error. For corruption, the message also names the
+  /// damaged tables and the operator's options.
   Error explain(std::string_view action, const leveldb::Status& status);
 
   /// Iterators and snapshots hold a pin, so that `open` does not close the database under them.
@@ -131,7 +134,8 @@ class Database {
   Status status_;
   // An earlier `open` has verified the tables, or left them to `verify_next`.
   bool verified_ = false;
-  std::vector<std::string> unverified_;  // names of tables; under the mutex
+  // The names of the tables that verify_next() has yet to check. Guarded by `mutex_`.
+  std::vector<std::string> unverified_;
   std::atomic<int> pins_ = 0;
 };
 

@@ -223,7 +223,8 @@ class BackgroundThread {
 
 }  // namespace
 
-/// Uses LevelDB's own Env only for time and sleep.
+/// The Env that LevelDB calls. It accesses files through FileSystem, and uses LevelDB's default Env
+/// only for time and sleep.
 class DiskEnv::Impl final : public leveldb::EnvWrapper {
  public:
   Impl(FileSystem& files, DiskEnvOptions options)
@@ -327,7 +328,9 @@ class DiskEnv::Impl final : public leveldb::EnvWrapper {
   FileSystem& files_;
   const bool discard_logs_;
   mutable std::mutex mutex_;
-  LStatus status_;  // after a failure, no more files are renamed or removed
+  // The first failure to sync a directory after a rename. Once it is set, no more files are renamed
+  // or removed.
+  LStatus status_;
 };
 
 DiskEnv::DiskEnv(FileSystem& files, DiskEnvOptions options)

@@ -22,7 +22,7 @@ struct DiskLogOptions {
   /// at the cost of one extra sync. If the end of the log is lost, up to this many missing commits
   /// can go unnoticed.
   std::uint64_t note_every = 256;
-  /// Truncated entries deleted with each commit.
+  /// Each commit deletes up to this many truncated entries, plus twice as many as it appends.
   std::uint64_t deletes_per_commit = 512;
   bool verify_tables = true;
   bool hold_background = false;

@@ -59,7 +59,7 @@ class Engine {
  public:
   virtual ~Engine() = default;
 
-  /// Applies all writes or none: visible when it returns, durable at some later time.
+  /// Applies all writes or none. They are visible when this returns, but become durable only later.
   virtual Status apply(std::vector<WriteView> writes) = 0;
   virtual Result<std::optional<std::string>> get(std::string_view key) = 0;
   virtual std::shared_ptr<EngineSnapshot> snapshot() = 0;
@@ -82,7 +82,8 @@ class Engine {
   virtual Status verify_next() { return {}; }
 
   virtual Status status() const = 0;
-  /// Fails while cursors or snapshots exist.
+  /// Closes and reopens the engine, which may lose unflushed writes. Fails while cursors or
+  /// snapshots exist.
   virtual Status reopen() = 0;
 };
 

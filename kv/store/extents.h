@@ -49,13 +49,13 @@ using Extents = std::vector<Extent>;
 /// The space that holds `key`, if the extents cover it.
 std::optional<Space> find_space(const Extents& extents, std::string_view key);
 
-/// The parts below `key` and from `key` on: the two halves of a split.
+/// Divides the extents at `key`. Returns the part below `key`, and the part from `key` on.
 std::pair<Extents, Extents> split_extents(const Extents& extents, std::string_view key);
 
 /// The part of the extents inside `interval`.
 Extents clip_extents(const Extents& extents, const Interval& interval);
 
-/// Asserts the invariant.
+/// Asserts that the extents are sorted, disjoint and not empty.
 void check_extents(const Extents& extents);
 
 }  // namespace skald::store

@@ -29,12 +29,12 @@ class FileSystem {
 
   /// Number of bytes read. Fewer than requested does not mean the end of the file; 0 does.
   virtual std::int64_t read_at(int file, std::uint64_t offset, std::span<char> into) = 0;
-  /// Bytes appended, possibly fewer than given.
+  /// Appends to the file. Returns the number of bytes written, which may be fewer than given.
   virtual std::int64_t write(int file, std::string_view data) = 0;
   virtual int sync(int file) = 0;
 
   virtual int sync_directory(const std::string& path) = 0;
-  /// Mode 0700; -EEXIST if something of that name is there.
+  /// Creates a directory with mode 0700. Returns -EEXIST if the name already exists.
   virtual int make_directory(const std::string& path) = 0;
   virtual int rename(const std::string& from, const std::string& to) = 0;
   virtual int remove(const std::string& path) = 0;
@@ -42,7 +42,8 @@ class FileSystem {
 
   virtual bool exists(const std::string& path) = 0;
   virtual std::int64_t size(const std::string& path) = 0;
-  /// Names without the directory, without "." and "..".
+  /// Puts the names of the directory's entries into `names`, without their path. Omits "." and
+  /// "..".
   virtual int list(const std::string& path, std::vector<std::string>& names) = 0;
 
   /// Takes a lock that excludes all others, in this process and elsewhere. Returns a handle, which

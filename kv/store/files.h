@@ -9,7 +9,8 @@
 
 namespace skald::store {
 
-/// "<path>: <action> failed: No space left on device". `code` is the -errno of a FileSystem call.
+/// Builds an error such as "<path>: <action> failed: No space left on device". `code` is the -errno
+/// of a FileSystem call.
 Error io_error(const std::string& path, std::string_view action, std::int64_t code);
 
 /// True if the error comes from a full or failing disk, so that a retry may help. False for damaged
@@ -23,7 +24,7 @@ std::string directory_of(const std::string& path);
 /// Bytes read, or -errno.
 std::int64_t read_fully(FileSystem& files, int file, std::uint64_t offset, std::span<char> into);
 
-/// Writes all of `data`: 0 or -errno.
+/// Writes all of `data`. Returns 0 or -errno.
 int write_fully(FileSystem& files, int file, std::string_view data);
 
 Result<std::string> read_file(FileSystem& files, const std::string& path);

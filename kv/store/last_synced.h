@@ -18,11 +18,13 @@ class LastSynced {
   LastSynced(const LastSynced&) = delete;
   LastSynced& operator=(const LastSynced&) = delete;
 
-  /// The highest number ever noted. An Error if the file is missing or damaged.
+  /// Returns the highest commit number in the file. Fails if the file is missing or has no valid
+  /// record.
   Result<std::uint64_t> read() const;
-  /// Starts a new file with one number.
+  /// Atomically replaces the file with a new one that holds only `sequence`.
   Status start(std::uint64_t sequence);
-  /// Durable when it returns. Requires: `start` was ok.
+  /// Appends the commit number `sequence` to the file, and syncs it. Requires: start() has
+  /// succeeded.
   Status note(std::uint64_t sequence);
 
   std::uint64_t noted() const { return noted_; }

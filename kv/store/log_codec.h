@@ -3,12 +3,13 @@
 // Keys: tag, store, range, replica, then for entries the index, all big-endian, so that a replica's
 // entries lie together in order. Records start with a version byte.
 //
+// The records, by key:
 //   s                              the number of the last group commit
-//   b store range replica          base, and where deletion of truncated entries has got to
+//   b store range replica          the log's base, and how far truncated entries are deleted
 //   h store range replica          hard state
 //   m store range replica          the caller's meta record
 //   e store range replica index    an entry
-//   g store range replica index    entries from there on that belong to no log and still exist
+//   g store range replica index    a run of entries of a discarded log that await deletion
 //   x store key                    a store's record
 #pragma once
 

@@ -58,7 +58,7 @@ class CommitBuilder {
   void remove(const ReplicaKey& who);
   void bury(const ReplicaKey& who, const log_codec::GarbageEntries& garbage);
   void put_base(const ReplicaKey& who, const StoredLog& log);
-  /// Deletes up to `budget` entries of `garbage` and moves its start.
+  /// Deletes up to `budget` entries from the start of `garbage`, and reduces both accordingly.
   void delete_some(const ReplicaKey& who, log_codec::GarbageEntries& garbage,
                    std::uint64_t& budget);
 

@@ -20,11 +20,11 @@
 namespace skald::store {
 
 struct LogCounters {
-  std::uint64_t commits = 0;  // synced writes
+  std::uint64_t commits = 0;  // group commits written and synced
   std::uint64_t entries = 0;
-  std::uint64_t bytes = 0;            // handed to the engine
+  std::uint64_t bytes = 0;            // approximate total size of those commits
   std::uint64_t garbage_entries = 0;  // truncated but not yet deleted
-  // Deleted since the start; only compact() frees their disk space.
+  // Entries deleted since the store was opened. Only compact() frees their disk space.
   std::uint64_t deleted_entries = 0;
 };
 
@@ -32,7 +32,8 @@ class LogStore {
  public:
   virtual ~LogStore() = default;
 
-  /// Durable when it returns ok. An empty set does nothing.
+  /// Writes the set as one group commit, which is durable when this returns ok. An empty set does
+  /// nothing.
   virtual Status append(const WriteSet& set) = 0;
 
   /// Returns everything except the entries. Call it at the start and after `reopen`.
@@ -62,7 +63,8 @@ class LogStore {
 
   virtual LogCounters counters() const = 0;
 
-  /// Approximate size in memory and on disk. Call it from the thread that appends.
+  /// The store's approximate size in memory and on disk. Only the thread that appends may ask for
+  /// it.
   struct Size {
     std::uint64_t memory_bytes = 0;
     std::uint64_t disk_bytes = 0;

@@ -15,8 +15,8 @@
 
 namespace skald::store {
 
-/// The number of a store (meta, dist, inbox, retain ...) in its data directory. The caller chooses
-/// it and never changes it.
+/// The number of a store (dist, inbox or retain) in its data directory. The caller chooses it and
+/// never changes it.
 using StoreNumber = std::uint8_t;
 
 /// Identifies one replica on this node. A key is never reused, because every new replica of a range
@@ -41,7 +41,7 @@ struct HardState {
 struct LogEntry {
   std::uint64_t index = 0;
   std::uint64_t term = 0;
-  std::uint8_t kind = 0;  // opaque to the store: command, configuration, no-op
+  std::uint8_t kind = 0;  // a raft::EntryKind; the store does not interpret it
   std::string data;
 
   bool operator==(const LogEntry&) const = default;
@@ -60,7 +60,9 @@ struct ReplicaLog {
   HardState hard_state;
   LogBase base;
   std::uint64_t last_index = 0;
-  std::string meta;  // the caller's record: configuration, identity; empty until written
+  // The caller's own record, which the store does not interpret. It holds the range::Birth of a
+  // replica that a split created, and is empty until written.
+  std::string meta;
 
   bool operator==(const ReplicaLog&) const = default;
 };
@@ -68,7 +70,7 @@ struct ReplicaLog {
 /// Changes to one replica, carried out in the order of the fields.
 struct ReplicaWrite {
   ReplicaKey who;
-  /// A snapshot was installed: all entries are deleted, and the log begins after this place.
+  /// Set when a snapshot was installed. All entries are deleted, and this becomes the log's base.
   std::optional<LogBase> restart_at;
   /// Contiguous entries; the first index is in base.index + 1 .. last_index + 1. They replace
   /// everything in the log from the first one's index on (Raft 5.3): the conflicting suffix and the

@@ -12,8 +12,8 @@ namespace skald::store {
 /// Not thread-safe.
 class MemoryEngine final : public Engine {
  public:
-  /// `may_fail`: keep the undo log that crash() and failures need. It costs as much memory as the
-  /// data.
+  /// If `may_fail` is set, the engine keeps the undo log that crash() and injected failures need.
+  /// That log can take as much memory as the data.
   explicit MemoryEngine(bool may_fail = true) : may_fail_(may_fail) {}
 
   /// Simulates a crash. Of the apply() calls since the last flush, only the first `kept` survive,
@@ -48,9 +48,11 @@ class MemoryEngine final : public Engine {
   bool fails();
 
   const bool may_fail_;
-  std::shared_ptr<Map> map_ = std::make_shared<Map>();  // copied on write when shared
-  std::uint64_t bytes_ = 0;                             // total size of the keys and values in map_
-  std::vector<std::vector<EngineWrite>> undo_;          // one for each apply since the last flush
+  // The keys and values. A write copies the map first if a cursor or snapshot shares it.
+  std::shared_ptr<Map> map_ = std::make_shared<Map>();
+  std::uint64_t bytes_ = 0;  // total size of the keys and values in map_
+  // For each apply() since the last flush, the writes that undo it.
+  std::vector<std::vector<EngineWrite>> undo_;
   Status status_;
   std::optional<Error> fail_next_;
   std::optional<Error> refuse_reopen_;

@@ -29,7 +29,8 @@ inline std::string_view text(capnp::Data::Reader data) {
   return {reinterpret_cast<const char*>(data.begin()), data.size()};
 }
 
-/// Copies the segments straight into the string, without a buffer in between.
+/// Serializes the message. Its segments are copied straight into the string, without a buffer in
+/// between.
 inline std::string to_bytes(capnp::MessageBuilder& message) {
   std::string bytes(capnp::computeSerializedSizeInWords(message) * sizeof(capnp::word), '\0');
   kj::ArrayOutputStream out(kj::arrayPtr(reinterpret_cast<kj::byte*>(bytes.data()), bytes.size()));

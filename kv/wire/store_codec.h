@@ -42,7 +42,8 @@ using StoreFrame = std::variant<range::Packet, std::vector<Request>, std::vector
 /// receiving store creates it once all chunks have arrived.
 std::string encode(const StoreFrame& frame);
 
-/// A decoded packet's `control` is always false. The caller knows which channel it came on.
+/// Decodes a frame. Packet::control is not sent and always decodes as false, because the caller
+/// knows on which channel the frame arrived.
 Result<StoreFrame> decode_store_frame(std::string_view bytes);
 
 }  // namespace skald::wire

@@ -21,8 +21,10 @@ namespace skald::auth {
 
 /// Changes to one user. Absent fields are left unchanged.
 struct UserEdit {
-  std::string login;                    ///< "user" or "tenant/user"
-  std::optional<std::string> hash{};    ///< replaces any generated secret; empty: no password
+  std::string login;  ///< "user" or "tenant/user"
+  /// The new password hash, which replaces any generated secret. An empty string removes the
+  /// password.
+  std::optional<std::string> hash{};
   std::optional<std::string> secret{};  ///< a generated secret; replaces any hash
   std::optional<std::string> roles{};   ///< comma-separated
   std::optional<std::string> client_id{};
@@ -50,13 +52,14 @@ class AccountEditor {
   Status set_user(const UserEdit& edit, Exists exists);
   Status delete_user(const std::string& login);
   Status set_role(const std::string& name, const std::string& rules);
-  /// Refused while a user has this role.
+  /// Deletes the role. Fails while any user has it.
   Status delete_role(const std::string& name);
   Status add_tenant(const std::string& name);
   Status enable_tenant(const std::string& name, bool enabled);
-  /// Also deletes the tenant's limits. Refused while the tenant has users.
+  /// Deletes the tenant and its limits. Fails while the tenant has users.
   Status delete_tenant(const std::string& name);
-  /// With a `hash`, creates the token. Without one, changes its role.
+  /// Creates a token with this role and hash. If `hash` is empty, changes the role of an existing
+  /// token instead.
   Status set_token(const std::string& name, const std::string& role, std::string hash);
   Status delete_token(const std::string& name);
   /// Adds the ban, and erases some expired ones.

@@ -24,7 +24,8 @@ struct RememberedAnswer {
 class AnswerMemory {
  public:
   static constexpr std::size_t kMaxBytes = 16 << 20;
-  static constexpr std::size_t kEntryBytes = 100;  // overhead in addition to the body
+  // The memory that each entry is assumed to need in addition to the answer's body.
+  static constexpr std::size_t kEntryBytes = 100;
 
   explicit AnswerMemory(std::string key) : digests_(std::move(key), 0) {}
 

@@ -21,9 +21,13 @@ namespace skald::auth {
 
 /// Facts about a client's connection that matter for authentication.
 struct Origin {
-  std::string address;    // numeric, without port
-  bool loopback = false;  // the peer's address is a loopback address
-  config::Anonymous anonymous = config::Anonymous::standard;  // the listener's setting
+  std::string address;  // the client's numeric address, without port
+  // True if the client is trusted to be on this machine: it uses a loopback address or a Unix
+  // socket. Behind a proxy, both the proxy and the address that it reports must be local. False for
+  // a WebSocket opened by a web page from another machine.
+  bool loopback = false;
+  // How the client's listener treats anonymous clients.
+  config::Anonymous anonymous = config::Anonymous::standard;
   /// The user named by the client's certificate; no password is needed then. An empty string means
   /// that the certificate names no user.
   std::optional<std::string> certified_user{};

@@ -16,9 +16,10 @@
 
 namespace skald::auth {
 
-/// The text fields are views, usually into a records::Table.
+/// A ban of one client id, user or network. The text fields are views, usually into a
+/// records::Table.
 struct Ban {
-  std::uint64_t until_ms = 0;  ///< since 1970; 0: for ever
+  std::uint64_t until_ms = 0;  ///< when the ban ends, in milliseconds since 1970; 0: never
   std::string_view kind{};     ///< "client", "user" or "address"
   std::string_view tenant{};   ///< empty for an address, which is banned in all tenants
   std::string_view name{};     ///< the client id, the user, or "192.0.2.0/24"
@@ -32,7 +33,8 @@ struct Ban {
   bool holds(std::uint64_t now_ms) const { return until_ms == 0 || now_ms < until_ms; }
 };
 
-/// `address` must be numeric; any other text matches no ban.
+/// True if a ban that is in force covers the address. `address` must be numeric; any other text
+/// matches no ban.
 bool is_address_banned(const records::Table& table, std::string_view address, std::uint64_t now_ms);
 bool is_client_banned(const records::Table& table, std::string_view tenant, std::string_view user,
                       std::string_view client_id, std::uint64_t now_ms);

@@ -272,8 +272,8 @@ std::vector<const RuleSet*> Directory::rules_of_unlisted(const Identity& identit
   return rules_by_name(identity);
 }
 
-/// If any role is missing or unreadable, the user gets no rights, because that role may have had
-/// deny rules.
+/// Returns the rules of the comma-separated `roles`. If any role is missing or unreadable, the user
+/// gets no rights, because that role may have had deny rules.
 std::vector<const RuleSet*> Directory::rules_of_roles(std::string_view roles) const {
   std::vector<const RuleSet*> rules;
   for (const std::string_view name : pieces_of(roles, ',')) {

@@ -36,25 +36,27 @@ struct Account {
   std::string login;   // the name in CONNECT
   IdentityRef identity;
   PasswordHash password;
-  std::optional<RuleSet> rules;  // absent: the ACL file's rules apply, if there is such a file
+  // The account's own rules. If absent, those of the ACL file apply, if there is such a file.
+  std::optional<RuleSet> rules;
 };
 
 /// Rules of an ACL file. Users are listed by login name, with or without their tenant.
 struct AccessList {
   struct User {
-    std::string origin;  // "acl:7"
+    std::string origin;  // the file and line that list the user, such as "acl:7"
     RuleSet rules;
   };
 
   RuleSet anonymous;
   std::map<std::string, User, std::less<>> users;
-  RuleSet everyone;  // `pattern` lines
+  RuleSet everyone;  // the rules of the `pattern` lines, which apply to all users
 };
 
 struct DirectorySource {
   bool allow_anonymous = false;  // allow anonymous clients from anywhere, not just from loopback
   std::vector<Account> accounts{};
-  /// A password file is configured. If it has no users, nobody may log in.
+  /// True if a password file is configured. Logins are then checked even if the file lists no
+  /// users.
   bool users_meant = false;
   std::optional<AccessList> access_list{};
   /// If set, a certificate can log in a user that has no account. Such a user is treated like an
@@ -62,17 +64,20 @@ struct DirectorySource {
   bool certified_users = false;
   bool anonymous_listeners = false;     // some listener always admits anonymous clients
   bool unrestricted_listeners = false;  // some listener has `anonymous = "unrestricted"`
-  TokenRulesRef tokens{};               // null: tokens are treated as ordinary passwords
-  bool login_service = false;           // an HTTP service is asked about each client
-  bool rights_service = false;          // an HTTP service is asked about each topic
+  // The rules for checking tokens. If null, tokens are treated as ordinary passwords.
+  TokenRulesRef tokens{};
+  bool login_service = false;   // an HTTP service is configured to check logins
+  bool rights_service = false;  // an HTTP service is configured to check topic permissions
   std::uint64_t seed = 0;  // randomizes which account stands in for an unknown name; see decoy()
-  // Rights that were compiled for a different version must be recompiled.
+  // The version of this set of users and rules. Rights that were compiled for a different version
+  // must be recompiled.
   std::uint64_t version = 0;
 };
 
 class Directory {
  public:
-  /// On failure, the error lists every problem and its origin, one per line.
+  /// Validates the source and builds a directory. On failure, the error lists every problem and its
+  /// origin, one per line.
   static Result<std::shared_ptr<const Directory>> make(DirectorySource source);
 
   /// Returns, in O(1), a directory with the same file-based users and with `table` as its stored
@@ -87,7 +92,7 @@ class Directory {
   /// every login method.
   const char* why_barred(const Identity& identity, std::string_view client_id) const;
 
-  /// Null if no file has such a user.
+  /// Finds an account that is defined in a file. Returns null if there is none.
   const Account* by_login(std::string_view login) const;
   const Account* by_user(std::string_view tenant, std::string_view user) const;
   /// Picks an account to stand in for an unknown name. The password is checked against that
@@ -105,7 +110,8 @@ class Directory {
   const std::set<std::string, std::less<>>& tenants_of_files() const { return files_->tenants; }
   const std::vector<Account>& accounts() const { return files_->source.accounts; }
   bool has_accounts() const { return !files_->source.accounts.empty(); }
-  /// True if any source of users is configured, so that the user name in CONNECT is checked.
+  /// True if the user name in CONNECT is checked. That is the case if accounts, a password file,
+  /// tokens or a login service are configured, or if an operator has ever stored a user.
   bool is_guarded() const {
     return files_->source.users_meant || has_accounts() || has_vouchers() || has_had_users_;
   }
@@ -134,17 +140,21 @@ class Directory {
   const IdentityRef& anonymous() const { return anonymous_; }
   /// The identity of all clients of unrestricted listeners; null if there is no such listener.
   const IdentityRef& unrestricted() const { return unrestricted_; }
-  /// True if this user no longer exists, or its password or tenant has changed.
+  /// True if the login that produced this identity is no longer valid: the user is gone, its
+  /// password or tenant has changed, or its login method (including anonymous access) is no longer
+  /// allowed.
   bool is_stale(const Identity& identity, bool loopback) const;
 
-  /// True if this user can still log in, and so return to its session.
+  /// True if this user still exists, or could log in without an account, and so may return to its
+  /// session. A disabled user counts as existing.
   bool knows(std::string_view tenant, std::string_view user) const {
     if (user.empty()) return files_->source.anonymous_listeners || admits_anonymous(true);
     if (user == kUnrestrictedUser) return unrestricted_ != nullptr;
     return stored_identity(tenant, user).is_own() || admits_unlisted() ||
            by_user(tenant, user) != nullptr || stored_user(tenant, user);
   }
-  /// True if there are any permissions; otherwise everybody may do everything.
+  /// True if an ACL file, a role or an account with rules of its own exists. Rules that come from a
+  /// token or an HTTP service are not considered.
   bool restricts() const;
   /// The rules for this identity; empty if it may do nothing. Valid while the directory and the
   /// identity live.
@@ -154,14 +164,16 @@ class Directory {
   const std::vector<std::string>& warnings() const { return files_->warnings; }
 
  private:
-  /// Constant after make().
+  /// Everything that comes from the configuration, password and ACL files. It is constant after
+  /// make(), and shared with the directories that with() returns.
   struct Files {
     DirectorySource source;
     ScramKeyring scram_keyring;
     absl::flat_hash_map<std::string, std::size_t> by_login;
-    absl::flat_hash_map<std::string, std::size_t> by_user;  // keyed by tenant + NUL + user
+    // The index of each account in `source.accounts`, keyed by tenant + NUL + user.
+    absl::flat_hash_map<std::string, std::size_t> by_user;
     std::set<std::string, std::less<>> tenants;
-    std::map<const Account*, RuleSet> access;  // from the ACL file's `topic` lines
+    std::map<const Account*, RuleSet> access;  // each account's rules from the ACL file
     std::vector<std::string> warnings;
   };
 
@@ -184,7 +196,7 @@ class Directory {
   records::TableRef records_ = std::make_shared<const records::Table>();
   std::uint64_t records_version_ = 0;
   bool has_had_users_ = false;
-  // Cache: each role is parsed on first use.
+  // The parsed rules of each role, by name. A role is parsed on first use.
   mutable std::map<std::string_view, std::vector<RuleSet>> roles_;
 };
 using DirectoryRef = std::shared_ptr<const Directory>;
@@ -194,7 +206,7 @@ using DirectoryRef = std::shared_ptr<const Directory>;
 Result<IdentityRef> make_identity(std::string_view login, std::string_view tenant,
                                   const PasswordHash& password);
 
-/// See Identity::credential.
+/// Returns the Identity::credential of a stored user, which changes with its password or secret.
 std::uint64_t credential_of(const StoredUser& user);
 
 }  // namespace skald::auth

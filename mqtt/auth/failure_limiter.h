@@ -38,11 +38,11 @@ namespace skald::auth {
 class FailureLimiter {
  public:
   struct Options {
-    std::uint32_t by_user = 20;     // failures; 0: no limit
-    std::uint32_t by_address = 10;  // failures; 0: no limit
+    std::uint32_t by_user = 20;     // failures at which a name is blocked; 0: no limit
+    std::uint32_t by_address = 10;  // failures at which an address is blocked; 0: no limit
     std::uint64_t fade_ms = 10'000;
     std::uint64_t max_block_ms = 300'000;
-    // Table size, rounded up to a power of two. The table of known names is as large.
+    // The number of entries in each of the hash tables. It is rounded up to a power of two.
     std::size_t places = 16 * 1024;
     std::uint64_t seed = 0;  // seeds the hash function, so that attackers cannot choose collisions
   };
@@ -68,7 +68,8 @@ class FailureLimiter {
   };
   enum class Seen : std::uint8_t { never, same, variant };
 
-  /// Tells whether this login has failed before. Call it when the login arrives, before blocked().
+  /// Tells whether this login has failed before. The first retry also takes the original failure
+  /// off the address's per-tenant count. Call it when the login arrives, before blocked().
   Seen comes(std::string_view name, std::string_view address, Fingerprint login,
              std::uint64_t now_ms);
   /// True if the address has retried failed logins with small changes (such as another client id)
@@ -89,7 +90,7 @@ class FailureLimiter {
   static constexpr std::size_t kWays = 4;
 
   struct Place {
-    std::uint64_t key = 0;  // 0: empty
+    std::uint64_t key = 0;  // the hash from key_of() or key_of_login(); 0 marks an empty slot
     std::uint64_t last_ms = 0;
     std::uint64_t used_ms = 0;  // time of the last success or retry, for LRU eviction
     std::uint32_t count = 0;
@@ -99,7 +100,7 @@ class FailureLimiter {
 
   std::uint64_t key_of(char kind, std::string_view name, std::string_view network = {}) const;
   static std::size_t neighbourhood(const Table& table, std::uint64_t key);
-  /// Null if absent.
+  /// Returns the entry with this key, or null if there is none.
   static const Place* find(const Table& table, std::uint64_t key);
   static Place* find(Table& table, std::uint64_t key);
   std::uint64_t key_of_login(std::string_view name, std::string_view network,

@@ -1,4 +1,4 @@
-// Compares two topic filters: does one cover the other, do they share a topic?
+// Tests whether one topic filter covers another, and whether two filters match a common topic.
 //
 // Pure. Both filters are valid and without $share/. Wildcards at the first level do not reach
 // topics that begin with `$` [MQTT-4.7.2-1].

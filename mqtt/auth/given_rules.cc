@@ -14,7 +14,8 @@ namespace {
 constexpr std::string_view kLiteral = "eq ";
 const RuleSet kNoRules{.dialect = Dialect::emqx};
 
-/// Absent if the topic has a placeholder that Skald does not know.
+/// Makes a rule from a topic in EMQX's syntax. Returns nothing if the topic has a placeholder that
+/// Skald does not know.
 std::optional<Rule> rule_of(std::string_view topic, bool deny) {
   if (topic.starts_with(kLiteral)) {
     return Rule{
@@ -34,7 +35,7 @@ void add_to(RuleSet& set, std::string_view action, const Rule& rule) {
   set.receive.push_back(rule);
 }
 
-/// {"pub": [...], "sub": [...], "all": [...]}
+/// Reads permissions of the form {"pub": [...], "sub": [...], "all": [...]}.
 Result<GivenRules> read_lists(const json_t* acl) {
   constexpr std::array<std::pair<const char*, std::string_view>, 3> kLists = {
       {{"pub", "publish"}, {"sub", "subscribe"}, {"all", "all"}}};
@@ -73,7 +74,7 @@ bool is_conditional(const json_t* rule) {
   return false;
 }
 
-/// [{"permission": ..., "action": ..., "topic": ...}, ...]
+/// Reads permissions of the form [{"permission": ..., "action": ..., "topic": ...}, ...].
 Result<GivenRules> read_rules(const json_t* acl) {
   if (json_array_size(acl) > kMaxGivenRules) return Error{"too many permissions"};
   GivenRules given{.sets = {kNoRules}, .complete = false};

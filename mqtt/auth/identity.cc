@@ -9,8 +9,8 @@ namespace {
 
 constexpr std::size_t kMaxTenantBytes = 64;
 constexpr std::size_t kMaxUserBytes = 65'535;
-/// The reserved user name that marks a bridge's session (see stored_identity()). It is stored in
-/// records, routes and backups, so it must not change.
+/// The reserved user name of the node's own clients, except importers (see stored_identity()). It
+/// is stored in records, routes and backups, so it must not change.
 constexpr std::string_view kOwnMark = "$bridge";
 
 /// The position of the `/` after the tenant; npos if the name has no tenant.

@@ -31,8 +31,10 @@ inline constexpr std::string_view kUnrestrictedUser = "$unrestricted";
 /// need no login, and may do everything in their tenant. Connection limits and draining do not
 /// affect them.
 enum class ClientKind : std::uint8_t {
-  network,    ///< connected through a listener
-  bridge,     ///< after a reconnect, also receives retained messages that were not queued for it
+  network,  ///< connected through a listener
+  /// The local end of a bridge to another broker. After a reconnect, it also receives retained
+  /// messages that were not queued for it.
+  bridge,
   operator_,  ///< acts for an operator; may end the session of any user
   importer,   ///< `skald import`: begins the sessions of users, and fills their queues
   sink,       ///< feeds a queue to an external system; publishes only dead letters
@@ -41,14 +43,16 @@ enum class ClientKind : std::uint8_t {
 /// The facts that a login method (password, certificate, token or service) reports about a client.
 /// They are not validated yet.
 struct Claims {
-  std::uint64_t credential = 0;         // see Identity
+  std::uint64_t credential = 0;         // becomes Identity::credential
   std::optional<std::string> tenant{};  // absent if the login method gave no tenant
-  std::string user{};          // empty means anonymous, which only an HTTP service may report
-  GivenRulesRef rules{};       // null: the user's rules apply
+  std::string user{};  // empty means anonymous, which only an HTTP service may report
+  // Permissions that came with the login. If null, the rules configured for the user apply.
+  GivenRulesRef rules{};
   std::uint64_t lasts_ms = 0;  // the connection ends after this time; 0: never
 };
 
-/// Immutable; shared by all clients that log in with the password of one user.
+/// Who an authenticated client is. It is immutable, so all clients that log in with the password of
+/// one file-based account share one instance.
 struct Identity {
   std::string tenant;
   std::string user;  // empty: anonymous

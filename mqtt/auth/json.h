@@ -1,4 +1,4 @@
-// JSON that comes from outside: tokens, key files, answers of an HTTP service.
+// Parses JSON that comes from outside: tokens, key files, and the answers of an HTTP service.
 //
 // A thin wrapper around jansson, which rejects invalid UTF-8, duplicate keys, and nesting deeper
 // than 2048 levels.
@@ -16,19 +16,20 @@ struct JsonFree {
 };
 using Json = std::unique_ptr<json_t, JsonFree>;
 
-/// Null if the text is not exactly one value.
+/// Parses the text. Returns null unless it is exactly one JSON object or array.
 inline Json parse_json(std::string_view text) {
   return Json(json_loadb(text.data(), text.size(), JSON_REJECT_DUPLICATES, nullptr));
 }
 
-/// Null if `object` is not an object, or the member is missing or `null`. Many serializers write an
-/// unset field as `null`.
+/// Returns the named member. Returns null if `object` is not an object, or the member is missing or
+/// `null`, which many serializers write for an unset field.
 inline const json_t* member_of(const json_t* object, const char* name) {
   const json_t* member = json_object_get(object, name);
   return json_is_null(member) ? nullptr : member;
 }
 
-/// Empty if `value` is null or not a string. Valid as long as `value`.
+/// Returns the text of a JSON string, or an empty view if `value` is null or not a string. The view
+/// is valid as long as `value` is.
 inline std::string_view text_of(const json_t* value) {
   if (!json_is_string(value)) return {};
   return {json_string_value(value), json_string_length(value)};

@@ -24,8 +24,10 @@ namespace skald::auth {
 /// A client's identity and permissions; its connection keeps them.
 struct Access {
   IdentityRef identity;
-  RightsRef rights;  // renewed by the judge when the rules have changed
-  /// Set while an HTTP service decides about the client's topics.
+  // The client's compiled permissions. The judge recompiles them when the rules have changed.
+  RightsRef rights;
+  /// The HTTP service's cached decisions on this client's topics. Null if no service decides on
+  /// them.
   std::shared_ptr<ServiceRights> service{};
 };
 
@@ -90,9 +92,11 @@ class Judge {
   RightsRef compile(const Identity& identity, std::string_view client_id);
 
   DirectoryRef directory_;
-  std::uint64_t version_ = 0;                            // the directory's version
-  std::vector<Verdict> verdicts_;                        // created on first use
-  absl::flat_hash_map<std::string, RightsRef> by_user_;  // keyed by tenant + NUL + user
+  std::uint64_t version_ = 0;  // the directory's version
+  // The cache of recent results. Its kVerdicts slots are allocated on first use.
+  std::vector<Verdict> verdicts_;
+  // Compiled rights that the clients of one user share, keyed by tenant + NUL + user.
+  absl::flat_hash_map<std::string, RightsRef> by_user_;
   std::uint64_t last_serial_ = 0;
   Counters counters_;
 };

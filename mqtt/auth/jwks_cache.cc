@@ -32,7 +32,7 @@ bool JwksCache::take_fetch(std::uint64_t now_ms) {
 }
 
 Status JwksCache::fetched(long status, std::string_view body, std::uint64_t now_ms) {
-  // Stale: a reload has changed the URL since this fetch began.
+  // Ignore the result if a reload has changed the URL since this fetch began.
   if (std::exchange(fetching_, std::nullopt) != url_) return {};
   constexpr long kOk = 200;
   Result<KeySet> keys = KeySet::published(body);

@@ -21,9 +21,11 @@ namespace skald::auth {
 class JwksCache {
  public:
   static constexpr std::uint64_t kRefreshMs = 300'000;
-  static constexpr std::uint64_t kPauseMs = 5'000;  // also the retry delay after a failed fetch
+  // The minimum time between fetches that tokens trigger, and the retry delay after a failed fetch.
+  static constexpr std::uint64_t kPauseMs = 5'000;
 
-  /// Call this at the start and at each reload; it causes a fetch. Empty: no URL is configured.
+  /// Sets the URL of the keys (empty if none is configured), and schedules a fetch. Call it at
+  /// startup and at each reload.
   void set_url(const std::string& url);
   const std::string& url() const { return url_; }
 
@@ -34,7 +36,8 @@ class JwksCache {
   /// Returns true if the caller should fetch url() now. It must then report the result to
   /// fetched().
   bool take_fetch(std::uint64_t now_ms);
-  /// `status`: the HTTP status, or 0 if no answer came. The error is for the log.
+  /// Handles the result of a fetch. `status` is the HTTP status, or 0 if no answer came. The caller
+  /// should log the returned error.
   Status fetched(long status, std::string_view body, std::uint64_t now_ms);
   std::size_t size() const { return keys_.size(); }
 

@@ -73,7 +73,7 @@ Family family_of(jwa_alg algorithm) {
   }
 }
 
-/// Each curve has its own algorithm (RFC 7518 3.4).
+/// Returns the one signature algorithm that goes with a curve of this size (RFC 7518 3.4).
 jwa_alg algorithm_of_curve(unsigned int bits) {
   return bits == 256 ? R_JWA_ALG_ES256 : bits == 384 ? R_JWA_ALG_ES384 : R_JWA_ALG_ES512;
 }
@@ -86,7 +86,9 @@ struct KeySet::Key {
   Json jwk;
   std::string id;  // the key's `kid`; if empty, the key matches any token's `kid`
   Family family = Family::none;
-  jwa_alg algorithm = R_JWA_ALG_UNKNOWN;  // unknown: any algorithm of the family
+  // The only algorithm that the key may be used with. R_JWA_ALG_UNKNOWN allows any algorithm of the
+  // key's family.
+  jwa_alg algorithm = R_JWA_ALG_UNKNOWN;
 
   static Result<Key> make(Json jwk) {
     unsigned int bits = 0;

@@ -26,8 +26,8 @@ class KeySet {
   /// Parses a key file: PEM public keys and certificates, a JWK, or a JWK set. Any other text is
   /// taken as an HMAC secret. Returns an error if a key is not acceptable.
   static Result<KeySet> of_file(std::string_view text);
-  /// `text`: a JWK set that an issuer publishes (RFC 7517 5). Unusable keys are skipped, because
-  /// the operator cannot change them. Symmetric secrets are skipped, too, because anybody can fetch
+  /// Parses a JWK set that an issuer publishes (RFC 7517 5). Unusable keys are skipped, because the
+  /// operator cannot change them. Symmetric secrets are skipped, too, because anybody can fetch
   /// them.
   static Result<KeySet> published(std::string_view text);
 

@@ -22,19 +22,21 @@ enum class ServiceResult : std::uint8_t {
 
 struct LoginAnswer {
   ServiceResult result = ServiceResult::failed;
-  const char* why = "";                                          // a literal for the log
-  codec::ReasonCode reason = codec::ReasonCode::not_authorized;  // for deny
-  Claims claims{};                                               // for allow
+  const char* why = "";  // a literal for the log
+  // The reason code that the client gets if the result is `deny`.
+  codec::ReasonCode reason = codec::ReasonCode::not_authorized;
+  Claims claims{};  // Who the client is, if the result is `allow`.
 };
 
 /// The JSON members that hold the claims of a token or a service's answer. Null: absent.
 struct JsonClaims {
   const json_t* tenant = nullptr;
   const json_t* acl = nullptr;  // format: see given_rules.h
-  const json_t* end = nullptr;  // seconds since 1970
+  const json_t* end = nullptr;  // when the login expires, in seconds since 1970
 };
 
-/// Adds `json` to `claims`. The result is allow or deny. `now_ms`: by the wall clock.
+/// Adds the tenant, permissions and expiry in `json` to `claims`, and allows the login. Denies it
+/// if the permissions or the expiry are invalid, or it has expired. `now_ms` is wall-clock time.
 LoginAnswer read_claims(Claims claims, const JsonClaims& json, std::uint64_t now_ms);
 
 /// Converts seconds, perhaps with a fraction (RFC 7519 2), to milliseconds. Returns 0 for an

@@ -23,10 +23,11 @@ class LoginMemory {
  public:
   using Digest = std::array<std::uint64_t, 2>;
 
-  /// `most`: how many digests are kept.
+  /// `key` is the HMAC key, and `most` is the maximum number of digests that are kept.
   LoginMemory(std::string key, std::size_t most) : key_(std::move(key)), most_(most) {}
 
-  /// Unused digests are kept for between `keep_ms` / 2 and `keep_ms`; 0: not at all.
+  /// Sets roughly how long an unused digest stays valid: between 0.5 and 1.5 times `keep_ms`, or
+  /// less if the cache fills up. 0 switches the cache off.
   void set_period(std::uint64_t keep_ms);
 
   /// Hashes the parts together with their boundaries, so {"ab", "c"} and {"a", "bc"} give different

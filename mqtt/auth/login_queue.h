@@ -32,7 +32,9 @@ struct Login {
   PasswordHash hash{};
   std::uint64_t rules = 0;  // version of the directory that `hash` comes from
   std::uint64_t deadline_ms = 0;
-  std::optional<bool> proved{};  // the result of a SCRAM exchange; no password to verify
+  // Set only for SCRAM logins, which have no password to verify. True if the client's proof was
+  // right.
+  std::optional<bool> proved{};
   std::string question{};  // if not empty, send this to the HTTP service instead of checking a hash
   std::string user_name{};  // the user name that the client sent; set only if `question` is set
   // Set by the scheduler.
@@ -46,7 +48,7 @@ class LoginQueue {
   /// itself.
   std::optional<Login> push(Login login, std::size_t max);
   std::optional<Login> pop();
-  /// Does nothing if the login is no longer here.
+  /// Removes the login from the queue, if it is still there.
   void drop(std::uint64_t id);
   void postpone(std::uint64_t id);
   std::size_t size() const { return places_.size(); }
@@ -60,8 +62,9 @@ class LoginQueue {
 
   Login take(const Place& place);
 
-  std::map<std::string, TenantQueue> tenant_queues_;  // by tenant; none is empty
-  TenantQueue late_;                                  // postponed logins
+  // The waiting logins of each tenant. A queue is erased when it becomes empty.
+  std::map<std::string, TenantQueue> tenant_queues_;
+  TenantQueue late_;  // postponed logins
   absl::flat_hash_map<std::uint64_t, Place> places_;
   std::string last_;  // the tenant that was served last
 };

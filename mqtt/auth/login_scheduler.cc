@@ -46,7 +46,8 @@ bool LoginScheduler::is_blocked(const Login& login, std::uint64_t now_ms) const 
          (login.is_variant && limiter_.blocks_variants(login.address, now_ms));
 }
 
-/// Returns true if the login was answered without verifying the password.
+/// Answers the login at once if a failure limit blocks it or its result is cached. Returns true if
+/// it was answered.
 bool LoginScheduler::settle(const Login& login, std::uint64_t now_ms) {
   if (is_blocked(login, now_ms)) {
     answer(login, LoginResult::limited);
@@ -74,7 +75,8 @@ void LoginScheduler::refuse(const Login& login, std::uint64_t now_ms) {
   answer(login, blocked ? LoginResult::limited : LoginResult::no);
 }
 
-/// Failed SCRAM exchanges count against the same limits as wrong passwords.
+/// Answers a login whose SCRAM exchange has finished. Failed exchanges count against the same
+/// limits as wrong passwords.
 void LoginScheduler::judge_exchange(const Login& login, std::uint64_t now_ms) {
   if (is_blocked(login, now_ms)) {
     answer(login, LoginResult::limited);

@@ -43,7 +43,8 @@ class LoginScheduler {
     std::uint32_t max_failures_address = 0;
     std::size_t queue_max = 1;
     std::uint64_t remember_ms = 0;
-    std::uint64_t patience_ms = 0;  // longest time that a client waits
+    // A login that has been queued for this long is answered with `busy` when its turn comes.
+    std::uint64_t patience_ms = 0;
     std::size_t questions_max = 1;  // limit on requests in flight to the HTTP service
   };
   /// True if the tenant accepts connections now.
@@ -54,7 +55,7 @@ class LoginScheduler {
 
   static constexpr std::size_t kServiceQueueMax = 10'000;
 
-  /// `secret`: 32 random bytes.
+  /// `secret` is the HMAC key of the login caches, and must be 32 random bytes.
   LoginScheduler(const Options& options, std::uint64_t seed, const std::string& secret,
                  TenantOpen open);
 
@@ -66,7 +67,8 @@ class LoginScheduler {
   /// Moves the login to the back of the queue. Call it when the client has half-closed the
   /// connection, but has left packets to process after its CONNECT.
   void postpone(std::uint64_t id);
-  /// The login whose password to verify now. Call this when a hash thread is idle.
+  /// Returns the next login whose password must be verified. Call it when a hash thread is idle,
+  /// and report the result to compared().
   std::optional<Login> next(std::uint64_t now_ms);
   void compared(const Login& login, PasswordHash::Match match, std::uint64_t now_ms);
   /// Returns the next login to send to the HTTP service. The caller must report the result to

@@ -19,12 +19,12 @@
 
 namespace skald::auth {
 
-/// "name:hash" lines; `#` begins a comment line.
+/// Parses a password file, which consists of "name:hash" lines. `#` begins a comment line.
 Result<std::vector<Account>> parse_password_file(const std::string& file, std::string_view text);
 
-/// `user NAME`, `topic [read|write|readwrite|deny] FILTER`, `pattern [...] FILTER`. Topics
-/// before the first `user` apply to anonymous clients. A file without any rule allows
-/// nothing.
+/// Parses an ACL file. Its lines are `user NAME`, `topic [read|write|readwrite|deny] FILTER` or
+/// `pattern [...] FILTER`. Topics before the first `user` apply to anonymous clients. A file
+/// without any rule allows nothing.
 Result<AccessList> parse_acl_file(const std::string& file, std::string_view text);
 
 }  // namespace skald::auth

@@ -45,7 +45,7 @@ std::optional<std::uint32_t> number(std::string_view text, std::uint32_t max) {
   return value;
 }
 
-/// "m=19456,t=2,p=1"
+/// Parses argon2 parameters such as "m=19456,t=2,p=1".
 std::optional<Argon2Cost> parse_cost(std::string_view text) {
   const std::vector<std::string_view> parts = split(text, ',');
   if (parts.size() != 3) return std::nullopt;
@@ -127,7 +127,7 @@ std::string prepared(std::string_view password) {
 
 }  // namespace
 
-/// "SCRAM-SHA-256$iterations:salt$stored key:server key"
+/// Parses "SCRAM-SHA-256$iterations:salt$stored key:server key".
 Result<PasswordHash> PasswordHash::parse_scram(std::string_view text) {
   const std::vector<std::string_view> parts = split(text, '$');
   const Error wrong{"password hash: SCRAM keys are incomplete, not base64, or out of range"};

@@ -48,8 +48,9 @@ class PasswordHash {
 
   static constexpr std::size_t kSaltBytes = 16;
 
-  /// The error says what is wrong, but never shows the hash. Costs beyond 1 GiB of memory, 64
-  /// passes, 64 lanes or 10,000,000 iterations are rejected: a typing error could stop the node.
+  /// Parses a hash in one of the four formats. The error says what is wrong, but never shows the
+  /// hash. Costs beyond 1 GiB of memory, 64 passes, 64 lanes or 10,000,000 iterations are rejected,
+  /// because a typing error could stop the node.
   static Result<PasswordHash> parse(std::string_view text);
   static Result<PasswordHash> argon2id(std::string_view password, std::string_view salt,
                                        const Argon2Cost& cost = {});

@@ -81,7 +81,8 @@ class Rights {
   std::uint64_t version() const { return version_; }
   std::uint64_t serial() const { return serial_; }
 
-  /// `topic`: a topic name, or for Action::subscribe a filter without $share/.
+  /// True if the rules allow the action. `topic` is a topic name or, for Action::subscribe, a
+  /// filter without $share/.
   bool allows(Action action, std::string_view topic) const;
   /// True if the client may receive every topic that matches the filter.
   bool receives_all(std::string_view filter) const;

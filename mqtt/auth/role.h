@@ -11,7 +11,7 @@
 
 namespace skald::auth {
 
-/// Returns at least one set. The error names the rule that is wrong.
+/// Parses a role's text into one or more rule sets. The error names the rule that is wrong.
 Result<std::vector<RuleSet>> parse_role(std::string_view text);
 
 }  // namespace skald::auth

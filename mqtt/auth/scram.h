@@ -47,7 +47,7 @@ class ScramLogin {
   const std::string& answer() const { return answer_; }
   /// The user name that the client sent; empty before the first step.
   const std::string& name() const { return name_; }
-  /// Null: there is no such user, or it has no SCRAM keys.
+  /// The account that name() refers to. Null if there is none, or if it has no SCRAM keys.
   const Account* account() const { return account_; }
 
  private:

@@ -20,8 +20,8 @@ std::string login_question(const codec::Connect& connect, const Origin& origin);
 std::string rights_question(const Identity& identity, std::string_view client_id,
                             std::string_view address, const TopicUse& use);
 
-/// `status`: the HTTP status, or 0 if no answer came. `user`: the user name that the client sent,
-/// if any. `now_ms`: by the wall clock.
+/// Parses the service's response to a login request. `status` is the HTTP status, or 0 if no answer
+/// came. `user` is the user name that the client sent, if any. `now_ms` is wall-clock time.
 LoginAnswer read_login_answer(long status, std::string_view body, const std::string& user,
                               std::uint64_t now_ms);
 ServiceResult read_rights_answer(long status, std::string_view body);

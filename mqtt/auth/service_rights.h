@@ -33,7 +33,8 @@ namespace skald::auth {
 struct TopicUse {
   Action action = Action::publish;  // publish or subscribe
   std::string topic;
-  // True if needed to deliver a message; false if needed for a packet from the client.
+  // True if the permission is needed to deliver a message to the client, and false if it is needed
+  // for a packet from the client.
   bool renewal = false;
 
   bool operator==(const TopicUse&) const = default;
@@ -76,7 +77,8 @@ class ServiceRights {
   /// Returns the requests to send to the service now. The caller must report each result to
   /// answered().
   std::vector<TopicUse> take_questions(std::uint64_t now_ms);
-  /// `lasts_ms`: how long the answer is fresh.
+  /// Records the service's result for a request from take_questions(). The answer expires after
+  /// `lasts_ms`, but not before kLeastMs.
   void answered(const TopicUse& use, ServiceResult result, std::uint64_t lasts_ms,
                 std::uint64_t now_ms);
   /// True if no question is queued or in flight.
@@ -89,8 +91,9 @@ class ServiceRights {
 
  private:
   struct Answer {
-    ServiceResult result = ServiceResult::failed;  // the last answer; failed: none yet
-    bool asked = false;                            // a question is queued or in flight
+    // The service's last answer, or `failed` if it has not given one yet.
+    ServiceResult result = ServiceResult::failed;
+    bool asked = false;  // a question is queued or in flight
     std::uint64_t until_ms = 0;
     std::uint64_t outage_until_ms = 0;
   };

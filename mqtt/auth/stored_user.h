@@ -25,14 +25,15 @@ struct StoredUser {
   /// A record that cannot be read gives a user that is disabled.
   static StoredUser decode(std::string_view value);
   std::string encode() const;
-  /// Compares the digests in constant time.
+  /// True if `secret` is the user's generated secret. The digests are compared in constant time.
   bool has_secret(std::string_view secret) const;
 };
 
 std::string stored_user_key(std::string_view tenant, std::string_view user);
 std::optional<StoredUser> find_user(const records::Table& table, std::string_view tenant,
                                     std::string_view user);
-/// SHA-256. A generated secret is random and long, so it needs neither a salt nor a slow hash.
+/// Returns the SHA-256 of a generated secret. Such a secret is random and long, so it needs neither
+/// a salt nor a slow hash.
 std::string digest_of(std::string_view secret);
 
 /// The values of a tenant's record. Any other one counts as disabled.

@@ -18,8 +18,8 @@ namespace skald::auth {
 class TokenRules {
  public:
   struct Options {
-    std::string issuer{};    // empty: any
-    std::string audience{};  // empty: any
+    std::string issuer{};    // the issuer (`iss`) that tokens must name; empty: not checked
+    std::string audience{};  // the audience (`aud`) that tokens must name; empty: not checked
     std::string user_claim = "sub";
     std::string tenant_claim = "tenant";
   };
@@ -29,8 +29,8 @@ class TokenRules {
 
   /// True if a password is probably meant as a token.
   static bool looks_like_token(std::string_view password);
-  /// The result is `ignore` if the token's key is neither among the configured keys nor among
-  /// `fetched`. `now_ms`: by the wall clock, which issuers use, too.
+  /// Verifies the token and reads its claims. The result is `ignore` if the token's key is neither
+  /// among the configured keys nor among `fetched`. `now_ms` is wall-clock time.
   LoginAnswer check(const std::string& token, const KeySet& fetched, std::uint64_t now_ms) const;
 
  private:

@@ -28,8 +28,8 @@ constexpr std::uint64_t kReleaseMs = 30 * kSecond;
 /// that the request is repeated.
 constexpr std::uint64_t kRepeatMs = 30 * kSecond;
 /// Subscriptions to two-way topics are delayed until retained messages are synchronized
-/// (RetainedSync). If the remote session was resumed, the bridge waits only this long for them
-/// before it reports that it is up.
+/// (RetainedSync). If the remote session was resumed, the bridge reports that it is up after this
+/// long, even if those subscriptions are still waiting.
 constexpr std::uint64_t kAnnounceMs = 2 * kSecond;
 /// The delay before warning that no node runs a bridge. Nodes that start or reload together need
 /// this time to learn of each other's bridges.
@@ -443,7 +443,8 @@ void Bridge::on_local(std::uint64_t now_ms) {
   }
 }
 
-/// Each SUBSCRIBE has one filter.
+/// Handles a SUBACK. It has only one reason code, because the bridge sends one filter per
+/// SUBSCRIBE.
 void Bridge::on_suback(Side side, const client::Event& suback, std::uint64_t now_ms) {
   const std::uint16_t id = suback.id;
   const ReasonCode reason = suback.reason;

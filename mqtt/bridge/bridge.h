@@ -49,7 +49,7 @@ class Bridge {
   /// unsubscribes from the filters that are no longer configured.
   Bridge(Settings settings, std::uint64_t seed, const Bridge* earlier = nullptr);
 
-  /// This process runs the bridge from now on, until stop().
+  /// Starts running the bridge in this process, until stop() is called.
   void start(std::uint64_t now_ms);
   void stop();
   /// Call this instead of tick() while the bridge is stopped. One node runs all of the cluster's
@@ -59,9 +59,9 @@ class Bridge {
   /// Call this several times a second.
   void tick(std::uint64_t now_ms);
 
-  /// The connection to `side` is open.
+  /// Call this when the connection to `side` has been opened.
   void connected(Side side, std::uint64_t now_ms);
-  /// `side` could not be reached, or its connection has ended.
+  /// Call this when `side` could not be reached, or its connection has ended.
   void closed(Side side, const std::string& why, std::uint64_t now_ms);
   /// Processes complete packets from the start of `in` while reads(side) is true. Returns the
   /// number of bytes consumed.
@@ -91,8 +91,8 @@ class Bridge {
   enum class Phase : std::uint8_t {
     stopped,
     resting,          // waiting until deadline_ms_ before the next attempt
-    calling_remote,   // no connection yet
-    greeting_remote,  // CONNECT sent
+    calling_remote,   // opening the connection to the other broker
+    greeting_remote,  // waiting for the other broker's CONNACK
     calling_local,
     greeting_local,
     up,
@@ -145,11 +145,15 @@ class Bridge {
   // True if this side has lost its session, and so perhaps its retained messages. Cleared once the
   // bridge has requested them again from the opposite side.
   Both<bool> lost_;
-  Both<bool> waits_;                   // this side's next packet has to wait
+  // True while reading from this side is paused, because its next packet may not be forwarded yet
+  // (Relay::Outcome::waits).
+  Both<bool> waits_;
   Both<bool> owed_state_;              // this side has not been told yet that the bridge is up
   Both<std::string> stuck_;            // describes the stuck request to this side, if any
   Both<std::uint64_t> stuck_line_ms_;  // when stuck_ was last logged
-  std::string round_why_;  // the first reason given for a refusal while trying protocol versions
+  // The first refusal, other than "unsupported protocol version", in the current run through the
+  // protocol versions. It is reported if all versions fail.
+  std::string round_why_;
   // The session expiry that the other broker granted.
   std::optional<std::uint32_t> granted_expiry_s_;
   std::uint64_t up_ms_ = 0;  // when Phase::up began
@@ -161,9 +165,10 @@ class Bridge {
   // The time when we noticed that this bridge is not configured on the node that runs the cluster's
   // bridges.
   std::optional<std::uint64_t> orphan_ms_;
-  std::string orphan_;    // the report that no node runs this bridge
+  std::string orphan_;  // The warning that no node runs this bridge, or empty if it does not apply.
   std::string why_down_;  // the reason for the last failure; not cleared by a reconnect
-  std::string last_why_;  // the last reason that was logged
+  // The failure reason that was last logged, kept to avoid repeating the line.
+  std::string last_why_;
   std::uint64_t last_why_ms_ = 0;
   std::uint64_t last_refusal_ms_ = 0;
   std::vector<Line> lines_;

@@ -35,8 +35,8 @@ class Dialects {
   /// explicitly. Returns true if an older dialect should be tried at once, and false if none is
   /// left.
   bool failed(bool ruled_out);
-  /// The broker has accepted the CONNECT. If this returns false, disconnect and try the newer
-  /// dialects again.
+  /// Call this when the broker has accepted the CONNECT. If it returns false, disconnect and try
+  /// the newer dialects again.
   bool accepted();
   /// Makes the next CONNECT start over with the newest dialect that is not ruled out.
   void rewind() { at_ = first_; }

@@ -12,8 +12,8 @@
 
 namespace skald::bridge {
 
-/// Builds the CONNECT for the other broker. The bridge uses persistent sessions on both sides, so
-/// that the brokers queue messages while the link is down.
+/// Builds the CONNECT for the other broker. Unless `clean_start` is configured, it asks for a
+/// persistent session, so that the broker queues messages while the link is down.
 codec::Connect hello_to_remote(const Settings& settings, const Dialect& dialect);
 /// The CONNECT for the local node. `receive_maximum` must be that of the other broker, because
 /// every message in flight from the node is also in flight to that broker.

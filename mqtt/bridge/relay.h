@@ -72,8 +72,8 @@ class Relay {
   Both<Link> links() const { return {link_to(Side::local), link_to(Side::remote)}; }
   /// The counters for messages from this side.
   const Passage& passage(Side from) const { return passages_[from]; }
-  /// Returns the reason why the last message was dropped, or an empty string if none was dropped
-  /// since the last call.
+  /// Returns and clears the reason why the last message was dropped; empty if there is none. QoS 0
+  /// messages that are dropped because of a full output buffer leave no reason.
   std::string take_refusal() { return std::exchange(refusal_, {}); }
 
   /// Tracks the unanswered requests to `side`.
@@ -85,7 +85,7 @@ class Relay {
 
  private:
   using Ids = std::bitset<65536>;
-  /// The packet that take() works on.
+  /// The source and arrival time of the packet that take() is handling, and whether it may wait.
   struct Arrival {
     Side from = Side::local;
     bool may_wait = true;
@@ -124,7 +124,8 @@ class Relay {
   /// For each receiving side, the ids of QoS 2 messages that were dropped, refused or downgraded.
   /// The receiving broker expects no PUBREL for them, so the bridge sends the PUBCOMP itself.
   Both<Ids> lowered_;
-  /// By receiver: topics of QoS 2 messages between PUBREC and PUBREL, for the log.
+  /// For each receiving side, the topics of the QoS 2 messages that are between PUBREC and PUBREL,
+  /// by packet id. They name the message in log lines about its PUBREL.
   Both<std::map<std::uint16_t, std::string>> received_;
 };
 

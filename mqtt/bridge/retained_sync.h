@@ -37,13 +37,15 @@ class RetainedSync {
 
   /// Call this while the node may still have a backlog for the bridge; see Bridge::check_backlog().
   void backlog_seen(std::uint64_t now_ms) { busy_ms_ = now_ms; }
-  /// A retained message has come from the node.
+  /// Call this when a retained message arrives from the local node. Shortly after connecting, that
+  /// counts as a sign of a backlog.
   void retained_seen(std::uint64_t now_ms);
   void tick(std::uint64_t now_ms);
   bool is_caught_up() const { return caught_up_; }
 
-  // True if this retained QoS 0 message was already forwarded, and should be skipped. Here and in
-  // the functions below, `topic` is the name used at the local node.
+  // True if the bridge is still catching up and has forwarded this retained QoS 0 message before,
+  // so that it should be skipped. Here and in the functions below, `topic` is the name used at the
+  // local node.
   bool is_stale(std::string_view topic, std::string_view payload) const;
   /// Records that a retained QoS 0 message was forwarded. It gets no ack, so it counts as delivered
   /// once the number of PINGRESPs (Watch::pongs()) reaches `pong`.
@@ -62,11 +64,12 @@ class RetainedSync {
 
  private:
   struct Passed {
-    std::size_t payload = 0;  // hash
+    std::size_t payload = 0;  // hash of the payload
     std::uint64_t pong = 0;
   };
 
-  std::unordered_map<std::size_t, Passed> passed_;  // by the hash of the topic
+  // The last retained QoS 0 message that was forwarded on each topic, keyed by topic hash.
+  std::unordered_map<std::size_t, Passed> passed_;
   // The side that first sent a retained message on each topic, keyed by topic hash. Used only until
   // the node's backlog has been forwarded.
   std::unordered_map<std::size_t, Side> early_;

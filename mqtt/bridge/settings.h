@@ -11,14 +11,14 @@
 
 namespace skald::bridge {
 
-/// $SYS/broker/connection/NAME/state
+/// Returns the default state topic of a bridge: $SYS/broker/connection/NAME/state.
 std::string state_topic_of(std::string_view name);
 
 struct Settings {
   config::BridgeOptions options;
   std::vector<config::BridgeTopic> topics;  // parsed from options.topics
-  std::uint32_t max_packet_size = 0;        // this node's limit
-  std::uint16_t receive_maximum = 65535;    // this node's limit
+  std::uint32_t max_packet_size = 0;        // the local node's Maximum Packet Size
+  std::uint16_t receive_maximum = 65535;    // the local node's Receive Maximum
 
   /// Requires: `options` are those of a configuration that was accepted.
   static Settings of(const config::BridgeOptions& options, const config::MqttOptions& mqtt);

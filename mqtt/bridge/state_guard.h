@@ -17,7 +17,7 @@ namespace skald::bridge {
 
 class StateGuard {
  public:
-  /// Call this at the start and after a reload.
+  /// Sets the bridges whose state topics are reserved. Call it at startup and after a reload.
   void set(const std::vector<config::BridgeOptions>& bridges);
 
   /// True if the topic is outside $SYS/broker/connection/, so that this check does not apply.

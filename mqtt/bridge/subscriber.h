@@ -65,10 +65,10 @@ class Subscriber {
   /// They are held back until all SUBSCRIBEs are acknowledged, so that no message is missed when a
   /// new filter replaces an old one.
   std::vector<codec::Unsubscribe> take_removed();
-  /// An UNSUBACK has come.
+  /// Handles an UNSUBACK, and forgets the removed filter that it confirms.
   void unsubscribed(std::uint16_t packet_id);
 
-  /// All packets are answered.
+  /// True if all planned SUBSCRIBEs have been sent and answered.
   bool is_done() const { return plan_.empty() && open_.empty(); }
   /// True if nothing is left to do until the local node's backlog has been forwarded; see next().
   bool only_waits() const { return open_.empty() && next(false) == nullptr; }
@@ -90,7 +90,8 @@ class Subscriber {
   };
   struct Removed {
     std::uint16_t packet_id = 0;  // 0: not sent on this connection
-    // Limited, because a broker may close the connection on every UNSUBSCRIBE.
+    // How many more connections may send the UNSUBSCRIBE. Attempts are limited, because a broker
+    // may close the connection on every UNSUBSCRIBE.
     unsigned tries_left = 3;
   };
   struct Step {
@@ -108,12 +109,13 @@ class Subscriber {
   std::vector<Filter> filters_;  // the highest QoS first
   Both<Link> links_;
   Replay replay_ = Replay::missed;
-  std::deque<Step> plan_;  // two-way filters last
+  std::deque<Step> plan_;  // the SUBSCRIBEs still to send, with two-way filters last
   // Unanswered SUBSCRIBEs: packet id -> index into filters_.
   std::map<std::uint16_t, std::size_t> open_;
   std::uint16_t packet_id_ = 0;
   std::vector<codec::Unsubscribe> needless_;
-  std::map<std::string, Removed> removed_;  // by filter
+  // Filters that a reload has removed, and whose UNSUBSCRIBE is not acknowledged yet.
+  std::map<std::string, Removed> removed_;
 };
 
 }  // namespace skald::bridge

@@ -36,15 +36,16 @@ struct Request {
 
   /// `content` distinguishes requests of the same kind and name.
   static Request of(Kind kind, std::uint16_t id, std::string_view name, std::uint64_t content = 0);
-  /// For the log: `the message on "a/b"`.
+  /// Describes the request for the log, such as `the message on "a/b"`.
   std::string text() const;
 
   Kind kind = Kind::message;
   // The packet id, or 0 for a request that gets no ack. A later PINGRESP confirms that such a
   // request has arrived.
   std::uint16_t id = 0;
-  std::uint64_t digest = 0;    // the same each time that the request is repeated
-  std::string name;            // beginning of the topic or filter
+  // A hash of the kind, name and content, by which a resent request is recognized.
+  std::uint64_t digest = 0;
+  std::string name;            // the topic or filter, truncated to kNameBytes
   std::size_t name_hash = 0;   // hash of the whole topic or filter
   std::uint64_t since_ms = 0;  // when it was sent
   bool retains = false;
@@ -73,7 +74,7 @@ class Watch {
   /// Call this when the broker or the network has closed the connection, and then call end(). If a
   /// request has now been blamed too often and is set aside, returns that request.
   std::optional<Request> closed(std::uint64_t now_ms);
-  /// The connection is over, whichever side has ended it.
+  /// Call this when the connection has ended, no matter which side ended it.
   void end();
   void tick(std::uint64_t now_ms);
 
@@ -140,7 +141,8 @@ class Watch {
   bool strike(const Request& request, std::uint64_t now_ms);
 
   const unsigned limit_;
-  std::unordered_map<std::uint64_t, Suspect> suspects_;  // by digest
+  // The requests that were blamed for a closed connection, keyed by Request::digest.
+  std::unordered_map<std::uint64_t, Suspect> suspects_;
   std::optional<Request> carried_;  // the oldest request that an earlier connection left unanswered
   /// The number of messages still to be sent one at a time, to find out which one made the broker
   /// close the previous connection.
@@ -148,7 +150,9 @@ class Watch {
   bool careful_otherwise_ = false;  // also send SUBSCRIBEs and state messages one at a time
   std::uint64_t flaps_until_ms_ = 0;
   std::uint64_t strikes_ = 0;
-  bool ended_young_ = false;  // the last connection was closed within kSoundMs
+  // True if the last connection that the broker or the network closed had lasted less than
+  // kSoundMs.
+  bool ended_young_ = false;
   std::uint64_t pings_ = 0;
   std::uint64_t pongs_ = 0;
 

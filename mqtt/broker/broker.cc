@@ -19,7 +19,8 @@ using session::Session;
 
 namespace {
 
-/// A longer gap between ticks means that the process was paused, not merely busy.
+/// If two ticks are further apart than this, the process is assumed to have been paused, not merely
+/// busy.
 constexpr mqtt::TimeMs kStandstillMs = 1000;
 
 /// With this many SUBACKs and retained publishes pending, fewer new clients are admitted.
@@ -280,9 +281,9 @@ void Broker::accept_session(Connection& connection, const inbox::SessionState* s
   sessions_.collect(connection);
 }
 
-/// Tell a client to use another node only after the end of this connection (its Detach) is
-/// committed. The client reconnects at once, and could otherwise take over its own session by
-/// force, which publishes its will.
+/// A client is told to use another node only after the inbox has committed the Detach of this
+/// connection. The client reconnects at once, and an earlier reconnect would count as a takeover of
+/// its own session, which publishes its will.
 bool Broker::delays_goodbye(const Connection& connection) const {
   return connection.session().end() == End::shutting_down && connection.attached &&
          connection.will_topic && !loop_.node.is_alone() && !loop_.cannot_commit &&
@@ -449,7 +450,8 @@ void Broker::on_fetched(const MessagesFetched& fetched) {
   sessions_.on_fetched(connection, fetched);
 }
 
-/// Repeats until no answers are left, because answers may lead to new requests.
+/// Sends the pending inbox requests, and passes each completed one to the part that made it.
+/// Repeats until no completions are left, because they may lead to new requests.
 void Broker::send_requests() {
   for (;;) {
     appends_.send_rest();

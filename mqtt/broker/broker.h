@@ -6,9 +6,9 @@
 // each input, and sends the output of take_ready() afterwards. The shell is
 // actors/loop/loop_actor.h in production, and tests/sim/nodes/mqtt_node.h in the simulator.
 //
-// This class itself only dispatches incoming publishes and flushes the output. All other work is
-// done by its members, the *parts*. Each part handles one concern, and may use only the parts
-// declared before it.
+// This class mainly dispatches incoming publishes, accepts and ends sessions, and flushes the
+// output. Most other work is done by its members, the *parts*. Each part handles one concern, and
+// may use only the parts declared before it.
 #pragma once
 
 #include <cstdint>
@@ -62,7 +62,7 @@ class Broker {
   void take_records();
   /// Sets whether the queues have reached their memory limit. If so, offline clients miss messages.
   void set_queues_full(bool full) { loop_.queues_full = full; }
-  /// See the same fields of node::State.
+  /// Passes on node::State::disk_full and node::State::cannot_commit.
   void set_disk(bool full, bool cannot_commit) {
     loop_.disk_full = full;
     loop_.cannot_commit = cannot_commit;
@@ -113,7 +113,8 @@ class Broker {
   }
   /// Sends CONNACK, once the connection has become the owner of its client id.
   void accept_session(Connection& connection, const inbox::SessionState* state);
-  /// The client has read bytes or sent acks, so publishers that wait for it may continue.
+  /// Call this when the client has read bytes or sent acks. Resumes the publishers and deliveries
+  /// that were waiting for it.
   void progressed(Connection& connection);
   /// Unregisters an ended session and its subscriptions, and logs the end. The socket may linger.
   void session_over(Connection& connection);
@@ -121,7 +122,7 @@ class Broker {
   /// quick reconnect could trigger the client's will.
   bool delays_goodbye(const Connection& connection) const;
   Departures& departures() { return departures_; }
-  /// Pauses a connection that waits for bandwidth or for the node's lease.
+  /// Registers a paused connection, so that each tick calls its Connection::rested().
   void rest(Connection& connection) { connections_.rest(connection); }
   /// Schedules Connection::end() for the end of the round, when no caller is using the session.
   void bury(Connection& connection) { connections_.bury(connection); }
@@ -145,7 +146,7 @@ class Broker {
   void on_batch(const dispatch::LoopBatch& batch) { loop_.receive(batch); }
   /// Handles a frame from a loop of another node.
   void on_frame(const wire::LoopFrame& frame);
-  /// The connection to that node is established again.
+  /// Reports that the connection to `node` has been established again.
   void on_connected(NodeId node) { nodes_.connected(node); }
   void on_credit(const dispatch::Credit& credit);
   void on_verdict(const CredentialVerdict& verdict) { loop_.authority.on_verdict(verdict); }

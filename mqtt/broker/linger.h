@@ -45,15 +45,15 @@ class Linger {
 
   std::uint32_t requests_ = 0;
   std::uint32_t publishes_ = 0;
-  std::uint64_t patience_us_ = kNever;  // the strictest limit on delay that this round has added
+  std::uint64_t patience_us_ = kNever;  // the shortest maximum delay among this round's messages
   std::uint64_t deadline_us_ = kNever;  // the earliest deadline of the waiting messages
-  std::uint64_t first_us_ = 0;          // arrival of the first waiting burst
-  std::uint64_t last_us_ = 0;           // arrival of the last waiting burst
+  std::uint64_t first_us_ = 0;          // when the oldest of the waiting publishes arrived
+  std::uint64_t last_us_ = 0;           // when the newest of the waiting publishes arrived
   std::uint32_t waits_in_vain_ = 0;
   std::uint64_t eager_until_us_ = 0;
   // These three fields describe the last batch that was sent.
   std::uint64_t sent_us_ = 0;
-  std::uint64_t answered_us_ = 0;  // kNever: not yet
+  std::uint64_t answered_us_ = 0;  // when it was answered, or kNever while it is unanswered
   std::uint32_t sent_publishes_ = 0;
 };
 

@@ -32,7 +32,8 @@ class LoopState {
   void settle_pressed(const dispatch::RemotePublisher& publisher) {
     if (dispatch.has_pressed()) hold_for_pressed(publisher);
   }
-  /// Sends the publications for other loops; `publisher` may have to wait for those loops.
+  /// Sends the gathered publications to the other loops. Flow control may pause `publisher` until
+  /// those loops catch up.
   void send_batches(session::Session* publisher);
   /// Delivers a batch of publications from another loop, and gives the sender its flow-control
   /// credit back.
@@ -45,7 +46,8 @@ class LoopState {
   /// Ends traces that nobody reads any more.
   void tick_traces();
   bool is_traced() const { return workspace.tracer != nullptr; }
-  /// Traces an event that no session of this loop reports. `client`: see trace::Event.
+  /// Records a trace event that none of this loop's sessions reports itself. For `client`, see
+  /// trace::Event.
   void tell_tracer(trace::What what, std::string_view tenant, const trace::Message& message,
                    std::string_view client, std::string_view reason) {
     if (!is_traced()) return;
@@ -57,7 +59,7 @@ class LoopState {
   const std::uint16_t index;
   mqtt::TimeMs now_ms;         // the time of the current input
   bool disk_full = false;      // refuse everything that would have to be stored
-  bool cannot_commit = false;  // no command can be committed for now
+  bool cannot_commit = false;  // the disk is failing, or a stopping node has given up on commits
   bool queues_full = false;    // the queues of all sessions together are at their limit
   session::Workspace workspace;
   dispatch::Dispatch dispatch;

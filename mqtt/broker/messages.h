@@ -34,7 +34,7 @@ struct RouteRequest {
   enum class Kind : std::uint8_t {
     subscribe,    // this loop wants the filter
     unsubscribe,  // this loop no longer wants it
-    add,          // `receiver`: an inbox, a queue, or a member of a group
+    add,          // add a route to `receiver`: an inbox, a queue, or a group member
     remove,
   };
   Kind kind = Kind::subscribe;
@@ -76,7 +76,7 @@ struct InboxBatch {
   std::vector<std::pair<RangeId, inbox::PublishWill>> wills;
   std::vector<std::pair<RangeId, inbox::PresenceEvent>> events;
   std::vector<queue::Claims> claims;
-  // QueueIntents carries these out.
+  // Tasks for queues that involve other ranges. QueueIntents carries them out.
   std::vector<queue::Transfer> transfers;
   std::vector<std::pair<RangeId, queue::Reroute>> reroutes;
   std::vector<std::pair<RangeId, inbox::RemoveRoutes>> resignations;
@@ -92,7 +92,7 @@ struct InboxBatch {
 struct IntentsDone {
   RangeId range;
   std::vector<std::uint64_t> intents;
-  std::vector<std::uint64_t> events{};  ///< presence events
+  std::vector<std::uint64_t> events{};  ///< the numbers of the finished presence events
 };
 
 /// Broker -> inbox store: asks for the state of a session. Answered by SessionStateFound. The
@@ -151,7 +151,8 @@ struct AwaySession {
 struct Evicted {
   inbox::Owner owner;
   std::string address;  // peer address of the closed connection; empty: unknown
-  // Takeovers in quick succession, including this one (mqtt/inbox/duel.h).
+  // The number of times that the session was taken over in quick succession, including this time
+  // (mqtt/inbox/duel.h).
   std::uint16_t takeovers = 0;
 };
 
@@ -166,13 +167,13 @@ constexpr std::size_t asking_loop(std::uint64_t question) { return question >> 4
 constexpr std::uint64_t token_of(std::uint64_t question) {
   return question & ((std::uint64_t{1} << 48) - 1);
 }
-/// Broker -> authenticator: a client has closed its side during its login. The password check is
-/// cancelled if `ended` is set, and postponed otherwise.
+/// Broker -> authenticator: a client has hung up during its login. The password check is cancelled
+/// if `ended` is set, and postponed if it is not.
 struct ClientLeft {
   std::uint64_t id = 0;
   bool ended = false;
 };
-/// Authenticator -> broker.
+/// Authenticator -> broker: the result of a password check.
 struct CredentialVerdict {
   std::uint64_t token = 0;
   auth::LoginResult result = auth::LoginResult::no;
@@ -184,7 +185,7 @@ struct TokenCheck {
   auth::TokenRulesRef rules;
   mqtt::TimeMs until_ms = 0;  // the client's deadline
 };
-/// Broker -> authenticator: a question about rights for the HTTP service.
+/// Broker -> authenticator: asks the HTTP service whether a client may use a topic.
 struct ServiceQuestion {
   std::uint64_t id = 0;  // made by question_id()
   std::string body;
@@ -195,7 +196,7 @@ struct Vouched {
   std::uint64_t token = 0;
   auth::LoginAnswer answer;
 };
-/// HTTP service -> broker.
+/// Authenticator -> broker: the HTTP service's answer to a ServiceQuestion.
 struct RightsTold {
   std::uint64_t token = 0;
   auth::TopicUse use;

@@ -47,8 +47,8 @@ struct Leases {
   /// have declared this node dead.
   bool is_alive() const { return now_us < epoch_until_us; }
   /// Decides whether another node is to blame for having been silent for `silent_us`. Returns
-  /// `silent_us` if so, and 0 if this node itself may be cut off. We know that a majority could
-  /// still reach us when our serve lease began.
+  /// `silent_us` if so, and 0 if this node itself may be cut off. The decision uses the start of
+  /// our serve lease, when a majority could certainly still reach us.
   std::uint64_t certain_silence_us(std::uint64_t silent_us) const {
     // Without a lease, this node itself may be cut off, so do not blame the other node. Otherwise
     // we would stop waiting for it, and acknowledge publishes that it never got.
@@ -79,7 +79,8 @@ class Shared {
   virtual std::uint32_t nodes() const { return 1; }
   /// The time since another node was last heard from; ~0 if it is not connected.
   virtual std::uint64_t silent_us(NodeId) const { return ~std::uint64_t{0}; }
-  /// The newest epoch of another node that this node knows to have ended; 0: none.
+  /// Returns the given node's newest liveness epoch that is known to have ended, or 0 if there is
+  /// none.
   virtual EpochNumber ended(NodeId) const { return {}; }
 
  protected:
@@ -101,8 +102,9 @@ struct Node {
   dispatch::NodeReceivers& receivers;  // shared by all loops
   tenant::Totals& usage;
   Shared& shared;
-  Journal& journal;  // this loop's own
-  /// Shared by all loops. Null in a cluster, where every session has a record in an inbox range.
+  Journal& journal;  // not shared: each loop has its own journal
+  /// The sessions that have no record in an inbox range, shared by all loops. Null in a cluster,
+  /// where every session has such a record.
   inbox::InMemorySessions* in_memory_sessions = nullptr;
   dispatch::FleetOptions fleet{};
 

@@ -56,7 +56,8 @@ struct Ready {
   /// To the log.
   std::vector<Notice> notices;
 
-  /// Call Broker::feed() after handling the messages that are already waiting.
+  /// If set, the owner must call Broker::feed() to send more retained messages, after it has
+  /// handled the input that is already waiting.
   bool feed = false;
   /// If set, call Broker::tick_throttle() once, after inbox::InsertThrottle::kTickUs.
   bool watch_throttle = false;

@@ -94,8 +94,8 @@ Event Client::on_connack(const codec::Frame& frame) {
   return {.kind = Kind::accepted};
 }
 
-/// Reads only the packet id and the reason code of an ack, because brokers send codes that the
-/// standard does not allow there.
+/// Turns a packet that follows CONNACK into an Event. Acks bypass the strict decoder, because some
+/// brokers send reason codes that the standard does not allow there.
 Event Client::on_packet(const codec::Frame& frame) {
   const std::uint16_t id = number_at(frame.body, 0);
   const auto reason_at = [&](std::size_t at) { return ReasonCode{byte_at(frame.body, at)}; };

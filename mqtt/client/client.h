@@ -1,9 +1,9 @@
-// The client side of one MQTT connection. Used by bridges, operator commands, topic views and the
-// importer.
+// The client side of one MQTT connection. Used by bridges, sinks, operator commands, topic views
+// and the importer.
 //
 // This class does no I/O: its owner sends output(), and passes the broker's bytes to read(). It
 // tolerates violations of the standard where it can. Closing the connection would not help, because
-// the broker would send the same packet on the next one.
+// the broker would send the same packet again after the reconnect.
 #pragma once
 
 #include <cstddef>
@@ -35,12 +35,12 @@ struct Event {
   enum class Kind : std::uint8_t {
     none,      ///< no whole packet yet
     accepted,  ///< CONNACK
-    message,   ///< see Client::decode()
+    message,   ///< PUBLISH; read it with Client::decode()
     ack,       ///< PUBACK, PUBREC, PUBREL or PUBCOMP
     suback,    ///< `reason` is that of the last filter
-    done,      ///< the last answer to a Client::request()
+    done,      ///< the ack that completes a Client::request()
     pong,
-    other,  ///< nothing to do
+    other,  ///< a packet that needs no action from the caller
     // The connection is over:
     refused,  ///< CONNACK with an error
     closed,   ///< DISCONNECT
@@ -99,7 +99,8 @@ class Client {
   std::string& output() { return out_; }
   const std::string& output() const { return out_; }
 
-  /// Set by CONNACK. The owner may tighten its limits.
+  /// The broker's capabilities and limits, from its CONNACK. The owner of this object may lower the
+  /// limits.
   Link link;
 
  private:

@@ -19,7 +19,7 @@ namespace skald::client {
 
 class OperatorTask {
  public:
-  /// One timeout for both the CONNACK and the answer to the request.
+  /// The maximum total time for connecting and getting the answer to the request.
   static constexpr std::uint64_t kPatienceMs = 10'000;
   static constexpr std::uint64_t kShownPerSecond = 100;
   /// Our Maximum Packet Size in bytes. The node does not send us larger messages.
@@ -51,7 +51,7 @@ class OperatorTask {
 
   /// Consumes the complete packets in `in`.
   void received(std::string& in, std::uint64_t now_ms);
-  /// The connection has ended, or could not be made.
+  /// Call this when the connection has ended, or could not be made. An unfinished task then fails.
   void closed(const std::string& why) { finish(Error{"the node: " + why}); }
   /// Call this about once a second. Returns false if the task has failed or timed out; the caller
   /// must then close the connection.
@@ -75,8 +75,8 @@ class OperatorTask {
   Client client_{"it"};
   std::optional<std::uint64_t> deadline_ms_;  // absent while following a filter
   std::optional<Result<std::string>> result_;
-  std::uint64_t second_ = 0;  // the current second
-  std::uint64_t shown_ = 0;   // messages shown in that second
+  std::uint64_t second_ = 0;  // the second (now_ms / 1000) in which the last message arrived
+  std::uint64_t shown_ = 0;   // messages received in that second, including those not shown
   std::uint64_t left_out_ = 0;
 };
 

@@ -1,4 +1,4 @@
-// CONNECT (MQTT 5.0 section 3.1).
+// Decodes CONNECT (MQTT 5.0 section 3.1).
 #include "mqtt/codec/decode_parts.h"
 
 namespace skald::codec {

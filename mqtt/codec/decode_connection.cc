@@ -1,4 +1,4 @@
-// CONNACK, DISCONNECT, AUTH (MQTT 5.0 sections 3.2, 3.14, 3.15).
+// Decodes CONNACK, DISCONNECT and AUTH (MQTT 5.0 sections 3.2, 3.14, 3.15).
 #include "mqtt/codec/decode_parts.h"
 #include "mqtt/codec/reasons.h"
 

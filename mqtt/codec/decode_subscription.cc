@@ -1,4 +1,4 @@
-// SUBSCRIBE, SUBACK, UNSUBSCRIBE, UNSUBACK and the four publish acks (MQTT 5.0 sections 3.4
+// Decodes SUBSCRIBE, SUBACK, UNSUBSCRIBE, UNSUBACK and the four publish acks (MQTT 5.0 sections 3.4
 // to 3.11).
 //
 // mqtt/topic checks the syntax of topic filters; here they only have to be non-empty strings.
@@ -15,7 +15,8 @@ bool read_filter(Reader& in, std::string& filter, DecodeError& error) {
   return refuse(error, ReasonCode::topic_filter_invalid, "empty topic filter [MQTT-4.7.3-1]");
 }
 
-/// Requested QoS (3.x) or subscription options (v5, 3.8.3.1).
+/// Reads the byte after a topic filter: the requested QoS in 3.x, or the subscription options in v5
+/// (section 3.8.3.1).
 bool read_options(Reader& in, Version version, SubscriptionOptions& out, DecodeError& error) {
   const unsigned bits = in.u8();
   if (!in.ok()) return malformed(error, in.why());
@@ -74,7 +75,8 @@ bool read_reasons(Reader& in, PacketType type, std::vector<ReasonCode>& reasons,
   return true;
 }
 
-/// The return codes of a 3.x SUBACK. 3.1 has no failure code; brokers send 0x80 all the same.
+/// Reads the return codes of a 3.x SUBACK. The failure code 0x80 is accepted even in MQTT 3.1,
+/// which does not define it, because brokers send it anyway.
 bool read_return_codes(Reader& in, std::vector<ReasonCode>& reasons, DecodeError& error) {
   if (!read_reasons(in, PacketType::suback, reasons, error)) return false;
   for (const ReasonCode reason : reasons) {

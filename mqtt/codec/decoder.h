@@ -23,7 +23,7 @@ namespace skald::codec {
 struct Frame {
   std::string_view bytes;  // fixed header included
   std::string_view body;   // everything after the fixed header
-  std::uint8_t first = 0;  // type << 4 | flags
+  std::uint8_t first = 0;  // the packet's first byte: type << 4 | flags
 
   PacketType type() const { return static_cast<PacketType>(first >> 4); }
   std::uint8_t flags() const { return first & 0x0F; }
@@ -35,7 +35,7 @@ enum class FrameStatus : std::uint8_t {
   // The packet exceeds max_packet_size. Reported as soon as its length is read, so `frame` holds
   // only the bytes received so far.
   too_large,
-  malformed,  // Remaining Length over four bytes or not minimal [MQTT-1.5.5-1]
+  malformed,  // the Remaining Length has over four bytes or is overlong [MQTT-1.5.5-1]
 };
 
 struct FrameResult {

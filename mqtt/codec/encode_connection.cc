@@ -1,4 +1,4 @@
-// CONNECT, CONNACK, DISCONNECT, AUTH, PINGREQ, PINGRESP.
+// Encodes CONNECT, CONNACK, DISCONNECT, AUTH, PINGREQ and PINGRESP.
 #include "mqtt/codec/reasons.h"
 #include "mqtt/codec/writer.h"
 

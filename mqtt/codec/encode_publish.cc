@@ -9,9 +9,9 @@ namespace skald::codec {
 namespace {
 
 struct Sizes {
-  std::size_t properties = 0;  // excluding the Property Length field
+  std::size_t properties = 0;  // size of the properties, without the Property Length field
   std::size_t remaining = 0;   // value of the Remaining Length field
-  std::size_t head = 0;        // all but the payload
+  std::size_t head = 0;        // size of the whole packet without its payload
 };
 
 Sizes measure(const PublishHead& head, std::size_t payload_size, Version version) {

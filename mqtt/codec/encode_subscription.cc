@@ -1,4 +1,4 @@
-// SUBSCRIBE, SUBACK, UNSUBSCRIBE, UNSUBACK and the four publish acks.
+// Encodes SUBSCRIBE, SUBACK, UNSUBSCRIBE, UNSUBACK and the four publish acks.
 #include "mqtt/codec/writer.h"
 
 namespace skald::codec {

@@ -1,4 +1,4 @@
-// From packets to bytes. Every encoder appends one whole packet to `out`.
+// Encodes packets as bytes. Each encode() function appends one whole packet to `out`.
 //
 // For MQTT 3.x, properties are omitted, and reason codes are converted to 3.x return codes. Callers
 // must respect the peer's Maximum Packet Size.
@@ -17,7 +17,7 @@
 namespace skald::codec {
 
 void encode(const Connect& packet, std::string& out);
-/// 3.x: the reason becomes return code 0-5 (CONNACK 3.1.1 table 3.1).
+/// For MQTT 3.x, the reason is converted to a return code from 0 to 5 (MQTT 3.1.1 table 3.1).
 void encode(const Connack& packet, Version version, std::string& out);
 /// In v5, a successful ack without properties uses the short form, which omits the reason code.
 void encode(const Ack& packet, Version version, std::string& out);
@@ -29,7 +29,7 @@ void encode(const Pingreq& packet, std::string& out);
 void encode(const Pingresp& packet, std::string& out);
 void encode(const Disconnect& packet, Version version, std::string& out);
 void encode(const Auth& packet, std::string& out);
-/// One function for all of the above. Requires: no Auth before v5.
+/// Encodes any of the packets above. Requires: `version` is v5 if the packet is an Auth.
 void encode(const ControlPacket& packet, Version version, std::string& out);
 
 /// Everything needed to encode a PUBLISH for one receiver, except the payload.

@@ -84,7 +84,7 @@ struct Connack {
   bool operator==(const Connack&) const = default;
 };
 
-/// A decoded PUBLISH. The views point into the frame.
+/// A decoded PUBLISH. The views point into the frame, except possibly forward_properties.
 struct PublishView {
   std::string_view frame;  // the whole packet, fixed header included
   std::string_view topic;  // empty only in v5 with an alias
@@ -95,19 +95,21 @@ struct PublishView {
   /// are contiguous there, and otherwise into decode_publish's scratch buffer.
   std::string_view forward_properties;
   std::optional<std::uint32_t> message_expiry_s;
-  std::uint32_t packet_id_offset = 0;  // offset within `frame`; 0 for QoS 0
+  std::uint32_t packet_id_offset = 0;  // offset of the packet id in `frame`; 0 for QoS 0
   std::uint16_t packet_id = 0;         // 0 for QoS 0
   std::uint16_t topic_alias = 0;       // 0: none
   QoS qos = QoS::at_most_once;
   bool dup = false;
   bool retain = false;
-  bool payload_is_utf8 = false;  // payload format indicator 1; the decoder does not check the bytes
+  // True if the Payload Format Indicator is 1. The decoder does not check that the payload really
+  // is UTF-8.
+  bool payload_is_utf8 = false;
   /// True if `frame` has no topic alias, subscription identifier or expiry. Then the same bytes can
   /// be forwarded, with a new first byte and packet id.
   bool frame_is_plain = true;
 };
 
-/// PUBACK, PUBREC, PUBREL, PUBCOMP: the same shape for four types.
+/// A PUBACK, PUBREC, PUBREL or PUBCOMP. All four have the same fields.
 struct Ack {
   PacketType type = PacketType::puback;
   std::uint16_t packet_id = 0;
@@ -146,7 +148,7 @@ struct Subscribe {
 
 struct Suback {
   std::uint16_t packet_id = 0;
-  std::vector<ReasonCode> reasons;  // 3.x: 0, 1, 2, or 0x80 for any error (3.1.1)
+  std::vector<ReasonCode> reasons;  // one per filter; in 3.x, every error is sent as 0x80
   std::optional<std::string> reason_string;
   UserProperties user_properties;
 

@@ -1,7 +1,8 @@
-// The property table of MQTT 5.0 (table 2-4) and the one loop that reads property blocks.
+// Reads the property block of any packet, checking it against the property table of MQTT 5.0 (table
+// 2-4).
 //
 // For each property, the table lists its type and the packets that allow it. The reader also
-// rejects illegal repetitions, so decoders only have to store the values. Internal to the codec.
+// rejects illegal repetitions, so decoders only have to store the values.
 #pragma once
 
 #include <cstdint>
@@ -19,9 +20,9 @@ inline constexpr PacketType kWillProperties = PacketType::reserved;
 /// One property as read. Views point into the packet.
 struct PropertyItem {
   Property id{};
-  std::uint32_t number = 0;  // byte, boolean, two and four byte integer, variable byte integer
-  std::string_view text;     // string, binary data, the name of a pair
-  std::string_view second;   // the value of a pair
+  std::uint32_t number = 0;  // the value of an integer or boolean property
+  std::string_view text;     // a string or binary value, or the name of a user property
+  std::string_view second;   // the value of a user property
   std::string_view encoded;  // identifier and value as received
 
   bool flag() const { return number != 0; }
@@ -35,7 +36,8 @@ class PropertyReader {
   PropertyReader(Reader& in, PacketType where, DecodeError& error)
       : block_(in.take(in.varint())), where_(where), error_(error) {}
 
-  /// Returns false at the end, and after an error: then `failed()` is true and `error` is set.
+  /// Reads the next property into `item`. Returns false at the end of the block, or on an error.
+  /// After an error, failed() is true and `error` is set.
   bool next(PropertyItem& item);
   bool failed() const { return failed_; }
 
@@ -48,7 +50,7 @@ class PropertyReader {
   Reader block_;
   PacketType where_;
   DecodeError& error_;
-  std::uint64_t seen_ = 0;  // one bit for each property identifier
+  std::uint64_t seen_ = 0;  // bit N is set once a property with identifier N has been read
   std::size_t user_count_ = 0;
   std::size_t user_bytes_ = 0;
   bool failed_ = false;

@@ -42,7 +42,8 @@ class Reader {
     return value;
   }
 
-  /// Variable Byte Integer: at most four bytes, the fewest possible [MQTT-1.5.5-1].
+  /// Reads a Variable Byte Integer. Fails if it has more than four bytes, or more bytes than its
+  /// value needs [MQTT-1.5.5-1].
   std::uint32_t varint() {
     std::uint32_t value = 0;
     for (unsigned shift = 0; shift < 28; shift += 7) {

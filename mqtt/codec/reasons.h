@@ -22,14 +22,14 @@ std::uint8_t connack_return_code(ReasonCode reason);
 /// The reason code for a 3.x return code. Requires: code <= 5.
 ReasonCode connack_reason(std::uint8_t code);
 
-/// The specification's name in snake_case, for logs and tests: "not_authorized". "unknown" for a
-/// number without a reason code.
+/// Returns the specification's name for `reason` in snake_case, such as "not_authorized", for logs
+/// and tests. Returns "unknown" if the value is not a defined reason code.
 const char* name(ReasonCode reason);
 
-/// "CONNECT" and so on, for logs and tests.
+/// Returns the packet type's name, such as "CONNECT", for logs and tests.
 const char* name(PacketType type);
 
-/// "3.1", "3.1.1", "5.0".
+/// Returns "3.1", "3.1.1" or "5.0".
 const char* name(Version version);
 
 }  // namespace skald::codec

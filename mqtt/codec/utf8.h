@@ -14,10 +14,11 @@ namespace skald::codec {
 /// indicator is 1.
 bool is_utf8(std::string_view bytes);
 
-/// A UTF-8 Encoded String: as is_utf8, without U+0000 [MQTT-1.5.4-2].
+/// True if `bytes` is a valid MQTT string: well-formed UTF-8 without U+0000 [MQTT-1.5.4-2].
 bool is_mqtt_string(std::string_view bytes);
 
-/// As is_mqtt_string, and without the wildcards + and # [MQTT-3.3.2-2]. May be empty.
+/// True if `bytes` is a valid MQTT string without the wildcards + and # [MQTT-3.3.2-2]. The empty
+/// string is accepted.
 bool is_topic_name(std::string_view bytes);
 
 }  // namespace skald::codec

@@ -1,6 +1,6 @@
-// Writes a packet whose lengths are known only at its end. Internal to the codec.
+// Helpers for writing packets and properties whose lengths are not known in advance.
 //
-// It reserves one byte each for Remaining Length and Property Length, which is nearly always
+// One byte each is reserved for Remaining Length and Property Length, which is nearly always
 // enough. If a length needs more bytes, the data after it is shifted.
 #pragma once
 
@@ -32,7 +32,8 @@ class LengthPrefixed {
   std::size_t begin_;
 };
 
-/// A packet: the fixed header's first byte, then a LengthPrefixed body.
+/// Writes the first byte of a packet. Whatever is appended during this object's lifetime becomes
+/// the body, and the destructor fills in the Remaining Length.
 class PacketWriter {
  public:
   PacketWriter(PacketType type, unsigned flags, std::string& out)

@@ -1,9 +1,9 @@
 // Back-pressure: stops reading from a publisher while one of its receivers is behind.
 //
 // When a publisher sends a message to a receiver that cannot keep up (Session::behind), we stop
-// reading its publishes. It resumes when the receiver has caught up, is gone, or has timed out. A
-// receiver that has timed out is marked *slow* until it catches up. Nobody waits for a slow
-// receiver, and messages that exceed its limits are dropped.
+// reading from the publisher. Reading resumes when the receiver has caught up, is gone, or has
+// timed out. A receiver that has timed out is marked *slow* until it catches up. Nobody waits for a
+// slow receiver, and messages that exceed its limits are dropped.
 //
 // A publisher on another loop is told to pause. Once its receivers have caught up, this loop
 // confirms its batch (returns the Credit), and the publisher resumes. A publisher on another node
@@ -34,8 +34,8 @@ namespace skald::dispatch {
 struct Credit {
   enum class News : std::uint8_t {
     returned,
-    delayed,        // a receiver is behind: the publisher waits for it
-    returned_late,  // returned after an earlier `delayed`
+    delayed,        // not confirmed yet, because a receiver is behind; pause the publisher
+    returned_late,  // confirmed after an earlier `delayed`; resume the publisher
   };
 
   std::uint16_t loop = 0;
@@ -44,11 +44,11 @@ struct Credit {
   News news = News::returned;
 };
 
-/// A session of another node.
+/// Identifies a publisher that is connected to another node.
 struct RemotePublisher {
   LivenessEpoch epoch;
   std::uint16_t loop = 0;
-  std::uint64_t session = 0;  // 0: there is none
+  std::uint64_t session = 0;  // the session number, or 0 if there is no publisher to pause
 
   auto operator<=>(const RemotePublisher&) const = default;
 };
@@ -126,7 +126,8 @@ class BackPressure {
   struct Receiver {
     mqtt::TimeMs since_ms = 0;
     std::vector<session::Session*> publishers;
-    std::vector<std::uint64_t> remote;  // keys of remote_
+    // The batches that wait for this receiver, as keys of remote_.
+    std::vector<std::uint64_t> remote;
     std::set<RemotePublisher> elsewhere;
   };
   struct PublisherState {
@@ -151,7 +152,7 @@ class BackPressure {
   // Deadlines of receivers_, oldest first. Some of those receivers may have caught up since.
   std::deque<Deadline> deadlines_;
   absl::flat_hash_map<session::Session*, PublisherState> publishers_;
-  std::uint64_t lent_bytes_ = 0;  // total over publishers_
+  std::uint64_t lent_bytes_ = 0;  // bytes in flight from all publishers of this loop
   absl::flat_hash_map<std::uint64_t, RemoteWait> remote_;
   std::uint64_t last_remote_ = 0;
   std::map<RemotePublisher, std::uint32_t> elsewhere_;

@@ -325,8 +325,8 @@ bool Dispatch::was_handed_out(const mqtt::PublicationInfo& info) {
 
 bool Dispatch::comes_again(const mqtt::PublicationInfo& info, const Session& to,
                            mqtt::TimeMs now_ms) {
-  // Deduplicate only wills, not QoS 2 publishes. The table needs one entry per message and
-  // receiver, so publishes to many sessions would overflow it.
+  // Deduplicate only wills, not QoS 2 publishes. wills_out_ needs one entry per message and
+  // receiver here, so publishes to many sessions would overflow it.
   return may_come_again(info) && inbox::may_be_will(info) &&
          wills_out_.add(info, now_ms, Random(to.number).next());
 }

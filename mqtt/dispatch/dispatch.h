@@ -5,8 +5,8 @@
 // loop. Messages for persistent sessions are collected in lists for their inbox ranges
 // (inbox_delivery.h).
 //
-// Owned by the loop's broker; single-threaded and pure: the caller flushes sockets and sends
-// batches.
+// Owned by the loop's broker. It is single-threaded and does no I/O, so the caller must flush the
+// sockets and send the batches.
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
@@ -77,8 +77,8 @@ struct PublishResult {
   bool pending = false;
   /// The publication goes to other nodes at QoS 1 or 2; see take_to_nodes().
   bool awaits_nodes = false;
-  /// True if all receivers are queues. `matched` may then be wrong, because a route can outlive its
-  /// queue.
+  /// True if only shared groups or declared queues have matched. `matched` may then be wrong,
+  /// because a route can outlive its queue.
   bool only_queues = false;
 };
 
@@ -109,7 +109,7 @@ class Dispatch {
   /// routes.
   void refresh();
 
-  /// Sets the tenants' fan-out limits; null: no tenant has any.
+  /// Sets the source of the tenants' fan-out limits. Pass null if no tenant has such a limit.
   void limit_fan_out(FanOutLimits* limits);
   /// Sets the permission check for deliveries to persistent sessions; null allows everything. Call
   /// it again whenever permissions change.
@@ -120,7 +120,7 @@ class Dispatch {
   /// Registers a connected session. `number` becomes its id on this loop (Session::number). If it
   /// is 0, the session number in Session::publisher() is used.
   void add(session::Session& session, std::uint64_t number = 0);
-  /// The session is over. The caller has unsubscribed it.
+  /// Unregisters a session that has ended. The caller must have removed its subscriptions.
   void remove(session::Session& session);
   session::Session* find(std::uint64_t number) const;
 
@@ -129,7 +129,7 @@ class Dispatch {
   /// first subscription to the filter; the node may then need a route.
   bool subscribe(session::Session& session, std::string_view filter,
                  const session::Session::Subscription& subscription, bool replace);
-  /// True if this was the loop's last subscription to the filter.
+  /// Removes a subscription. Returns true if it was this loop's last subscription to the filter.
   bool unsubscribe(session::Session& session, std::string_view filter);
 
   /// A local member of a `$share` group, for direct delivery of QoS 0 messages.
@@ -138,7 +138,8 @@ class Dispatch {
     session::Session::Subscription subscription;
     std::string group;  // the group's name
   };
-  /// `group` comes from share::hash_of(). Remove the member before its session.
+  /// Registers a member of the group whose share::hash_of() is `group`. Call remove_member() before
+  /// removing the member's session.
   void add_member(std::uint64_t group, const Member& member) {
     members_[{member.session->number, group}] = member;
   }
@@ -146,15 +147,18 @@ class Dispatch {
     members_.erase({session.number, group});
   }
 
-  /// The routes of exactly this filter; null: none. Valid until the next match.
+  /// Returns the routes of exactly this filter, or null if there are none. The result is valid
+  /// until the next match or lookup.
   const dist::RouteSet* routes_of(std::string_view tenant, std::string_view filter);
-  /// The declared queue of this name; null: none. Valid until the next match.
+  /// Returns the declared queue with this name, or null if there is none. The result is valid until
+  /// the next match or lookup.
   const dist::QueueReceiver* declared(std::string_view tenant, std::string_view name);
 
   // -- publications -------------------------------------------------------------------------------
 
-  /// Hands `publication` to everyone. `publisher` is null for wills and for publications of the
-  /// broker itself.
+  /// Delivers `publication` to the matching subscribers on this loop, and collects the deliveries
+  /// for all other receivers. `publisher` is null for wills, for the broker's own publications, and
+  /// if the session is gone.
   PublishResult publish(mqtt::PublicationView& publication, session::Session* publisher,
                         mqtt::TimeMs now_ms);
   /// Sends the publication to one inbox, regardless of its subscriptions. `inbox`: from
@@ -177,7 +181,8 @@ class Dispatch {
 
   /// True if publish() has produced messages for other nodes. They are kept in order.
   bool has_to_nodes() const { return !to_nodes_.deliveries.empty(); }
-  /// Moves the messages into `taken`, and reuses its old buffers for the next ones.
+  /// Moves the pending messages for other nodes into `taken`. The buffers that `taken` had are
+  /// reused for the next messages.
   void take_to_nodes(ToNodes& taken);
   /// Delivers a message from another node to this node's clients.
   void receive(wire::DeliveryItemView& item, const RemotePublisher& publisher, mqtt::TimeMs now_ms);
@@ -207,7 +212,7 @@ class Dispatch {
   bool comes_again(const mqtt::PublicationInfo& info, const session::Session& to,
                    mqtt::TimeMs now_ms);
 
-  // -- what the shell must do ---------------------------------------------------------------------
+  // -- work for the caller
 
   /// Sessions with new output, to be flushed at the end of the round. An entry is null if its
   /// session has ended.
@@ -231,7 +236,7 @@ class Dispatch {
   bool has_batches() const { return batched_ != 0; }
   std::vector<std::pair<std::uint16_t, LoopBatch>> take_batches(session::Session* publisher);
 
-  /// True if the node has reached kMaxFilters.
+  /// True if the node's table of receivers holds kMaxFilters filters or more.
   bool is_full() const { return tries_.size() >= kMaxFilters; }
   std::size_t match_cache_bytes() const { return cache_.bytes(); }
 
@@ -244,17 +249,21 @@ class Dispatch {
 
   struct Counters {
     std::uint64_t publications = 0;
-    std::uint64_t matches_made = 0;  // cache misses and entries gone stale
+    std::uint64_t matches_made = 0;  // topic lookups that the cache could not answer
     std::uint64_t no_subscribers = 0;
     std::uint64_t to_other_loops = 0;
-    std::uint64_t to_inboxes = 0;            // publications
-    std::uint64_t shared_undeliverable = 0;  // QoS 0 messages for a group with no connected member
+    // Publications sent to inboxes. One that is delivered both at QoS 0 and at a higher QoS counts
+    // twice.
+    std::uint64_t to_inboxes = 0;
+    // QoS 0 messages dropped because their group had no connected member, or the chosen member had
+    // left.
+    std::uint64_t shared_undeliverable = 0;
   };
   const Counters& counters() const { return counters_; }
 
  private:
-  /// Caches the topics and versions of the last matched tenant. Valid until a snapshot or a
-  /// subscription changes.
+  /// Remembers the last matched tenant's part of the match cache, its versions and its fan-out
+  /// limits. Valid until a snapshot or a subscription changes.
   struct LastTenant {
     std::string tenant;
     MatchCache::Topics* topics = nullptr;
@@ -314,7 +323,7 @@ class Dispatch {
                      const mqtt::PublicationView& publication, const session::Session* publisher);
   void no_member_for(const mqtt::PublicationView& publication, std::string_view why);
 
-  // Events for operators who trace a topic; see traced.cc.
+  // These report events to operators who trace a topic (traced.cc).
   void trace_match(const MatchEntry& entry, const mqtt::PublicationView& publication,
                    const session::Session* publisher);
   bool trace_barred(const mqtt::PublicationView& publication);
@@ -335,7 +344,7 @@ class Dispatch {
   MatchCache cache_;
   MatchEntry uncached_;
   LastTenant last_tenant_;
-  std::string last_topic_;  // the topic of last_entry_, within last_tenant_
+  std::string last_topic_;  // the topic whose matches last_entry_ holds
   MatchEntry* last_entry_ = nullptr;
   BackPressure back_pressure_;
   share::Chooser chooser_;
@@ -349,7 +358,7 @@ class Dispatch {
   LoopMask batched_ = 0;            // loops with something in batches_
   ToNodes to_nodes_;
   std::vector<NodeId> silent_nodes_;
-  // Keyed by (session number, hash of the group).
+  // This loop's members of `$share` groups, by session number and hash of the group.
   absl::flat_hash_map<std::pair<std::uint64_t, std::uint64_t>, Member> members_;
   std::vector<const dist::QueueReceiver*> queues_;
   std::vector<InboxDelivery> inserts_;

@@ -14,7 +14,8 @@
 namespace skald::dispatch {
 
 struct FanOut {
-  std::uint32_t max_groups = 0;  // shared groups that get one publication; 0: all
+  // The maximum number of shared groups that get one publication, or 0 for no limit.
+  std::uint32_t max_groups = 0;
   bool rated = false;  // Deliveries to transient sessions are rate-limited: ask may_hand_out().
 
   bool operator==(const FanOut&) const = default;

@@ -26,8 +26,8 @@ class HandedOut {
   static constexpr mqtt::TimeMs kKeepMs = 30'000;
   static constexpr std::size_t kMax = 16'384;
 
-  /// Records the publication; true if it is a duplicate. `group`: a hash of the shared group or
-  /// persistent session that gets this copy; 0 for transient subscribers.
+  /// Records the publication, and returns true if it is a duplicate. `group` is a hash of the
+  /// shared group or persistent session that gets this copy, or 0 for transient subscribers.
   bool add(const mqtt::PublicationInfo& info, mqtt::TimeMs now_ms, std::uint64_t group = 0) {
     if (recent_.size() >= kMax || now_ms >= since_ms_ + kKeepMs) age(now_ms);
     const Key key = key_of(info, group);
@@ -47,7 +47,7 @@ class HandedOut {
     since_ms_ = now_ms;
   }
 
-  absl::flat_hash_set<Key> recent_;  // added since since_ms_
+  absl::flat_hash_set<Key> recent_;  // the publications added from time since_ms_ on
   absl::flat_hash_set<Key> older_;
   mqtt::TimeMs since_ms_ = 0;
 };

@@ -36,12 +36,12 @@ struct FleetOptions {
   std::size_t slice = 1000;  // inboxes per slice
 };
 
-/// Valid as long as the InboxDelivery that it comes from.
+/// One inbox that gets the publication. The views are valid as long as the InboxDelivery lives.
 struct InboxTarget {
   std::string_view client_id;                 // in the publication's tenant
   std::uint64_t route = 0;                    // the route's incarnation
   codec::QoS qos = codec::QoS::at_most_once;  // minimum of published and granted QoS
-  bool retain = false;                        // the flag to send
+  bool retain = false;                        // the RETAIN flag to send
   std::span<const std::uint32_t> subscription_ids;
 };
 

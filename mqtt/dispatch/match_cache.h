@@ -21,8 +21,8 @@
 namespace skald::dispatch {
 
 /// A session on this loop that gets one copy of the message, however many of its subscriptions
-/// match. The copy has their highest QoS and all their identifiers. Retain As Published applies if
-/// any of them has it.
+/// match. The copy has the highest QoS and all the identifiers of those subscriptions. Retain As
+/// Published applies if any of them sets it.
 struct LocalReceiver {
   session::Session* session = nullptr;
   codec::QoS qos = codec::QoS::at_most_once;
@@ -36,7 +36,7 @@ struct SharedTarget {
   // `id` and `group` point into data that MatchEntry::routes keeps alive.
   std::string_view id;  // the id of the group's queue
   const dist::Group* group = nullptr;
-  std::uint64_t hash = 0;  // share::hash_of
+  std::uint64_t hash = 0;  // identifies the group on all nodes (share::hash_of())
 };
 
 struct MatchVersions {
@@ -55,9 +55,9 @@ struct MatchEntry {
   std::vector<std::uint32_t> ids;  // subscription identifiers of all receivers
   LoopMask other_loops = 0;
   std::vector<SharedTarget> groups;
-  std::uint32_t groups_left_out = 0;  // groups beyond FanOut::max_groups
+  std::uint32_t groups_left_out = 0;  // matching groups skipped because of FanOut::max_groups
   dist::Matches routes;
-  std::size_t weight = 0;  // size of the lists in bytes, as of the last weigh()
+  std::size_t weight = 0;  // bytes that this entry's lists added to the cache's size in weigh()
 };
 
 /// The cache of one loop. It is limited in bytes as well as in entries, because an entry with a
@@ -83,7 +83,8 @@ class MatchCache {
     return false;
   }
 
-  /// The topics of a tenant. Valid until evictions() changes.
+  /// Returns the tenant's cached entries, by topic. The reference is valid until the cache is
+  /// cleared, which increments evictions().
   Topics& tenant(std::string_view tenant) {
     std::unique_ptr<Topics>& topics = tenants_[absl::string_view(tenant.data(), tenant.size())];
     if (!topics) topics = std::make_unique<Topics>();
@@ -106,7 +107,8 @@ class MatchCache {
     return topics.emplace(std::string(topic), std::make_unique<MatchEntry>()).first->second.get();
   }
 
-  /// True at the byte limit. Call clear() before filling the next entry.
+  /// True if the cache has reached its byte limit. The caller must then call clear() before filling
+  /// another entry.
   bool full() const { return bytes_ >= bytes_max_; }
 
   /// Accounts for the size of an entry that has just been filled.

@@ -7,16 +7,16 @@
 // matching messages (design.md section 5). Delivery within the node needs no route (receivers.h).
 // The class outputs route changes to propose, and the answers that SUBACKs wait for.
 //
-// States of a (tenant, filter):
-//   absent    no loop wants it, no route           subscribe -> adding
-//   adding    an add is on its way                 answer -> present, or failed -> removing
-//   present   route applied                        last unsubscribe -> removing
-//   removing  no loop wants it; a removal is on    answer -> absent, or adding when somebody
-//             its way                              subscribed
-// A removal that is not carried out is proposed again at the next retry(): no route is left behind.
-// An add whose fate is not known is followed by a removal for the same reason.
+// Each (tenant, filter) is in one of four states:
+// * absent: No loop wants the filter, and there is no route. subscribe() leads to "adding".
+// * adding: An add is queued or in flight. Success leads to "present". A failure leads to
+//   "removing" if the route may exist anyway, and to "absent" if not.
+// * present: The route is applied. The last unsubscribe() leads to "removing".
+// * removing: A removal is queued or in flight. Success leads to "absent", or to "adding" if a loop
+//   has subscribed meanwhile. A failed removal is proposed again by retry(), so that no route is
+//   left behind.
 //
-// Invariant: at most one change of a filter is proposed and unanswered.
+// Invariant: each filter has at most one change in flight.
 #pragma once
 
 #include <absl/container/flat_hash_set.h>
@@ -58,13 +58,13 @@ enum class SubscribeOutcome : std::uint8_t {
   done,       // the route is applied and visible to every node
   failed,     // the route could not be added; subscribe again to retry
   full,       // a limit is reached, such as max_filters; nothing was changed
-  cancelled,  // the same loop unsubscribed before it was done
+  cancelled,  // the loop unsubscribed before the route was added
 };
 
 class NodeRoutes {
  public:
   struct Batch {
-    std::uint64_t id = 0;  // from 1, in order
+    std::uint64_t id = 0;  // batches are numbered consecutively from 1
     dist::ChangeRoutes command;
   };
   struct Answer {
@@ -78,7 +78,7 @@ class NodeRoutes {
   struct Ready {
     // Propose these in order on one command channel, and pass each result to on_reply().
     std::vector<Batch> proposals;
-    std::vector<Answer> answers;  // tell the loops
+    std::vector<Answer> answers;  // send each to the loop that it names
   };
   /// The outcome of one change of a batch.
   enum class Outcome : std::uint8_t {
@@ -111,7 +111,7 @@ class NodeRoutes {
   /// Takes the answer to a batch; batches may be answered in any order. Requires: the batch is in
   /// flight, and there is one outcome for each of its changes.
   void on_reply(std::uint64_t batch, std::span<const Outcome> outcomes);
-  /// The whole batch was refused.
+  /// Like on_reply(), with Outcome::refused for every change in the batch.
   void on_refused(std::uint64_t batch);
 
   /// Proposes failed removals again. Call it periodically, every 100 ms to 1 s.
@@ -126,7 +126,8 @@ class NodeRoutes {
   /// The loops that want exactly this filter.
   LoopMask loops_of(std::string_view tenant, std::string_view filter) const;
 
-  std::size_t filters() const { return filters_.size(); }  // wanted by a loop, or being removed
+  // The number of filters that a loop wants, or whose route is still being removed.
+  std::size_t filters() const { return filters_.size(); }
   // The number of filters whose route is being added or removed.
   std::size_t transitions() const { return transitions_; }
   std::size_t removals_to_retry() const { return to_retry_.size(); }
@@ -142,23 +143,25 @@ class NodeRoutes {
   enum class Phase : std::uint8_t {
     adding,    // an add is queued or in flight
     removing,  // a removal is queued or in flight
-    stuck,     // a removal was not carried out; waits for retry()
+    stuck,     // a removal has failed, and waits for retry()
   };
   struct Transition {
-    std::string_view key;  // the filter's key
+    std::string_view key;  // points to Filter::key
     Phase phase = Phase::adding;
     bool may_exist = false;  // earlier changes may have left the route in place
     // Subscribe requests that wait for the route to be added. If a removal is pending, the route is
     // added again afterwards.
     absl::InlinedVector<Waiter, 1> waiters{};
   };
-  /// Filters are stored in a set, whose elements are const. So all fields but the key are mutable.
+  /// The state of one filter. All fields but the key are mutable, because filters are stored in a
+  /// set, whose elements are const.
   struct Filter {
     explicit Filter(std::string_view of) : key(of) {}
 
-    PackedString key;  // key_of()
+    PackedString key;  // the tenant and filter, joined by key_of()
     mutable LoopMask loops = 0;
-    mutable std::unique_ptr<Transition> transition{};  // null: the route is present
+    // The pending change of the route, or null if the route is present and no change is pending.
+    mutable std::unique_ptr<Transition> transition{};
   };
   struct ByKey {
     using is_transparent = void;

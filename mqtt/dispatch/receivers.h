@@ -1,4 +1,4 @@
-// All receivers of a topic on and beyond this node: subscribers of its loops,
+// The table in which loops find the receivers of a topic: transient subscribers on this node,
 // persistent sessions, shared groups, and other nodes.
 //
 // A node has one table, and every loop matches against its own snapshot of it, an O(1) copy. Loops
@@ -30,7 +30,8 @@ class Session;
 namespace skald::dispatch {
 
 inline constexpr std::uint32_t kMaxLoops = 64;
-/// Limit on the filters of a node's clients plus those in the dist range.
+/// The maximum number of filters in a node's table, counting both local subscriptions and the
+/// routes of the dist range.
 inline constexpr std::size_t kMaxFilters = 10'000'000;
 
 /// One bit for each loop of this node.
@@ -66,7 +67,7 @@ class Receivers {
     if (!rest_) return;
     for (const LoopSubscribersRef& loop : rest_->loops) visit(loop);
   }
-  /// Null: the loop has no subscribers.
+  /// Returns the loop's subscribers, or null if it has none.
   LoopSubscribers* find(std::uint16_t loop) const;
 
   void add(LoopSubscribersRef loop);
@@ -74,7 +75,8 @@ class Receivers {
   void remove(std::uint16_t loop);
 
  private:
-  /// Never changed once it is in a table: snapshots share it.
+  /// The subscriber lists of further loops. It is never changed once it is in a table, because
+  /// snapshots share it.
   struct Rest : topic::Counted {
     std::vector<LoopSubscribersRef> loops;  // all except first_
   };
@@ -92,12 +94,12 @@ struct ReceiverTries {
   // of the old one.
   std::uint64_t route_table = 0;
 
-  /// A filter that is in both `local` and `routes` counts twice.
+  /// Returns the number of filters. One that is in both `local` and `routes` counts twice.
   std::size_t size() const { return local.size() + routes.tries().size(); }
 };
 
-/// The table of a node. This base class is single-threaded; actors/shared_receivers.h adds locking.
-/// Outlives the loops.
+/// A node's table of receivers, which must outlive the loops. This base class is single-threaded;
+/// actors/shared_receivers.h adds locking.
 class NodeReceivers {
  public:
   NodeReceivers() = default;
@@ -119,7 +121,7 @@ class NodeReceivers {
     seen = tries_;
   }
 
-  /// Filters in the table.
+  /// Returns the number of filters in the table.
   virtual std::size_t size() const { return tries_.size(); }
 
  protected:

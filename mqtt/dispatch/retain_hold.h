@@ -42,17 +42,19 @@ class RetainHold {
     std::uint32_t awaits = 0;     // commits still outstanding
     retain::StoreResult result = retain::StoreResult::done;
     std::uint64_t retain_number = 0;  // set once the message is stored
-    bool refused = false;             // the publisher's inbox has refused it
+    // True if the publisher's inbox has refused this publish, or an earlier one that it waited
+    // behind.
+    bool refused = false;
     bool awaits_inbox = false;
   };
 
-  /// True when a publish of this session must wait.
+  /// True if the session has held publishes, so that its next publish must wait behind them.
   bool holds(std::uint64_t session) const { return !lines_.empty() && lines_.contains(session); }
   /// Options for hold().
   struct Manner {
     std::optional<std::uint32_t> ticket{};
     std::uint16_t packet_id = 0;
-    bool accept = false;  // wait for accepted() with the number that hold() returns
+    bool accept = false;  // if set, the publish is held until accepted() is called for it
   };
   /// Holds a publish until its commits are done and the session's earlier publishes are released.
   /// If it is retained, take_to_store() later returns it for storing.
@@ -77,8 +79,8 @@ class RetainHold {
 
  private:
   struct Line {
-    std::deque<Held> held;     // by number
-    std::uint64_t passed = 0;  // retained publishes up to this number have gone to the store
+    std::deque<Held> held;     // the session's held publishes, oldest first
+    std::uint64_t passed = 0;  // the Held::number of the last publish that pass_to_store() handled
   };
   struct Place {
     std::uint64_t session = 0;
@@ -91,7 +93,8 @@ class RetainHold {
 
   absl::flat_hash_map<std::uint64_t, Line> lines_;  // by session
   std::deque<std::pair<Place, mqtt::PublicationRef>> to_store_;
-  absl::flat_hash_map<std::uint64_t, std::vector<Place>> storing_;  // by command
+  // The publishes in each unanswered store command, by command id.
+  absl::flat_hash_map<std::uint64_t, std::vector<Place>> storing_;
   std::size_t retained_ = 0;
   std::uint64_t last_number_ = 0;
 };

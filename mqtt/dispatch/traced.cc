@@ -1,4 +1,5 @@
-// Events of the dispatch core for traces of a topic (mqtt/trace/tracer.h).
+// The part of Dispatch that reports what happens to a message, for operators who trace its topic
+// (mqtt/trace/tracer.h).
 #include <string>
 
 #include "mqtt/dispatch/dispatch.h"
@@ -18,7 +19,8 @@ void Dispatch::tell_tracer(const mqtt::PublicationView& publication, What what,
                            .client = client});
 }
 
-/// Traces why clients do not get the message. Deliveries are traced where they happen.
+/// Traces the result of a match: forwarding to other nodes, and the reasons why clients do not get
+/// the message. Deliveries are traced where they happen.
 void Dispatch::trace_match(const MatchEntry& entry, const mqtt::PublicationView& publication,
                            const session::Session* publisher) {
   const std::string_view from =

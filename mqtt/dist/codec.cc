@@ -27,7 +27,7 @@ RouteChange::Kind kind_of(std::uint8_t kind) {
   return RouteChange::Kind::add;
 }
 
-/// Estimates the size of the route in a command; never too low.
+/// Returns an upper bound on the encoded size of the route in a command.
 std::size_t weight(const Route& route) {
   constexpr std::size_t kNumbers = 100;
   std::size_t bytes = kNumbers + route.tenant.size() + route.filter.size();

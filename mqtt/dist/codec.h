@@ -1,4 +1,4 @@
-// Commands and replies of the dist range as bytes: the codec for kv/range's MachineOf.
+// Encodes and decodes the commands and replies of the dist range, for use by range::MachineOf.
 //
 // Command: u8 version (1) | u8 kind, then
 //   kind 1  change    varint count | (u8 change | bytes key | bytes value (keys.h)) each
@@ -25,7 +25,8 @@ namespace skald::dist {
 /// Limit on the changes in one ChangeRoutes. Never propose more, because the decoder would reject
 /// the command.
 inline constexpr std::size_t kMaxChanges = 65'536;
-/// Recommended size of a ChangeRoutes: a range refuses commands that are much larger.
+/// The limits within which fit_in_command() keeps a ChangeRoutes. A range refuses commands that are
+/// much larger.
 inline constexpr std::size_t kChangesPerCommand = 1'000;
 inline constexpr std::size_t kBytesPerCommand = 1 << 20;
 

@@ -14,10 +14,11 @@ constexpr std::uint8_t kNode = 1;
 constexpr std::uint8_t kInbox = 2;
 constexpr std::uint8_t kMember = 3;
 constexpr std::uint8_t kQueue = 4;
-// Marks a group member as a connected session. Other members are marked kInbox.
+// In a group member's key, marks the member as a connected session. Legacy members (OldMember) have
+// kInbox there.
 constexpr std::uint8_t kSession = 1;
 
-constexpr unsigned kRetainAsPublished = 1U << 2;  // shares a byte with the QoS
+constexpr unsigned kRetainAsPublished = 1U << 2;  // flag in the options byte; bits 0-1 are the QoS
 constexpr unsigned kNoLocal = 1U << 3;
 constexpr unsigned kHasUser = 1U << 4;
 

@@ -1,4 +1,4 @@
-// The stored records of dist: one for each route.
+// The format of the dist range's stored records. Each route has one record.
 //
 // Key, order-preserving and self-delimiting (pieces of config/base/coding.h):
 //   ordered tenant | ordered filter | u8 kind | receiver

@@ -44,8 +44,8 @@ bool InboxMatches::reaches(codec::QoS qos, const NoLocal* own) const {
   return qos == codec::QoS::at_most_once ? of_qos0 > 0 : all > of_qos0;
 }
 
-/// Merges the matching subscriptions of one inbox. Absent if `without_no_local` excludes all of
-/// them.
+/// Merges the matching subscriptions of one inbox. If `without_no_local` is set, No Local
+/// subscriptions are skipped, and the result is nullopt if no others remain.
 std::optional<InboxMatches::Inbox> InboxMatches::merge_one(std::span<const Found> found,
                                                            bool without_no_local) {
   Inbox merged{.inbox = found.front()->key(), .first_id = static_cast<std::uint32_t>(ids_.size())};

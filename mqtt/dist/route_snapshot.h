@@ -1,8 +1,8 @@
 // The immutable routes of one range. Loops match publishes against them with a plain function call.
 //
-// Copying takes O(1). The state machine takes a snapshot after a batch of applies, the store
-// publishes it (mqtt/dispatch/receivers.h), and any number of loops read it. A cached match stays
-// valid until version() changes for its tenant.
+// Copying takes O(1). The state machine takes a snapshot after applying a batch of commands. The
+// store puts it into the node's table (mqtt/dispatch/receivers.h), where any number of loops read
+// it. A cached match stays valid until version() changes for its tenant.
 #pragma once
 
 #include <absl/functional/function_ref.h>
@@ -25,7 +25,7 @@ namespace skald::dist {
 
 /// The routes of one shared group under one filter.
 struct Group {
-  std::vector<SessionMember> members;  // sorted by identity
+  std::vector<SessionMember> members;  // sorted by liveness epoch and session
   std::optional<QueueReceiver> queue;
   // True if this entry only serves to look up a declared queue by its name.
   bool is_alias = false;
@@ -33,7 +33,8 @@ struct Group {
   bool empty() const { return members.empty() && !queue; }
 };
 
-/// The stored part of an inbox's subscription; the inbox's name is the key.
+/// The options of an inbox's subscription. This is the value type of InboxRoutes, whose key is the
+/// client id.
 struct InboxSubscription {
   std::uint64_t incarnation = 0;
   std::uint32_t id = 0;  // subscription identifier; 0: none
@@ -82,7 +83,7 @@ class InboxMatches {
  public:
   struct Inbox {
     std::string_view inbox;
-    std::uint64_t incarnation = 0;  // the newest of the matching subscriptions
+    std::uint64_t incarnation = 0;  // the highest incarnation among the matching subscriptions
     codec::QoS qos = codec::QoS::at_most_once;
     bool retain_as_published = false;
     std::uint32_t first_id = 0;
@@ -139,12 +140,12 @@ class InboxMatches {
 
   std::vector<std::uint32_t> ids_;
   std::vector<InboxRoutes> filters_;
-  std::string name_;         // set by named()
+  std::string name_;         // owns the client id that was passed to named()
   std::size_t of_qos0_ = 0;  // number of inboxes with QoS 0
 };
 
-/// The receivers of one topic. Views and pointers live as long as this object: it keeps everything
-/// that they point into, even after newer snapshots have replaced the one that was matched.
+/// The receivers of one topic. Its views and pointers stay valid as long as this object lives, even
+/// if the routes change, because it shares ownership of the data.
 class Matches {
  public:
   struct SharedGroup {
@@ -153,7 +154,7 @@ class Matches {
   };
 
   std::vector<LivenessEpoch> nodes;             // sorted, each once
-  std::shared_ptr<const InboxMatches> inboxes;  // null: none
+  std::shared_ptr<const InboxMatches> inboxes;  // null if no inbox matches
   std::vector<SharedGroup> groups;              // one for each (filter, group), in no useful order
 
   bool empty() const { return nodes.empty() && !inboxes && groups.empty(); }
@@ -197,7 +198,8 @@ class RouteSnapshot {
   RouteSnapshot() = default;
   explicit RouteSnapshot(RouteTries tries) : tries_(std::move(tries)) {}
 
-  /// Returns 0 if the tenant has no routes in this snapshot.
+  /// Returns a number that changes whenever the tenant's routes change, or 0 if the tenant has no
+  /// routes in this snapshot.
   std::uint64_t version(std::string_view tenant) const { return tries_.version(tenant); }
 
   /// Replaces `out` by the receivers of `topic`, a valid topic name; see Collector.

@@ -19,13 +19,14 @@ Members::const_iterator lower_bound(const Members& members, const SessionMember&
   return std::ranges::lower_bound(members, identity_of(member), {}, identity_of);
 }
 
-/// Returns end() if there is no member of this identity.
+/// Finds the member with the same liveness epoch and session. Returns end() if there is none.
 Members::const_iterator find_member(const Members& members, const SessionMember& member) {
   const auto at = lower_bound(members, member);
   return at != members.end() && identity_of(*at) == identity_of(member) ? at : members.end();
 }
 
-/// The key in RouteSet::groups. Requires: the route of a queue or of a member.
+/// Returns the key of the route's group in RouteSet::groups(). Requires: the route leads to a queue
+/// or a group member.
 std::string group_of(const Route& route) {
   if (const auto* queue = std::get_if<QueueReceiver>(&route.receiver)) return queue->queue;
   return queue::id_of(std::get<GroupReceiver>(route.receiver).group, route.filter);
@@ -103,7 +104,8 @@ std::size_t RouteTable::group_size(std::string_view tenant, std::string_view fil
   return found == nullptr ? 0 : found->members.size();
 }
 
-/// The route set of the route's filter, copied first if a snapshot shares it.
+/// Returns the RouteSet of the route's filter for modification. The set is created if it is
+/// missing, and copied if a snapshot shares it.
 RouteSet& RouteTable::own(const Route& route) {
   is_changed_ = true;
   topic::Ref<RouteSet>& set = tries_.change(route.tenant, route.filter);

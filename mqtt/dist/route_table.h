@@ -36,7 +36,7 @@ class RouteTable {
 
   RouteSnapshot snapshot() const { return RouteSnapshot(tries_); }
 
-  /// The stored route with the identity of `route`; absent if there is none.
+  /// Returns the stored route that has the same route_key() as `route`, if there is one.
   std::optional<Route> find(const Route& route) const;
 
   /// All receivers of exactly this filter; null when there is none.
@@ -55,10 +55,10 @@ class RouteTable {
   std::size_t group_size(std::string_view tenant, std::string_view filter,
                          std::string_view group) const;
 
-  /// Adds the route, or replaces the one of the same identity.
+  /// Adds the route, replacing any that has the same route_key().
   void put(const Route& route);
 
-  /// Requires: a route with this identity exists.
+  /// Removes the route that has the same route_key(). Requires: there is one.
   void remove(const Route& route);
 
   /// Returns the keys (keys.h) of up to `limit` routes that belong to `epoch` or to an earlier

@@ -38,7 +38,8 @@ bool is_valid(const Route& route) {
          std::visit([](const auto& receiver) { return is_valid(receiver); }, route.receiver);
 }
 
-/// Zero for node routes, which have no incarnation: they end with their node's liveness epoch.
+/// Returns the receiver's incarnation. Node routes return 0: they need none, because they end with
+/// their node's liveness epoch.
 std::uint64_t incarnation_of(const Receiver& receiver) {
   if (const auto* inbox = std::get_if<InboxReceiver>(&receiver)) return inbox->incarnation;
   if (const auto* queue = std::get_if<QueueReceiver>(&receiver)) return queue->incarnation;
@@ -117,7 +118,7 @@ StateMachine::Applied StateMachine::end_epoch(const EndEpoch& command) {
 
 void StateMachine::boundary_changed(const range::Boundary& boundary) {
   boundary_ = boundary;
-  if (boundary == range::Boundary{}) return;  // all keys: no need to scan
+  if (boundary == range::Boundary{}) return;  // the range has all keys, so all routes stay
   tombstones_.boundary_changed(boundary);
   for (const Route& route : table_.routes()) {
     if (!boundary_.contains(route_key(route))) table_.remove(route);

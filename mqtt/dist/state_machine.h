@@ -1,8 +1,9 @@
-// The dist state machine: replicated routes, written to the contract of kv/range/state_machine.h.
+// The state machine of the dist range, which holds the replicated routes. It implements the
+// interface in kv/range/state_machine.h.
 //
-// Owned by the replica of one dist range (or by the in-memory driver), used by one thread at a
-// time. Every route is one stored record (keys.h); the same routes are in memory as persistent
-// tries, of which snapshot() gives immutable copies in O(1).
+// Owned by the replica of one dist range (or by the in-memory driver), and used by one thread at a
+// time. Every route is one stored record (keys.h). The routes are also kept in memory, in
+// copy-on-write tries, so snapshot() makes an immutable copy in O(1).
 //
 // Duplicate commands, and commands from liveness epochs that have ended, never reach apply():
 // command_channels.h filters them out. So a delayed command cannot restore a route of an ended
@@ -27,7 +28,7 @@
 namespace skald::dist {
 
 inline constexpr std::size_t kMaxTenantBytes = 255;
-inline constexpr std::size_t kMaxNameBytes = 65535;      // a group or a client id
+inline constexpr std::size_t kMaxNameBytes = 65535;  // maximum size of a group name or client id
 inline constexpr std::size_t kMaxGroupMembers = 10'000;  // further members get RouteResult::full
 // Limit on the routes that one EndEpoch removes.
 inline constexpr std::uint32_t kMaxSweep = 100'000;

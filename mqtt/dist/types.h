@@ -9,8 +9,8 @@
 // A route of the last three kinds carries an incarnation. Neither an add nor a removal affects a
 // newer route, so late retries do no harm.
 //
-// Inbox routes contain everything that the merged delivery needs (dist::InboxMatches), so the
-// publisher's node need not ask anybody else.
+// An inbox route carries all options of its subscription. So the publisher's node can merge a
+// session's overlapping subscriptions (dist::InboxMatches) without asking the inbox.
 #pragma once
 
 #include <compare>
@@ -45,7 +45,7 @@ struct InboxReceiver {
   auto operator<=>(const InboxReceiver&) const = default;
 };
 
-/// A connected session. Identity: (liveness epoch, session).
+/// A connected member of a shared group, identified by `epoch` and `session`.
 struct SessionMember {
   LivenessEpoch epoch;
   std::uint64_t session = 0;  // unique within the epoch
@@ -64,7 +64,7 @@ struct GroupReceiver {
 };
 
 /// The route to a queue, stored under the queue's filter. A declared queue has a second route under
-/// queue::alias_of(name), which takes no messages.
+/// queue::alias_of(name), which only serves to find the queue by name.
 struct QueueReceiver {
   std::string queue;  // its id (mqtt/queue/names.h)
   std::uint64_t incarnation = 0;
@@ -75,7 +75,8 @@ struct QueueReceiver {
 
 using Receiver = std::variant<NodeReceiver, InboxReceiver, GroupReceiver, QueueReceiver>;
 
-/// `filter` is without `$share/<group>/`.
+/// Says that `receiver` gets the tenant's messages that match `filter`. The filter has no
+/// `$share/<group>/` prefix.
 struct Route {
   std::string tenant;
   std::string filter;
@@ -118,12 +119,12 @@ using Command = std::variant<ChangeRoutes, EndEpoch>;
 /// The result of one RouteChange. The first three values count as success.
 enum class RouteResult : std::uint8_t {
   done,           // added or replaced, or removed
-  unchanged,      // an add of an existing route, or a removal of a missing one
+  unchanged,      // an identical route already exists, or the route to remove does not
   newer_present,  // a newer route or its tombstone exists, and stays as it is
   wrong_range,    // refused: outside this range's boundary; ask the range that has it
   invalid,        // refused: invalid tenant, filter, group or receiver
   foreign_epoch,  // refused: an epoch may only add or remove its own routes
-  full,           // refused: a limit is reached (see state_machine.h)
+  full,           // refused: the group already has kMaxGroupMembers members
 };
 
 /// True if a route command was not carried out and never will be.
@@ -131,7 +132,7 @@ constexpr bool is_refused(RouteResult result) { return result >= RouteResult::wr
 
 struct Reply {
   std::vector<RouteResult> results;  // one for each RouteChange
-  bool more = false;                 // for EndEpoch: repeat the command
+  bool more = false;                 // true if an EndEpoch left routes and must be repeated
 
   bool operator==(const Reply&) const = default;
 };

@@ -15,7 +15,8 @@
 // After kPatienceMs the session is taken by force, and wills are no longer waited for. If the node
 // of the earlier connection has no serve lease, the session is taken by force at once.
 //
-// One for each connection that has sent CONNECT, owned by its loop; a pure core.
+// The loop owns one Arrival for each connection between CONNECT and CONNACK. This class does no
+// I/O.
 #pragma once
 
 #include <cstdint>

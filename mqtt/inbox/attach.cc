@@ -1,4 +1,5 @@
-// Attach: decides which connection gets a session, and ends the previous one.
+// Applies the Attach operation, which decides which connection gets a session and ends the previous
+// connection's hold on it.
 #include <utility>
 
 #include "config/base/assert.h"
@@ -40,7 +41,8 @@ void StateMachine::run(Work& work, const Attach& attach) {
     const bool is_held = session->online() || (session->inbox != nullptr && !attach.clean_start);
     const bool may_take = attach.take_from_others || attach.take_from == session->incarnation;
     if (!same_user && is_held && !may_take) return refuse_foreign(work, *session);
-    const bool has_ended = session->online() && session->expiry_s == 0;  // ends with its connection
+    // A session with expiry 0 ends with its current connection, so it cannot be resumed.
+    const bool has_ended = session->online() && session->expiry_s == 0;
     resumes = same_user && session->inbox != nullptr && !attach.clean_start && !has_ended;
     replaces = session->inbox != nullptr;
   }

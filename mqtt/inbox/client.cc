@@ -11,8 +11,9 @@ namespace skald::inbox {
 
 namespace {
 
-constexpr std::size_t kOperationBytes = 64;  // rough size without names and publications
-constexpr std::size_t kNumberBytes = 10;     // the longest varint
+// The estimated encoded size of an operation, without its names and publications.
+constexpr std::size_t kOperationBytes = 64;
+constexpr std::size_t kNumberBytes = 10;  // the longest varint
 
 std::size_t weight_of(const Name& name) { return name.tenant.size() + name.client_id.size(); }
 
@@ -55,7 +56,7 @@ std::size_t weight_of(const Operation& operation) {
       operation);
 }
 
-/// The result of a command that was not applied.
+/// Builds the reply for a command that was not applied, with a failure for each operation.
 Reply refusal(const Command& command, range::Outcome outcome) {
   Reply reply;
   for (std::uint32_t i = 0; i < command.operations.size(); ++i) {
@@ -402,7 +403,8 @@ void Client::keep_returned(const Sent& sent, std::uint32_t operation, Returned o
   line.returned.emplace(std::pair{sent.op, operation}, std::move(one));
 }
 
-/// `results` are in the order of targets. A target that is not listed has succeeded.
+/// Tells the throttle how each target of an insert has answered. `results` are in the order of the
+/// targets, and a target that is not listed has succeeded.
 void Client::tell_throttle(const Insert& insert, const mqtt::Publication& publication,
                            std::span<const OperationResult> results) {
   for (std::uint32_t i = 0; i < insert.targets.size(); ++i) {

@@ -11,12 +11,13 @@
 // operations are then *moved*: sending pauses until all commands in flight are answered, and the
 // remaining operations are routed again, in order.
 //
-// Messages for a connected session that cannot keep up are held back (insert_throttle.h), except
-// for retained feeds, which have their own flow control. QoS 0 messages stay in order with the
-// inserts (qos_order.h).
+// Messages for a connected session that cannot keep up are held back (insert_throttle.h). Retained
+// messages for a new subscription are exempt, because they have their own flow control. QoS 0
+// messages stay in order with the inserts (qos_order.h).
 //
-// Bounds: waiting_bytes() counts unanswered operations. The caller stops reading publishers when
-// that passes a limit, and stops reading any publisher whose messages are held back.
+// Bounds: this class does not limit the size of unanswered operations (waiting_bytes()). The caller
+// stops reading a publisher that has too many bytes in flight (dispatch::BackPressure), or whose
+// messages are held back.
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
@@ -38,10 +39,11 @@
 namespace skald::inbox {
 
 inline constexpr std::size_t kCommandsInFlight = 3;
-/// This limit applies per range. A single large command may exceed it.
+/// The maximum total size of the commands in flight to one range. A single large command may exceed
+/// it.
 inline constexpr std::size_t kBytesInFlight = 4 << 20;
-/// A command can allocate only 2^kIncarnationBits incarnations and intent ids. This limit ensures
-/// that there are enough for all of its operations.
+/// The maximum number of operations in one command. A command can allocate only 2^kIncarnationBits
+/// incarnations and intent ids, and these must suffice for all of its operations.
 inline constexpr std::size_t kOperationsPerCommand = kMaxLifecycleOperations;
 inline constexpr std::size_t kBytesPerCommand = 1 << 20;
 /// Limit on the message bytes that one command writes to the store. Normally each receiver gets its
@@ -67,7 +69,8 @@ struct Completion {
 class Client {
  public:
   struct Out {
-    std::vector<Unlogged> unlogged;  // send these to their ranges' leaders before the requests
+    // QoS 0 messages, to be sent to their ranges' leaders before `requests`.
+    std::vector<Unlogged> unlogged;
     std::vector<route::Router::Request> requests;
     std::vector<Completion> completions;
   };
@@ -79,18 +82,20 @@ class Client {
     bool has_room = true;
     bool only_passing = false;
     InsertThrottle::Quota queue{};  // the limits of a target's queue
-    bool shares = false;            // share the payload even if it is small
+    bool shares = false;            // store the payload in a shared record even if it is small
   };
 
   explicit Client(range::CommandChannelId channel, const InsertThrottle::Options& throttle = {})
       : router_(channel, {}), throttle_(throttle) {}
 
   void learn(const range::Descriptor& descriptor) { router_.learn(descriptor); }
-  /// The range of this inbox according to the route table; 0: unknown.
+  /// Returns the range that holds this inbox according to the router's table, or 0 if that is
+  /// unknown.
   RangeId range_for(const Name& name) const;
   /// Sets the number of loops in the whole cluster.
   void set_loops(std::uint32_t loops) { throttle_.set_loops(loops); }
-  /// The result comes back in a Completion with this `token`. Pass 0 if it is not needed.
+  /// Queues an operation for the inbox `name`. The result comes back in a Completion with this
+  /// `token`. Pass 0 if no result is needed.
   void submit(const Name& name, Operation operation, std::uint64_t token);
   void insert(const mqtt::PublicationRef& publication, Manner manner,
               std::vector<Insert::Target> targets, std::uint64_t token);
@@ -140,7 +145,7 @@ class Client {
   };
   /// The operations for one range. All unfinished operations on an inbox are in the same Line.
   struct Line {
-    std::deque<Batch> waiting;  // no batch is empty; only the last one grows
+    std::deque<Batch> waiting;  // unsent commands; none is empty, and only the last one grows
     std::size_t in_flight = 0;
     std::size_t bytes_in_flight = 0;
     /// The key by which the commands are routed. It is the range's first key, which stays in this
@@ -149,7 +154,8 @@ class Client {
     range::Boundary boundary{};  // the range's boundary when the line was last idle
     std::uint64_t boundary_ver = 0;
     bool is_moved = false;
-    // Keyed by command, and index within the command.
+    // The operations that the range has refused after a split. The key (command id, index in the
+    // command) keeps them in their original order.
     std::map<std::pair<std::uint64_t, std::uint32_t>, Returned> returned{};
 
     bool is_idle() const { return waiting.empty() && in_flight == 0; }
@@ -159,7 +165,8 @@ class Client {
     Batch batch;
     std::uint64_t op = 0;
   };
-  /// An insert whose parts go to several ranges.
+  /// The progress of an insert, which may be split into several operations. It completes when all
+  /// of these parts are answered.
   struct Spread {
     std::size_t parts = 0;
     std::vector<Completion::Failure> failures;
@@ -197,7 +204,7 @@ class Client {
   absl::flat_hash_map<std::uint64_t, Sent> sent_;  // commands in flight, by operation id
   absl::flat_hash_map<std::uint64_t, Spread> spread_;
   std::uint64_t last_op_ = 0;
-  std::uint64_t before_last_ = 0;  // last_op_ before the latest commands were sent
+  std::uint64_t before_last_ = 0;  // commands with a higher id than this were sent most recently
   std::uint64_t last_unanswered_ = 0;
   std::size_t waiting_bytes_ = 0;
   std::vector<Completion> completions_;
@@ -205,8 +212,9 @@ class Client {
 
 /// The inbox that an operation addresses; null for operations on the range itself.
 const Name* name_of(const Operation& operation);
-/// Returns the inbox of one of the command's operations; `number` selects which. Returns null if
-/// that operation addresses the range instead of an inbox.
+/// Returns one of the inboxes that the command addresses. Any `number` is valid: it selects an
+/// operation, and an insert's target, modulo their counts. Returns null if the selected operation
+/// addresses no inbox.
 const Name* some_name_of(const Command& command, std::uint64_t number);
 
 }  // namespace skald::inbox

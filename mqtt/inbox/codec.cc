@@ -231,7 +231,8 @@ struct Read {
     // In version 4, this flag marks an insert that is only a query and must store nothing.
     const bool changes_nothing = version == 4 && read_bool(reader);
     insert.shares = version > 5 && read_bool(reader);
-    // Do not reserve by the untrusted count: a target takes far more memory than one input byte.
+    // Do not call reserve() with the untrusted count. A small input could claim many targets, and
+    // so allocate a lot of memory.
     for (std::size_t left = read_count(reader); left > 0 && reader.ok(); --left) {
       insert.targets.push_back(read_target(reader));
     }

@@ -1,8 +1,9 @@
-// Commands and replies of inbox ranges as bytes, for the log and the network.
+// Encodes and decodes the commands and replies of inbox ranges, for the log and the network.
 //
-// A u8 version, then varints and length-prefixed strings (config/base/coding.h); each payload
-// appears once. Decoding never trusts the bytes, and each value has one encoding. Effects are not
-// encoded: the leader's machine passes them straight to its shell.
+// The format is a u8 version, followed by varints and length-prefixed strings
+// (config/base/coding.h). Each payload appears once. Decoding never trusts the bytes, and each
+// value has one encoding. Effects are not encoded here, because the leader's state machine hands
+// them over in memory (machine.h).
 #pragma once
 
 #include <string>

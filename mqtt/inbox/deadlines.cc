@@ -1,5 +1,5 @@
-// Handles closed connections, wills that fall due, expiring sessions and ended liveness epochs. All
-// times are stamps of commands.
+// Handles closed connections, wills that fall due, expiring sessions and ended liveness epochs. The
+// current time is always taken from the time stamp of the command being applied.
 #include <algorithm>
 #include <utility>
 
@@ -115,7 +115,8 @@ std::size_t StateMachine::end_inbox(Work& work, Session& session) {
   return cost;
 }
 
-/// Requires: the will has been published or cancelled.
+/// Erases the session, and returns roughly the number of records erased. Requires: the will has
+/// been published or cancelled.
 std::size_t StateMachine::end_session(Work& work, Session& session) {
   std::size_t cost = 1;
   if (session.inbox != nullptr) cost += end_inbox(work, session);
@@ -178,7 +179,8 @@ void StateMachine::catch_up(Work& work, Found& found) {
   found.session = table_.find(found.hash, found.key);
 }
 
-/// Returns the cost of the work done, in the units of `limit`.
+/// Detaches the sessions whose connections belong to ended liveness epochs. Takes at most `limit`
+/// steps, about one per session, and returns the number taken.
 std::size_t StateMachine::sweep_ended_epochs(Work& work, std::size_t limit) {
   std::size_t cost = 0;
   while (!ended_.empty() && cost < limit && has_numbers(work) && outbox_.size() < kMaxOutbox) {

@@ -38,8 +38,8 @@ class DetachSequencer {
     if (found != leaving_.end()) found->second.detach.why = Detach::Why::clean;
   }
 
-  /// Call when the new connection `owner` wants the session, or has taken it. `connected`: the old
-  /// connection is still open, so leave() will be called later.
+  /// Call when the new connection `owner` wants the session, or has taken it. Set `connected` if
+  /// the old connection is still open, so that leave() is yet to be called.
   Next evict(std::uint64_t session, const Owner& owner, bool connected);
 
   /// The held-back Detach of a closed connection; null if there is none.
@@ -58,7 +58,7 @@ class DetachSequencer {
 
   // These maps are keyed by session number.
   absl::flat_hash_map<std::uint64_t, std::uint32_t> held_;  // number of holds
-  absl::flat_hash_map<std::uint64_t, Leaving> leaving_;     // from leave() to detached()
+  absl::flat_hash_map<std::uint64_t, Leaving> leaving_;  // sessions between leave() and detached()
   absl::flat_hash_map<std::uint64_t, std::vector<Owner>> successors_;
 };
 

@@ -7,7 +7,7 @@
 
 namespace skald::inbox {
 
-/// docs/presence.md explains each.
+/// The values are explained in docs/presence.md.
 enum class EndReason : std::uint8_t {
   unknown,
   normal,
@@ -24,7 +24,7 @@ enum class EndReason : std::uint8_t {
   node_down,
 };
 
-/// Empty for `unknown`.
+/// Returns the reason's name, or an empty string for `unknown`.
 constexpr std::string_view word_for(EndReason reason) {
   constexpr std::string_view kWords[] = {"",
                                          "normal",

@@ -12,7 +12,8 @@
 namespace skald::inbox {
 namespace {
 
-/// Seeded by the process: clients cannot choose names that collide.
+/// Hashes a session's key prefix. The seed differs for each process, so clients cannot choose names
+/// that collide.
 std::uint64_t hash_of(std::string_view prefix) {
   return absl::Hash<absl::string_view>()({prefix.data(), prefix.size()});
 }

@@ -10,7 +10,7 @@
 // no session, pending will or pending route removal for it. Takeovers follow the same rules here as
 // in the ranges (attach.cc).
 //
-// One for all loops of a node; it outlives them. This base class is single-threaded;
+// All loops of a node share one instance, which outlives them. This base class is single-threaded;
 // actors/shared_in_memory_sessions.h adds locking.
 //
 // Bounds: one in-memory session for each connection, one mark for each session with a record.
@@ -44,8 +44,8 @@ class InMemorySessions {
   /// Call this when the range has answered an Attach. `recorded`: the range may now have a record
   /// of the name.
   virtual void answered(const Name& name, bool recorded);
-  /// Call when the connection has closed and all its operations have taken effect. False: this is
-  /// not an in-memory session.
+  /// Removes the session. Call this when the connection has closed and all its operations have
+  /// taken effect. Returns false if the connection has no in-memory session.
   virtual bool detach(const Name& name, std::uint64_t session);
 
   /// Call these when a range has created or removed a session's record. `prefix` is the session's
@@ -58,7 +58,7 @@ class InMemorySessions {
 
  private:
   struct InMemorySession {
-    std::uint64_t session = 0;  // Owner::session
+    std::uint64_t session = 0;  // the session number of the connection (Owner::session)
     Incarnation incarnation = 0;
     std::string user{};
   };

@@ -36,7 +36,7 @@ class InsertThrottle {
   struct Options {
     std::uint32_t loops = 1;
     std::uint64_t wait_us = 2'000'000;
-    std::size_t bytes_max = 64 << 20;  // limit on all waiting inserts
+    std::size_t bytes_max = 64 << 20;  // maximum total size of the inserts that are held back
   };
   /// An insert for one target.
   struct Item {
@@ -60,15 +60,16 @@ class InsertThrottle {
     std::uint64_t messages = UINT64_MAX;
     std::uint64_t bytes = UINT64_MAX;
   };
-  /// True if a message of `bytes` may be sent to this inbox. It counts as in flight until
-  /// answered().
+  /// Returns true if a message of `bytes` may be sent to this inbox now. The message then counts as
+  /// in flight until answered().
   bool enter(Key inbox, const Quota& quota, std::size_t bytes);
-  /// Holds back an insert that enter() has refused. False: this would exceed `bytes_max`.
+  /// Holds back an insert that enter() has refused. Returns false, without keeping it, if that
+  /// would exceed `bytes_max`.
   bool keep(Key inbox, Item item);
   enum class Answer : std::uint8_t { room, pressed };
   /// Takes the inbox's answer to an in-flight message of `bytes`.
   void answered(Key inbox, Answer answer, std::size_t bytes);
-  /// Inserts that may go now; they count as in flight.
+  /// Removes and returns the held inserts that may now be sent. They already count as in flight.
   std::vector<std::pair<Key, Item>> take_ready() { return std::exchange(ready_, {}); }
   void tick(std::uint64_t now_us);
 
@@ -95,11 +96,13 @@ class InsertThrottle {
     std::uint64_t bytes_window = 0;  // limit on bytes in flight; a single message may exceed it
     bool pressed = false;
     bool slow = false;
-    bool is_watched = false;        // in watched_
+    bool is_watched = false;        // true while the inbox is listed in watched_
     std::uint64_t since_us = kNow;  // time of the inbox's first report of being over half full
-    std::uint64_t last_us = kNow;   // the last answer or probe
+    std::uint64_t last_us = kNow;   // time of the last answer or probe
     std::uint64_t pause_us = 0;     // delay before the next probe
-    std::list<Waiting> queue;       // mostly empty; a deque would allocate even then
+    // The inserts that are held back. It is a list because it is usually empty, and an empty deque
+    // would allocate.
+    std::list<Waiting> queue;
 
     bool is_open() const {
       const bool room = on_way == 0 || (on_way < window && bytes_on_way < bytes_window);

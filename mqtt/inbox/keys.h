@@ -9,13 +9,15 @@
 //   tag 5  accepted     be16 packet id
 //   tag 6  received     be64 seq
 //   tag 7  publisher    be64 node | be64 epoch | be64 session
-//   tag 8  intent       be64 id: of the outbox; may outlive its session
-//                       be64 number | 'p': a presence event, likewise
-//   from 16 on          of a queue: see mqtt/queue/records.h
-// and, before all sessions of a hash byte (no ordered string begins with 00 00):
-//   u8 hash | 00 00 | be64 node | be64 epoch   an ended epoch with sessions in this byte
-// and, between its sessions (nor does one begin with 00 02):
-//   u8 hash | 00 02 | be32 number   a payload that queued messages of this byte share
+//   tag 8  intent       be64 id             a pending intent, which may outlive its session
+//                       be64 number | 'p'   a presence event, which may outlive it, too
+//   tags from 16 on     records of a shared or declared queue; see mqtt/queue/records.h
+// Two kinds of keys belong to no session. They cannot clash with the keys above, because no ordered
+// string begins with 00 00 or 00 02:
+//   u8 hash | 00 00 | be64 node | be64 epoch   an ended epoch with sessions under this hash byte;
+//                                              sorts before those sessions
+//   u8 hash | 00 02 | be32 number              a payload shared by queued messages with this hash
+//                                              byte; sorts among the sessions
 //
 // The first key byte, a hash of the name, spreads a tenant's sessions over the ranges. A split
 // never separates keys with the same hash byte. So the records of ended epochs and shared payloads
@@ -54,7 +56,8 @@ constexpr std::uint8_t hash_byte(std::uint64_t hash) {
   return static_cast<std::uint8_t>(hash >> 56);
 }
 
-/// The prefix of all keys of a session; commands about it are routed by it, too.
+/// Returns the prefix that all keys of a session share. It also determines the range to which the
+/// session's commands go.
 std::string inbox_prefix(const Name& name, std::uint64_t hash);
 inline std::string inbox_prefix(const Name& name) { return inbox_prefix(name, name_hash(name)); }
 /// The inverse of inbox_prefix(). Requires: `prefix` was made by it.
@@ -76,7 +79,7 @@ std::string ended_epoch_key(std::uint8_t hash, LivenessEpoch epoch);
 /// Names a shared payload.
 struct PayloadId {
   std::uint8_t hash = 0;
-  std::uint32_t number = 0;  // from 1; used again after the payload is erased
+  std::uint32_t number = 0;  // starts at 1, and may be reused once the payload is erased
 
   auto operator<=>(const PayloadId&) const = default;
 };
@@ -101,7 +104,7 @@ struct ParsedKey {
   bool is_of_queue() const { return tag > Tag::intent; }
 };
 
-/// Views point into `key`.
+/// Splits a stored key into its parts. The views in the result point into `key`.
 skald::Result<ParsedKey> parse_key(std::string_view key);
 
 /// Splits the key space into `n` initial ranges by the first key byte.

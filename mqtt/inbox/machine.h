@@ -6,7 +6,7 @@
 // small ticket. The range's owner passes the ticket to take(), on the same thread.
 //
 // Effects are kept only while the replica leads. After a leader change, sessions fetch the messages
-// they have missed, and the new leader repeats the outbox.
+// they have missed, and the new leader repeats the unfinished intents.
 //
 // Memory use: if take() is called promptly, only the effects of the range's latest step are held.
 // Taking a ticket also discards the effects of all earlier tickets.

@@ -29,8 +29,9 @@ std::optional<std::string> StateMachine::close_intent(std::uint64_t id) {
   return prefix;
 }
 
-/// Requires: the session has a will. The session counts as the will's publisher, so that the will
-/// is ordered after all the client's publishes and can be deduplicated.
+/// Records an intent to publish the session's will. The session counts as the will's publisher, so
+/// that the will is ordered after all the client's publishes and can be deduplicated. Requires: the
+/// session has a will.
 void StateMachine::publish_will(Work& work, Session& session) {
   const mqtt::Publication& will = *session.will;
   const std::uint64_t id = next_number(work);

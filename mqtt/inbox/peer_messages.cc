@@ -21,7 +21,8 @@ void put_all(std::string& out, const std::vector<T>& all, Each each) {
   for (const T& one : all) each(one);
 }
 
-/// Does not reserve by the untrusted count: an element takes far more memory than one input byte.
+/// Reads a count, and then that many elements. It does not call reserve(), because a small input
+/// with a false count could then allocate a lot of memory.
 template <class T, class Each>
 void read_all(Reader& reader, std::vector<T>& all, Each each) {
   for (std::size_t left = read_count(reader); left > 0 && reader.ok(); --left) {

@@ -1,5 +1,6 @@
-// Messages other than commands between the inbox stores of two nodes: queries about sessions that
-// the receiving node leads, and deliveries to its clients.
+// The messages that the inbox stores of two nodes exchange, apart from commands. They carry queries
+// to the node that leads a session's range, and deliveries to the node where its client is
+// connected.
 //
 // Encoded like commands (codec.h): a version, then the fields. They are never stored. After a lost
 // connection, queries are retried, and deliveries are fetched from the queue.
@@ -70,7 +71,7 @@ struct PeerBatch {
 /// closed.
 struct PreviousGone {
   Owner owner;
-  std::string address;  // see broker::Evicted
+  std::string address;  // the peer address of the closed connection; empty if unknown
   std::uint16_t takeovers = 0;
 };
 

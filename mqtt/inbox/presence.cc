@@ -1,4 +1,5 @@
-// Presence events: each is written by the command that attaches or detaches its connection.
+// Records presence events. Each event is written by the same command that attaches or detaches the
+// connection.
 #include <utility>
 
 #include "config/base/assert.h"

@@ -5,9 +5,9 @@
 // here until all inserts of its publisher into that inbox are answered. If the publisher sends
 // another insert meanwhile, the waiting messages go through the log ahead of it.
 //
-// Owned by the loop's Client; a pure core. `link` is a hash of a publisher and an inbox; a
-// collision only makes two links wait for each other. At most kMaxBytes wait; beyond that QoS 0 is
-// dropped.
+// Owned by the loop's Client, and does no I/O. A *link* is a pair of a publisher and an inbox,
+// identified by a hash. A collision only makes two links wait for each other. At most kMaxBytes of
+// messages wait here, and further QoS 0 messages are dropped.
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
@@ -31,7 +31,8 @@ class QosOrder {
   std::vector<Unlogged> begin(Link link);
   /// Call when the insert has been answered.
   void end(Link link);
-  /// Takes a QoS 0 message, which take_ready() returns at once or later. False: dropped.
+  /// Accepts a QoS 0 message, which take_ready() returns at once or later. Returns false if the
+  /// message is dropped, because too many bytes are waiting.
   bool pass(Link link, Unlogged message);
   /// Messages that may now be sent without the log, in order.
   std::vector<Unlogged> take_ready() { return std::exchange(ready_, {}); }

@@ -37,7 +37,8 @@ mqtt::Publisher repeater(const mqtt::PublicationInfo& info, const Insert::Target
   return publisher;
 }
 
-/// Up to this many messages in a connected session's queue count as in transit, not as a backlog.
+/// While the node's queues are full, a connected session still accepts messages if it has fewer
+/// than this many queued.
 constexpr std::uint64_t kPassing = 1000;
 
 bool is_half_full(const Inbox& inbox) {
@@ -174,7 +175,8 @@ void StateMachine::erase_message(Work& work, const Session& session, Seq seq,
   payloads_.erase(payload);
 }
 
-/// `counts`: whether the message counts against the quota.
+/// Appends a message to the session's queue, and returns its sequence number. `counts` says whether
+/// the message counts against the session's quota.
 Seq StateMachine::enqueue(Work& work, Session& session, const Insert::Target& target,
                           Content& content, bool counts) {
   Inbox& inbox = *session.inbox;

@@ -1,4 +1,5 @@
-// The stored records of an inbox range (keys.h says where each lies), all versioned.
+// Encodes and decodes the values that an inbox range stores. Each value begins with a version byte.
+// The keys are defined in keys.h.
 //
 // Value: u8 version (2 for subscriptions, otherwise 1), then
 //   session       u8 flags (1 online, 2 persistent, 4 will, 8 drained, 16 reason, 32 origin,
@@ -62,13 +63,13 @@ std::optional<std::pair<Seq, Seq>> read_queue(std::string_view value);
 std::string subscription_value(const Subscription& subscription);
 std::optional<Subscription> read_subscription(std::string_view value);
 
-/// `encoded` is the output of put_publication(). It is omitted from the record if the message
-/// refers to a shared payload.
+/// Encodes the record of a queued message. `encoded` is the output of put_publication(). It is
+/// omitted from the record if the message refers to a shared payload.
 std::string message_value(const Insert::Target& target, const Queued& queued,
                           std::string_view encoded);
 std::string payload_value(std::string_view encoded);
-/// The size that a message counts against the quota. It is the same on every replica and after a
-/// rebuild.
+/// Returns the number of bytes charged to a session's quota for this message. It is the same on
+/// every replica and after a rebuild.
 std::uint32_t message_bytes(const mqtt::Publication& publication);
 std::optional<Queued> read_queued(std::string_view value);
 
@@ -89,8 +90,8 @@ std::string intent_value(const Effect& intent);
 std::optional<Effect> read_intent(std::uint64_t id, std::string_view prefix,
                                   std::string_view value);
 
-/// Decodes a record from a scan between message_key() and messages_end(). `read` returns the value
-/// of a key in the same range.
+/// decode_message() decodes a record from a scan between message_key() and messages_end(). To fetch
+/// a shared payload it calls `read`, which must return the value of a key in the same range.
 using ReadValue = absl::FunctionRef<std::optional<std::string>(const std::string& key)>;
 skald::Result<Message> decode_message(const range::Record& record, ReadValue read);
 

@@ -23,19 +23,19 @@ namespace skald::inbox {
 /// at zero when the state machine is created.
 struct Usage {
   std::uint64_t sessions = 0;
-  std::uint64_t persistent = 0;  // a subset of `sessions`
+  std::uint64_t persistent = 0;  // how many of `sessions` are persistent
   std::uint64_t online = 0;
   std::uint64_t subscriptions = 0;
   std::uint64_t shared = 0;          // shared subscriptions
-  std::uint64_t messages = 0;        // in all queues
+  std::uint64_t messages = 0;        // messages in the queues of all sessions
   std::uint64_t bytes = 0;           // size of the queued messages
   std::uint64_t presence_bytes = 0;  // size of the pending presence events
 
   std::uint64_t inserted = 0;
-  std::uint64_t repeated = 0;          // duplicates found by Insert::once
-  std::uint64_t dropped_full = 0;      // the new message did not fit
-  std::uint64_t dropped_expired = 0;   // expired before being sent
-  std::uint64_t dropped_with_end = 0;  // the session ended
+  std::uint64_t repeated = 0;          // duplicate Inserts and HandOvers that were ignored
+  std::uint64_t dropped_full = 0;      // new messages dropped for lack of room
+  std::uint64_t dropped_expired = 0;   // messages that expired before being sent
+  std::uint64_t dropped_with_end = 0;  // messages dropped because their session ended
   // Deduplication entries evicted from Traffic::publishers. Their messages may be delivered twice.
   std::uint64_t forgotten_repeats = 0;
   std::uint64_t wills = 0;
@@ -53,14 +53,15 @@ struct Expired {
   std::uint64_t messages = 0;  // dropped with the session
 };
 
-/// A queued message, without its bytes.
+/// What is kept in memory about a queued message. Its content is only in the store.
 struct Queued {
   mqtt::TimeMs expiry_ms = 0;
   std::uint32_t bytes : 31 = 0;
   // True if the message counts against the session's quota. False for retained messages sent for a
   // new subscription, and for messages from a shared group (HandOver).
   bool counts : 1 = true;
-  std::uint32_t payload = 0;  // number of the shared payload; 0: stored inline
+  // Number of the shared payload record, or 0 if the message's own record contains the payload.
+  std::uint32_t payload = 0;
 };
 
 struct PublisherId {
@@ -76,11 +77,14 @@ struct Seen {
   // The queue position of this publisher's latest message. It is used to evict the least recently
   // seen publisher when the table is full.
   Seq last_seq = 0;
-  std::vector<std::uint64_t> sequences;  // in order, none below done_below
+  std::vector<std::uint64_t> sequences;  // the sequences seen from done_below on, sorted
 };
 
-inline constexpr std::size_t kMaxPublishers = 256;      // per inbox, not counting presence
-inline constexpr std::size_t kMaxSeenSequences = 1024;  // per publisher
+// Maximum number of publishers that one inbox remembers for deduplication. Publishers of presence
+// events do not count.
+inline constexpr std::size_t kMaxPublishers = 256;
+// Maximum number of sequence numbers remembered for one publisher.
+inline constexpr std::size_t kMaxSeenSequences = 1024;
 
 /// The unfinished messages from and to a persistent session.
 struct Traffic {
@@ -130,7 +134,8 @@ struct SessionEntry {
 /// The sessions of one liveness epoch that are online.
 struct EpochSessions;
 
-/// Created and destroyed by SessionTable, which also maintains the members marked below.
+/// The state of one session. SessionTable creates and destroys it, and maintains the members marked
+/// below.
 struct Session {
   std::string_view key() const { return {reinterpret_cast<const char*>(this + 1), key_size}; }
   std::string_view user() const {
@@ -159,8 +164,9 @@ struct Session {
   std::uint64_t hash = 0;
   EpochSessions* epoch = nullptr;  // null: offline
   union {
-    std::uint64_t owner_session = 0;  // online: Owner::session
-    std::uint64_t left_ms;  // Time of the disconnect, set by the state machine; 0 if unknown
+    std::uint64_t owner_session = 0;  // while online: the connection's Owner::session
+    // While offline: the time of the disconnect, or 0 if unknown. It is set by the state machine.
+    std::uint64_t left_ms;
   };
 };
 

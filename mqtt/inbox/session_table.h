@@ -1,8 +1,8 @@
 // All sessions of an inbox range, indexed by name, by the liveness epoch of their connection, and
 // by deadline.
 //
-// Owned by the state machine; the table owns the sessions' memory. All orders are by value (hash,
-// key, epoch, stamp), never by address, so that replicas iterate alike.
+// The state machine owns the table, and the table owns the sessions. Every index is sorted by value
+// (hash, key, epoch, time), never by address, so that all replicas iterate in the same order.
 #pragma once
 
 #include <absl/container/btree_set.h>
@@ -56,13 +56,14 @@ class SessionTable {
   Session& add(std::uint64_t hash, std::string_view key, std::string_view user);
   void remove(Session& session);
   void clear();
-  /// Removes the sessions whose hash satisfies `leaves` from all indexes, without reading them.
+  /// Removes from all indexes each session for whose hash `leaves` returns true. The sessions
+  /// themselves are not accessed; free_aside() destroys them later.
   void set_aside(absl::FunctionRef<bool(std::uint64_t)> leaves);
   /// Destroys up to `count` sessions that were set aside, calling `look` on each first.
   void free_aside(std::size_t count, absl::FunctionRef<void(const Session&)> look);
   bool has_aside() const { return !aside_.empty(); }
 
-  /// Without an owner, the session goes offline.
+  /// Records which connection has the session. Passing nullopt takes the session offline.
   void set_owner(Session& session, const std::optional<Owner>& owner);
   std::optional<Owner> owner_of(const Session& session) const;
 
@@ -81,7 +82,7 @@ class SessionTable {
   const SessionSet& sessions() const { return sessions_; }
   /// Epochs that have sessions online.
   const std::map<LivenessEpoch, EpochSessions>& epochs() const { return epochs_; }
-  /// The first session of the epoch whose hash byte is `byte` or greater; null: none.
+  /// Returns the first of this epoch's sessions that has a hash byte of at least `byte`, or null.
   Session* first_of(LivenessEpoch epoch, std::uint8_t byte) const;
 
  private:

@@ -17,11 +17,12 @@
 // is one write. Messages may share a payload (Insert::shares), which is erased with the last of
 // them; a rebuild counts the references.
 //
-// Writes per command: each session that ends erases its messages and subscriptions at once, up to
-// Quota::max_messages + max_subscriptions records. Ticks stop at `limit`.
+// Ending a session erases all its messages and subscriptions in one command, which can take
+// Quota::max_messages + max_subscriptions writes. A Tick stops after about Tick::limit writes.
 //
-// Limits: Quota for each session, kMaxPublishers and kMaxSeenSequences. While the outbox has
-// kMaxOutbox intents, deadlines are postponed, but attaches and detaches go on.
+// Each session is limited by its Quota, kMaxPublishers and kMaxSeenSequences. While the outbox
+// holds kMaxOutbox intents or more, Ticks handle no session deadlines, but Attach and Detach still
+// work.
 #pragma once
 
 #include <absl/container/btree_map.h>
@@ -46,10 +47,11 @@
 namespace skald::inbox {
 
 inline constexpr std::size_t kMaxTenantBytes = 255;
-inline constexpr std::size_t kMaxNameBytes = 65535;  // a client id, a user, a filter
+// Maximum length of a client id, user name or filter.
+inline constexpr std::size_t kMaxNameBytes = 65535;
 inline constexpr std::size_t kMaxOutbox = 100'000;
-/// Limit on the pending presence events of one tenant. Once it is reached, new connections get no
-/// events.
+/// Maximum total size of one tenant's pending presence events. Once it is reached, new connections
+/// get no events.
 inline constexpr std::size_t kMaxPresenceBytes = 32 << 20;
 inline constexpr std::uint32_t kDrainGraceS = 30;
 inline constexpr std::uint32_t kMaxTick = 10'000;  // caps Tick::limit, which roughly counts writes
@@ -101,7 +103,7 @@ class StateMachine {
 
   const queue::Machine& queues() const { return queues_; }
 
-  /// By tenant. Entries are never removed.
+  /// Returns the usage of each tenant, keyed by tenant name. Entries are never removed.
   const std::map<std::string, Usage, std::less<>>& usages() const { return usages_; }
   /// The tenants whose usage (persistent sessions, subscriptions, queued bytes) has changed since
   /// the last call, without duplicates.
@@ -113,8 +115,8 @@ class StateMachine {
   /// call. A client is forgotten once its session has ended and all its intents are done. Call this
   /// after each apply().
   std::vector<std::string> take_forgotten() { return std::exchange(forgotten_, {}); }
-  /// Frees up to 1000 sessions that a split has given away. Until then they take memory and count
-  /// in the usage, but no command sees them.
+  /// Frees up to 1000 of the sessions that a split has moved to another range. Until they are
+  /// freed, such sessions take memory and count in Usage, but no command sees them.
   void free_split_off();
   bool has_split_off() const { return table_.has_aside(); }
   /// Calls visit(prefix) for each name that has a session or an intent, possibly twice.
@@ -164,7 +166,7 @@ class StateMachine {
   struct Content {
     const mqtt::Publication& publication;
     bool shares = false;
-    std::string encoded{};                             // filled when the first target needs it
+    std::string encoded{};  // the encoded publication; filled when the first target needs it
     std::map<std::uint8_t, std::uint32_t> payloads{};  // shared payload numbers by hash byte
   };
   struct Intent {
@@ -215,7 +217,8 @@ class StateMachine {
   static void refuse_foreign(Work& work, const Session& session);
   Usage& usage_of(std::string_view tenant);
   Usage& usage_of(const Session& session);
-  /// Requires: the session is persistent.
+  /// Marks the usage of the session's tenant as changed, for take_touched(). Requires: the session
+  /// is persistent.
   void touch(const Session& session);
   void put_session(Work& work, const Session& session) const;
 
@@ -230,17 +233,20 @@ class StateMachine {
   struct Leaving {
     Detach::Why why = Detach::Why::broken;
     std::uint64_t stamp_us = 0;
-    std::optional<Seq> sent_up_to;  // absent: all may have been sent
+    // The highest Seq that was sent to the client. If absent, any queued message may have been
+    // sent.
+    std::optional<Seq> sent_up_to;
     EndReason reason = EndReason::node_down;
     std::string_view details{};
   };
   void detach(Work& work, Session& session, const Leaving& leaving);
-  /// Handles the session's due deadlines, which may end it. Returns the cost of that work.
+  /// Publishes the will of an offline session and ends the session, each if it is due. Returns
+  /// roughly the number of writes.
   std::size_t settle(Work& work, Session& session);
   std::size_t end_inbox(Work& work, Session& session);
   std::size_t end_session(Work& work, Session& session);
   void detach_ended(Work& work, Session& session, std::uint64_t ended_us);
-  /// Requires: has_numbers(work).
+  /// Handles the session's overdue deadlines, and updates `found`. Requires: has_numbers(work).
   void catch_up(Work& work, Found& found);
   std::size_t sweep_ended_epochs(Work& work, std::size_t limit);
 
@@ -249,12 +255,14 @@ class StateMachine {
   void add_intent(Work& work, std::string_view prefix, std::uint64_t id, Effect effect);
   void evict(Work& work, const Session& session, const Evict& evict);
   void keep_intent(std::uint64_t id, std::string_view prefix, Effect effect);
-  /// Removes an intent. If it was its session's last one, returns the session's prefix.
+  /// Removes an intent from the outbox. If no other intent of the same session remains, returns
+  /// that session's inbox_prefix().
   std::optional<std::string> close_intent(std::uint64_t id);
 
   // presence.cc
   void tell_connected(Work& work, Session& session, const Attach& attach);
-  /// Emits "disconnected" with `session.reason`. `lasts`: the session outlives the connection.
+  /// Emits the "disconnected" presence event with `session.reason`. `lasts` is true if the session
+  /// outlives the connection.
   void tell_disconnected(Work& work, Session& session, bool lasts, std::string_view details);
   void clear_state(Work& work, Session& session);
   void add_event(Work& work, const Session& session, PresenceEvent event);
@@ -306,7 +314,9 @@ class StateMachine {
     std::string prefix;
     Evict evict;
   };
-  std::map<std::uint64_t, Eviction> evictions_;  // by intent, until the connection is closed
+  // Orders to close a connection, keyed by intent id. Each is kept until that connection has
+  // closed.
+  std::map<std::uint64_t, Eviction> evictions_;
   /// The number of intents in outbox_ for each session, keyed by inbox_prefix().
   std::map<std::string, std::uint32_t, std::less<>> unsettled_;
   range::Boundary boundary_;

@@ -26,7 +26,7 @@ class SubscriptionSet {
   std::optional<Subscription> find(std::string_view filter) const;
   void put(std::string_view filter, const Subscription& one) { change(filter, &one); }
   void erase(std::string_view filter) { change(filter, nullptr); }
-  /// The filter is valid only during the call.
+  /// Calls `visit` for each subscription. The filter passed to it is valid only during that call.
   void for_each(absl::FunctionRef<void(std::string_view, const Subscription&)> visit) const;
 
  private:

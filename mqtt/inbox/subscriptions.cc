@@ -1,5 +1,5 @@
-// Subscriptions of persistent sessions, and the QoS 2 publishes that their clients have not
-// released.
+// Operations on a persistent session's subscriptions, and on its incoming QoS 2 publishes that
+// await a PUBREL.
 #include <utility>
 
 #include "mqtt/inbox/state_machine.h"
@@ -86,7 +86,7 @@ void StateMachine::run(Work& work, const Fed& fed) {
   work.put(subscription_key(found.key, fed.filter), subscription_value(*subscription));
 }
 
-/// A second Accept for the same packet id is a resend; the first one stands.
+/// A second Accept for the same packet id comes from a resent PUBLISH, and is ignored.
 void StateMachine::run(Work& work, const Accept& accept) {
   const Found found = find_owned(accept.name, accept.incarnation);
   if (found.result != Result::done) return refuse(work, found.result);

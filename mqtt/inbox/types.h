@@ -28,8 +28,9 @@
 
 namespace skald::inbox {
 
-/// Assigned by the machine, and always increasing within a range and its children: stamp_us << 12 |
-/// n, where n counts within one command. Intents are numbered from the same source.
+/// A number that the state machine assigns to each attach and subscription. It always increases
+/// within a range and the ranges split from it. Its value is `stamp_us << 12 | n`, where n counts
+/// within one command. Intent ids come from the same counter.
 using Incarnation = std::uint64_t;
 inline constexpr unsigned kIncarnationBits = 12;
 
@@ -44,8 +45,8 @@ constexpr bool may_be_will(const mqtt::PublicationInfo& info) {
 /// command's 2^kIncarnationBits unique numbers. When these run out, an operation is answered
 /// `invalid` and changes nothing.
 inline constexpr std::size_t kMaxLifecycleOperations = 1000;
-/// The number of a message in a queue: from 1, never reused in a session. Packet ids derive from
-/// it.
+/// The sequence number of a message in a session's queue. It starts at 1 and is never reused within
+/// the session. Packet ids are derived from it.
 using Seq = std::uint64_t;
 
 struct Name {
@@ -58,7 +59,9 @@ struct Name {
 /// The connection that has the session.
 struct Owner {
   LivenessEpoch epoch;
-  std::uint64_t session = 0;  // unique in its liveness epoch; its loop is in the low 8 bits
+  // Id of the connection, unique within the liveness epoch. The low 8 bits are the index of the
+  // connection's loop.
+  std::uint64_t session = 0;
 
   auto operator<=>(const Owner&) const = default;
 };
@@ -82,7 +85,7 @@ struct Quota {
 /// mqtt/broker/presence/messages.h.
 struct Presence {
   std::string origin;   // included in both "connected" and "disconnected"
-  std::string details;  // for "connected"
+  std::string details;  // included only in the "connected" event
   bool keeps_state = false;
 };
 
@@ -112,8 +115,9 @@ struct Attach {
   // Allows replacing another user's session if it has this incarnation. Set when that user no
   // longer exists.
   Incarnation take_from = 0;
-  /// If the session has a newer incarnation, the Attach is refused (Result::late). Otherwise a
-  /// delayed Attach could end a session that its client has resumed elsewhere. 0: no bound.
+  /// The Attach is refused (Result::late) if the session's incarnation is greater than this. That
+  /// keeps a delayed Attach from ending a session that the client has since resumed elsewhere. 0
+  /// disables the check.
   Incarnation not_after = 0;
   std::optional<Presence> presence{};
 };
@@ -131,8 +135,9 @@ struct Detach {
   Name name;
   Incarnation incarnation = 0;
   Why why = Why::broken;
-  std::optional<std::uint32_t> expiry_s;  // changed by DISCONNECT
-  Seq sent_up_to = 0;                     // higher seqs were never sent, so they need no DUP
+  std::optional<std::uint32_t> expiry_s;  // the new Session Expiry Interval, if DISCONNECT had one
+  // The highest Seq that was sent to the client. Later messages need no DUP flag.
+  Seq sent_up_to = 0;
   EndReason reason = EndReason::unknown;
   std::string details{};  // for the presence event
 };
@@ -146,7 +151,7 @@ struct Detach {
 struct Subscribe {
   Name name;
   Incarnation incarnation = 0;
-  std::string filter;  // as subscribed, with $share/<group>/
+  std::string filter;  // the full filter, including any $share/<group>/ prefix
   codec::SubscriptionOptions options;
   std::uint32_t id = 0;
   bool may_add = true;  // false: the tenant is at its subscription limit
@@ -158,8 +163,9 @@ struct Unsubscribe {
   Name name;
   Incarnation incarnation = 0;
   std::string filter;
-  /// If the subscription is shared, emit RemoveRoutes and return the subscription's incarnation.
-  /// False in logs of releases without queues.
+  /// If set, removing a shared subscription also emits RemoveRoutes and returns the subscription's
+  /// incarnation. It is false only in log entries from releases that had no queues for shared
+  /// groups.
   bool resigns = true;
 };
 
@@ -205,8 +211,8 @@ struct Insert {
   };
 
   std::uint32_t publication = 0;  // index in Command::publications
-  /// The publisher may resend this after a crash, so inboxes deduplicate by (publisher, sequence).
-  /// No sequence below `done_below` is ever repeated.
+  /// True if inboxes must deduplicate the message by (publisher, sequence), because the publisher
+  /// may resend it after a crash. The publisher never resends a sequence below `done_below`.
   bool once = false;
   std::uint64_t done_below = 0;
   // A retained message sent for a new subscription. It does not count against the quota.
@@ -228,8 +234,9 @@ struct Unlogged {
   Insert::Target target;
 };
 
-/// Messages that the client has finished by PUBACK, PUBCOMP or a negative PUBREC. Nobody waits for
-/// the result. Also accepted from a connection that has since lost the session.
+/// Removes the messages that the client has finished by PUBACK, PUBCOMP or a negative PUBREC.
+/// Nobody waits for the result. The operation is also accepted from a connection that has since
+/// lost the session.
 struct Finish {
   Name name;
   Incarnation incarnation = 0;
@@ -257,10 +264,10 @@ struct EndEpoch {
   LivenessEpoch epoch;
 };
 
-/// Intents that have been carried out.
+/// Removes the intents and presence events that have been carried out.
 struct OutboxDone {
   std::vector<std::uint64_t> intents;
-  std::vector<std::uint64_t> events{};  // presence events
+  std::vector<std::uint64_t> events{};  // numbers of the published presence events
 };
 
 /// Records that all retained messages of a subscription are sent or queued. Nobody waits for the
@@ -288,11 +295,13 @@ struct QueueCall {
 /// been moved and never will be.
 struct HandOver {
   Name name;
-  std::string filter;     // as subscribed
+  std::string filter;     // the subscription's full filter, including the group prefix
   Incarnation route = 0;  // the subscription's incarnation
   queue::ConsumerId consumer;
   std::uint64_t claim = 0;
-  std::uint64_t done_below = 0;  // queue::Claims::lowest
+  // The consumer's lowest open claim (queue::Claims::lowest). The inbox treats lower claims as
+  // duplicates.
+  std::uint64_t done_below = 0;
   mqtt::PublicationRef message;
 };
 
@@ -310,7 +319,8 @@ using Operation =
 
 /// A batch of operations, applied in order and independently: a refusal does not stop the others.
 struct Command {
-  std::vector<mqtt::PublicationRef> publications;  // each payload once
+  // Inserts refer to these by index, so that the command contains each payload only once.
+  std::vector<mqtt::PublicationRef> publications;
   std::vector<Operation> operations;
 };
 
@@ -320,17 +330,23 @@ enum class Result : std::uint8_t {
   // Success, which includes an Insert that was a duplicate. A reply omits it unless the operation
   // returns data, as Attach and Subscribe do.
   done,
-  full,         // Insert: no room, this message was dropped; Subscribe: max_subscriptions
-  no_inbox,     // Insert: no such session, or the route is stale and should be removed
-  fenced,       // the incarnation has been taken over, or the session has ended
+  // For Insert, the message was dropped for lack of room. For Subscribe, the session has reached
+  // Quota::max_subscriptions.
+  full,
+  // Insert, HandOver: there is no such persistent session, or the route belongs to an earlier one.
+  no_inbox,
+  fenced,       // another connection has taken the session over, or the session has ended
   foreign,      // Attach: the session belongs to another user
-  absent,       // Unsubscribe: there was no such subscription; HandOver: likewise
-  wrong_range,  // outside this range's boundary; ask the range that has it
-  invalid,      // malformed: counted, never applied
+  absent,       // Unsubscribe, HandOver: there is no such subscription
+  wrong_range,  // the session lies outside this range's boundary, so another range must be asked
+  // The operation is malformed, needs a persistent session, or finds the command's unique numbers
+  // used up. It changes nothing.
+  invalid,
   // The tenant's quota has no room for a new persistent session (Attach) or subscription
   // (Subscribe).
   over_total,
-  pressed,  // Insert: done; its session is online and more than half of its queue is used
+  // The Insert succeeded, but the queue of the target, which is online, is more than half full.
+  pressed,
   // Attach: the tenant is at its connection limit, and there is no connection to take over from.
   no_place,
   // Attach with `yields`: the connection `previous` still has the session, and is told to close.
@@ -340,7 +356,8 @@ enum class Result : std::uint8_t {
   late,
 };
 
-/// Plain successes are not listed, so that the reply to a batch of inserts is small.
+/// The result of one operation. A Reply omits successes that return no data, so that the reply to a
+/// batch of inserts is small.
 struct OperationResult {
   std::uint32_t operation = 0;
   std::uint32_t target = 0;  // Insert: index of the target
@@ -349,8 +366,9 @@ struct OperationResult {
   // online.
   bool session_present = false;
   bool replaced = false;  // Subscribe: the subscription existed
-  // Attach returns the session's incarnation here, even with Result::foreign. Subscribe returns the
-  // incarnation for the new route.
+  // Attach returns the session's incarnation here, even with Result::foreign or Result::late.
+  // Subscribe returns the incarnation for the new route. See Unsubscribe and HandOver for their use
+  // of this field.
   Incarnation incarnation = 0;
   Incarnation birth = 0;          // set by Attach
   std::optional<Owner> previous;  // Attach: the connection that had the session, if any
@@ -371,8 +389,9 @@ struct Reply {
 
 // -- effects --------------------------------------------------------------------------------------
 
-/// Leader only: a message was queued for a session that is online. If this is lost, the session
-/// fetches the message when it learns of a later one (Deliver or Waiting).
+/// Sends a message to the connection of an online session. Only the leader emits this. If the
+/// Deliver of a queued message is lost, the connection fetches the message once a later Deliver or
+/// Waiting reveals the gap.
 struct Deliver {
   struct Leader {
     std::uint64_t range = 0;
@@ -408,7 +427,7 @@ struct Deliver {
 struct Evict {
   Owner owner;
   Owner to;
-  std::uint64_t intent = 0;  // 0: the session was not taken by force
+  std::uint64_t intent = 0;  // the intent's id, or 0 if the session was not taken by force
   std::uint64_t range = 0;   // the range that owns the intent
 };
 
@@ -419,7 +438,8 @@ struct Waiting {
   Seq last = 0;
 };
 
-/// Leader only: the wills and route removals of the session's earlier connections are all done.
+/// Tells a connection that the wills and route removals of the session's earlier connections are
+/// all done. Only the leader emits this.
 struct Settled {
   Owner owner;
 };
@@ -437,7 +457,7 @@ struct PublishWill {
 /// subscriptions, remove the member from the group's queue.
 struct RemoveRoutes {
   struct Route {
-    std::string filter;  // as subscribed
+    std::string filter;  // the full filter, including any $share/<group>/ prefix
     Incarnation incarnation = 0;
   };
   std::uint64_t intent = 0;
@@ -457,7 +477,7 @@ struct PresenceEvent {
   Kind kind = Kind::none;
   State state = State::none;
   EndReason reason = EndReason::unknown;
-  std::uint64_t connected_us = 0;  // the stamp of its Attach
+  std::uint64_t connected_us = 0;  // time stamp of the command that attached the connection
   std::string user{};
   std::string origin{};
   std::string details{};
@@ -487,9 +507,9 @@ struct Accepted {
 struct SessionState {
   Incarnation incarnation = 0;
   Incarnation birth = 0;
-  std::vector<std::pair<std::string, Subscription>> subscriptions;  // by filter
+  std::vector<std::pair<std::string, Subscription>> subscriptions;  // sorted by filter
   std::vector<Accepted> accepted;
-  std::vector<Seq> received;  // PUBREC received, PUBCOMP pending; sorted
+  std::vector<Seq> received;  // messages that got a PUBREC and await PUBCOMP, sorted
   Seq head = 0;               // the oldest unfinished message, or last + 1 if there is none
   Seq last = 0;               // the newest message; 0: never had one
   Seq sent_up_to = 0;         // messages up to here may have been sent, and so need DUP

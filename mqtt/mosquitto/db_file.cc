@@ -66,7 +66,7 @@ class Bytes {
 
 }  // namespace
 
-/// Builds a PUBLISH with these properties and decodes it.
+/// Reuses the packet decoder, by wrapping the properties in a PUBLISH and decoding that.
 std::optional<Properties> read_properties(std::string_view topic, std::string_view encoded) {
   if (topic.empty() || topic.size() > 0xFFFF) return std::nullopt;
   std::string body;

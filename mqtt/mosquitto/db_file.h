@@ -1,8 +1,8 @@
 // Reads the file in which Mosquitto keeps its state, `mosquitto.db`: versions 5 and 6, of Mosquitto
 // 1.6 and 2.0.
 //
-// Pure. A damaged file is read as far as possible. The input is not trusted: every length is
-// checked, and topics, filters and properties go through the packet decoders.
+// The reader does no I/O. A damaged file is read as far as possible. The input is not trusted:
+// every length is checked, and topics, filters and properties go through the packet decoders.
 //
 // The file is a header and a sequence of chunks (type, length, content). Numbers of 16 and 32 bits
 // are big-endian. Those of 64 bits are in host order, which is little-endian on every machine that
@@ -29,8 +29,8 @@ inline constexpr std::string_view kMagic("\0\xB5\0mosquitto db", 15);
 struct StoredMessage {
   std::string_view topic;  // points into the file's text, or into Database::kept
   std::string_view payload;
-  std::string properties;      // as PublishView::forward_properties
-  std::int64_t expires_s = 0;  // since 1970; 0: never
+  std::string properties;      // encoded like PublishView::forward_properties
+  std::int64_t expires_s = 0;  // Unix time at which the message expires; 0: never
   codec::QoS qos = codec::QoS::at_most_once;
   bool retain = false;
 };
@@ -39,7 +39,7 @@ struct StoredMessage {
 enum class Progress : std::uint8_t {
   waiting,
   begun,     // sent, and not acknowledged: the client may have it
-  received,  // QoS 2: the client has it, and has said so
+  received,  // the client has sent PUBREC (QoS 2 only)
 };
 
 struct QueuedMessage {
@@ -54,10 +54,12 @@ struct StoredSession {
   /// The user name that the client sent; empty: none. For a client without one, Mosquitto 2.0
   /// sometimes writes the name of an earlier client.
   std::string user;
-  std::uint16_t port = 0;            // the port that the client last connected to
-  std::uint32_t expiry_s = 0;        // kNeverExpires for an MQTT 3 client
-  std::int64_t expires_at_s = 0;     // since 1970; 0: still connected, or never expires
-  std::vector<QueuedMessage> queue;  // to the client, in order
+  std::uint16_t port = 0;      // the port that the client last connected to
+  std::uint32_t expiry_s = 0;  // Session Expiry Interval; kNeverExpires for an MQTT 3 client
+  // Unix time at which the session expires. 0 if the client was still connected, or if the session
+  // never expires.
+  std::int64_t expires_at_s = 0;
+  std::vector<QueuedMessage> queue;  // messages to be delivered to the client, in order
   /// QoS 2 publishes of the client that wait for its PUBREL.
   std::vector<QueuedMessage> incoming;
   std::vector<codec::Subscribe> subscriptions;  // Each has exactly one filter and no packet id
@@ -69,8 +71,9 @@ struct Database {
   std::map<std::uint64_t, StoredMessage> messages;
   std::map<std::string, StoredSession, std::less<>> sessions;  // by client id
   std::vector<std::uint64_t> retained;                         // keys of `messages`
-  std::size_t skipped = 0;  // chunks that are malformed, or name a missing message
-  std::string damage;       // where and why reading stopped early; empty: the file is complete
+  // Number of entries left out because they are malformed or refer to a missing message.
+  std::size_t skipped = 0;
+  std::string damage;  // where and why reading stopped early; empty: the file is complete
   // Owns the messages' bytes when there is no file text to point into.
   std::deque<std::string> kept;
 };
@@ -82,7 +85,7 @@ Result<Database> read_database(std::string_view text);
 // Helpers for reading the same state from other sources (tools/sqlite_file.h).
 
 struct Properties {
-  std::string forward;                // as PublishView::forward_properties
+  std::string forward;                // encoded like PublishView::forward_properties
   std::uint32_t subscription_id = 0;  // 0: none
 };
 /// Decodes the properties of a PUBLISH with this topic; absent if anything is malformed. `encoded`

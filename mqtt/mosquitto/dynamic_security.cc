@@ -29,7 +29,8 @@ std::string field_of(const json_t* object, const char* name) {
   return std::string(auth::text_of(member_of(object, name)));
 }
 
-/// Lower ranks are checked first.
+/// Converts the item's "priority" (`usual` if it has none) to a sort key, so that the highest
+/// priority sorts first.
 json_int_t rank_of(const json_t* item, json_int_t usual = -1) {
   const json_t* priority = member_of(item, "priority");
   return ~(json_is_integer(priority) ? json_integer_value(priority) : usual);

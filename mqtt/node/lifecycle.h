@@ -1,9 +1,10 @@
 // The lifecycle of a node: decides when it opens its stores, begins a liveness epoch, serves,
 // begins anew and stops (state.h names the phases).
 //
-// A pure core, one for each start; the main thread and the simulator are its shells. After each
-// input the shell runs the steps from next_step() until none is left. It publishes state() before
-// and after each step. Times are monotonic.
+// This is a state machine without I/O, created once per start of the node. The code that drives it
+// (the "shell") is the main thread or the simulator. After each input, the shell runs the steps
+// from next_step() until none is left, and publishes state() before and after each step. All times
+// come from a monotonic clock.
 #pragma once
 
 #include <cstddef>
@@ -25,26 +26,27 @@ enum class Step : std::uint8_t {
   /// single-node cluster to join another cluster.
   empty_directory,
   give_up,         ///< exit, because no cluster was found or this release is too old
-  begin_founding,  ///< DataDirectory::begin_founding()
+  begin_founding,  ///< call DataDirectory::begin_founding()
   settle,  ///< Record the cluster on disk (DataDirectory::join()), before other nodes are told.
-  open_stores,  ///< afterwards call stores_opened()
+  open_stores,  ///< open the stores, then call stores_opened()
   /// Advance node time to at least newest_stamp_us(), then call begin_epoch().
   begin_epoch,
-  open_listeners,  ///< also create the loops; then call listens()
+  open_listeners,  ///< open the listeners and create the loops, then call listens()
   /// Tell each store and the cluster actor to hand over to other nodes. Call handed_over() for each
   /// answer.
   hand_over,
   /// Close all client connections, then stop the stores. If begin_anew() has caused this step, keep
   /// the stores running and call clients_gone().
   close_clients,
-  /// End the loops, and call Service::serve() with epoch number 0. Each store starts again.
+  /// End the loops, and call Service::serve() with epoch number 0. Each store then reports again
+  /// that it has started (store_started()).
   end_loops,
 };
 
 /// Facts about the node at its start.
 struct Start {
   bool is_clustered = false;
-  ClusterId cluster;             ///< the cluster that its data belongs to; 0: none
+  ClusterId cluster;             ///< the cluster that the node's data belongs to; 0: none
   bool has_stores = false;       ///< the data directory has been used before
   std::uint32_t time_scale = 1;  ///< tick() time runs slower than real time by this factor
 };
@@ -71,14 +73,15 @@ class Lifecycle {
   EpochNumber begin_epoch(std::uint64_t node_time_ms);
   void last_epoch_ended();
   void listens() { state_.phase = Phase::serving; }
-  /// The other nodes have ended this epoch.
+  /// Call when the other nodes have ended this node's current liveness epoch.
   void epoch_ended();
   /// Begins a graceful stop that takes at most `grace_us` of real time. The node keeps serving
   /// while it gradually disconnects its clients; `clients` is their number. Call stop() once
   /// has_left() is true.
   void leave(std::uint64_t grace_us, std::uint64_t clients);
   bool has_left() const;
-  /// Requires: state().has_loops(), and no new clients are being accepted.
+  /// Hands over range leadership, then closes the clients. Requires: state().has_loops(), and no
+  /// new clients are being accepted.
   void stop();
   void handed_over();
   /// Starts over with a new liveness epoch, while stores, Raft and connections to other nodes keep

@@ -1,6 +1,6 @@
 // A snapshot of the node's lifecycle state (lifecycle.h), for other threads to read.
 //
-// A pure value of eight bytes, so it is read without a lock.
+// State is only eight bytes, so other threads can read it atomically, without a lock.
 #pragma once
 
 #include <cstdint>
@@ -16,10 +16,12 @@ namespace skald::node {
 enum class Phase : std::uint8_t {
   joining,             ///< the node does not know its cluster yet
   opening,             ///< opening its data directory
-  waiting_for_ranges,  ///< until the ranges have leaders and leases
+  waiting_for_ranges,  ///< waiting for the ranges to have leaders and leases
   ending_last_epoch,   ///< ending its previous liveness epoch in every range
-  waiting_for_voters,  ///< until an acked message would survive the loss of a node
-  removed,             ///< removed by an operator: the node waits for ever
+  /// Waiting until the ranges have enough voters for an acked message to survive the loss of a
+  /// node, or until timing::kWaitForVotersUs has passed.
+  waiting_for_voters,
+  removed,  ///< removed by an operator: the node waits for ever
   opening_listeners,
   serving,
   handing_over,     ///< stopping: passes the leadership of its ranges to other nodes
@@ -45,14 +47,15 @@ struct State {
   bool founds : 1 = false;
   /// The disk refuses writes or is nearly full, so the node accepts nothing that must be stored.
   bool disk_full : 1 = false;
-  /// True if commits are impossible, so nothing should wait for one. Either the disk refuses
-  /// writes, or the node is stopping and has no quorum.
+  /// True if nothing should wait for a commit. That is the case while the disk refuses writes. It
+  /// is also the case while a cluster node closes its clients, once its liveness epoch has ended or
+  /// it has waited for timing::kAwaitCommitsUs.
   bool cannot_commit : 1 = false;
   /// The node was told to stop, and drains itself first.
   bool is_leaving : 1 = false;
   std::uint32_t drain_rate = broker::Drain::kOff;  ///< see broker::Drain::set()
 
-  /// True if the store actors or the loop actors, respectively, exist.
+  /// has_stores() is true if the store actors exist, and has_loops() if the loop actors do.
   bool has_stores() const { return phase > Phase::opening; }
   bool has_loops() const { return phase >= Phase::serving; }
   /// True once the node has begun its current liveness epoch. Before that, any publish from another

@@ -36,8 +36,8 @@ class Assignment {
   }
 
  private:
-  // (Number of open claims, Consumer::turn). The consumer with the lowest rank is served next. No
-  // two ranks are equal.
+  // A consumer's rank is the pair of its number of open claims and its Consumer::turn. The consumer
+  // with the lowest rank is served next. No two ranks are equal.
   using Rank = std::pair<std::size_t, std::uint64_t>;
   struct Taker {
     ConsumerId id;
@@ -76,9 +76,9 @@ class Assignment {
            (history->tries >= kAloneFrom || history->tries + 1 == settings_.max_deliveries);
   }
 
-  /// Limits the messages outstanding at one consumer: the larger the average message, the fewer.
-  /// Otherwise one hung consumer could hold half of the group's byte limit, which would block the
-  /// publishers.
+  /// Returns the maximum number of open claims per consumer, which falls as the average message
+  /// gets larger. Without this limit, one hung consumer could hold half of the group's byte limit,
+  /// which would block the publishers.
   std::size_t credit_by_bytes() const {
     const Segments& segments = backlog_.segments();
     const std::uint64_t mean = segments.bytes() / segments.present() + 1;
@@ -238,7 +238,9 @@ class Assignment {
   Consumers& consumers_;
   const std::size_t most_credit_ = credit_by_bytes();
   std::vector<Taker> takers_;
-  std::vector<Taker*> with_room_;  // kept up to date only while returned messages are assigned
+  // The takers that can accept more claims. The list is no longer updated once the returned
+  // messages have been assigned.
+  std::vector<Taker*> with_room_;
   std::ptrdiff_t active_ = 0;
   using Place = std::pair<Rank, Taker*>;
   std::priority_queue<Place, std::vector<Place>, std::greater<>> line_;

@@ -19,9 +19,9 @@ using Consumers = std::map<ConsumerId, Consumer>;
 /// If the next message of an ordered queue is blocked, at most this many later offsets are searched
 /// for one that can be assigned.
 inline constexpr std::size_t kLookAhead = 16'384;
-/// If consumers keep disconnecting while they hold a message, it may be a poison message. After
-/// this many tries, or on its last try, it is delivered on its own. Otherwise the messages sent
-/// with it would use up their tries, too.
+/// The number of tries after which a message is delivered alone, if its last consumer disconnected
+/// while holding it. This also applies to its last allowed try. It may be a poison message, and any
+/// messages sent along with it would use up their tries, too.
 inline constexpr std::uint32_t kAloneFrom = 3;
 
 void assign(Header& header, Backlog& backlog, Consumers& consumers);

@@ -1,8 +1,8 @@
 // The messages of a queue that are not settled: those never assigned yet, and those that consumers
 // have returned.
 //
-// A part of the queue. It counts the final outcome of each message. All it knows about consumers is
-// which ones have declined a message (Outcome::passed).
+// Each Queue owns one Backlog, which also counts the final outcome of each message. All that the
+// backlog knows about consumers is which ones have declined a message (Outcome::passed).
 #pragma once
 
 #include <absl/container/btree_set.h>
@@ -23,7 +23,8 @@ class Backlog {
   const Segments& segments() const { return segments_; }
   /// Returned messages that have not been claimed again.
   const absl::btree_set<Offset>& returned() const { return returned_; }
-  /// Null if no consumer has ever returned the message.
+  /// Returns the record of the message's earlier delivery attempts, or null if no consumer has ever
+  /// given the message back.
   const Returned* history_of(Offset offset) const {
     const auto found = histories_.find(offset);
     return found == histories_.end() ? nullptr : &found->second;
@@ -32,7 +33,8 @@ class Backlog {
   /// The offset of the oldest waiting message.
   std::optional<Offset> oldest() const;
 
-  /// Returns a claimed message to the backlog. The caller may change its history.
+  /// Puts a claimed message back into the backlog. Returns the message's history, which the caller
+  /// may update.
   Returned& give_back(Offset offset);
   /// Marks a returned message as claimed.
   void take(Offset offset) { returned_.erase(offset); }
@@ -55,7 +57,7 @@ class Backlog {
   Segments segments_;
   std::map<Offset, Returned> histories_;
   absl::btree_set<Offset> returned_;
-  absl::btree_set<Offset> changed_;  // histories changed since write()
+  absl::btree_set<Offset> changed_;  // offsets whose history has changed since the last write()
 };
 
 }  // namespace skald::queue

@@ -31,13 +31,13 @@ inline bool is_full(const Append& append) {
 /// command mostly need the same few.
 class BlockReader {
  public:
-  /// Returns the stored value of a key; absent: it cannot be read now.
+  /// Returns the stored value of a key, or nullopt if it cannot be read now.
   using Get = std::function<std::optional<std::string>(const std::string& key)>;
 
   explicit BlockReader(Get get) : get_(std::move(get)) {}
 
-  /// The encoded publication, valid until the next call; empty: it cannot be read now. Requires:
-  /// the message is present.
+  /// Returns the encoded publication at `offset`, or an empty view if it cannot be read now. The
+  /// view is valid until the next call. Requires: the queue still has the message.
   std::string_view message(const Queue& queue, Offset offset);
   /// One batch of the consumer's open claims with their messages, starting at claim number `from`.
   /// Requires: the queue has the consumer.

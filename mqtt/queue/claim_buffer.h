@@ -1,7 +1,7 @@
 // Buffers one consumer's claims between the queue's leader and the client. It yields each claim
 // once and in order, even if batches (Claims) are lost or repeated.
 //
-// Owned by the consumer's loop, which limits bytes().
+// The consumer's loop owns the buffer, and is responsible for limiting its size (bytes()).
 #pragma once
 
 #include <algorithm>
@@ -14,7 +14,7 @@ namespace skald::queue {
 
 class ClaimBuffer {
  public:
-  /// Records the newest and the lowest open claim number, without buffering any message.
+  /// Takes note of the batch's `last` and `lowest` claim numbers, without buffering its messages.
   void hear(const Claims& claims) {
     last_ = std::max(last_, claims.last);
     lowest_ = std::max(lowest_, claims.lowest);
@@ -64,7 +64,8 @@ class ClaimBuffer {
 
  private:
   std::list<Claims> chunks_;
-  std::size_t index_ = 0;  // The next claim in the first chunk: its index, and its byte offset.
+  // Index of the next claim within the first chunk. at_ is the byte offset of its message.
+  std::size_t index_ = 0;
   std::size_t at_ = 0;
   std::size_t bytes_ = 0;
   std::uint64_t wanted_ = 1;

@@ -1,7 +1,9 @@
-// Operations, answers and records of queues as bytes: a u8 version (1), then their fields as
-// varints and length-prefixed strings (config/base/coding.h). Decoding never trusts the bytes.
+// Encodes and decodes the operations, answers and records of queues. The encoding is a version byte
+// (1), followed by the fields as varints and length-prefixed strings (config/base/coding.h).
+// Decoding treats its input as untrusted.
 //
-// T: Operation, Answer, Claims, a record of records.h, or std::uint64_t.
+// In the templates below, T may be Operation, Answer, Claims, a record type from records.h, or
+// std::uint64_t.
 #pragma once
 
 #include <string>

@@ -12,7 +12,8 @@ namespace skald::queue {
 
 inline constexpr std::uint8_t kUserProperty = 0x26;
 
-/// MQTT 5.0 3.3.2.3.7. Requires: each text has at most 65,535 bytes.
+/// Appends a User Property (MQTT 5.0 3.3.2.3.7). Requires: `name` and `value` have at most 65,535
+/// bytes each.
 inline void put_user_property(std::string& out, std::string_view name, std::string_view value) {
   put_u8(out, kUserProperty);
   for (const std::string_view text : {name, value}) {
@@ -20,7 +21,8 @@ inline void put_user_property(std::string& out, std::string_view name, std::stri
     out.append(text);
   }
 }
-/// Returns the value of user property `name`. The reader fails if another property comes next.
+/// Reads the next property and returns its value. Marks the reader as failed unless that property
+/// is the user property `name`.
 inline std::string_view read_user_property(Reader& reader, std::string_view name) {
   if (reader.u8() != kUserProperty || reader.raw(reader.be16()) != name) reader.fail();
   return reader.raw(reader.be16());
@@ -37,7 +39,8 @@ inline std::string as_dead_letter(std::string_view properties, std::string_view 
 
 struct Origin {
   std::string_view name;
-  std::string_view properties;  ///< without the dead-letter properties that this queue added
+  /// The message's properties, without the two that as_dead_letter() appended.
+  std::string_view properties;
   std::string_view reason;
 };
 

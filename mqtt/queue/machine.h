@@ -1,5 +1,5 @@
-// All queues of one inbox range. This part of its state machine (mqtt/inbox/state_machine.h)
-// applies their operations and tracks their deadlines.
+// Holds all queues of one inbox range, applies their operations and tracks their deadlines. It is a
+// part of the range's state machine (mqtt/inbox/state_machine.h).
 //
 // A queue is a kind of inbox, so it uses the range's command channels, splits, outbox and backup.
 // It is identified by the prefix of its keys.
@@ -31,7 +31,7 @@ class Machine {
   struct Address {
     std::string_view prefix;
     std::string_view tenant;
-    std::string_view inbox;  ///< see names.h
+    std::string_view inbox;  ///< the queue's name in the inbox range; see names.h
   };
 
   // To apply a command, call any of these three, then end_command().
@@ -45,8 +45,8 @@ class Machine {
   /// The time at which the leader must propose a Tick.
   std::optional<std::uint64_t> next_due_ms() const;
 
-  // To rebuild, call clear(), then load() for each record in key order; blocks may be left out.
-  // False: the record is malformed.
+  // To rebuild, call clear(), then load() for each record in key order, then loaded(). Block
+  // records may be left out. load() returns false if the record is malformed.
   void clear();
   bool load(const Address& address, const range::Record& record);
   void loaded();
@@ -67,7 +67,7 @@ class Machine {
   /// The key prefixes of the queues that have messages to move elsewhere, such as to a member's
   /// inbox or a dead-letter queue (see Transfer).
   const std::set<std::string_view>& transferring() const { return transferring_; }
-  /// By tenant. Entries are never removed.
+  /// Returns the usage of each tenant, keyed by tenant name. Entries are never removed.
   const std::map<std::string, Usage, std::less<>>& usages() const { return usages_; }
   /// Tenants whose usage may have changed since the last call.
   std::set<std::string> take_changed() { return std::exchange(changed_, {}); }

@@ -1,4 +1,5 @@
-// The names of a queue.
+// Converts between a queue's id, the filters that clients subscribe with, and the queue's name in
+// the inbox range.
 //
 // A queue's *id* within its tenant is `$share/NAME/FILTER` or `$oshare/NAME/FILTER`, whichever form
 // clients subscribe with. In the inbox range, the id takes the place of a client id. There its `$`
@@ -16,6 +17,7 @@ namespace skald::queue {
 inline std::string id_of(std::string_view name, std::string_view filter) {
   return std::string(topic::kShare).append(name).append("/").append(filter);
 }
+/// Returns the id of the queue that serves a subscription, mapping `$queue/` to `$share/`.
 /// Requires: `subscribed` is a valid shared filter.
 inline std::string id_of(std::string_view subscribed) {
   if (!subscribed.starts_with(topic::kQueue)) return std::string(subscribed);

@@ -1,7 +1,8 @@
 // One queue: its members and consumers, and the operations on it (types.h).
 //
-// Owned by the machine (machine.h). Operations change only the in-memory state; end_command() then
-// assigns claims and writes each changed record once.
+// Owned by the queue machine (machine.h). Operations write only blocks and member records at once,
+// and make their other changes in memory. end_command() then assigns claims and writes each changed
+// record once.
 #pragma once
 
 #include <absl/functional/function_ref.h>
@@ -43,7 +44,8 @@ class Queue {
   Queue& operator=(const Queue&) = delete;
 
   Answer apply(Step& step, const Operation& operation);
-  /// Ends this epoch and all earlier ones of its node. Returns true if they had consumers here.
+  /// Marks as lost the consumers of this liveness epoch and of the same node's earlier epochs.
+  /// Returns true if there were any.
   bool end_epoch(LivenessEpoch epoch);
   /// Assigns claims, writes changed records, and does the work that next_due_ms() announced.
   void end_command(Step& step);
@@ -60,7 +62,7 @@ class Queue {
   const Header& header() const { return header_; }
   const Backlog& backlog() const { return backlog_; }
   const Consumers& consumers() const { return consumers_; }
-  /// The incarnations of persistent members, by rest_of(Member).
+  /// The subscription incarnation of each persistent member, keyed by rest_of(Member).
   const std::map<std::string, std::uint64_t>& members() const { return members_; }
 
  private:

@@ -7,8 +7,8 @@
 namespace skald::queue {
 namespace {
 
-/// Expired keys are erased up to this much later, so that an idle range can erase many in one
-/// command.
+/// Maximum delay between the expiry of a key and its removal. The delay lets an idle range erase
+/// many keys in one command.
 constexpr std::uint64_t kEraseLateMs = 10'000;
 
 void unite(std::vector<Recent::Run>& runs, Recent::Run added) {

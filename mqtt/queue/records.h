@@ -22,7 +22,8 @@
 
 namespace skald::queue {
 
-/// These tags lie above those of sessions. Blocks come last, so that a rebuild can seek past them.
+/// The record type in a key. The values are greater than the tags of session records. Blocks come
+/// last, so that a rebuild can seek past them.
 enum class Tag : std::uint8_t { header = 16, member, segment, returned, consumer, recent, block };
 
 inline std::string key_of(std::string_view prefix, Tag tag, std::string_view rest = {}) {
@@ -67,7 +68,8 @@ struct Admission {
 struct Header {
   std::uint64_t birth = 0;  ///< the first incarnation; 0: the queue has ended and is being erased
   Route route;
-  /// An undeclared group takes `ordered` from its id, and `max_bytes` from the latest Append.
+  /// For a queue that is not declared, `ordered` follows from the queue's id, and `max_bytes` comes
+  /// from the latest Append.
   Settings settings;
   Offset head = 0;  ///< the first offset that was never claimed or dropped
   Offset next = 0;
@@ -87,7 +89,8 @@ struct Segment {
   std::uint16_t present = 0;  ///< fresh, claimed and returned messages
 };
 
-/// A message that has come back from a consumer. The record stays while it is claimed again.
+/// The delivery history of a message that a consumer has given back. It is kept until the message
+/// leaves the queue, even if the message is claimed again.
 struct Returned {
   std::uint32_t tries = 0;
   bool is_suspect = false;  ///< the consumer disconnected during the latest delivery attempt
@@ -127,7 +130,7 @@ struct Recent {
   };
 
   std::uint64_t until_ms = 0;
-  std::vector<Run> runs;  ///< ascending, with gaps between them
+  std::vector<Run> runs;  ///< sorted; no two runs overlap or touch
 };
 
 }  // namespace skald::queue

@@ -79,7 +79,7 @@ void Segments::append(std::span<const Append::Head> heads, std::uint64_t now_ms)
 void Segments::offer(absl::FunctionRef<Choice(Offset, std::uint8_t)> choose,
                      std::size_t look_ahead) {
   if (fresh_ == 0) return;
-  std::size_t passed = 0;  // offsets visited since the first skipped message
+  std::size_t passed = 0;  // offsets passed over, counting from the first skipped message
   Choice choice = Choice::take;
   for (auto at = find(header_.head); at != segments_.end() && choice != Choice::stop; ++at) {
     auto& [first, segment] = *at;

@@ -1,8 +1,9 @@
 // The index of a queue's messages: which offsets are present, and in which blocks they lie.
 //
-// A part of the queue. A message takes two bytes of memory; its size is known only as the mean of
-// its segment. A message is *fresh* until it is first claimed, and *present* until it is settled or
-// dropped. A segment without present messages is erased together with its blocks.
+// The index groups consecutive messages into segments, and takes two bytes of memory per message.
+// It has no individual sizes, so it uses the mean size within the segment. A message is *fresh*
+// until it is first claimed, and *present* until it is settled or dropped. A segment without
+// present messages is erased together with its blocks.
 #pragma once
 
 #include <absl/container/btree_map.h>
@@ -18,7 +19,8 @@ namespace skald::queue {
 
 class Segments {
  public:
-  /// Segments are kept small, because each Append and each claim rewrites one.
+  /// The maximum message count, size and time span up to which a segment is extended. Segments are
+  /// kept small, because each Append and each claim rewrites one.
   static constexpr std::size_t kMessages = kMaxBlockMessages;
   static constexpr std::uint64_t kBytes = 1 << 20;
   static constexpr std::uint64_t kSpanMs = 10'000;
@@ -55,11 +57,12 @@ class Segments {
 
   std::uint64_t fresh() const { return fresh_; }
   std::uint64_t present() const { return present_; }
-  std::uint64_t bytes() const { return bytes_; }  ///< size of the present messages
+  std::uint64_t bytes() const { return bytes_; }  ///< estimated size of the present messages
   bool empty() const { return segments_.empty(); }
   bool has_garbage() const { return !garbage_.empty(); }
 
-  /// Writes changed segments, and erases garbage until there are `writes_max` writes.
+  /// Writes the changed segments. Also erases segments without present messages, as long as
+  /// `writes` has fewer than `writes_max` entries.
   void write(std::string_view prefix, Writes& writes, std::size_t writes_max);
   // To rebuild, load() each segment, then keep() each claimed or returned message. Both return
   // false if the records are inconsistent.
@@ -78,7 +81,7 @@ class Segments {
   Header& header_;
   Map segments_;                     // by first offset
   absl::btree_set<Offset> garbage_;  // segments without present messages
-  absl::btree_set<Offset> changed_;  // since write()
+  absl::btree_set<Offset> changed_;  // segments changed since the last write()
   std::uint64_t fresh_ = 0;
   std::uint64_t present_ = 0;
   std::uint64_t bytes_ = 0;

@@ -20,15 +20,19 @@ namespace skald::queue {
 
 using Offset = std::uint64_t;
 
-inline constexpr std::uint32_t kMaxCredit = 1024;      ///< open claims of one consumer
-inline constexpr std::size_t kMaxMembers = 10'000;     ///< per queue
-inline constexpr std::size_t kMaxBlockMessages = 256;  ///< per Append
-/// While this many returned messages wait, no new offset is claimed.
+/// Maximum number of open claims of one consumer.
+inline constexpr std::uint32_t kMaxCredit = 1024;
+/// Maximum number of members of a queue, unless Join::max_members sets another limit.
+inline constexpr std::size_t kMaxMembers = 10'000;
+/// Maximum number of messages in one Append.
+inline constexpr std::size_t kMaxBlockMessages = 256;
+/// While at least this many requeued messages are waiting, no new messages are assigned.
 inline constexpr std::size_t kMaxReturned = 4096;
 
 enum class WhenFull : std::uint8_t { refuse, drop_newest, drop_oldest };
 
-/// The settings of a declared queue.
+/// The settings of a queue. An operator chooses them for a declared queue; for other queues, see
+/// Header::settings.
 struct Settings {
   bool ordered = false;
   std::uint64_t max_bytes = std::uint64_t{1} << 30;
@@ -43,8 +47,12 @@ struct Settings {
 };
 
 struct ConsumerId {
-  LivenessEpoch epoch;       ///< the connection's epoch; node 0: an internal consumer, see Stage
-  std::uint64_t number = 0;  ///< unique in the epoch; its loop is in the low 8 bits
+  /// The liveness epoch of the consumer's connection. Its node is 0 for a queue's internal
+  /// consumers (see own_consumer()).
+  LivenessEpoch epoch;
+  /// Unique within the epoch. For a connection's consumer, the low 8 bits are the index of the
+  /// loop.
+  std::uint64_t number = 0;
 
   auto operator<=>(const ConsumerId&) const = default;
 };
@@ -52,7 +60,9 @@ struct ConsumerId {
 /// The subscription behind a consumer.
 struct Member {
   std::string client_id;
-  bool by_name = false;           ///< subscribed as `$queue/...`; a session may have both forms
+  /// True if subscribed as `$queue/...` rather than `$share/...`. A session may have both
+  /// subscriptions.
+  bool by_name = false;
   std::uint64_t incarnation = 0;  ///< the subscription's incarnation; 0: the session is transient
 
   bool is_persistent() const { return incarnation != 0; }
@@ -71,7 +81,7 @@ struct Append {
   };
   /// Identifies a message that its publisher may resend, so that the queue can deduplicate it.
   struct Once {
-    std::uint32_t message = 0;  ///< index in `heads`, ascending
+    std::uint32_t message = 0;  ///< index in `heads`; Append::once is sorted by it
     mqtt::Publisher publisher;
     std::uint64_t sequence = 0;
     std::uint64_t done_below = 0;
@@ -79,8 +89,8 @@ struct Append {
   /// The room left on the node and in the tenant's quota. The queue's own limit also applies.
   enum class Room : std::uint8_t {
     any,
-    /// Nearly full. A queue accepts messages only if it has connected members, and holds at most
-    /// Queue::kPassingBytes.
+    /// The node or tenant is nearly full. A queue then accepts messages only if it has connected
+    /// members, and only up to a total size of Queue::kPassingBytes.
     passing,
     none,
   };
@@ -97,18 +107,22 @@ struct Append {
 
 /// Adds a member or consumer. Creates the queue if there is none.
 struct Join {
-  ConsumerId consumer;  ///< its number is 0 if the member is persistent and offline
+  /// The consumer to add. A `number` of 0 adds only the member, which must be persistent; this is
+  /// used while it is offline.
+  ConsumerId consumer;
   Member member;
-  codec::QoS qos = codec::QoS::at_least_once;  ///< granted
+  codec::QoS qos = codec::QoS::at_least_once;  ///< the QoS granted to the subscription
   std::uint32_t credit = 1;
-  std::uint32_t max_members = 0;  ///< 0: kMaxMembers
+  std::uint32_t max_members = 0;  ///< member limit of the queue; 0 means kMaxMembers
   bool may_found = true;          ///< false: do not create the queue, as the tenant is at its limit
 };
 
 enum class Outcome : std::uint8_t {
-  done,      ///< acked, even with an error code [MQTT-4.8.2-6], or sent at QoS 0
-  expired,   ///< [MQTT-3.3.2-5]
-  passed,    ///< the client may not read the message, or it is too large [MQTT-3.1.2-25]
+  done,     ///< acked, even with an error code [MQTT-4.8.2-6], or sent at QoS 0
+  expired,  ///< [MQTT-3.3.2-5]
+  /// Declined, because the client is not allowed to read the message or it is too large for the
+  /// client [MQTT-3.1.2-25].
+  passed,
   rejected,  ///< negative ack by a `$queue/` subscriber: requeued, and counts as a try
   unsent,    ///< requeued without counting a try
   in_doubt,  ///< dropped, because it may have reached a session that has since ended
@@ -159,11 +173,11 @@ struct Declare {
   Settings settings;
   bool may_found = true;  ///< false: do not create the queue, as the tenant is at its limit
 };
-/// The queue becomes an ordinary group; without members it ends.
+/// Turns a declared queue into an ordinary shared group, which ends once it has no members.
 struct Undeclare {};
 /// Drops all messages that no connection has claimed.
 struct Purge {};
-/// Moves the dead letters that are waiting back to their original queues.
+/// Returns the dead letters that wait in this queue to the queues that they came from.
 struct MoveBack {};
 
 /// The variant index is stored in the log, so add new operations only at the end.
@@ -193,8 +207,8 @@ struct Answer {
 
   Result result = Result::done;
   Route route{};  ///< The queue's current route. Set for Join, Declare and Undeclare.
-  /// Append: how many more bytes may come before publishers must wait. Purge, MoveBack: the number
-  /// of messages.
+  /// For Append, how many more bytes the queue accepts before publishers must wait. For Purge and
+  /// MoveBack, the number of messages that were waiting.
   std::uint64_t amount = 0;
   /// For Append, the indexes of the messages that did not fit, ascending.
   std::vector<std::uint32_t> left_out{};
@@ -203,8 +217,8 @@ struct Answer {
 };
 
 enum class Stage : std::uint8_t {
-  active,   ///< it takes claims
-  retired,  ///< it only settles its open claims
+  active,   ///< the consumer gets new claims
+  retired,  ///< the consumer gets no new claims, but still settles its open ones
   /// The liveness epoch of the consumer's node has ended. The queue will remove the consumer, and
   /// treat all of its claims as sent.
   lost,
@@ -216,7 +230,7 @@ enum class Stage : std::uint8_t {
 };
 constexpr bool is_transfer(Stage stage) { return stage >= Stage::hands_over; }
 
-/// Leader only: send the consumer its claims, starting at `from`.
+/// Tells the range's leader to send a consumer its claims, starting at claim number `from`.
 struct Claimed {
   std::string prefix;  ///< the queue's key prefix
   ConsumerId consumer;
@@ -244,17 +258,17 @@ struct Claims {
   std::uint64_t last = 0;    ///< the newest claim
   bool ordered = false;
   std::vector<std::uint64_t> numbers{};
-  std::string messages{};  ///< one for each number, as in a block
+  std::string messages{};  ///< one encoded publication for each entry of `numbers`, concatenated
 };
 
 /// Asks a loop on the leader's node to move claimed messages to an inbox or to another queue. The
 /// leader repeats the request until the claims are settled.
 struct Transfer {
   std::string tenant;
-  std::string queue;  ///< its id (names.h)
+  std::string queue;  ///< the id of the source queue (names.h)
   Stage stage = Stage::hands_over;
   Member member;             ///< for Stage::hands_over
-  std::string dead_letters;  ///< as in Settings
+  std::string dead_letters;  ///< the name of the dead-letter queue, from Settings
   Claims claims;
 };
 
@@ -262,14 +276,14 @@ struct Transfer {
 struct Counters {
   std::uint64_t appended = 0;
   std::uint64_t repeated = 0;  ///< recognised duplicates
-  std::uint64_t refused = 0;   ///< no room, and the publisher was told
+  std::uint64_t refused = 0;   ///< messages that did not fit and whose publisher got an error
   std::uint64_t dropped_full = 0;
   std::uint64_t returned = 0;  ///< sent, and then requeued
   // The final outcomes of appended messages:
   std::uint64_t settled = 0;
   std::uint64_t dead_letters = 0;
   std::uint64_t dropped_oldest = 0;
-  std::uint64_t dropped_expired = 0;  ///< by their own expiry, or by max_age_s
+  std::uint64_t dropped_expired = 0;  ///< exceeded their message expiry or the queue's max_age_s
   std::uint64_t dropped_passed = 0;   ///< all connected members declined them (Outcome::passed)
   std::uint64_t dropped_in_doubt = 0;
   std::uint64_t dropped_deliveries = 0;  ///< reached max_deliveries, with no dead-letter queue

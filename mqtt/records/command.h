@@ -15,7 +15,8 @@
 
 namespace skald::records {
 
-/// No command about routes begins with this byte.
+/// The first byte of every records command. It distinguishes them from the dist range's route
+/// commands.
 inline constexpr char kCommandMark = 'R';
 /// Prefixes the key of each record in the store. All routes sort after it.
 inline constexpr std::string_view kStoredPrefix{"\0\0", 2};

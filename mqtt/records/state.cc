@@ -34,7 +34,7 @@ Verdict State::check(const Changes& changes) const {
   std::array<std::size_t, kKinds.size()> erased{};
   for (const Change& change : changes) {
     const std::string_view present = table_.find(change.key);
-    if (present.empty() && change.value.empty()) continue;  // another command has erased it
+    if (present.empty() && change.value.empty()) continue;  // already erased; not a conflict
     if (change.expected && *change.expected != present) return Verdict::conflict;
     if (present.empty() == change.value.empty()) continue;
     ++(present.empty() ? added : erased)[static_cast<std::uint8_t>(change.key[0])];

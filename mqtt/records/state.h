@@ -1,8 +1,9 @@
 // The replicated state of operators' records: the part of the dist range that is not routes.
 //
-// Pure; owned by the range's machine (mqtt/stores/dist_machine.h). It does not interpret values.
-// Records of Kind::own hold its counters, and each node's last command with its verdict. So a
-// repeated or late command is not applied again, and cannot bring back a deleted user.
+// State does no I/O and does not interpret the values of records. It is owned by the range's state
+// machine (mqtt/stores/dist_machine.h). Records of Kind::own hold the version counters, and the
+// number and verdict of each node's last command. So a repeated or late command is not applied, and
+// cannot bring back a deleted user.
 #pragma once
 
 #include <cstdint>
@@ -14,12 +15,12 @@
 
 namespace skald::records {
 
-/// Grows with every change.
+/// Returns a counter that is incremented by every successful command.
 std::uint64_t version_of(const Table& table);
-/// Grows with every change that might reduce somebody's rights, which is any change except adding a
-/// user.
+/// Returns a counter that is incremented by every command that might reduce somebody's rights. Only
+/// commands that just add users are exempt, unless they add the very first user.
 std::uint64_t revision_of(const Table& table);
-/// Stays true when the last user is deleted.
+/// True if a user has ever been stored, even if all users have since been deleted.
 bool has_had_users(const Table& table);
 /// The number of the node's last command; 0: there was none.
 std::uint64_t last_command_of(const Table& table, NodeId node);
@@ -27,11 +28,12 @@ std::uint64_t last_command_of(const Table& table, NodeId node);
 class State {
  public:
   Verdict apply(const Command& command, std::vector<range::Write>& writes);
-  /// Requires: its key begins with kStoredPrefix.
+  /// Loads one stored record during a rebuild. Requires: the record's key begins with
+  /// kStoredPrefix.
   Status load(const range::Record& record);
 
   const Table& table() const { return table_; }
-  /// A copy of the table; null if it is the same as at the last call.
+  /// Returns a copy of the table, or null if no command has succeeded since the last call.
   TableRef take_news();
 
  private:

@@ -40,8 +40,9 @@ struct Table::Page {
     return low;
   }
 
-  std::string bytes;                  // keys and values in turn
-  std::vector<std::uint32_t> starts;  // offset of each key and value, then the end
+  std::string bytes;  // alternating keys and values, concatenated
+  // The offset in `bytes` of each key and each value, followed by the end offset.
+  std::vector<std::uint32_t> starts;
 };
 
 /// The index of the last page whose first key is <= `key`; 0 if there is none.

@@ -19,10 +19,12 @@ namespace skald::records {
 enum class Kind : std::uint8_t { own, user, role, tenant, token, ban, limit, setting };
 
 struct KindInfo {
-  const char* name;  ///< for operators
-  std::size_t most;  ///< the record limit; a constant, because replicas must agree on it
+  const char* name;  ///< the name shown to operators
+  /// Maximum number of records of this kind. It is a constant, because all replicas must agree on
+  /// it.
+  std::size_t most;
 };
-/// By Kind.
+/// The name and record limit of each kind, indexed by Kind.
 inline constexpr std::array<KindInfo, 8> kKinds = {{{"own", 0},
                                                     {"users", 2'000'000},
                                                     {"roles", 100'000},
@@ -42,7 +44,8 @@ inline bool has_kind(std::string_view key) {
 /// Returned views are valid until the table changes.
 class Table {
  public:
-  /// Returns whether to go on. `name` is the key without its kind.
+  /// The callback of scan(). It returns false to stop the scan. `name` is the key without its first
+  /// byte, the Kind.
   using Visit = std::function<bool(std::string_view name, std::string_view value)>;
 
   /// An empty value erases the record. Requires: has_kind(key).

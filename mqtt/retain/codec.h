@@ -1,4 +1,4 @@
-// Commands and replies of the retain range as bytes: the codec for kv/range's MachineOf.
+// Encodes and decodes the commands and replies of the retain range, for range::MachineOf.
 //
 // Command: u8 version (3) | u8 kind, then
 //   kind 1  store   varint count | publication (mqtt/publication_codec.h) each
@@ -20,7 +20,8 @@
 
 namespace skald::retain {
 
-/// The decoder refuses a Store with more publications, so none may be proposed.
+/// Maximum number of publications in one Store command. The decoder rejects a larger command, so
+/// proposers must keep to this limit.
 inline constexpr std::size_t kMaxPublications = 65'536;
 
 std::string encode_command(const Command& command);

@@ -28,7 +28,8 @@ namespace skald::retain {
 class Feed {
  public:
   struct Wanted {
-    std::string filter;  // without $share: shared subscriptions get none [MQTT-3.3.1-9]
+    // Never a shared filter, because shared subscriptions get no retained messages [MQTT-3.3.1-9].
+    std::string filter;
     codec::QoS qos = codec::QoS::at_most_once;
     std::uint32_t subscription_id = 0;
     bool no_local = false;    // skip messages that the session itself published [MQTT-3.8.3-3]
@@ -49,16 +50,17 @@ class Feed {
   /// Requires: `from` is a non-null snapshot, taken after the subscription became visible to
   /// publishers.
   void add(Wanted wanted, SnapshotRef from);
-  /// The client has unsubscribed.
+  /// Stops sending retained messages for `filter`, for example because the client has unsubscribed.
   void cancel(std::string_view filter);
 
-  /// The next retained message for the subscription head(). Each trie node visited decrements
-  /// `steps`. Null if no subscription waits, or if `steps` ran out; in that case call again in the
-  /// next round. `now` is the current snapshot, used to skip messages that have been replaced. The
-  /// pointer is valid until the next call.
+  /// Returns the next retained message, which belongs to the subscription head(). Each trie node
+  /// visited decrements `steps`. Returns null if no subscription is waiting or if `steps` has run
+  /// out; unless empty(), call again in the next round. `now` is the current snapshot, used to skip
+  /// messages that have been replaced. The pointer is valid until the next call.
   const mqtt::PublicationRef* next(const RetainSnapshot& now, std::string_view tenant,
                                    mqtt::TimeMs now_ms, std::size_t& steps);
-  /// Puts the last message of next() back, because it could not be delivered yet.
+  /// Makes next() offer its last message again. Call this if the message could not be delivered
+  /// yet.
   void put_back() { back_ = last_; }
   /// Call if the message just returned by next() will not be sent to this session. It then does not
   /// count against the limit.

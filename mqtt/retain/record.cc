@@ -9,7 +9,7 @@ namespace skald::retain {
 namespace {
 
 constexpr std::uint8_t kRecordVersion = 1;
-constexpr std::size_t kMaxTenantBytes = 65535;  // the largest that a Publication can have
+constexpr std::size_t kMaxTenantBytes = 65535;  // longest tenant name that a Publication can hold
 
 }  // namespace
 

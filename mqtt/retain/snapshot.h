@@ -21,7 +21,8 @@
 
 namespace skald::retain {
 
-/// Immutable; copying takes O(1). Loops read it by plain function calls.
+/// An immutable view of the retained messages, which loops read without a lock. Copying it takes
+/// O(1).
 class RetainSnapshot {
  public:
   RetainSnapshot() = default;
@@ -34,7 +35,7 @@ class RetainSnapshot {
   /// Every stored message that `filter` matches, in no useful order; some may have expired. Returns
   /// all at once; RetainWalk does it in pieces.
   std::vector<mqtt::PublicationRef> match(std::string_view tenant, std::string_view filter) const;
-  /// Null when there is none.
+  /// Returns the retained message of this topic, or null if it has none.
   const mqtt::PublicationRef* find(std::string_view tenant, std::string_view topic) const;
 
  private:
@@ -64,8 +65,9 @@ class RetainWalk {
   std::optional<topic::FilterTrie<mqtt::PublicationRef>::NameWalk> walk_;  // absent: no such tenant
 };
 
-/// The mutable table of retained messages. This base class is single-threaded;
-/// actors/shared_retained.h locks each change, so that other threads can take snapshots.
+/// The mutable table of retained messages. This base class is single-threaded. The subclass in
+/// actors/shared_retained.h holds a lock during each change, so that other threads can take
+/// snapshots.
 class Messages {
  public:
   using Tries = topic::TenantTries<mqtt::PublicationRef>;
@@ -82,7 +84,7 @@ class Messages {
     number_ = number;
   }
   virtual RetainSnapshot snapshot() const { return {tries_, number_}; }
-  /// Only for the writing thread.
+  /// Only the thread that calls change() may use this.
   const Tries& tries() const { return tries_; }
 
  private:

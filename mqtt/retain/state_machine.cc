@@ -220,7 +220,7 @@ std::optional<mqtt::TimeMs> StateMachine::next_expiry_ms() const {
 
 void StateMachine::boundary_changed(const range::Boundary& boundary) {
   boundary_ = boundary;
-  if (boundary == range::Boundary{}) return;  // all keys: no need to scan
+  if (boundary == range::Boundary{}) return;  // the range covers all keys, so none is outside
   std::vector<Name> outside;
   tries().for_each_tenant([&](std::string_view tenant, const auto& trie) {
     trie.for_each([&](const std::string& topic, const mqtt::PublicationRef&) {

@@ -1,9 +1,9 @@
 // The retain state machine: the last retained message of each topic, written to the contract of
 // kv/range/state_machine.h.
 //
-// Owned by the replica of one retain range (or by the in-memory driver), used by one thread at a
-// time. Every message is one stored record (record.h). In memory, the same messages are a
-// persistent trie by topic (snapshot.h), of which loops take immutable copies when they need one.
+// Owned by the replica of one retain range, and used by one thread at a time. Every message is one
+// stored record (record.h). The same messages are kept in memory in a persistent trie by topic
+// (snapshot.h), of which loops take immutable copies when they need one.
 //
 // Each command carries the limits on a tenant's messages and bytes. This machine does not limit how
 // many messages a filter may match.
@@ -37,7 +37,8 @@ class StateMachine {
   using Applied = range::Applied<Reply, Effect>;
   using Effects = std::vector<std::pair<range::EffectScope, Effect>>;
 
-  /// `hash_seed`: local to this replica, see topic::FilterTrie.
+  /// `hash_seed` seeds the trie's hash function (topic::FilterTrie). It may differ between
+  /// replicas.
   explicit StateMachine(std::uint64_t hash_seed = 0)
       : StateMachine(std::make_shared<Messages>(hash_seed)) {}
   /// `messages` must be empty, and only this machine may change it.
@@ -66,7 +67,7 @@ class StateMachine {
     bool operator==(const Usage&) const = default;
   };
   Usage usage(std::string_view tenant) const;
-  /// By tenant.
+  /// Returns the usage of each tenant that has retained messages, keyed by tenant name.
   const std::map<std::string, Usage, std::less<>>& usages() const { return usage_; }
 
  private:

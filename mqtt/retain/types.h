@@ -14,7 +14,7 @@ namespace skald::retain {
 /// Limits of one tenant.
 struct Limits {
   std::uint64_t max_messages = 1'000'000;
-  std::uint64_t max_bytes = 1U << 30;  // Publication::size_bytes
+  std::uint64_t max_bytes = 1U << 30;  // maximum sum of Publication::size_bytes()
 
   bool operator==(const Limits&) const = default;
 };
@@ -46,7 +46,7 @@ struct Expire {
 using Command = std::variant<Store, Expire>;
 
 enum class StoreResult : std::uint8_t {
-  done,         // stored, or cleared
+  done,         // stored, cleared, or ignored as a duplicate or outdated
   quota,        // refused: over the tenant's limit on messages or bytes; the old message stays
   wrong_range,  // refused: outside this range's boundary
   invalid,      // refused: no valid topic name
@@ -56,10 +56,10 @@ constexpr bool is_refused(StoreResult result) { return result != StoreResult::do
 
 struct Reply {
   std::vector<StoreResult> results;  // one for each publication
-  bool more = false;                 // for Expire: repeat the command
-  /// The number of the first publication; the others count up from it. Numbers order all retained
-  /// publishes. They derive from command stamps, so they keep growing after a restore. 0: the
-  /// command has an older format.
+  bool more = false;                 // for Expire: expired messages remain, so repeat the command
+  /// The number assigned to the command's first publication; the others are numbered consecutively.
+  /// These numbers order all retained publishes. They derive from command stamps, so they keep
+  /// growing after a restore. 0 in the reply to an Expire, and in replies of an older format.
   std::uint64_t first_number = 0;
 
   bool operator==(const Reply&) const = default;

@@ -1,4 +1,5 @@
-// The QoS 2 publishes of a client that its inbox has accepted and not released [MQTT-4.3.3-10].
+// A client's incoming QoS 2 publishes that are recorded in its inbox and still await PUBREL
+// [MQTT-4.3.3-10].
 //
 // They outlive the connection and keep their original sequence, so receivers can deduplicate a
 // publish that is dispatched again after a crash.
@@ -18,17 +19,19 @@ class AcceptedPublishes {
   struct Entry {
     std::uint64_t sequence = 0;
     bool handed_out = false;  // dispatched before this connection began
-    bool counted = false;     // came on this connection: counts against Receive Maximum
-    bool releasing = false;   // PUBREL has arrived
+    // True if the PUBLISH was received on this connection, and so counts against Receive Maximum.
+    bool counted = false;
+    bool releasing = false;  // PUBREL has arrived
   };
 
-  /// Null when the id is not open. Valid until the next insert or erase.
+  /// Returns the entry for this packet id, or null. The pointer is valid until the next insert or
+  /// erase.
   Entry* find(std::uint16_t packet_id) {
     const auto found = by_id_.find(packet_id);
     return found == by_id_.end() ? nullptr : &found->second;
   }
 
-  /// Requires: the id is not open.
+  /// Requires: there is no entry for `packet_id`.
   void insert(std::uint16_t packet_id, const Entry& entry) {
     if (by_id_.emplace(packet_id, entry).second) sequences_.insert(entry.sequence);
   }

@@ -1,7 +1,7 @@
 // Detects an answer that the broker has owed a client for too long. It compares periodic samples,
 // so that no packet needs a time stamp.
 //
-// Pure. One for each connection and kind of answer.
+// It does no I/O. Each connection has one watch for each kind of answer.
 #pragma once
 
 #include <cstdint>

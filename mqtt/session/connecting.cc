@@ -1,4 +1,5 @@
-// From CONNECT to CONNACK: the requests of the client, and the limits that hold for it.
+// Handles a session from CONNECT to CONNACK: checks what the client requests, and determines the
+// limits that apply to it.
 #include <algorithm>
 #include <utility>
 
@@ -39,7 +40,8 @@ Session::Step Session::on_connect(codec::Connect connect) {
   return {Event::closed, 0};
 }
 
-/// The reason to refuse the CONNECT regardless of the client's identity; success if there is none.
+/// Checks the CONNECT's will, if any, against the session's current limits. Returns the reason to
+/// refuse the CONNECT, or `success`.
 ReasonCode Session::judge_connect() {
   return connect_->will ? judge_will(*connect_->will) : ReasonCode::success;
 }

@@ -26,20 +26,21 @@ struct Claim {
 struct Delivery {
   codec::QoS granted = codec::QoS::at_most_once;
   bool retain = false;  // the RETAIN flag to send
-  bool dup = false;     // set by the session, never by its users
+  bool dup = false;     // the DUP flag; set by the session itself, never by callers
   // Ids of all matching subscriptions, in filter order.
   std::span<const std::uint32_t> subscription_ids{};
   const std::string* group = nullptr;  // the name of a shared group, for traces
-  // True for a retained message sent for a new subscription. Such a message is queued even if the
-  // client is slow.
+  // True for a retained message sent for a new subscription. Such a message is exempt from
+  // max_queued_messages, even if the client is slow.
   bool owed = false;
   // If set, the message is skipped, because the session gets the same or a newer retained message
   // by another path. Used only for messages from an inbox.
   bool is_superseded = false;
 };
 
-/// The encodings of one publication, each made when a receiver first needs it. Lives as long as the
-/// call that dispatches the publication; its buffers are reused for the next.
+/// Caches the encodings of one publication, each made when a receiver first needs it. They are
+/// valid while that publication is being dispatched. reset() then reuses the buffers for the next
+/// publication.
 class WireForms {
  public:
   /// An encoded PUBLISH, without its payload if `payload_follows` is set. Each session copies
@@ -84,7 +85,8 @@ class WireForms {
   std::array<std::string, 4> buffers_{};
 };
 
-/// The remaining lifetime to tell a v5 receiver [MQTT-3.3.2-6]; nothing when it never expires.
+/// Returns the Message Expiry Interval to send to a v5 receiver [MQTT-3.3.2-6], or nullopt if the
+/// message never expires.
 std::optional<std::uint32_t> remaining_expiry_s(const mqtt::PublicationInfo& info,
                                                 mqtt::TimeMs now_ms);
 

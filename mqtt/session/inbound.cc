@@ -155,8 +155,9 @@ bool Session::resolve_topic(codec::PublishView& publish) {
   return true;
 }
 
-/// A token bucket that allows a burst of one second. It allows more after we have paused the
-/// client, because the backlog then arrives at once through no fault of the client.
+/// Counts one publish, and returns true if the client exceeds its publish rate. This is a token
+/// bucket that allows a burst of one second. It allows more after we have paused the client,
+/// because the backlog then arrives at once through no fault of the client.
 bool Session::too_fast(mqtt::TimeMs now_ms) {
   const std::uint64_t now_us = now_ms * 1000;
   const std::uint64_t saved_us = rate_held_ ? kRateHeldUs : kRateSavedUs;

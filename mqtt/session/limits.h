@@ -12,8 +12,10 @@ struct Limits {
   static constexpr std::uint32_t kAnyNumber = 0xFFFFFFFF;
 
   std::uint32_t max_packet_size = 16 * 1024 * 1024;  // size of a whole inbound packet, in bytes
-  std::uint16_t receive_maximum = 10'000;            // inbound QoS 1 and 2 publishes in flight (v5)
-  std::uint16_t max_inflight = 256;                  // outbound QoS 1 and 2 publishes in flight
+  // Maximum number of unfinished QoS 1 and 2 publishes from a v5 client.
+  std::uint16_t receive_maximum = 10'000;
+  // Maximum number of unfinished QoS 1 and 2 publishes to the client.
+  std::uint16_t max_inflight = 256;
   std::uint16_t topic_alias_maximum_in = 10;
   std::uint16_t topic_alias_maximum_out = 10;
   std::uint16_t max_client_id_bytes = 65535;
@@ -21,10 +23,10 @@ struct Limits {
   std::uint16_t max_topic_bytes = 65535;
   std::uint16_t max_topic_level_bytes = 65535;
   std::uint32_t max_payload_bytes = 268'435'455;
-  std::uint32_t max_will_bytes = 268'435'455;  // topic and payload
-  std::uint32_t publishes_per_second = 0;      // per client; 0: no limit
-  std::uint64_t bytes_in_per_second = 0;       // from one client; 0: no limit
-  std::uint64_t bytes_out_per_second = 0;      // to one client; 0: no limit
+  std::uint32_t max_will_bytes = 268'435'455;  // applies to topic and payload together
+  std::uint32_t publishes_per_second = 0;      // maximum for one client; 0: no limit
+  std::uint64_t bytes_in_per_second = 0;       // maximum from one client; 0: no limit
+  std::uint64_t bytes_out_per_second = 0;      // maximum to one client; 0: no limit
   std::uint8_t maximum_qos = 2;
   bool v31_available = true;
   bool v311_available = true;
@@ -46,14 +48,18 @@ struct Limits {
   std::uint32_t v3_session_expiry_s = 0xFFFFFFFF;
   // Drop a message after this many connections have ended without acknowledging it; 0: never.
   std::uint32_t set_aside_after = 0;
-  std::uint32_t retain_match_limit = 0;  // retained messages for a new subscription; 0: all
-  std::uint16_t max_keep_alive_s = 0;    // caps the keep alive by Server Keep Alive (v5); 0: no cap
+  // Maximum number of retained messages sent for a new subscription; 0: no limit.
+  std::uint32_t retain_match_limit = 0;
+  // Maximum keep alive of a v5 client, imposed through the Server Keep Alive property; 0: no limit.
+  std::uint16_t max_keep_alive_s = 0;
   std::uint16_t server_keep_alive_s =
       0;  // overrides the keep alive of every v5 client; 0: no override
   std::uint32_t max_subscriptions = 10'000;  // per session
   std::uint16_t max_filters_per_subscribe = 10'000;
-  std::uint32_t max_group_members = 0;             // per shared group; 0: the global limit
-  std::uint32_t max_queued_messages = kAnyNumber;  // waiting for a free place in the send window
+  std::uint32_t max_group_members = 0;  // per shared group; 0: the global limit
+  // Maximum number of messages queued for the client, in memory or in its inbox. In memory, it is
+  // enforced only once the client is slow.
+  std::uint32_t max_queued_messages = kAnyNumber;
   std::size_t max_queued_bytes = 64 * 1024 * 1024;
   /// A receiver with more unsent bytes than this counts as behind, so its publishers wait.
   std::size_t output_high_water_bytes = 256 * 1024;
@@ -64,8 +70,8 @@ struct Limits {
   bool operator==(const Limits&) const = default;
 };
 
-/// The limits for a connection after a change from `before` to `now`. Limits that the client has
-/// been told are never tightened.
+/// Returns the limits for an existing connection after the configuration has changed from `before`
+/// to `now`. Limits that were announced in its CONNACK are never tightened.
 Limits limits_after(const Limits& before, const Limits& now);
 
 }  // namespace skald::session

@@ -1,8 +1,8 @@
 // Finds the client that loses the most messages, while storing only one name.
 //
-// Uses Boyer and Moore's majority vote, which always finds a client with more than half of the
-// losses. If there is none, the result is just some client that has lost messages. Pure; one per
-// loop.
+// Uses Boyer and Moore's majority vote, which finds any client that has more than half of the
+// losses. If there is none, the result is just some client that has lost messages. Each loop has
+// one instance.
 #pragma once
 
 #include <cstdint>

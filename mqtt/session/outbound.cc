@@ -1,4 +1,5 @@
-// Publishes to the client: window, queue, aliases, limits [MQTT-3.3.4, 4.9].
+// Sends publishes to the client, queues those that must wait, and assigns topic aliases
+// [MQTT-3.3.4, 4.9].
 #include <absl/strings/string_view.h>
 
 #include <algorithm>
@@ -161,8 +162,8 @@ bool Session::send_special(WireForms& forms, const Delivery& delivery, QoS qos,
   return true;
 }
 
-/// Assigns permanent aliases to the first topics that a client gets. A new alias is left out if it
-/// would make the packet too large for the client.
+/// Uses the topic's alias, or assigns one if any are left. Aliases are never reassigned. A new
+/// alias is left out if it would make the packet too large for the client.
 void Session::use_alias(codec::PublishHead& head, std::size_t payload) {
   if (!aliases_) aliases_ = std::make_unique<Aliases>();
   auto& out = aliases_->out;

@@ -74,13 +74,13 @@ class Output {
   }
   /// Appends the payload of `publication` without copying it.
   void append_payload(mqtt::PublicationRef publication);
-  /// Appends whole packets that should not wait behind bulk data (acks, PINGRESP). They overtake a
-  /// large backlog, but stay in order among themselves.
+  /// Appends whole control packets, such as acks and PINGRESP, that should not wait behind bulk
+  /// data. They overtake a large backlog, but stay in order among themselves.
   void append_control(std::string_view packets);
 
   /// Fills `pieces` with the first pending bytes in order; returns how many are set.
   std::size_t pieces(Piece* pieces, std::size_t max) const;
-  /// The socket took the first `n` pending bytes. Requires: n <= size().
+  /// Removes the first `n` pending bytes, which the socket has taken. Requires: n <= size().
   void consume(std::size_t n);
   /// Drops everything.
   void clear();
@@ -111,7 +111,7 @@ class Output {
   std::size_t consume_urgent(std::size_t n);
   std::size_t consume_packet(std::size_t n);
 
-  // The fields of extend() come first, so that they share a cache line.
+  // The fields that extend() uses come first, so that they share a cache line.
   BufferPool::Buffer buffer_;
   std::uint32_t end_ = 0;
   std::uint32_t packet_ = 0;  // offset of the first packet that is not yet fully sent

@@ -40,7 +40,7 @@ class SendWindow {
   std::uint16_t claims() const { return claims_; }
 
   Stage stage(std::uint16_t packet_id) const;
-  /// PUBREC came: the id now awaits PUBCOMP. Requires: stage awaits_pubrec.
+  /// Records a PUBREC, after which the id awaits PUBCOMP. Requires: its stage is awaits_pubrec.
   void received(std::uint16_t packet_id);
   /// Ends the flow and frees its packet id. Requires: stage is not free.
   void release(std::uint16_t packet_id);
@@ -56,7 +56,7 @@ class SendWindow {
     std::uint32_t mask;
     std::unique_ptr<Stage[]> stages;
     std::unique_ptr<std::uint16_t[]> ids;
-    std::unique_ptr<Claim[]> kept;  // allocated for the first claim
+    std::unique_ptr<Claim[]> kept;  // the claim of each slot; allocated by the first keep()
   };
 
   void enlarge();

@@ -1,5 +1,5 @@
-// Life of a session: its packets, and its end. CONNECT: connecting.cc; publishes: inbound.cc and
-// outbound.cc.
+// Dispatches a session's incoming packets, and closes the session. CONNECT is handled in
+// connecting.cc, and publishes in inbound.cc and outbound.cc.
 #include "mqtt/session/session.h"
 
 #include <algorithm>
@@ -22,13 +22,14 @@ using codec::Version;
 
 namespace {
 
-/// Acks and pings overtake a publish that has to wait; everything else keeps its place behind it.
+/// True for acks and PINGREQ, which may be processed ahead of an earlier publish that is blocked.
+/// All other packets wait behind that publish.
 bool may_overtake(PacketType type) {
   return type == PacketType::puback || type == PacketType::pubrec || type == PacketType::pubrel ||
          type == PacketType::pubcomp || type == PacketType::pingreq;
 }
 
-/// Limit on the control packets buffered for a client that sends but does not read.
+/// Maximum bytes of control packets buffered for a client that keeps sending but does not read.
 constexpr std::size_t kUrgentMax = 1024 * 1024;
 
 /// Returns `reason` if this packet type allows it, otherwise the closest allowed reason.
@@ -72,8 +73,8 @@ bool client_may_say(ReasonCode reason) {
 
 /// The packet size limit before authentication, when only CONNECT and AUTH can come.
 constexpr std::size_t kMaxConnectSize = 256 * 1024;
-/// The bytes of a CONNECT up to its protocol level. They are needed to refuse an oversized CONNECT
-/// in the client's MQTT version.
+/// The number of bytes of a CONNECT to read in order to get its protocol level. The level is needed
+/// to refuse an oversized CONNECT in the client's MQTT version.
 constexpr std::size_t kConnectHead = 14;
 
 End end_of(ReasonCode reason) {
@@ -375,7 +376,8 @@ Session::Step Session::fail(ReasonCode reason, const char* message) {
   return {Event::closed, 0};
 }
 
-/// Appends control packets. A client that sends and does not read must not fill the memory.
+/// Appends control packets to the output. Closes the connection if more than kUrgentMax bytes of
+/// them pile up because the client does not read.
 void Session::write(std::string_view packets) {
   ++counters_->packets_sent;
   output_.append_control(packets);

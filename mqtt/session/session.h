@@ -1,13 +1,14 @@
-// One MQTT connection's protocol state: a pure machine that is fed bytes and writes bytes.
+// The protocol state machine of one MQTT connection. It consumes and produces bytes, but does no
+// I/O itself.
 //
-// Owned by the session's actor, on the loop of its socket; single threaded. The shell pulls one
-// packet at a time with `receive`, does what the returned event says (dispatch, subscribe, ...) and
-// answers through the methods below it. Everything towards the client is appended to `output()`,
-// acks in the order in which their publishes came [MQTT-4.6.0-2].
+// A Session is used only on the loop of its socket. Its owner, the connection (called the "shell"),
+// processes one packet at a time with receive(), acts on the returned event (dispatch, subscribe,
+// ...) and replies through the methods under "answers". Everything for the client is appended to
+// output(). Acks are written in the order in which the publishes arrived [MQTT-4.6.0-2].
 //
-// A transient session (expiry 0) has all its state here. A *persistent* one has its state in an
-// inbox; this object then lasts for one connection and starts from that state (`Resume`).
-// Invariant: nothing is written after close().
+// A transient session (expiry 0) keeps its subscriptions and messages here. A *persistent* one has
+// its state in an inbox; this object then lasts for one connection and starts from that state
+// (`Resume`). Invariant: nothing is written after close().
 #pragma once
 
 #include <absl/container/btree_map.h>
@@ -46,7 +47,7 @@ struct Persistent;
 /// The reasons for which a connection ends. Each has its own log line and counter.
 enum class End : std::uint8_t {
   none,
-  by_client,          // DISCONNECT 0x00 or 0x04, or 3.x DISCONNECT
+  by_client,          // the client sent DISCONNECT
   connection_closed,  // the socket ended without DISCONNECT
   keep_alive,
   taken_over,
@@ -74,7 +75,7 @@ class Session {
   enum class Event : std::uint8_t {
     need_more,    // not a whole packet: nothing consumed
     handled,      // done within the session
-    blocked,      // a PUBLISH that must wait (see set_publish_blocked): nothing consumed
+    blocked,      // the packet must wait (see publish_blocked()): nothing consumed
     connect,      // connect_packet(): answer with accept() or refuse()
     publish,      // Workspace::publication: dispatch it, then acknowledge()
     subscribe,    // Workspace::control: answer with subscribed()
@@ -102,9 +103,9 @@ class Session {
   /// position between calls, and must start at 0. If `only_pings` is set, acks stay in the buffer.
   Event receive_past_block(std::string& buffered, std::size_t& scan, mqtt::TimeMs now_ms,
                            bool only_pings = false);
-  /// The topic or filters named by the PUBLISH or SUBSCRIBE at the head of `in`. Filters lose their
-  /// `$share/...` prefix; `$queue/NAME` stays as it is. Empty for any other packet, and for an
-  /// incomplete or malformed one.
+  /// The result of topics_of(): the topic or filters named by the PUBLISH or SUBSCRIBE at the head
+  /// of its input. Filters lose their `$share/...` prefix; `$queue/NAME` stays as it is. It is
+  /// empty for any other packet, and for an incomplete or malformed one.
   struct Topics {
     bool published = false;
     std::vector<std::string> names;
@@ -118,7 +119,8 @@ class Session {
   const codec::Connect& connect_packet() const { return *connect_; }
   /// Lets the client connect as if its CONNECT had no will.
   void drop_will() { connect_->will.reset(); }
-  /// The CONNECT of a refused client, without its password. Null if none came or it was accepted.
+  /// Returns the CONNECT of a refused client, without its password and will. Null if no CONNECT
+  /// arrived, or if the client was accepted.
   const codec::Connect* refused() const { return connect_.get(); }
   // Contents of publish, subscribe, unsubscribe and auth events are in the Workspace until the next
   // receive() of any session of the loop.
@@ -147,7 +149,9 @@ class Session {
     std::uint64_t first_sequence = 1;
     std::string_view response_information;   // sent to a client that asks for it; empty: none
     std::string_view authentication_data{};  // sent if the client has begun an AUTH exchange
-    const Limits* limits = nullptr;  // like use_limits(), but without checks; null: unchanged
+    // If not null, accept() switches to these limits. Unlike use_limits(), it does not check the
+    // CONNECT against them.
+    const Limits* limits = nullptr;
   };
   /// Sends a successful CONNACK. Requires: state connecting. Without `resume` the session ends with
   /// its connection, whatever expiry the client requested.
@@ -175,7 +179,7 @@ class Session {
   /// Closes the session from the server's side. A v5 client first gets a DISCONNECT, with `server`
   /// as its Server Reference unless that is empty.
   void close(codec::ReasonCode reason, End end, const char* why = "", std::string_view server = {});
-  /// The socket is gone.
+  /// Call when the socket has closed. Closes the session without writing anything.
   void connection_lost(End end = End::connection_closed, const char* why = "");
 
   // -- delivery -----------------------------------------------------------------------------------
@@ -188,8 +192,8 @@ class Session {
   /// Marks the end of the QoS 1 and 2 messages that are waiting for the client at a given moment.
   /// See is_beyond().
   struct Backlog {
-    mqtt::TimeMs until_ms = 0;  // a publish time, for transient sessions
-    inbox::Seq last = 0;        // for persistent sessions
+    mqtt::TimeMs until_ms = 0;  // transient session: messages published up to this time
+    inbox::Seq last = 0;        // persistent session: messages up to this seq
   };
   Backlog backlog(mqtt::TimeMs now_ms) const;
   /// True if all of `backlog` has been sent, and only later messages are waiting.
@@ -219,7 +223,8 @@ class Session {
   /// A progress marker for detecting a stalled client; it changes with each message sent. It is
   /// present only while messages are waiting and the send window is full.
   std::optional<std::uint32_t> stalled_at() const;
-  /// Requires: stalled_at() has a value, and the session is not persistent.
+  /// Returns the oldest queued message. Requires: stalled_at() has a value, and the session is not
+  /// persistent.
   const mqtt::PublicationRef& first_waiting() const;
   /// The number of messages queued in memory, waiting for the socket or the send window. Messages
   /// in an inbox are not included.
@@ -242,15 +247,16 @@ class Session {
   enum class Offer : std::uint8_t {
     taken,
     later,     // no room, or the client's rights are unknown for now
-    expired,   // already counted as dropped
+    expired,   // the message has expired, and the session has counted it as dropped
     unwanted,  // the client may not read the message, or it is too large
   };
   /// Checks a message from a shared group's queue for expiry, permission and size. Does not check
   /// whether there is room to send it.
   Offer judge_claim(const mqtt::PublicationView& publication, const Delivery& delivery,
                     mqtt::TimeMs now_ms);
-  /// Sends a claimed message at once with the QoS `delivery.granted`, or leaves it with its queue.
-  /// Its ack appears in Workspace::acknowledged. Requires: not QoS 2 to a persistent session.
+  /// Sends a shared group's message at once with the QoS `delivery.granted`, or returns why it
+  /// cannot. The session never queues such a message. The client's ack appears in
+  /// Workspace::acknowledged. Requires: the QoS is not 2 if the session is persistent.
   Offer send_claim(WireForms& forms, const Delivery& delivery, Claim claim);
   /// Set this while messages of shared groups are waiting to be sent. Slots that acks free in the
   /// send window are then left open, so that those messages get their half of the window. After
@@ -372,8 +378,8 @@ class Session {
   bool awaits_acks() const;
   std::uint16_t keep_alive_s() const { return keep_alive_s_; }
   mqtt::TimeMs last_received_ms() const { return last_received_ms_; }
-  /// Call when the client has input that we have not read. That counts as activity for the
-  /// keep-alive.
+  /// Call when the broker has left input from the client unread. That input counts as activity for
+  /// the keep-alive.
   void was_not_read(mqtt::TimeMs now_ms) {
     last_received_ms_ = now_ms;
     rate_held_ = true;
@@ -383,9 +389,9 @@ class Session {
   std::uint32_t requested_expiry_s(const Limits& limits) const;
   /// The expiry granted by accept, or changed by DISCONNECT.
   std::uint32_t session_expiry_s() const { return expiry_s_; }
-  /// The expiry that DISCONNECT has set.
+  /// Returns the new expiry if the client's DISCONNECT has changed that of a persistent session.
   std::optional<std::uint32_t> changed_expiry_s() const;
-  /// The client said goodbye with DISCONNECT 0x00: no will [MQTT-3.14.4-3].
+  /// True if the client sent DISCONNECT 0x00, so its will must not be published [MQTT-3.14.4-3].
   bool ended_clean() const { return ended_clean_; }
   /// The will of the CONNECT, for the inbox to keep. Its stamp is 0 and its expiry is relative; the
   /// time of publishing is added to both later [MQTT-3.1.3.2.4]. Requires: state connecting.
@@ -398,7 +404,8 @@ class Session {
   };
   // With one filter, a B-tree takes half the memory of a hash map.
   using Subscriptions = absl::btree_map<std::string, Subscription>;
-  /// By full filter as sent ($share/... included). Null when there are none.
+  /// Returns the subscriptions, keyed by the full filter including any `$share/...` prefix. Null if
+  /// there are none.
   const Subscriptions* subscriptions() const { return subscriptions_.get(); }
   /// Returns false if the limit is reached. Sets `replaced` if the filter was already subscribed.
   bool add_subscription(const std::string& filter, const Subscription& subscription,
@@ -421,7 +428,7 @@ class Session {
   struct Queued {
     mqtt::PublicationRef publication;
     std::vector<std::uint32_t> subscription_ids;
-    std::uint32_t charged;  // bytes in Workspace::queued_bytes
+    std::uint32_t charged;  // bytes that this message added to Workspace::queued_bytes
     codec::QoS qos;
     bool retain;
   };
@@ -511,14 +518,14 @@ class Session {
   codec::Version version_ = codec::Version::v311;
   bool publish_blocked_ = false;
   bool subscribing_ = false;
-  bool rate_held_ = false;  // we paused its publishes; see too_fast()
+  bool rate_held_ = false;  // the client may burst because we paused it; see too_fast()
   bool slow_ = false;
   bool restricted_ = false;
   bool awaits_rights_ = false;  // a message waits for a permission lookup
   bool bridge_ = false;
   bool claims_wait_ = false;
   bool clean_start_ : 1 = true;
-  bool expiry_was_zero_ : 1 = true;  // as requested in CONNECT, not as granted
+  bool expiry_was_zero_ : 1 = true;  // the CONNECT requested a session expiry of 0
   bool request_problem_information_ : 1 = true;
   bool ended_clean_ : 1 = false;
   bool has_published_ : 1 = false;
@@ -543,7 +550,7 @@ class Session {
   std::unique_ptr<std::deque<PendingAck>> pending_acks_;
   std::uint32_t pending_acks_base_ = 0;  // ticket of the first pending ack
   std::uint32_t expiry_s_ = 0;           // 0: ends with the connection
-  PacketIdSet received_;  // QoS 2 ids of the client that it has not released [MQTT-4.3.3-10]
+  PacketIdSet received_;  // ids of incoming QoS 2 publishes that await PUBREL [MQTT-4.3.3-10]
   std::unique_ptr<Aliases> aliases_;
   std::unique_ptr<codec::Connect> connect_;
   std::unique_ptr<Subscriptions> subscriptions_;

@@ -2,7 +2,7 @@
 // small clients drop a packet that is too large for them and never acknowledge it; they look
 // connected but receive nothing more.
 //
-// Pure. One per connection, checked every kPeriodMs.
+// Each connection has one StallWatch, whose look() is called every kPeriodMs.
 #pragma once
 
 #include <cstdint>
@@ -13,7 +13,8 @@ namespace skald::session {
 class StallWatch {
  public:
   static constexpr std::uint64_t kPeriodMs = 10'000;
-  static constexpr std::uint8_t kTurns = 6;  // a minute
+  // Number of periods without progress after which a client is stalled (one minute).
+  static constexpr std::uint8_t kTurns = 6;
 
   /// Pass the result of Session::stalled_at(). Returns true once, when the stall is detected.
   bool look(std::optional<std::uint32_t> at) {

@@ -30,7 +30,7 @@ std::uint32_t allowed_expiry_s(std::uint32_t requested_s, const Limits& limits) 
 
 std::uint32_t Session::requested_expiry_s(const Limits& limits) const {
   SKALD_ASSERT(state_ == State::connecting);
-  const bool cannot_say = !is_v5() && !clean_start_;  // 3.x has no expiry
+  const bool cannot_say = !is_v5() && !clean_start_;  // a 3.x CONNECT has no expiry field
   return allowed_expiry_s(cannot_say ? limits.v3_session_expiry_s : connect_->session_expiry_s,
                           limits);
 }

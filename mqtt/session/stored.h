@@ -1,4 +1,5 @@
-// The exchange between a persistent session's connection and its inbox.
+// The types that a persistent session's connection uses to resume from its inbox and read messages
+// from it.
 //
 // The session core does not queue a persistent session's QoS 1 and 2 messages. They are stored in
 // the inbox, ordered by seq, and pushed to the session as they are committed (`deliver_stored`). If
@@ -13,7 +14,8 @@
 
 namespace skald::session {
 
-/// The state of a session in an inbox, for `accept`. The spans only live for the call.
+/// The inbox state from which Session::accept() resumes a session. The spans need only stay valid
+/// during that call.
 struct Resume {
   bool session_present = false;
   /// The sequence of this connection's first publish; above all sequences of earlier connections.
@@ -26,8 +28,9 @@ struct Resume {
   /// True if the queue may have grown beyond `last` without the session being told. The session
   /// then reads the queue to its end.
   bool unsure = false;
-  /// The seq at which the client keeps disconnecting; 0 if there is none. To identify the message
-  /// that causes this, a window's worth of messages from this seq on is sent one at a time.
+  /// The seq of the oldest unacknowledged message, if the client keeps disconnecting without
+  /// acknowledging it; otherwise 0. To find the message that causes this, up to a window's worth of
+  /// messages from this seq on is sent one at a time.
   inbox::Seq suspect = 0;
 
   /// Requires: `state` outlives the result.
@@ -55,7 +58,7 @@ enum class Stored : std::uint8_t {
   sent,  // appears in take_finished() once the client has acknowledged it
   // Not sent (expired, too large, not authorised or superseded); appears in take_finished().
   finished,
-  seen,  // already handed over on this connection, and ignored
+  seen,  // ignored, because the session has already sent or skipped this message
   // Not sent, because there is no room or earlier messages are missing. The session fetches it from
   // the inbox later.
   no_room,

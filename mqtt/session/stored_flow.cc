@@ -75,7 +75,7 @@ Seq StoredFlow::first_unacknowledged() const {
   return 0;
 }
 
-/// Seqs with the same packet id are kIds apart; the id belongs to the oldest open one.
+/// Seqs that map to the same packet id are kIds apart, so only every kIds-th seq needs checking.
 std::optional<StoredFlow::Open> StoredFlow::find(std::uint16_t id) const {
   if (open_.empty() || id == 0) return std::nullopt;
   const Seq first = open_.begin()->first;

@@ -62,12 +62,13 @@ class StoredFlow {
   inbox::Seq next() const { return next_; }
   /// Skips all messages below `seq`.
   void skip_to(inbox::Seq seq) { next_ = std::max(next_, seq); }
-  /// True if the queue has, or may have, messages that have not been handed over.
+  /// True if the inbox has, or may have, messages that this connection has not yet sent or skipped.
   bool behind() const { return next_ <= known_ || unsure_; }
 
   bool has_room(inbox::Seq seq) const;
-  /// True if a read of the queue is worthwhile: half the window is free, or there is some room and
-  /// nothing was sent for kPatienceMs.
+  /// True if a read of the queue is worthwhile. That requires room for the next message. In
+  /// addition, either inbox messages fill at most half of the window, or none was sent for
+  /// kPatienceMs.
   bool worth_reading(mqtt::TimeMs now_ms) const;
   std::uint32_t free() const {
     return open() < size() ? size() - static_cast<std::uint32_t>(open()) : 0;
@@ -81,9 +82,9 @@ class StoredFlow {
   }
   /// Call when a fetched message did not fit. The rest of that fetch is discarded.
   void cut() { cut_ = true; }
-  /// Ends a read. All messages below `end` have been handed over, unless cut() was called. `end` is
-  /// 0 if the read failed. `at_tail`: the queue had no further messages, and new ones will be
-  /// announced.
+  /// Ends a read of the queue. `end` is the seq at which it stopped (exclusive), or 0 if it failed.
+  /// All messages below `end` count as handled, unless cut() was called. `at_tail` is true if the
+  /// read reached the end of the queue, so that any further message will be announced.
   void end_reading(inbox::Seq end, bool at_tail) {
     reading_ = false;
     if (end == 0) return;
@@ -96,11 +97,11 @@ class StoredFlow {
   bool is_open(inbox::Seq seq) const { return open_.contains(seq); }
   /// The oldest message that was sent on this connection and has had no ack; 0: none.
   inbox::Seq first_unacknowledged() const;
-  /// The message may have reached the client on an earlier connection.
+  /// True if the message may have reached the client on an earlier connection.
   bool sent_before(inbox::Seq seq) const { return seq <= dup_up_to_; }
   /// No message above this seq has been sent on any connection.
   inbox::Seq sent_up_to() const { return sent_up_to_; }
-  /// The message was written. Requires: has_room(seq), seq >= next().
+  /// Records that the message has been sent. Requires: has_room(seq), seq >= next().
   void sent(inbox::Seq seq, codec::QoS qos, mqtt::TimeMs now_ms);
 
   /// The open message with this id.

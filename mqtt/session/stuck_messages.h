@@ -1,11 +1,13 @@
-// Tracks the messages on which the client of a persistent session keeps disconnecting.
+// Tracks the messages that seem to make the client of a persistent session disconnect again and
+// again.
 //
 // A client that cannot take a message (a buffer that is too small, a handler that crashes)
 // disconnects, reconnects and gets the same message again, for ever, while all later ones wait.
 // From the third connection on, such a client gets one message at a time (Resume::suspect), so its
 // next disconnect identifies the culprit.
 //
-// Pure; one per node. It remembers the latest kMax sessions that have such a message.
+// Each node has one instance. It tracks at most kMax sessions, and forgets the one that
+// disconnected longest ago.
 #pragma once
 
 #include <cstddef>
@@ -17,8 +19,8 @@
 namespace skald::session {
 
 struct Stuck {
-  inbox::Seq seq = 0;      // 0: none
-  std::uint32_t ends = 0;  // connections that ended without an acknowledgement for it
+  inbox::Seq seq = 0;      // the oldest unacknowledged message; 0: none
+  std::uint32_t ends = 0;  // consecutive connections that ended without acking `seq`
 
   bool is_suspect() const { return ends >= 2; }
   bool is_proven() const { return ends >= 3; }

@@ -1,4 +1,4 @@
-// Events of a session for traces (mqtt/trace/tracer.h): its packets in both directions.
+// Reports the packets that a session sends and receives to the tracer (mqtt/trace/tracer.h).
 //
 // Called only while a trace is active. It decodes packets a second time, so that untraced sessions
 // pay nothing.
@@ -17,7 +17,8 @@ using trace::What;
 
 namespace {
 
-constexpr std::size_t kCodesShown = 10;  // most reason codes shown for a SUBACK or UNSUBACK
+// Maximum number of reason codes shown for a SUBACK or UNSUBACK.
+constexpr std::size_t kCodesShown = 10;
 
 std::string words_of(ReasonCode reason) {
   return reason == ReasonCode::success ? std::string() : codec::name(reason);

@@ -31,9 +31,9 @@ struct Counters {
   std::uint64_t payload_bytes_received = 0;
   std::uint64_t payload_bytes_sent = 0;
   std::uint64_t publishes_received = 0;
-  std::uint64_t publishes_refused = 0;   // because of topic, rights or payload format
+  std::uint64_t publishes_refused = 0;   // publishes that failed Session::judge()
   std::uint64_t deliveries = 0;          // PUBLISH packets written
-  std::uint64_t deliveries_queued = 0;   // had to wait for the send window
+  std::uint64_t deliveries_queued = 0;   // messages put into a session's in-memory queue
   std::uint64_t dropped_queue_full = 0;  // over a queue limit in messages or bytes
   std::uint64_t dropped_qos0_slow = 0;   // QoS 0 to a receiver that is behind
   std::uint64_t dropped_too_large = 0;   // over the receiver's Maximum Packet Size [MQTT-3.1.2-25]
@@ -81,7 +81,7 @@ struct Workspace {
   mqtt::PublicationView publication;  // set by the last Event::publish on this loop
   codec::PublishView publish;         // set together with `publication`
   codec::ControlPacket control;       // set by the last subscribe, unsubscribe or auth event
-  // The last DISCONNECT, with its Session::number.
+  // The last DISCONNECT from a client that has presence events, with the sender's Session::number.
   std::pair<std::uint64_t, codec::Disconnect> disconnect;
   std::size_t aside_bytes = 0;   // input buffered for blocked clients that owe acks
   std::size_t queued_bytes = 0;  // total size of the sessions' in-memory queues
@@ -90,8 +90,8 @@ struct Workspace {
   // compares against it, to count a publication's bytes only once for all receivers. Never
   // dereferenced.
   const mqtt::Publication* last_held = nullptr;
-  /// Claims that clients have acknowledged, each with `true` for a negative ack. The broker
-  /// collects them.
+  /// Claims that clients have acknowledged and that the broker has yet to collect. The bool is true
+  /// for a negative ack.
   std::vector<std::pair<Claim, bool>> acknowledged;
   WireForms queue_forms;  // for messages sent from a session's queue
   std::string properties_scratch;

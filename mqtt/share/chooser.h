@@ -57,8 +57,8 @@ class Chooser {
 
   Random random_;
   std::size_t groups_max_;
-  Turns recent_;  // used since the last age()
-  Turns older_;   // used only before the last age()
+  Turns recent_;  // positions of the groups used since the last age()
+  Turns older_;   // positions of the groups last used in the period before that
 };
 
 }  // namespace skald::share

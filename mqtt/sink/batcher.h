@@ -1,8 +1,8 @@
 // Holds a sink's messages, and decides when to send which batch to the target.
 //
-// Pure. One batch is in flight at a time, and it always begins with the oldest message. So the
-// target gets messages in order, apart from duplicates. This holds even if the sink has moved to
-// another node and the old node is still sending.
+// The batcher does no I/O. One batch is in flight at a time, and it always begins with the oldest
+// message. So the target gets messages in order, apart from duplicates. This holds even if the sink
+// has moved to another node and the old node is still sending.
 //
 // After a failed batch the batch size is halved, and after a success it grows again. This isolates
 // a bad message, and also finds a size that the target can handle.
@@ -31,7 +31,7 @@ struct Outcome {
 
   Kind kind = Kind::taken;
   std::string why{};
-  std::uint64_t retry_after_ms = 0;  ///< the target asks for this pause
+  std::uint64_t retry_after_ms = 0;  ///< the delay that the target requests before a retry
   std::vector<bool> taken{};         ///< after a partial success, marks the messages that arrived
 };
 
@@ -44,7 +44,7 @@ class Batcher {
   static constexpr std::uint64_t kBacklogMs = 1000;
 
   struct Settled {
-    std::vector<std::uint16_t> taken;  ///< packet ids
+    std::vector<std::uint16_t> taken;  ///< packet ids of the messages that the target accepted
     std::unique_ptr<Message> dead;     ///< a message that the target refused even when sent alone
   };
 
@@ -55,9 +55,11 @@ class Batcher {
   void add(std::unique_ptr<Message> message);
   /// Forgets the messages, but keeps the retry delay.
   void clear();
-  /// The time at which next() will have a batch; UINT64_MAX: not until a new message arrives.
+  /// Returns the time at which next() will have a batch, or UINT64_MAX if it must first get a
+  /// message.
   std::uint64_t due_ms() const;
-  /// After a batch is returned, call answered() or clear() next. An empty batch probes the target.
+  /// Returns the next batch if one is due. The caller must then call answered() or clear() before
+  /// asking again. An empty batch tests whether the target is reachable.
   std::optional<Batch> next(std::uint64_t now_ms);
   Settled answered(const Outcome& outcome, std::uint64_t now_ms);
 
@@ -72,7 +74,7 @@ class Batcher {
   std::size_t bytes_ = 0;
   const std::size_t most_ =
       options_.format == config::SinkFormat::payload ? 1 : options_.batch_messages;
-  std::size_t size_ = most_;  // size limit of the next batch
+  std::size_t size_ = most_;  // maximum number of messages in the next batch
   std::size_t sent_ = 0;      // messages in the last batch
   std::uint64_t sent_ms_ = 0;
   std::uint64_t pause_ms_ = 0;

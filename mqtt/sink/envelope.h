@@ -16,7 +16,7 @@
 
 namespace skald::sink {
 
-/// True for the id (mqtt/queue/names.h) of a sink's queue.
+/// True if this queue id (mqtt/queue/names.h) belongs to a sink's queue.
 inline bool is_sink_queue(std::string_view id) { return id.starts_with("$share/sink:"); }
 
 /// A version 7 UUID (RFC 9562) made of the time, the loop's index, and a counter. The counter gets
@@ -37,7 +37,7 @@ struct Envelope {
   std::uint64_t time_ms = 0;  ///< Unix time at which the node received the message
   std::uint8_t qos = 0;
   bool retain = false;
-  std::string_view client_id{};  ///< empty: the broker has published it
+  std::string_view client_id{};  ///< the publisher's client id; empty if the broker published it
   std::string_view user{};       ///< empty: anonymous
 };
 

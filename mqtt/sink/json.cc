@@ -63,7 +63,7 @@ class JsonbCheck {
     }
     return before - rest_.size() <= 1000;
   }
-  /// Parses \uXXXX; 0: malformed.
+  /// Parses a \uXXXX escape and returns its value, or 0 if it is malformed.
   unsigned code_unit() {
     unsigned code = 0;
     if (!take("\\u") || rest_.size() < 4) return 0;

@@ -1,6 +1,6 @@
 // Encodes messages as JSON (docs/sinks.md), and checks whether PostgreSQL accepts a text as JSON.
 //
-// Pure. It builds no tree, because it runs for each message.
+// These functions run for every message, so they work on the text directly and build no JSON tree.
 #pragma once
 
 #include <string>
@@ -10,7 +10,7 @@
 
 namespace skald::sink {
 
-/// Appends one object on one line.
+/// Appends the message as a JSON object without line breaks.
 void put_json(std::string& out, const Message& message);
 /// Appends the object that put_json() has under "properties".
 void put_properties_json(std::string& out, const Message& message);

@@ -20,12 +20,13 @@ struct Property {
   std::string_view value;
 };
 
-/// Owns the bytes that its views point to. Without an envelope, `id` is empty.
+/// A parsed message, which owns the bytes that its string views point to. If the message has no
+/// envelope, `id` is empty.
 class Message : public Envelope {
  public:
-  /// `body`: the body of an MQTT 5 PUBLISH with QoS 1 from this node, without alias or subscription
-  /// id. It is parsed without the codec, because the user properties added for sinks (envelope.h)
-  /// may exceed the codec's limits.
+  /// `body` is the body of an MQTT 5 PUBLISH that this node has sent to the sink. It must have QoS
+  /// 1, and no topic alias or subscription id. It is parsed without the codec, because the user
+  /// properties added for sinks (envelope.h) may exceed the codec's limits.
   explicit Message(std::string_view body);
   Message(const Message&) = delete;
   Message& operator=(const Message&) = delete;

@@ -5,10 +5,12 @@
 // connection. Its client id is the same on all nodes, so a node that takes over closes the previous
 // connection.
 //
-// Pure. Its shell connects while wants_node(), moves bytes, and takes each batch to the target.
-// Times are in ms since 1970, and never go back.
+// This class does no I/O. Its owner (the shell) connects to the node when wants_node() is true,
+// passes bytes in both directions, and sends each batch to the target. Times are Unix times in
+// milliseconds, and must never decrease.
 //
-// Bound: queue::kMaxCredit messages. The sink stops reading while it holds twice `batch_bytes`.
+// The sink holds at most queue::kMaxCredit messages, and stops reading while their size is at least
+// twice `batch_bytes`.
 #pragma once
 
 #include <cstdint>
@@ -85,7 +87,7 @@ class Sink {
   bool is_subscribed_ = false;
   bool target_fails_ = false;
   bool is_dead_queue_full_ = false;
-  std::uint32_t tries_ = 0;       // connections since the last SUBACK
+  std::uint32_t tries_ = 0;       // connections that have ended since the last successful SUBACK
   std::uint32_t refused_ = 0;     // dead letters since the last delivery
   std::uint64_t connect_ms_ = 0;  // earliest time to reconnect
   std::uint64_t log_ms_ = 0;      // earliest time to log again

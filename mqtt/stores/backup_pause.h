@@ -8,7 +8,7 @@
 // queue had reached its target before the first copy was opened. Otherwise the backup tries again.
 // Meanwhile the leaders start no new moves (queue::Transfer).
 //
-// A pure value, one for each replica.
+// Each inbox replica has one BackupPause. It does no I/O.
 #pragma once
 
 #include <cstdint>
@@ -48,8 +48,8 @@ class BackupPause {
  private:
   /// True if the operation may finish a move, by removing a message that has been copied to another
   /// range. A Settle from a connected consumer does not count, because it covers only messages that
-  /// the client has received, and the backup does not need those. The consumer's remaining messages
-  /// are settled when it leaves.
+  /// the client has received, and the backup does not need those. A Leave counts if it comes from a
+  /// persistent QoS 2 member that still has open claims.
   static bool may_finish_move(const queue::Operation& operation, const queue::Consumers& all) {
     const auto* settle = std::get_if<queue::Settle>(&operation);
     const auto* leave = std::get_if<queue::Leave>(&operation);

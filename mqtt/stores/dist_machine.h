@@ -1,6 +1,7 @@
 // The state machine of the dist range: routes (mqtt/dist/) and operators' records (mqtt/records/).
 //
-// The first bytes of a command or key tell which of the two it belongs to. dist is never split.
+// The first bytes of a command or key tell whether it concerns routes or records. The dist range is
+// never split.
 #pragma once
 
 #include "mqtt/dist/codec.h"

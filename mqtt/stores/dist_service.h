@@ -43,9 +43,9 @@ class DistService final : public Service {
 
   RecordWriter writer_;
   NodeLiveness liveness_;
-  /// Old route tables, each with the time at which a Raft snapshot replaced it. They are kept until
-  /// the loops have dropped their references; otherwise the last loop would stall while it destroys
-  /// a large table.
+  /// Old route tables, each with the time at which a Raft snapshot replaced it. They are kept for
+  /// at least timing::kQuietMs, to give the loops time to drop their references. Otherwise the last
+  /// loop would stall while it destroys a large table.
   std::vector<std::pair<std::uint64_t, dist::RouteSnapshot>> replaced_;
 };
 

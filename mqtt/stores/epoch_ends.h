@@ -1,9 +1,9 @@
 // Propagates the end of a liveness epoch to every range of one store, whichever node leads the
 // range.
 //
-// A pure value, one per store; the store's service sends the requests. A range has ended an epoch
-// once it has applied the end and removed all state of that epoch. The dist range may need several
-// commands to remove the routes.
+// Each store has one instance. It does no I/O; the store's service sends the requests. An epoch
+// counts as ended in a range once the range has applied the end. The dist range must also have
+// removed all routes of the epoch, which may take several commands.
 #pragma once
 
 #include <cstdint>
@@ -30,14 +30,14 @@ class EpochEnds {
     std::variant<range::DataRequest, range::ManageRequest> body;
   };
 
-  /// `sweep`: how many routes of an ended epoch one command removes.
+  /// `sweep` is the maximum number of an ended epoch's routes that one command removes.
   EpochEnds(StoreKind kind, std::uint32_t sweep) : kind_(kind), sweep_(sweep) {}
 
   /// Ends `epoch` and all earlier epochs of its node.
   void end(LivenessEpoch epoch) { driver_.open(epoch); }
   bool empty() const { return driver_.empty(); }
-  /// Requests that are due now. Each is repeated until it is answered. `known`: all ranges of the
-  /// store.
+  /// Returns the requests to send now. Each is repeated until it succeeds. `known` lists all ranges
+  /// of the store.
   std::vector<EndRequest> tick(std::uint64_t now_us, const route::RouteTable& known);
   /// Takes a range's answer. Returns a follow-up request if the range has more to remove.
   std::optional<EndRequest> answered(LivenessEpoch epoch, RangeId range, const range::Reply& reply,

@@ -177,7 +177,8 @@ void InboxPeers::hear_one(NodeId, inbox::CarriedOut& done) {
   done_here(RangeId{done.range}, done.intents);
 }
 
-/// Takes a batch from a range's leader, keeping only the items for connections of this epoch.
+/// Accepts a batch from a range's leader, keeping only the items for connections of this node's
+/// current liveness epoch.
 void InboxPeers::hear_one(NodeId, inbox::PeerBatch& batch) {
   const auto pass = [this](auto& from, auto to) {
     for (auto& one : from) {

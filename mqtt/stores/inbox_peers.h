@@ -4,10 +4,10 @@
 // A session and its range may be on different nodes. The stores of the two nodes then exchange
 // messages (mqtt/inbox/peer_messages.h); this class implements both sides.
 //
-// A part of the inbox service. Answers go into the service's Ready, and messages for connections
-// into its InboxReplica::Out.
+// InboxService owns this object. Answers are written to the service's Ready, and messages for
+// connections to the service's InboxReplica::Out.
 //
-// Bounds: a loop asks one question at a time for each of its sessions.
+// The number of pending queries is bounded, because a loop has at most one for each session.
 #pragma once
 
 #include <cstdint>
@@ -38,7 +38,7 @@ class InboxPeers {
 
   void ask(const broker::SessionStateWanted& wanted);
   void ask(const broker::FetchMessages& wanted);
-  /// QoS 0 messages go to the node that has the session's connection, and not into the log.
+  /// Forwards QoS 0 messages to the connections of their sessions, bypassing the Raft log.
   void pass_on(const broker::PassOn& pass);
   void intents_done(const broker::IntentsDone& done);
   void previous_gone(broker::Evicted evicted);

@@ -37,7 +37,7 @@ class InboxReplica final : public host::Replica {
  public:
   /// Outgoing messages produced by applying commands. All replicas of a store share one instance.
   struct Out {
-    std::vector<broker::InboxBatch> batches;       // by loop
+    std::vector<broker::InboxBatch> batches;       // for this node's connections; indexed by loop
     std::map<NodeId, inbox::PeerBatch> elsewhere;  // for connections of other nodes
     std::vector<std::pair<RangeId, inbox::RemoveRoutes>> removals;  // for the route keeper
 
@@ -108,13 +108,14 @@ class InboxReplica final : public host::Replica {
   bool leads_ = false;            // whether this replica led at the last repeat()
   std::set<NodeId> lost_;         // nodes whose sessions may have missed deliveries
   std::uint64_t evicted_us_ = 0;  // when evictions and transfers were last repeated
-  /// Ids of finished intents. `done_` is not yet proposed to the range; `done_proposed_` is
-  /// proposed, but not known to be committed.
+  /// Ids of finished intents. Those in `done_` have yet to be reported to the range in an
+  /// OutboxDone. Those in `done_proposed_` are in the command that is in flight.
   std::vector<std::uint64_t> done_, done_proposed_;
   // Ids of published presence events, in order. They are kept until the OutboxDone that names them
   // is committed.
   std::deque<std::uint64_t> events_done_;
-  std::size_t events_proposed_ = 0;  // how many of events_done_ are proposed
+  // How many of the first events_done_ are in the command in flight.
+  std::size_t events_proposed_ = 0;
 };
 
 // The following functions handle requests for a session. `range` is the session's range if this

@@ -1,6 +1,6 @@
-// The part of the inbox store that spans all its ranges. At the end of each round, it sends the
-// collected messages to their connections, on this node or another. It also reports the load of its
-// ranges to the balancers.
+// The part of the inbox store that is common to all its ranges. At the end of each round, it sends
+// the messages that the ranges have produced to the client connections, on this node or another. It
+// also reports the load of the ranges to the balancers.
 #pragma once
 
 #include <cstdint>

@@ -3,8 +3,8 @@
 // Each node regularly asks the leader of the dist range to renew its epoch. The leader ends any
 // epoch that is not renewed in time.
 //
-// This class does no I/O. DistService sends the renewals to the leader and passes the answers back.
-// It also tells every range when an epoch has ended (EpochEnds).
+// This class does no I/O. DistService sends the renewals to the leader, passes the answers back,
+// and tells the ranges when an epoch has ended (EpochEnds).
 #pragma once
 
 #include <cstdint>
@@ -33,8 +33,9 @@ class NodeLiveness {
     std::optional<LivenessEpoch> earlier;
     /// Epochs that have ended in the dist range, and must now end in every range of every store.
     std::vector<LivenessEpoch> over;
-    /// A command that records this node's epoch in the dist range, so that the next leader can end
-    /// it even if the node is never heard from again. Call known() on its answer.
+    /// A command that records this node's epoch in the dist range, so that a later leader can end
+    /// the epoch even if the node is never heard from again. Call known() once the command has
+    /// succeeded.
     std::optional<range::DataRequest> begin;
     /// Send this to the store that leads the dist range, or pass it to answer() if this store
     /// leads.
@@ -54,8 +55,9 @@ class NodeLiveness {
                                  std::uint64_t now_us);
   void take(const liveness::RenewalAnswer& answer);
   void take(const liveness::Lapsed& lapsed, std::uint64_t now_us);
-  /// Returns the epochs of all nodes without a serve lease, if that list has changed; pass it to
-  /// the loops. Call it after every tick() and take().
+  /// Returns the epochs of all nodes without a serve lease, or nullopt if that list is unchanged
+  /// since the last call. Call this after tick() and take(Lapsed), and pass the result to the
+  /// loops.
   std::optional<std::vector<LivenessEpoch>> changed_lapsed(std::uint64_t now_us);
   /// Call when the dist store has failed. Stops tracking the renewals of liveness epochs.
   void stop_leading() { ledger_.reset(); }

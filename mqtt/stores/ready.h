@@ -19,7 +19,7 @@ namespace skald::stores {
 struct Ready : host::Ready {
   struct LivenessLease {
     std::uint64_t until_us = 0;  ///< the node may act for its clients until then
-    bool ended = false;          ///< the other nodes have ended its liveness epoch
+    bool ended = false;          ///< the other nodes have ended this node's liveness epoch
   };
 
   /// Epochs that have ended in this store, as requested by Service::end_epoch() or by the dist
@@ -45,7 +45,7 @@ struct Ready : host::Ready {
   std::vector<std::pair<std::size_t, broker::InboxBatch>> batches;  ///< each with its loop's index
   std::vector<std::pair<RangeId, inbox::RemoveRoutes>> removals;    ///< for the route keeper
 
-  /// Keeps the capacity of the vectors.
+  /// Resets all fields, but keeps the capacity of the vectors.
   void clear() {
     host::Ready::clear();
     liveness_lease.reset();

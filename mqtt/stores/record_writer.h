@@ -16,17 +16,18 @@ namespace skald::stores {
 class RecordWriter {
  public:
   static constexpr std::size_t kWaitingMax = 64;
-  /// The text of an error is shown to the operator.
+  /// Receives the result of write(). The text of an error is shown to the operator.
   using Done = std::function<void(const Status&)>;
 
   /// `store` and `clocks` must outlive the writer.
   RecordWriter(host::Store& store, const host::Environment& clocks, NodeId node)
       : store_(store), clocks_(clocks), node_(node) {}
 
-  /// Calls `done` once, now or later.
+  /// Commits `changes` atomically. Calls `done` exactly once, possibly before returning.
   void write(records::Changes changes, Done done);
   void tick();
-  /// Call this when the store has failed, because tick() is then no longer called.
+  /// Fails all waiting writes. Call this when the store has failed, because tick() is then no
+  /// longer called to time them out.
   void give_up();
   bool is_busy() const { return !waiting_.empty(); }
 

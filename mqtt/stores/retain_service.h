@@ -1,4 +1,5 @@
-// The retain store gives retained messages to the loops of its node, and lets them expire.
+// The service of the retain store. It makes the retained messages available to the node's loops,
+// and removes them when they expire.
 #pragma once
 
 #include <memory>

@@ -44,8 +44,8 @@ void Service::end_epoch(LivenessEpoch epoch) {
   Service::on_tick();
 }
 
-/// Sends the pending "end this liveness epoch" requests to the ranges that have not confirmed them
-/// yet.
+/// Keeps the ranges at the cluster's level, and sends the pending "end this liveness epoch"
+/// requests to the ranges that have not confirmed them yet.
 void Service::on_tick() {
   levels_.tick();
   if (ends_.empty()) return;

@@ -2,7 +2,8 @@
 //
 // A Service does no I/O. Its owner (the shell) feeds inputs to store() and to the functions here,
 // and then carries out the actions in ready(). This base class does the work common to all kinds:
-// it ends liveness epochs in every range.
+// it ends liveness epochs in every range, and keeps the ranges at the cluster's level
+// (range_levels.h).
 #pragma once
 
 #include <cstddef>

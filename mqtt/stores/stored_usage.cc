@@ -62,9 +62,10 @@ void StoredUsage::set_leads(bool leads) {
   }
 }
 
-/// Estimates the memory that queued messages use; the constants were measured. If the node stores
-/// its data on disk, a message takes 32 bytes (an inbox::Queued in a tree). Otherwise it takes its
-/// full size, plus the overhead of the in-memory database and log.
+/// Reports an estimate of the memory that queued messages use; the constants were measured. If the
+/// node stores its data on disk, a message takes 32 bytes in a session's queue (an inbox::Queued in
+/// a tree), or 3 in a shared group's queue. If the node keeps all data in memory, a message takes
+/// its full size, plus the overhead of the database and log.
 void StoredUsage::tell_memory(const inbox::StateMachine& machine, bool in_memory) {
   constexpr std::uint64_t kIndexed = 32;
   constexpr std::uint64_t kInMemory = 192;

@@ -19,7 +19,8 @@ class StoredUsage {
  public:
   explicit StoredUsage(Node& node) : node_(node) {}
 
-  /// Only the leader's amounts are reported to other nodes, so that no range is counted twice.
+  /// Reports the changes in each tenant's stored amounts to the node. The node passes them on to
+  /// other nodes only if `leads` is true, so that no range is counted twice.
   void tell_tenants(inbox::StateMachine& machine, bool leads);
   void tell_memory(const inbox::StateMachine& machine, bool in_memory);
   /// True if tell_tenants() must be called again, because a configuration reload has added the

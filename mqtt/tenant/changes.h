@@ -1,4 +1,4 @@
-// Limits of tenants that operators have changed while the cluster runs.
+// The changes that operators have made to tenants' limits at run time.
 //
 // These changes override the configuration file, and stay in effect when it is reloaded. All
 // functions here are pure.
@@ -21,7 +21,8 @@ using Changes = std::map<std::pair<std::string, config::TenantKey>, std::int64_t
 
 /// Looks up a limit by name. For an unknown name, the error lists the supported limits.
 Result<config::TenantKey> find_limit(std::string_view name);
-/// Parses a number, or "true" or "false" for a switch. The error names the valid values.
+/// Parses the value of a limit: a number, or "true" or "false" for a boolean one. An error lists
+/// the valid values.
 Result<std::int64_t> limit_value(config::TenantKey limit, std::string_view text);
 
 /// Returns the name of the record that stores a changed limit (mqtt/records/table.h). The record

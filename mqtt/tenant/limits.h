@@ -16,7 +16,7 @@ namespace skald::tenant {
 /// configuration.
 session::Limits node_limits(const config::MqttOptions& mqtt);
 session::Limits limits_of(const config::MqttOptions& mqtt, const config::TenantSettings& tenant);
-/// Warnings about settings without effect, one line for each tenant.
+/// Returns one warning for each tenant that has settings which Skald does not honour.
 std::vector<std::string> warnings(const config::Options& options);
 
 }  // namespace skald::tenant

@@ -13,7 +13,8 @@ using config::TenantKey;
 
 constexpr std::uint8_t kVersion = 1;
 
-/// These numbers are on the wire and must never change. Add new totals at the end.
+/// Returns the number that identifies a total in a report. These numbers must never change, so add
+/// new totals at the end of TenantKey.
 constexpr std::uint8_t number_of(TenantKey total) {
   return static_cast<std::uint8_t>(static_cast<std::size_t>(total) - config::kTenantSettings);
 }

@@ -14,8 +14,8 @@
 // to the sum. The nodes can exceed it by whatever they admit before the reports arrive. A node may
 // use the part of a rate limit that the other nodes do not need, and at least an equal share.
 //
-// Entries are kept for all tenants that have users or a section in the configuration, or that other
-// nodes have reported.
+// An entry is created for each tenant whose limits are set or whose usage is counted on this node,
+// and is never removed. Of every other node, only the latest report is kept.
 #pragma once
 
 #include <array>
@@ -45,7 +45,8 @@ class Usage {
   /// Removes all limits; counts stay.
   void clear_limits();
 
-  /// Takes `amount`. Returns false if the limit is reached, and counts the refusal.
+  /// Adds `amount` to the tenant's usage. If that would exceed the limit, counts a refusal and
+  /// returns false instead.
   bool take(std::string_view tenant, Total total, std::uint64_t amount = 1);
   /// Takes one unit even if that exceeds the limit. Use it to replace a unit that is about to be
   /// given back.
@@ -60,7 +61,8 @@ class Usage {
   /// Returns true, and counts a refusal, if `amount` would exceed the limit. Pending reservations
   /// are ignored.
   bool exhausted(std::string_view tenant, Total total, std::uint64_t amount = 1);
-  /// A range reports how much its stored amount has changed since its last report.
+  /// Adds `difference` to the tenant's stored amount. Each local replica reports its changes this
+  /// way.
   void stored(std::string_view tenant, Total total, std::int64_t difference);
   /// Like stored(), but only for ranges that this node leads. This part is reported to other nodes.
   void led(std::string_view tenant, Total total, std::int64_t difference);
@@ -73,8 +75,9 @@ class Usage {
   /// Makes news() report zero usage from now on. This frees room under the limits for this node's
   /// clients, which are about to move to other nodes.
   void leave();
-  /// Says whether this node has a replica of every range (the default). If so, its own count of
-  /// stored amounts is exact. Otherwise it relies on reports from the ranges' leaders.
+  /// Sets whether this node has a replica of every range; the default is true. If it has, the
+  /// node's own count of stored amounts is exact. If not, it relies on reports from the ranges'
+  /// leaders.
   void set_has_all(bool has_all) { has_all_ = has_all; }
 
   /// The limit and the current usage of one resource of one tenant.

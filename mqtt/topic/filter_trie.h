@@ -1,9 +1,8 @@
 // A persistent trie from topic filters to V. Publishes are matched against it.
 //
-// Each level has a node, whose children are a PersistentMap: changing a node with a million
-// children takes O(log n). Copying a trie takes O(1) and gives an immutable snapshot, which
-// other threads may read and release while the original changes. Each handle is used by one
-// thread.
+// Each level has a node, whose children are a PersistentMap, so changing a node with n children
+// takes O(log n). Copying a trie takes O(1) and gives a snapshot, which other threads may read and
+// release while the original changes. Each FilterTrie object (a "handle") is used by one thread.
 //
 // V must be default-constructible (for example a bit mask, a Ref or a small vector). It is copied
 // when a shared node is changed. Filters must be valid (topic.h) and have no `$share/` prefix. They
@@ -27,8 +26,8 @@ namespace skald::topic {
 template <class V>
 class FilterTrie {
  public:
-  /// `seed` is for the hashes, so that clients cannot choose levels that collide. It affects no
-  /// result except the order of match().
+  /// `seed` seeds the hash function, so that clients cannot choose levels that collide. It affects
+  /// only the order of unsorted results.
   explicit FilterTrie(std::uint64_t seed = 0) : hash_{seed} {}
 
   std::size_t size() const { return size_; }
@@ -74,7 +73,7 @@ class FilterTrie {
     return true;
   }
 
-  /// Requires: the filter is there. Leaves no empty nodes behind.
+  /// Erases the filter, and any nodes that become empty. Requires: the trie contains the filter.
   void erase_present(std::string_view filter) {
     erase_below(root_, filter);
     --size_;
@@ -280,8 +279,8 @@ class FilterTrie<V>::NameWalk {
   /// Requires: a valid filter, without `$share/`.
   NameWalk(const FilterTrie& names, std::string_view filter) : names_(&names), filter_(filter) {}
 
-  /// Returns the next matching name. Each visited node decrements `steps`. Returns null at the end
-  /// (see done()), or when `steps` runs out; the next call then continues.
+  /// Returns the value of the next matching name. Each visited node decrements `steps`. Returns
+  /// null at the end (see done()), or when `steps` runs out; the next call then continues.
   const V* next(std::size_t& steps) {
     if (!begun_) {
       begun_ = true;

@@ -40,7 +40,8 @@ std::uint64_t load(const char* bytes) {
   return word;
 }
 
-/// std::popcount becomes a library call unless the compiler may assume the CPU instruction.
+/// Counts the set bits. std::popcount is avoided, because it becomes a library call unless the
+/// compiler may assume that the CPU has the instruction.
 inline unsigned count_bits(std::uint32_t bits) {
 #if defined(__x86_64__) && !defined(__POPCNT__)
   bits -= (bits >> 1) & 0x55555555U;
@@ -73,7 +74,7 @@ inline std::uint64_t hash_text(std::string_view text, std::uint64_t seed) {
   return detail::fold(detail::fold(hash ^ tail, k2), k1 ^ text.size());
 }
 
-/// hash_text with its seed. The owner of a map keeps it.
+/// Calls hash_text() with a fixed seed. A map does not store this object; the map's owner does.
 struct SeededHash {
   std::uint64_t seed = 0;
 
@@ -118,8 +119,9 @@ class MapEntry : public Counted {
   MapEntry(const MapEntry&) = delete;
 };
 
-/// Invariants: a branch with a single entry is replaced by that entry; a branch below the last hash
-/// bit is a plain list of entries with equal hashes.
+/// The map keeps two invariants. A branch that would hold only a single entry is replaced by that
+/// entry. A branch so deep that all hash bits are used up is a plain list of entries with equal
+/// hashes.
 template <class T>
 class PersistentMap {
  public:
@@ -412,7 +414,7 @@ class PersistentMap {
     return at.branch()->slots()[count];
   }
 
-  /// Requires: the key is below `at`.
+  /// Erases the key from the subtree in `at`. Requires: that subtree contains the key.
   static void erase_below(Slot& at, const HashedKey& key, unsigned shift) {
     if (!at.is_branch()) {
       release(at, shift);

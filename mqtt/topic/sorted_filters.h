@@ -12,7 +12,8 @@
 
 namespace skald::topic {
 
-/// Calls `visit` once with each entry whose key matches() the name. Requires: the name is valid.
+/// Calls `visit` once for each entry of `filters` whose key, a topic filter, matches the topic
+/// `name`. Requires: `name` is valid.
 template <class Map, class Visit>
 void for_each_matching(Map& filters, std::string_view name, Visit visit) {
   constexpr std::size_t kFew = 16;  // up to this size, scanning the whole map is faster

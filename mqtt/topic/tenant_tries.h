@@ -16,7 +16,7 @@ namespace skald::topic {
 template <class V>
 class TenantTries {
  public:
-  /// `seed`: see FilterTrie. Versions given out are greater than `last_version`.
+  /// `seed` seeds the hash function (see FilterTrie). Version numbers start at `last_version` + 1.
   explicit TenantTries(std::uint64_t seed = 0, std::uint64_t last_version = 0)
       : hash_{seed}, last_version_(last_version) {}
 

@@ -12,11 +12,11 @@
 
 namespace skald::topic {
 
-/// The hard limit on a filter's levels, regardless of a tenant's settings.
+/// Maximum number of levels in a topic name or filter, regardless of a tenant's settings.
 inline constexpr std::uint32_t kMaxLevels = config::kMaxTopicLevels;
 
 struct Limits {
-  std::uint32_t max_bytes = 65535;        // covers `$share/<group>/`, too
+  std::uint32_t max_bytes = 65535;        // including any `$share/<group>/` prefix
   std::uint32_t max_levels = kMaxLevels;  // not counting `$share/<group>/`
   std::uint32_t max_level_bytes = 65535;
 };
@@ -31,7 +31,8 @@ inline constexpr std::string_view kOrderedShare = "$oshare/";
 inline constexpr std::string_view kQueue = "$queue/";
 inline constexpr std::string_view kSharedPrefixes[] = {kShare, kOrderedShare, kQueue};
 
-/// `filter` is the full text from SUBSCRIBE.
+/// True if `filter`, the full text from a SUBSCRIBE, begins with the prefix of a shared
+/// subscription.
 constexpr bool is_shared(std::string_view filter) {
   return filter.starts_with(kShare) || filter.starts_with(kOrderedShare) ||
          filter.starts_with(kQueue);
@@ -43,7 +44,7 @@ enum class Refusal : std::uint8_t {
   empty,                 // [MQTT-4.7.3-1]
   null_character,        // [MQTT-4.7.3-2]
   too_long,              // [MQTT-4.7.3-3], or the tenant's limit
-  too_many_levels,       // the tenant's limit
+  too_many_levels,       // more than Limits::max_levels or kMaxLevels
   wildcard_in_name,      // [MQTT-4.7.0-1]
   plus_not_alone,        // [MQTT-4.7.1-2]
   hash_not_alone,        // [MQTT-4.7.1-1]
@@ -56,7 +57,7 @@ enum class Refusal : std::uint8_t {
   queue_without_filter,
 };
 
-/// For logs and reason strings; never null.
+/// Returns a description of the refusal for logs and reason strings. It is never null.
 const char* to_string(Refusal refusal);
 
 /// The parts of a subscription's filter. The views point into the parsed text.

@@ -1,6 +1,8 @@
-// An event of a trace: one packet, or one decision on a message.
+// Defines a trace event. It reports a packet, or something that the broker did with a message or
+// connection.
 //
-// Events are created only while a trace is active. Their views are valid only during the call.
+// Events are created only while a trace is active. An event's string views are valid only during
+// the call that it is passed to.
 #pragma once
 
 #include <cstddef>
@@ -17,7 +19,7 @@ enum class What : std::uint8_t {
   received,  // a packet from the client
   sent,      // a packet to the client
   held,      // the node has stopped reading from the client
-  refused,   // a CONNECT, publish or subscription of the client
+  refused,   // the broker refused a CONNECT, publish or subscription
   // The message was forwarded to another node, returned to its shared group, or sent to a
   // persistent session at QoS 0 without being queued.
   passed_on,
@@ -54,7 +56,8 @@ struct Event {
   bool any_topic = false;     // the topic is unknown, so every traced filter matches
   std::string_view reason{};  // human-readable
   std::string_view tenant{};
-  std::string_view client{};  // empty: none, or not known to this loop
+  // The client id. Empty if the event concerns no client, or if this loop does not know the id.
+  std::string_view client{};
 };
 
 }  // namespace skald::trace

@@ -1,12 +1,12 @@
-// The traces of one loop: packets and decisions about one client or topic, for an operator who
-// follows it live.
+// Records the traces of one loop. A trace collects the events (event.h) that concern one client or
+// topic filter, so that an operator can follow them live.
 //
 // The loop's broker owns the tracer. Other components report events to it through
 // session::Workspace::tracer, which is null while no trace is active.
 //
-// A trace begins with the first read() of its subject, and ends kKeepMs after the last one. Bounds:
-// kTracesMax traces. Each keeps its newest lines, at most kLinesMax and kBytesMax, and tells its
-// reader how many lines were missed.
+// A trace begins with the first read() of its subject, and ends kKeepMs after the last one. At most
+// kTracesMax traces run at once. Each keeps only its newest lines, up to kLinesMax lines and
+// kBytesMax bytes, and tells its reader how many lines were missed.
 #pragma once
 
 #include <cstddef>
@@ -67,7 +67,7 @@ class Tracer {
     std::uint64_t last = 0;      // pass this as `after` to the next read()
     std::uint64_t left_out = 0;  // lower bound on the lines that the reader has missed
     bool more = false;           // more lines are ready to be read
-    bool refused = false;        // there are kTracesMax other traces
+    bool refused = false;        // no trace was started, because kTracesMax are running
   };
   /// Returns the lines with numbers above `after`; 0 starts at the oldest line.
   Answer read(const Subject& subject, std::uint64_t after);

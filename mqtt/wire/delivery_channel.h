@@ -1,10 +1,9 @@
 // A delivery channel carries publications from one loop to the clients of another node. It lasts
 // until the liveness epoch of either node ends.
 //
-// A channel leads from one loop to one other node. Its publications are numbered from 1 and arrive
-// in order, exactly once, for as long as both epochs last. The network may lose, duplicate and
-// reorder frames. The sender resends unacknowledged publications, and the receiver drops
-// duplicates.
+// A channel's publications are numbered from 1 and arrive in order, exactly once, for as long as
+// both epochs last. The network may lose, duplicate and reorder frames. The sender resends
+// unacknowledged publications, and the receiver drops duplicates.
 //
 // Each loop's broker owns one object for each direction. Neither does any I/O:
 //
@@ -16,13 +15,13 @@
 // kSilentUs, the ack is sent anyway, so that a stopped node cannot block all publishers (design.md
 // section 5, PUBLISH). The publications stay buffered, and are resent when the node responds again.
 //
-// A channel that buffers more than DeliveryChannelOptions::crowded_bytes is *crowded*: its loop
-// reads no further publishes for that node until the node has caught up. This keeps the data in
-// flight in the CPU caches, and its delay at milliseconds. A node that makes no progress blocks
-// publishers only briefly.
+// A channel that buffers more than DeliveryChannelOptions::crowded_bytes is *crowded*. The sending
+// loop then pauses the publishers that add to it, until the receiving node has caught up. This
+// keeps the data in flight small enough for the CPU caches, and the delay within milliseconds. A
+// node that makes no progress blocks publishers only for timing::kStuckUs.
 //
-// Bound: DeliveryChannelOptions::bytes_max per node. add() refuses publications beyond that, and
-// the caller counts them.
+// A channel buffers at most DeliveryChannelOptions::bytes_max bytes. add() refuses publications
+// beyond that, and the caller counts the refusals.
 #pragma once
 
 #include <cstdint>
@@ -41,14 +40,15 @@
 
 namespace skald::wire {
 
-/// Publications `first`, `first` + 1, ... of a channel.
+/// A batch of `count` consecutive publications of a channel, starting at number `first`.
 struct DeliveryBatch {
   LivenessEpoch from;
   LivenessEpoch to;
   std::uint16_t channel = 0;  ///< the sender's loop
   std::uint64_t first = 1;
   std::uint32_t count = 0;
-  /// Encoded for next_item(). Points into `held`, or into the frame that the batch was read from.
+  /// The encoded publications, to be read with next_item(). This points into `held`, or into the
+  /// frame that the batch was decoded from.
   std::string_view items;
   std::shared_ptr<const std::string> held{};
 };
@@ -71,7 +71,7 @@ struct HeldList {
   LivenessEpoch from;  ///< the channel's sender
   LivenessEpoch to;
   std::uint16_t channel = 0;
-  std::uint16_t loop = 0;  ///< the receivers' loop
+  std::uint16_t loop = 0;  ///< the loop of the receiving node that sends this list
   std::vector<std::uint64_t> sessions{};
 };
 
@@ -79,10 +79,11 @@ struct HeldList {
 using LoopFrame = std::variant<DeliveryBatch, DeliveryAck, HeldList>;
 
 struct DeliveryChannelOptions {
-  std::uint64_t bytes_max = 64 << 20;  ///< most bytes buffered for one node
+  std::uint64_t bytes_max = 64 << 20;  ///< maximum bytes buffered for one node
   std::uint64_t crowded_bytes = 1 << 20;
-  std::uint64_t window_bytes = 4 << 20;  ///< most bytes sent and not yet acknowledged
-  /// Large enough to amortise the overhead of a batch, and small enough for the L2 cache.
+  std::uint64_t window_bytes = 4 << 20;  ///< sending pauses at this many unacknowledged bytes
+  /// The size at which a batch is full. It is large enough to amortise the overhead of a batch, and
+  /// small enough for the L2 cache.
   std::uint64_t batch_bytes = 64 << 10;
   /// Timeout for resending unacknowledged batches; it doubles with each retry.
   std::uint64_t repeat_us = timing::kDeliveryRepeatUs;
@@ -94,9 +95,9 @@ struct DeliveryChannelOptions {
 /// `majority_us` ago.
 ///
 /// This node could itself be the one that is cut off. Its publishers must then keep waiting,
-/// because their messages may never get out. So the other node is blamed only if a majority still
-/// answered after kSilentUs of silence. (An idle connection is pinged after
-/// timing::kPingControlUs.)
+/// because their messages may never get out. So the other node is blamed only if it is not
+/// connected at all, or if a majority still answered when it had been silent for kSilentUs. (An
+/// idle connection is pinged after timing::kPingControlUs.)
 constexpr std::uint64_t certain_silence_us(std::uint64_t silent_us, std::uint64_t majority_us) {
   // ~0 means that the node is not connected, for example because its process has ended.
   const bool is_broken = silent_us == ~std::uint64_t{0};
@@ -125,7 +126,9 @@ class DeliverySender {
   /// Call this when another node's `epoch` has ended. Drops the publications queued for that epoch
   /// or an earlier one, and releases their waiters.
   void end(LivenessEpoch epoch);
-  /// `silent_us(node)` returns how long that node has been silent, or ~0 if it is not connected.
+  /// Releases the publishers that wait for silent nodes, and schedules overdue batches for
+  /// resending. `silent_us(node)` must return how long that node has been silent, or ~0 if it is
+  /// not connected.
   template <class SilentUs>
   void tick(std::uint64_t now_us, SilentUs silent_us) {
     now_us_ = now_us;
@@ -167,10 +170,11 @@ class DeliverySender {
     std::size_t sent = 0;        ///< frames at the front of `kept` that were sent
     std::uint64_t bytes = 0;     ///< total size of `kept`
     std::uint64_t window = 0;    ///< bytes sent and not yet acknowledged
-    std::uint64_t sent_us = 0;   ///< time of the last send or ack
+    std::uint64_t sent_us = 0;   ///< time of the last send, or of the last ack that made progress
     std::uint64_t moved_us = 0;  ///< last time the node made progress or the channel was empty
     std::uint64_t patience_us = 0;
-    std::uint64_t gap_at = 0;  ///< the last gap that triggered a resend
+    /// The number of the first missing publication in the last gap that triggered a resend.
+    std::uint64_t gap_at = 0;
     bool silent = false;
     bool ended = false;
     std::deque<Frame> kept;
@@ -208,8 +212,8 @@ class DeliveryReceiver {
  public:
   explicit DeliveryReceiver(LivenessEpoch self) : self_(self) {}
 
-  /// Returns how many items at the front of the batch to skip, because they are duplicates or
-  /// follow a gap.
+  /// Records the batch as received, and returns how many of its first items to skip as duplicates.
+  /// All items are to be skipped if the batch follows a gap or belongs to the wrong liveness epoch.
   std::size_t accept(const DeliveryBatch& batch);
   /// Fills `ack`; call it after dispatching the batch. Returns false if no ack is to be sent.
   bool answer(const DeliveryBatch& batch, DeliveryAck& ack) const;

@@ -34,8 +34,8 @@ static_assert(sizeof(Head) == 56 && std::endian::native == std::endian::little);
 
 constexpr unsigned kQos = 3;
 constexpr unsigned kRetain = 1 << 2;
-/// Three varints follow: the publisher's liveness epoch, retain_number and expiry_ms. Most items
-/// omit them, because all are 0.
+/// If this flag is set, three varints follow the Head: the number of the publisher's liveness
+/// epoch, retain_number and expiry_ms. Most items omit them, because all are 0.
 constexpr unsigned kHasMore = 1 << 3;
 constexpr unsigned kPacket = 1 << 4;
 constexpr unsigned kPacketIsV5 = 1 << 5;

@@ -17,7 +17,8 @@ namespace skald::wire {
 
 /// The connected member of a shared group that gets a message of QoS 0.
 struct Member {
-  /// 0 means no member: the message is for the non-shared subscriptions of all transient sessions.
+  /// The number of the member's session. 0 means that the message is not for a group member, but
+  /// for the non-shared subscriptions of transient sessions.
   std::uint64_t session = 0;
   std::uint64_t group = 0;  ///< see share::hash_of
   std::uint16_t loop = 0;

@@ -18,7 +18,7 @@ using balancers::Command;
 using balancers::Scene;
 using balancers::View;
 
-/// Three voters, led by node2, and a learner.
+/// Returns a view of one range that has three voters and a learner, and is led by node2.
 View scene() {
   Scene scene;
   for (std::uint64_t store = 1; store <= 4; ++store) scene.silent_us[store] = 0;

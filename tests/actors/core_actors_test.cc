@@ -1,4 +1,5 @@
-// The main thread notices that a core actor has exited, whatever other messages it receives.
+// Tests that the main thread notices when a core actor exits, regardless of other messages that the
+// thread receives.
 #include "actors/core_actors.h"
 
 #include <boost/test/unit_test.hpp>

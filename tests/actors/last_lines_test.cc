@@ -1,4 +1,5 @@
-// A node that must exit at once writes its last log lines while other threads are still logging.
+// Tests that write_last_lines(), which a node calls before an abrupt exit, flushes the log to its
+// file, and that logging still works afterwards.
 #include <spdlog/spdlog.h>
 #include <unistd.h>
 
@@ -13,7 +14,7 @@
 
 namespace {
 
-/// True if `line` is in the file after write_last_lines() has returned.
+/// Logs `line` and calls write_last_lines(). Returns true if the line is then in the file.
 bool is_written(const std::string& file, std::string_view line) {
   spdlog::info("{}", line);  // the level `info` triggers no flush
   if (!skald::actors::write_last_lines()) return false;

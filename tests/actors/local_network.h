@@ -18,14 +18,14 @@ namespace skald::actors {
 
 class LocalNetwork;
 
-/// Must outlive the networks. Thread-safe.
+/// Passes frames between the LocalNetwork objects of a test, and must outlive them. Thread-safe.
 class LocalSwitch {
  public:
   /// Cuts `node` off in both directions.
   void unplug(NodeId node);
 
-  /// From now on, holds back the frames that need not be sent at once, until release(). Urgent
-  /// frames are still delivered, and are recorded.
+  /// Holds back the frames passed to send_soon() until release(). Urgent frames, those passed to
+  /// send(), are still delivered, and are recorded.
   void hold();
   bool holds_one_for(Port port);
   /// Delivers the held frames. Returns the urgent frames that were delivered since hold().
@@ -48,7 +48,7 @@ class LocalSwitch {
   std::mutex mutex_;
   bool holds_ = false;              // guarded by mutex_
   std::vector<Frame> held_;         // guarded by mutex_
-  std::vector<std::string> hasty_;  // frames not held since hold(); guarded by mutex_
+  std::vector<std::string> hasty_;  // urgent frames sent since hold(); guarded by mutex_
   std::map<NodeId, Ports> nodes_;   // guarded by mutex_
 };
 

@@ -50,7 +50,7 @@ class Heard {
     changed_.notify_all();
   }
 
-  /// Waits until `condition` holds; false after kLong.
+  /// Waits until `condition` holds. Returns false if it times out after kLong.
   bool wait(const std::function<bool(const Heard&)>& condition) {
     std::unique_lock lock(mutex_);
     return changed_.wait_for(lock, kLong, [&] { return condition(*this); });

@@ -1,5 +1,5 @@
-// Mutual TLS between nodes: a node without a certificate for this cluster and its name is rejected,
-// and both sides log why.
+// Tests mutual TLS between nodes. A node must be rejected unless its certificate names both this
+// cluster and that node, and both sides must log the reason.
 #include <boost/test/unit_test.hpp>
 #include <cstdlib>
 #include <filesystem>

@@ -1,4 +1,5 @@
-// Round trips of admin questions and answers, including between different releases.
+// Tests that admin questions and answers survive encoding and decoding, even between different
+// releases.
 #include "actors/admin/admin_codec.h"
 
 #include <boost/test/unit_test.hpp>
@@ -41,7 +42,8 @@ void set(schema::Value::Builder value, std::string_view name, std::uint64_t numb
   value.setNumber(number);
 }
 
-/// Encodes a question with these two parameters, as another release might send it.
+/// Encodes the question `name` as another release might send it. The parameter named `first` has
+/// the value 1, and the one named `second` has the value 2.
 std::string question_with(std::string_view name, std::string_view first, std::string_view second) {
   capnp::MallocMessageBuilder message;
   auto root = message.initRoot<schema::Question>();
@@ -134,7 +136,7 @@ BOOST_AUTO_TEST_CASE(json_has_ids_as_in_the_log) {
   BOOST_TEST(text.find(R"("id": "00000000000000a1")") != std::string::npos);
   BOOST_TEST(text.find(R"("epoch": 86400000)") != std::string::npos);
   Picture picture;
-  picture.waits = {"\xff"};  // a peer may send anything
+  picture.waits = {"\xff"};  // invalid UTF-8, which a peer could send
   BOOST_TEST(json_of(Answer(picture)).find("not UTF-8") != std::string::npos);
   BOOST_TEST(json_of(Answer(picture)).find(R"("cluster": null)") != std::string::npos);
 }

@@ -82,7 +82,7 @@ BOOST_AUTO_TEST_CASE(all_actors_and_nodes_are_awaited) {
   gatherings.heard(5, 0, {clients({"b"}), ""});
   gatherings.heard(5, 1, {clients({"c"}), ""});
   BOOST_TEST(gatherings.take_ready().empty());
-  gatherings.heard(5, kThird, clients({"x"}));  // this node was not asked
+  gatherings.heard(5, kThird, clients({"x"}));  // ignored, because kThird was not asked
   gatherings.heard(5, kOther, clients({"d"}));
   ready = gatherings.take_ready();
   BOOST_REQUIRE(ready.answers.size() == 1U);
@@ -104,7 +104,7 @@ BOOST_AUTO_TEST_CASE(silent_nodes_are_named) {
   BOOST_REQUIRE(ready.answers.size() == 1U);
   BOOST_TEST(ids_of(ready.answers[0].second) == "ab");
   BOOST_TEST((std::get<Clients>(ready.answers[0].second).scope.silent == std::vector{kOther}));
-  gatherings.heard(1, kOther, clients({"c"}));  // too late
+  gatherings.heard(1, kOther, clients({"c"}));  // ignored, because it comes after the timeout
   BOOST_TEST(gatherings.take_ready().empty());
 }
 

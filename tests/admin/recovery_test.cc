@@ -45,7 +45,8 @@ BOOST_AUTO_TEST_CASE(a_range_that_goes_on_is_left_alone) {
   CopySeen leads = copy(kOne, 3, 90);
   leads.led = true;
   BOOST_CHECK(chosen({leads, copy(kTwo, 9, 99)}) == NodeId{});
-  CopySeen recovered = copy(kOne, 3, 90);  // already recovered, and its node has restarted since
+  // This copy has already been recovered, and its node has restarted since.
+  CopySeen recovered = copy(kOne, 3, 90);
   recovered.conf_ver = kRecovered;
   BOOST_CHECK(chosen({recovered, copy(kTwo, 9, 99)}) == kOne);
 }

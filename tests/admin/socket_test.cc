@@ -1,5 +1,5 @@
-// Tests the socket of `skald ctl` with hostile clients. None can use unlimited resources or harm
-// later clients.
+// Tests the socket of `skald ctl` with hostile clients. No client may be able to use unlimited
+// resources, or to harm the clients that connect after it.
 #include "actors/admin/socket.h"
 
 #include <event2/event.h>

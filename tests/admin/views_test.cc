@@ -1,4 +1,5 @@
-// Tables that operators read: names instead of ids, units, aligned columns.
+// Tests the tables and status texts that operators read, and how a node or range is looked up from
+// the name or id that an operator types.
 #include "actors/admin/views.h"
 
 #include <boost/test/unit_test.hpp>

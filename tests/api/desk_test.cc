@@ -1,4 +1,4 @@
-// The API's table of operations, and the roles that tokens need for them.
+// Tests the HTTP API's table of operations, and the role that a token needs for each operation.
 #include "actors/api/desk.h"
 
 #include <boost/test/unit_test.hpp>

@@ -1,5 +1,5 @@
-// Tests the files of the admin web page: what they may load, and that they load nothing from other
-// sites.
+// Tests the files of the admin web page. They must be served with a strict content security policy,
+// never turn text into markup, and load nothing from other sites.
 #include "actors/api/page.h"
 
 #include <boost/test/unit_test.hpp>

@@ -162,7 +162,8 @@ BOOST_AUTO_TEST_CASE(claims_of_every_source) {
   struct Case {
     std::optional<std::string> tenant;
     std::string user;
-    std::string is;  // expected "tenant user"; empty: refused
+    // The expected identity as "tenant user", or empty if the claims must be refused.
+    std::string is;
   };
   const Case cases[] = {{{}, "bob", "home bob"},
                         {"home", "bob", "home bob"},
@@ -240,7 +241,8 @@ BOOST_AUTO_TEST_CASE(names_and_passwords) {
       BOOST_CHECK(got.password == ask(*directory, kRemote, login, "y").password);
     }
   }
-  const Admission without = ask(*directory, kLoopback, "bob");  // CVE-2016-9877
+  // A login with a known user name but no password must be refused (CVE-2016-9877).
+  const Admission without = ask(*directory, kLoopback, "bob");
   BOOST_TEST((without.outcome == Admission::Outcome::refuse));
   BOOST_TEST((without.reason == ReasonCode::bad_user_name_or_password));
 }
@@ -294,7 +296,8 @@ BOOST_AUTO_TEST_CASE(whose_rules_count) {
   const auto may = [&judge](const Identity& who, std::string_view topic) {
     Access access{.identity = std::make_shared<const Identity>(who), .rights = nullptr};
     const bool once = allows(judge, access, Action::publish, "c1", topic);
-    BOOST_TEST(allows(judge, access, Action::publish, "c1", topic) == once);  // from the cache
+    // The second check is answered from the cache.
+    BOOST_TEST(allows(judge, access, Action::publish, "c1", topic) == once);
     const Decision away = judge.decide(who, Action::publish, "c1", topic);
     BOOST_TEST((away == Decision::allowed) == once);
     return once;

@@ -35,7 +35,8 @@ struct Scene {
     learn();
     return last;
   }
-  /// Runs one password comparison of 30 ms. Returns its user name; empty if no login waits.
+  /// Runs the password comparison for the next login, which takes 30 ms. Returns that login's user
+  /// name, or an empty string if no login is waiting.
   std::string compare() {
     const std::optional<Login> login = scheduler.next(now);
     learn();
@@ -112,7 +113,7 @@ BOOST_AUTO_TEST_CASE(nothing_is_compared_for_clients_that_have_gone) {
 BOOST_AUTO_TEST_CASE(a_storm_gets_in_steadily) {
   Scene scene;
   constexpr int kClients = 1000;
-  std::map<std::uint64_t, int> waiting;  // client number by login id
+  std::map<std::uint64_t, int> waiting;  // maps a login id to the number of its client
   std::multimap<std::uint64_t, int> coming;
   std::map<std::uint64_t, std::uint64_t> since;
   for (int i = 0; i < kClients; ++i) coming.emplace(scene.now, i);
@@ -192,14 +193,14 @@ BOOST_AUTO_TEST_CASE(an_old_password_keeps_nobody_out) {
     BOOST_TEST(scene.is(id, LoginResult::no));
   }
   BOOST_TEST(scene.comparisons == 1);
-  const std::uint64_t kim = scene.take("t/kim");  // never seen before, same address
+  const std::uint64_t kim = scene.take("t/kim");  // a new user at the same address
   scene.compare();
   BOOST_TEST(scene.is(kim, LoginResult::yes));
 }
 
-/// Returns the seconds until all `good` clients have logged in to a newly started node. They share
-/// one address with the `bad` clients. A client retries after 1 s if it was rate-limited, and after
-/// 5 s if it was refused.
+/// Returns how many seconds it takes until all `good` clients have logged in to a newly started
+/// node. They share one address with the `bad` clients, which start `seconds_ahead` seconds
+/// earlier. A client retries after 1 s if it was rate-limited, and after 5 s if it was refused.
 int seconds_until_all_are_in(int good, int bad, int seconds_ahead) {
   Scene scene;
   struct Device {

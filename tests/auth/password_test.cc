@@ -9,12 +9,12 @@ namespace {
 
 using Match = PasswordHash::Match;
 
-/// Cheap, for tests only.
+/// Argon2 parameters that make hashing fast. They are too weak for real use.
 constexpr Argon2Cost kCheap{.memory_kib = 64, .passes = 1, .lanes = 1};
 constexpr std::string_view kSalt = "sixteen bytes ok";
 
-// Hashes of the password "sesame" from other tools: mosquitto_passwd 2.0.11 with `-H sha512`, the
-// same with its default hash, and libargon2.
+// Hashes of the password "sesame" made by other tools. The first two come from mosquitto_passwd
+// 2.0.11, with and without `-H sha512`. The third comes from libargon2.
 constexpr std::string_view kForeign[] = {
     "$6$e4DI8FLDXpXldb/"
     "R$NZW8C7x7v2P6oyjKYkZnP5ul5eccIEVAM+cPnMRTZFoiozmVhmXM3JhfRcfj4g0GV3amcs8rvQ/7AQrxp/TZ6g==",
@@ -111,7 +111,7 @@ BOOST_AUTO_TEST_CASE(what_is_no_hash) {
 }
 
 BOOST_AUTO_TEST_CASE(base64_both_ways) {
-  // RFC 4648 section 10.
+  // These are the test vectors of RFC 4648 section 10.
   const std::pair<std::string_view, std::string_view> cases[] = {{"", ""},
                                                                  {"f", "Zg=="},
                                                                  {"fo", "Zm8="},

@@ -88,7 +88,8 @@ BOOST_AUTO_TEST_CASE(filters_relate_as_the_topics_they_match) {
       }
       BOOST_TEST_CONTEXT(a << " and " << b) {
         BOOST_TEST(overlaps(a, b) == common);
-        if (covers(a, b)) BOOST_TEST(all);  // false negatives are allowed, false positives are not
+        // covers() may wrongly return false, but must never wrongly return true.
+        if (covers(a, b)) BOOST_TEST(all);
         if (a.find('#') == std::string::npos && b.find('#') == std::string::npos) {
           BOOST_TEST(covers(a, b) == all);
         }
@@ -149,7 +150,8 @@ BOOST_AUTO_TEST_CASE(names_never_widen_a_rule) {
       }
       BOOST_TEST(!client.allows(Action::publish, "all/c1/private/x"));
       BOOST_TEST(!client.allows(Action::publish, "all/a/b/private/x"));
-      BOOST_TEST(!client.allows(Action::publish, "all/c1/open"));  // when in doubt, deny
+      // With an unsafe client id, even a topic outside "private" is denied.
+      BOOST_TEST(!client.allows(Action::publish, "all/c1/open"));
       const Rights user = compiled(rules, name, "c1");
       BOOST_TEST(!user.allows(Action::publish, "bob/x"));
       BOOST_TEST(!user.allows(Action::publish, "a/b/x"));
@@ -194,7 +196,7 @@ BOOST_AUTO_TEST_CASE(an_acl_file_decides_as_in_mosquitto) {
   const std::string_view names = "pattern u/%u/#\npattern c/%c/#\npattern all\n";
   const std::string_view denied = "pattern a/#\npattern deny a/%u/#\n";
   const Case cases[] = {
-      {over, "bob", "c1", "a/s/1", true},  // bob's own lines come first
+      {over, "bob", "c1", "a/s/1", true},  // bob's own lines take precedence over patterns
       {over, "kim", "c1", "a/s/1", false},
       {over, "kim", "c1", "b", true},
       {under, "bob", "c1", "a/s/1", false},
@@ -266,7 +268,8 @@ pattern write dev/%c/down
   const Rights anonymous = with_patterns(list->anonymous, "");
   BOOST_TEST(anonymous.allows(Action::receive, "news/x"));
   BOOST_TEST(!anonymous.allows(Action::publish, "news/x"));
-  BOOST_TEST(anonymous.allows(Action::publish, "$SYS/x"));  // as far as the ACL is concerned
+  // The ACL file itself does not forbid publishing to $SYS.
+  BOOST_TEST(anonymous.allows(Action::publish, "$SYS/x"));
   BOOST_TEST(list->users.contains("acme/eve"));
   const Result<AccessList> empty = parse_acl_file("acl", "\n# nothing\n");
   BOOST_REQUIRE(empty.ok());

@@ -79,7 +79,8 @@ BOOST_AUTO_TEST_CASE(right_and_wrong_passwords) {
   BOOST_TEST((log_in("bob", "sesame") == Result::refused));
 }
 
-/// A login must fail just like a wrong password if the user is unknown or has no SCRAM keys.
+/// If the user is unknown or has no SCRAM keys, the login must fail in the same way as with a wrong
+/// password.
 BOOST_AUTO_TEST_CASE(names_without_keys) {
   std::string one;
   std::string two;
@@ -148,7 +149,7 @@ BOOST_AUTO_TEST_CASE(keys_as_a_password_hash) {
   }
 }
 
-/// RFC 7677 section 3.
+/// Uses the keys of the example in RFC 7677 section 3.
 BOOST_AUTO_TEST_CASE(keys_of_the_rfc) {
   const auto made = PasswordHash::parse(
       "SCRAM-SHA-256$4096:W22ZaJ0SNY7soEsUEjb6gQ=="

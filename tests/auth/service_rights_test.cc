@@ -73,7 +73,8 @@ BOOST_FIXTURE_TEST_CASE(deliveries_follow_the_answers_about_their_subscriptions,
   now += kLastsMs;
   BOOST_TEST((delivery("a/1") == Decision::unknown));
   BOOST_TEST(answer(ServiceResult::failed) == 1U);
-  BOOST_TEST((delivery("a/1") == Decision::allowed));  // the last answer holds in an outage
+  // While the service is failing, its last answer remains valid.
+  BOOST_TEST((delivery("a/1") == Decision::allowed));
   now += kLastsMs;
   BOOST_TEST((delivery("a/1") == Decision::unknown));
   BOOST_TEST(answer(ServiceResult::ignore) == 1U);

@@ -200,7 +200,7 @@ BOOST_AUTO_TEST_CASE(keys_from_an_address) {
     return cache.fetched(status, R"({"keys": [)" + keys + "]}", now).ok();
   };
   cache.set_url("https://issuer.example/keys");
-  // A temporary failure instead of a denial, because the keys have not been fetched yet.
+  // The keys have not been fetched yet, so the result is a temporary failure instead of a denial.
   BOOST_TEST((check(one, "one") == ServiceResult::failed));
   BOOST_TEST(serve(200, one.published()));
   BOOST_TEST((check(one, "one") == ServiceResult::allow));

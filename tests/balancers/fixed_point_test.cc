@@ -16,7 +16,8 @@ namespace {
 
 constexpr std::uint64_t kRanges = 8;
 constexpr std::uint64_t kLong = 1'000'000'000;
-/// Commands allowed per event and range: one split, two membership changes and one leader transfer.
+/// The maximum number of commands that one event may cause, averaged over all ranges. It allows for
+/// one split, two membership changes and one leader transfer.
 constexpr std::size_t kCommandsMax = 4;
 constexpr std::uint64_t kKeys = 1 << 20;  ///< initial number of keys in each range
 
@@ -37,7 +38,8 @@ bool has_quorum(const Scene& scene, const Scene::Range& range) {
   return 2 * alive > range.voters.size();
 }
 
-/// Simulates elections. A range's leader must be a live voter with a quorum.
+/// Simulates elections. Each range with a quorum gets a live voter as its leader, unless it already
+/// has a live leader. A range without a quorum loses its leader.
 void elect(Scene& scene) {
   for (auto& [id, range] : scene.ranges) {
     const bool has = has_quorum(scene, range);

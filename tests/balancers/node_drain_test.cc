@@ -1,4 +1,4 @@
-// Tests how the ranges of a drained node move to other nodes.
+// Tests how a drained node hands the leadership of its ranges to other nodes.
 #include "balancers/node_drain.h"
 
 #include <boost/test/unit_test.hpp>

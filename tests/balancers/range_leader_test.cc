@@ -1,4 +1,4 @@
-// Leaders are spread over the nodes one transfer at a time, and then stop moving.
+// Tests that range leaders are spread over the nodes one transfer at a time, and then stop moving.
 #include "balancers/range_leader.h"
 
 #include <boost/test/unit_test.hpp>
@@ -8,7 +8,7 @@
 namespace skald::balancers::range_leader_test {
 namespace {
 
-/// Eight ranges with three voters; the first node leads all.
+/// Returns a scene with eight ranges of three voters each. Node 1 leads all of them.
 Scene founded() {
   Scene scene;
   for (std::uint64_t store = 1; store <= 3; ++store) scene.silent_us[store] = 0;

@@ -1,4 +1,4 @@
-// An overloaded range is split at the median of its load. Other ranges are not split.
+// Tests that a range is split only if it is overloaded or too large, and where it is split.
 #include "balancers/range_split.h"
 
 #include <boost/test/unit_test.hpp>

@@ -1,4 +1,5 @@
-// Rebalancing with clients that reconnect late, and choose their node in different ways.
+// Tests how clients are rebalanced between nodes. The simulated clients reconnect after a delay,
+// and choose their new node in various ways.
 #include "balancers/rebalance.h"
 
 #include <algorithm>

@@ -16,7 +16,8 @@ struct Case {
   const char* name;
   Stores voters;
   Stores learners;
-  std::vector<std::pair<std::uint64_t, std::uint64_t>> seen;  ///< store, seconds of silence
+  /// The known stores, each with the number of seconds for which it has been silent.
+  std::vector<std::pair<std::uint64_t, std::uint64_t>> seen;
   ReplicaCount wanted;
   bool changes;
   Stores next_voters = {};

@@ -1,4 +1,5 @@
-// A compact description of the ranges and nodes that balancers see. It also applies their commands.
+// A compact model of a cluster's ranges and nodes for tests. It builds the View that the balancers
+// read, and applies the commands that they return.
 #pragma once
 
 #include <cstdint>
@@ -23,14 +24,16 @@ class Scene {
     std::uint64_t conf_ver = 1;
     range::LoadReport load{};
     std::uint64_t boundary_ver = 1;
-    std::string begin{};  ///< if `end` is empty, the boundary is derived from the range id
+    /// The range covers the keys from `begin` to `end`. If `end` is empty, the boundary is derived
+    /// from the range id instead.
+    std::string begin{};
     std::string end{};
   };
 
   std::map<std::uint64_t, Range> ranges;
-  std::map<std::uint64_t, std::uint64_t> silent_us;  ///< by node
+  std::map<std::uint64_t, std::uint64_t> silent_us;  ///< how long each node has been silent
   Stores drained;
-  std::map<std::uint64_t, std::string> zones;  ///< by node
+  std::map<std::uint64_t, std::string> zones;  ///< the zone of each node
   /// (range, store) pairs whose replica is in the configuration, but missing on the store.
   std::set<std::pair<std::uint64_t, std::uint64_t>> missing;
 

@@ -1,4 +1,4 @@
-// Settings of balancers that change at run time.
+// Tests the balancer settings that can be changed at run time.
 #include "balancers/settings.h"
 
 #include <boost/test/unit_test.hpp>

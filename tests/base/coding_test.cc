@@ -1,4 +1,5 @@
-// config/base/coding.h: round trips, sort order, refusal of every truncation and of odd encodings.
+// Tests config/base/coding.h. Values must survive a round trip, encoded keys must sort correctly,
+// and truncated or non-canonical input must be rejected.
 #include "config/base/coding.h"
 
 #include <algorithm>

@@ -1,4 +1,5 @@
-// Runs `skald bench` against a broker with known faults. It must report exactly those faults.
+// Runs `skald bench` against a broker with known faults, and checks that exactly those faults are
+// reported.
 #include <unistd.h>
 
 #include <boost/test/unit_test.hpp>
@@ -29,7 +30,7 @@ namespace {
 using codec::QoS;
 using codec::Version;
 
-constexpr std::uint32_t kEach = 100;  // messages of each publisher
+constexpr std::uint32_t kEach = 100;  // number of messages that each publisher sends
 constexpr std::uint32_t kEvery = 10;  // every tenth message gets the fault
 
 Options options_for(Mode mode, QoS qos, const TestBroker& broker) {
@@ -331,7 +332,9 @@ BOOST_AUTO_TEST_CASE(a_publisher_and_a_subscriber_in_two_runs) {
   receiving.warmup_s = 0;
   receiving.duration_s = 1.5;
   bool sent = false;
-  std::thread sender([&broker, &sent] {  // Boost.Test assertions work only on the test's thread
+  // The thread only stores its result, because Boost.Test assertions work only on the test's own
+  // thread.
+  std::thread sender([&broker, &sent] {
     broker.wait_for_subscription();
     sent = run(options_for(Mode::pub, QoS::at_least_once, broker)).ok();
   });

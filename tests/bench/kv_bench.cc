@@ -1,8 +1,9 @@
-// The cost of the replicated core on a real disk: kv_bench [DIR]
+// Measures the performance of the replicated key-value store on a real disk.
+// Usage: kv_bench [DIR]
 //
-// One voter, one thread, and LevelDB with every commit synced, in a new directory under DIR
-// (default: the temporary directory). The last table only counts messages, for three in-memory
-// stores in virtual time.
+// The benchmarks use one voter, one thread, and LevelDB with every commit synced, in a new
+// directory under DIR (default: the temporary directory). The last benchmark is different: it
+// measures the traffic and CPU use of idle ranges on three in-memory stores, in virtual time.
 #include <stdlib.h>
 
 #include <chrono>

@@ -1,4 +1,5 @@
-// The parts of the load generator one by one: flows, histogram, payload, frames, plan.
+// Tests the parts of the load generator separately: flows, the histogram, payloads, frames,
+// publishers and the plan.
 #include <algorithm>
 #include <boost/test/unit_test.hpp>
 #include <set>
@@ -56,7 +57,7 @@ BOOST_AUTO_TEST_CASE(flow_counts_as_the_naive_one) {
     const std::uint64_t one_in = random.between(2, 200);
     std::vector<std::uint64_t> order;
     for (std::uint64_t i = 0; i < sent; ++i) {
-      if (!random.one_in(one_in)) order.push_back(i);  // else lost
+      if (!random.one_in(one_in)) order.push_back(i);  // skipped numbers simulate lost messages
       // Insert a random earlier sequence number: a duplicate, or a late arrival.
       if (random.one_in(one_in)) order.push_back(random.below(i + 1));
       if (random.one_in(one_in) && order.size() > 9) {
@@ -208,7 +209,7 @@ BOOST_AUTO_TEST_CASE(the_codec_reads_what_is_written) {
   }
 }
 
-/// One publisher of one topic.
+/// Returns a plan with one publisher and the given `topic` option.
 Plan plan_of(const std::string& topic) {
   Options options;
   options.publishers = 1;

@@ -1,5 +1,5 @@
-// The test broker without faults, as its own process. It shows the load generator's own cost, and
-// its top rate against a broker that does almost nothing.
+// Runs the test broker without faults as a separate process. This broker does almost nothing, so it
+// can be used to measure the overhead and the top rate of the load generator itself.
 #include <unistd.h>
 
 #include <cstdio>

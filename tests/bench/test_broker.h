@@ -22,14 +22,15 @@
 
 namespace skald::bench {
 
-/// A value n injects that fault into every n-th message of each publisher; 0 disables it. Injection
-/// starts at message n/2, so that the last message is unaffected when the total is a multiple of n.
+/// The faults that the broker injects. Unless a field says otherwise, a value n applies the fault
+/// to every n-th message of each publisher, and 0 disables it. Injection starts at message n/2, so
+/// that the last message is unaffected when the total is a multiple of n.
 struct Faults {
   std::uint32_t drop = 0;          // acknowledged, not delivered
   std::uint32_t duplicate = 0;     // delivered twice
   std::uint32_t swap = 0;          // delivered after the one that follows
   std::uint32_t corrupt = 0;       // one byte of the payload, at corrupt_at, is changed
-  std::uint32_t corrupt_at = 0;    // offset in the payload
+  std::uint32_t corrupt_at = 0;    // offset of the payload byte that `corrupt` changes
   std::uint32_t mix_tails = 0;     // the payload's end is copied from the previous message
   std::uint32_t retopic = 0;       // delivered under another topic
   std::uint32_t misroute = 0;      // delivered to the next subscriber instead
@@ -40,13 +41,13 @@ struct Faults {
   std::uint32_t refuse = 0;        // v5: acknowledged with 0x97, not delivered
   std::uint32_t hang_up = 0;       // the broker just closes the publisher's connection
   std::uint32_t garbage = 0;       // a packet of a reserved type is sent after the ack
-  std::uint8_t connack = 0;        // reason in every CONNACK
-  std::uint8_t suback = 0;         // reason in every SUBACK, instead of the QoS granted
+  std::uint8_t connack = 0;        // the reason code to send in every CONNACK
+  std::uint8_t suback = 0;         // if not 0, the reason code to send in every SUBACK
 };
 
 class TestBroker {
  public:
-  /// Starts serving on 127.0.0.1 at `port`; 0: the system chooses a port.
+  /// Starts serving on 127.0.0.1 at `port`. If `port` is 0, the system chooses one.
   explicit TestBroker(const Faults& faults, std::uint16_t port = 0);
   /// Stops serving.
   ~TestBroker();
@@ -104,7 +105,8 @@ class TestBroker {
   std::uint16_t port_ = 0;
   std::vector<std::unique_ptr<Client>> clients_;
   std::vector<std::unique_ptr<Subscription>> subscriptions_;
-  std::map<std::string, Route, std::less<>> routes_;  // made on demand, dropped on subscribe
+  // Caches the receivers of each topic. Cleared when a client subscribes or a connection closes.
+  std::map<std::string, Route, std::less<>> routes_;
   std::atomic<bool> subscribed_{false};
   std::thread thread_;
 };

@@ -43,7 +43,8 @@ BOOST_AUTO_TEST_CASE(a_reload_ends_the_subscriptions_of_removed_lines) {
   for (std::size_t steps = 0; steps < 60; ++steps) {
     World world(settings_of({"a both 1", "b both 1", "c both 1"}));
     world.settle();
-    world.reload(settings_of({"c both 1"}));  // replaced before it has connected
+    // The second reload replaces this bridge before it can connect.
+    world.reload(settings_of({"c both 1"}));
     world.reload(settings_of({"a both 1"}));
     world.run(steps);
     world.cut(Side::remote);

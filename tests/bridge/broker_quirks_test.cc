@@ -1,5 +1,5 @@
-// A bridge against brokers with the quirks of real ones. It never hangs silently, and drops a
-// message only when the broker has refused it.
+// Tests a bridge against fake brokers that imitate the quirks of real ones. The bridge must never
+// hang silently, and may drop a message only if the broker has refused it.
 #include <boost/test/unit_test.hpp>
 #include <optional>
 #include <string>

@@ -31,8 +31,8 @@ class FakeBroker {
   /// Appends a message to the client's queue.
   void offer(Message message) { queue_.push_back(std::move(message)); }
 
-  /// Publishes a message as if from another client: retains it if it has the flag, and delivers it
-  /// to the matching subscriptions.
+  /// Publishes a message as if from another client. The message is delivered to the matching
+  /// subscriptions, and stored if its retain flag is set.
   void route(const Message& message);
 
   void accept();
@@ -67,19 +67,23 @@ class FakeBroker {
   bool takes_bridge_bit = true;
   std::uint16_t window = 3;
   std::optional<codec::QoS> max_qos;
-  codec::ReasonCode answer = codec::ReasonCode::success;  // the reason code for publishes
+  // The reason code with which the broker acknowledges each publish.
+  codec::ReasonCode answer = codec::ReasonCode::success;
   std::function<bool(const Message&)> closes_at;
   std::string closes_at_filter;
   std::string refuses_filter;  // SUBACK refuses this filter
   std::string ignores_topic;
   bool pubacks_qos_2 = false;  // answers QoS 2 with PUBACK, and closes on PUBREL
   bool pubrecs_qos_1 = false;
-  // On a repeated SUBSCRIBE, resends only retained messages of QoS 0, as Skald does.
+  // If set, a repeated SUBSCRIBE with Retain Handling 1 still gets the retained messages that are
+  // delivered at QoS 0, as in Skald.
   bool repeats_only_qos_0 = false;
   /// Overrides the answer to CONNECT. The broker sends the returned bytes and closes the
-  /// connection. If the returned string is empty, the broker stays silent.
+  /// connection. It stays silent if the function returns an empty string, and answers normally if
+  /// it returns nullopt.
   std::function<std::optional<std::string>(const codec::Connect&)> greets;
-  // Closes this many of the next connections, like a proxy whose broker is down.
+  // The number of upcoming connections that the broker closes at CONNECT, like a proxy whose broker
+  // is down.
   unsigned closes_next = 0;
 
  private:

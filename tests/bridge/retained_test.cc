@@ -1,4 +1,5 @@
-// Both brokers end with the same retained messages, whatever happens while the link is down.
+// Tests how a bridge keeps the retained messages of its two brokers in sync across restarts and
+// link failures.
 #include <boost/test/unit_test.hpp>
 #include <string>
 

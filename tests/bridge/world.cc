@@ -7,7 +7,9 @@ namespace skald::bridge {
 
 namespace {
 
-constexpr unsigned kIdleSteps = 200;  // 20 s, shorter than the ping interval
+// The number of idle steps after which step() returns false. They take 20 s, which is less than the
+// ping interval.
+constexpr unsigned kIdleSteps = 200;
 constexpr std::uint64_t kStepMs = 100;
 
 }  // namespace

@@ -1,5 +1,5 @@
-// A bridge between two fake brokers. One packet moves at a time, so that a test can cut the
-// connections between any two of them.
+// A test fixture with a bridge between two fake brokers. One packet moves at a time, so that a test
+// can cut a connection between any two packets.
 #pragma once
 
 #include <deque>
@@ -16,13 +16,15 @@ class World {
  public:
   explicit World(Settings settings, std::uint64_t seed = 1);
 
-  /// Moves one packet, or lets time pass when there is none. False after many idle steps.
+  /// Moves one packet, or advances the clock if no packet can move. Returns false once nothing has
+  /// moved for 20 s.
   bool step();
   void run(std::size_t steps);
   void pass(std::uint64_t ms);
   /// Runs until nothing has moved for a while.
   void settle();
-  /// Breaks a connection. With `arrives`, the packets in flight to the broker reach it first.
+  /// Breaks the connection to one broker. If `arrives` is set, the packets in flight to that broker
+  /// reach it first.
   void cut(Side side, bool arrives = false);
   /// Simulates a restart of the bridge's process.
   void restart_bridge();
@@ -30,7 +32,7 @@ class World {
 
   Bridge& bridge() { return *bridge_; }
   bool logged(const std::string& part) const;
-  bool link_works = true;  // the link to the remote broker
+  bool link_works = true;  // set to false to make the remote broker unreachable
   std::uint64_t now_ms = 1'000'000;
   Both<FakeBroker> brokers;
   std::vector<Line> lines;
@@ -49,7 +51,7 @@ class World {
   unsigned idle_ = 0;
 };
 
-/// Settings with these lines as `topics`.
+/// Returns bridge settings with the given entries in `topics`.
 Settings settings_of(std::vector<std::string> topics);
 
 }  // namespace skald::bridge

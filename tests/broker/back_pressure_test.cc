@@ -79,7 +79,7 @@ BOOST_AUTO_TEST_CASE(a_receiver_that_is_too_slow_holds_nobody_up) {
     const std::size_t some = pair.world.delivered(pair.sink);
     BOOST_TEST(some > 0U);
     BOOST_TEST(some < std::size_t{kBurst});
-    pair.publish(1);  // publishers wait for the receiver again
+    pair.publish(1);  // the receiver has caught up, so this message is not dropped
     BOOST_TEST(pair.world.delivered(pair.sink) == some + 1);
   });
 }

@@ -1,4 +1,5 @@
-// Acks, takeovers, crashes and retained messages of the real broker, on one node and on several.
+// Tests acks, takeovers, crashes and retained messages with the real broker, on one node and on
+// several.
 #include "mqtt/broker/broker.h"
 
 #include <boost/test/unit_test.hpp>
@@ -334,7 +335,8 @@ BOOST_AUTO_TEST_CASE(a_retained_will_is_published_when_no_more_can_be_retained) 
   BOOST_TEST(world.delivered(later) == 0U);
 }
 
-/// A client with a constant backlog of live messages still gets its retained messages in between.
+/// Checks that a client gets its retained messages even while it has a constant backlog of live
+/// messages.
 void subscribe_behind(std::uint32_t expiry_s) {
   constexpr std::size_t kRetained = 20;
   World world;

@@ -53,7 +53,7 @@ class HostileClient final : public sim::MqttClientEnd {
   void write(std::string bytes) { node_.write(socket_, std::move(bytes)); }
   void send(const codec::ControlPacket& packet) { write(bytes_of(packet, version_)); }
   void send(const session::testing::Publish& publish) { write(bytes_of(publish, version_)); }
-  /// After this, the broker knows the client's MQTT version.
+  /// Sends the CONNECT, which tells the broker the client's MQTT version.
   void connect(const codec::Connect& connect) {
     packet_max_ = connect.maximum_packet_size;
     send(codec::ControlPacket(connect));

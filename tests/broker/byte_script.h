@@ -2,8 +2,8 @@
 // real broker on a small node.
 //
 // The bytes choose the MQTT versions, the limits, the packets and their timing, and which clients
-// read. They also control the hostile client, which may send raw bytes. The fuzzer uses this, and
-// so do unit tests with random bytes.
+// read. They also control the hostile client, which may send raw bytes. Scripts come from the
+// fuzzer, or from a random generator in unit tests. Each run checks the following:
 //
 // - The checker of tests/chaos judges what the honest clients see: QoS 1 and 2 exactly once, in
 //   order, within their Receive Maximum.
@@ -17,7 +17,8 @@
 
 namespace skald::broker {
 
-/// Returns the first fault found; empty if there was none.
+/// Runs the script. Returns a description of the first fault found, or an empty string if there was
+/// none.
 std::string run_byte_script(std::string_view script);
 
 }  // namespace skald::broker

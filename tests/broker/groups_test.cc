@@ -1,4 +1,5 @@
-// Shared groups: messages that one member cannot finish go to another member.
+// Tests shared groups, in particular that a message goes to another member if the first one cannot
+// complete its delivery.
 #include <boost/test/unit_test.hpp>
 #include <numeric>
 #include <set>
@@ -140,7 +141,7 @@ MqttSession& narrow_session(World& world, const std::string& client, std::uint32
   return session;
 }
 
-/// Adds persistent members that are connected, but take no messages.
+/// Adds `count` group members with persistent sessions that stay connected, but stop reading.
 void add_full_members(World& world, std::size_t count, QoS qos) {
   for (std::size_t i = 0; i < count; ++i) {
     MqttSession& session = narrow_session(world, "full" + std::to_string(i), kHour);
@@ -165,8 +166,8 @@ BOOST_AUTO_TEST_CASE(a_message_passes_many_full_members_to_the_one_with_room) {
       }
     }
     world.pass(kSecond);
-    // The healthy member gets all other messages, because the queue prefers the member with the
-    // fewest unacknowledged ones.
+    // Each member that does not read is assigned one message. The healthy member gets the rest,
+    // because the queue prefers the member with the fewest unacknowledged messages.
     BOOST_TEST(world.delivered(healthy) == kMessages - kFull);
   }
 }
@@ -360,7 +361,7 @@ BOOST_AUTO_TEST_CASE(subscribing_again_during_a_backlog_keeps_the_order) {
   }
 }
 
-/// [MQTT-3.10.4-3]
+/// Deliveries that began before the UNSUBSCRIBE must be completed [MQTT-3.10.4-3].
 BOOST_AUTO_TEST_CASE(after_unsubscribe_a_member_keeps_what_was_sent_while_it_is_connected) {
   for (const bool finishes : {true, false}) {
     for (const auto& [expiry_s, qos] : kKindsOfMembers) {

@@ -1,4 +1,4 @@
-// Tests the timing wheel, also by comparing it with a plain list of deadlines.
+// Tests the timing wheel with fixed cases, and by comparing it with a plain list of deadlines.
 #include "mqtt/broker/connections/timing_wheel.h"
 
 #include <algorithm>
@@ -70,7 +70,7 @@ BOOST_AUTO_TEST_CASE(fire_may_change_everything) {
     BOOST_TEST(&timer == &timers[0]);
     for (int i = 1; i < 4; ++i) TimingWheel::remove(timers[i]);
     wheel.add(timers[4], 150 + kTurn);  // the same slot, a turn later
-    wheel.add(timer, 0);                // at the next tick, not now
+    wheel.add(timer, 0);                // already due, but fires only at the next tick
   });
   BOOST_TEST(fired == 1);
   std::vector<TimingWheel::Timer*> order;
@@ -86,7 +86,8 @@ BOOST_AUTO_TEST_CASE(fire_may_change_everything) {
 BOOST_AUTO_TEST_CASE(random_against_list) {
   struct Timed : TimingWheel::Timer {
     std::uint64_t deadline = 0;
-    std::uint64_t not_before = 0;  // the tick after the one in which it was added
+    // The earliest tick in which the timer may fire, which is the first tick after it was added.
+    std::uint64_t not_before = 0;
     bool armed_in_model = false;
   };
   for (std::uint64_t seed = 1; seed <= 200; ++seed) {

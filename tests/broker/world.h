@@ -84,7 +84,8 @@ struct World {
     pass(100 * kMillisecond);
     SKALD_ASSERT(connection.answer(operation));
   }
-  /// Publishes at QoS 1, as fast as the broker's window allows, until all messages are acked.
+  /// Publishes `count` messages at QoS 1, as fast as the broker's window allows, and waits until
+  /// all are acked.
   void publish_all(MqttConnection& writer, const std::string& topic, std::size_t count) {
     const std::size_t before = stage.history.acked;
     const sim::Micros end = scheduler.now() + 60 * kSecond;

@@ -8,7 +8,8 @@
 
 namespace skald::checker {
 
-// A persistent subscriber (c=1, client sub) and a persistent publisher (c=2, client pub).
+// The common start of the histories. It connects a subscriber (c=1, client id "sub") and a
+// publisher (c=2, client id "pub"), both with persistent sessions.
 inline constexpr const char* kSetup = R"(
 0 connect c=1 id=sub exp=600 rm=3
 1 connack c=1
@@ -24,7 +25,7 @@ inline constexpr const char* kDrained = R"(
 
 struct Case {
   const char* name;
-  const char* broken;  // the violated invariants, in the order of their table
+  const char* broken;  // the invariants that the history violates, ordered as in kInvariantRows
   std::string text;
   Options options = {};
 };

@@ -91,8 +91,8 @@ const char* const kBack = R"(
 3700 connack c=4 sp=1
 )";
 
-/// A group member leaves without acknowledging a message. Its node passes the message to another
-/// member, and dies before telling the publisher's node.
+/// A group member leaves, and another member gets the message. Then the first member's node dies,
+/// and the message is wrongly delivered again, to a third member.
 const char* const kPassedOn = R"(
 10 connect c=3 id=t exp=0 n=1
 11 connack c=3
@@ -210,7 +210,7 @@ std::string outlives(const std::string& kill) {
          "\n5000 up n=1\n5100 connect c=4 id=short exp=1\n5101 connack c=4 sp=1\n";
 }
 
-/// Two messages are published with QoS 1, and delivered in the wrong order with `qos`.
+/// Two messages are published at QoS 1, and delivered in reverse order at the QoS `qos`.
 std::string swapped(const std::string& qos) {
   return "10 connect c=3 id=t exp=600\n11 connack c=3\n12 sub c=3 s=1 f=l q=" + qos +
          "\n13 suback c=3 s=1 rc=" + qos +
@@ -292,8 +292,8 @@ const char* const kUnread = R"(
 9000 awake n=1
 )";
 
-/// A subscriber on one node gets the new retained message; later a subscriber on another node gets
-/// the old one. `acked`: whether the publisher gets its ack in between.
+/// A subscriber on one node gets the new retained message. Later, a subscriber on another node gets
+/// the old one. If `acked` is set, the publisher gets its ack between the two reads.
 std::string read_at_two_nodes(bool acked) {
   return std::string(kSetup) + R"(
 90 pub c=2 m=1 t=r q=1 r=1

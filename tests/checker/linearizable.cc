@@ -45,7 +45,7 @@ struct Entry {
 struct Step {
   std::uint32_t call;
   std::uint32_t state_before;
-  bool forced;  // a read or failed CAS; backtracking tries no alternative to it
+  bool forced;  // true for a read or failed CAS, to which backtracking tries no alternative
   bool unseen_before;
 };
 
@@ -273,7 +273,8 @@ class Search {
   std::vector<Step> stack_;
   std::unordered_set<Hash128, Hash128Hash> memo_;
   Hash128 done_;
-  // The last linearized operation has an unknown outcome, so the next one must observe its effect.
+  // True if the last linearized operation has an unknown outcome. The next operation must then
+  // observe its effect.
   bool unseen_ = false;
   std::size_t returns_left_ = 0;
 };

@@ -5,8 +5,8 @@
 // operations, register value). Keys are checked separately, because a history is linearizable
 // exactly when each key's history is (Herlihy and Wing, locality).
 //
-// An operation of unknown outcome has no end: it may take effect at any time after its invoke, or
-// never. Reads of unknown outcome are left out by the caller.
+// An operation of unknown outcome has no end time. It may take effect at any time after it was
+// invoked, or never. The caller must leave out reads of unknown outcome.
 //
 // Three rules keep the search small:
 // * An operation that does not change the state is taken as soon as it fits, and never
@@ -17,7 +17,8 @@
 // The memo holds 128-bit hashes. With 10^8 entries, a false verdict by collision is less likely
 // than 10^-21.
 //
-// Limits: the search may be exponential in the number of concurrent writes; `max_steps` ends it.
+// The search may take time exponential in the number of concurrent writes, so it gives up after
+// `max_steps` steps.
 #pragma once
 
 #include <cstddef>
@@ -30,13 +31,14 @@ inline constexpr std::uint64_t kNoEnd = ~std::uint64_t{0};
 
 enum class Action : std::uint8_t { kRead, kWrite, kCas };
 
-/// Requires: invoke <= end. Equal times of different operations count as concurrent.
+/// One operation on a register. Requires: invoke <= end. If one operation ends at the same time at
+/// which another is invoked, the two count as concurrent.
 struct Operation {
   std::uint64_t invoke = 0;
   std::uint64_t end = kNoEnd;  // kNoEnd: unknown outcome
   Action action = Action::kRead;
-  std::uint64_t value = 0;     // read, written, or the new value of a CAS
-  std::uint64_t expected = 0;  // CAS only
+  std::uint64_t value = 0;     // the value that was read or written, or the new value of a CAS
+  std::uint64_t expected = 0;  // the value that a CAS expects to find
   // For a CAS with a known outcome: false if it failed because the register did not hold
   // `expected`.
   bool succeeded = true;
@@ -61,8 +63,10 @@ struct KeyedOperation {
 };
 
 struct KeyedVerdict {
-  Verdict verdict;        // the first verdict other than kYes; kNo wins over kGaveUp
-  std::uint64_t key = 0;  // the key that got this verdict; verdict.stuck indexes the whole input
+  Verdict verdict;  // the first kNo, or else the first kGaveUp, or else kYes
+  // The key that got this verdict. Note that verdict.stuck is an index into the operations of all
+  // keys.
+  std::uint64_t key = 0;
 };
 
 /// Checks each key separately, starting from `initial` and with its own budget of `max_steps`.

@@ -1,4 +1,5 @@
-// The node's own MQTT client, and the operator tasks built on it. tests/bridge also exercises it.
+// Tests the node's own MQTT client, and the operator tasks built on it. The tests in tests/bridge
+// also exercise this client.
 #include "mqtt/client/client.h"
 
 #include <boost/test/unit_test.hpp>
@@ -82,7 +83,7 @@ Client accepted() {
 BOOST_AUTO_TEST_CASE(a_publish_is_done_when_it_is_acknowledged) {
   Run run(publish(QoS::at_least_once));
   BOOST_TEST(run.sent(PacketType::connect));
-  for (const char byte : connack()) run.receive(std::string(1, byte));  // in pieces
+  for (const char byte : connack()) run.receive(std::string(1, byte));  // one byte at a time
   BOOST_TEST(run.sent(PacketType::publish));
   BOOST_TEST(run.result() == "none");
   run.receive(ack(PacketType::puback, ReasonCode::no_matching_subscribers));

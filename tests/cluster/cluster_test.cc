@@ -1,4 +1,5 @@
-// One Cluster core with scripted peers. Whole clusters run in tests/sim/cases/operator_cases.cc.
+// Tests the Cluster core of one node with scripted peers. Whole clusters are tested in
+// tests/sim/cases/operator_cases.cc.
 #include "balancers/cluster/cluster.h"
 
 #include <boost/test/unit_test.hpp>

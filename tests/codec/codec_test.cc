@@ -161,7 +161,7 @@ BOOST_AUTO_TEST_CASE(version_3_gets_what_it_knows) {
 }
 
 BOOST_AUTO_TEST_CASE(the_version_of_a_bad_connect) {
-  std::string bytes = packet(0x10, "\0\x04MQTT\x05\x01\0\0\0\0\0"s);  // reserved flag
+  std::string bytes = packet(0x10, "\0\x04MQTT\x05\x01\0\0\0\0\0"s);  // sets the reserved flag
   BOOST_TEST(outcome(bytes).starts_with("error malformed_packet: "));
   BOOST_CHECK(connect_version(frame_of(bytes)) == Version::v5);
   bytes[8] = '\x04';

@@ -15,7 +15,8 @@ namespace {
   std::exit(1);
 }
 
-/// Parses one word of `hex:` at `at`, and advances `at` past it.
+/// Parses the word that begins at offset `at` of a `hex:` line. Returns its bytes, and advances
+/// `at` past it.
 std::string parse_word(const std::string& text, std::size_t& at) {
   if (text[at] == '\'') {
     const std::size_t end = text.find('\'', at + 1);

@@ -1,14 +1,15 @@
-// Golden frames: tests/golden/mqtt/*.txt.
+// Reads and writes the golden files tests/golden/mqtt/*.txt, which hold MQTT packets and the
+// expected results of decoding them.
 //
-// Comments, then cases with an empty line between:
-//   case: name
-//   clause: where the specification says so
-//   version: the version that the connection speaks (CONNECT carries its own)
-//   from: server            left out for a client
-//   hex: 10 0c 0004 'MQTT'  pairs of digits, text in quotes, 78*20 for twenty times 78;
-//     + continued
-//   decoded: what print() makes of it, or the error
-//   encoded: "same", or the bytes that the decoded packet encodes to; left out after an error
+// A file begins with comments. The cases follow, separated by empty lines:
+//   case: the name of the case
+//   clause: the relevant clause of the MQTT specification
+//   version: the connection's MQTT version (a CONNECT states its own)
+//   from: server            omitted if a client sends the packet
+//   hex: 10 0c 0004 'MQTT'  pairs of hex digits, or text in quotes; 78*20 repeats 78 twenty times
+//     + ...                 continues the hex line
+//   decoded: the output of print() for the packet or the error
+//   encoded: "same", or the bytes that the decoded packet encodes to; omitted after an error
 #pragma once
 
 #include <string>
@@ -38,7 +39,7 @@ struct GoldenFile {
 /// Loads all golden files in name order. Aborts with a message if a file cannot be read.
 std::vector<GoldenFile> load_golden_files();
 
-/// Writes the file again with the cases' `decoded` and `encoded`.
+/// Rewrites the file with the current `decoded` and `encoded` values of its cases.
 void save_golden_file(const GoldenFile& file);
 
 }  // namespace skald::codec

@@ -9,7 +9,8 @@
 
 namespace skald::codec {
 
-/// The sender of the bytes: a server's PUBLISH may carry subscription identifiers.
+/// The sender of a packet. This matters because only a server's PUBLISH may carry subscription
+/// identifiers.
 enum class Side { client, server };
 
 struct Verdict {

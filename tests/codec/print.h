@@ -14,7 +14,7 @@ namespace skald::codec {
 /// Puts the bytes in quotes, and escapes all but printable ASCII as \xNN.
 std::string in_quotes(std::string_view bytes);
 
-/// Fields that have their default are left out.
+/// Formats the packet, and omits the fields that have their default value.
 std::string print(const ControlPacket& packet);
 std::string print(const PublishView& publish, const std::vector<std::uint32_t>& subscription_ids);
 std::string print(const DecodeError& error);

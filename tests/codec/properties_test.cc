@@ -19,9 +19,10 @@ namespace {
 struct PropertyRow {
   int id;
   std::string value;
-  // One character for each place that allows the property: C CONNECT, c CONNACK, P PUBLISH, W will,
-  // 4 to 7 PUBACK to PUBCOMP, S SUBSCRIBE, s SUBACK, U UNSUBSCRIBE, u UNSUBACK, D DISCONNECT, A
-  // AUTH.
+  // One character for each place that allows the property:
+  //   C = CONNECT, c = CONNACK, P = PUBLISH, W = will,
+  //   4 = PUBACK, 5 = PUBREC, 6 = PUBREL, 7 = PUBCOMP,
+  //   S = SUBSCRIBE, s = SUBACK, U = UNSUBSCRIBE, u = UNSUBACK, D = DISCONNECT, A = AUTH.
   std::string places;
 };
 
@@ -136,8 +137,9 @@ BOOST_AUTO_TEST_CASE(each_property_cut_at_each_byte) {
   }
 }
 
-/// An independent copy of tables 3-1 and 3-4 to 3-11 of MQTT 5.0. DISCONNECT has the codes of both
-/// sides, and 0x8C from table 2-6.
+/// The expected codes are copied from tables 3-1 and 3-4 to 3-11 of MQTT 5.0, independently of the
+/// codec. For DISCONNECT, they include the codes of both client and server, and 0x8C from table
+/// 2-6.
 BOOST_AUTO_TEST_CASE(each_reason_code_in_each_packet) {
   const std::set<int> publish_acks = {0x00, 0x10, 0x80, 0x83, 0x87, 0x90, 0x91, 0x97, 0x99};
   const std::set<int> release_acks = {0x00, 0x92};

@@ -1,5 +1,5 @@
-// Seeded random packets of every kind. All are valid for their version, and the decoder accepts
-// them.
+// Generates random packets of every kind from a seed. Each is valid in its MQTT version, so the
+// decoder must accept it.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +14,7 @@ namespace skald::codec {
 /// A random control packet that is valid in `version`.
 ControlPacket random_packet(Random& random, Version version);
 
-/// The result of decode_publish, as a copy.
+/// The fields of a PUBLISH. Unlike PublishView, it owns its strings.
 struct OwnedPublish {
   std::string topic;
   std::string payload;

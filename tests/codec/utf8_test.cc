@@ -20,7 +20,8 @@ constexpr std::array<unsigned char, 44> kBytes = {
     0x9F, 0xA0, 0xA1, 0xAF, 0xB0, 0xBE, 0xBF, 0xC0, 0xC1, 0xC2, 0xC3, 0xDF, 0xE0, 0xE1, 0xEC,
     0xED, 0xEE, 0xEF, 0xF0, 0xF1, 0xF3, 0xF4, 0xF5, 0xF7, 0xF8, 0xFB, 0xFC, 0xFE, 0xFF};
 
-/// True when all three checks agree with the reference. Uses an exact-size copy, for the sanitizer.
+/// True if all three fast checks agree with the reference. They run on an exact-size heap copy, so
+/// that a sanitizer catches any overread.
 bool agrees(std::string_view bytes) {
   const std::unique_ptr<char[]> block(new char[bytes.size()]);
   bytes.copy(block.get(), bytes.size());
@@ -30,7 +31,8 @@ bool agrees(std::string_view bytes) {
          is_topic_name(view) == reference_utf8(view, false, false);
 }
 
-/// Checks `bytes` with `before` ASCII characters in front and `behind` after it.
+/// Pads `bytes` with ASCII characters on both sides, and checks the result. `before` and `behind`
+/// are the lengths of the padding.
 void check_embedded(const std::string& bytes, std::size_t before, std::size_t behind) {
   const std::string whole = std::string(before, 'x') + bytes + std::string(behind, 'y');
   if (!agrees(whole)) BOOST_ERROR("disagree on " << before << " ASCII + sequence + " << behind);

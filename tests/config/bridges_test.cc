@@ -1,4 +1,4 @@
-// The `topics` of bridges, and bridges that come from mosquitto.conf.
+// Tests the `topics` setting of bridges, and the import of bridges from mosquitto.conf.
 #include "config/bridges.h"
 
 #include <boost/test/unit_test.hpp>

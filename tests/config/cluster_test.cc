@@ -1,5 +1,5 @@
-// Tests `[cluster]` and `[store.*]`: endpoints, constraints between their keys, and BifroMQ's
-// names.
+// Tests the `[cluster]` and `[store.*]` sections: endpoints, constraints between keys, and the
+// names that BifroMQ uses for these settings.
 #include <boost/test/unit_test.hpp>
 #include <fstream>
 #include <sstream>

@@ -9,7 +9,8 @@
 
 namespace skald::config::testing {
 
-/// Checks that `page` holds `table`. UPDATE_GOLDEN=1 writes it there instead.
+/// Checks that `page` contains `table` between the markers called `name`. With UPDATE_GOLDEN=1,
+/// writes the table there instead.
 inline void check_documented(const std::string& page, const std::string& name,
                              const std::string& table) {
   const std::string path = std::string(SKALD_SOURCE_ROOT) + "/docs/" + page;

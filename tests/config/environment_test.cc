@@ -1,5 +1,5 @@
-// Tests outside influences on the configuration: a cluster's environment, invisible characters
-// added by text editors, port conflicts, and changes while the node runs.
+// Tests how the configuration handles environment variables from Kubernetes, byte order marks, port
+// conflicts, API tokens, and changes that a reload cannot apply.
 #include <boost/test/unit_test.hpp>
 #include <string>
 #include <vector>

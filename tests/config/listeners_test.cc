@@ -1,4 +1,4 @@
-// Settings of listeners, and networks of proxies.
+// Tests the settings of listeners, and the lists of networks from which proxies may connect.
 #include "config/listeners.h"
 
 #include <boost/test/unit_test.hpp>

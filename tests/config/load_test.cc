@@ -29,7 +29,7 @@ bool contains(const std::string& text, std::string_view part) {
 
 std::string header(const Key& key) { return title_of(key.section) + "\n"; }
 
-/// Keys that a bridge must set, because their defaults are refused.
+/// The keys that every bridge must set, each with a valid sample value.
 constexpr std::pair<std::string_view, std::string_view> kOfBridges[] = {
     {"name", "b"}, {"addresses", "far"}, {"topics", "x"}};
 
@@ -63,8 +63,8 @@ std::string unquoted(const std::string& value) {
   return value.starts_with('"') ? value.substr(1, value.size() - 2) : value;
 }
 
-/// Checks whether `value` is accepted for `key`, both in a file and in an environment variable. All
-/// other keys keep their defaults.
+/// Checks that `value` is accepted or refused for `key`, as `accepted` says, both in a file and in
+/// an environment variable. Other keys are set only if their section requires them.
 void check_value(const Key& key, const std::string& value, bool accepted) {
   BOOST_TEST_CONTEXT(key.section << "." << key.name << " = " << value) {
     std::string text = header(key) + std::string(key.name) + " = " + value;
@@ -112,7 +112,8 @@ void check_value(const Key& key, const std::string& value, bool accepted) {
 /// True if the valid values of this key also depend on another key, and not only on its own min and
 /// max.
 bool has_partner(const Key& key) {
-  if (key.section == "cluster") return key.name == "port";  // needs a data directory
+  // Setting the cluster port also requires a data directory.
+  if (key.section == "cluster") return key.name == "port";
   return key.name == "write_buffer_low" || key.name == "write_buffer_high";
 }
 

@@ -15,7 +15,7 @@ inline LoadRequest from_file(const std::string& text) {
 
 inline Result<Loaded> load_text(const std::string& text) { return load(from_file(text)); }
 
-/// The error message, or "loaded".
+/// Loads the configuration. Returns "loaded" on success, and the error message on failure.
 inline std::string outcome(const LoadRequest& request) {
   const Result<Loaded> loaded = load(request);
   return loaded ? "loaded" : loaded.error().message;

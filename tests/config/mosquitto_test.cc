@@ -339,7 +339,8 @@ BOOST_AUTO_TEST_CASE(settings_of_listeners) {
       "[[listener]] | bind = \"127.0.0.1\" | port = 1883 | anonymous = \"always\" | [[listener]] | "
       "bind = \"::\" | port = 2000 | [auth] | password_file = \"/p\"";
   BOOST_TEST(import_of(each + local + "listener 2000\npassword_file /p\n") == before);
-  // An unrestricted listener next to a listener with an ACL file, with and without a password file.
+  // One listener is unrestricted, and the other has an ACL file. Test this with and without a
+  // password file.
   const std::string unrestricted =
       "[[listener]] | bind = \"127.0.0.1\" | port = 1883 | anonymous = \"unrestricted\" | " +
       kListener;

@@ -1,5 +1,5 @@
-// The match cache of a loop is always correct, stays within its size, and is bypassed when it does
-// not pay off. `Core` gives it room for 8 topics.
+// Tests that a loop's match cache gives correct results, stays within its size limit, and is
+// bypassed when it has too few hits. In the `Core` harness, the cache holds 8 topics.
 #include <algorithm>
 #include <boost/test/unit_test.hpp>
 
@@ -34,7 +34,7 @@ BOOST_AUTO_TEST_CASE(it_follows_every_change) {
   reaches({&first, &second});
   core.subscribe(far, "a", {});
   reaches({&first, &second, &far});
-  core.subscribe(second, "+", {.qos = QoS::at_least_once});  // replaced
+  core.subscribe(second, "+", {.qos = QoS::at_least_once});  // replaces its earlier subscription
   core.publish(source, "a", QoS::at_least_once);
   BOOST_TEST(second.received().back().starts_with("PUBLISH q1"));
   first.received(), far.received();
@@ -72,7 +72,7 @@ BOOST_AUTO_TEST_CASE(each_match_is_made_once) {
     core.publish(client, "b");
   }
   BOOST_TEST(core.dispatch().counters().matches_made == before + 2);
-  // More topics than the cache holds.
+  // Publish to more topics than the cache can hold.
   for (int i = 0; i < 100; ++i) core.publish(client, "t" + std::to_string(i));
   BOOST_TEST(client.received().size() == 120U);
 }
@@ -93,7 +93,7 @@ BOOST_AUTO_TEST_CASE(it_rests_while_it_does_not_pay) {
   BOOST_TEST(client.received().size() == 420U);
 }
 
-/// Long topics, and many receivers of each.
+/// The cache must stay within its byte limit even if topics are long and have many receivers.
 BOOST_AUTO_TEST_CASE(it_is_bounded_in_bytes) {
   session::Workspace workspace;
   Dispatch::Options options{};

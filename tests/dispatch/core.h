@@ -31,16 +31,16 @@ struct Receiver : session::testing::Peer {
 
 class Core {
  public:
-  /// `alone`: see Dispatch::Options.
+  /// If `alone` is set, no other node publishes to this node's clients (see Dispatch::Options).
   explicit Core(std::uint16_t loops = 1, bool alone = true);
 
   Dispatch& dispatch(std::uint16_t loop = 0) { return loops_[loop]->dispatch; }
 
-  /// A connected client.
+  /// Creates a client, and connects it to the given loop.
   Receiver& client(std::uint16_t loop = 0, codec::Version version = codec::Version::v5);
   /// Ends the client's connection.
   void leave(Receiver& client);
-  /// `filter` may be a shared subscription.
+  /// Subscribes the client to `filter`, which may be a shared subscription.
   void subscribe(Receiver& client, const std::string& filter, codec::SubscriptionOptions options,
                  std::uint32_t id = 0);
   void unsubscribe(Receiver& client, const std::string& filter);

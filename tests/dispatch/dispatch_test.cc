@@ -1,5 +1,5 @@
-// Subscriptions of connected sessions: which clients get a message, how often, and with which
-// flags.
+// Tests dispatch to connected sessions: which clients get a message, how many copies, and with
+// which flags.
 #include <boost/test/unit_test.hpp>
 
 #include "tests/dispatch/core.h"
@@ -39,9 +39,9 @@ BOOST_AUTO_TEST_CASE(overlapping_subscriptions) {
   BOOST_TEST(sink.received() == Lines{"PUBLISH q1 #3 z=x"});
 }
 
-/// A resent QoS 2 publish must be deduplicated although its time stamp differs. The first copy is
-/// stamped with the time at which its session attached. This is an edge case, because it could be
-/// mistaken for a will.
+/// A resent QoS 2 publish must be deduplicated although its time stamp differs. This tests an edge
+/// case: the first copy is stamped with the time at which its session attached, so
+/// inbox::may_be_will() mistakes it for a will.
 BOOST_AUTO_TEST_CASE(a_qos_2_publish_that_comes_again_later_is_known) {
   Core core(1, false);
   Receiver& sink = core.client();

@@ -128,7 +128,7 @@ BOOST_AUTO_TEST_CASE(an_unknown_add_is_cleaned_up) {
   routes.retry();
   BOOST_CHECK(text_of(routes.take_ready()) == Lines{"3 remove t a"});
   reply(routes, 3, {Outcome::refused});
-  routes.subscribe("t", "a", 0, 2);  // needs no retry() to go on
+  routes.subscribe("t", "a", 0, 2);  // proposes the route at once, without waiting for retry()
   BOOST_CHECK(text_of(routes.take_ready()) == Lines{"4 add t a"});
   // The route from the first add may still exist, so a removal must follow.
   reply(routes, 4, {Outcome::refused});
@@ -175,9 +175,9 @@ BOOST_AUTO_TEST_CASE(limits) {
   reply(routes, 2, {Outcome::visible, Outcome::refused});
   ready = routes.take_ready();
   BOOST_CHECK(text_of(ready) == Lines{"3 add t 4"});
-  routes.subscribe("t", "5", 0, 6);  // the refused filter has made room
+  routes.subscribe("t", "5", 0, 6);  // fits, because the refused filter no longer counts
   BOOST_CHECK(routes.take_ready().answers.empty());
-  routes.subscribe("t", "0", 63, 7);  // a known filter needs no room
+  routes.subscribe("t", "0", 63, 7);  // a known filter is accepted even at the limit
   reply(routes, 1, {Outcome::visible, Outcome::visible});
   BOOST_CHECK_EQUAL(routes.loops_of("t", "0"), 1ULL << 63 | 1);
 }
@@ -254,7 +254,7 @@ class World {
 
  private:
   using Key = std::pair<std::string, std::string>;
-  using At = std::pair<Key, std::uint32_t>;  // a loop's interest in a filter
+  using At = std::pair<Key, std::uint32_t>;  // a (tenant, filter) key and a loop number
   struct Mind {
     bool wants = false;
     bool done = false;
@@ -367,7 +367,8 @@ class World {
   std::map<At, Mind> minds_;
   std::map<std::uint64_t, At> open_tokens_;
   std::uint64_t last_token_ = 0;
-  std::deque<NodeRoutes::Batch> channel_;  // proposed, in order
+  // Batches that were proposed and wait for the dist range, oldest first.
+  std::deque<NodeRoutes::Batch> channel_;
   std::set<Key> dist_;
   std::vector<std::pair<std::uint64_t, std::vector<Outcome>>> answers_;
 };

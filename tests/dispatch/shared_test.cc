@@ -108,7 +108,7 @@ BOOST_AUTO_TEST_CASE(a_name_finds_the_queue_that_was_declared_first) {
   core.add_route("$queue/jobs", dist::QueueReceiver{"$share/jobs/a", 5, true});
   core.add_route("$queue/jobs", dist::QueueReceiver{"$share/jobs/b", 4, true});
   BOOST_TEST(!core.publish(core.client(), "$queue/jobs", kQoS1).matched);
-  // A shared group whose filter looks like the name of a declared queue.
+  // Add a shared group whose filter looks like the name of a declared queue.
   core.add_route("$queue/jobs", dist::QueueReceiver{"$share/jobs/$queue/jobs", 1});
   BOOST_REQUIRE(core.dispatch().declared("t", "jobs") != nullptr);
   BOOST_TEST(core.dispatch().declared("t", "jobs")->queue == "$share/jobs/b");

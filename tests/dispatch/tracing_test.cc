@@ -1,4 +1,5 @@
-// Traces of a topic: packets, and the reasons why clients do not get a message.
+// Tests that the trace of a topic shows its packets, and the reason why a client did not get a
+// message.
 #include <boost/test/unit_test.hpp>
 
 #include "mqtt/codec/reasons.h"
@@ -21,7 +22,7 @@ struct Follower {
     read();
     core.client().session.workspace().tracer = &tracer;
   }
-  /// The new lines, each as "event PACKET: reason".
+  /// Returns the trace lines added since the last call, each as "event PACKET: reason".
   Lines read() {
     const trace::Tracer::Answer answer = tracer.read(subject, after);
     after = answer.last;

@@ -84,7 +84,7 @@ BOOST_AUTO_TEST_CASE(bytes_that_lie) {
   put_varint(many, std::uint64_t{1} << 60);
   BOOST_CHECK(!decode_command(many).ok());
   BOOST_CHECK(!decode_command("\1\3").ok());
-  // Arbitrary bytes must yield an answer, never a crash.
+  // The decoders may accept or reject arbitrary bytes, but must never crash.
   Random random(1);
   const std::string command = encode_command(changes());
   const std::string reply = encode_reply({{RouteResult::full, RouteResult::done}, true});

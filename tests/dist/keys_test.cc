@@ -62,7 +62,8 @@ BOOST_AUTO_TEST_CASE(unknown_kinds_and_values_are_refused) {
     value[value.size() - 2] = options;
     BOOST_CHECK(!decode_route(route_key(inbox), value).ok());
   }
-  BOOST_CHECK(!decode_route(route_key(inbox), "\1\1\1\x80\x80\x80\x80\x10"s).ok());  // 2^32
+  // The subscription identifier is 2^32, which does not fit its field.
+  BOOST_CHECK(!decode_route(route_key(inbox), "\1\1\1\x80\x80\x80\x80\x10"s).ok());
   const Route queue{"t", "a", QueueReceiver{"$share/g/a", 1}};
   std::string value = route_value(queue);
   value.back() = 2;  // an invalid value for the flag `declared`
@@ -73,7 +74,7 @@ BOOST_AUTO_TEST_CASE(unknown_kinds_and_values_are_refused) {
 }
 
 BOOST_AUTO_TEST_CASE(neighbours) {
-  // In the order of tenant, filter, kind, receiver.
+  // Route keys sort by tenant, then filter, then kind of receiver, and then receiver.
   const std::vector<Route> sorted{
       {"t", "a", NodeReceiver{{NodeId{1}, EpochNumber{9}}}},
       {"t", "a", NodeReceiver{{NodeId{2}, EpochNumber{1}}}},

@@ -1,4 +1,5 @@
-// Helpers of the tests of the dist state machine: liveness epochs, contexts, and matches as text.
+// Helpers for the tests of the dist state machine. They build liveness epochs and apply contexts,
+// and format matches as text.
 #pragma once
 
 #include <string>

@@ -174,7 +174,8 @@ void check_same(const RouteSnapshot& snapshot, const Model& model) {
   }
 }
 
-/// One random command; checks which tenants' versions change.
+/// Applies one random command. Checks that only tenants whose routes were written get a new
+/// version, and compares a random match with the model.
 void step(StateMachine& machine, Model& model, Random& random) {
   std::map<std::string, std::uint64_t> versions;
   const RouteSnapshot before = machine.snapshot();

@@ -1,4 +1,4 @@
-// The dist state machine: its rules, case by case. Random scripts are in model_test.cc.
+// Tests the rules of the dist state machine case by case. The random tests are in model_test.cc.
 #include "mqtt/dist/state_machine.h"
 
 #include <boost/test/unit_test.hpp>

@@ -25,8 +25,8 @@ constexpr std::size_t kSnapshotsMax = 4;
 using Trie = FilterTrie<std::uint64_t>;
 using Model = std::map<std::string, std::uint64_t, std::less<>>;
 
-/// MQTT 5.0 section 4.7, character by character: a wildcard fills a whole level, and # must be
-/// last.
+/// True if `text` is a valid topic filter by MQTT 5.0 section 4.7. A wildcard must fill a whole
+/// level, and # must come last.
 bool is_filter(std::string_view text) {
   if (text.empty() || text.size() > 65535) return false;
   std::size_t slashes = 0;

@@ -79,8 +79,8 @@ Answer asks(const Rule& rule, std::string_view topic, const Names& names) {
   return matches && wanted.size() == levels.size() ? Answer::yes : Answer::no;
 }
 
-/// The combined verdict of the rules. If a rule could not be evaluated, `exact` is false and
-/// `allowed` may be a false positive.
+/// The combined verdict of the rules. `exact` is false if a deny rule could not be evaluated
+/// because of an unsafe name. `allowed` may then be a false positive.
 struct Verdict {
   bool allowed = false;
   bool denied = false;

@@ -1,4 +1,5 @@
-// Writes the seed corpora of the fuzz targets, one folder per target: fuzz_seeds FOLDER.
+// Writes the seed corpora of the fuzz targets, one folder per target.
+// Usage: fuzz_seeds FOLDER
 #include <cstdio>
 #include <filesystem>
 #include <fstream>

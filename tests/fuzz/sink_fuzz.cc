@@ -1,5 +1,4 @@
-// Fuzzes how a sink handles a message: its envelope, its JSON form, and the check whether it is
-// valid as jsonb.
+// Fuzzes the parsing of a sink's messages, their conversion to JSON, and the validator is_jsonb().
 #include <cstddef>
 #include <cstdint>
 

@@ -2,8 +2,10 @@
 // split into reads. It can also prepend a valid upgrade request, so that the fuzzer gets as far as
 // the frame parser.
 //
-// Oracles: the MQTT bytes and the final status are the same however the stream is cut; no read
-// returns more than was asked for; the layer's output is bounded by its input.
+// Oracles:
+// * The MQTT bytes and the final status do not depend on how the stream is split.
+// * No read returns more bytes than were asked for.
+// * The size of the layer's output is bounded by the size of its input.
 #include <fcntl.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -34,8 +36,8 @@ struct Outcome {
   bool operator==(const Outcome&) const = default;
 };
 
-/// Reads and discards the WebSocket layer's output, so that the socket never fills. Returns its
-/// size.
+/// Reads and discards the WebSocket layer's output, so that the socket never fills. Returns the
+/// number of bytes read.
 std::size_t drain(int client) {
   char buffer[16 * 1024];
   std::size_t total = 0;

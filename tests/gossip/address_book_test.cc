@@ -15,7 +15,7 @@ struct Fixture {
   std::vector<Endpoint> due() {
     return book.due(now_us, [this](NodeId node) { return connected.contains(node); });
   }
-  /// Returns the time until `address` should be dialled again.
+  /// Advances the clock until an address is due to be dialled, and returns the time that passed.
   std::uint64_t wait() {
     const std::uint64_t begin_us = now_us;
     while (due().empty()) now_us += 1000;
@@ -65,7 +65,7 @@ BOOST_FIXTURE_TEST_CASE(a_removed_node_is_not_called, Fixture) {
   book.called(address, Outcome::failed, {}, now_us);
   book.called(other, Outcome::met, NodeId{2}, now_us);
   now_us += 10'000'000;
-  book.forget(NodeId{1}, other);  // node 2 has that address now
+  book.forget(NodeId{1}, other);  // no effect, because node 2 now has that address
   BOOST_TEST(due().size() == 2U);
   book.forget(NodeId{1}, address);
   book.forget(NodeId{2}, {});

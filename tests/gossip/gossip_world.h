@@ -45,7 +45,8 @@ class World {
     return all;
   }
 
-  /// Advances 0.1 s. Nodes receive the messages of the previous step, in any order.
+  /// Advances the time by 0.1 s. Delivers the messages of the previous step in the order in which
+  /// they were sent, and then ticks each live node.
   void step() {
     now_us_ += kStepUs;
     for (auto& [way, message] : std::exchange(under_way_, {})) {
@@ -69,7 +70,8 @@ class World {
 
   bool arrives(NodeId from, NodeId to) { return !is_cut(from, to) && !random_.chance(loss_, 100); }
 
-  /// The nodes that `node` has heard within the last second. Connections ping all the time.
+  /// Simulates a ping to `node` from every other live node. Returns the nodes that it has heard
+  /// within the last second.
   Nodes hears(NodeId node) {
     constexpr std::uint64_t kRecentlyUs = 1'000'000;
     Nodes heard;

@@ -30,7 +30,7 @@ struct Connection {
     bool closed = false;
   };
 
-  std::array<End, 2> ends;  // by node
+  std::array<End, 2> ends;  // one end for each of the two nodes
 };
 
 class World {
@@ -71,7 +71,7 @@ class World {
     BOOST_TEST(connections_.size() == 1U);
   }
 
-  /// Counts the pairs that were replaced by another pair, not ended by a fault.
+  /// Returns how often a node has replaced its pair of connections by accepting a new one.
   int replaced() const { return replaced_; }
 
  private:
@@ -120,7 +120,8 @@ class World {
     }
   }
 
-  /// `node` closes its end. The peer notices after the messages that are still in flight.
+  /// Closes the end of the connection that belongs to `node`. The peer notices this only after it
+  /// has received the messages in flight.
   void close(std::size_t node, std::uint64_t pair) {
     const auto found = connections_.find(pair);
     if (found == connections_.end()) return;

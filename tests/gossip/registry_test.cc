@@ -27,7 +27,7 @@ BOOST_FIXTURE_TEST_CASE(a_change_goes_over_as_it_is, Fixture) {
   BOOST_TEST(two.find(kOne, "a")->value == "1");
   BOOST_CHECK(two.take(one.set("a", "2")) == Taken::news);
   BOOST_TEST(two.find(kOne, "a")->value == "2");
-  BOOST_TEST(one.set("a", "2").entries.empty());  // no change
+  BOOST_TEST(one.set("a", "2").entries.empty());  // setting the same value yields no update
   // `two` has no entries of its own.
   BOOST_TEST(two.missing_from(one.digest(), kPlenty).size() == 0U);
 }

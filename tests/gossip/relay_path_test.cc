@@ -42,10 +42,10 @@ struct World {
   std::set<NodeId> ways;
   std::size_t asked = 0;
   int losses = 0;
-  std::set<std::uint64_t> gaps;  // gaps reported to the other end
+  std::set<std::uint64_t> gaps;  // ids of the frame losses reported to the peer
 };
 
-/// The link has broken, and node 2 relays.
+/// A fixture in which the direct link has broken, and node 2 is the relay.
 struct OnRelayPath : World {
   OnRelayPath() {
     ways = {NodeId{2}};
@@ -124,7 +124,8 @@ BOOST_AUTO_TEST_CASE(a_slow_link_is_soon_left_alone) {
   World world;
   world.ways = {NodeId{2}};
   int broken = 0;
-  for (int i = 0; i < 200; ++i) {  // each answer takes 500 ms, and the connection is made again
+  // Each answer takes 500 ms. Whenever the link is declared broken, the test reconnects it.
+  for (int i = 0; i < 200; ++i) {
     world.direct = false;
     world.run(500'000);
     world.direct = true;

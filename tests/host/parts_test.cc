@@ -1,4 +1,4 @@
-// The parts of a store, each by itself. The simulator runs them together
+// Tests each part of a store separately. The simulator tests them together
 // (tests/sim/cases/host_cases.cc).
 #include <boost/test/unit_test.hpp>
 #include <memory>

@@ -14,7 +14,8 @@
 namespace skald::inbox {
 namespace {
 
-/// Uses this process's CPU time, because other processes may share the processor.
+/// Returns the CPU seconds that this process has used since `start`. Unlike wall time, this does
+/// not count other processes.
 double seconds_since(std::clock_t start) {
   return static_cast<double>(std::clock() - start) / CLOCKS_PER_SEC;
 }

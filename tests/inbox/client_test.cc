@@ -12,7 +12,8 @@
 namespace skald::inbox::client_test {
 namespace {
 
-/// One range holds all inboxes. Requests to it wait for answer().
+/// A fixture with an inbox::Client and one simulated range that holds all inboxes. Commands to the
+/// range stay pending until the test calls answer().
 struct World {
   World() {
     whole.id = RangeId{1};
@@ -288,7 +289,8 @@ BOOST_AUTO_TEST_CASE(many_receivers_of_a_large_message_are_served_in_parts) {
   BOOST_CHECK_EQUAL(world.completions.front().token, 7U);
 }
 
-/// When a range refuses a command for its size, its waiters are told, and later commands continue.
+/// When a range refuses a command as too large, each of its operations is reported as failed. Later
+/// commands are still sent.
 BOOST_AUTO_TEST_CASE(a_command_that_is_refused_for_its_size_is_told) {
   World world;
   const Name name{"t", "c"};

@@ -13,7 +13,7 @@ namespace {
 
 const std::string kGroup = "$share/g/a/+";
 
-/// A persistent member whose inbox has room for one message.
+/// A fixture with a group member whose persistent session has room for one queued message.
 struct Joined {
   Joined() {
     Attach small = attach(60);

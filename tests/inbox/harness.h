@@ -80,7 +80,8 @@ inline Status rebuild(StateMachine& machine, const range::Boundary& boundary,
   return status;
 }
 
-/// Applies each operation as a separate command, which it first encodes and decodes.
+/// A simulated inbox range, made of a state machine and its stored records. Each command is encoded
+/// and decoded before it is applied.
 struct Range {
   StateMachine machine;
   Records records;
@@ -144,7 +145,7 @@ struct Range {
     }
     return found;
   }
-  /// Payloads of the wills that the last call published, one after the other.
+  /// Returns the payloads of the wills that the last call published, separated by spaces.
   std::string wills() const {
     std::string all;
     for (const PublishWill& one : effects<PublishWill>()) {
@@ -173,7 +174,7 @@ struct Range {
   }
 };
 
-/// Most tests are about one session.
+/// The name of the session that most tests use.
 inline const Name kName{"t", "c"};
 
 inline Attach attach(std::uint32_t expiry_s, std::uint64_t session = 1) {

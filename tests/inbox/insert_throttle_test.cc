@@ -62,7 +62,8 @@ struct World {
     ++now_ms;
   }
 
-  /// Each publisher publishes up to `burst` messages per step, until it is blocked.
+  /// Runs for `for_ms`, or until is_done(). In each step, every publisher sends `burst` messages,
+  /// or fewer if it gets blocked.
   void run(std::uint64_t for_ms, std::uint64_t burst) {
     const std::uint64_t end_ms = now_ms + for_ms;
     while (now_ms < end_ms && !is_done()) step(burst);
@@ -90,7 +91,7 @@ struct Burst {
   const char* what;
   std::uint64_t quota;
   std::size_t publishers;
-  std::uint64_t taken;  // messages per millisecond
+  std::uint64_t taken;  // messages that the session takes from its queue per millisecond
   std::uint64_t answer_ms;
   std::uint64_t within_ms;
 };

@@ -1,5 +1,5 @@
-// When a liveness epoch ends, its sessions are detached in batches over several commands. No
-// operation may observe that this is only partly done.
+// Tests the end of a liveness epoch. Its sessions are detached in batches over several commands,
+// but other operations must behave as if all were detached at once.
 #include <boost/test/unit_test.hpp>
 #include <string>
 #include <vector>

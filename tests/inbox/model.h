@@ -42,8 +42,8 @@ class Model {
     bool persistent = false;
     std::uint32_t expiry_s = 0;
     std::optional<Will> will;
-    std::uint64_t will_us = 0;            // only while offline
-    std::optional<std::uint64_t> end_us;  // only while offline
+    std::uint64_t will_us = 0;  // when the will is due; valid only while the session is offline
+    std::optional<std::uint64_t> end_us;  // when the session expires; set only while it is offline
     bool drained = false;
     Quota quota;
     std::map<std::string, Subscription> subscriptions;

@@ -36,7 +36,7 @@ class Source {
     return command;
   }
 
-  std::vector<std::uint64_t> intents;  // reported by the machine
+  std::vector<std::uint64_t> intents;  // ids of the intents that the state machine has reported
 
  private:
   Operation operation(Command& command) {
@@ -162,7 +162,8 @@ class Source {
   Random random_;
   const Model& model_;
   Name name_;
-  std::uint64_t first_epoch_[4] = {1, 1, 1, 1};  // by node, the first epoch that has not ended
+  // For each node, the number of its first liveness epoch that has not ended.
+  std::uint64_t first_epoch_[4] = {1, 1, 1, 1};
   std::uint64_t stamp_us_ = 0;
   std::uint64_t made_ = 0;
 };

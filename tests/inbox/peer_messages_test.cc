@@ -1,4 +1,4 @@
-// Round trips of the messages between the inbox stores of two nodes.
+// Tests encoding and decoding of the messages that the inbox stores of two nodes exchange.
 #include "mqtt/inbox/peer_messages.h"
 
 #include <boost/test/unit_test.hpp>

@@ -1,4 +1,4 @@
-// The presence events of an inbox range.
+// Tests the presence events that an inbox range records.
 #include "tests/inbox/harness.h"
 
 namespace skald::inbox::presence_test {

@@ -1,4 +1,5 @@
-// The contents of a persistent session: subscriptions, publishes of its client, its queue.
+// Tests what an inbox stores for a persistent session: subscriptions, the state of the client's own
+// publishes, and the queue of messages for the client.
 #include <boost/test/unit_test.hpp>
 #include <string>
 #include <vector>
@@ -161,8 +162,8 @@ BOOST_AUTO_TEST_CASE(acks_come_in_any_order_and_no_seq_comes_twice) {
 struct OverflowCase {
   bool online;
   Seq sent_up_to;
-  std::uint32_t expired;  // how many of the three queued messages expire, from the front
-  const char* queue;      // the queue after a fourth insert
+  std::uint32_t expired;  // this many of the three queued messages expire, oldest first
+  const char* queue;      // the expected payloads in the queue after a fourth insert
   Result result;
 };
 

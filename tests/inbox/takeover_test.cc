@@ -16,7 +16,8 @@ Attach yielding(Attach one) {
 
 BOOST_AUTO_TEST_SUITE(takeover)
 
-/// [MQTT 5.0 3.1.2.11.2]
+/// A session with an expiry interval of 0 ends when its connection closes, even in a takeover [MQTT
+/// 5.0 3.1.2.11.2].
 BOOST_AUTO_TEST_CASE(a_session_without_expiry_ends_with_its_connection) {
   for (const bool taken_over : {true, false}) {
     Range range;

@@ -19,7 +19,9 @@ BOOST_AUTO_TEST_CASE(when_a_connection_ends) {
     Why why;
     // The will must still be unpublished this many seconds after the Detach; 0 skips the check.
     std::uint64_t before_s;
-    std::uint64_t at_s;  // seconds by which the will must be published; ~0: never
+    // The will must have been published this many seconds after the Detach. ~0 means that it must
+    // never be published.
+    std::uint64_t at_s;
   } const cases[] = {
       {0, 0, Why::broken, 0, 0},       {0, 100, Why::broken, 0, 0},
       {60, 0, Why::broken, 0, 0},      {60, 20, Why::broken, 19, 21},

@@ -1,5 +1,5 @@
-// The stores' announcements yield the same Landscape (the map of ranges and leaders), in whatever
-// order they arrive.
+// Tests that the stores' announcements yield the same Landscape (the map of ranges and leaders), in
+// whatever order they arrive.
 #include "kv/landscape/landscape.h"
 
 #include <algorithm>

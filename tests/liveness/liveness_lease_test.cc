@@ -1,5 +1,5 @@
-// No liveness epoch is ended while its node may still act, despite lost or late messages and leader
-// changes.
+// Tests that a liveness epoch is never ended while its node may still act, even if messages are
+// lost or late, or the leader changes.
 #include "kv/liveness/liveness_lease.h"
 
 #include <boost/test/unit_test.hpp>
@@ -14,7 +14,8 @@ namespace {
 const LivenessEpoch kLivenessEpoch{NodeId{7}, EpochNumber{70}};
 constexpr std::uint64_t kSecond = 1'000'000;
 
-/// Ticks like a leader that always has a quorum.
+/// Ticks the ledger every 50 ms, as a leader with a quorum would. Returns the epochs that the
+/// ledger declares over.
 std::vector<LivenessEpoch> tick_until(LivenessLedger& ledger, std::uint64_t from_us,
                                       std::uint64_t until_us) {
   std::vector<LivenessEpoch> over;
@@ -76,7 +77,7 @@ BOOST_AUTO_TEST_CASE(over_means_stopped) {
     Random random(seed);
     LivenessHolder holder;
     LivenessLedger ledger;
-    // Speed of the holder's clock, in per mille.
+    // The holder's clock runs at this many thousandths of the real speed.
     const std::uint64_t slow = random.between(990, 1000);
     struct Answer {
       std::uint64_t at, number, duration;

@@ -1,4 +1,4 @@
-// TLS and WebSocket layers over a pair of sockets, driven as a session actor drives them.
+// Tests the TLS and WebSocket layers over a pair of sockets, calling them as a loop does.
 #include <fcntl.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
@@ -97,7 +97,7 @@ struct Encrypted {
       BOOST_TEST(read_all(server, 100).empty());
     }
     BOOST_REQUIRE(SSL_is_init_finished(client.get()) == 1);
-    BOOST_TEST(read_all(server, 100).empty());  // the client's last handshake message
+    BOOST_TEST(read_all(server, 100).empty());  // consumes the client's last handshake message
   }
   ~Encrypted() { server.close(); }
 
@@ -155,7 +155,7 @@ BOOST_AUTO_TEST_CASE(tls_keeps_what_the_socket_does_not_take) {
 BOOST_AUTO_TEST_CASE(tls_tells_the_end_behind_the_last_bytes) {
   Encrypted pair;
   SSL_write(pair.client.get(), "bye", 3);
-  SSL_shutdown(pair.client.get());  // close_notify, and the socket stays open
+  SSL_shutdown(pair.client.get());  // sends close_notify, but leaves the socket open
   char bytes[100];
   BOOST_TEST(pair.server.read(bytes, sizeof bytes).size == 3U);
   // The end of the stream must count as pending input, because the socket triggers no further
@@ -187,7 +187,7 @@ const std::string kRequest =
     "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\nSec-WebSocket-Protocol: mqtt\r\n"
     "Sec-WebSocket-Version: 13\r\n\r\n";
 
-/// A frame of a client, masked.
+/// Builds a masked WebSocket frame, as a client sends it. `first` is the frame's first byte.
 std::string frame(unsigned char first, std::string payload) {
   const std::string mask = "m\x80\x01k";
   for (std::size_t i = 0; i < payload.size(); ++i) {

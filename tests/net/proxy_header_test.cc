@@ -12,7 +12,7 @@ using Status = ProxyHeader::Status;
 
 const std::string kStart("\r\n\r\n\0\r\nQUIT\n", 12);
 
-/// A binary header: command and family, then the length of `body` and the body.
+/// Builds a binary (version 2) PROXY header with the given command, address family and body.
 std::string binary(unsigned char command, unsigned char family, const std::string& body) {
   return kStart +
          std::string{static_cast<char>(command), static_cast<char>(family),

@@ -9,7 +9,7 @@ namespace {
 
 using Status = WebSocketAnswer::Status;
 
-/// The example of RFC 6455, 1.3, for MQTT.
+/// The example request of RFC 6455 section 1.3, adapted for MQTT.
 const std::string kRequest =
     "GET /mqtt?x=1 HTTP/1.1\r\nHost: example.com\r\nUpgrade: websocket\r\n"
     "Connection: keep-alive, Upgrade\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n"

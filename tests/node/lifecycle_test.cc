@@ -69,7 +69,7 @@ BOOST_AUTO_TEST_CASE(clients_leave_at_a_pace_that_keeps_time_for_the_stop) {
   for (const auto& [grace_s, clients, time_scale, rate, seconds] : rows) {
     Lifecycle lifecycle({true, {}, false, time_scale});
     lifecycle.leave(grace_s * kSecond, clients);
-    lifecycle.on_status(of_cluster(1, false));  // no operator drains it
+    lifecycle.on_status(of_cluster(1, false));  // the status says that the node is not drained
     BOOST_CHECK(lifecycle.state().drain_rate == rate);
     lifecycle.tick(seconds * kSecond - 1, {});
     BOOST_TEST(!lifecycle.has_left());

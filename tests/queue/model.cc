@@ -172,7 +172,7 @@ void Model::end_takers(Stage stage) {
   }
 }
 
-// -- the choices of the machine
+// -- checks of the choices that the state machine makes
 
 bool Model::is_used_up(const Message& message) const {
   return declared_ && declared_->max_deliveries != 0 && message.tries >= declared_->max_deliveries;

@@ -81,8 +81,10 @@ class Model {
   std::map<Offset, Message> messages_;
   std::set<Offset> waiting_;
   std::map<ConsumerId, Taker> takers_;
-  std::map<std::string, std::uint64_t> members_, resigned_;  // incarnations by client id
-  std::set<std::pair<std::uint64_t, std::uint64_t>> seen_;   // publisher, sequence
+  // For each client id, the highest incarnation that has joined, and the highest that has resigned.
+  std::map<std::string, std::uint64_t> members_, resigned_;
+  // The (publisher session, sequence number) pairs appended so far, for detecting duplicates.
+  std::set<std::pair<std::uint64_t, std::uint64_t>> seen_;
   Counters counters_;
 };
 

@@ -101,7 +101,8 @@ class Script {
     return random_.one_in(2) ? codec::QoS::at_least_once : below<codec::QoS>(3);
   }
   Member some_member() { return {kClients[below(2)], false, ++last_ - below(50)}; }
-  /// The large limit yields segments of many blocks.
+  /// Returns a small or a large byte limit at random. The large one lets segments grow to many
+  /// blocks.
   std::uint64_t some_limit() { return bytes_of(random_.one_in(2) ? 20 : 5000); }
 
   Operation operation_for(const Model& model) {

@@ -1,4 +1,4 @@
-// The rules of a queue, case by case. Random scripts are in model_test.cc.
+// Tests the rules of a queue case by case. The random tests are in model_test.cc.
 #include <boost/test/unit_test.hpp>
 
 #include "tests/queue/replica.h"
@@ -9,7 +9,8 @@ namespace {
 using codec::QoS;
 using Result = Answer::Result;
 
-/// One queue, with one operation per command. Consumers are identified by number.
+/// A fixture with a single queue. It applies each operation as a separate command, and identifies
+/// consumers by number.
 struct OneQueue : Replica {
   static constexpr std::uint32_t kPatienceMs = 2000;
 
@@ -40,7 +41,8 @@ struct OneQueue : Replica {
     BOOST_REQUIRE(machine.find(prefix_of(id)) != nullptr);
     return *machine.find(prefix_of(id));
   }
-  /// The offsets of the consumer's open claims.
+  /// Returns the offsets of the consumer's open claims as text, or "gone" if there is no such
+  /// consumer.
   std::string held(const ConsumerId& who) const {
     std::string text;
     if (!state().consumers().contains(who)) return "gone";
@@ -52,7 +54,7 @@ struct OneQueue : Replica {
   Counters counters() const { return usage_of(id).counters; }
 
   std::string id = "$share/g/a";
-  std::uint64_t group_limit = 1'000'000;  // messages
+  std::uint64_t group_limit = 1'000'000;  // maximum size of the group's queue, in messages
   Append::Room room = Append::Room::any;
 };
 
@@ -152,7 +154,8 @@ BOOST_AUTO_TEST_SUITE_END()
 
 BOOST_FIXTURE_TEST_SUITE(members, OneQueue)
 
-/// [MQTT-4.8.2-4] [MQTT-4.8.2-5] [MQTT-3.10.4-3]
+/// Tests which claims a leaving member keeps, which go to another member, and which are dropped
+/// [MQTT-4.8.2-4] [MQTT-4.8.2-5] [MQTT-3.10.4-3].
 BOOST_AUTO_TEST_CASE(what_becomes_of_the_claims_of_a_member_that_goes) {
   const struct {
     std::uint64_t incarnation;

@@ -1,5 +1,5 @@
-// Runs tests/golden/raft/*.txt. UPDATE_GOLDEN=1 rewrites them: commit the difference only if you
-// can explain it.
+// Runs the Raft scripts in tests/golden/raft/*.txt. UPDATE_GOLDEN=1 rewrites their expected output.
+// Commit such a change only if you can explain it.
 #include <algorithm>
 #include <boost/test/unit_test.hpp>
 #include <cstdlib>

@@ -35,7 +35,8 @@ Config random_config(Random& random) {
   return config;
 }
 
-/// The plain definition: true if more than half of `voters` have reached `value`.
+/// True if more than half of `voters` have reached `value`. This is the reference for the quorum
+/// arithmetic.
 bool majority_at(const std::vector<ReplicaId>& voters,
                  const std::map<ReplicaId, std::uint64_t>& reached, std::uint64_t value) {
   const auto count = std::count_if(voters.begin(), voters.end(), [&reached, value](ReplicaId id) {
@@ -118,12 +119,12 @@ BOOST_AUTO_TEST_CASE(log_counts_nothing_on_the_strength_of_replaced_entries) {
     log.write_issued(log.last_issued() + 1, 0);
   };
   log.append({entry(1, 1), entry(2, 1), entry(3, 1)});
-  write();                    // #1: 1..3 of term 1
+  write();                    // write #1 holds entries 1 to 3 of term 1
   log.append({entry(2, 2)});  // overwrites the entries from index 2 on
-  write();                    // #2
+  write();                    // write #2
   // The entries equal those of write #1 again (ABA problem).
   log.append({entry(2, 1), entry(3, 1)});
-  write();  // #3
+  write();  // write #3
   disk.append({entry(1, 1), entry(2, 1), entry(3, 1)});
   (void)log.write_done(1);
   BOOST_TEST(log.stable() == 1u);
@@ -265,7 +266,8 @@ BOOST_AUTO_TEST_CASE(changes_are_checked_and_go_through_joint) {
   BOOST_TEST(!first_step(now, {now.voters, ids({9}), ""}).joint());
 }
 
-/// Two followers lose their leader at the same moment. How often do both campaign at once?
+/// Two followers lose their leader at the same moment. They must campaign in the same tick in fewer
+/// than 15 % of the runs.
 BOOST_AUTO_TEST_CASE(random_timeouts_rarely_collide) {
   const Config config{ids({1, 2, 3}), {}, {}};
   Options options;
@@ -363,10 +365,10 @@ BOOST_AUTO_TEST_CASE(lease_anchor_is_the_time_of_an_answered_round) {
   run();
   BOOST_TEST((raft.lease_anchor() == 1000u));
   raft.tick(1050);
-  raft.tick(1100);  // round 2
+  raft.tick(1100);  // starts heartbeat round 2
   run();
   raft.tick(1150);
-  raft.tick(1200);  // round 3
+  raft.tick(1200);  // starts heartbeat round 3
   run();
   BOOST_TEST((raft.lease_anchor() == 1000u));
   hear(2, HeartbeatResponse{.round = 2, .index = 2});

@@ -1,9 +1,9 @@
 // The replicas of one Raft group, controlled by a script. Messages and disk writes advance only
 // when the script says so.
 //
-// Each replica has a disk (what is synced) and a queue of writes on their way to it; a crash drops
-// the queue. Messages lie in one list until they are delivered or dropped. After every operation
-// the invariants of the replica are checked.
+// Each replica has a disk with its synced data, and a queue of writes that are not synced yet. A
+// crash discards that queue. All messages wait in one list until they are delivered or dropped. A
+// replica's invariants are checked after every operation.
 #pragma once
 
 #include <deque>
@@ -43,15 +43,17 @@ class World {
 
   /// Takes the replica's Ready, queues its writes and messages, and returns a description of it.
   std::string ready(ReplicaId id);
-  /// The first `count` queued writes reach the disk and are reported together.
+  /// Writes the first `count` queued writes to the disk, and reports them to Raft together.
   void sync(ReplicaId id, std::size_t count);
   void apply(ReplicaId id);
   void crash(ReplicaId id);
   void restart(ReplicaId id);
-  /// Delivers a snapshot of the applied state of replica `from` to replica `to`.
+  /// Delivers a snapshot of the applied state of replica `from` to replica `to`. If `reported` is
+  /// set, the sender learns that the transfer has succeeded.
   void snapshot(ReplicaId from, ReplicaId to, bool reported);
 
-  /// Delivers or drops up to `count` messages for `to`; if `from` is set, only messages from there.
+  /// Delivers up to `count` messages to replica `to`, or drops them if `drop` is set. If `from` is
+  /// set, takes only messages from that replica. With `keep`, the messages also stay in flight.
   std::string deliver(ReplicaId to, ReplicaId from, std::size_t count, bool drop, bool keep);
   void block(ReplicaId from, ReplicaId to) { blocked_.insert({from, to}); }
   void unblock() { blocked_.clear(); }

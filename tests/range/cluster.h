@@ -77,11 +77,12 @@ class Cluster {
   /// Delivers packets until none is in flight.
   void settle();
   void run(std::uint64_t ticks);
-  /// Ticks until `so` returns true; asserts if it never does.
+  /// Ticks until the predicate `so` returns true. An assertion fails after 2000 ticks.
   void until(const std::function<bool()>& so);
   /// Creates range 1, over the whole key space, on the first `voters` stores. Waits for a leader.
   void genesis(std::uint64_t voters);
-  /// The store whose replica is the established leader of `range`; 0: none.
+  /// Returns the store whose replica is the established leader of `range`, or 0 if there is none.
+  /// Stores that are down or cut off do not count.
   std::uint64_t leader(RangeId range);
   /// The stores that are cut off. All messages to or from them are lost.
   std::set<std::uint64_t> cut;
@@ -100,7 +101,8 @@ class Cluster {
   std::uint64_t next_id_ = 1;
 };
 
-/// A descriptor of range `id` with replicas 1, 2, ... on these stores.
+/// Builds the initial descriptor of range `id`. It has one replica on each of `stores`, numbered
+/// from 1.
 Descriptor first_descriptor(RangeId id, const std::vector<std::uint64_t>& stores);
 
 }  // namespace skald::range

@@ -37,7 +37,8 @@ BOOST_AUTO_TEST_CASE(in_order_once) {
   BOOST_CHECK_EQUAL(channels.check(a, 1).reply, "one");
   BOOST_CHECK_EQUAL(channels.check(a, 2).reply, "two");
   BOOST_CHECK(channels.check(a, 0).verdict == Verdict::stale);
-  BOOST_CHECK(channels.check(channel(1, 1, 1), 1).verdict == Verdict::apply);  // another channel
+  // Each channel has its own sequence numbers.
+  BOOST_CHECK(channels.check(channel(1, 1, 1), 1).verdict == Verdict::apply);
 }
 
 BOOST_AUTO_TEST_CASE(epochs_are_known_by_their_channels) {
@@ -96,7 +97,7 @@ BOOST_AUTO_TEST_CASE(channels_of_an_epoch_are_limited) {
 /// Imitates the data store that holds the channels' persistent records.
 struct Stored {
   std::map<std::string, std::string> pieces;
-  std::size_t bytes = 0;  ///< written so far
+  std::size_t bytes = 0;  ///< total size of the keys and values written so far
 
   void take(CommandChannels& channels) {
     for (auto& [key, value] : channels.take_changes()) {

@@ -45,7 +45,7 @@ BOOST_AUTO_TEST_CASE(one_voter_applies_answers_and_survives) {
   BOOST_CHECK_EQUAL(c.write(kFirst, "a", 2, channel(9), 2).bytes, "1 1");
   BOOST_CHECK(c.write(kFirst, "a", 4, channel(9), 4).outcome == Outcome::kGap);
   const std::uint64_t stamp = c.node(1).host().find(kFirst)->applier().stamp_us();
-  c.node(1).crash();  // nothing was flushed since the beginning
+  c.node(1).crash();  // no applied data has been flushed yet
   c.node(1).start();
   BOOST_REQUIRE(c.node(1).started.ok());
   c.until([&c] { return c.leader(kFirst) != 0; });
@@ -79,7 +79,8 @@ BOOST_AUTO_TEST_CASE(stamps_follow_a_clock_that_is_put_back) {
   BOOST_CHECK_LT(c.node(1).host().find(kFirst)->applier().stamp_us(), kHourUs);
 }
 
-/// A leader must not keep accepting commands that it cannot apply (store world, seed 225).
+/// A leader must not keep accepting commands that it cannot apply. The simulator's store world
+/// found this case with seed 225.
 BOOST_AUTO_TEST_CASE(a_leader_that_cannot_keep_up_takes_no_more_commands) {
   constexpr std::uint64_t kAsked = 20;
   RangeOptions options;
@@ -342,7 +343,7 @@ BOOST_AUTO_TEST_CASE(a_leader_knows_its_successor) {
   // Only a leader names a successor.
   BOOST_CHECK(!c.node(next->value).host().find(kFirst)->successor());
   BOOST_CHECK(c.manage(kFirst, TransferTo{*next}).outcome == Outcome::kDone);
-  c.run(2);  // too short for an election
+  c.run(2);  // too few ticks for an election timeout, so only the transfer can change the leader
   BOOST_CHECK_EQUAL(c.leader(kFirst), next->value);
   Cluster alone(1);
   alone.genesis(1);
@@ -362,7 +363,8 @@ BOOST_AUTO_TEST_CASE(an_entry_that_cannot_be_applied_is_left_out_by_hand) {
   nonsense.channel = channel(9);
   nonsense.seq = 1;
   nonsense.bytes = "nonsense";
-  BOOST_CHECK(!c.node(1).host().pass_over(kFirst, bad).ok());  // the range has not halted
+  // Skipping an entry is refused, because the range has not halted.
+  BOOST_CHECK(!c.node(1).host().pass_over(kFirst, bad).ok());
   c.node(leader).host().request(kFirst, nonsense);
   const auto halted = [&c](std::uint64_t store) {
     return c.node(store).host().find(kFirst)->halted().has_value();
@@ -423,7 +425,8 @@ BOOST_AUTO_TEST_CASE(a_reply_waits_for_who_may_serve) {
   }
   std::uint64_t before = c.now_us();
   c.write(kFirst, "a", 1);
-  BOOST_CHECK_LE(c.now_us() - before, 4 * kTickUs);  // the commit index travels with heartbeats
+  // The write takes a few ticks, because followers learn the commit index from heartbeats.
+  BOOST_CHECK_LE(c.now_us() - before, 4 * kTickUs);
   const std::uint64_t slow = c.leader(kFirst) == 1 ? 2 : 1;
   c.node(slow).publishes = false;  // simulates a replica that is slow to rebuild its route table
   before = c.now_us();

@@ -57,7 +57,9 @@ struct Line {
   raft::Index last = 10;
   LeaseHolder holder;
   LeaseGranter granter{std::nullopt, 10};
-  std::deque<std::pair<std::uint64_t, raft::Index>> held;  // (since when, index) of pending replies
+  // The replies that the leader is holding back, each with its command's arrival time and log
+  // index.
+  std::deque<std::pair<std::uint64_t, raft::Index>> held;
   std::deque<std::pair<std::uint64_t, raft::Index>> seen;
   std::deque<std::pair<std::uint64_t, LeaseHolder::Report>> reports;
   std::optional<LeaseHolder::Report> asked;

@@ -27,7 +27,7 @@ struct Releases {
     cluster.node(store).install(level);
     cluster.node(store).start();
   }
-  /// Each write has a key of its own.
+  /// Writes a new key, using a command of the data format `level`.
   Outcome write(std::uint32_t level) {
     const std::string key = "k" + std::to_string(acked);
     const Outcome outcome = cluster.write(kRange, key, acked + 1, {}, 0, level).outcome;

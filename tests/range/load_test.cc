@@ -12,7 +12,7 @@ BOOST_AUTO_TEST_CASE(rates_median_and_decay) {
   LoadMeter meter(Random(1));
   const Boundary everything;
   std::uint64_t now = 1'000'000;
-  for (int i = 0; i < 120'000; ++i) {  // 1000/s for two minutes
+  for (int i = 0; i < 120'000; ++i) {  // 1000 commands per second for two minutes
     now += 1000;
     const std::string key = "k" + std::to_string(100 + i * 7919L % 800);
     if (meter.on_command(50, now)) meter.sample(key);

@@ -7,7 +7,7 @@ namespace {
 
 using Status = raft::Fetch::Status;
 
-/// Ten entries per term.
+/// Builds the log entries from `first` to `last` inclusive. The term increases every ten entries.
 std::vector<raft::Entry> entries(raft::Index first, raft::Index last) {
   std::vector<raft::Entry> all;
   for (raft::Index index = first; index <= last; ++index) {

@@ -7,7 +7,8 @@
 namespace skald::range::slow_disk_test {
 namespace {
 
-/// Each tick adds an entry, which is synced `own` ticks later and committed `quorum` ticks later.
+/// Feeds a SlowDisk detector with one new log entry per tick. The local disk syncs each entry after
+/// `own` ticks, and the entry is committed after `quorum` ticks.
 struct Writes {
   bool is_slow_after(std::uint32_t ticks, std::uint32_t own, std::uint32_t quorum) {
     for (; ticks > 0; --ticks, ++last) disk.tick(last, last - own, last - quorum);

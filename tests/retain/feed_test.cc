@@ -123,7 +123,7 @@ BOOST_AUTO_TEST_SUITE_END()
 struct World {
   StateMachine machine;
   std::uint64_t sequence = 0;
-  std::size_t steps = 1000;  // budget for one call
+  std::size_t steps = 1000;  // maximum number of matching steps in one call to the feed
 
   void store(std::string_view topic, std::string_view payload, mqtt::TimeMs expiry_ms = 0) {
     range::ApplyContext context;
@@ -222,8 +222,8 @@ BOOST_AUTO_TEST_CASE(cancelled) {
   world.add(feed, "b/#");
   world.add(feed, "c");
   BOOST_CHECK(world.next(feed).starts_with("a/"));
-  feed.cancel("b/#");  // a filter that still waits
-  feed.cancel("a/#");  // the filter that is being fed
+  feed.cancel("b/#");  // a filter whose turn has not come yet
+  feed.cancel("a/#");  // the filter whose messages are being sent
   feed.cancel("d");    // an unknown filter
   BOOST_CHECK_EQUAL(world.next(feed), "c=x");
   feed.cancel("c");
@@ -237,7 +237,7 @@ BOOST_AUTO_TEST_CASE(replaced) {
   world.add(feed, "a/#", 1);
   world.add(feed, "b", 2);
   BOOST_CHECK(!world.next(feed).empty());
-  world.add(feed, "a/#", 3);  // restarts this filter, after "b"
+  world.add(feed, "a/#", 3);  // restarts this filter, and queues it behind "b"
   BOOST_CHECK_EQUAL(world.next(feed), "b=x");
   BOOST_CHECK_EQUAL(feed.head().subscription_id, 2U);
   BOOST_CHECK(!world.next(feed).empty());
@@ -433,14 +433,16 @@ BOOST_AUTO_TEST_CASE(a_publish_that_no_inbox_accepts_is_neither_stored_nor_overt
   BOOST_CHECK(!hold.has_to_store() && !hold.holds(1) && hold.retained() == 0);
 }
 
-/// A random test with several publishers. Store commands are answered in any order, and a publisher
-/// may end with a will while its publishes still wait.
+/// A random test with several publishers that mix retained and ordinary publishes. Store commands
+/// are answered in any order, but each publisher's messages must stay in order.
 BOOST_AUTO_TEST_CASE(random_lines) {
   for (std::uint64_t seed = 0; seed < 100; ++seed) {
     Random random(seed);
     RetainHold hold;
-    std::map<std::uint64_t, StoreResult> results;  // results of retained publishes, by sequence
-    std::map<std::uint64_t, std::vector<StoreResult>> storing;  // pending results, by store command
+    // The result that the store will give each retained publish, keyed by sequence number.
+    std::map<std::uint64_t, StoreResult> results;
+    // The results for each store command that is still unanswered, keyed by command number.
+    std::map<std::uint64_t, std::vector<StoreResult>> storing;
     std::uint64_t command = 0;
     std::vector<std::uint64_t> got_by[8];
     std::vector<std::uint64_t> sent_by[8];

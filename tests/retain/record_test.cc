@@ -1,4 +1,5 @@
-// Stored records round-trip, and any damage yields an error instead of wrong data or an assertion.
+// Tests the stored records of retained messages. They must survive a round trip, and malformed ones
+// must yield an error instead of failing an assertion.
 #include "mqtt/retain/record.h"
 
 #include <boost/test/unit_test.hpp>

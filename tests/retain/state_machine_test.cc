@@ -66,7 +66,7 @@ class Model {
     return StoreResult::done;
   }
 
-  /// Returns the names that one Expire command removes.
+  /// Removes up to `limit` expired messages, as an Expire command does, and returns their names.
   std::vector<Name> expire(std::uint64_t now_ms, std::uint32_t limit) {
     std::vector<std::pair<mqtt::TimeMs, Name>> due;
     for (const auto& [name, message] : messages) {
@@ -278,7 +278,7 @@ struct Script {
 BOOST_AUTO_TEST_SUITE(state_machine)
 
 /// A client has reconnected and published "online". The will of its earlier connection arrives
-/// afterwards.
+/// afterwards, and must not replace that message.
 BOOST_AUTO_TEST_CASE(what_a_client_has_published_last_stays) {
   StateMachine machine;
   const auto store = [&machine](std::string_view client, std::uint64_t sequence,
@@ -322,7 +322,8 @@ BOOST_AUTO_TEST_CASE(a_late_will_does_not_undo_a_later_publish_of_its_client) {
   BOOST_TEST(!is_retained("other", 20, ""));
 }
 
-/// The client has seen no PUBREC, and resends its publish after another client has written.
+/// The client has seen no PUBREC, and resends its publish after another client has replaced the
+/// retained message.
 BOOST_AUTO_TEST_CASE(a_repeated_qos_2_publish_changes_nothing) {
   const auto publish = [](std::uint64_t client, std::uint64_t sequence, const char* payload) {
     mqtt::PublicationInfo info;

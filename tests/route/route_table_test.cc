@@ -42,7 +42,7 @@ BOOST_AUTO_TEST_CASE(the_newest_boundary_wins_and_gaps_are_told) {
   BOOST_CHECK(table.find("a") == nullptr);
   BOOST_CHECK(table.learn(range(1, "", std::nullopt, 1)));
   BOOST_CHECK(table.gaps().empty());
-  // The table still has the unsplit parent.
+  // The table learns of a split's new range while it still holds the parent's old boundary.
   BOOST_CHECK(table.learn(range(2, "m", std::nullopt, 2)));
   BOOST_CHECK(table.find("a")->id == RangeId{1});
   BOOST_CHECK(table.find("m")->id == RangeId{2});
@@ -90,7 +90,7 @@ BOOST_AUTO_TEST_CASE(a_command_carries_the_level_for_which_it_was_made) {
   raised.level = 2;
   const auto read = std::get<range::ReadRequest>(router.take().requests.at(0).body);
   router.on_reply(read.id, {Outcome::kDone, {}, 1, {}, {raised}});
-  router.learn(whole_range());  // stale
+  router.learn(whole_range());  // a stale descriptor must not lower the level again
   router.submit(2, "k", "after");
   const auto requests = router.take().requests;
   BOOST_TEST(std::get<range::DataRequest>(requests.at(0).body).level == 1U);

@@ -1,4 +1,5 @@
-// Table-driven tests of publishes from the client: acks, refusals, limits, aliases, waiting.
+// Tests how a session handles its client's publishes: acks, refusals, limits, topic aliases and
+// back-pressure.
 #include <boost/test/unit_test.hpp>
 
 #include "mqtt/codec/encoder.h"
@@ -263,7 +264,7 @@ BOOST_AUTO_TEST_CASE(expiry_and_properties_go_through) {
   Workspace workspace;
   Peer peer(workspace, Version::v5);
   peer.connect();
-  const std::string properties("\x03\x00\x01x", 4);  // content type
+  const std::string properties("\x03\x00\x01x", 4);  // the Content Type property "x"
   peer.send(Publish{.expiry_s = 30, .properties = properties});
   BOOST_TEST(peer.noted == Lines{"PUBLISH q0 t=x expiry=30 properties=4"});
 }
@@ -305,7 +306,8 @@ BOOST_AUTO_TEST_CASE(blocked_publisher) {
   }
 }
 
-/// Waiting packets, including SUBSCRIBE, keep their order. Acks behind them are still processed.
+/// While a publisher is blocked, its waiting packets keep their order, including SUBSCRIBE. Acks
+/// that arrive after them are still processed.
 BOOST_AUTO_TEST_CASE(acks_behind_what_has_to_wait) {
   Workspace workspace;
   Peer peer(workspace, Version::v311);

@@ -19,14 +19,14 @@ inline codec::Connect lasting(codec::Version version) {
   return connect;
 }
 
-/// A test client with a persistent session. Its publishes are recorded, and their acks are
-/// deferred. Each record has the sequence number, and marks a publish that the inbox had already
-/// accepted.
+/// A test client with a persistent session. The acks of its publishes are deferred. Each publish is
+/// recorded in `noted` as its payload and sequence number, followed by "again" if the inbox had
+/// already accepted it.
 struct Lasting {
   explicit Lasting(Workspace& of, codec::Version version = codec::Version::v5)
       : workspace(of), peer(of, version), connect(lasting(version)) {}
 
-  /// Resumes the session, and returns the packets that it then writes.
+  /// Resumes the session, and returns the packets that it then writes, except a successful CONNACK.
   Lines resumes(const Resume& resume) {
     peer.on_event = [this, &resume](Session::Event event) {
       if (event == Session::Event::connect) {

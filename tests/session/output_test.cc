@@ -104,8 +104,8 @@ BOOST_AUTO_TEST_CASE(empty_owns_nothing) {
   BOOST_TEST(output.empty());
 }
 
-/// A control packet overtakes waiting packets, one of which holds its payload by reference. Repeats
-/// this for every number of bytes that the socket may already have taken.
+/// Control packets overtake waiting packets, one of which holds its payload by reference. The test
+/// varies the number of bytes that the socket has already taken.
 BOOST_AUTO_TEST_CASE(every_cut) {
   const std::string first = packet_of(100, 1);
   const std::string large = packet_of(20'000, 2);

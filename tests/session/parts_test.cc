@@ -1,4 +1,5 @@
-// The small parts of a session: send window, packet id set, directory.
+// Tests the small parts of a session: the send window, the set of packet ids, and the search for
+// the client that loses the most messages.
 #include <boost/test/unit_test.hpp>
 #include <map>
 #include <set>

@@ -1,4 +1,5 @@
-// A session core with a small MQTT client at its other end, without sockets: for tests and fuzzing.
+// A harness for tests and fuzzing that connects a small MQTT client directly to a session core,
+// without sockets.
 //
 // The client's packets are encoded and fed to the session. The session's output is decoded, and
 // shown to tests as short lines of text.
@@ -19,9 +20,9 @@ namespace skald::session::testing {
 
 using Lines = std::vector<std::string>;
 
-/// A PUBLISH as a client got it.
+/// A PUBLISH that the test client has received.
 struct Message {
-  std::string topic;  // aliases resolved
+  std::string topic;  // the full topic, even if the packet carried only an alias
   std::string payload;
   std::string properties;
   std::vector<std::uint32_t> subscription_ids;
@@ -41,15 +42,17 @@ using Received = std::variant<codec::ControlPacket, Message>;
 /// ...".
 std::string text_of(const Received& received);
 
-/// Drains `output`, taking at most `pieces` pieces and `chunk` bytes at a time.
+/// Removes all pending bytes from `output` and returns them. Each simulated write takes at most
+/// `pieces` buffers and `chunk` bytes.
 std::string take_bytes(Output& output, std::size_t pieces = 8, std::size_t chunk = SIZE_MAX);
 
-/// The client's end of the stream from the broker.
+/// Decodes the byte stream that the test client receives from the broker. It is unrelated to the
+/// broker's inboxes.
 class Inbox {
  public:
   explicit Inbox(codec::Version version) : version_(version) {}
 
-  /// Takes bytes of any number of packets, the last one perhaps unfinished.
+  /// Decodes the next bytes of the stream. They may hold several packets, and may end inside one.
   void feed(std::string_view bytes);
   /// Returns the complete packets received since the last call.
   std::vector<Received> take() { return std::exchange(packets_, {}); }
@@ -90,12 +93,12 @@ codec::Subscribe subscribe_of(std::string filter);
 /// is none.
 std::string wrong_reason(const std::vector<Received>& packets);
 
-/// A CONNECT with the defaults of a test.
+/// Builds a CONNECT with the given version and client id. All other fields have their defaults.
 codec::Connect connect_of(codec::Version version, std::string client_id = "c");
 
-/// A session and its test client. By default it accepts CONNECT, and acknowledges each PUBLISH with
-/// `ack_reason`. It records PUBLISH, SUBSCRIBE and AUTH packets in `noted`. Set `on_event` to react
-/// differently.
+/// A session and its test client. By default the session accepts CONNECT, and acknowledges each
+/// PUBLISH with `ack_reason`. PUBLISH, SUBSCRIBE, UNSUBSCRIBE and AUTH packets are recorded in
+/// `noted`. Set `on_event` to react differently.
 class Peer {
  public:
   Peer(Workspace& workspace, codec::Version version);
@@ -126,7 +129,7 @@ class Peer {
   Session::Identity identity{.tenant = "t",
                              .publisher = {.epoch = {}, .session = 1},
                              .response_information = "response/information"};
-  Lines noted;       // publications ("PUBLISH ..."), "SUBSCRIBE", "AUTH", ...
+  Lines noted;       // the client's packets that the session has reported, as text
   std::string rest;  // input that the session has not consumed yet
   Inbox inbox;
 

@@ -24,7 +24,7 @@ codec::Unsubscribe unsubscribe_of(std::string filter) {
   return unsubscribe;
 }
 
-/// One valid packet of each type. AUTH only exists in v5.
+/// Returns one valid, encoded packet of each type. AUTH is included only for v5.
 std::vector<std::string> one_of_each(Version version) {
   std::vector<std::string> packets;
   const auto add = [&](const codec::ControlPacket& packet) {
@@ -67,7 +67,7 @@ BOOST_AUTO_TEST_CASE(first_packet_must_be_connect) {  // [MQTT-3.1.0-1]
       if ((packet[0] & 0xF0) == 0x10) continue;
       Workspace workspace;
       Peer peer(workspace, version);
-      peer.feed(packet.substr(0, 1));  // refused at its first byte
+      peer.feed(packet.substr(0, 1));  // the first byte is enough to refuse the packet
       BOOST_TEST((peer.session.state() == Session::State::closed));
       BOOST_TEST((peer.session.end() == End::protocol_error));
       BOOST_TEST(peer.received().empty());
@@ -390,7 +390,7 @@ BOOST_AUTO_TEST_CASE(broken_second_connect) {
   BOOST_TEST(peer.received() == Lines{"DISCONNECT 0x82"});
 }
 
-/// The answers are the same however the input is split.
+/// The session must give the same replies, no matter how its input is split into chunks.
 BOOST_AUTO_TEST_CASE(any_chunks) {
   for (const Version version : kVersions) {
     std::string stream = bytes_of(codec::ControlPacket(connect_of(version)), version);

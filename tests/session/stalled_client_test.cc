@@ -30,7 +30,7 @@ BOOST_AUTO_TEST_CASE(ends_are_counted_for_one_message) {
   BOOST_TEST(ends(7) == 2U);
   BOOST_TEST(ends(8) == 1U);  // the count restarts, because the client now fails on another message
   BOOST_TEST(ends(8) == 2U);
-  BOOST_TEST(ends(8, 2) == 1U);  // a new session begins to count again
+  BOOST_TEST(ends(8, 2) == 1U);  // the count also restarts for a new session
   BOOST_TEST(messages.of(kName, 1).ends == 0U);
   BOOST_TEST(ends(0, 2) == 0U);  // no message was in flight at the disconnect
   BOOST_TEST(messages.size() == 0U);
@@ -55,7 +55,8 @@ BOOST_AUTO_TEST_CASE(it_is_told_less_and_less_often) {
   BOOST_TEST(told == "3 6 12 24 48 ");
 }
 
-/// Messages that may have crashed earlier connections are sent one at a time, the rest as usual.
+/// Messages that may have crashed the client on earlier connections are resent one at a time. Later
+/// messages use the whole send window.
 BOOST_AUTO_TEST_CASE(a_careful_resume_sends_one_at_a_time) {
   Workspace workspace;
   Lasting client(workspace);
@@ -107,7 +108,7 @@ BOOST_AUTO_TEST_CASE(a_full_window_for_a_minute) {
     return news;
   };
   BOOST_TEST(look(5, 6) == 0);
-  BOOST_TEST(look(6, 6) == 0);  // something was sent
+  BOOST_TEST(look(6, 6) == 0);  // the send position has advanced, so this is no stall
   BOOST_TEST(!watch.is_stalled());
   BOOST_TEST(look(6, 1) == 1);
   BOOST_TEST(look(6, 300) == 0);  // a stall is reported only once

@@ -18,8 +18,8 @@ using testing::Seqs;
 
 BOOST_AUTO_TEST_SUITE(stored_out)
 
-/// [MQTT-3.3.2-6]: the forwarded Message Expiry Interval must not exceed the original. The largest
-/// interval would wrap to 0 if it grew by a second.
+/// [MQTT-3.3.2-6]: the forwarded Message Expiry Interval must not exceed the original, even if this
+/// node's clock is behind. The largest possible interval would wrap to 0 if it grew by a second.
 BOOST_AUTO_TEST_CASE(an_expiry_does_not_grow_on_a_node_whose_clock_is_behind) {
   for (const std::uint32_t interval_s : {1U, 3600U, 0xFFFF'FFFFU}) {
     mqtt::PublicationInfo info;
@@ -59,7 +59,7 @@ BOOST_AUTO_TEST_CASE(order_gaps_and_repetitions) {
   BOOST_TEST(!session.take_fetch(client.peer.now_ms).has_value());
   BOOST_TEST((client.deliver(1) == Stored::sent));
   BOOST_TEST((client.deliver(1) == Stored::seen));
-  BOOST_TEST((client.deliver(3) == Stored::no_room));  // 2 is missing
+  BOOST_TEST((client.deliver(3) == Stored::no_room));  // message 2 must be sent first
   const std::optional<Fetch> fetch = session.take_fetch(client.peer.now_ms);
   BOOST_REQUIRE(fetch.has_value());
   BOOST_TEST(fetch->from == 2U);
@@ -68,7 +68,7 @@ BOOST_AUTO_TEST_CASE(order_gaps_and_repetitions) {
   BOOST_TEST((client.deliver(2) == Stored::sent));                  // 2 arrives late
   BOOST_TEST((client.fetched(2) == Stored::seen));
   BOOST_TEST((client.fetched(3) == Stored::sent));
-  BOOST_TEST((client.deliver(5) == Stored::no_room));  // committed after the read
+  BOOST_TEST((client.deliver(5) == Stored::no_room));  // 5 was queued after the read
   session.fetch_done(4);
   BOOST_TEST(session.take_fetch(client.peer.now_ms)->from == 4U);
   BOOST_TEST((client.fetched(5) == Stored::sent));  // 4 is no longer queued
@@ -138,7 +138,7 @@ BOOST_AUTO_TEST_CASE(window) {
       BOOST_TEST((client.fetched(seq + 1 + i) == Stored::sent));
     }
     BOOST_TEST((client.fetched(seq + 1 + acked) == Stored::no_room));
-    session.fetch_done(seq + 100);  // the read went further than the window allows
+    session.fetch_done(seq + 100);  // the read returned more than fits into the send window
     // After this delay, a single ack starts the next read. The session no longer waits for half of
     // the window to be free.
     client.peer.now_ms += 20;
@@ -350,7 +350,7 @@ BOOST_AUTO_TEST_CASE(acks_of_the_client) {
     BOOST_TEST(!session.has_uncommitted());
     const bool refused = codec::is_error(one.reason);
     BOOST_TEST(workspace.counters.dropped_by_client == (refused ? 1U : 0U));
-    if (one.finished) {  // a repeated ack finishes nothing
+    if (one.finished) {  // a repeated ack must not finish the message a second time
       client.peer.send_ack(one.type, 2, one.reason);
       BOOST_TEST(!session.has_finished());
     }
@@ -395,7 +395,7 @@ BOOST_AUTO_TEST_CASE(qos0_is_delivered_directly) {
   BOOST_TEST((client.peer.deliver({.payload = "0"}, {.granted = kQoS2}) == Session::Outcome::sent));
   BOOST_TEST((client.deliver(4) == Stored::sent));
   BOOST_TEST(client.peer.received() == (Lines{"PUBLISH q0 t=0", "PUBLISH q1 #5 t=x"}));
-  BOOST_TEST(client.peer.session.has_room(kQoS1));  // a feed of retained messages may continue
+  BOOST_TEST(client.peer.session.has_room(kQoS1));  // retained messages may still be sent
   BOOST_TEST(client.peer.session.has_room(kQoS0));
 }
 

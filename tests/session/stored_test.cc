@@ -207,7 +207,7 @@ BOOST_AUTO_TEST_CASE(publishes_are_committed_before_they_are_acked) {
     client.publish(6, "c");
     BOOST_TEST(client.take_noted() == (Lines{"a 1000", "b 1001", "c 1002"}));
     BOOST_TEST(session.lowest_open_sequence() == 1001U);
-    client.publish(5, "b");  // a retry while the first is in flight
+    client.publish(5, "b");  // a retry while the original is still being processed
     BOOST_TEST(client.take_noted() == Lines{});
     BOOST_TEST(client.peer.received() == Lines{});
     session.acknowledge_deferred(client.tickets[2], ReasonCode::success);
@@ -246,7 +246,7 @@ BOOST_AUTO_TEST_CASE(publishes_over_a_reconnect) {
     Session& session = client.peer.session;
     BOOST_TEST(session.lowest_open_sequence() == 900U);
     client.publish(3, "a");
-    BOOST_TEST(client.peer.received() == Lines{"PUBREC 3"});  // all receivers already have it
+    BOOST_TEST(client.peer.received() == Lines{"PUBREC 3"});  // no need to dispatch it again
     client.publish(4, "b");
     client.publish(6, "new");
     BOOST_TEST(client.take_noted() == (Lines{"b 901 again", "new 1000"}));

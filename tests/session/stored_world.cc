@@ -289,7 +289,7 @@ void StoredWorld::deliver_effect() {
   if (queue_.contains(seq) && choose_(12) != 0) give(seq, false);
 }
 
-/// Drops a message as the inbox does when it has expired.
+/// Drops the oldest unsent message from the queue, as the inbox does with an expired message.
 void StoredWorld::drop_unsent() {
   const auto at = queue_.upper_bound(std::max(sent_up_to_, peer_->session.sent_up_to()));
   if (at == queue_.end()) return;

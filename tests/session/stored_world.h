@@ -2,14 +2,16 @@
 // Connections break, commits are delayed or lost in node crashes, and notifications from the inbox
 // go missing.
 //
-// The owner chooses each step through `Choose`: a seeded random source, or a fuzzer's bytes.
-// Invariants, checked at each step:
-// - QoS 2 reaches its receiver exactly once, both ways; QoS 1 at least once;
-// - on one connection messages come in order of their seq, each once, with the id of the seq;
-// - DUP is set on exactly the messages that an earlier connection may have sent;
-// - the client's Receive Maximum holds, and no two open messages have the same id;
-// - a publish that is dispatched again keeps its sequence, which was not yet reported as done;
-// - when the network heals nothing is left over.
+// The caller chooses each step through `Choose`, which may use a seeded random source or a fuzzer's
+// input. These invariants are checked:
+// * In both directions, a QoS 2 message arrives exactly once, and a QoS 1 message at least once.
+// * Within one connection, each message arrives once and in queue order. Its packet id is derived
+//   from its position in the queue ("seq").
+// * DUP is set on exactly the messages that an earlier connection may have sent.
+// * The client's Receive Maximum is respected, and no two messages in flight share a packet id.
+// * A publish that is dispatched again keeps its sequence number, and that number has not been
+//   reported as done yet.
+// * After the network has healed, no message remains unfinished.
 #pragma once
 
 #include <cstdint>
@@ -43,7 +45,7 @@ class ClientModel {
   void connected(codec::Version version, std::size_t window, inbox::Seq dup_up_to);
   void publish(codec::QoS qos, std::size_t quota);
   void receive(const Received& packet);
-  /// Sends one pending ack. `which` may select a later one than the oldest, to reorder them.
+  /// Sends the pending ack at index `which` (modulo their number), so that acks can be reordered.
   void ack(std::size_t which);
 
   std::string to_broker;
@@ -92,7 +94,7 @@ class StoredWorld {
   /// Counts of events, so that a test can check that the events it targets have occurred.
   struct Tally {
     int connections = 0;
-    int resumed_receipts = 0;  // PUBREL sent again
+    int resumed_receipts = 0;  // PUBRELs resent after a reconnect
     int repeats = 0;           // publishes dispatched a second time
     int fetches = 0;
     int no_room = 0;
@@ -108,7 +110,7 @@ class StoredWorld {
     std::uint64_t value = 0;  // packet id or seq
     std::uint64_t sequence = 0;
   };
-  struct Job {  // a publish of the client on its way to its receivers
+  struct Job {  // a client's publish that is on its way to the receivers
     std::uint32_t ticket = 0;
     std::uint64_t number = 0;
     std::uint64_t sequence = 0;
@@ -153,12 +155,12 @@ class StoredWorld {
   std::uint64_t incarnation_ = 0;
   std::set<inbox::Seq> dropped_;
   std::map<inbox::Seq, codec::QoS> inserted_;
-  // work in flight
+  // Work that has begun but is not finished yet.
   std::deque<Operation> operations_;
   std::deque<inbox::Seq> effects_;
   std::vector<Job> jobs_;
   std::optional<Reading> reading_;
-  // the receivers of the client's publishes
+  // The following fields record what has reached the receivers of the client's publishes.
   std::map<std::uint64_t, std::uint64_t> number_of_;  // message number by publish sequence
   // Publish sequence by message number (QoS 2 only).
   std::map<std::uint64_t, std::uint64_t> sequence_of_;

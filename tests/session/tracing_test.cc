@@ -1,4 +1,5 @@
-// Traces of one client: its packets in both directions, and the messages that it does not get.
+// Tests the trace of one client. It must show the packets in both directions, and the messages that
+// the client does not get.
 #include <boost/test/unit_test.hpp>
 
 #include "mqtt/codec/reasons.h"
@@ -13,7 +14,7 @@ struct Traced {
     tracer.read(subject, 0);
     workspace.tracer = &tracer;
   }
-  /// All lines since the last call: "event PACKET id topic: reason".
+  /// Returns the trace lines added since the last call, each as "event PACKET id topic: reason".
   Lines read() {
     const trace::Tracer::Answer answer = tracer.read(subject, after);
     after = answer.last;

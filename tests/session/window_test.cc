@@ -68,7 +68,7 @@ BOOST_AUTO_TEST_CASE(window_and_queue) {
     peer.send_ack(PacketType::pubcomp, 2);
     BOOST_TEST(peer.received() == Lines{"PUBLISH q1 #5 t=5"});
     if (version == Version::v5) {
-      // An error also frees the slot.
+      // An ack with an error code also frees the window slot.
       peer.send_ack(PacketType::puback, 1, ReasonCode::unspecified_error);
       peer.send_ack(PacketType::pubrec, 4, ReasonCode::quota_exceeded);
       BOOST_TEST(peer.received() == (Lines{"PUBLISH q2 #6 t=6", "PUBLISH q1 #7 t=7"}));
@@ -235,7 +235,7 @@ BOOST_AUTO_TEST_CASE(queue_moves_when_the_socket_does) {
   BOOST_TEST((peer.deliver(numbered(1), {.granted = kQoS1}) == Outcome::queued));
   BOOST_TEST((peer.deliver(numbered(2), {.granted = kQoS1}) == Outcome::queued));
   peer.received();
-  // This message waits for its turn.
+  // The socket has room again, but this message must not overtake the queued ones.
   BOOST_TEST((peer.deliver(numbered(3), {.granted = kQoS1}) == Outcome::queued));
   BOOST_TEST(peer.session.drained(peer.now_ms));
   BOOST_TEST(peer.received() ==

@@ -1,4 +1,4 @@
-// Choosing the member of a shared group that gets a message of QoS 0.
+// Tests how the broker chooses the member of a shared group that gets a QoS 0 message.
 #include <boost/test/unit_test.hpp>
 #include <map>
 #include <vector>

@@ -43,8 +43,8 @@ constexpr int kFirstOfMembers = 431;
 
 /// The seed or script that first detected a switched-off guard.
 struct Catch {
-  std::uint64_t seeds = 0;  ///< seeds tried, including the one that failed
-  std::string where;        ///< the detecting seed or script; empty: undetected
+  std::uint64_t seeds = 0;  ///< the seed that failed; 0 if no seed did
+  std::string where;        ///< names the seed or script; empty if nothing detected the sabotage
   std::string checker;
 };
 
@@ -81,8 +81,8 @@ Catch by_case() {
   return {};
 }
 
-/// Runs the case that was written for the guard. A case that also fails without sabotage proves
-/// nothing.
+/// Runs the cases that were written for the guard, and returns the first that fails. A case that
+/// also fails without sabotage proves nothing, and is skipped.
 Catch by_mqtt_case(int guard) {
   for (const ScriptedCase& one : mqtt_cases()) {
     if (one.guard != guard) continue;

@@ -168,7 +168,7 @@ BOOST_AUTO_TEST_CASE(batches_grow_again_after_an_outage_of_a_target_that_is_alwa
 }
 
 BOOST_AUTO_TEST_CASE(an_id_is_a_uuid_of_version_7) {
-  // RFC 9562, A.6
+  // This is the example from RFC 9562, A.6.
   BOOST_TEST(Id(0x017F22E279B0, 0xCC3, 0x18C4DC0C0C07398F).text() ==
              "017f22e2-79b0-7cc3-98c4-dc0c0c07398f");
 }

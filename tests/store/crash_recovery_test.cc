@@ -14,12 +14,12 @@ namespace {
 
 constexpr std::uint64_t kAll = ~std::uint64_t{0};
 constexpr StoreNumber kStores = 2;
-constexpr std::uint64_t kRanges = 3;  // per store
+constexpr std::uint64_t kRanges = 3;  // number of ranges in each store
 const char* const kNames[kStores] = {"dist", "inbox"};
 
 /// The model of one range: its commands, and how many are acked.
 struct Model {
-  std::vector<std::string> commands;  // index 1 is commands[0]
+  std::vector<std::string> commands;  // commands[i] has the log index i + 1
   std::uint64_t acked = 0;
 };
 
@@ -106,7 +106,7 @@ class World {
   std::unique_ptr<LogStore> log_;
   std::unique_ptr<DataStore> data_[kStores];
   std::map<ReplicaKey, Model> models_;
-  // Number of commands whose append failed, but may be durable.
+  // For each replica, the number of commands that may be durable although their append failed.
   std::map<ReplicaKey, std::uint64_t> in_doubt_;
   std::uint64_t batch_number_ = 0;
   std::uint64_t calls_ = 0;

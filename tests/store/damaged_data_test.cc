@@ -95,7 +95,7 @@ Status work(Node& node, Random& random, int count) {
   return {};
 }
 
-/// The whole state of both stores, or the error from reading it.
+/// Returns the contents of the node's log store and data store, or the error from reading them.
 Result<std::pair<LogDump, std::string>> whole(Node& node) {
   Result<LogDump> log = dump(*node.log);
   if (!log) return log.error();
@@ -170,8 +170,8 @@ BOOST_AUTO_TEST_CASE(each_flipped_bit_is_refused_or_harmless) {
   BOOST_TEST(refused > 5 * harmless);
 }
 
-/// A large store opens without reading its tables, and checks them afterwards. Once that has found
-/// damage, the next start refuses the store.
+/// A large store opens without reading its tables, and checks them afterwards. If this check finds
+/// damage, the store must refuse to open the next time.
 BOOST_AUTO_TEST_CASE(damage_of_a_large_store_is_found_after_the_start) {
   FaultFileSystem files(1);
   make_node(files);

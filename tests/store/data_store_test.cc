@@ -52,8 +52,8 @@ ReplicaRecord one_range(DataStore& store) {
           .config = "c"};
 }
 
-/// Runs `steps` random steps, and crashes at file system call `crash_at` if it is reached. Then
-/// checks the state after a restart.
+/// Runs `steps` random steps, and crashes at file system call number `crash_at` if it is reached.
+/// Then checks the state after a restart. Returns the number of file system calls made.
 std::uint64_t run_with_crash(std::uint64_t seed, std::uint64_t crash_at, int steps) {
   FaultFileSystem files(seed * 1000003 + crash_at);
   files.crash_at(crash_at);

@@ -21,12 +21,12 @@ struct DataStep {
   Kind kind = Kind::kBatch;
   // For kBatch, the number of key spaces to allocate first. The batch refers to them as 1, 2, ...
   Space spaces = 0;
-  DataBatch batch;             // used by kBatch
-  ReplicaRecord fresh;         // for kInstall; its spaces are not yet allocated
-  Applied at;                  // used by kInstall
-  std::vector<KeyValue> data;  // used by kInstall and kAbandon
-  // For kCollect, the limit of the garbage collection. For kInstall and kAbandon, a nonzero value
-  // means that the store is flushed before the last batch.
+  DataBatch batch;             // for kBatch, the batch to write
+  ReplicaRecord fresh;         // for kInstall, the new record; perform() allocates its spaces
+  Applied at;                  // for kInstall, the snapshot's log position
+  std::vector<KeyValue> data;  // for kInstall and kAbandon, the snapshot's contents
+  // For kCollect, the maximum number of keys to delete. For kInstall and kAbandon, a nonzero value
+  // means that the store is flushed after the snapshot's contents have been written.
   std::uint64_t count = 0;
 };
 

@@ -7,7 +7,7 @@
 // * A directory keeps none, all, a prefix or any subset of its unsynced changes.
 // Data of a failed sync never becomes durable, even if a later sync succeeds.
 //
-// Mutating calls are counted, so that a crash or failure can be injected at the n-th. After a
+// Mutating calls are counted, so that a test can inject a crash or failure at a given call. After a
 // crash, every call fails until restart(). The seed determines all random choices.
 #pragma once
 
@@ -29,7 +29,7 @@ class FaultFileSystem final : public FileSystem {
   std::uint64_t calls() const { return calls_; }
   void crash_at(std::uint64_t call) { crash_at_ = call; }
   void fail_at(std::uint64_t call, int code) { fail_at_ = {call, code}; }
-  /// One in `n` mutating calls fails with EIO or ENOSPC; 0: none.
+  /// Makes one in `n` mutating calls fail with EIO or ENOSPC. 0 turns this off.
   void fail_one_in(std::uint64_t n) { fail_one_in_ = n; }
   void short_reads(bool on) { short_reads_ = on; }
   void space(std::optional<std::uint64_t> bytes) { space_ = bytes; }
@@ -43,7 +43,7 @@ class FaultFileSystem final : public FileSystem {
   std::string content(const std::string& path) const;
   void set_content(const std::string& path, std::string content);
   void lose(const std::string& path);
-  /// Requires: no file is open in either file system.
+  /// Copies all files and directories to `other`. Requires: no file is open in either file system.
   void copy_to(FaultFileSystem& other) const;
 
   int open_read(const std::string& path) override;
@@ -103,7 +103,7 @@ class FaultFileSystem final : public FileSystem {
 
   std::map<std::string, NodePtr> names_;
   std::map<std::string, NodePtr> durable_names_;
-  std::map<std::string, std::vector<Change>> pending_;  // by directory
+  std::map<std::string, std::vector<Change>> pending_;  // unsynced changes of each directory
   std::map<int, OpenFile> open_;
   std::set<std::string> locks_;
   int next_handle_ = 3;

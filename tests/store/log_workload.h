@@ -35,7 +35,9 @@ class LogWorkload {
 
   Random random_;
   const std::size_t data_bytes_max_;
-  std::map<std::pair<StoreNumber, RangeId>, std::uint64_t> removed_;  // ids are never reused
+  // Number of replicas removed, per store and range. The current replica id is this plus 1, so no
+  // id is reused.
+  std::map<std::pair<StoreNumber, RangeId>, std::uint64_t> removed_;
 };
 
 }  // namespace skald::store

@@ -1,6 +1,6 @@
-// Event loops read routes and retained messages from in-memory snapshots. These tests check that a
-// snapshot stays valid when its store has a storage failure. The simulator has more such cases
-// (tests/sim/cases/cluster_cases.cc, host_cases.cc).
+// Event loops read routes and retained messages from in-memory snapshots. These tests check that
+// the snapshots are rebuilt when a store reopens after a storage failure. The simulator has more
+// cases with storage failures (tests/sim/cases/host_cases.cc, weather_cases.cc).
 #include <boost/test/unit_test.hpp>
 
 #include "tests/broker/world.h"

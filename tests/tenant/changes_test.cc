@@ -1,4 +1,5 @@
-// Limits that operators change: their names and values, and how they override the configuration.
+// Tests how operators change a tenant's limits: which names and values are accepted, and how the
+// changes override the configuration.
 #include "mqtt/tenant/changes.h"
 
 #include <boost/test/unit_test.hpp>

@@ -64,7 +64,7 @@ BOOST_AUTO_TEST_CASE(connections_of_all_nodes_count) {
   BOOST_TEST(cluster[0].limited(9).at(0).used == 3U);
   BOOST_TEST(cluster[0].limited(9).at(0).used_by_all == 6U);
   BOOST_TEST(cluster[0].take("blue", kConnections));
-  BOOST_TEST(cluster.exchange() == 0U);  // that tenant has no limit
+  BOOST_TEST(cluster.exchange() == 0U);  // "blue" has no limit, so its usage is not reported
   cluster[0].give_back("red", kConnections);
   cluster.exchange();
   BOOST_TEST(cluster[2].take("red", kConnections));
@@ -170,7 +170,7 @@ BOOST_AUTO_TEST_CASE(what_is_stored_counts_once_however_many_replicas_there_are)
   cluster[1].led("red", kSessions, 9);
   for (const std::size_t at : {0, 1}) cluster[at].stored("red", kSessions, -1);
   cluster[1].led("red", kSessions, -1);
-  BOOST_TEST(cluster[0].reserve("red", kSessions, 2));  // node 0 sees it at once in its own replica
+  BOOST_TEST(cluster[0].reserve("red", kSessions, 2));  // node 0's replica shows the end at once
   BOOST_TEST(!cluster[2].reserve("red", kSessions, 2));
   cluster.exchange();
   BOOST_TEST(cluster[2].reserve("red", kSessions, 2));

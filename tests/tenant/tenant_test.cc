@@ -88,7 +88,7 @@ BOOST_AUTO_TEST_CASE(amounts_are_taken_and_given_back) {
   usage.give_back("red", TenantKey::total_connections);
   BOOST_TEST(usage.take("red", TenantKey::total_connections));
   settings.set(TenantKey::total_connections, 1);
-  usage.set_limits("red", settings);  // the connection above the new limit stays
+  usage.set_limits("red", settings);  // lowering the limit does not end existing connections
   usage.give_back("red", TenantKey::total_connections);
   BOOST_TEST(!usage.take("red", TenantKey::total_connections));
   usage.clear_limits();
@@ -106,9 +106,9 @@ BOOST_AUTO_TEST_CASE(what_ranges_hold_counts_with_what_is_on_its_way) {
   BOOST_TEST(usage.reserve("red", kSessions));
   BOOST_TEST(usage.reserve("red", kSessions));
   BOOST_TEST(!usage.reserve("red", kSessions));
-  BOOST_TEST(!usage.exhausted("red", kSessions));  // reservations do not count here
+  BOOST_TEST(!usage.exhausted("red", kSessions));  // exhausted() ignores reservations
   BOOST_TEST(usage.refused("red", kSessions) == 0U);
-  usage.stored("red", kSessions, 2);  // before the reservations are released
+  usage.stored("red", kSessions, 2);  // the sessions are stored while they are still reserved
   BOOST_TEST(usage.exhausted("red", kSessions));
   BOOST_TEST(usage.refused("red", kSessions) == 1U);
   usage.release("red", kSessions, 2);

@@ -25,7 +25,7 @@ using Tries = TenantTries<std::uint64_t>;
 /// it.
 struct Published {
   Tries tries;
-  std::vector<std::uint64_t> values;  // by filter; 0: absent
+  std::vector<std::uint64_t> values;  // expected value of each filter; 0 if it is absent
 };
 
 std::string filter_of(std::uint64_t i) { return "a/" + std::to_string(i) + "/+"; }

@@ -59,7 +59,7 @@ BOOST_AUTO_TEST_CASE(subscriptions_and_events_without_a_topic) {
     world.tracer.tell(
         {.message = {filter, codec::QoS::at_most_once}, .is_filter = true, .tenant = "t"});
   }
-  world.tell("c", "");  // a PINGREQ, say
+  world.tell("c", "");  // an event without a topic, such as a PINGREQ
   BOOST_TEST(world.read(smoke, after) == "alarm/# $share/g/+/smoke alarm/smoke");
   world.tracer.tell({.what = What::held, .any_topic = true, .tenant = "t"});
   BOOST_TEST(world.tracer.read(smoke, after).lines.size() == 1U);

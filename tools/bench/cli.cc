@@ -41,7 +41,8 @@ CLI::Option* add_choice(CLI::App& app, const std::string& name, Target& target,
   return app.add_option_function<std::string>(name, choose, text)->check(CLI::IsMember(names));
 }
 
-/// Defaults that depend on the mode.
+/// The command-line values whose defaults depend on other options. Each is unset if it was not
+/// given; see fill_in_defaults().
 struct Counts {
   std::optional<std::uint32_t> publishers;
   std::optional<std::uint32_t> subscribers;

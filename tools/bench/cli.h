@@ -3,8 +3,8 @@
 
 namespace skald::bench {
 
-/// argv[0] is the name of the command ("skald bench"). Returns the exit code: 0 if all checks
-/// passed, 1 if one failed, 2 if the arguments are wrong or the run could not take place.
+/// Runs `skald bench`. argv[0] is the name of the subcommand. Returns the exit code: 0 if all
+/// checks passed, 1 if one failed, 2 if the arguments are wrong or the run could not take place.
 int bench_main(int argc, char** argv);
 
 }  // namespace skald::bench

@@ -1,4 +1,4 @@
-// Connecting, keeping alive and disconnecting the clients of a worker.
+// The part of Worker that connects its clients, keeps them alive, and disconnects them.
 #include <arpa/inet.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -19,7 +19,8 @@ namespace {
 // Keep the send buffer small, so that even a slow broker drains it in a fraction of a second.
 constexpr int kPublisherSendBuffer = 64 * 1024;
 
-// Fixed packet ids, because pending subscriptions need not be told apart.
+// The packet ids of SUBSCRIBE packets. All extra filters share one id, because their SUBACKs are
+// only counted.
 constexpr std::uint16_t kOwnFilter = 1;
 constexpr std::uint16_t kMoreFilters = 2;
 
@@ -132,7 +133,8 @@ void Worker::on_connack(Client& client, std::string_view body) {
   settle_down(client);
 }
 
-/// Takes the next step once the client is connected and subscribed to its own filter, if any.
+/// Continues the setup of a client that is connected and has subscribed to its own filter, if any.
+/// The client subscribes to its extra filters, then does its reconnects, and then becomes ready.
 void Worker::settle_down(Client& client) {
   if (client.plan->more != client.more_acked) return subscribe_more(client);
   if (client.left == options_.reconnects) return become_ready(client);

@@ -16,16 +16,16 @@
 namespace skald::bench {
 
 enum class Phase : int {
-  connect,  // until every client is ready
-  warm_up,  // publishing; nothing recorded
-  measure,  // publishing; latencies recorded
-  drain,    // nothing new is sent
-  stop,     // disconnect and return
+  connect,  // clients connect and subscribe, until all are ready
+  warm_up,  // clients publish, but latencies are not recorded yet
+  measure,  // clients publish, and latencies are recorded
+  drain,    // publishing has ended, and clients wait for outstanding messages
+  stop,     // workers disconnect their clients and return
 };
 
 enum Count : std::size_t {
-  kConnected,   // CONNACK received
-  kReady,       // CONNACK received, and SUBACK if the client has a filter
+  kConnected,   // connections accepted by a CONNACK, including reconnects
+  kReady,       // clients that have finished connecting, subscribing and reconnecting
   kSubscribed,  // SUBACKs for Options::more_filters
   kRefused,     // failed connection attempts and refused subscriptions
   kClosed,      // established connections that the broker or the network closed
@@ -50,14 +50,14 @@ struct Published {
 
 class Control {
  public:
-  /// Creates one eventfd per worker; it is -1 if that fails.
+  /// Creates one eventfd per worker. If that fails, wake_fd() returns -1 for the worker.
   explicit Control(std::uint32_t workers);
   ~Control();
   Control(const Control&) = delete;
   Control& operator=(const Control&) = delete;
 
   Phase phase() const { return phase_.load(std::memory_order_acquire); }
-  /// Requires: called by the coordinator only.
+  /// Switches to `phase`, and wakes all workers. Only the coordinator may call it.
   void enter(Phase phase);
 
   int wake_fd(std::uint32_t worker) const { return wake_fds_[worker]; }
@@ -70,7 +70,7 @@ class Control {
   /// Sums the counters of all workers. For time stamps it takes the latest.
   Totals totals() const;
 
-  /// Only the first error is kept.
+  /// Records an error message for the report. Only the first one is kept.
   void tell_error(const std::string& message);
   std::string first_error() const;
 
@@ -79,7 +79,7 @@ class Control {
   std::vector<int> wake_fds_;
   std::vector<std::unique_ptr<Published>> published_;
   mutable std::mutex mutex_;
-  std::string first_error_;  // under mutex_
+  std::string first_error_;  // guarded by mutex_
 };
 
 }  // namespace skald::bench

@@ -110,7 +110,8 @@ class Run {
     }
   }
 
-  /// Returns true if all clients are ready.
+  /// Waits until every client is ready or has failed, or until progress stops. Returns true if all
+  /// clients are ready.
   bool connect_all() {
     std::uint64_t seen = 0;
     std::int64_t progress_ns = begin_ns_;

@@ -13,8 +13,8 @@ namespace skald::bench {
 
 class Flow {
  public:
-  /// Sequences before the first received message do not count as lost. Use it for a receiver that
-  /// joins midway.
+  /// Starts counting at the first message that arrives, so that earlier ones do not count as lost.
+  /// Use it for a receiver that joins midway.
   void begin_anywhere() { begins_anywhere_ = true; }
 
   /// Records the arrival of a message. Returns false if its sequence number has arrived before.
@@ -29,7 +29,7 @@ class Flow {
 
   std::uint64_t unique() const { return contiguous_ - first_ + ahead_; }
   std::uint64_t duplicates() const { return duplicates_; }
-  /// Messages that came after one with a higher sequence.
+  /// The number of messages that arrived after one with a higher sequence number.
   std::uint64_t disordered() const { return disordered_; }
   /// One past the highest sequence seen.
   std::uint64_t end() const { return end_; }
@@ -87,7 +87,7 @@ class Flow {
   }
 
   std::uint64_t first_ = 0;
-  std::uint64_t contiguous_ = 0;  // all sequences in [first, contiguous) have arrived
+  std::uint64_t contiguous_ = 0;  // all sequence numbers in [first_, contiguous_) have arrived
   std::uint64_t end_ = 0;
   std::uint64_t ahead_ = 0;  // messages received at or above contiguous_
   std::uint64_t duplicates_ = 0;

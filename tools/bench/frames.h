@@ -1,8 +1,8 @@
 // The few packets that the load generator sends and receives, and a scanner for incoming bytes.
 //
-// It does not use mqtt/codec: the checker shares no code with the broker, so that the same mistake
-// on both sides cannot cancel out. It validates only the fields that it needs. The PUBLISH path is
-// inline and reads each header byte once.
+// This code deliberately does not use the broker's encoder and decoder (mqtt/codec), so that the
+// same mistake on both sides cannot cancel out. It validates only the fields that it needs. The
+// PUBLISH path is inline and reads each header byte once.
 #pragma once
 
 #include <cstdint>
@@ -42,17 +42,19 @@ struct ConnackFields {
   std::uint16_t topic_alias_maximum = 0;
 };
 
-/// `body` is the packet after the fixed header. Returns nullopt if it is malformed.
+/// Parses a CONNACK. `body` is the packet after the fixed header. Returns nullopt if it is
+/// malformed.
 std::optional<ConnackFields> read_connack(codec::Version version, std::string_view body);
-/// The first reason code of a SUBACK (0x80 and up: refused).
+/// Returns the first reason code of a SUBACK, or nullopt if the packet is malformed. A code of 0x80
+/// or above is a refusal.
 std::optional<std::uint8_t> read_suback(codec::Version version, std::string_view body);
 
 /// The result of scan(): the next packet in the received bytes.
 struct Scanned {
   enum class Status : std::uint8_t { complete, need_more, malformed };
   Status status = Status::need_more;
-  std::uint8_t first = 0;  // type << 4 | flags
-  std::string_view body;   // after the fixed header
+  std::uint8_t first = 0;  // the packet's first byte: type << 4 | flags
+  std::string_view body;   // the bytes after the fixed header
 };
 
 inline Scanned scan(const char* at, const char* end) {
@@ -92,7 +94,7 @@ struct IncomingPublish {
 /// Reads the non-empty property block of a PUBLISH; false if it is malformed.
 bool read_publish_properties(std::string_view properties, IncomingPublish& out);
 
-/// False when the packet is malformed.
+/// Parses a PUBLISH into `out`. Returns false if the packet is malformed.
 inline bool read_publish(codec::Version version, std::uint8_t first, std::string_view body,
                          IncomingPublish& out) {
   if (body.size() < 2) return false;

@@ -13,7 +13,8 @@ class Histogram {
  public:
   Histogram() : counts_(kBuckets) {}
 
-  /// Negative values (clocks of two cores may differ by a little) count as 0.
+  /// Adds one latency. A negative value counts as 0; it can occur because the clocks of two cores
+  /// may differ slightly.
   void record(std::int64_t value_ns) {
     const std::uint64_t value = value_ns > 0 ? static_cast<std::uint64_t>(value_ns) : 0;
     ++counts_[index_of(value < kMost ? value : kMost)];
@@ -33,7 +34,7 @@ class Histogram {
 
  private:
   static constexpr int kStepBits = 7;
-  static constexpr int kMostBits = 42;  // 2^42 ns is over an hour
+  static constexpr int kMostBits = 42;  // buckets cover values up to 2^42 ns, over an hour
   static constexpr std::uint64_t kMost = (std::uint64_t{1} << kMostBits) - 1;
   static constexpr std::size_t kBuckets = std::size_t{kMostBits - kStepBits + 1} << kStepBits;
 

@@ -9,7 +9,8 @@
 
 namespace skald::bench {
 
-/// Requires: the workers have returned.
+/// Adds the workers' results to `outcome`, and lists the checks that failed. Requires: the workers
+/// have returned.
 ///
 /// Fails on: loss at QoS 1 and 2, duplicates at QoS 0 and 2, reordering (except in a shared group),
 /// corruption, foreign messages, a wrong QoS, unacknowledged or refused messages, unexpected acks,

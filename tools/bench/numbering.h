@@ -11,7 +11,8 @@ namespace skald::bench {
 class Numbering {
  public:
   static constexpr std::size_t kDigits = 8;
-  static constexpr std::size_t kAbsent = ~std::size_t{0};  // the text contains no number
+  // The digit offset that stands for a text without a "%t".
+  static constexpr std::size_t kAbsent = ~std::size_t{0};
 
   /// Uses `count` different numbers; 0 turns numbering off.
   explicit Numbering(std::uint32_t count = 0) : count_(count) {
@@ -46,7 +47,9 @@ class Numbering {
 
  private:
   std::uint32_t count_;
-  std::uint64_t step_ = 2'654'435'761;  // 2^32 over the golden ratio: neighbours end up far apart
+  // The distance between successive numbers, modulo count_. It is about 2^32 divided by the golden
+  // ratio, which scatters them well.
+  std::uint64_t step_ = 2'654'435'761;
 };
 
 }  // namespace skald::bench

@@ -15,10 +15,10 @@ enum class Mode : std::uint8_t {
   conn,    // only connect; if a topic is given, each client also subscribes
   pub,     // only publishers; another process subscribes
   sub,     // only subscribers; a separate run in mode `pub` publishes
-  pair,    // publisher i to subscriber i, on a topic of their own
+  pair,    // publisher i sends to subscriber i, on a topic of their own
   fanin,   // each publisher has its own topic; each subscriber (usually one) gets them all
-  fanout,  // few publishers to many subscribers on one topic
-  shared,  // all publishers to one shared group
+  fanout,  // a few publishers send to many subscribers on one topic
+  shared,  // all publishers send to one shared group
 };
 
 const char* mode_name(Mode mode);
@@ -27,10 +27,11 @@ struct Options {
   Mode mode = Mode::pair;
   std::string host = "127.0.0.1";
   std::uint16_t port = 1883;
-  std::vector<std::string> sources;  // local addresses, taken in turn; empty: the system's choice
+  // Local addresses to connect from, used in turn. If there are none, the system chooses.
+  std::vector<std::string> sources;
   codec::Version version = codec::Version::v311;
 
-  std::uint32_t publishers = 50;   // 0 in mode conn
+  std::uint32_t publishers = 50;   // 0 in the modes `conn` and `sub`
   std::uint32_t subscribers = 50;  // in mode conn, the number of connections
   std::string prefix = "skald-bench";
   // The topic pattern. %c stands for the client id, and %i for the publisher's number. In the modes
@@ -50,9 +51,11 @@ struct Options {
   std::uint32_t session_expiry_s = 0;
   std::uint16_t keep_alive_s = 300;
   bool no_delay = true;
-  std::uint32_t reconnects = 0;     // in mode conn, how often each client reconnects
-  bool new_clients = false;         // each reconnect uses a new client id and new `more_filters`
-  std::uint16_t topic_aliases = 0;  // v5: applies in both directions
+  std::uint32_t reconnects = 0;  // in mode conn, how often each client reconnects
+  bool new_clients = false;      // each reconnect uses a new client id and new `more_filters`
+  // The Topic Alias Maximum that subscribers announce (v5). If it is not 0, publishers with a
+  // constant topic use an alias, too.
+  std::uint16_t topic_aliases = 0;
 
   codec::QoS qos = codec::QoS::at_most_once;
   codec::QoS subscribe_qos = codec::QoS::at_most_once;
@@ -65,21 +68,22 @@ struct Options {
   double warmup_s = 1;
   // Length of the measured window; in modes conn and sub, how long the connections stay open.
   double duration_s = 5;
-  // Messages to send per publisher. If set, the run has no fixed duration and no warm-up.
+  // The number of messages that each publisher sends, or in mode `sub` the total number to receive.
+  // If it is not 0, the run has no fixed duration and no warm-up.
   std::uint64_t messages = 0;
   std::uint32_t drain_ms = 2000;         // stop waiting for messages after this much silence
   std::uint32_t linger_ms = 100;         // keep listening this long after the last expected message
   std::uint32_t connect_timeout_s = 30;  // give up after this long without progress
   double connect_rate = 0;               // connections/s; 0: as fast as they are answered
-  std::uint32_t connect_burst = 64;      // handshakes under way at a time
+  std::uint32_t connect_burst = 64;      // maximum concurrent handshakes per thread
 
   std::uint32_t threads = 1;
-  int broker_pid = 0;  // 0: unknown, no broker stats
+  int broker_pid = 0;  // process whose CPU time and memory are measured; 0: none
   // Identifies the run, and is written into every payload. If it is 0 in mode `sub`, the id is
   // taken from the first message received.
   std::uint32_t run_id = 0;
-  std::string json_path;  // "-": standard output
-  bool quiet = false;     // no progress line
+  std::string json_path;  // file for the JSON report; "-" means standard output
+  bool quiet = false;     // suppresses the progress lines
 };
 
 }  // namespace skald::bench

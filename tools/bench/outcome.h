@@ -30,9 +30,9 @@ struct Outcome : FaultCounts {
   // Connections.
   std::uint64_t clients = 0;
   std::uint64_t ready = 0;
-  double connect_s = 0;  // from the first connect() to the last client that became ready
+  double connect_s = 0;  // time from the first connect() until the last client became ready
   Histogram connect_latency;
-  std::uint64_t connects = 0;      // reconnects included
+  std::uint64_t connects = 0;      // accepted connections, including reconnects
   std::uint64_t more_filters = 0;  // extra filters subscribed to
   double setup_cpu_s = 0;          // the broker's CPU time until all clients were ready
 
@@ -76,10 +76,12 @@ struct Outcome : FaultCounts {
   }
   double broker_share() const { return window_s > 0 ? broker_cpu_s / window_s : 0; }
   double own_share() const { return window_s > 0 ? own_cpu_s / window_s / own_threads : 0; }
-  /// The broker's CPU seconds per 100,000 deliveries. In mode `pub`, sent messages count instead.
+  /// The broker's CPU seconds per 100,000 deliveries. If nothing was delivered, as in mode `pub`,
+  /// sent messages count instead.
   double broker_cpu_per_100k() const;
   double own_cpu_per_100k() const;
-  /// Names the side that used at least 95 % of a core: broker, generator, both or neither.
+  /// Names the side that was limited by CPU: "broker", "generator", "both" or "neither". The
+  /// threshold is 95 % of one core for the broker, and 95 % per thread for the generator.
   const char* saturated() const;
 };
 

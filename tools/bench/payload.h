@@ -1,4 +1,5 @@
-// The content of the load generator's messages, and its check at the receiver.
+// Writes the payloads of the load generator's messages, and verifies them on arrival. The layout,
+// with each field's byte offset, is:
 //
 //   0 run id u32 | 4 publisher u32 | 8 sequence u64 | 16 stamp u64 | 24 check u32 | 28 filler ...
 //
@@ -37,7 +38,8 @@ class PayloadFormat {
     for (char& c : noise_) c = static_cast<char>(random.next());
   }
 
-  /// Requires: kPayloadHeadBytes <= bytes <= bytes_max, and that much room at `to`.
+  /// Writes a payload of `bytes` bytes at `to`, which must have room for it. Requires:
+  /// kPayloadHeadBytes <= bytes <= bytes_max.
   void write(const PayloadHead& head, std::size_t bytes, char* to) const {
     const std::uint32_t check = check_of(head, bytes);
     std::memcpy(to, &head.run_id, 4);
@@ -69,7 +71,8 @@ class PayloadFormat {
   }
 
  private:
-  static constexpr std::size_t kOffsets = 1024;  // a power of two
+  // The number of offsets in noise_ at which a filler can start. It must be a power of two.
+  static constexpr std::size_t kOffsets = 1024;
 
   static std::size_t offset_of(const PayloadHead& head) {
     return (head.sequence * 37 + head.publisher * std::uint64_t{101}) & (kOffsets - 1);

@@ -15,7 +15,7 @@ inline constexpr std::uint32_t kNone = 0xFFFFFFFF;
 
 struct ClientPlan {
   std::string id;
-  std::string filter;               // empty: subscribes to nothing
+  std::string filter;               // the filter to subscribe to; empty if there is none
   std::uint32_t publisher = kNone;  // index into Plan::topics
   std::uint32_t receiver = kNone;   // index into Plan::receivers
   std::uint32_t worker = 0;

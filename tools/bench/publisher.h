@@ -32,7 +32,7 @@ class Publisher {
   Publisher(const Options& options, const PayloadFormat& format, const Plan& plan,
             std::uint32_t number);
 
-  /// Applies the Receive Maximum of the CONNACK.
+  /// Limits the send window to the Receive Maximum that the broker announced in CONNACK.
   void limit_window(std::uint16_t receive_maximum);
   /// Publishes with a topic alias from now on. Requires: the topic is constant (has no %t).
   void use_alias();
@@ -49,7 +49,7 @@ class Publisher {
   char* fill(char* to, std::size_t room, std::int64_t now_ns, const Pace& pace);
 
   struct Acked {
-    bool release = false;  // answer with PUBREL
+    bool release = false;  // the caller must answer with PUBREL
     bool done = false;     // the ack completed a message that was sent at sent_ns
     std::int64_t sent_ns = 0;
   };
@@ -60,21 +60,21 @@ class Publisher {
   std::uint64_t acked() const { return acked_; }  // excludes refused messages
   std::uint64_t refused() const { return refused_; }
   std::uint64_t in_flight() const { return in_flight_; }
-  /// Acks that no message was waiting for.
+  /// The number of acks that matched no message in flight.
   std::uint64_t unmatched() const { return unmatched_; }
 
  private:
   struct Slot {
     std::int64_t sent_ns = 0;
     std::uint16_t packet_id = 0;
-    codec::PacketType awaits = codec::PacketType::reserved;  // `reserved` marks a free slot
+    codec::PacketType awaits = codec::PacketType::reserved;  // next ack; `reserved` in a free slot
   };
 
   Slot& free_slot();
 
   const PayloadFormat& format_;
   const Plan& plan_;
-  // Offset of the packet id in head_. It must be declared first, because the initialiser of head_
+  // Offset of the packet id in head_. This field must be declared before head_, whose initialiser
   // sets it.
   std::size_t packet_id_at_ = 0;
   std::string head_;

@@ -16,8 +16,8 @@ class Receiver {
  public:
   enum class Verdict : std::uint8_t { fresh, duplicate, corrupt, foreign };
 
-  /// `of` is one of plan.receivers. `plan` and `format` must outlive the receiver. Without a run id
-  /// (mode sub), it adopts the id of the first message.
+  /// `of` is one of plan.receivers. `plan` and `format` must outlive the receiver. If `run_id` is 0
+  /// (mode `sub`), the receiver adopts the run id of the first message.
   Receiver(const Plan& plan, const ReceiverPlan& of, const PayloadFormat& format,
            std::uint32_t run_id)
       : plan_(plan),
@@ -27,7 +27,8 @@ class Receiver {
         run_id_(run_id),
         flows_(of.publishers) {}
 
-  /// `head` is set unless the verdict is corrupt or foreign.
+  /// Checks and records one received message, and decodes its payload header into `head`. Use
+  /// `head` only if the verdict is `fresh` or `duplicate`.
   Verdict take(std::string_view topic, std::string_view payload, PayloadHead& head) {
     const PayloadFormat::Verdict verdict = format_.read(payload, head);
     if (verdict == PayloadFormat::Verdict::bad_head) {
@@ -55,7 +56,8 @@ class Receiver {
   const std::vector<Flow>& flows() const { return flows_; }
   std::uint32_t first_publisher() const { return first_publisher_; }
   std::uint64_t corrupt() const { return corrupt_; }
-  /// Intact messages that belong to another run, publisher or topic.
+  /// The number of messages that have a valid header, but belong to another run, publisher or
+  /// topic.
   std::uint64_t foreign() const { return foreign_; }
 
  private:

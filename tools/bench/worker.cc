@@ -1,4 +1,5 @@
-// The event loop of a worker; publishes and reads messages. connect.cc has the rest.
+// The part of Worker that runs its event loop, and publishes and reads messages. Connection
+// handling is in connect.cc.
 #include "tools/bench/worker.h"
 
 #include <sys/epoll.h>
@@ -16,7 +17,8 @@ namespace skald::bench {
 namespace {
 
 constexpr std::size_t kReadBytes = 256 * 1024;
-constexpr std::size_t kWriteBytes = 256 * 1024;  // bytes to publish per loop iteration
+// After publishing this many bytes in one loop iteration, the worker defers the other publishers.
+constexpr std::size_t kWriteBytes = 256 * 1024;
 // After reading this many bytes in one loop iteration, the worker skips publishing.
 constexpr std::size_t kReadFirstBytes = 64 * 1024;
 constexpr int kEventsMax = 512;

@@ -1,6 +1,6 @@
-// One thread of the load generator. It serves its connections in an edge-triggered epoll loop. They
-// share large buffers, so that a message costs only a few tens of nanoseconds apart from system
-// calls.
+// One thread of the load generator. It serves its connections in an edge-triggered epoll loop. The
+// connections share large buffers, so that a message costs only a few tens of nanoseconds apart
+// from system calls.
 //
 // Reading has priority over writing: a turn of the loop that has read a lot publishes nothing. So
 // receivers never fall behind because their own process is busy sending.
@@ -33,8 +33,8 @@ struct Addresses {
 
 class Worker {
  public:
-  /// All referenced objects must outlive the worker. It runs the clients that the plan assigns to
-  /// `index`.
+  /// Creates the worker with the number `index`, which runs the clients that the plan assigns to
+  /// it. All referenced objects must outlive the worker.
   Worker(const Options& options, const Plan& plan, const PayloadFormat& format,
          const Addresses& addresses, Control& control, std::uint32_t index);
   ~Worker();
@@ -46,7 +46,7 @@ class Worker {
 
   // The following results are valid after run() has returned.
   const std::vector<std::unique_ptr<Publisher>>& publishers() const { return publishers_; }
-  /// Indexed like Plan::receivers; null for the receivers of other workers.
+  /// The receivers, indexed like Plan::receivers. Those of other workers are null.
   const std::vector<std::unique_ptr<Receiver>>& receivers() const { return receivers_; }
   /// Deliveries to each client that has a receiver, in the plan's order.
   std::vector<std::uint64_t> deliveries_by_client() const;
@@ -72,8 +72,8 @@ class Worker {
     std::uint64_t delivered = 0;
     std::uint32_t more_sent = 0;  // extra filters sent so far (see ClientPlan::more)
     std::uint32_t more_acked = 0;
-    std::uint32_t left = 0;            // reconnects so far
-    std::string out;                   // not yet accepted by the kernel
+    std::uint32_t left = 0;            // number of times the client has left in order to reconnect
+    std::string out;                   // output that the kernel has not accepted yet
     std::string partial;               // the start of an incomplete frame
     std::vector<std::string> aliases;  // the topics of the broker's aliases, indexed by alias - 1
   };
@@ -124,13 +124,13 @@ class Worker {
   Totals totals_{};
   std::vector<Client> clients_;
   std::vector<std::unique_ptr<Publisher>> publishers_;
-  std::vector<Client*> publishing_clients_;  // same order as publishers_
+  std::vector<Client*> publishing_clients_;  // the client of each entry in publishers_
   std::vector<std::unique_ptr<Receiver>> receivers_;
   std::uint8_t expected_qos_ = 0;
 
   std::vector<Client*> readable_;
   std::vector<Client*> sendable_;
-  std::vector<Client*> turn_;  // scratch list for readable_ or sendable_
+  std::vector<Client*> turn_;  // the clients being served, taken from readable_ or sendable_
   std::vector<char> in_;
   std::vector<char> out_;
   std::size_t read_this_turn_ = 0;

@@ -58,7 +58,8 @@ std::uint64_t LoopAuthority::on_connect(const codec::Connect& connect, const aut
   return ask(token, connect, origin, admission, std::move(done)) ? token : 0;
 }
 
-/// Returns false if the login was answered at once.
+/// Acts on `admission`: either answers the login at once and returns false, or passes it to the
+/// authenticator and returns true.
 bool LoopAuthority::ask(std::uint64_t token, const codec::Connect& connect,
                         const auth::Origin& origin, const auth::Admission& admission,
                         OnConnect done) {
@@ -142,7 +143,8 @@ void LoopAuthority::check_password(std::uint64_t token, const codec::Connect& co
                         admission.identity.get());
 }
 
-/// `identity`: null for an unknown name.
+/// Queues the login for the authenticator. `identity` is the user that the client claims to be, or
+/// null if that is not known.
 void LoopAuthority::hand_to_authenticator(auth::Login login, const auth::Identity* identity) {
   const std::string tenant = login.name.substr(0, login.name.find('/'));
   // The login queue serves tenants in turn, and all unknown tenants count as one. Otherwise made-up

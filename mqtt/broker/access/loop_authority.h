@@ -41,7 +41,8 @@ class LoopAuthority final : public auth::Authority {
  private:
   std::uint64_t id_of(std::uint64_t token) const { return question_id(index_, token); }
 
-  /// The CONNECT, kept in case the HTTP service leaves the decision to Skald.
+  /// The user name, password and origin of a CONNECT, kept in case the HTTP service leaves the
+  /// decision to Skald.
   struct Login {
     codec::Connect connect;
     auth::Origin origin;

@@ -18,7 +18,8 @@ namespace {
 
 using FilterVisitor = absl::FunctionRef<void(std::string_view)>;
 
-/// See auth::ServiceRights::Subscriptions.
+/// Visits the filters of the client's subscriptions that match the topic `name`, or all of them if
+/// `name` is empty. Implements auth::ServiceRights::Subscriptions.
 void visit_subscriptions(const Connection& client, std::string_view name, FilterVisitor visit) {
   const auto visit_all = [&](const auto& sorted) {
     const auto visit_under = [&](std::string_view first) {

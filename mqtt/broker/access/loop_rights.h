@@ -56,7 +56,7 @@ class LoopRights final : public session::ReceiveRights, public dispatch::InboxRi
     }
     return judge_.decide(access, action, client_id, topic, now_ms_);
   }
-  /// See auth::Judge.
+  /// True if the client may receive every topic that matches `filter`; see auth::Judge.
   bool receives_all(auth::Access& access, std::string_view client_id, std::string_view filter) {
     return judge_.receives_all(access, client_id, filter);
   }
@@ -104,7 +104,8 @@ class LoopRights final : public session::ReceiveRights, public dispatch::InboxRi
   auth::Judge judge_;
   bridge::StateGuard bridge_states_;
   absl::flat_hash_map<std::uint64_t, Asker> askers_;
-  std::deque<std::pair<mqtt::TimeMs, std::uint64_t>> paused_;  // end of the pause, asker id
+  // The askers that tick() must resume, as pairs of due time and asker id, earliest first.
+  std::deque<std::pair<mqtt::TimeMs, std::uint64_t>> paused_;
   std::uint64_t last_id_ = 0;
 };
 

@@ -26,7 +26,7 @@ class StoredLimits {
  public:
   explicit StoredLimits(const LoopState& loop) : loop_(loop) {}
 
-  /// Call this at the start and after a reload.
+  /// Reads the tenants' limits from the options. Call it at startup and after a reload.
   void set(const config::Options& options);
   /// True if no tenant has a limit on stored data.
   bool empty() const { return tenants_.empty(); }
@@ -49,7 +49,8 @@ class StoredLimits {
   void release_in_queues(std::string_view tenant, std::uint64_t bytes);
 
  private:
-  /// The limits of one tenant. A value of 0 means unlimited.
+  /// The limits of one tenant. A value of 0 means unlimited, except in `fan_out` and
+  /// `fan_out_bytes`, which always apply.
   struct Limits {
     std::uint64_t retained_topics = 0;
     std::uint64_t retained_bytes = 0;
@@ -58,7 +59,8 @@ class StoredLimits {
     std::uint64_t fan_out = 0;
     std::uint64_t fan_out_bytes = 0;
     std::uint64_t fan_out_rate = 0;
-    // For shared groups only.
+    // Limits that this class applies only to the queues of shared groups: their total size, and the
+    // tenant's transient fan-out in bytes per second.
     std::uint64_t group_bytes = 0;
     std::uint64_t transient_rate = 0;
 
@@ -73,7 +75,8 @@ class StoredLimits {
 
   const LoopState& loop_;
   std::map<std::string, Limits, std::less<>> tenants_;
-  absl::flat_hash_map<std::uint64_t, Reserved> reserved_;  // by the token of an insert
+  // The queue space reserved for each insert in flight, keyed by the insert's token.
+  absl::flat_hash_map<std::uint64_t, Reserved> reserved_;
 };
 
 }  // namespace skald::broker

@@ -26,7 +26,7 @@ class TenantLimits final : private dispatch::FanOutLimits {
  public:
   explicit TenantLimits(LoopState& loop) : loop_(loop) {}
 
-  /// Call this at the start and after a reload.
+  /// Reads the tenants' limits from the options. Call it at startup and after a reload.
   void set(const config::Options& options);
   const session::Limits& of(std::string_view tenant) const;
 
@@ -57,7 +57,7 @@ class TenantLimits final : private dispatch::FanOutLimits {
   std::deque<session::Limits> kept_;
   const session::Limits* node_limits_ = nullptr;
   absl::flat_hash_map<std::string, const session::Limits*> tenants_;
-  // Only for tenants with a fan-out limit.
+  // The fan-out limits of each tenant that has any.
   absl::flat_hash_map<std::string, dispatch::FanOut> fan_out_;
   /// Caches the limits that a connected session gets after a reload. The key is (the session's old
   /// limits, its tenant's new limits).

@@ -21,7 +21,8 @@ class ClientTransport {
     bool full = false;
     bool broken = false;
   };
-  /// Call this even without pieces, because the transport may have bytes of its own to send.
+  /// Sends as much of the pieces as the transport can take. Call it even with no pieces, because
+  /// the transport may have bytes of its own to send.
   virtual Written write(const session::Output::Piece* pieces, std::size_t count) = 0;
   /// Requests a call of Connection::writable() when the client can take more bytes.
   virtual void await_room() = 0;
@@ -38,11 +39,12 @@ class ClientTransport {
   virtual bool is_revoked() const { return false; }
   /// The reason for which the transport aborted the connection; empty if the connection just broke.
   virtual const char* failure() const { return ""; }
-  /// The client has closed its side and left nothing to be read.
+  /// True if the client has closed its side and no bytes are left to read.
   virtual bool has_ended() const = 0;
   /// Shuts down the sending side. Reading continues.
   virtual void end_output() = 0;
-  /// The broker has forgotten the connection: transport and connection may be freed.
+  /// Called when the broker no longer refers to the connection. The transport and the Connection
+  /// may now be freed.
   virtual void end() = 0;
 
  protected:

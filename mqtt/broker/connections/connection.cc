@@ -232,7 +232,8 @@ void Connection::set_aside(std::string_view rest) {
 /// A temporary refusal is not sent. The CONNECT is retried while the client waits.
 void Connection::refuse(codec::ReasonCode reason, End end, const char* why) {
   if (session_.state() != Session::State::connecting) return;
-  const std::uint64_t last_try = session_.last_received_ms() + kKeptOutMs;  // since CONNECT
+  // The last packet received is the CONNECT, so the time limit counts from its arrival.
+  const std::uint64_t last_try = session_.last_received_ms() + kKeptOutMs;
   // An AUTH exchange cannot be retried without the client.
   if (codec::passes_by_itself(reason) && broker_.now_ms() < last_try && !exchange_) {
     kept_out_ = true;

@@ -29,7 +29,7 @@ namespace skald::broker {
 class Broker;
 class Connection;
 
-/// The one timer of a connection: connect timeout, keep alive, end of lingering.
+/// A connection's only timer. Connection::on_timer() lists its uses.
 struct ConnectionTimer : TimingWheel::Timer {
   Connection* connection = nullptr;
 };
@@ -59,13 +59,13 @@ class Connection {
   };
   /// Returns the buffer for the next read from the client.
   Space space();
-  /// `n` bytes, perhaps 0, were read into space(). Call this after each space().
+  /// Handles `n` bytes, possibly 0, that were read into space(). Call it after each space().
   void received(std::size_t n);
   /// The client has closed its side. The packets that it sent before are still processed.
   void ended();
-  /// The transport is broken.
+  /// Ends the connection because the transport is broken. Buffered input is not processed.
   void lost();
-  /// A read has failed.
+  /// Handles a read error. Acts like ended() if a DISCONNECT is buffered, and like lost() if not.
   void failed();
   void writable();
 
@@ -95,12 +95,14 @@ class Connection {
   void rights_known();
   /// Sends the last bytes that Broker::delays_goodbye() has held back.
   void say_goodbye();
-  /// Called once, at the end of the round after Broker::bury().
+  /// Unregisters the connection and tells the transport, which may destroy this object. Called
+  /// once, at the end of the round in which Broker::bury() was called.
   void end();
-  /// Called each tick while the connection waits for bandwidth or for the lease. Returns true when
-  /// the wait is over.
+  /// Called each tick while the connection waits for bandwidth, for the lease, or for room in the
+  /// admission queue. Returns true when the wait is over.
   bool rested();
-  /// The timer fired: connect timeout, keep alive, or the end of lingering.
+  /// Handles the connection's timer. Depending on the state, it times out or retries the CONNECT,
+  /// checks the keep alive and the login's expiry, or ends the wait of a closing connection.
   void on_timer();
 
   bool is_open() const { return phase_ == Phase::open; }
@@ -111,18 +113,19 @@ class Connection {
   bool has_left() const { return is_open() && (ended_early_ || transport_.has_ended()); }
   /// True if the client's DISCONNECT has arrived, and waits behind earlier packets.
   bool disconnects() const;
-  /// The peer closed before it sent a byte of MQTT, as the health check of a load balancer does.
+  /// True if the peer closed before it sent a byte of MQTT, as the health check of a load balancer
+  /// does.
   bool was_probe() const { return was_probe_; }
   /// Closes the connection and returns true if the client's certificate has been revoked.
   bool close_if_revoked();
   /// Closes the connection and returns true if operators have banned or disabled the client. Before
   /// the login, only its address is checked.
   bool close_if_barred();
-  /// The client has sent a part of a packet, or packets that have to wait.
+  /// True if input is buffered: part of a packet, or whole packets that have to wait.
   bool has_input() const { return !input_.empty(); }
   session::Session& session() { return session_; }
   const session::Session& session() const { return session_; }
-  /// Until the session is attached, this is the id in CONNECT, which may be empty.
+  /// The client id. Until the attach begins, this is the id in CONNECT, which may be empty.
   const std::string& client_id() const {
     const bool has_own = session_id == 0 && session_.state() == session::Session::State::connecting;
     return has_own ? session_.connect_packet().client_id : session_.client_id();
@@ -137,8 +140,11 @@ class Connection {
 
   /// Tracks the acks that the client is waiting for; see OverdueAnswers.
   struct Owed {
-    session::AnswerWatch publishes;  ///< PUBACK and PUBREC, which the session counts
-    session::AnswerWatch others;     ///< SUBACK, UNSUBACK, PUBREL and PUBCOMP, counted below
+    /// Times the wait for PUBACKs and PUBRECs, which the session counts.
+    session::AnswerWatch publishes;
+    /// Times the wait for SUBACKs, UNSUBACKs, PUBRELs and PUBCOMPs, which `asked` and `answered`
+    /// count.
+    session::AnswerWatch others;
     std::uint32_t asked = 0;
     std::uint32_t answered = 0;
   };
@@ -154,15 +160,19 @@ class Connection {
   bool awaits_admission = false;  // its Attach request is still queued in Admission
   bool visits = false;            // its session is in inbox::InMemorySessions
   bool counted = false;           // counts against its tenant's connection limit
-  bool lazy = false;              // on PersistentSessions' list of sessions with unsent reports
-  bool behind = false;            // on PersistentSessions' list of sessions with a queue to read
-  bool consumes = false;          // it has had a shared subscription: see Consumers
-  bool read_failed = false;       // retry reading its queue with the next tick
-  bool resting = false;           // listed as waiting for bandwidth or the lease
-  bool tried_again = false;       // CONNECT is being retried; its refusal is already logged
+  // True while PersistentSessions has it listed to send its reports to the inbox on the next tick.
+  bool lazy = false;
+  // True while PersistentSessions has it listed to try reading its queue on the next tick.
+  bool behind = false;
+  bool consumes = false;     // it has had a shared subscription: see Consumers
+  bool read_failed = false;  // the last read of its queue failed; the next tick retries it
+  bool resting = false;      // listed to have rested() called on each tick
+  bool tried_again = false;  // CONNECT is being retried; its refusal is already logged
   // The number of times that this client id was taken over in quick succession (mqtt/inbox/duel.h).
   std::uint16_t takeovers = 0;
-  std::uint32_t subscribing = 0;   // pending SUBSCRIBEs, +1 until retained messages start
+  // The number of unanswered SUBSCRIBEs, plus one while the retained messages for a new
+  // subscription have yet to start.
+  std::uint32_t subscribing = 0;
   std::uint32_t published_ms = 0;  // time of the last publish, modulo 2^32; see Linger
   inbox::Incarnation incarnation = 0;
   std::uint64_t rights_asker = 0;           // this connection's id in LoopRights
@@ -214,11 +224,17 @@ class Connection {
   bool reading_ = true;
   bool watched_ = true;   // the transport is being read: reading_, and not over the bandwidth limit
   bool writing_ = false;  // output waits for room in the transport, or for bandwidth
-  bool owed_ = false;     // some output has not been written yet
-  bool aside_ = false;    // new bytes are appended to input_
-  bool read_enough_ = false;    // over InBoundBandWidth: no reads until rested()
-  bool postponed_ = false;      // input waits until rested(); see may_be_served()
-  bool sent_enough_ = false;    // over OutBoundBandWidth: no writes until rested()
+  bool owed_ = false;     // the transport may hold unsent bytes, so flush() must call write()
+  // True if the bytes of the current read must be appended to input_, instead of being parsed in
+  // the shared read buffer.
+  bool aside_ = false;
+  // True if the client has used up its InBoundBandWidth. Reading pauses until rested() resumes it.
+  bool read_enough_ = false;
+  // True while input waits because the node has no lease or, before CONNECT, the admission queue is
+  // full. rested() ends the wait.
+  bool postponed_ = false;
+  // True if the client has used up its OutBoundBandWidth. Writing pauses until rested() resumes it.
+  bool sent_enough_ = false;
   bool kept_out_ = false;       // refused for now: CONNECT is retried when the timer fires
   bool ended_early_ = false;    // the client has closed while its input still waits
   bool awaits_rights_ = false;  // CONNECT or the next packet waits for the HTTP service

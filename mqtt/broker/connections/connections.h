@@ -21,7 +21,8 @@ class Connections {
   explicit Connections(LoopState& loop) : loop_(loop), wheel_(loop.now_ms) {}
 
   void add(Connection& session);
-  /// Pauses a connection that has used up its bandwidth for now, or waits for the node's lease.
+  /// Pauses a connection, because it has used up its bandwidth for now or must wait for the node's
+  /// lease.
   void rest(Connection& session);
   void bury(Connection& session);
   bool has_buried() const { return !buried_.empty(); }
@@ -47,7 +48,7 @@ class Connections {
   TimingWheel wheel_;
   std::vector<Connection*> open_;  // by Connection::position
   std::vector<Connection*> buried_;
-  std::vector<Connection*> resting_;  // see Connection::rested
+  std::vector<Connection*> resting_;  // paused connections, which wake_rested() tries to resume
 };
 
 /// Visits every connection at least once per period, a few with each tick. It walks the list

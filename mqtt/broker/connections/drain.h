@@ -17,8 +17,8 @@ class Drain {
   /// The value of `rate` that turns draining off.
   static constexpr std::uint32_t kOff = ~0U;
 
-  /// `loops`: the node's number of loops. They have about equally many clients, and share the rate
-  /// equally.
+  /// `loops` is the number of loops on the node. Each loop gets an equal share of the rate, because
+  /// all have about the same number of clients.
   explicit Drain(std::uint16_t loops) : loops_(loops) {}
 
   /// `rate`: how many clients per second must leave the node. With 0, the node takes no new
@@ -27,7 +27,7 @@ class Drain {
     rate_ = rate;
     node_stops_ = node_stops;
   }
-  /// The reason that clients and the log are given.
+  /// Returns the reason for disconnecting, as text for clients and for the log.
   const char* why() const { return node_stops_ ? "the node stops" : "an operator drains the node"; }
   bool is_on() const { return rate_ != kOff; }
 
@@ -49,7 +49,9 @@ class Drain {
   const std::uint64_t loops_;
   std::uint32_t rate_ = kOff;
   bool node_stops_ = false;
-  std::uint64_t owed_ = 0;  // clients due to leave, scaled by 1000 * loops_
+  // The fraction of a client that due() carries over to its next call. One whole client is 1000 *
+  // loops_.
+  std::uint64_t owed_ = 0;
   mqtt::TimeMs last_ms_ = 0;
 };
 

@@ -21,12 +21,14 @@
 
 namespace skald::broker {
 
-/// A TLS handshake costs as much as hundreds of messages.
+/// The maximum number of handshakes that begin in one round. It is low for TLS, where one handshake
+/// costs as much as hundreds of messages.
 inline constexpr std::size_t kTlsHandshakesPerRound = 8;
 inline constexpr std::size_t kPlainHandshakesPerRound = 64;
 
-/// True if a client that has hung up sent no more than a CONNECT. Any other client must be served,
-/// because it may have published without waiting for CONNACK.
+/// True if `sent`, the input from a client that has hung up, is empty or just a CONNECT. A client
+/// that has sent more must still be served, because it may have published without waiting for
+/// CONNACK.
 inline bool is_only_connect(std::string_view sent) {
   const codec::FrameResult first = codec::next_frame(sent, sent.size());
   return sent.empty() || (first.status == codec::FrameStatus::complete &&
@@ -37,7 +39,8 @@ inline bool is_only_connect(std::string_view sent) {
 template <class Socket>
 class HandshakeLine {
  public:
-  /// Each round checks this many queued sockets for a hang-up, plus two more for each new socket.
+  /// The number of queued sockets that a round checks for a hang-up, once the oldest has waited for
+  /// a long time. Two more are checked for each socket that was queued in that round.
   static constexpr std::size_t kChecksPerRound = 96;
 
   explicit HandshakeLine(std::size_t per_round) : per_round_(per_round) {}
@@ -53,8 +56,8 @@ class HandshakeLine {
     return false;
   }
 
-  /// Ends a round, and returns the sockets whose handshake may begin. The callback `drop_if_gone`
-  /// must dispose of a socket and return true if its client has hung up.
+  /// Ends a round, and returns the sockets whose handshake may begin. If a socket's client has hung
+  /// up, the callback `drop_if_gone` must dispose of the socket and return true.
   template <class Drop>
   std::vector<Socket> end_round(mqtt::TimeMs now_ms, Drop drop_if_gone) {
     std::vector<Socket> turn;
@@ -102,7 +105,7 @@ class HandshakeLine {
 
   const std::size_t per_round_;
   std::deque<Waiting> waiting_;  // the oldest first
-  std::ptrdiff_t swept_ = 0;     // where the next sweep begins
+  std::ptrdiff_t swept_ = 0;     // index in waiting_ of the next socket to check for a hang-up
   std::size_t begun_ = 0;        // handshakes begun in this round
   std::size_t come_ = 0;         // sockets queued in this round
 };

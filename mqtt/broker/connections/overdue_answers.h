@@ -31,7 +31,8 @@ class OverdueAnswers {
   LoopState& loop_;
   Connections& connections_;
   Patrol patrol_{kPeriodMs};
-  // The clock; counts ticks, so that a pause of the process does not count.
+  // The number of ticks so far. Timeouts are measured in ticks, so that they do not advance while
+  // the process is paused.
   std::uint32_t ticks_ = 0;
 };
 

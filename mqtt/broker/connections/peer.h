@@ -15,18 +15,20 @@ class InboxMatches;
 namespace skald::broker {
 
 struct Peer {
-  std::string address;  // numeric
+  std::string address;  // the IP address as text, or a label such as "unix"
   std::uint16_t port = 0;
   std::uint16_t local_port = 0;  // the listener's port
   bool loopback = false;
-  config::Anonymous anonymous = config::Anonymous::standard;  // the listener's setting
+  // The listener's rule for clients that send no credentials.
+  config::Anonymous anonymous = config::Anonymous::standard;
   /// The identity of a client that the node itself runs, such as a bridge; it needs no login. Null
   /// for a network client.
   auth::IdentityRef own{};
-  /// Set for an importer, whose publishes go into this queue whatever their topics. Null: normal
-  /// routing.
+  /// For an importer, the queue that gets all its publishes, whatever their topics. Null for other
+  /// clients, whose publishes are routed normally.
   std::shared_ptr<const dist::InboxMatches> queue{};
-  /// Increases with each connection of the node, across all loops and restarts. Less than 2^56.
+  /// The connection's serial number, less than 2^56. It increases with each connection of the node,
+  /// across all loops and restarts.
   std::uint64_t number = 0;
 };
 

@@ -34,7 +34,7 @@ void StalledClients::look_at(Connection& connection) {
 
 void StalledClients::on_fetched(Connection& connection, const MessagesFetched& fetched) {
   connection.durable->asks_why_stalled = false;
-  if (fetched.messages.empty()) return;  // acknowledged meanwhile
+  if (fetched.messages.empty()) return;  // the client has acknowledged the message meanwhile
   loop_.node.journal.stalled(loop_.now_ms, connection, *fetched.messages.front().publication);
 }
 

@@ -33,7 +33,7 @@ class TimingWheel {
   TimingWheel(const TimingWheel&) = delete;
   TimingWheel& operator=(const TimingWheel&) = delete;
 
-  /// Arms or re-arms.
+  /// Schedules the timer for `deadline_ms`, replacing its previous deadline if it had one.
   void add(Timer& timer, std::uint64_t deadline_ms) {
     remove(timer);
     timer.deadline_ms = deadline_ms;
@@ -49,7 +49,7 @@ class TimingWheel {
     timer.next = timer.previous = nullptr;
   }
 
-  /// Calls fire(Timer&) for every timer that is due; it may add and remove any timer.
+  /// Calls fire(Timer&) for every timer that is due. The callback may add and remove any timer.
   template <class F>
   void advance(std::uint64_t now_ms, F&& fire) {
     const std::uint64_t target = now_ms / kTickMs;
@@ -93,7 +93,7 @@ class TimingWheel {
   }
 
   std::array<Timer, kSlots> slots_;
-  std::uint64_t tick_;  // all slots up to and including this one have been served
+  std::uint64_t tick_;  // the last tick whose slot advance() has processed
 };
 
 }  // namespace skald::broker

@@ -37,7 +37,7 @@ enum class EventKind : std::uint8_t {
   pub_action_disallow,
   sub_action_disallow,
   out_of_tenant_resource,
-  // completed requests, logged at debug level
+  // outcomes of subscription changes, retained publishes and wills
   sub_acked,
   unsub_acked,
   msg_retained,
@@ -55,7 +55,7 @@ enum class EventKind : std::uint8_t {
   message_stuck,
   client_stalled,
   session_expired,
-  // the node
+  // the state of the node's disk
   disk_failing,
   disk_recovered,
   count_,
@@ -65,7 +65,8 @@ using EventCounts = std::array<std::uint64_t, kEventKinds>;
 
 /// The event's name, as BifroMQ writes it.
 std::string_view event_name(EventKind kind);
-/// The event for the end of a connection. `was_client`: its CONNECT had been accepted.
+/// Returns the event to report for the end of a connection. `was_client` is true if the
+/// connection's CONNECT had been accepted.
 EventKind event_of(session::End end, bool was_client);
 
 }  // namespace skald::broker

@@ -1,5 +1,5 @@
-// The journal of events about clients and messages in a loop's broker. Its shell counts the events
-// and writes them to the log.
+// The interface through which a loop's broker reports events about clients and messages. The loop
+// actor's implementation counts the events and writes them to the log.
 #pragma once
 
 #include <string_view>
@@ -30,8 +30,8 @@ class Journal {
   /// message that it is stuck at.
   virtual void stalled(mqtt::TimeMs now_ms, const Connection& connection,
                        const mqtt::Publication& next) = 0;
-  /// The client's last `ends` connections have all ended without acknowledging this message.
-  /// `dropped`: the message is now skipped.
+  /// Reports that the client has disconnected `ends` times in a row without acknowledging
+  /// `message`. `dropped` is true if the message is now skipped.
   virtual void stuck(mqtt::TimeMs now_ms, const Connection& connection,
                      const mqtt::Publication& message, std::uint32_t ends, bool dropped) = 0;
   /// Several devices use the client id of `connection`, and keep disconnecting each other. The

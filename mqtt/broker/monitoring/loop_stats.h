@@ -20,7 +20,7 @@ class Connection;
 class LoopStats {
  public:
   struct Totals {
-    std::uint64_t connections = 0;        // since the start
+    std::uint64_t connections = 0;        // connections opened since the loop started
     std::uint64_t refused_disk_full = 0;  // publishes refused because the disk was full
     std::uint64_t stale_routes = 0;       // deliveries routed to an inbox or queue that had ended
   };
@@ -36,7 +36,7 @@ class LoopStats {
 
   /// Counts the client in its tenant's stats from now on.
   void count_in(session::Session& session, std::string_view tenant);
-  /// See Journal.
+  /// These two pass an event on to the Journal method of the same name. A refusal is also counted.
   void refused(EventKind kind, std::string_view tenant, const Connection& connection,
                std::string_view what);
   void done(EventKind kind, std::string_view tenant, std::string_view what,
@@ -50,8 +50,8 @@ class LoopStats {
   Shared& shared_;
   Journal& journal_;
   const mqtt::TimeMs& now_ms_;
-  std::string_view last_tenant_;  // interned
-  // Keys are interned; sessions point to the values.
+  std::string_view last_tenant_;  // the last result of intern(), as a cache
+  // The stats of each tenant, by its interned name. Sessions hold pointers into the values.
   std::map<std::string_view, TenantStats> tenants_;
   Totals totals_;
 };

@@ -12,8 +12,8 @@ namespace skald::broker {
 
 namespace {
 
-/// The size limit for a name in a topic, for the user properties of a packet, and for its reason
-/// string.
+/// The maximum size of each client-supplied part of a presence message: a name in the topic, a
+/// packet's user properties, or its reason string.
 constexpr std::size_t kToldBytes = 1024;
 
 void put_hex_byte(std::string& out, char byte) {

@@ -28,7 +28,7 @@ class PresenceEvents {
   struct Open {
     RangeId range;
     std::uint64_t number = 0;
-    std::uint32_t publishes = 0;  // not yet settled
+    std::uint32_t publishes = 0;  // the number of this event's publishes that are still in progress
   };
 
   void publish(RangeId range, const inbox::PresenceEvent& event);
@@ -36,8 +36,10 @@ class PresenceEvents {
   LoopState& loop_;
   const LeaseBarrier& lease_;
   HeldPublishes& held_;
-  std::map<std::pair<std::uint64_t, RangeId>, inbox::PresenceEvent> waiting_;  // by number
-  // By tenant. Pending publishes point to the elements.
+  // Events that have not been published yet, ordered by event number.
+  std::map<std::pair<std::uint64_t, RangeId>, inbox::PresenceEvent> waiting_;
+  // For each tenant, the events that are published but not yet reported as done. Pending publishes
+  // hold pointers into the elements.
   std::map<std::string, std::deque<Open>> open_;
 };
 

@@ -9,7 +9,8 @@ namespace skald::broker {
 
 namespace {
 
-/// Less than inbox::kCommandsInFlight, so that the commands of other clients need not wait.
+/// The maximum number of unanswered slices. It is less than inbox::kCommandsInFlight, so that the
+/// commands of other clients need not wait.
 constexpr std::size_t kSlicesInFlight = 2;
 constexpr std::size_t kUnansweredSlicesATick = 4;
 /// Limit on pending messages that have very many persistent subscribers (fleets). Each may keep an

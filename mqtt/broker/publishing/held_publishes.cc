@@ -18,7 +18,8 @@ using session::Session;
 
 namespace {
 
-/// Limit on commands in flight to the retain range. Further messages are batched for the next one.
+/// The maximum number of commands in flight to the retain range. While it is reached, messages are
+/// batched for the next command.
 constexpr std::size_t kStoresInFlight = 3;
 /// Held publishes are keyed by session number. Wills and presence messages use these prefixes,
 /// which no real session has.

@@ -56,7 +56,8 @@ class HeldPublishes {
   /// Makes the SUBSCRIBE or UNSUBSCRIBE that was just received wait behind the client's held
   /// publishes. Later packets wait, too. Returns false if the client has no held publishes.
   bool put_behind(const Connection& from);
-  /// The packets from put_behind() that need not wait any more, with their sessions.
+  /// Removes and returns the packets from put_behind() that can now be processed, each with its
+  /// session number.
   std::vector<std::pair<std::uint64_t, codec::ControlPacket>> take_due();
   void drop(std::uint64_t session) { behind_.erase(session); }
   /// Publishes a due will like any other message, in its session's name. Rights are checked again.
@@ -69,7 +70,7 @@ class HeldPublishes {
   void tick(std::uint64_t now_us) { router_.tick(now_us); }
   /// Sends the retained publishes of this round to the range.
   void round() { store(); }
-  /// The number of retained publishes that wait.
+  /// The number of publishes with the RETAIN flag that are being held.
   std::size_t size() const { return hold_.retained(); }
 
  private:
@@ -81,7 +82,7 @@ class HeldPublishes {
   LoopState& loop_;
   const Parts parts_;
   dispatch::RetainHold hold_;
-  route::Router router_;  // to the retain range
+  route::Router router_;  // sends commands to the retain range
   std::uint64_t last_store_ = 0;
   bool epoch_ended_ = false;  // the retain range has reported the end of our liveness epoch
   // Held publishes that the broker has made itself (wills, presence, Sparkplug copies), by number.
@@ -89,7 +90,8 @@ class HeldPublishes {
   std::uint64_t last_will_ = 0;
   // Held publishes with very many persistent subscribers; their publishers are paused.
   std::set<std::uint64_t> to_fleets_;
-  absl::flat_hash_map<std::uint64_t, codec::ControlPacket> behind_;  // by session
+  // The SUBSCRIBE or UNSUBSCRIBE that waits behind a session's held publishes, by session number.
+  absl::flat_hash_map<std::uint64_t, codec::ControlPacket> behind_;
 };
 
 }  // namespace skald::broker

@@ -79,8 +79,8 @@ void InboxInserts::drop_unlogged(const mqtt::Publication& publication) {
                     "QoS 0, and the inbox store is overloaded");
 }
 
-/// Submits the message to its inboxes, and returns the token that identifies the answer. `earlier`
-/// counts the inboxes that earlier slices of this message have addressed.
+/// Submits the message to its inboxes, and returns the token that identifies the answer. If the
+/// message is sent in slices, `earlier` is the number of inboxes in the previous slices.
 std::uint64_t InboxInserts::insert(const Message& message, std::size_t earlier) {
   const dispatch::InboxDelivery& insert = message.delivery;
   InsertWait wait;

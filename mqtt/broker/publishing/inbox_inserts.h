@@ -55,7 +55,7 @@ class InboxInserts final : public ReceiverKind {
   };
   struct Fleet {
     Message message;
-    std::uint64_t session = 0;  // its publisher; 0: none
+    std::uint64_t session = 0;  // the publisher's session number, or 0 if there is none
     mqtt::TimeMs since_ms = 0;
     std::size_t inserted = 0;  // number of inboxes addressed so far
     std::vector<Message> behind{};
@@ -78,8 +78,9 @@ class InboxInserts final : public ReceiverKind {
 
   LoopState& loop_;
   const Parts parts_;
-  std::deque<std::pair<mqtt::TimeMs, std::uint64_t>> deadlines_;  // deadline, insert token
-  /// Publications that wait for answers of inboxes, kept for traces only; by token.
+  // The deadline and token of each insert, oldest first.
+  std::deque<std::pair<mqtt::TimeMs, std::uint64_t>> deadlines_;
+  /// The publications of unanswered inserts, by token. They are recorded only while a trace runs.
   absl::flat_hash_map<std::uint64_t, mqtt::PublicationRef> traced_;
 
   std::list<Fleet> fleets_;

@@ -32,7 +32,7 @@ bool LeaseBarrier::frames_wait() const {
 bool LeaseBarrier::hold(const wire::LoopFrame& frame) {
   if (frames_.empty() && !frames_wait()) return false;
   auto* batch = std::get_if<wire::DeliveryBatch>(&frames_.emplace_back(frame));
-  if (batch != nullptr && !batch->held) {  // copy the items: they only view the received bytes
+  if (batch != nullptr && !batch->held) {  // copy the items out of the receive buffer
     batch->held = std::make_shared<const std::string>(batch->items);
     batch->items = *batch->held;
   }

@@ -53,7 +53,8 @@ class LeaseBarrier {
 
   /// Call this every TimingWheel::kTickMs.
   void tick();
-  /// The held input that need not wait any longer, in order.
+  /// These two remove and return the held input, in order. They return nothing while it must still
+  /// wait.
   std::vector<wire::LoopFrame> take_frames();
   Wills take_wills();
 
@@ -65,7 +66,8 @@ class LeaseBarrier {
 
   const Shared& node_;
   const std::uint32_t time_scale_;
-  // Time without a lease. Counted in ticks, so that a pause of the process does not count.
+  // How long the node has been without a lease. It advances with each tick, so a pause of the
+  // process does not count.
   mqtt::TimeMs lapsed_ms_ = 0;
   std::vector<wire::LoopFrame> frames_;
   Wills wills_;

@@ -136,7 +136,7 @@ bool NodeDeliveries::hand_out(const wire::DeliveryBatch& batch) {
     loop_.dispatch.receive(item, publisher, loop_.now_ms);
     loop_.settle_pressed(publisher);
   }
-  if (!reader.ok()) ++dropped_;  // the rest of a malformed batch
+  if (!reader.ok()) ++dropped_;  // the batch is malformed; count its remainder as one drop
   return is_awaited;
 }
 

@@ -1,15 +1,16 @@
 // Sends publications to the clients of other nodes, and hands publications from other nodes to the
 // clients of this loop.
 //
-// A part of the loop's broker. The dispatch core says which nodes get a publication; it travels on
-// this loop's delivery channel to each of them (mqtt/wire/delivery_channel.h). A publish of QoS 1
-// or 2 is acknowledged when every one of them has handed it to its sessions.
+// A part of the loop's broker. Dispatch decides which nodes get a publication. The publication then
+// travels on this loop's delivery channel to each of those nodes (mqtt/wire/delivery_channel.h). A
+// publish of QoS 1 or 2 is acknowledged once all of those nodes have passed it to their sessions.
 //
 // A channel is *crowded* when too many of its bytes are unacknowledged. A publisher that adds to it
 // then waits until the other node has caught up (burst_done()).
 //
 // Acks for QoS 0 messages are delayed, because nobody waits for them and each ack wakes two threads
-// on both nodes. They leave with the next awaited ack, after many bytes, or with the next tick.
+// on both nodes. A delayed ack is sent when a publisher waits for a later one, when many bytes are
+// unacknowledged, or on the next tick.
 //
 // While more than `publisher_credit` bytes from other nodes wait for this node's other loops, no
 // acks are sent. That puts back-pressure on the sending nodes.
@@ -58,7 +59,7 @@ class NodeDeliveries final : public ReceiverKind {
   /// Call this after handling the packets of one socket read. Sends full batches at once, so that
   /// the other node can start on them, and pauses the publisher if necessary.
   void burst_done(Connection& publisher);
-  /// Puts the pending frames into the Ready. Call it at the end of a round.
+  /// Moves the pending frames to LoopState::ready for sending. Call it at the end of a round.
   void flush(bool only_full = false);
 
   std::uint64_t waiting_bytes() const { return sender_.waiting_bytes(); }
@@ -86,7 +87,7 @@ class NodeDeliveries final : public ReceiverKind {
   OpenPublishes& open_;
   wire::DeliverySender sender_;
   wire::DeliveryReceiver receiver_;
-  std::vector<Owed> owed_;  // one for each channel
+  std::vector<Owed> owed_;  // delayed acks, at most one for each incoming channel
   /// For each other loop, the bytes sent to it since we last asked it for a confirmation.
   std::vector<std::uint64_t> unasked_bytes_;
   std::uint64_t lent_bytes_ = 0;

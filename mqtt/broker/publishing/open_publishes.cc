@@ -97,7 +97,7 @@ void OpenPublishes::settle(const Publish& any, ReasonCode reason) {
   loop_.dispatch.back_pressure().give_back(*session, publish.lent);
   if (codec::is_error(reason)) {
     refuse(*session, publish, reason);
-    if (session->state() != Session::State::connected) return;  // the refusal has closed it
+    if (session->state() != Session::State::connected) return;  // refuse() closed the connection
   } else {
     if (publish.accepted != 0) sessions_.handed_out(Connection::of(*session), publish);
     acknowledge(*session, publish, reason);

@@ -32,11 +32,11 @@ class OpenPublishes {
   bool join(std::uint64_t id, session::Session& from);
 
   void await(std::uint64_t id, std::uint32_t answers = 1) { open_.at(id).answers += answers; }
-  /// Counts one answer. A single refusal refuses the publish; "no subscribers" is reported only if
-  /// all answers say so.
+  /// Records one receiver's answer. If any receiver refuses, the whole publish is refused. "No
+  /// matching subscribers" is reported only if all answers say so.
   void answered(std::uint64_t id, codec::ReasonCode reason = codec::ReasonCode::success);
-  /// Counts an overdue answer as a refusal. Returns false if the publish cannot be refused, and
-  /// must keep waiting.
+  /// Stops waiting for one overdue answer, which counts as a refusal unless the publish needs no
+  /// ack. Returns false, and keeps waiting, for a publish that never times out (may_come_again()).
   bool give_up(std::uint64_t id);
   /// Stops reading the publisher until the publish is settled.
   void hold_publisher(std::uint64_t id, session::Session& publisher);
@@ -52,7 +52,7 @@ class OpenPublishes {
  private:
   struct Open {
     Publish publish;
-    std::uint32_t answers = 1;  // still awaited
+    std::uint32_t answers = 1;  // the number of answers that are still awaited
     codec::ReasonCode reason = codec::ReasonCode::no_matching_subscribers;
     bool holds_publisher = false;
   };

@@ -18,11 +18,13 @@ struct ClientPublish {
 
   std::uint64_t session = 0;
   std::optional<std::uint32_t> ticket{};  ///< identifies the deferred ack; absent for QoS 0
-  std::uint16_t accepted = 0;             ///< the packet id, for QoS 2 from a persistent session
-  std::uint64_t sequence = 0;             ///< the sequence of that QoS 2 publish
-  std::size_t lent = 0;                   ///< bytes charged to the publisher's flow-control credit
-  std::uint32_t joined = 0;  ///< number of following publishes that are acked with this one
-  bool is_copy = false;      ///< a copy made by the broker (Sparkplug); its refusal is not reported
+  /// The packet id if this is a QoS 2 publish of a persistent session, and 0 for all other
+  /// publishes.
+  std::uint16_t accepted = 0;
+  std::uint64_t sequence = 0;  ///< the publish's sequence number, if `accepted` is set
+  std::size_t lent = 0;        ///< bytes charged to the publisher's flow-control credit
+  std::uint32_t joined = 0;    ///< number of following publishes that are acked with this one
+  bool is_copy = false;  ///< a copy made by the broker (Sparkplug); its refusal is not reported
 };
 
 /// A will, identified by the pending task (intent) that its inbox range has recorded for it.

@@ -8,8 +8,9 @@
 
 namespace skald::broker {
 
-/// Adds these properties, replacing any of the same names that the publisher has sent. The
-/// publication's properties are in `buffer` afterwards. `user`: empty if anonymous.
+/// Adds user properties with the publisher's identity and the time, replacing any of the same names
+/// that the publisher has sent. Afterwards the publication's properties point into `buffer`. `user`
+/// is empty for an anonymous client.
 void add_publisher_properties(mqtt::PublicationView& publication, std::string_view client_id,
                               std::string_view user, std::string& buffer);
 

@@ -20,8 +20,8 @@ class Publishes {
   /// Sends the publish that was just received to other nodes, inboxes and queues. `result` comes
   /// from Dispatch::publish().
   void send(session::Session& from, const dispatch::PublishResult& result);
-  /// Dispatches a publication that has waited. `publisher` is null for wills and for sessions that
-  /// are gone.
+  /// Dispatches a publication whose delivery was postponed. `publisher` is null for wills and
+  /// presence messages, and if the session is gone.
   void hand_out(mqtt::PublicationView& publication, session::Session* publisher,
                 const Publish& publish);
   /// Dispatches a resent QoS 2 publish again. It was accepted on an earlier connection, but may not
@@ -33,13 +33,13 @@ class Publishes {
     joinable_ = 0;
     return std::exchange(has_sent_, false);
   }
-  /// See ReceiverKind.
+  /// Makes each kind of receiver send the messages that it has batched.
   void send_rest() {
     for (ReceiverKind* kind : kinds_) kind->send_rest();
   }
 
-  /// With a full disk, a publish that must be stored before its delivery is refused. Clearing a
-  /// retained message is still allowed, because it frees space.
+  /// True if the disk is full, and the publish that was just received would have to be stored.
+  /// Clearing a retained message is still allowed, because it frees space.
   bool is_refused_by_disk(const session::Session& from) const {
     return loop_.disk_full && must_be_stored(from);
   }
@@ -58,7 +58,7 @@ class Publishes {
   // otherwise 0. Publishes to inboxes or queues are never merged, because each may be refused
   // separately.
   std::uint64_t joinable_ = 0;
-  bool has_sent_ = false;  // this burst has publishes that wait for receivers
+  bool has_sent_ = false;  // send() was called since the last burst_done()
 };
 
 }  // namespace skald::broker

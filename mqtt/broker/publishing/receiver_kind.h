@@ -13,9 +13,10 @@ namespace skald::broker {
 
 struct Outgoing {
   mqtt::PublicationView& publication;
-  session::Session* publisher = nullptr;  ///< null: a will, or the session is gone
-  std::uint64_t publish = 0;              ///< id in OpenPublishes
-  bool is_will = false;                   ///< also true for a presence message
+  /// The publisher's session. Null for a will or a presence message, and if the session is gone.
+  session::Session* publisher = nullptr;
+  std::uint64_t publish = 0;  ///< id in OpenPublishes
+  bool is_will = false;       ///< true for a will or a presence message
   // For deduplication; see the same fields of inbox::Insert.
   bool once = false;
   std::uint64_t done_below = 0;
@@ -26,7 +27,7 @@ class ReceiverKind {
   /// The timeout for a publish that waits for a range (docs/waits.md).
   static constexpr mqtt::TimeMs kPatienceMs = 5000;
 
-  /// Called right after Dispatch::publish.
+  /// Sends the publication to the receivers of this kind that Dispatch::publish() has just found.
   virtual void send(const Outgoing& outgoing) = 0;
   /// Sends batched messages, and those that no publisher waits for. Called at the end of a round at
   /// the latest.

@@ -25,7 +25,8 @@ class RemoteHolds {
 
   void on_list(const wire::HeldList& list);
   void tick(std::uint64_t now_us);
-  /// Call this at the end of a round.
+  /// Tells other nodes which publishers to pause, if that has changed. Call this at the end of a
+  /// round.
   void flush() {
     if (loop_.dispatch.back_pressure().take_news()) tell();
   }
@@ -40,9 +41,10 @@ class RemoteHolds {
   void let_go(const std::vector<std::uint64_t>& sessions);
 
   LoopState& loop_;
-  // Keyed by the node and loop of the receivers that are behind.
+  // The local publishers that are paused at the request of a remote loop, keyed by that loop's node
+  // and index.
   std::map<std::pair<NodeId, std::uint16_t>, Held> held_;
-  // Remote loops that were last told to pause some publishers.
+  // The remote loops whose latest list from us names at least one publisher to pause.
   std::set<std::pair<LivenessEpoch, std::uint16_t>> told_;
   std::uint64_t now_us_ = 0;
 };

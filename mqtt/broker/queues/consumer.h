@@ -32,8 +32,8 @@ class Consumer : public std::enable_shared_from_this<Consumer> {
     inbox::Incarnation incarnation = 0;  ///< 0: the session is transient
   };
 
-  /// `buffered_bytes` is the total of all consumers of the connection. This consumer adds its bytes
-  /// to it.
+  /// `buffered_bytes` counts the message bytes that all consumers of the connection have buffered.
+  /// This consumer adds its own bytes to that counter.
   Consumer(LoopState& loop, QueueCalls& calls, session::Session& session, std::uint64_t number,
            Subscription subscription, std::size_t& buffered_bytes);
 
@@ -45,7 +45,7 @@ class Consumer : public std::enable_shared_from_this<Consumer> {
   /// Requests messages that the queue has assigned to this consumer, but that have not arrived.
   void fetch();
   void acknowledged(std::uint64_t claim, bool negatively);
-  /// Sets the number of unfinished messages that the queue may assign to this consumer, and
+  /// Sets the maximum number of unfinished messages that the queue may assign to this consumer, and
   /// notifies the queue. Set `is_told` to skip the notification if the Join request already carries
   /// the value.
   void set_credit(std::uint32_t credit, bool is_told);
@@ -54,7 +54,8 @@ class Consumer : public std::enable_shared_from_this<Consumer> {
   void end_round();
   /// Reports all remaining finished messages to the queue.
   void tick();
-  /// See queue::Leave.
+  /// Tells the queue to assign no more messages to this consumer, and to take back the unsent ones.
+  /// For `keeps_sent`, see queue::Leave.
   void leave(bool keeps_sent, QueueCalls::Answered answered = {});
 
   std::uint64_t number() const { return settle_.consumer.number; }
@@ -93,17 +94,20 @@ class Consumer : public std::enable_shared_from_this<Consumer> {
   // client has received it, nothing more is moved from the queue to the inbox. Otherwise a client
   // that keeps reconnecting would hoard more of the group's messages each time.
   const inbox::Seq earlier_;
-  std::uint32_t in_flight_ = 0;                 // sent to the client
-  std::map<std::uint64_t, inbox::Seq> handed_;  // claim -> place in the inbox; 0: no answer yet
+  std::uint32_t in_flight_ = 0;  // messages sent to the client and not yet acknowledged
+  // Maps each claim that was handed over to the session's inbox to its sequence number there. The
+  // number is 0 until the inbox answers.
+  std::map<std::uint64_t, inbox::Seq> handed_;
   std::size_t handing_bytes_ = 0;  // bytes being moved to the session's inbox, not yet confirmed
   queue::Settle settle_;           // the next Settle to send
-  std::uint32_t finished_ = 0;     // claims in settle_
+  std::uint32_t finished_ = 0;     // the number of finished claims recorded in settle_
   std::vector<std::uint64_t>
-      rejected_;  // reported only on the next tick, to avoid a busy loop of redeliveries
+      rejected_;  // claims that the client rejected; held for a tick to slow down redeliveries
   std::uint32_t credit_ = 1;
   mqtt::TimeMs fetch_ms_ = 0;  // earliest time of the next fetch
   mqtt::TimeMs fetch_pause_ms_ = 0;
-  // Time without progress. Counted in ticks, so that a pause of the process does not count.
+  // How long this consumer has had pending messages without finishing one. It advances with each
+  // tick, so a pause of the process does not count.
   mqtt::TimeMs stalled_ms_ = 0;
   bool is_active_ = true;
   bool is_ordered_ = false;

@@ -30,7 +30,7 @@ class Consumers {
  public:
   static constexpr std::size_t kBufferedBytes = 1 << 20;
 
-  /// Never called once the node's liveness epoch has ended.
+  /// Receives the result of join(). It is never called once the node's liveness epoch has ended.
   using Joined = std::function<void(dispatch::SubscribeOutcome)>;
 
   Consumers(LoopState& loop, QueueCalls& calls, Departures& departures)
@@ -50,7 +50,8 @@ class Consumers {
   void drop(Connection& connection);
 
   void hear(const queue::Claims& claims);
-  /// Call when the client has read output or sent acks. Requires: Connection::consumes.
+  /// Sends the client more queue messages. Call it when the client has read output or sent acks.
+  /// Requires: Connection::consumes is set.
   void progressed(session::Session& session) { serve(session, kTriesInVain); }
   void end_round();
   void tick();
@@ -60,13 +61,14 @@ class Consumers {
   /// not send anything. The remaining consumers wait for the next tick.
   static constexpr std::size_t kTriesInVain = 16;
 
-  /// The consumers of one connection, by their numbers.
+  /// The consumers of one connection. The containers hold consumer numbers.
   struct Client {
     // The consumer of each subscription.
     std::map<std::string, std::uint64_t, std::less<>> by_filter;
-    std::set<std::uint64_t> all;      // including consumers that only await acks
-    std::set<std::uint64_t> working;  // see Consumer::has_work
-    std::uint64_t served = 0;         // the last consumer that sent, for round robin
+    // All consumers, including those that have left and only await acks.
+    std::set<std::uint64_t> all;
+    std::set<std::uint64_t> working;  // consumers that have pending messages (Consumer::has_work())
+    std::uint64_t served = 0;         // the next round robin in serve() starts after this consumer
     std::uint32_t credit = 0;         // limit on unfinished messages for each consumer
     std::size_t buffered_bytes = 0;
 

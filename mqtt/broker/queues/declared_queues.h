@@ -3,10 +3,10 @@
 //
 // A part of the loop's broker. The first loop declares the queues of the configuration file at
 // startup and on each reload. Removing a queue from the file does not delete it. At startup, every
-// loop also declares any queue that it cannot find. Its clients wait meanwhile, so that no publish
-// misses a queue.
+// loop also declares any queue that it cannot find. The loop's clients wait meanwhile, so that no
+// publish misses a queue.
 //
-// Bound: kCommandsMax commands under way; further ones are refused.
+// Bound: at most kCommandsMax commands are in progress at once. Further ones are refused.
 #pragma once
 
 #include <functional>
@@ -22,7 +22,7 @@ namespace skald::broker {
 class DeclaredQueues {
  public:
   static constexpr std::size_t kCommandsMax = 64;
-  /// After this time, clients are served even if the range of a new queue has not answered.
+  /// The maximum time for which clients wait at startup until new queues are declared.
   static constexpr mqtt::TimeMs kHoldClientsMs = 30'000;
 
   /// Receives the result of a command, as text for the operator.

@@ -17,7 +17,8 @@ class OldMembers {
 
   OldMembers(LoopState& loop, QueueCalls& calls) : loop_(loop), calls_(calls) {}
 
-  /// Call this at the start and with each tick. Returns true while old members are left.
+  /// Continues the migration. Call this at startup and on each tick. Returns true while members
+  /// remain to be migrated.
   bool convert();
 
  private:

@@ -135,8 +135,9 @@ void QueueAppends::add(Line& line, const Outgoing& outgoing, std::size_t earlier
 /// always has QoS 1, so that the sink acknowledges each message.
 mqtt::PublicationView QueueAppends::for_sink(const Outgoing& outgoing) {
   if (last_id_ == 0) {
-    // Choose a random first message id. Ids are public, so add two hashes to hide the seed. The
-    // seed must stay secret, because hash tables use it, too.
+    // Choose a random first message id. It is the sum of two hashes, so that the node's seed cannot
+    // be recovered from the ids, which are public. The seed must stay secret, because hash tables
+    // use it, too.
     const std::uint64_t seed = loop_.node.seed;
     last_id_ =
         Random(seed + loop_.now_ms).next() + Random(~seed ^ loop_.node.epoch.number.value).next();
@@ -283,7 +284,8 @@ void QueueAppends::answered(const Block& block, const Answer& answer) {
   }
 }
 
-/// Releases held publishers, oldest first, while there is room for one more message from each.
+/// Resumes paused publishers, oldest first, while the queue has room for one more message from
+/// each. A publisher whose wait has timed out is resumed even without room.
 void QueueAppends::release(Line& line) {
   if (line.held.empty()) return;
   for (std::uint64_t used = line.on_way; !line.held.empty(); line.held.pop_front()) {

@@ -5,8 +5,9 @@
 // (queue::Admission). This loop may use a share of that room. While more than that share is in
 // flight, publishers to the queue are paused, for at most `slow_receiver_timeout_ms`.
 //
-// A part of the loop's broker. The flow control of publishers bounds its memory. QoS 0 messages are
-// dropped and counted while more than kUnawaitedBytes wait for inbox ranges.
+// A part of the loop's broker. Its memory use is bounded by the flow control of publishers. QoS 0
+// messages are dropped and counted while the disk is full, or more than kUnawaitedBytes wait for
+// inbox ranges.
 #pragma once
 
 #include <deque>
@@ -34,7 +35,7 @@ class QueueAppends final : public ReceiverKind {
       : loop_(loop), calls_(calls), open_(open), limits_(limits) {}
 
   void set(const config::Options& options) { group_bytes_ = options.mqtt.max_group_bytes; }
-  /// An Append without messages, with the current limits.
+  /// Returns an empty Append that carries the current limits.
   queue::Append begin(std::uint64_t route) const;
 
   /// Announces a publish that will reach its queues only after another commit (held_publishes.h).
@@ -46,7 +47,8 @@ class QueueAppends final : public ReceiverKind {
   /// Records a will's client id and user, which sinks get with the message. `held` is the will's
   /// number in HeldPublishes, or 0 if it is dispatched now.
   void name_will(const inbox::PublishWill& will, std::uint64_t held);
-  /// Appends the publish that a sink has just sent to its dead-letter queue (mqtt/sink/message.h).
+  /// Appends a message that a sink could not deliver to the sink's dead-letter queue. The message
+  /// is wrapped in the publish that was just received from the sink (mqtt/sink/message.h).
   void add_dead_letter(session::Session& sink);
   void send(const Outgoing& outgoing) override;
   void send_rest() override;
@@ -54,13 +56,13 @@ class QueueAppends final : public ReceiverKind {
   /// Asks each queue that has paused publishers whether it has room again. Called by
   /// Broker::tick_throttle().
   void watch();
-  /// The number of groups that publishers are waiting for.
+  /// The number of queues that publishers are waiting for.
   std::size_t behind() const { return behind_.size(); }
 
  private:
   struct Message {
-    std::uint64_t publish = 0;   // 0: the publish no longer waits
-    bool is_told = false;        // the publisher learns of a refusal; false for QoS 0
+    std::uint64_t publish = 0;  // id in OpenPublishes, or 0 if the publish no longer waits
+    bool is_told = false;  // true for QoS 1 and 2, where a refusal is reported to the publisher
     std::uint32_t reserved = 0;  // bytes reserved against the tenant's limit
     mqtt::PublicationRef traced{};
   };
@@ -78,7 +80,7 @@ class QueueAppends final : public ReceiverKind {
     std::vector<Message> messages;
     std::size_t calls = 0;      // unanswered calls
     std::uint64_t on_way = 0;   // bytes in unanswered calls, in `append`, and announced by expect()
-    std::uint64_t room = 0;     // the limit for on_way
+    std::uint64_t room = 0;     // publishers are paused when on_way reaches this value
     mqtt::TimeMs heard_ms = 0;  // time of the last answer
     mqtt::TimeMs warn_ms = 0;   // earliest time of the next warning about refusals
     std::deque<Held> held;
@@ -119,18 +121,18 @@ class QueueAppends final : public ReceiverKind {
   OpenPublishes& open_;
   StoredLimits& limits_;
   std::uint64_t group_bytes_ = 0;
-  // The keys are views of each line's tenant and id.
+  // The state for each queue, by tenant and queue id. Each key points into its Line.
   std::map<std::pair<std::string_view, std::string_view>, std::unique_ptr<Line>> lines_;
   std::map<std::uint64_t, Expected> expected_;
   std::vector<Line*> gathering_;
   std::size_t gathered_bytes_ = 0;
   std::vector<Line*> behind_;              // queues that publishers are waiting for
-  std::map<std::uint64_t, Block> blocks_;  // in flight, oldest first
+  std::map<std::uint64_t, Block> blocks_;  // the Appends in flight, oldest first
   std::uint64_t last_block_ = 0;
-  std::uint64_t given_up_ = 0;  // the last block that was overdue
+  std::uint64_t given_up_ = 0;  // the key in blocks_ of the newest block that has timed out
   Author author_;               // the publisher of the message being handed out
-  std::uint64_t last_id_ = 0;   // see sink::Id
-  std::string properties_;      // buffer for for_sink()
+  std::uint64_t last_id_ = 0;   // the counter in the last message id made for a sink (sink::Id)
+  std::string properties_;      // holds the properties of the copy that for_sink() returns
 };
 
 }  // namespace skald::broker

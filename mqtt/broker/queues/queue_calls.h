@@ -1,5 +1,5 @@
-// The loop's calls to queues and to their routes. Most work on a queue has several steps in
-// different ranges, so each call takes the next step as a callback.
+// Sends the loop's operations to queues, and changes the queues' routes. Most work on a queue has
+// several steps in different ranges, so each call takes the next step as a callback.
 //
 // A part of the loop's broker. Calls to one queue are applied in order, and so are route changes.
 #pragma once
@@ -20,7 +20,7 @@ namespace skald::broker {
 class QueueCalls {
  public:
   using Answered = std::function<void(const queue::Answer&)>;
-  /// Never called once the node's liveness epoch has ended.
+  /// A completion callback. It is never called once the node's liveness epoch has ended.
   using Done = std::function<void()>;
 
   QueueCalls(LoopState& loop, InboxCalls& inbox) : loop_(loop), inbox_(inbox) {}
@@ -32,15 +32,15 @@ class QueueCalls {
     };
   }
 
-  /// `id`: see mqtt/queue/names.h.
+  /// Sends `operation` to the queue `id` (mqtt/queue/names.h), and passes the result to `answered`.
   void call(std::string_view tenant, std::string_view id, queue::Operation operation,
             Answered answered = {});
   /// Builds a Join or a Declare; `may_found` says whether it may create the queue. Returns nullopt
   /// if the operation is no longer wanted.
   using Founding = std::function<std::optional<queue::Operation>(bool may_found)>;
   /// Like call(), but for an operation that may create a queue, which counts against the tenant's
-  /// TotalQueues. It retries if the remaining quota is merely reserved by other calls, because they
-  /// may turn out not to need it.
+  /// TotalQueues. If the operation fails only because other calls have reserved the remaining
+  /// quota, it is retried, since those calls may not use their reservations.
   void call_to_found(const std::string& tenant, const std::string& id, const Founding& make,
                      const Answered& answered, bool is_last = false);
   /// Removes a persistent session from the members of a queue. `filter` is the shared filter as the
@@ -62,7 +62,7 @@ class QueueCalls {
   /// Adds or removes the route from the queue's topic filter to the queue `id`.
   void change_route(RouteRequest::Kind kind, std::string_view tenant, std::string_view id,
                     queue::Route route, Done done = {});
-  /// See queue::Reroute.
+  /// Updates the route of a queue that was declared or undeclared, or has ended (queue::Reroute).
   void reroute(std::string_view tenant, const std::string& id, std::uint64_t incarnation,
                queue::Reroute::Change change, Done done);
 
@@ -76,8 +76,10 @@ class QueueCalls {
  private:
   LoopState& loop_;
   InboxCalls& inbox_;
-  absl::flat_hash_map<std::uint64_t, Done> routes_;    // by token
-  std::uint64_t last_token_ = std::uint64_t{1} << 63;  // disjoint from Subscriptions' tokens
+  absl::flat_hash_map<std::uint64_t, Done> routes_;  // callbacks of pending route changes, by token
+  // The last token used for a route request. It starts high to avoid the tokens that Subscriptions
+  // uses.
+  std::uint64_t last_token_ = std::uint64_t{1} << 63;
 };
 
 }  // namespace skald::broker

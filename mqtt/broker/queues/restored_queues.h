@@ -30,6 +30,7 @@ class RestoredQueues {
   /// Restores one record of a queue. Fails if the record cannot be decoded.
   /// Requires: `key` is the parsed key of `record`, and belongs to a queue.
   Status take(const inbox::ParsedKey& key, const range::Record& record, RestoredRecords& out);
+  /// Makes the session a member of the queue for `filter`.
   /// Requires: `filter` is a valid shared filter.
   void subscribed(const inbox::Name& session, std::string_view filter,
                   inbox::Incarnation incarnation);
@@ -43,7 +44,7 @@ class RestoredQueues {
     std::vector<queue::Member> members;
   };
 
-  std::map<std::string, Found> queues_;  // by prefix
+  std::map<std::string, Found> queues_;  // by the queue's key prefix in the inbox store
 };
 
 }  // namespace skald::broker

@@ -22,8 +22,8 @@ namespace skald::broker {
 class Admission {
  public:
   static constexpr std::size_t kWindow = 64;
-  /// Replaces kWindow while many acks for connected clients are pending, because those clients take
-  /// priority.
+  /// The maximum number of attaches in flight to one range while many acks for connected clients
+  /// are pending. It is lower than the usual kWindow, because those clients take priority.
   static constexpr std::size_t kBusyWindow = 8;
   static constexpr std::size_t kWaitingBytes = 32 << 20;
   static constexpr mqtt::TimeMs kLongMs = 500;

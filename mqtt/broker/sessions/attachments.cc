@@ -22,7 +22,8 @@ using session::Session;
 
 namespace {
 
-/// The timeout for a connecting client while the disk refuses writes.
+/// How long a connecting client may wait while nothing can be committed, for example because the
+/// disk fails.
 constexpr std::uint64_t kAttachMs = 5000;
 
 /// Returns false if the client has left. The connection is then destroyed at the end of this round.
@@ -175,7 +176,7 @@ void Attachments::answered(const AttachWait& wait, const inbox::OperationResult&
   Connection& connection = *found->second.connection;
   if (result.result == inbox::Result::done) {
     connection.attached = true;
-    // Inherit the displaced connection's slot in the tenant's connection limit.
+    // Count the connection against its tenant's limit, in place of the one that it has displaced.
     if (!TenantLimits::has_place(connection)) {
       connection.counted = true;
       loop_.node.usage.add(wait.name.tenant, TenantKey::total_connections);
@@ -257,7 +258,8 @@ void Attachments::go_on(std::uint64_t session, inbox::Arrival::Next next) {
   if (next == inbox::Arrival::Next::enter) enter(session);
 }
 
-/// The connection now owns its client id. Sends CONNACK once the state to resume is known.
+/// Call this once the connection owns its client id. Sends CONNACK, after fetching the session's
+/// state if there is one to resume.
 void Attachments::enter(std::uint64_t session) {
   const Attaching& attaching = attaching_.at(session);
   Connection& connection = *attaching.connection;
@@ -432,8 +434,9 @@ void Attachments::detach(Connection& connection, bool stopping) {
   departures_.leave(connection.session_id, std::move(detach));
 }
 
-/// Checks the permission for the will when the connection ends, because permissions from a token or
-/// an HTTP service are not available later. The Detach waits for the service's answer.
+/// Returns whether the client's will may be published. This is checked when the connection ends,
+/// because permissions from a token or an HTTP service are not available later. If the service must
+/// be asked, the Detach waits for its answer.
 bool Attachments::may_leave_will(Connection& client) {
   if (!client.will_topic || !loop_.rights.decides_wills_early()) return true;
   const auto refuse = [this, tenant = client.identity()->tenant, topic = *client.will_topic] {

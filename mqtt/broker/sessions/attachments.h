@@ -32,12 +32,13 @@ class Attachments {
   /// Sets what happens when a client asks for a session that belongs to another user.
   void set_foreign_session(config::ForeignSession rule) { foreign_session_ = rule; }
 
-  /// Requests the session of an authenticated client. Connection::granted() or refuse() follows.
+  /// Requests the session of an authenticated client. The result is reported through
+  /// Connection::granted() or Connection::refuse().
   void attach(Connection& connection);
   void completed(const AttachWait& wait, const inbox::Completion& completion);
   void on_state(const SessionStateFound& found);
-  /// Call this when a connected client's limits change. If they change its inbox's quota, sends the
-  /// new quota to the inbox.
+  /// Call this when a connected client's limits change. If that changes the quota of the client's
+  /// inbox, the new quota is sent there.
   void limits_changed(const Connection& connection, const session::Limits& before);
   /// Reports the end of the connection to its inbox, which then handles the will and the session's
   /// expiry.
@@ -50,10 +51,12 @@ class Attachments {
   /// Replaces the list of nodes that currently do not serve their clients. Nodes are identified by
   /// their liveness epochs.
   void lapsed(std::vector<LivenessEpoch> epochs);
-  /// See inbox::Settled.
+  /// Tells a connecting client's Arrival that the wills and route removals of the session's earlier
+  /// connections are done (inbox::Settled).
   void settled(std::uint64_t session);
   void tick();
-  /// Call at the end of a round. Sends the queued attaches that fit now. See Admission::set_busy().
+  /// Sends the queued attaches for which Admission has room now. Call this at the end of a round.
+  /// For `is_busy`, see Admission::kBusyWindow.
   void admit(bool is_busy);
   const Admission& admission() const { return admission_; }
 
@@ -65,12 +68,17 @@ class Attachments {
     inbox::OperationResult result{};
     inbox::Arrival arrival;
     mqtt::TimeMs since_ms = 0;
-    inbox::Incarnation take_from = 0;  // a removed user's session, which this client may replace
-    inbox::Incarnation not_after = 0;  // see inbox::Attach::not_after
-    bool evicted = false;              // taken over by a newer connection: close after CONNACK
-    std::string rival{};               // the address of the displaced connection
-    LivenessEpoch occupied_by{};       // the node of the connection that has the session
-    std::optional<RangeId> line{};     // set while queued in Admission
+    // The incarnation of a session that this client may replace, because the user who owned it was
+    // removed. 0 if there is none.
+    inbox::Incarnation take_from = 0;
+    // The Attach is refused if the session's incarnation is greater than this
+    // (inbox::Attach::not_after).
+    inbox::Incarnation not_after = 0;
+    bool evicted = false;  // taken over by a newer connection: close after CONNACK
+    std::string rival{};   // the address of the displaced connection
+    // The liveness epoch of the node on which the session's previous connection runs.
+    LivenessEpoch occupied_by{};
+    std::optional<RangeId> line{};  // the range for which the attach is queued in Admission, if any
   };
 
   void submit(Connection& connection, std::optional<RangeId> admitted = {});

@@ -32,8 +32,8 @@ class Departures {
   /// Like release(), for a publish that has reached all its receivers.
   void published(const ClientPublish& publish);
 
-  /// Reports that the connection has closed. `detach` is sent once all its hold()s are released
-  /// (inbox::DetachSequencer).
+  /// Reports that the connection has closed. `detach` is sent once every hold() on the session has
+  /// been released (inbox::DetachSequencer).
   void leave(std::uint64_t session, std::optional<inbox::Detach> detach) {
     carry_out(session, sequencer_.leave(session, std::move(detach)));
   }
@@ -70,7 +70,8 @@ class Departures {
   /// connections may need the same entry.
   absl::flat_hash_map<std::uint64_t, Displaced> displaced_;
   std::deque<std::uint64_t> displaced_line_;
-  absl::flat_hash_map<std::uint64_t, Connection*> awaiting_;  // open sockets, by session
+  // Connections that stay open until their Detach is committed, by session number.
+  absl::flat_hash_map<std::uint64_t, Connection*> awaiting_;
 };
 
 }  // namespace skald::broker

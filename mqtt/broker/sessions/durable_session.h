@@ -36,7 +36,7 @@ struct SubscriptionChange {
 };
 
 struct DurableSession {
-  std::string user;  // the owner; empty: anonymous
+  std::string user;  // the user who owns the session; empty if anonymous
   inbox::Incarnation birth = 0;
   inbox::Deliver::Leader leader;  // the inbox leader that sent the last QoS 0 message
   session::Stuck stuck;           // the message on which earlier connections got stuck
@@ -45,9 +45,11 @@ struct DurableSession {
   /// change takes two steps: it updates the inbox and the route. Interleaved changes could leave
   /// those two inconsistent.
   using Changes = std::map<std::string, std::deque<SubscriptionChange>>;
-  static constexpr std::size_t kMaxChanges = 1000;  // per filter
+  // The maximum number of queued changes per filter.
+  static constexpr std::size_t kMaxChanges = 1000;
 
-  absl::btree_map<std::string, inbox::Subscription> subscriptions;  // by filter as subscribed
+  // The session's subscriptions, keyed by the full filter, including any `$share` prefix.
+  absl::btree_map<std::string, inbox::Subscription> subscriptions;
   // Messages that the client is done with, not yet reported to the inbox.
   std::vector<inbox::Seq> finished;
   // The client's QoS 2 publishes (packet id, sequence) that have reached all receivers, not yet

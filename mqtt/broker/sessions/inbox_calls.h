@@ -1,8 +1,8 @@
-// Operations that the loop has sent to inboxes. Each answer is returned together with its Wait, the
-// caller's context.
+// Tracks the operations that the loop has sent to inboxes. The caller passes its context as a Wait,
+// and gets that back with the answer.
 //
-// A part of the loop's broker, which hands each answer to the part that asked. inbox::Client talks
-// to the ranges; this class maps tokens to Waits.
+// A part of the loop's broker. The broker hands each answer to the part that asked. inbox::Client
+// talks to the ranges, and this class finds the Wait for each answer's token.
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
@@ -48,7 +48,7 @@ struct AcceptWait {
 struct InsertWait {
   std::uint64_t publish = 0;  // key in OpenPublishes; 0: the publish no longer waits
 };
-/// See QueueCalls.
+/// Waits for the result of an operation that QueueCalls has submitted.
 struct QueueWait {
   std::function<void(const inbox::OperationResult&)> answered;
 };
@@ -82,7 +82,8 @@ class InboxCalls {
   void submit(inbox::Operation operation, Wait wait) {
     submit_under(wait_for(std::move(wait)), std::move(operation));
   }
-  /// Returns a token for insert(). Several inserts may share one token.
+  /// Registers `wait`, and returns the token that identifies it. Several calls of insert() may
+  /// share one token.
   std::uint64_t wait_for(Wait wait);
   void insert(const mqtt::PublicationRef& publication, const inbox::Client::Manner& manner,
               std::vector<inbox::Insert::Target> targets, std::uint64_t token) {
@@ -99,7 +100,8 @@ class InboxCalls {
   /// Requests a later call of tick_throttle(), which sends the delayed inserts.
   void watch_throttle() { loop_.ready.watch_throttle = true; }
   void tick_throttle(std::uint64_t now_us);
-  /// The wait for `token`; null if already answered. Requires: the wait is a T.
+  /// Returns the Wait that is registered under `token`, or null if it has been answered. Requires:
+  /// that Wait is a T.
   template <class T>
   T* waiting(std::uint64_t token) {
     const auto found = waits_.find(token);

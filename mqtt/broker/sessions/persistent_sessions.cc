@@ -38,7 +38,7 @@ void PersistentSessions::deliver(const inbox::Deliver& delivery) {
   mqtt::PublicationView publication = mqtt::PublicationView::of(delivery.publication);
   // Skip the message as superseded if the session gets the same or a newer retained value by
   // another path. Never skip a shared group's message, because shared subscriptions get no retained
-  // messages. Only a group's message has both is_fed and a retain_number.
+  // messages. We recognize a group's message by its having both is_fed and a retain_number.
   const bool is_of_group = delivery.is_fed && publication.info.retain_number != 0;
   const bool is_superseded =
       !is_of_group && !feeds_.takes_stored(*session, publication, delivery.retain);
@@ -111,8 +111,8 @@ void PersistentSessions::on_fetched(Connection& connection, const MessagesFetche
   }
 }
 
-/// Handles a message on which the client keeps disconnecting: reports it to the operator, and drops
-/// it after `set_aside_after` disconnects. True if dropped.
+/// Handles a message on which the client keeps disconnecting. Reports it to the operator, and drops
+/// it after `set_aside_after` disconnects. Returns true if the message was dropped.
 bool PersistentSessions::set_aside(Connection& connection, const inbox::Message& message) {
   session::Stuck& stuck = connection.durable->stuck;
   Session& session = connection.session();

@@ -1,9 +1,9 @@
 // Connects this loop's persistent sessions to their inboxes: delivers queued messages to the
 // clients, and reports the clients' acks to the inboxes.
 //
-// A part of the loop's broker. Some actions of a client must reach its inbox before we answer. The
-// others are sent when a batch is full, or on a tick. The session core decides the order of
-// messages, and when a session reads its queue (mqtt/session/stored.h).
+// A part of the loop's broker. A client's PUBREC or PUBREL must be recorded in its inbox before we
+// answer it. Less urgent reports are sent when a batch is full, or on a tick. session::Session
+// decides the order of messages, and when to read the queue (mqtt/session/stored.h).
 #pragma once
 
 #include <cstdint>
@@ -58,8 +58,8 @@ class PersistentSessions {
   LoopState& loop_;
   InboxCalls& inbox_;
   RetainedFeeds& feeds_;
-  std::vector<Connection*> lazy_;    // have non-urgent reports for their inbox
-  std::vector<Connection*> behind_;  // will read their queues when they have room
+  std::vector<Connection*> lazy_;  // connections whose reports go to their inboxes on the next tick
+  std::vector<Connection*> behind_;  // connections that try to read their queues on the next tick
   session::WireForms forms_;
 };
 

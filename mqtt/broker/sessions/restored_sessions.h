@@ -25,8 +25,8 @@ class RestoredSessions {
  public:
   using Out = RestoredRecords;
 
-  /// `stamp_us`: the start time of the new cluster, later than every stamp in the backup. `queues`
-  /// gets the records of queues, and the shared subscriptions.
+  /// `stamp_us` is the start time of the new cluster, which must be later than every stamp in the
+  /// backup. Queue records and shared subscriptions are passed on to `queues`.
   RestoredSessions(std::uint64_t stamp_us, RestoredQueues& queues)
       : stamp_us_(stamp_us), queues_(queues) {}
 

@@ -15,20 +15,22 @@ using session::Session;
 
 namespace {
 
-/// Limits per round, so that other clients get their turn: the retained messages for one session,
-/// and the number of sessions served.
+/// In one round, at most kFeedsPerRound sessions get at most kFeedPerRound retained messages each,
+/// so that other clients get their turn.
 constexpr std::size_t kFeedPerRound = 128;
 constexpr std::size_t kFeedsPerRound = 4;
 /// Limits the search for one session's retained messages in one round, to about a quarter of a
 /// millisecond.
 constexpr std::size_t kFeedStepsPerRound = 2048;
-/// The longest delay between storing a subscription and its route becoming visible.
+/// When a feed resumes after a reconnect, it includes messages retained up to this long after the
+/// subscription was stored. This allows for the time that the route took to become visible.
 constexpr mqtt::TimeMs kFeedGraceMs = 10'000;
 
 /// The time to wait for a new retained message to arrive from its publisher, before the stored copy
 /// is sent instead. RetainedOrder remembers such arrivals for longer than this.
 constexpr mqtt::TimeMs kChangedMs = 5000;
-/// Limit on topics to check again. Beyond it, a session may miss a message; see Changed.
+/// The maximum number of topics that wait to be checked again (see Changed). Beyond it, a session
+/// may miss a message.
 constexpr std::size_t kChangedMax = 10'000;
 
 /// True if this retained message must not be sent to the subscription.
@@ -40,15 +42,15 @@ bool is_left_out(const Session& session, const mqtt::PublicationInfo& info,
   return wanted.only_qos_0 && std::min(wanted.qos, info.qos) != codec::QoS::at_most_once;
 }
 
-/// A quick check; false if no retained message can match. A filter without wildcards, which is the
-/// common case for devices, needs only one lookup.
+/// A quick check that returns false if no retained message can match the filter. A filter without
+/// wildcards, which is the common case for devices, needs only one lookup.
 bool may_match(const std::shared_ptr<const retain::RetainSnapshot>& retained,
                std::string_view tenant, std::string_view filter) {
   if (filter.find_first_of("+#") == std::string_view::npos) {
     return retained->find(tenant, filter) != nullptr;
   }
-  // Only check that the tenant has any retained messages. If it has none, a new walk is done at
-  // once.
+  // For a wildcard filter, only check whether the tenant has any retained messages. If it has none,
+  // a new RetainWalk reports done() from the start.
   return !retain::RetainWalk(retained, tenant, filter).done();
 }
 
@@ -112,7 +114,7 @@ void RetainedFeeds::start(Session& session, const retain::Feed::Wanted& wanted) 
   if (!is_wanted(session, wanted.filter)) return order_.cancel(session.number, wanted.filter);
   // Without the retain lease, this node's copy of the retained messages may be stale, so retry on a
   // tick. With the lease, the snapshot taken below has every publish acknowledged so far, and later
-  // ones arrive live.
+  // ones arrive directly from their publishers.
   if (!loop_.node.shared.leases().has_retained()) {
     early_.emplace_back(session.number, wanted);
     return;
@@ -204,7 +206,7 @@ void RetainedFeeds::ready(std::uint64_t session) {
   send_more();
 }
 
-/// Requests another round, after the sockets have had their turn.
+/// Requests another call of round(), to run after the sockets have been served.
 void RetainedFeeds::send_more() {
   if (more_sent_) return;
   more_sent_ = true;
@@ -256,7 +258,7 @@ bool RetainedFeeds::feed(Session& session, Owed& owed) {
   // retained messages get one turn, even if the session is full again.
   const bool has_turn = owed.behind && session.is_beyond(*owed.behind);
   if (has_turn) owed.behind.reset();
-  std::uint64_t token = 0;  // shared by the inserts into the session's queue
+  std::uint64_t token = 0;  // one token for all inserts of this call; created on first use
   for (std::size_t i = 0; i < kFeedPerRound; ++i) {
     const mqtt::PublicationRef* message =
         feed.next(*retained_, session.tenant(), loop_.now_ms, steps);

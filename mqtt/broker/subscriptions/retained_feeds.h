@@ -1,8 +1,8 @@
 // Sends retained messages to new subscriptions, a few per round.
 //
-// A part of the loop's broker. retain::Feed tracks the messages that a session is owed. This class
-// serves the feeds in turn, and hands the messages to the session, or to its queue if it is
-// persistent.
+// A part of the loop's broker. A *feed* (retain::Feed) tracks the retained messages that one
+// session has yet to get. This class serves the feeds in turn. It hands the messages directly to
+// the session, except that QoS 1 and 2 messages for a persistent session go through its queue.
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
@@ -56,9 +56,9 @@ class RetainedFeeds {
   /// published after the SUBSCRIBE are skipped, because the session has received or queued them
   /// already.
   void resume(Connection& connection);
-  /// The client has unsubscribed.
+  /// Stops sending retained messages for a subscription that was removed or refused.
   void cancel(std::uint64_t session, std::string_view filter);
-  /// The session is over.
+  /// Forgets a session whose connection has ended.
   void drop(std::uint64_t session);
   /// Call this when the session has room for more messages.
   void ready(std::uint64_t session);
@@ -78,10 +78,10 @@ class RetainedFeeds {
   bool is_overtaken(const session::Session& session, const mqtt::PublicationView& fed) const;
   struct Owed {
     retain::Feed feed;
-    bool ready = false;  // in ready_
-    /// True while the client's publishes are paused until its retained messages start. Otherwise a
-    /// message that it publishes right after SUBSCRIBE would reach it before the older retained
-    /// one.
+    bool ready = false;  // true while the session is listed in ready_
+    /// True while the client's publishes are paused because we have not yet begun to send its
+    /// retained messages. Without the pause, a message that it publishes right after SUBSCRIBE
+    /// would reach it before the older retained one.
     bool holds = false;
     /// The session's backlog when it had no room for a retained message. Once that much has been
     /// sent, retained messages get a turn even if the session is full again. Otherwise a steady
@@ -115,13 +115,14 @@ class RetainedFeeds {
 
   LoopState& loop_;
   InboxCalls& inbox_;
-  absl::flat_hash_map<std::uint64_t, Owed> owed_;  // by session
-  std::deque<std::uint64_t> ready_;                // sessions that may take more, each once
-  std::vector<std::uint64_t> waiting_;             // sessions whose feeds resume with the next tick
+  absl::flat_hash_map<std::uint64_t, Owed> owed_;  // the unfinished feeds, by session number
+  std::deque<std::uint64_t> ready_;     // sessions with room for more messages, without duplicates
+  std::vector<std::uint64_t> waiting_;  // sessions whose feeds resume with the next tick
   /// Subscriptions that must wait, because this node's copy of the retained messages may be stale.
   std::vector<std::pair<std::uint64_t, retain::Feed::Wanted>> early_;
-  std::deque<Changed> changed_;                             // ordered by due time
-  std::shared_ptr<const retain::RetainSnapshot> retained_;  // kept while there are feeds
+  std::deque<Changed> changed_;  // ordered by due time
+  // The snapshot of retained messages that the feeds read. It is released when the last feed ends.
+  std::shared_ptr<const retain::RetainSnapshot> retained_;
   std::uint64_t retained_version_ = 0;
   bool more_sent_ = false;  // another round has been requested
   session::WireForms forms_;

@@ -1,4 +1,5 @@
-// Decides whether a session that has just subscribed gets the live copy of a retained publish.
+// Decides whether a session that has just subscribed gets the *live* copy of a retained publish,
+// which is the copy that comes from the publisher and not from the retain store.
 //
 // The retain range numbers its publishes. A new subscription gets its retained messages (is "fed")
 // from a snapshot that is taken after its route is visible, and covers all publishes up to some
@@ -13,9 +14,9 @@
 // A persistent session gets retained messages through its queue. If another node inserts a newer
 // publish on the same topic first, the session skips the outdated retained message.
 //
-// Owned by the loop's RetainedFeeds. It remembers a session for at least kWindowMs after its last
-// retained messages. It keeps one entry per subscription, and at most kTopicsMax topics. Beyond
-// that limit, a retained message may be resent needlessly.
+// Owned by the loop's RetainedFeeds. A session is remembered for at least kWindowMs after it got
+// its last retained message. There is one entry per subscription, and at most kTopicsMax topics in
+// total. Beyond that limit, a retained message may be resent needlessly.
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
@@ -83,7 +84,7 @@ class RetainedOrder {
   struct Subscription {
     retain::Feed::Wanted wanted;
     std::uint64_t fed_up_to = kNotYet;
-    absl::flat_hash_map<std::string, Live> live{};  // by topic
+    absl::flat_hash_map<std::string, Live> live{};  // the last live message received on each topic
   };
   struct Watched {
     std::map<std::string, Subscription, std::less<>> subscriptions;  // by filter
@@ -91,7 +92,8 @@ class RetainedOrder {
   };
 
   absl::flat_hash_map<std::uint64_t, Watched> sessions_;
-  std::deque<std::pair<mqtt::TimeMs, std::uint64_t>> looks_;  // expiry checks: time, session
+  // The time of each session's next expiry check, with the session number, earliest first.
+  std::deque<std::pair<mqtt::TimeMs, std::uint64_t>> looks_;
   std::size_t topics_ = 0;
 };
 

@@ -16,7 +16,8 @@ namespace {
 using dispatch::NodeRoutes;
 using dispatch::SubscribeOutcome;
 
-/// The number of the route keeper's command channel. Each loop's channel has the loop's index.
+/// The number of the route keeper's command channel. It must differ from those of the loops, which
+/// use their index.
 constexpr std::uint32_t kKeeperChannel = 1000;
 constexpr std::size_t kCommandsInFlight = 4;
 /// A batch with fewer changes than this waits until no command is in flight.

@@ -25,7 +25,7 @@ namespace skald::broker {
 class RouteKeeper {
  public:
   struct Ready {
-    std::vector<dispatch::NodeRoutes::Answer> answers;  // to their loops
+    std::vector<dispatch::NodeRoutes::Answer> answers;  // to the loops that asked
     Requests dist;                                      // to the dist range
     std::vector<IntentsDone> done;                      // to the inbox store
 
@@ -35,10 +35,10 @@ class RouteKeeper {
   RouteKeeper(LivenessEpoch epoch, const std::vector<range::Descriptor>& dist_ranges);
 
   void on_route_requests(const RouteRequests& route_requests);
-  /// Removes the routes of a session that has ended; earlier requests go first.
+  /// Removes the routes of a session that has ended, after any changes that were requested earlier.
   void on_ended(RangeId range, const inbox::RemoveRoutes& remove);
   void on_replies(const Replies& replies);
-  /// `now_us`: monotonic time.
+  /// Retries commands that have failed or timed out. `now_us` comes from a monotonic clock.
   void tick(std::uint64_t now_us);
   Ready take_ready();
 
@@ -65,9 +65,10 @@ class RouteKeeper {
 
   dispatch::NodeRoutes core_;
   route::Router router_;
-  dist::ChangeRoutes changes_;                       // not proposed yet
-  Passed passed_;                                    // the waiters of changes_
-  absl::flat_hash_map<std::uint64_t, Passed> sent_;  // commands in flight, by operation id
+  dist::ChangeRoutes changes_;  // changes gathered for the next command
+  Passed passed_;               // the requester of each change in changes_
+  // The requesters that wait for each command in flight, by the router's operation id.
+  absl::flat_hash_map<std::uint64_t, Passed> sent_;
   // Maps the router's operation id to the id of the batch that core_ proposed.
   absl::flat_hash_map<std::uint64_t, std::uint64_t> batches_;
   std::uint64_t last_op_ = 0;

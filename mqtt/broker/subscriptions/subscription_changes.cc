@@ -46,7 +46,7 @@ bool Subscriptions::enqueue_change(const PendingAck& pending, const std::string&
   return true;
 }
 
-/// Starts the change. False if it removes a subscription that does not exist.
+/// Starts the change. Returns false if it is the removal of a subscription that does not exist.
 bool Subscriptions::begin_change(const PendingAck& pending, const std::string& filter,
                                  const SubscriptionChange& change) {
   if (change.remove) return begin_removal(pending, filter, change.ack);
@@ -197,7 +197,7 @@ bool Subscriptions::begin_removal(const PendingAck& pending, const std::string& 
     };
     if (parts_.consumers.leave(pending.session, filter, left)) return true;
   }
-  if (is_sys(filter) || topic::is_shared(filter)) {  // there is no route
+  if (is_sys(filter) || topic::is_shared(filter)) {  // these have no route to the inbox
     Session* session = loop_.dispatch.find(pending.session);
     if (session != nullptr && is_sys(filter)) loop_.dispatch.unsubscribe(*session, filter);
     parts_.inbox.submit(inbox::Unsubscribe{pending.name, pending.incarnation, filter},

@@ -153,8 +153,8 @@ void Subscriptions::tick() {
   for (const std::uint64_t key : std::exchange(unleased_, {})) settle(key);
 }
 
-/// Once every route of the packet is visible or refused, sends the ack and then the retained
-/// messages [MQTT-3.8.4-4].
+/// Sends the ack, and starts sending the retained messages [MQTT-3.8.4-4]. Call this once every
+/// route of the packet is visible or refused.
 void Subscriptions::acknowledge(Session& session, PendingAck pending) {
   if (pending.unsubscribe) {
     loop_.stats.done(EventKind::unsub_acked, session.tenant(), pending.filters,
@@ -293,7 +293,7 @@ ReasonCode Subscriptions::subscribe_here(Session& session, const topic::Filter& 
                                          const SubscriptionChange& change, PendingAck& pending) {
   bool replaced = session.subscriptions() != nullptr && session.subscriptions()->contains(filter);
   const bool is_full =
-      // In a cluster, the limit is enforced later, when the route is added.
+      // In a cluster, the limit on filters is enforced later, when the route is added.
       loop_.node.is_alone() && loop_.dispatch.is_full();
   if (!replaced && (is_full || !parts_.limits.take_subscription(session, parsed.shared()))) {
     return ReasonCode::quota_exceeded;

@@ -55,8 +55,8 @@ class Subscriptions {
   /// permission to subscribe is not checked, but its permission to receive each message still is.
   struct OperatorChange {
     std::string filter;
-    std::optional<codec::QoS> qos;  ///< absent: unsubscribe
-    /// Called with the reason code, either at once or later. The client gets no ack.
+    std::optional<codec::QoS> qos;  ///< the QoS to subscribe with, or absent to unsubscribe
+    /// Receives the result of the change, either at once or later. The client gets no ack.
     std::function<void(codec::ReasonCode)> done;
   };
   void change(Connection& client, OperatorChange wanted);
@@ -74,7 +74,7 @@ class Subscriptions {
   /// A granted subscription that is owed retained messages once its SUBACK is written.
   struct WantsRetained {
     retain::Feed::Wanted wanted;
-    std::uint32_t entry = 0;  // index in the SUBSCRIBE
+    std::uint32_t entry = 0;  // the filter's index in the SUBSCRIBE
   };
   /// A SUBACK or UNSUBACK that waits for routes. A persistent session's changes are completed even
   /// if the connection closes, and its Detach waits for them.
@@ -84,8 +84,10 @@ class Subscriptions {
     bool unsubscribe = false;
     std::vector<codec::ReasonCode> reasons{};
     std::vector<WantsRetained> wants{};
-    std::string filters{};    // comma-separated; only filled for detailed logging
-    std::size_t waiting = 0;  // entries whose routes are not visible yet
+    std::string filters{};  // the packet's filters, comma-separated, if detailed logging is on
+    // The number of things that the ack still waits for: one for each unfinished filter, or one for
+    // the retain lease.
+    std::size_t waiting = 0;
     // Persistent sessions only:
     std::shared_ptr<DurableSession> durable{};
     inbox::Name name{};
@@ -95,15 +97,16 @@ class Subscriptions {
     /// True if the outcome is unknown, because this node's liveness epoch has ended or the session
     /// was taken over. In both cases the connection is about to close, and no ack is sent.
     bool is_fenced = false;
-    std::function<void(codec::ReasonCode)> to_operator{};  // see OperatorChange
+    // Set if an operator made the change. It gets the result, and the client gets no ack.
+    std::function<void(codec::ReasonCode)> to_operator{};
   };
-  /// A pending request to the route keeper. It identifies one filter of a SUBSCRIBE, and has the
-  /// data to undo that subscription if the route is refused.
+  /// The context of a pending change of a route or a queue membership. It identifies one filter of
+  /// a SUBSCRIBE or UNSUBSCRIBE, and has the data to undo a subscription that is refused.
   struct Token {
     AckEntry ack;
-    std::string filter;    // as subscribed
+    std::string filter;    // the full filter, including any `$share` prefix
     std::string adding{};  // key in adding_; empty if the request is not counted there
-    bool inbox = false;    // persistent session: a removal must update its inbox, too
+    bool inbox = false;    // true for a persistent session, whose inbox must learn of a removal
   };
 
   void subscribe(Connection& from);
@@ -154,7 +157,7 @@ class Subscriptions {
 
   LoopState& loop_;
   const Parts parts_;
-  absl::flat_hash_map<std::uint64_t, PendingAck> pending_;  // by key, see AckEntry
+  absl::flat_hash_map<std::uint64_t, PendingAck> pending_;  // keyed by AckEntry::pending
   absl::flat_hash_map<std::uint64_t, Token> tokens_;        // pending route requests
   // The number of pending requests to add a route. The key is tenant + '\0' + filter.
   absl::flat_hash_map<std::string, std::uint32_t> adding_;

@@ -9,7 +9,8 @@
 namespace skald::broker {
 
 inline constexpr std::string_view kSysRoot = "$SYS";
-/// True if the filter or topic belongs to the broker's own $SYS tree.
+/// True if the filter or topic is under $SYS and is served by the monitor. Bridge states and
+/// presence topics are excluded, because they are routed like ordinary messages.
 inline bool is_sys(std::string_view topic) {
   return topic.starts_with(kSysRoot) && (topic.size() == 4 || topic[4] == '/') &&
          !topic.starts_with(topic::kBridgeStates) && !config::names_presence(topic);

@@ -11,11 +11,11 @@ namespace {
 
 struct KindRow {
   const char* name;
-  const char* required;  // keys, one letter or word each, separated by spaces
+  const char* required;  // the keys that such a line must have, separated by spaces
   const char* optional;
 };
 
-// In the order of Kind.
+// The name and the keys of each kind of line, indexed by Kind.
 constexpr std::array<KindRow, 33> kKinds = {{
     {"connect", "c id", "tn v clean exp rm will wt wq wr wd wx n pr"},
     {"connack", "c", "rc sp exp"},

@@ -14,21 +14,24 @@
 //
 // Connections. c is a number that no other connection of the history has.
 //   connect    c id [tn] [v=5] [clean] [exp] [rm] [will wt [wq] [wr] [wd] [wx]] [n] [pr]
-//              tn tenant, v protocol (4 = 3.1.1, 5), clean = clean start, exp session expiry in s
-//              (4294967295 = never; default 0), rm the client's receive maximum; will is the
-//              message number of the will, wt wq wr its topic, QoS and retain, wd its delay and wx
-//              its message expiry in s. A connection's will is a message of its own number. n: the
-//              node of a cluster that it leads to. pr: all watchers of presence are owed its events
+//              tn: tenant. v: protocol (4 = 3.1.1, 5). clean: clean start.
+//              exp: session expiry in s (4294967295 = never; default 0).
+//              rm: the client's receive maximum.
+//              will: the will's message number, which no other message has.
+//              wt, wq, wr: the will's topic, QoS and retain flag.
+//              wd, wx: the will's delay and message expiry in s.
+//              n: the cluster node that the client connects to.
+//              pr: every presence watcher must get the events of this connection.
 //   connack    c [rc] [sp] [exp]   exp only when the server changed it
 //   disconnect c [rc] [exp]        the client sent DISCONNECT; rc=4 asks for the will
-//   close      c [srv] [rc]        the socket ended; srv: the server did it, rc its DISCONNECT's
-// Subscriptions. One sub per filter; s is a number of the driver, one per operation and connection.
+//   close      c [srv] [rc]        the socket ended; srv: closed by the server, with reason rc
+// Subscriptions. Each filter has its own line. s identifies the operation within its connection.
 //   sub        c s f [q] [nl] [rap] [rh]       suback   c s rc
 //   unsub      c s f                           unsuback c s [rc]
-//   readend    c s    the retained messages of that sub are all in, by the driver's judgement
+//   readend    c s    the driver considers all retained messages of that sub received
 //   drained    c quiet    for `quiet` ms the broker has sent c nothing, though c read and acked all
 // Publishing. m is a number that no other message has; it travels in the payload. The order of the
-// pub lines of a client is its publish order. A message of QoS 0 has no return.
+// pub lines of a client is its publish order. A message of QoS 0 gets no ack.
 //   pub        c m t [q] [r] [e] [x] [p]    r retain, e empty payload, x expiry in s, p packet id.
 //              A message with an empty payload has a number too, though no delivery can show it.
 //   repub      c m [p]      sent again with DUP, perhaps on a later connection
@@ -38,18 +41,21 @@
 //              that no publisher made (unless e)
 //   ack        c p [rc]  PUBACK sent       rec  c p [rc]  PUBREC sent
 //   rel        c p       PUBREL came       comp c p       PUBCOMP sent
-// Presence, of the default tenant. These messages have no deliver and no ack lines.
-//   presence   c w id k [of] [d]   the watcher w, a session or ordered group, got an event of the
-//              client id. k: the number of the connection. of: it is a "connected", of that
-//              c; otherwise a "disconnected". d: it may have been delivered before
-//   state      c id k [of]         a retained state was read, at rest
+// Presence (default tenant only). These messages have no deliver and no ack lines.
+//   presence   c w id k [of] [d]   the watcher w (a session or an ordered group) got an event about
+//              the client `id`. k: the connection number in the event. With `of`, the event is the
+//              "connected" of the connection whose c equals `of`. Without it, the event is a
+//              "disconnected". d: the event may have been delivered before
+//   state      c id k [of]         a retained state was read after all activity had ended
 //   stateend   c                   all states are read, and all events have come
 // The broker.
-//   kill [n]  kill -9    stop [n]  graceful stop begins    up [n]  it serves again; n: only that
-//              node of a cluster
-//   still n    the process of that node stands still, so that others may end what it has
-//   awake n    it goes on
-//   apart      from now on nodes may not hear each other      joined  they do, all of them
+//   kill [n]   kill -9. Here and in stop and up, n limits the event to one node of a cluster
+//   stop [n]   a graceful stop begins
+//   up [n]     the broker serves again
+//   still n    node n is frozen, so the other nodes may end its sessions
+//   awake n    node n runs again
+//   apart      from now on, nodes may be unable to reach each other
+//   joined     all nodes can reach each other again
 //   drop  id m [tn]  the broker reported that it dropped m for the session of client id, or for
 //              the group whose members subscribe to id
 //   drops n [id] [tn]    it reported n more drops (of that session, or of all)
@@ -108,9 +114,12 @@ enum class Kind : std::uint8_t {
 /// One line of the history. Takes 32 bytes, so that 10 million events fit in memory.
 struct Event {
   std::uint64_t time_us = 0;
-  std::uint32_t connection = kNone;  // index into History::connections; kNone: the broker
-  std::uint32_t message = kNone;     // index into History::nonces
-  std::uint32_t text = kNone;        // topic, filter, or "tenant/client" of drop and drops
+  // Index into History::connections, or kNone for an event of the broker.
+  std::uint32_t connection = kNone;
+  std::uint32_t message = kNone;  // index into History::nonces
+  // Index into History::texts. The text is the topic or filter, or "tenant/client" for a `drop` or
+  // `drops` line.
+  std::uint32_t text = kNone;
   // Depending on the kind, the value of the key s, exp, x, quiet or n (see the format above), or an
   // index into History::presence.
   std::uint32_t number = kNone;
@@ -156,10 +165,11 @@ struct Connection {
 
 /// The fields of a `presence` or `state` line.
 struct Presence {
-  std::uint32_t watcher = kNone;  // in History::texts
+  std::uint32_t watcher = kNone;  // the watcher's name, as an index into History::texts
   std::uint32_t session = kNone;
   std::uint64_t number = 0;
-  std::uint32_t connected = kNone;  // the connection; kNone for "disconnected"
+  // For a "connected" event, an index into History::connections. For "disconnected", kNone.
+  std::uint32_t connected = kNone;
 };
 
 struct SessionName {
@@ -175,7 +185,7 @@ class Strings {
   Strings& operator=(Strings&&) = default;
 
   std::uint32_t intern(std::string_view text);
-  /// kNone when never interned.
+  /// Returns the number of `text`, or kNone if it has not been interned.
   std::uint32_t find(std::string_view text) const;
   const std::string& operator[](std::uint32_t i) const { return *texts_[i]; }
   std::uint32_t size() const { return static_cast<std::uint32_t>(texts_.size()); }
@@ -203,7 +213,7 @@ class Fields;
 /// span several lines.
 class HistoryReader {
  public:
-  /// `name` is used in error messages.
+  /// Adds the events of one file. `name` identifies the file in error messages.
   Status read(std::istream& in, const std::string& name);
   Result<History> finish();
 
@@ -221,7 +231,7 @@ class HistoryReader {
   std::unordered_map<std::string, std::uint32_t> session_index_;
 };
 
-/// A history from text, for tests.
+/// Parses a history that is given as one string. Tests use this.
 Result<History> parse_history(std::string_view text);
 
 const char* kind_name(Kind kind);

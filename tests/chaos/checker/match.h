@@ -1,4 +1,5 @@
-// Topic filters, written for the checker alone: it must not share a bug with the broker.
+// Matches topics against filters. The checker has its own implementation, so that it cannot share a
+// bug with the broker.
 //
 // Rules (MQTT 5.0): `#` matches all remaining levels and its parent [MQTT-4.7.1-1]. `+` matches one
 // level [MQTT-4.7.1-2]. A leading wildcard matches no topic that starts with `$` [MQTT-4.7.2-1].

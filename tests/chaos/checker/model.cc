@@ -436,7 +436,7 @@ bool Model::was_silent(std::uint64_t from, std::uint64_t until) const {
 
 /// A transient session is excused if both of these hold:
 /// * Nodes were frozen or partitioned between the publish and its ack.
-/// * A node was killed between the publish and `until`.
+/// * A node was killed or stopped between the publish and `until`.
 bool Model::is_weak(const Message& m, std::uint32_t session, std::uint64_t until) const {
   return options.weak_transients && was_silent(time(m.first), time(m.ack)) &&
          ended_by_kill(m, session, until);

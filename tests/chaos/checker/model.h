@@ -42,15 +42,15 @@ struct Message {
 struct Subscription {
   std::uint32_t session = kNone;
   std::uint32_t filter = kNone;  // index into Model::filters
-  std::uint32_t sub = kNone;     // event index, like the next two fields
+  std::uint32_t sub = kNone;     // `sub`, `suback` and `read_end` are indexes into History::events.
   std::uint32_t suback = kNone;
   std::uint32_t read_end = kNone;
-  std::uint8_t qos = 0;  // granted
+  std::uint8_t qos = 0;  // the granted QoS, or the requested one if none was granted
   bool accepted = false;
   bool retain_as_published = false;
   bool no_local = false;
   std::uint8_t retain_handling = 0;
-  bool resubscribe = false;  // the session had this filter already, or may have had
+  bool resubscribe = false;  // true if the session may already have had this filter
   std::uint64_t sure_from = kForever;
   std::uint64_t sure_until = kForever;
   std::uint64_t may_from = 0;
@@ -58,7 +58,8 @@ struct Subscription {
 };
 
 struct Filter {
-  std::uint32_t text = kNone;  // as subscribed, with the group
+  // The filter as subscribed, including any share prefix, as an index into History::texts.
+  std::uint32_t text = kNone;
   std::string match;
   std::string group;  // empty: not shared
   std::vector<std::uint32_t> subscriptions;
@@ -72,7 +73,8 @@ struct Drained {
 
 struct SessionInfo {
   std::vector<std::uint32_t> connections;
-  std::vector<std::uint32_t> open;  // subscriptions that may still exist when the history ends
+  // The subscriptions that had not ended at the session's latest SUBSCRIBE, including the new one.
+  std::vector<std::uint32_t> open;
   std::vector<std::uint64_t> possible_ends;  // times at which the session may have ended, sorted
   std::vector<Drained> drained;              // sorted by `from`
   std::uint64_t reported_drops = 0;
@@ -160,13 +162,15 @@ class Model {
   /// The first `up` at or after `time`; kForever when there is none.
   std::uint64_t next_up(std::uint64_t time) const;
   bool killed_between(std::uint64_t from, std::uint64_t until) const;
-  /// True if the session is transient, and any node was killed between the first publish of `m` and
-  /// `until`. The client's new session may then get the copy that the publisher resends.
+  /// True if the session is transient, and any node was killed or stopped between the first publish
+  /// of `m` and `until`. The client's new session may then get the copy that the publisher resends.
   bool ended_by_kill(const Message& m, std::uint32_t session, std::uint64_t until) const;
-  /// Like ended_by_kill(), but the node was frozen or cut off, and then closed the connection.
+  /// True if the server closed a transient connection of the session in [from, until], during or
+  /// shortly after a freeze of that connection's node.
   bool ended_by_standstill(std::uint32_t session, std::uint64_t from, std::uint64_t until) const;
-  /// A frozen node kept this connection open until `close`. Returns the earliest time at which the
-  /// other nodes may have regarded the connection as ended.
+  /// Returns the earliest time at which other nodes may have regarded the connection as ended. This
+  /// is `close`, the time at which it was closed, unless its node was frozen then or shortly
+  /// before.
   std::uint64_t ended_elsewhere(std::uint32_t connection, std::uint64_t close) const;
   /// True if one of `silences` overlaps [from, until].
   bool was_silent(std::uint64_t from, std::uint64_t until) const;
@@ -199,7 +203,8 @@ class Model {
   mutable std::unordered_map<std::uint32_t, std::vector<std::uint32_t>> topic_filters_;
   std::vector<std::uint32_t> wildcard_filters_;
   std::unordered_map<std::string, std::vector<std::uint32_t>> exact_filters_;
-  std::vector<std::uint32_t> first_delivery_;  // by message
+  // For each message, the index in `deliveries` at which its deliveries begin.
+  std::vector<std::uint32_t> first_delivery_;
 };
 
 /// Walks each session through connects, takeovers, expiries and kills. Fills possible_ends and

@@ -17,7 +17,7 @@ namespace {
 
 /// The subscriptions to one filter that are active at the time of the message being checked.
 struct Active {
-  std::vector<std::uint32_t> by_start;  // subscriptions, sorted by sure_from
+  std::vector<std::uint32_t> by_start;  // all subscriptions to the filter, sorted by sure_from
   std::size_t next = 0;
   std::vector<std::uint32_t> now;
 };
@@ -165,9 +165,9 @@ class Obligations {
   };
   const Model& model_;
   Report& report_;
-  std::vector<Active> active_;           // by filter
-  std::vector<std::vector<Lost>> lost_;  // by session
-  std::vector<std::uint32_t> seen_;      // sessions judged for the message at hand
+  std::vector<Active> active_;           // indexed like Model::filters
+  std::vector<std::vector<Lost>> lost_;  // the messages that each session has missed
+  std::vector<std::uint32_t> seen_;      // sessions already checked for the current message
 };
 
 }  // namespace

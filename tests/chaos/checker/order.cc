@@ -13,10 +13,10 @@ namespace {
 /// Identifies a sequence of messages that must reach one receiver in order. Retained deliveries and
 /// deliveries to shared subscriptions are not part of any stream.
 struct Stream {
-  std::uint32_t receiver;  // session, or connection for redeliveries
+  std::uint32_t receiver;  // the receiving session or, for redeliveries, the receiving connection
   std::uint32_t publisher;
   std::uint32_t topic;
-  std::uint32_t qos;  // the published and delivered QoS, and whether the message was resent
+  std::uint32_t qos;  // Order::qos_key(), plus a bit that marks resent messages
 
   bool operator==(const Stream&) const = default;
 };
@@ -82,7 +82,8 @@ std::size_t most_in_one_session(const Model& model, const std::vector<std::uint3
   return most;
 }
 
-/// Marks the first delivery of each message to each session, and checks I2 on the way.
+/// Returns a flag for each event, which is set for the first non-retained delivery of each message
+/// to each session. Also checks I2.
 std::vector<bool> mark_first(const Model& model, Report& report) {
   std::vector<bool> first(model.history.events.size(), false);
   const auto& all = model.deliveries;
@@ -205,8 +206,8 @@ class Order {
     return flows > copies(model_, m.topic, session);
   }
 
-  /// The original may have expired while the resent copy is still valid, because a resend starts a
-  /// new expiry interval [MQTT-3.3.2-5].
+  /// True if the original publish may have expired by the time of `delivery`. The resent copy can
+  /// still be valid then, because a resend starts a new expiry interval [MQTT-3.3.2-5].
   bool first_copy_has_expired(const Event& delivery, const Message& m) const {
     return m.expiry_s != kNone && delivery.time_us >= model_.time(m.first) + m.expiry_s * kSecond;
   }
@@ -267,9 +268,9 @@ class Order {
     return {receiver, publisher, m.topic, qos_key(e, m) | (again << 4)};
   }
 
-  /// Messages with the same key must stay in order. MQTT orders only messages of the same QoS.
-  /// Skald (Options::strict) orders all, except that QoS 0 may overtake the queued messages of a
-  /// persistent session (docs/delivery.md).
+  /// Returns a key that is equal for messages that must stay in order. MQTT orders only messages of
+  /// the same QoS. Skald (Options::strict) orders messages of any QoS, except that QoS 0 may
+  /// overtake the queued messages of a persistent session (docs/delivery.md).
   unsigned qos_key(const Event& e, const Message& m) const {
     const bool one_order = e.qos() > 0 || model_.history.connections[e.connection].expiry_s == 0;
     if (model_.options.strict && one_order) return 0xF;

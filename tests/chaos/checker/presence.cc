@@ -33,7 +33,7 @@ class PresenceCheck {
     std::uint32_t connection = kNone;
   };
   struct Watcher {
-    std::map<std::uint32_t, Last> last;  // by session
+    std::map<std::uint32_t, Last> last;  // the watcher's latest event about each session
     std::set<std::tuple<std::uint32_t, std::uint64_t, std::uint32_t>> events;
     std::set<std::uint32_t> connections;
   };

@@ -1,5 +1,5 @@
-// Replays an honest receiver to find which deliveries are new to its application, and checks packet
-// ids and the Receive Maximum (I13).
+// Replays each client as a correct MQTT receiver, to find out which deliveries it would pass to its
+// application as new messages. Also checks packet ids and the Receive Maximum (I13).
 #include <algorithm>
 #include <unordered_map>
 
@@ -10,17 +10,18 @@ namespace {
 
 struct InFlight {
   std::uint32_t message = kNone;
-  std::uint32_t event = kNone;  // the last delivery
+  std::uint32_t event = kNone;  // event index of the message's latest delivery
   std::uint8_t qos = 0;
 };
 
-/// A message is `in_flight` from its delivery until PUBACK (QoS 1) or PUBCOMP (QoS 2), and
-/// `unreleased` until PUBREL.
+/// The receiving state of one client, keyed by packet id. A message is `in_flight` from its
+/// delivery until PUBACK (QoS 1) or PUBCOMP (QoS 2). A QoS 2 message is also `unreleased` until
+/// PUBREL.
 struct Receiver {
   std::unordered_map<std::uint16_t, InFlight> in_flight;
   std::unordered_map<std::uint16_t, InFlight> unreleased;
   std::uint32_t connection = kNone;
-  std::uint32_t count = 0;  // in flight on this connection
+  std::uint32_t count = 0;  // number of messages in flight on `connection`
 };
 
 class Players {

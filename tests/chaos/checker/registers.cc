@@ -147,13 +147,14 @@ class Collector {
   const Model& model_;
   Report& report_;
   std::unordered_map<std::string, std::uint32_t> tenants_;
-  std::vector<std::uint32_t> tenant_of_;  // by session
+  std::vector<std::uint32_t> tenant_of_;  // the number of each session's tenant
   std::vector<Register> registers_;
   // (tenant, topic) -> index into registers_.
   std::unordered_map<std::uint64_t, std::uint32_t> index_;
-  // (session, topic) -> events of live deliveries.
+  // Maps (session, topic) to the event indexes of the live deliveries.
   std::unordered_map<std::uint64_t, std::vector<std::uint32_t>> live_;
-  std::unordered_set<std::uint64_t> read_;  // (subscription, topic)
+  // The (subscription, topic) pairs for which a retained message was delivered.
+  std::unordered_set<std::uint64_t> read_;
 };
 
 }  // namespace

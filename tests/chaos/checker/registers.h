@@ -16,7 +16,7 @@ namespace skald::checker {
 struct Write {
   std::uint32_t message = kNone;
   std::uint64_t invoke = 0;
-  std::uint64_t end = kForever;  // forever: outcome unknown
+  std::uint64_t end = kForever;  // time of the ack, or kForever if the outcome is unknown
   bool empty = false;
 };
 
@@ -24,15 +24,15 @@ struct Read {
   std::uint32_t message = kNone;  // kNone: nothing was retained
   std::uint64_t start = 0;
   std::uint64_t end = 0;
-  std::uint32_t sub = kNone;    // event index, like the next field
-  std::uint32_t event = kNone;  // the delivery or the readend
+  std::uint32_t sub = kNone;    // index of the `sub` event that began the read
+  std::uint32_t event = kNone;  // index of the `deliver` or `readend` event that ended it
 };
 
 struct Register {
   std::uint32_t topic = kNone;
   std::vector<Write> writes;  // sorted by invoke
   std::vector<Read> reads;
-  bool expires = false;  // some value has an expiry
+  bool expires = false;  // true if any of the written messages has an expiry
 };
 
 /// One register for each topic that got a publish with the retain flag.

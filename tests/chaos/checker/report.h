@@ -64,10 +64,11 @@ struct Violation {
 struct Tally {
   std::uint64_t judged = 0;      // cases that were checked
   std::uint64_t excused = 0;     // cases that the history has too little information to decide
-  std::uint64_t violations = 0;  // includes violations whose details were omitted
+  std::uint64_t violations = 0;  // all violations, including those beyond Options::max_details
 };
 
-/// Invariant: `violations` holds at most `max_details` per invariant.
+/// Collects the checker's findings. It counts all violations, but keeps the details of at most
+/// `max_details` for each invariant.
 class Report {
  public:
   explicit Report(std::uint32_t max_details) : max_details_(max_details) {}
@@ -81,9 +82,9 @@ class Report {
   const std::vector<Violation>& violations() const { return violations_; }
   std::uint64_t total() const;
 
-  /// For people: a table, then the violations with their events.
+  /// Formats the report as a table, followed by the violations with their events.
   std::string text(const History& history) const;
-  /// For programs: one JSON object on one line.
+  /// Formats the report as a JSON object on one line.
   std::string json(const History& history) const;
 
  private:

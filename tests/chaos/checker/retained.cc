@@ -10,7 +10,7 @@
 namespace skald::checker {
 namespace {
 
-/// An unanswered write takes effect within this time, or never.
+/// The checker assumes that an unanswered write takes effect within this time or not at all.
 constexpr std::uint64_t kUndecided = 10 * kSecond;
 
 /// The writes that surely took effect, sorted by end. `latest[i]` is the write in [0, i] that began
@@ -47,7 +47,8 @@ Done done_writes(const Register& r) {
 /// expired.
 struct Emptied {
   std::uint64_t from;
-  std::uint64_t end;  // end time of the write; later replaced by the maximum up to this entry
+  // The latest end time among the writes of this entry and of all entries sorted before it.
+  std::uint64_t end;
 };
 
 std::vector<Emptied> emptied(const Register& r, const Model& model) {
@@ -133,7 +134,7 @@ class Registers {
   void search(const Register& r) {
     constexpr std::uint64_t kNothing = 0;
     std::vector<Operation> all;
-    std::vector<std::uint32_t> events;  // the events that show the operation
+    std::vector<std::uint32_t> events;  // for each operation in `all`, the event to report
     for (const Write& w : r.writes) {
       const std::uint64_t value = w.empty ? kNothing : w.message + 1;
       const Message& m = model_.messages[w.message];

@@ -1,5 +1,6 @@
-// Judges sessions as clients see them: when a session must or must not exist (I6, I7, I12), and
-// which connections overlap (I6). A time that the client cannot know is kept as [earliest, latest].
+// Checks sessions as clients see them: when a session must or must not exist (I6, I7, I12), and
+// which connections overlap (I6). If the client cannot know the exact time of something, the
+// checker tracks the earliest and the latest possible time.
 #include <algorithm>
 #include <utility>
 
@@ -206,14 +207,15 @@ class Walk {
   bool sure_ = false;
   bool maybe_ = false;
   std::uint32_t pending_ = 0;        // connects without an answer yet
-  std::uint32_t clean_pending_ = 0;  // the pending connects with clean start
+  std::uint32_t clean_pending_ = 0;  // how many of the pending connects have clean start
   std::uint64_t clean_doubt_until_ = 0;
   std::uint32_t open_ = 0;        // number of accepted connections that are still open
   std::uint32_t owner_ = kNone;   // the last accepted connection, until it closes
   std::uint32_t last_ = kNone;    // the last event that proves that the session existed
   std::uint64_t expiry_low_ = 0;  // lower bound of the session expiry interval
   std::uint64_t expiry_high_ = 0;
-  // The earliest expiry of the session while nobody is connected.
+  // The earliest and the latest time at which the session may expire. Both are kForever while the
+  // client is connected.
   std::uint64_t end_low_ = kForever;
   std::uint64_t end_high_ = kForever;
 };
@@ -222,7 +224,8 @@ class Walk {
 std::vector<std::uint32_t> superseded(const Model& model) {
   std::vector<std::uint32_t> out(model.connections.size(), kNone);
   for (const SessionInfo& s : model.sessions) {
-    std::vector<std::pair<std::uint32_t, std::uint32_t>> later;  // (connect, connack), by connect
+    // The CONNECT and CONNACK event indexes of each accepted connection, sorted by CONNECT.
+    std::vector<std::pair<std::uint32_t, std::uint32_t>> later;
     for (const std::uint32_t c : s.connections) {
       if (!model.connections[c].accepted) continue;
       later.emplace_back(model.history.connections[c].connect, model.connections[c].connack);
@@ -240,7 +243,8 @@ std::vector<std::uint32_t> superseded(const Model& model) {
   return out;
 }
 
-/// The old connection must be closed by the broker, not merely ignored.
+/// Checks that the broker closes `connection` soon after the takeover at event `by`, and does not
+/// merely ignore it.
 void check_closed(const Model& model, std::uint32_t connection, std::uint32_t by, Report& report) {
   const ConnectionInfo& c = model.connections[connection];
   if (c.close != kNone && c.close < by) return;

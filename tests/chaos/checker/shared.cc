@@ -207,8 +207,9 @@ class Shared {
   }
 
   /// Tries to excuse the loss of `m`: it may have been in flight to a member whose session ended
-  /// [MQTT-4.8.2-5]. Each of the member's connections can excuse at most Receive Maximum losses,
-  /// and the earliest to end is used first. Returns false if no connection can excuse this loss.
+  /// [MQTT-4.8.2-5]. Each connection can excuse as many losses as its Receive Maximum. The loss is
+  /// charged to the eligible connection that ended first. Returns false if no connection can excuse
+  /// it.
   bool take_with_a_session(const Message& m, std::uint32_t filter, std::uint64_t until) {
     const bool is_weak = model_.options.weak_groups;
     std::pair<std::uint64_t, std::uint32_t> first{kForever, kNone};  // (end time, connection)
@@ -236,7 +237,8 @@ class Shared {
 
   const Model& model_;
   Report& report_;
-  std::set<std::pair<std::uint32_t, std::string>> drops_;  // message, "tenant/id"
+  // The drops that the broker has reported, as pairs of a message index and "tenant/id".
+  std::set<std::pair<std::uint32_t, std::string>> drops_;
   /// The most recent delivery event for each (filter, topic, publisher). Redeliveries do not count.
   std::map<std::tuple<std::uint32_t, std::uint32_t, std::uint32_t>, std::uint32_t> latest_;
   std::map<std::uint32_t, std::uint32_t> taken_;  // losses charged to each connection

@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::uint8_t kShuttingDown = 0x8B;
 constexpr std::uint8_t kUseAnotherServer = 0x9C;
-constexpr std::uint64_t kDrainGrace = 30 * kSecond;  // inbox::kDrainGraceS
+constexpr std::uint64_t kDrainGrace = 30 * kSecond;  // must equal inbox::kDrainGraceS
 
 enum class Expect : std::uint8_t { kMust, kMay, kMustNot };
 
@@ -66,7 +66,7 @@ class Wills {
       }
     }
     if (info.close == kNone && info.ended_by_kill == kForever) {
-      // Still open when the history ends.
+      // The connection is still open when the history ends.
       v.expect = next_connect(index) == kForever ? Expect::kMustNot : Expect::kMay;
       return v;
     }
@@ -305,7 +305,7 @@ class Wills {
 
   const Model& model_;
   Report& report_;
-  std::vector<std::uint32_t> answered_before_;  // by connection
+  std::vector<std::uint32_t> answered_before_;  // indexed by connection; see collect_answers()
 };
 
 }  // namespace

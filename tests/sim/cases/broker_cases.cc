@@ -1,5 +1,5 @@
-// Scripted cases with MQTT clients. Each fails if a numbered safeguard of mqtt/broker/guards.h is
-// switched off. Random simulations rarely detect these faults.
+// Scripted cases for broker faults that random simulations rarely detect. A case that names a guard
+// fails if that safety check is switched off (mqtt/broker/guards.h, mqtt/queue/guards.h).
 #include <algorithm>
 #include <set>
 #include <string>
@@ -53,7 +53,8 @@ Violation a_subscribe_waits_for_the_retained_publish_before_it() {
   return {};
 }
 
-/// Guard 212: a client subscribes while a retained publish on the topic is being stored.
+/// Guard 212: a client subscribes while a retained publish on the topic is being stored. It must
+/// get the message, either live or as a retained message.
 Violation a_new_subscription_gets_a_message_live_or_as_retained() {
   for (const std::uint32_t expiry_s : {0U, kHour}) {
     World world;
@@ -99,7 +100,7 @@ Violation a_session_that_returns_gets_the_rest_of_its_retained_messages() {
 }
 
 /// Guard 321: a member of a shared group stops reading, and then leaves with unacknowledged
-/// messages.
+/// messages. Another member must get them.
 Violation what_a_member_has_not_finished_goes_to_another() {
   World world;
   MqttConnection& leaver = world.connect(world.stage.session("leaver", 0));
@@ -153,6 +154,7 @@ Violation no_route_of_an_ended_session_is_left() {
 }
 
 /// Guard 220: a session reads its queued messages from another node, which dies during the read.
+/// The read must be retried.
 Violation a_read_of_a_queue_that_failed_is_tried_again() {
   constexpr std::size_t kMessages = 900;
   for (Micros moment = 0; moment < 12 * kMillisecond; moment += kMillisecond) {

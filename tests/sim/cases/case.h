@@ -12,7 +12,7 @@ namespace skald::sim {
 enum class World : std::uint8_t {
   kGroup,   ///< one Raft group alone (group_world.h)
   kStores,  ///< stores with many ranges (store_world.h), and leases (lease_world.h)
-  kMqtt,    ///< a node with its brokers and clients (mqtt_world.h)
+  kMqtt,    ///< one or more nodes with MQTT clients (mqtt_world.h)
   kSplits,  ///< like kMqtt, while inbox ranges are split
   kKills,   ///< a cluster with MQTT clients, whose nodes die one after the other
   /// New nodes form a cluster with MQTT clients, and its membership changes (changes.h).
@@ -21,14 +21,14 @@ enum class World : std::uint8_t {
 inline constexpr std::size_t kWorlds = 6;
 constexpr bool is_mqtt(World world) { return world >= World::kMqtt; }
 const char* name_of(World world);
-/// Returns false if there is no such world.
+/// Looks up a world by name, and stores it in `world`. Returns false if the name is unknown.
 bool find_world(const std::string& name, World& world);
 
 struct Case {
   World world = World::kGroup;
   std::uint64_t seed = 0;
   Reduction less;
-  std::uint32_t nodes = 1;  ///< only for the worlds with MQTT
+  std::uint32_t nodes = 1;  ///< number of nodes; used only by the MQTT worlds
 };
 
 /// The default world of a seed: kGroup for even seeds, kStores for odd ones. MQTT worlds are never

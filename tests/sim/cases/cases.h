@@ -15,11 +15,13 @@ namespace skald::sim {
 struct ScriptedCase {
   const char* name;
   Violation (*run)();
-  int guard = 0;  ///< the case fails if this guard is switched off; 0: it covers several guards
+  /// The number of the guard without which this case fails, or 0 if the case is not tied to one
+  /// particular guard.
+  int guard = 0;
 };
 
 std::span<const ScriptedCase> scripted_cases();
-/// The cases with MQTT clients, on one node or three.
+/// Returns the scripted cases that run whole nodes with MQTT clients.
 std::span<const ScriptedCase> mqtt_cases();
 
 // members_cases.cc
@@ -85,7 +87,7 @@ Violation a_message_waits_for_members_that_its_node_has_not_heard_of();
 Violation a_publish_waits_for_the_lease_of_its_node();
 Violation a_node_without_a_lease_closes_new_clients();
 
-// delivery_channel_cases.cc
+// delivery_channel_cases.cc, except for the last case, which is in cluster_cases.cc
 Violation what_a_broken_connection_lost_comes_once();
 Violation publications_of_a_new_epoch_arrive();
 Violation a_node_that_says_nothing_delays_an_ack_only_briefly();

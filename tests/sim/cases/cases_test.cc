@@ -1,4 +1,4 @@
-// The scripted cases, one named test each.
+// Registers each scripted case of cases.h as a named test.
 #include "tests/sim/cases/cases.h"
 
 #include <boost/test/unit_test.hpp>
@@ -9,7 +9,8 @@ namespace skald::sim {
 namespace {
 
 void add(std::span<const ScriptedCase> cases) {
-  std::set<std::string> names;  // a case is listed once for each of its guards
+  // Names that are already registered. `cases` repeats a case for each guard that it covers.
+  std::set<std::string> names;
   for (const ScriptedCase& one : cases) {
     if (!names.insert(one.name).second) continue;
     const auto test = [one] {

@@ -1,4 +1,5 @@
-// Scripted cases of three nodes with MQTT clients, each for a guard of mqtt/broker/guards.h.
+// Scripted cases with three nodes and MQTT clients. Each tests a numbered safety check from
+// mqtt/broker/guards.h or mqtt/queue/guards.h.
 #include <algorithm>
 #include <map>
 #include <string>
@@ -99,8 +100,8 @@ Violation a_node_that_never_returns_leaves_its_wills() {
   return count == 1 ? Violation{} : Violation{"I8", "a will was " + got(count)};
 }
 
-/// Guard 235: the leader of the dist range declares a node dead by ending its liveness epoch. The
-/// leader then dies before it has told the other ranges.
+/// Guard 235: the leader of the dist range declares a node dead by ending that node's liveness
+/// epoch. The leader then dies before it has told the other ranges. They must still learn of it.
 Violation the_end_of_an_epoch_outlives_the_leader_that_decided_it() {
   // Try both nodes that may lead the dist range after node 3 has died.
   for (const std::size_t leader : {0U, 1U}) {
@@ -125,7 +126,7 @@ Violation the_end_of_an_epoch_outlives_the_leader_that_decided_it() {
 }
 
 /// Guard 236: a connection between nodes breaks just when the inbox ranges are told to end a dead
-/// node's liveness epoch.
+/// node's liveness epoch. The epoch must still end in every range.
 Violation an_epoch_ends_in_every_range_though_a_connection_breaks() {
   for (const std::size_t dead : {1U, 2U, 3U}) {
     Cluster world(kThree);
@@ -166,7 +167,8 @@ Violation no_route_of_an_ended_epoch_is_left() {
   return left.empty() ? Violation{} : Violation{"ended liveness epochs", left};
 }
 
-/// Guard 238: a node is frozen for so long that the others end its liveness epoch.
+/// Guard 238: a node is frozen for so long that the others end its liveness epoch. When it wakes
+/// up, it must disconnect its clients.
 Violation a_node_whose_epoch_was_ended_closes_its_clients() {
   Cluster world(kThree);
   const MqttConnection& client = world.connect_to(3, world.stage.session("c", kHour));
@@ -176,7 +178,8 @@ Violation a_node_whose_epoch_was_ended_closes_its_clients() {
   return client.is_closed() ? Violation{} : Violation{"I6", "still connected"};
 }
 
-/// Guard 324: when the node of a shared group's member dies, another member must get its messages.
+/// Guard 324: a member of a shared group is connected to a node that dies. Another member must get
+/// the messages that were assigned to the lost member.
 Violation messages_of_a_member_whose_node_dies_go_to_another() {
   Cluster world(kThree);
   MqttConnection& first = world.connect_to(2, world.stage.session("first", 0));
@@ -251,8 +254,8 @@ Violation a_new_leader_tells_sessions_of_their_queues() {
   return {};
 }
 
-/// Guard 241: the range's leader grants a takeover, and dies before its order to close the old
-/// connection has arrived.
+/// Guard 241: the leader of a session's range grants a takeover, and dies before its order to close
+/// the old connection has arrived. That connection must still be closed.
 Violation an_eviction_outlives_the_leader_that_ordered_it() {
   // Try both nodes that may lead the session's range while node 2 is cut off.
   for (const std::size_t dead : {1U, 3U}) {
@@ -284,7 +287,7 @@ Violation nothing_comes_late_from_an_ended_epoch() {
     world.subscribe(reader, "a", QoS::at_least_once);
     MqttSession& session = world.stage.session("w", kHour);
     MqttConnection& writer = world.connect_to(1, session);
-    world.cut(1, 2, true);  // the first try is lost
+    world.cut(1, 2, true);  // the first attempt to forward the message is lost
     world.scheduler.after(10 * kMillisecond, [&world] { world.cut(1, 2, false); });
     writer.publish("a", QoS::at_least_once);
     world.pass(moment);

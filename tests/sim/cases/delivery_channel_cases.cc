@@ -1,4 +1,5 @@
-// Scripted cases of the delivery channels between nodes, for the guards of mqtt/wire/guards.h.
+// Scripted cases that test the delivery channels between nodes. Guard numbers refer to
+// mqtt/wire/guards.h.
 #include <algorithm>
 #include <cstdint>
 #include <string>

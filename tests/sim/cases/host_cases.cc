@@ -1,5 +1,6 @@
-// Scripted cases of stores with MQTT clients: idle mode, silent peers, hand-over and reopening. The
-// numbers are those of kv/host/guards.h.
+// Scripted cases that test stores through MQTT clients. They cover idle mode, silent peers, the
+// hand-over of leaderships, and reopening after a storage failure. Guard numbers refer to
+// kv/host/guards.h, except for 483 (mqtt/node/guards.h).
 #include <algorithm>
 #include <functional>
 #include <string>
@@ -19,7 +20,8 @@ using codec::QoS;
 /// The time after which the stores and the network have certainly entered idle mode.
 constexpr Micros kUntilIdle = 3 * kSecond;
 
-/// The time until `is_so` returns true, capped at `most`.
+/// Runs the simulation until `is_so` returns true, but no longer than `most`. Returns the elapsed
+/// time.
 Micros time_until(World& world, Micros most, const std::function<bool()>& is_so) {
   Micros took = 0;
   for (; took < most && !is_so(); took += kMillisecond) world.pass(kMillisecond);
@@ -91,8 +93,8 @@ Violation a_request_to_idle_stores_does_not_wait_for_their_ticks() {
   return {};
 }
 
-/// Guards 403, 404: idle nodes delay their lease renewals. Test this on a fast network, and on one
-/// so slow that a delayed renewal would come too late.
+/// Guards 403, 404: idle nodes delay their lease renewals, but must not lose their leases. The case
+/// runs on a fast network, and on one so slow that a delayed renewal would come too late.
 Violation idle_nodes_keep_their_leases() {
   for (const Micros delay : {kMillisecond, 60 * kMillisecond}) {
     World world(kThree, 2, {.delay_min = delay});
@@ -141,7 +143,8 @@ Violation a_request_to_a_leader_that_stands_still_is_asked_again() {
   return {};
 }
 
-/// Guard 406: only the leader's inbox store fails, while its node still answers on the network.
+/// Guard 406: the leader's inbox store fails, while its node still answers on the network. A
+/// request to that store must be retried.
 Violation a_request_to_a_store_that_has_failed_is_asked_again() {
   World world(kThree);
   SteadyWriter writer(world);

@@ -37,7 +37,9 @@ std::uint64_t install_with_crash(Victim victim, std::uint64_t crash_after, bool 
 
 }  // namespace
 
-/// The steps are: begin, each chunk, staging, write and flush, log reset, machine rebuild.
+/// Crashes the receiver or the sender at successive points of a snapshot install. These cover the
+/// start, the chunks, staging, writing and flushing the data, resetting the log, and rebuilding the
+/// state machine.
 Violation crash_at_every_step_of_a_snapshot_install() {
   for (const Victim victim : {Victim::kReceiver, Victim::kSender}) {
     const std::uint64_t stride = victim == Victim::kReceiver ? 1 : 4;

@@ -17,7 +17,8 @@ constexpr ReplicaId kOther{2};
 
 Violation stale(const char* what) { return {"no stale match", what}; }
 
-/// The holder sends a report, and the granter answers at once.
+/// Asks `granter` to renew the lease of `holder`, without any network delay. Returns true if the
+/// holder may serve afterwards.
 bool renew(LeaseHolder& holder, LeaseGranter& granter, ReplicaId who, Micros anchor, Micros now) {
   const LeaseHolder::Report report = holder.report(now);
   const std::uint64_t duration = granter.on_report(who, report, anchor, now);
@@ -28,7 +29,8 @@ bool renew(LeaseHolder& holder, LeaseGranter& granter, ReplicaId who, Micros anc
 }  // namespace
 
 /// The leader is paused. Another is elected and answers a command. The old leader wakes up,
-/// believes that it still leads, and grants leases based on its last acked heartbeat round.
+/// believes that it still leads, and grants leases based on its last acked heartbeat round. These
+/// leases must not let a replica serve stale data.
 Violation serve_lease_after_a_paused_leader() {
   LeaseHolder replica;
   replica.published(10);
@@ -75,7 +77,8 @@ Violation serve_lease_after_a_cut_off_replica() {
   const Micros start = 5 * kSecond;
   renew(near, leader, kReplica, start, start);
   renew(cut_off, leader, kOther, start, start);
-  const Micros committed = start + 100 * kMillisecond;  // entry 11, which `cut_off` never gets
+  // The time at which entry 11 commits. The replica `cut_off` never gets this entry.
+  const Micros committed = start + 100 * kMillisecond;
   near.published(11);
   renew(near, leader, kReplica, committed, committed);
   Micros left = 0;

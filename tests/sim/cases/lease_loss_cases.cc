@@ -1,5 +1,5 @@
-// Scripted cases of a node that has lost its serve lease or its liveness epoch, and goes on
-// running. Each is for a guard of mqtt/broker/guards.h.
+// Scripted cases in which a node loses its serve lease or its liveness epoch, but keeps running.
+// Guard numbers refer to mqtt/broker/guards.h.
 #include <string>
 #include <vector>
 

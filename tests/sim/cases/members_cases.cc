@@ -1,4 +1,5 @@
-// Cases in which replicas are removed, added again, or changed while a store crashes.
+// Scripted cases for membership changes of a range. Replicas are removed and added again, and
+// stores crash in the middle of a change.
 #include "tests/sim/cases/cases.h"
 #include "tests/sim/cases/scripted_stores.h"
 
@@ -7,8 +8,8 @@ namespace {
 
 constexpr std::uint64_t kStride = 2;  ///< scheduler events between two tested crash points
 
-/// Requests the change, and crashes `victim` after `crash_after` events. Returns how many events
-/// the change took.
+/// Requests a change of voters, and crashes `victim` after `crash_after` events, or when the change
+/// is complete if that is earlier. Returns the number of events before the crash.
 std::uint64_t change_with_crash(Machine victim, std::uint64_t crash_after, Violation& violation) {
   ScriptedStores stores(5, 3);
   if (stores.leads(kFirstRange) != 1) {
@@ -40,7 +41,7 @@ Violation readded_on_the_same_store() {
     if (round == 1) stores.isolate(3);  // store 3 never learns of its removal
     stores.must_write("k30");
     stores.must_manage(kFirstRange, voters({1, 2, 4}));
-    if (round == 2) {  // store 3 learns of both changes at once
+    if (round == 2) {  // store 3 is cut off while it is being added again
       stores.isolate(3);
       stores.ask_manage(kFirstRange, voters({1, 2, 3}));
       stores.run(3 * kSecond);
@@ -58,7 +59,8 @@ Violation readded_on_the_same_store() {
   return stores.finish();
 }
 
-/// A replica is removed while it is cut off, and its old messages are still on their way to others.
+/// A replica is removed while it is cut off, and keeps campaigning. Once it is reachable again, it
+/// must learn of its removal and be destroyed.
 Violation removed_while_away_stays_dead() {
   ScriptedStores stores(5, 3);
   const Machine leader = stores.leads(kFirstRange);

@@ -1,6 +1,6 @@
-// Scripted cases of a cluster whose members change: founding, readiness, removal, replacement,
-// drains, outdated directories and stops. The numbers are those of balancers/guards.h,
-// gossip/guards.h and mqtt/node/guards.h.
+// Scripted cases for operating a cluster. They cover founding it, readiness, outdated data
+// directories, and removing, replacing, draining and stopping nodes. Guard numbers refer to
+// balancers/guards.h, gossip/guards.h and mqtt/node/guards.h.
 #include <algorithm>
 #include <string>
 
@@ -81,7 +81,7 @@ Violation a_removal_reaches_the_leaders_of_all_ranges() {
 }
 
 /// Guards 435, 436: in a cluster of two, the operator removes the founder, which has the only copy
-/// of every session.
+/// of every session. The founder must keep serving until its ranges have moved.
 Violation a_removed_node_serves_and_is_heard_until_its_ranges_have_moved() {
   Site site(2);
   switch_replica_cnt(site[1], false);
@@ -152,8 +152,8 @@ Violation a_new_node_at_the_address_of_a_dead_one_gets_its_seats() {
   return site.in_balance();
 }
 
-/// Guard 442: for some seconds, both the dead node and its replacement seem alive. The ranges must
-/// not grow to five voters because of that.
+/// Guard 442: one of four nodes dies and is replaced. For some seconds, both the dead node and its
+/// replacement seem alive. The ranges must not grow to five voters because of that.
 Violation four_nodes_keep_three_voters_when_one_is_replaced() {
   for (const Machine number : {1U, 2U, 3U, 4U}) {  // each node votes in only some ranges
     Site site(4);
@@ -182,7 +182,8 @@ Violation a_third_node_is_not_ready_while_the_second_is_silent() {
   return site.in_balance();
 }
 
-/// Guard 448: while a node is cut off, a new node replaces it as a voter.
+/// Guard 448: while node 4 is cut off, a new node replaces it as a voter. Then node 5 dies. When
+/// node 4 returns, it must become a voter again in place of node 5.
 Violation a_node_that_lost_its_seats_in_a_silence_gets_those_of_a_dead_one() {
   Site site(5);
   site.cut_off(4, true);
@@ -224,7 +225,8 @@ Violation a_voter_that_is_away_for_some_seconds_keeps_its_seat() {
                                         : Violation{"replacement", "a seat has moved"};
 }
 
-/// Guard 463: the link between the leader of dist and one of its voters breaks.
+/// Guard 463: the link between the dist range's leader and another voter breaks. That voter is
+/// still alive, and must not be replaced.
 Violation a_broken_link_kills_no_node() {
   Site site(4);
   MqttNode& leader = site[site[1].leader_of_dist().value];
@@ -302,8 +304,9 @@ Violation a_node_that_is_cut_off_turns_unready_and_lets_its_clients_go() {
   return site.in_balance();
 }
 
-/// Guard 251 of mqtt/broker/guards.h: the publisher's node stops while the subscriber's node is cut
-/// off. The cut is too short to end the liveness epoch of the subscriber's node.
+/// Guard 251 of mqtt/broker/guards.h: the publisher's node is told to stop during a short break of
+/// its link to the subscriber's node. It must first deliver the message that it has already
+/// acknowledged.
 Violation a_stop_waits_for_acknowledged_messages_to_a_silent_node() {
   Site site(5);
   MqttConnection& reader = site.connect_to(4, site.stage.session("r", 0));

@@ -62,7 +62,7 @@ Violation events_outlast_the_epoch_of_their_leader() {
 }
 
 /// Guard 603: a range's leader cannot deliver a presence event to the watcher's inbox, and then
-/// dies.
+/// dies. The watcher must still get the event.
 Violation an_event_on_its_way_outlives_its_leader() {
   for (const char* name : {"w", "x", "y", "z"}) {
     for (const Machine step : {0U, 1U}) {
@@ -82,7 +82,7 @@ Violation an_event_on_its_way_outlives_its_leader() {
 }
 
 /// Guard 608: the node that publishes a presence event is cut off from the dist range's leader, and
-/// so misses the watcher's subscription.
+/// so misses the watcher's subscription. It must hold the event until its routes are current.
 Violation an_event_waits_for_the_routes_of_its_node() {
   for (const Machine third : {1U, 2U, 3U}) {
     broker::World world(three_with_events());

@@ -26,8 +26,8 @@ struct Worker {
   bool hangs = false;
 };
 
-/// The test cluster for these cases. Node 0 is the initial leader of kGroup's queue, and the other
-/// nodes are numbered from there.
+/// The test cluster for these cases. Its methods select a node by `distance`: 0 is the initial
+/// leader of kGroup's queue, 1 is the node with the next id, and so on.
 class Shop : public broker::World {
  public:
   using World::World;
@@ -61,7 +61,7 @@ class Shop : public broker::World {
     });
     pass(200 * kMillisecond);
   }
-  /// Requires: there is exactly one queue.
+  /// Returns the queue as node 0 has it. Requires: there is exactly one queue.
   const queue::Queue& only_queue() { return *queues_of(at(0)).at(0); }
 
   void await(const std::function<bool()>& is_done) {

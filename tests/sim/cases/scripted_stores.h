@@ -27,7 +27,7 @@ class ScriptedStores final : private StoreObserver {
   /// Runs one event. Returns false if a checker has found a violation.
   bool step();
   void run(Micros duration);
-  /// Returns false if `done` is not true within `limit`.
+  /// Runs events until `done` returns true. Returns false if that does not happen within `limit`.
   bool run_until(const std::function<bool()>& done, Micros limit = 60 * kSecond);
 
   // Actions.
@@ -37,10 +37,11 @@ class ScriptedStores final : private StoreObserver {
   bool acked(std::uint64_t op) const { return acked_.contains(op); }
   /// Writes `key` and waits for the ack. Reports a liveness violation if no ack comes.
   void must_write(const std::string& key);
-  /// Repeats the request until the leader reports success.
+  /// Sends a management request to `range`, and repeats it until the leader reports success.
+  /// Reports a liveness violation after 50 attempts.
   void must_manage(RangeId range, decltype(range::ManageRequest::body) body);
   void ask_manage(RangeId range, decltype(range::ManageRequest::body) body);
-  /// Cuts the machine off, so that nobody answers it.
+  /// Cuts the links between `machine` and all other stores, in both directions.
   void isolate(Machine machine);
   void heal();
   /// Messages about `range` do not reach `machine` until let_through().
@@ -110,7 +111,7 @@ class ScriptedStores final : private StoreObserver {
   std::set<std::pair<Machine, RangeId>> no_snapshots_;
 };
 
-/// The change that makes these stores the voters.
+/// Returns a membership change that makes exactly these stores the voters of a range.
 inline range::ChangeReplicas voters(std::initializer_list<std::uint64_t> stores) {
   range::ChangeReplicas change;
   for (const std::uint64_t store : stores) change.voters.insert(range::StoreId{store});

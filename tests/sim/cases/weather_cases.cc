@@ -1,5 +1,5 @@
-// Scripted cases of degraded operation: slow readers and disks, lost leases, storms, and machines
-// that are replaced.
+// Scripted cases of degraded operation, such as slow subscribers, slow disks, lost leases, floods
+// of new connections, and machines that are being replaced.
 #include <algorithm>
 #include <string>
 
@@ -57,7 +57,7 @@ std::size_t ranges_led_by(MqttNode& node) {
   return led;
 }
 
-/// Queues messages for a session that is away. Returns their publisher.
+/// Queues messages for an offline persistent session. Returns the publisher's connection.
 MqttConnection& fill(Site& site, std::size_t messages) {
   MqttConnection& away = site.connect_to(1, site.stage.session("away", kHour));
   site.subscribe(away, "a", QoS::at_least_once);
@@ -256,8 +256,8 @@ Violation nodes_are_replaced_one_by_one_as_soon_as_they_are_ready() {
   return {};
 }
 
-/// Guard 445: the restarted node is still a voter in all its ranges, but lacks the log entries
-/// written while it was down.
+/// Guard 445: a restarted node is still a voter in all its ranges, but lacks the log entries
+/// written while it was down. It must not report ready until it has caught up.
 Violation a_node_is_ready_when_its_copies_have_caught_up() {
   Site site(3);
   site.by.stop(site[3]);
@@ -317,7 +317,8 @@ Violation a_node_that_lost_its_disk_leaves_no_id_behind() {
   return nodes == 3 ? Violation{} : Violation{"left over", std::to_string(nodes) + " nodes"};
 }
 
-/// Guards 485, 486: either the inbox ranges or the dist range have no quorum.
+/// Guards 485, 486: a node must report that it is not ready if the inbox ranges or the dist range
+/// have lost their quorum.
 Violation a_node_turns_unready_when_no_client_can_connect() {
   for (const StoreKind store : {StoreKind::inbox, StoreKind::dist}) {
     Site site(3);
@@ -335,7 +336,7 @@ Violation a_node_turns_unready_when_no_client_can_connect() {
 }
 
 /// Guard 256: wills become due while the node that leads their inbox ranges has no serve lease.
-/// That node then begins a new liveness epoch.
+/// That node then begins a new liveness epoch. All wills must still be published.
 Violation wills_outlast_the_epoch_of_their_leader() {
   for (const std::size_t number : {1U, 2U, 3U}) {
     broker::World site(kThree);
@@ -413,7 +414,8 @@ Violation a_late_attach_spares_the_newer_session() {
   return {};
 }
 
-/// Guard 261: clients disconnect at varying moments before and after their SUBACK.
+/// Guard 261: clients send DISCONNECT at varying moments before and after their SUBACK. The broker
+/// must honour it in each case, and publish no will.
 Violation a_disconnect_behind_a_subscribe_counts() {
   broker::World world(kThree);
   MqttConnection& watcher = world.connect_to(1, world.stage.session("watcher", 0));

@@ -1,11 +1,11 @@
 // A simulated disk, as the group-commit thread of a machine sees it.
 //
-// Jobs become durable in order; jobs that wait during a sync share the next one. A crash loses all
-// unsynced jobs. The sync in progress happens entirely or not at all, because a batch of the log
-// engine is atomic. Faults:
+// Jobs become durable in order. Jobs that arrive during a sync share the next sync. A crash loses
+// all unsynced jobs. The sync in progress happens entirely or not at all, because a batch of the
+// log engine is atomic. These faults can be injected:
 // * slow syncs and stalls;
-// * a failing sync, which poisons the handle until the machine restarts;
-// * a full disk, which outlives a restart.
+// * a failing sync, after which the disk completes no job until the machine restarts;
+// * a full disk, which stays full across a restart.
 #pragma once
 
 #include <cstdint>
@@ -20,7 +20,7 @@ namespace skald::sim {
 struct DiskOptions {
   Micros sync_min = 100;
   Micros sync_spread = 900;
-  std::uint32_t slow_per_mille = 0;  ///< syncs that take up to `slow`
+  std::uint32_t slow_per_mille = 0;  ///< share of syncs that get an extra delay of up to `slow`
   Micros slow = 300 * kMillisecond;
 };
 
@@ -65,7 +65,7 @@ class Disk {
   std::function<void()> failed_;
   std::function<void()> full_;
   Micros full_until_ = 0;
-  std::uint64_t generation_ = 0;  ///< identifies the process that uses the disk
+  std::uint64_t generation_ = 0;  ///< incremented by each crash, to cancel the scheduled sync
   bool poisoned_ = false;
   bool nothing_written_ = false;  ///< the failed sync has written nothing
   Micros slower_ = 0;

@@ -28,14 +28,14 @@ enum class Fault : std::uint8_t {
   kMembership,
   kTransfer,
   kSplit,
-  kSnapshot,  ///< early log truncation; lost reports that a snapshot was sent
+  kSnapshot,  ///< logs are truncated early, and senders may not learn how a snapshot ended
   kDamage,    ///< a chunk of a snapshot arrives damaged
 };
 inline constexpr std::size_t kFaultKinds = 16;
 using FaultSet = std::array<bool, kFaultKinds>;
 
 const char* name_of(Fault fault);
-/// False if there is no such fault.
+/// Looks up a fault by name, and stores it in `fault`. Returns false if the name is unknown.
 bool find_fault(const std::string& name, Fault& fault);
 
 /// The faults to leave out when a failing run is minimised. A "strike" is one injected fault. A
@@ -53,7 +53,7 @@ struct Reduction {
 /// Formats the reduction as command-line options.
 std::string describe(const Reduction& less);
 
-/// One of the choices, at random.
+/// Returns a random element of `choices`.
 template <class T>
 T pick(Random& random, std::initializer_list<T> choices) {
   return *(choices.begin() + random.below(choices.size()));

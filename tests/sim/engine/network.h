@@ -2,11 +2,11 @@
 // so any protocol can use this network.
 //
 // There are two modes:
-// * Streams keep their order per (from, to, channel). Only a reset loses messages: it drops an
-//   unknown suffix of those in flight, and notifies each end at its own time.
+// * Streams keep messages in order for each (from, to, channel). A reset drops the messages in
+//   flight from a random point on, and notifies each end after a separate random delay.
 // * Datagrams may be lost, duplicated and reordered.
-// Links can be cut one way. Messages into a cut link are lost, and a stream over it resets after a
-// while.
+// A link can be cut in one direction. Messages sent over a cut link are lost, and the stream that
+// lost them is reset after a while.
 #pragma once
 
 #include <cstdint>
@@ -26,12 +26,12 @@ using Machine = std::uint32_t;
 struct NetworkOptions {
   bool streams = true;
   Micros delay_min = 500;
-  Micros delay_spread = 1500;        ///< uniformly distributed extra delay
-  std::uint32_t slow_per_mille = 0;  ///< share of messages that get the extra delay `slow`
+  Micros delay_spread = 1500;        ///< maximum random delay on top of delay_min
+  std::uint32_t slow_per_mille = 0;  ///< share of messages with an extra delay of up to `slow`
   Micros slow = 200 * kMillisecond;
-  std::uint32_t loss_per_mille = 0;       ///< datagrams only
-  std::uint32_t duplicate_per_mille = 0;  ///< datagrams only
-  std::uint32_t reset_per_mille = 0;      ///< streams only, per message
+  std::uint32_t loss_per_mille = 0;       ///< share of datagrams that are lost
+  std::uint32_t duplicate_per_mille = 0;  ///< share of datagrams that arrive twice
+  std::uint32_t reset_per_mille = 0;      ///< share of stream messages that trigger a reset
   /// One in this many connection resets goes unnoticed by a machine for up to 3 s. 0 disables this.
   std::uint32_t half_open_one_in = 8;
 };
@@ -57,7 +57,8 @@ class Network {
         options_(options),
         disconnected_(std::move(disconnected)) {}
 
-  /// `extra` is the additional delay due to the message's size.
+  /// Sends a message, which runs `deliver` when it arrives. `extra` is the additional delay due to
+  /// the message's size.
   void send(Machine from, Machine to, std::uint32_t channel, Micros extra, Deliver deliver);
   void cut(Machine from, Machine to) {
     if (!calm_) cut_.insert({from, to});

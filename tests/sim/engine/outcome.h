@@ -27,7 +27,7 @@ enum class Count : std::uint8_t {
   kTransfers,
   kSplits,
   kSnapshots,  ///< snapshots installed
-  kMade,       ///< replicas created by a message
+  kMade,       ///< replicas that a store created because a message for them arrived
   kDestroyed,
   kStarts,  ///< process starts
   kMessages,

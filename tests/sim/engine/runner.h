@@ -26,11 +26,13 @@ Violation run_apart(const Case& one);
 struct Batch {
   std::uint64_t first = 1;
   std::uint64_t count = 0;
-  std::optional<World> world;  ///< absent: each seed runs in its default world
+  std::optional<World> world;  ///< the world for all seeds; if unset, world_of() chooses it
   unsigned jobs = 1;
-  std::uint64_t twice = 50;  ///< seeds divisible by this run twice, and must give the same trace
+  /// One in this many seeds is run twice, to check that both runs give the same trace. 0 disables
+  /// the check.
+  std::uint64_t twice = 50;
   std::size_t findings_max = 10;
-  std::uint32_t nodes = 1;  ///< only for the worlds with MQTT
+  std::uint32_t nodes = 1;  ///< number of nodes; used only by the MQTT worlds
   /// Called as soon as a violation is found, because the whole batch may take hours.
   std::function<void(const Finding&)> on_finding{};
 };

@@ -1,7 +1,7 @@
-// Virtual time: a heap of (microsecond, sequence, event), run in that order in one thread.
+// The simulator's scheduler. It runs events on one thread, in the order of their virtual time.
 //
-// Everything in a simulated world happens in an event. Two events of one microsecond run in the
-// order in which they were scheduled, so that a run depends on its seed alone.
+// Everything in a simulated world happens in an event. Events that are due in the same microsecond
+// run in the order in which they were scheduled, so that a run depends on its seed alone.
 #pragma once
 
 #include <algorithm>

@@ -40,7 +40,7 @@ class Script {
   std::coroutine_handle<promise_type> handle_;
 };
 
-/// co_await Sleep{scheduler, micros}
+/// An awaitable that suspends a script for `duration` of virtual time.
 struct Sleep {
   Scheduler& scheduler;
   Micros duration;

@@ -10,7 +10,7 @@
 
 namespace skald::sim {
 
-/// Folds `value` into `hash` so that order matters.
+/// Combines `value` with `hash`. The result depends on the order in which values are mixed in.
 inline std::uint64_t mix(std::uint64_t hash, std::uint64_t value) {
   hash ^= value + 0x9e3779b97f4a7c15ULL + (hash << 6) + (hash >> 2);
   hash *= 0xff51afd7ed558ccdULL;
@@ -36,7 +36,8 @@ class Trace {
   void fold(std::uint64_t a, std::uint64_t b, std::uint64_t c = 0) {
     hash_ = mix(mix(mix(mix(hash_, scheduler_.now()), a), b), c);
   }
-  /// Call only if loud(), because building the text is expensive.
+  /// Prints a trace line for `node`. Call it only if loud(), because building the text is
+  /// expensive.
   void say(std::uint64_t node, const std::string& text) const {
     std::printf("%10.3f ms  %2llu  %s\n", static_cast<double>(scheduler_.now()) / 1000.0,
                 static_cast<unsigned long long>(node), text.c_str());

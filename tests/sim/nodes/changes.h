@@ -9,9 +9,9 @@ namespace skald::sim {
 enum class Change : std::uint8_t {
   kJoin,
   kRestart,       ///< restarts a node, sometimes after draining it
-  kMove,          ///< the same disk at another address
-  kEmptyDisk,     ///< an empty disk at the same address
-  kOtherMachine,  ///< an empty disk at another address
+  kMove,          ///< restarts a node with the same disk at another address
+  kEmptyDisk,     ///< replaces a node with a blank one at the same address
+  kOtherMachine,  ///< replaces a node with a blank one at another address
   kOldDisk,       ///< restores an outdated copy of the disk, which the node must refuse
   kRemove,        ///< removes a node, which may be up or down
   kMixReleases,   ///< nodes change to the next release and back; the level must not be raised
@@ -22,7 +22,8 @@ enum class Change : std::uint8_t {
 inline constexpr std::size_t kChanges = 7;
 const char* name_of(Change change);
 
-/// Carries out the change. If it would lose data or leave too few nodes, adds a node instead.
+/// Carries out the change, and waits until all nodes are ready. If the cluster is too small for the
+/// change, adds a node instead. If it is too large for another node to join, removes one instead.
 void make(Change change, Operator& by, Random& random);
 
 }  // namespace skald::sim

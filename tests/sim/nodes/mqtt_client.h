@@ -22,7 +22,7 @@ namespace skald::sim {
 
 inline constexpr std::uint32_t kNever = 0xFFFFFFFF;
 
-/// Collects the lines of the clients' history, in the order of time.
+/// Collects the history lines of all clients in chronological order.
 class MqttHistory {
  public:
   explicit MqttHistory(const Scheduler& scheduler) : scheduler_(scheduler) {}
@@ -60,7 +60,7 @@ struct MqttSession {
     std::uint16_t packet_id = 0;
     std::uint64_t message = 0;
     session::testing::Publish publish;
-    bool released = false;  // PUBREC came, PUBREL was sent
+    bool released = false;  // PUBREC has arrived, and PUBREL has been sent
   };
 
   std::string client;
@@ -69,7 +69,7 @@ struct MqttSession {
   std::uint16_t receive_maximum = 100;
   std::optional<std::uint32_t> maximum_packet_size{};
   std::string dies_of{};                 // a message of this topic makes the client crash
-  std::deque<Outgoing> outgoing{};       // in the order of sending
+  std::deque<Outgoing> outgoing{};       // unfinished publishes, in the order of sending
   std::set<std::uint16_t> unreleased{};  // ids of received QoS 2 messages that await PUBREL
   std::uint16_t last_packet_id = 0;
   std::map<std::string, std::uint64_t> newest{};  // the last live QoS 2 message of each topic
@@ -97,16 +97,18 @@ class MqttConnection final : public MqttClientEnd {
   MqttConnection(MqttNode& node, MqttHistory& history, const Scheduler& scheduler,
                  MqttSession& session);
 
-  /// Returns false if the node is not listening.
+  /// Connects to the node's event loop number `loop`, and sends CONNECT. Returns false if the node
+  /// is not listening.
   bool connect(std::uint16_t loop, bool clean, const std::optional<MqttWill>& will);
 
-  bool is_open() const { return accepted_ && !closed_; }  // after CONNACK
+  bool is_open() const { return accepted_ && !closed_; }  // true from CONNACK until the close
   bool is_closed() const { return closed_; }
   bool session_present() const { return session_present_; }
   /// The number of publishes that may be sent now.
   std::size_t room() const;
   Micros last_received() const { return last_received_; }
-  /// The age of the last live message on arrival. It is high when a slow client has a backlog.
+  /// The time that the latest live (not retained) message took from its publisher to this client.
+  /// It is long when a slow client has a backlog.
   Micros lag() const { return lag_; }
 
   void publish(const std::string& topic, codec::QoS qos, bool retain = false, bool empty = false,
@@ -169,7 +171,8 @@ class MqttConnection final : public MqttClientEnd {
   std::size_t window_ = 65535;  // the broker's receive maximum
   Micros last_received_ = 0;
   Micros lag_ = 0;
-  std::map<std::uint16_t, std::uint32_t> operations_;  // by packet id
+  // The operation number of each unanswered SUBSCRIBE or UNSUBSCRIBE, keyed by packet id.
+  std::map<std::uint16_t, std::uint32_t> operations_;
   std::map<std::uint32_t, codec::ReasonCode> answers_;
   std::uint32_t last_operation_ = 0;
 };

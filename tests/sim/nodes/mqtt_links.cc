@@ -8,8 +8,8 @@
 namespace skald::sim {
 namespace {
 
-/// The simulator uses shorter times than the real node (timing::kConnectionSilenceUs and
-/// kPingControlUs).
+/// A silent connection is closed after kSilence, and pinged after kPingAfter. Both are shorter than
+/// on a real node (timing::kConnectionSilenceUs and kPingControlUs).
 constexpr Micros kSilence = 3 * kSecond;
 constexpr Micros kPingAfter = 100 * kMillisecond;
 
@@ -39,7 +39,8 @@ void MqttLinks::stop(Machine machine) {
   for (auto& [ends, side] : sides_) {
     if (ends.first == machine) side = {};
   }
-  // A power loss is silent, whereas a process exit closes the connections.
+  // One stop in four is a power loss, of which the peers are not notified. The others are process
+  // exits, which close the connections.
   if (random_.one_in(4)) return;
   for (const auto& [peer, other] : running_) network_.reset(machine, peer);
 }

@@ -43,19 +43,21 @@ class MqttLinks {
 
   /// Call this when the machine's process starts. Dials all other running machines.
   void start(Machine machine, End& end);
-  /// The machine's process has ended. Its peers usually notice at once.
+  /// Call this when the machine's process has ended. Its peers usually notice at once.
   void stop(Machine machine);
   /// `machine` closes its connection to `peer`.
   void part(Machine machine, Machine peer) { network_.reset(machine, peer); }
 
-  /// Returns false, and sends nothing, if the node is not connected.
+  /// Sends a frame on the control or bulk channel, and runs `deliver` when it arrives. Returns
+  /// false, and sends nothing, if `from` is not connected to `to`.
   bool send(Machine from, Machine to, bool control, std::size_t bytes,
             std::function<void()> deliver);
   /// Sends on the control channel, together with the next frame to that node or at the next
   /// flush().
   bool send_soon(Machine from, Machine to, std::function<void()> deliver);
   void flush(Machine from);
-  /// True if all nodes answer, and there is no bulk traffic.
+  /// True if machine `at` has recently heard from all its peers, and has had no recent bulk
+  /// traffic.
   bool is_idle(Machine at) const;
   /// The time since the last frame from `peer`; ~0 if it is not connected.
   Micros silent_us(Machine at, Machine peer) const;
@@ -72,7 +74,7 @@ class MqttLinks {
   struct Side {
     std::uint64_t number = 0;  // identifies the connection; 0: there is none
     Micros heard = 0;
-    bool is_broken = false;  // this end may not have noticed the break yet
+    bool is_broken = false;  // the connection has broken, but this end may not know it yet
     Micros bulk = 0;         // time of the last bulk frame, in either direction
     std::vector<std::function<void()>> lazy{};
   };

@@ -186,7 +186,7 @@ void MqttNode::send_to_nodes(broker::Ready& ready) {
           if constexpr (std::is_same_v<std::decay_t<decltype(what)>, wire::DeliveryBatch>) {
             if (!node.state().has_epoch()) return node.answer_for_earlier_epoch(what);
           }
-          if (node.loops_.empty()) return;  // nobody listens yet
+          if (node.loops_.empty()) return;  // the receiving node has no event loops at the moment
           const auto loop = static_cast<std::uint16_t>(channel % node.loops_.size());
           node.tell(loop, [what](broker::Broker& broker) { broker.on_frame(what); });
         });

@@ -18,7 +18,8 @@
 namespace skald::sim {
 namespace {
 
-/// A day in 2023, so that time stamps are never near 0.
+/// The wall-clock time at which a simulation starts. It is in 2023, so that time stamps are never
+/// near 0.
 constexpr std::uint64_t kWallStartUs = 1'700'000'000ULL * kSecond;
 
 auth::DirectoryRef nobody() {

@@ -64,13 +64,13 @@ struct MqttNodeOptions {
   Micros message_delay = 200;       // maximum delay of a message between two actors
   Micros work_time = 0;             // time that an actor spends on each message
   Micros network_delay = 2000;      // maximum delay between a client and the broker
-  std::size_t socket_bytes = 8192;  // buffered for a client that does not read
+  std::size_t socket_bytes = 8192;  // maximum bytes buffered for a client that does not read
   std::size_t flush_bytes = 4000;   // log size at which a store flushes
   Micros clock_skew = 0;            // maximum difference between two nodes' wall clocks
   /// The topic filter to trace. Matching topics must end in the message's number, so that
   /// MqttNode::on_drop can say which message was dropped.
   std::string traced{};
-  std::uint32_t zones = 0;  ///< new nodes are assigned to the zones in turn
+  std::uint32_t zones = 0;  ///< number of zones that nodes are assigned to in turn; 0: none
 
   void set_voter_count(std::uint32_t count) {
     for (auto* store : {&config.dist_store, &config.inbox_store, &config.retain_store}) {
@@ -84,7 +84,7 @@ class MqttClientEnd {
  public:
   virtual ~MqttClientEnd() = default;
   virtual void on_bytes(std::string_view bytes) = 0;
-  /// The broker has closed the connection, or its process has died. No more bytes follow.
+  /// Called when the broker has closed the connection, or has died. No more bytes follow.
   virtual void on_closed() = 0;
 };
 
@@ -115,7 +115,7 @@ struct MqttCluster {
   Random random_;
 };
 
-/// The small files of a data directory (kv/store/data_directory.h).
+/// The contents of a data directory's metadata files (kv/store/data_directory.h).
 struct Directory {
   ClusterId cluster;
   bool is_founding = false;
@@ -142,8 +142,8 @@ class MqttNode final : private broker::Shared {
   void pause(Micros duration);
   /// Stops the node as SIGTERM does. Requires: state().has_loops().
   void stop();
-  /// Runs the simulation until the change is answered or the process has died. Requires: the node
-  /// serves.
+  /// Submits changes to the operators' records, and runs the simulation until the answer arrives or
+  /// the process dies. Requires: the node serves.
   Status change_records(records::Changes changes);
   const records::Table& records() const { return *records_; }
   /// Runs an operator's command, which may call change_records(). Requires: the node is up, and in
@@ -157,12 +157,13 @@ class MqttNode final : private broker::Shared {
   std::function<void()> copy_disk();
   /// Makes the store's next data write fail. Reopening the data then fails for `duration`.
   void break_data(StoreKind kind, Micros duration);
-  /// Closes all clients at once: Broker::send_away().
+  /// Disconnects all clients of this node by calling Broker::send_away() on each loop.
   void send_clients_away();
-  /// Splits the inbox range that holds the hash byte of `hint`, if this node leads it.
+  /// Requests a split of an inbox range, using the highest byte of `hint` as the split key. Returns
+  /// false if this node is not running, or does not lead the range that holds that key.
   bool split_inbox(std::uint64_t hint, RangeId child);
   std::size_t inbox_splits() const;
-  /// The node that leads the range of this client's session, as far as this one knows.
+  /// The node that leads the range of this client's session, as far as the local node knows.
   NodeId leader_of(const std::string& client) const;
   NodeId leader_of_dist() const { return leader_at(StoreKind::dist, ""); }
   NodeId leader_of_retain() const { return leader_at(StoreKind::retain, ""); }
@@ -172,7 +173,7 @@ class MqttNode final : private broker::Shared {
   bool may_act() const { return up_ && paused_until_ == 0 && leases().may_act(); }
   bool serves() const { return serves_; }
   bool is_up() const { return up_; }
-  /// The answer of /readyz.
+  /// True if a real node in this state would report ready at /readyz.
   bool is_ready() const { return serves_ && node::why_not_ready(state()).empty(); }
   node::State state() const;
   const Directory& directory() const { return directory_; }
@@ -194,7 +195,8 @@ class MqttNode final : private broker::Shared {
 
   // -- for clients. `socket` identifies a connection, even one of an earlier process.
 
-  /// Returns the socket, or 0 if nobody listens.
+  /// Connects a client to the given loop. Returns the new socket's id, or 0 if the node is not
+  /// serving.
   std::uint64_t connect(std::uint16_t loop, MqttClientEnd& client);
   void write(std::uint64_t socket, std::string bytes);
   /// The client closes its connection. With `abort`, its last bytes may be lost.
@@ -210,13 +212,13 @@ class MqttNode final : private broker::Shared {
   std::function<void()> on_epoch_over;
   /// Called when the node stops accepting clients.
   std::function<void()> on_stopping;
-  /// Called when the loops have ended, before a new epoch begins. If it is unset, the node stays in
-  /// the old epoch, as if its main thread were stuck.
+  /// Called when the loops have ended, before a new liveness epoch begins. If this callback is
+  /// unset, the node stays in the old epoch, as if its main thread were stuck.
   std::function<void()> on_begin_anew;
   Micros chunk_delay = 0;  ///< delay of each inbox snapshot chunk sent to this node
   const std::string& zone() const { return options_.config.node.zone; }
-  std::string address;      ///< takes effect at the next start
-  bool is_retired = false;  ///< if set, clients no longer connect to this node
+  std::string address;      ///< the node's network address; a change takes effect at the next start
+  bool is_retired = false;  ///< if set, clients and the operator no longer treat it as a member
   /// The highest format level that the node's release supports. Change it only while the node is
   /// down.
   std::uint32_t supported_level = kLevelNow;
@@ -326,9 +328,9 @@ class MqttNode final : private broker::Shared {
   std::map<Actor, std::deque<Letter>> mailboxes_;
   std::unique_ptr<broker::RouteKeeper> keeper_;
   std::vector<std::unique_ptr<Loop>> loops_;
-  // Kept alive, because scheduled actions still refer to them.
+  // Loops that have ended. They are kept alive because scheduled actions still refer to them.
   std::vector<std::unique_ptr<Loop>> ended_loops_;
-  Actor epochs_ = 0;  // epochs that have ended in this process
+  Actor epochs_ = 0;  // number of liveness epochs that have ended since the process started
   std::map<std::uint64_t, std::unique_ptr<Socket>> sockets_;
   std::uint64_t last_socket_ = 0;
   std::map<std::string, std::unique_ptr<std::string>, std::less<>> names_;

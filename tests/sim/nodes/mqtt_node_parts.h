@@ -1,4 +1,4 @@
-// The small parts of a simulated node.
+// Helper types that the source files of MqttNode share, such as the state of one event loop.
 #pragma once
 
 #include "tests/sim/nodes/mqtt_node.h"

@@ -39,7 +39,8 @@ struct Reader {
   std::shared_ptr<std::size_t> subacks{};  // counts the SUBACKs that this reader receives
 };
 
-/// Keeps a session with its subscriptions online, apart from occasional absences.
+/// A client that subscribes to its filters and receives messages. It stays connected, except that
+/// it goes offline now and then if `reader.absences` is set.
 Script read(MqttStage& stage, Reader reader) {
   MqttSession& session = stage.session(reader.client, reader.expiry_s, reader.v5);
   session.receive_maximum = reader.receive_maximum;
@@ -86,7 +87,8 @@ Script read(MqttStage& stage, Reader reader) {
 
 struct Writer {
   std::string client;
-  std::vector<std::string> topics;  // the message number is appended after a trailing slash
+  // Topics to publish to. If a topic ends with a slash, the message's number is appended.
+  std::vector<std::string> topics;
   std::vector<std::uint64_t> qos;
   std::uint32_t expiry_s = 0;
   bool v5 = true;
@@ -169,9 +171,10 @@ Script retain(MqttStage& stage, std::string client, std::vector<std::string> top
   }
 }
 
-/// One clean session that subscribes and reads until nothing more comes.
+/// A client that connects with a clean start, subscribes to `filter`, and reads retained messages
+/// until none has arrived for the time `quiet`.
 Script scan(MqttStage& stage, std::string client, std::string filter, Micros quiet) {
-  // A persistent session gets its retained messages through its queue.
+  // Sometimes use a persistent session, because it gets its retained messages through its queue.
   const std::uint32_t expiry_s = stage.random().one_in(3) ? 60 : 0;
   MqttSession& session = stage.session(client, expiry_s);
   MqttConnection& connection = stage.connect(session, true);
@@ -477,7 +480,7 @@ Script come_and_go(MqttStage& stage, std::string client, std::shared_ptr<std::si
     while (!connection.is_open() && !connection.is_closed()) co_await stage.pass(kLook);
     has_been_in |= connection.is_open();
     co_await stage.pass_up_to(random.one_in(2) ? kMillisecond : 400 * kMillisecond);
-    if (random.one_in(3)) continue;  // stay connected until the takeover
+    if (random.one_in(3)) continue;  // stay connected until the next connection takes over
     random.one_in(2) ? connection.disconnect() : connection.abort();
   }
 }

@@ -44,8 +44,8 @@ class MqttStage {
   void run(Script script) { scripts_.push_back(std::move(script)); }
 
   MqttSession& session(std::string client, std::uint32_t expiry_s, bool v5 = true);
-  /// Opens a connection to a random loop of a random node, and sends CONNECT. The stage owns it.
-  /// `clean` defaults to true for a transient session.
+  /// Opens a connection to a random loop of a random node, and sends CONNECT. The stage owns the
+  /// connection. `clean` defaults to true for a transient session.
   MqttConnection& connect(MqttSession& session, std::optional<bool> clean = std::nullopt,
                           const std::optional<MqttWill>& will = std::nullopt);
 
@@ -54,12 +54,13 @@ class MqttStage {
     std::uint64_t message = 0;  // 0: the device is offline
     bool in_time = true;  // false if the broker may have timed out waiting for an old connection
   };
-  std::map<std::string, Online> devices;  // by topic
+  std::map<std::string, Online> devices;  // keyed by the device's status topic
 
-  /// Every connection; the newest last.
+  /// All connections that have been opened, oldest first.
   const std::vector<std::unique_ptr<MqttConnection>>& connections() const { return connections_; }
-  /// Names a device that is connected, but appears offline to the watcher. Call it after the
-  /// watcher has read all messages.
+  /// Looks for a device that is connected, but appears offline to the client `watcher`. Returns a
+  /// description, or an empty string if there is none. Call it after the watcher has read all
+  /// messages.
   std::string offline(const std::string& watcher) const;
   /// A protocol error that any client has found in the broker's output; empty if there is none.
   std::string fault() const;

@@ -20,7 +20,7 @@ class MqttSocket final : public broker::ClientTransport {
  public:
   struct Around {
     Scheduler& scheduler;
-    std::uint64_t number;  ///< broker::Peer::number
+    std::uint64_t number;  ///< the connection's number, used as broker::Peer::number
     /// Runs a callback on the broker of the connection's event loop.
     std::function<void(const std::function<void(broker::Broker&)>&)> input;
     /// Called when the broker has released the connection. The socket may be freed later, but not
@@ -35,7 +35,7 @@ class MqttSocket final : public broker::ClientTransport {
   void client_writes(std::string bytes);
   void client_closes(bool abort);
   void client_reads(bool reading);
-  /// The broker's process has died. Bytes in flight to the client may be lost.
+  /// Call this when the broker's process dies. Bytes in flight to the client may be lost.
   void process_died(Random& random);
 
  private:
@@ -57,7 +57,7 @@ class MqttSocket final : public broker::ClientTransport {
 
   Around around_;
   std::shared_ptr<int> alive_ = std::make_shared<int>(0);
-  MqttClientEnd* client_;  // null once the client has seen the close
+  MqttClientEnd* client_;  // null once the client has closed, or has seen the broker's close
   Random random_;
   // From the client:
   std::string sent_;  // written by the client, not yet read by the broker

@@ -150,8 +150,8 @@ class MqttWorld {
     });
   }
 
-  /// Splits use their own random source, so that a seed injects the same other faults with and
-  /// without splits.
+  /// Schedules splits of inbox ranges at random times. It uses a separate random source, so that
+  /// adding splits does not change a seed's other faults.
   void schedule_splits() {
     Random random(mix_seed(options_.seed) ^ 0x5b11);
     for (std::uint32_t i = 0; i < options_.splits; ++i) {
@@ -306,7 +306,7 @@ void draw_cluster(Random& random, MqttOptions& options) {
 
 /// For seeds from here up to kFirstSeedOfGroups, the `members` simulation upgrades its cluster.
 constexpr std::uint64_t kFirstSeedOfUpgrades = 19'000'000;
-/// From this seed on, only the shared-group workload runs.
+/// For seeds from here up to kFirstSeedOfPresence, only the shared-group workload runs.
 constexpr std::uint64_t kFirstSeedOfGroups = 20'000'000;
 
 void draw_groups(MqttOptions& options) {
@@ -339,7 +339,8 @@ const char* const kLoadNames[] = {"publishes", "takeovers", "retained", "wills",
 
 }  // namespace
 
-/// Lower seeds get no clock skew, so that the regression seeds among them keep their behaviour.
+/// The first seed that may get clock skew. Lower seeds get none, so that the regression seeds among
+/// them keep their behaviour.
 constexpr std::uint64_t kFirstSkewedSeed = 1'000'000;
 
 MqttOptions draw_mqtt_options(std::uint64_t seed, std::uint32_t nodes) {

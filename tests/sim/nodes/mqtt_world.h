@@ -24,13 +24,13 @@ struct MqttOptions {
   std::uint32_t crashes = 0;
   std::uint32_t pauses = 0;
   std::uint32_t partitions = 0;
-  std::uint32_t splits = 0;  // splits of inbox ranges
-  std::uint32_t kills = 0;   // each kill waits until all nodes serve again
+  std::uint32_t splits = 0;  // number of attempts to split an inbox range
+  std::uint32_t kills = 0;   // number of node kills; each waits until all nodes serve again
   // Membership changes. The faults above are injected anew during each change.
   std::vector<Change> changes;
   std::size_t group_size = 3;
-  Micros slow_sync = 0;            // duration of each sync on a slow disk, while the load lasts
-  NetworkOptions network;          // between nodes
+  Micros slow_sync = 0;            // extra delay of each sync on one node's disk during load
+  NetworkOptions network;          // the network between the nodes
   Micros load_time = 8 * kSecond;  // duration of the phase with load and faults
 };
 MqttOptions draw_mqtt_options(std::uint64_t seed, std::uint32_t nodes);

@@ -69,14 +69,14 @@ class MqttNode::Control final : public MqttLinks::End, private cluster::Environm
   void keep_counters();
   void carry_out();
   void balance(Balancer& balancer, const balancers::View& view);
-  /// Sends to the Control of another node.
+  /// Sends a message to node `to`. On arrival, `deliver` is called with that node's Control.
   void send(NodeId to, bool is_urgent, std::function<void(Control&)> deliver);
   void say(const std::string& text);
 
   MqttNode& node_;
   Directory& directory_;
   node::Lifecycle lifecycle_;
-  node::State state_;  // the last published state
+  node::State state_;  // the latest copy of lifecycle_'s state, returned by state()
   std::optional<cluster::Cluster> cluster_;
   std::deque<Balancer> balancers_;
   gossip::StoredCounters stored_;
@@ -85,7 +85,7 @@ class MqttNode::Control final : public MqttLinks::End, private cluster::Environm
   std::set<NodeId> gone_;
   std::string waits_for_;
   bool is_refused_as_removed_ = false;
-  Letter after_leaving_;  // passed to stop() once the node has left
+  Letter after_leaving_;  // callback to pass to stop() once Lifecycle::has_left() is true
   Letter on_stopped_;
 };
 

@@ -34,7 +34,8 @@ bool is_spread(const range::Descriptor& range, const std::vector<MqttNode*>& mem
   });
 }
 
-/// Every range needs a known leader. Otherwise balancers skip it, and no new node can start.
+/// Checks that the node knows a leader for every range. Balancers skip a range without a known
+/// leader, and no new node can start while there is such a range.
 Result<std::string> check_leaders(cluster::Cluster& cluster) {
   for (const StoreKind store : kStoreKinds) {
     const balancers::View view = cluster.landscapes().view(store);

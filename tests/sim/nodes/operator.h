@@ -27,10 +27,12 @@ class Operator {
   void start(MqttNode& node);
   /// Crashes the node. It restarts within a second.
   void crash(MqttNode& node);
-  /// After kill() or stop(), the node stays down until start() is called.
+  /// kill() crashes the node, and stop() shuts it down in an orderly way. In both cases it stays
+  /// down until start() is called.
   void kill(MqttNode& node);
   void stop(MqttNode& node);
-  /// Adds a blank node, at a new address or at the address of a permanently lost node.
+  /// add() starts a blank node at a new address. replace() retires `lost` for good, and starts a
+  /// blank node in its place, at the same address if `same_address` is set.
   MqttNode& add();
   MqttNode& replace(MqttNode& lost, bool same_address);
 
@@ -59,7 +61,7 @@ class Operator {
   void fail(Violation violation);
 
   const Violation& violation() const { return violation_; }
-  /// The nodes that clients are sent to.
+  /// The current members of the cluster, which are all nodes that are not retired.
   std::vector<MqttNode*> members() const;
   MqttNode& any_member() { return *members()[random_.below(members().size())]; }
   std::uint64_t starts() const { return starts_; }

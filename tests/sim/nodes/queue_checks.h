@@ -12,7 +12,8 @@
 
 namespace skald::sim {
 
-/// The pointers are valid until the next scheduler event.
+/// Returns the queues in the node's replicas. The pointers are valid until the next scheduler
+/// event.
 std::vector<const queue::Queue*> queues_of(const MqttNode& node);
 
 /// Checks that each appended message is waiting, is assigned to exactly one consumer, or is counted

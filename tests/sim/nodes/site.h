@@ -8,7 +8,9 @@
 namespace skald::sim {
 
 struct Site : broker::World {
-  /// A `voter_count` of 0 derives the count from the number of nodes.
+  /// Creates the nodes. If `starts` is set, also starts them and waits until the cluster is
+  /// balanced. If `voter_count` is 0, the number of voters per range follows from the number of
+  /// nodes.
   explicit Site(std::uint32_t nodes, std::uint32_t voter_count = 0, bool starts = true,
                 std::uint32_t zones = 0)
       : World(options_of(nodes, voter_count, zones)) {

@@ -97,7 +97,7 @@ std::vector<range::Range*> MqttNode::StoreShell::ranges() const {
 // -- inputs
 
 void MqttNode::StoreShell::tell(Input input) {
-  if (!process_) return;  // nobody listens yet
+  if (!process_) return;  // the store is not running
   node_.post(actor(), [this, input = std::move(input)] {
     input(*process_->service);
     if (node_.mailboxes_[actor()].size() == 1 || node_.random_.one_in(2)) round();
@@ -149,7 +149,7 @@ void MqttNode::StoreShell::round() {
   carry_out();
 }
 
-// -- the Ready
+// -- outputs
 
 void MqttNode::StoreShell::carry_out() {
   stores::Ready& ready = process_->service->ready();

@@ -51,7 +51,7 @@ class MqttNode::StoreShell final : private stores::Node {
     return std::exchange(process_->ended_before, epoch) != epoch;
   }
 
-  /// Requires: the node is up.
+  /// Returns the running store. Requires: the node is up.
   host::Store& store() const { return process_->service->store(); }
   /// This store's initialised replicas; none while the node is down or the store has failed.
   std::vector<range::Range*> ranges() const;
@@ -63,7 +63,9 @@ class MqttNode::StoreShell final : private stores::Node {
     std::unique_ptr<stores::Service> service;
     std::uint64_t period_ms = timing::kTickMs;
     std::vector<std::pair<NodeId, wire::StoreFrame>> arrived;  // frames that wait for collect()
-    Status flushed;                                            // see actors/store/flush_barrier.h
+    // The result of the last data flush that had to precede a log write. While it is an error, log
+    // writes are dropped. See actors/store/flush_barrier.h.
+    Status flushed;
     EpochNumber ended_before;
     std::optional<host::Started> started;
     Micros serve_until = 0;

@@ -136,7 +136,7 @@ void GroupChecks::check_entries(GroupNode& node, const raft::Write& write) {
   }
 }
 
-/// The configuration in force is the last one in the log (Raft 6).
+/// Checks that the replica uses the last configuration in its log (Raft 6).
 void GroupChecks::check_config(GroupNode& node, const raft::Write& write) {
   const raft::Raft& raft = node.raft();
   raft::Config before = watch(node).config;

@@ -1,4 +1,5 @@
-// Invariants of a Raft group, checked with a view of all disks and all logs.
+// Checks the invariants of a simulated Raft group, with access to the disks and logs of all
+// replicas.
 //
 // The simulation reports every apply, delivery and tick to this checker. It also reports every
 // Ready before carrying it out. The checker does not rely on the Raft code: it counts quorums from
@@ -32,7 +33,7 @@ class GroupChecks {
   const Violation& violation() const { return violation_; }
   void report(const std::string& checker, const std::string& what);
 
-  /// The last index known to be committed anywhere, and the configuration committed last.
+  /// The highest log index that is known to be committed on any replica.
   raft::Index committed() const { return committed_.empty() ? 0 : committed_.rbegin()->first; }
   raft::Term committed_term() const {
     return committed_.empty() ? 0 : committed_.rbegin()->second.term;

@@ -34,7 +34,8 @@ struct Durable {
   GroupState flushed;
 };
 
-/// The durable log behind a cache, as in the log engine: older entries must be fetched first.
+/// Puts a simulated cache in front of the durable log. As in the log engine, older entries must be
+/// fetched from disk before they can be read.
 class CachedLog final : public raft::LogView {
  public:
   explicit CachedLog(const raft::MemoryLog& log) : log_(log) {}
@@ -46,7 +47,7 @@ class CachedLog final : public raft::LogView {
 
   /// From now on only the last `entries` entries are cached.
   void limit(std::uint64_t entries) { hot_ = entries; }
-  /// The index of the last cache miss; 0: none.
+  /// The log index that missed the cache and has to be fetched, or 0 if there is none.
   raft::Index wanted() const { return wanted_; }
   void fetched(raft::Index low) {
     warm_ = low;
@@ -62,7 +63,7 @@ class CachedLog final : public raft::LogView {
 
 class GroupNode;
 
-/// Observer of the machines, for checkers and workload. It is called as each event happens.
+/// The interface through which the checkers and the workload learn of each event on a machine.
 class GroupObserver {
  public:
   virtual ~GroupObserver() = default;
@@ -146,7 +147,7 @@ class GroupNode {
   Micros tick_length_;
   GroupState state_;
   GroupState staged_;         ///< state of a received snapshot that is not yet on disk
-  Micros apply_free_at_ = 0;  ///< the apply thread is busy until then
+  Micros apply_free_at_ = 0;  ///< the time at which the apply thread becomes idle
   bool draining_ = false;
   bool fetching_ = false;
   Counters counters_;

@@ -84,8 +84,8 @@ void GroupWorld::propose() {
   node->drain();
 }
 
-/// The proposer answers its client when it applies the entry. From then on the entry must not be
-/// lost.
+/// Called for each applied entry. If this node proposed the entry, it now counts as acknowledged to
+/// the client, and must never be lost.
 void GroupWorld::on_applied(GroupNode& node, const raft::Entry& entry) {
   checks_.on_applied(node, entry);
   Client& asked = client(node);
@@ -146,7 +146,7 @@ void GroupWorld::serve_reads(GroupNode& node) {
   floor_ = std::max(floor_, applied);
 }
 
-/// The id of the member on that machine, or a fresh id if there is none.
+/// Returns the id of the member of `config` that runs on `machine`, or a new id if there is none.
 ReplicaId GroupWorld::id_for(Machine machine, const raft::Config& config) {
   for (ReplicaId member : config.members()) {
     if (GroupNode::machine_of(member) == machine) return member;
@@ -215,7 +215,8 @@ void GroupWorld::on_stranger(GroupNode& node, const raft::Message& message) {
   node.create(message.to, raft::Config{});
 }
 
-/// A replica is removed for good if it was in a committed configuration, but is not in the latest.
+/// Occasionally destroys the node's replica if it has been removed for good. That is the case if it
+/// was in an earlier committed configuration, but is not in the latest one.
 void GroupWorld::destroy_if_removed(GroupNode& node) {
   if (!random_work_.one_in(50) || !node.up()) return;
   if (!checks_.was_member(node.id()) || may_matter(node.id())) return;

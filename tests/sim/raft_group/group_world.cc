@@ -66,7 +66,7 @@ bool GroupWorld::run_until(Micros end) {
   return checks_.violation().none();
 }
 
-/// No more faults: all links, machines and disks work.
+/// Ends all faults, so that all links, machines and disks work again.
 void GroupWorld::calm() {
   calm_ = true;
   network_.calm();

@@ -1,4 +1,5 @@
-// One simulated world with one Raft group: machines, network, disks, faults, workload, checkers.
+// Simulates one Raft group with its machines, network and disks. It runs a workload, injects
+// faults, and checks invariants.
 //
 // The seed determines the whole run. In the first phase faults are injected, and only safety is
 // checked. Then all faults end, and the group must recover: one leader, no joint configuration, all
@@ -28,7 +29,7 @@ class GroupWorld final : private GroupObserver {
   struct PendingRead {
     std::uint64_t context;
     raft::Index floor;  ///< the newest index that any client knew when the read began
-    raft::Index index;  ///< the read index in the answer; 0 until then
+    raft::Index index;  ///< the read index that Raft returned; 0 while there is no answer
   };
   struct Client {
     std::uint64_t restarts = 0;  ///< the node's restart count at the time of these requests
@@ -88,10 +89,12 @@ class GroupWorld final : private GroupObserver {
   bool calm_ = false;
 
   std::map<Machine, Client> clients_;
-  std::map<Machine, std::uint64_t> generations_;  ///< the last generation of replica ids issued
+  /// The generation of the newest replica id issued for each machine. A replica id is its
+  /// generation times 100, plus the machine's number.
+  std::map<Machine, std::uint64_t> generations_;
   /// The generation of the last replica destroyed on each machine.
   std::map<Machine, std::uint64_t> destroyed_;
-  raft::Index floor_ = 0;      ///< the newest index any client was told of
+  raft::Index floor_ = 0;      ///< the highest log index confirmed to any client
   raft::Term acked_term_ = 0;  ///< term of the last acked proposal
   std::uint64_t next_command_ = 1;
   std::uint64_t acked_when_calm_ = 0;

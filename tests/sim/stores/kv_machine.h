@@ -1,4 +1,5 @@
-// The state machine of simulated ranges: registers that remember who wrote them last.
+// The state machine of simulated ranges. It is a key-value map in which each value identifies the
+// last write to its key.
 //
 // A command is the text "client op key". It sets the key's value to "client op", and replies with
 // the previous value. Each applied command is recorded for the checkers.

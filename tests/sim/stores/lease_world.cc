@@ -32,7 +32,7 @@ struct Leader {
   std::unique_ptr<range::LeaseGranter> granter;
   Micros elected = 0;
   Micros cut = ~Micros{0};
-  Micros anchor = 0;  ///< send time of the last acked round
+  Micros anchor = 0;  ///< send time of the last heartbeat round that was acked
 
   void beat(Micros now) {
     if (now < cut) anchor = now;

@@ -21,7 +21,8 @@ class ServeChecks {
   void on_command(std::uint64_t client, std::uint64_t op, const std::string& key);
   /// Call this when the command's reply arrives. Returns the violation, or an empty string.
   std::string on_acked(std::uint64_t client, std::uint64_t op);
-  /// Call this when the store has published a state, or its lease was extended.
+  /// Checks the node's replicas for stale data. Returns the violation, or an empty string. Call it
+  /// when the store has made new state visible, or its lease was extended.
   std::string look_at(const StoreNode& node);
   std::uint64_t looks() const { return looks_; }
 
@@ -35,8 +36,10 @@ class ServeChecks {
   bool lacks(const StoreNode::Published& published, const std::string& key, std::uint64_t order);
 
   const Nodes& nodes_;
-  std::map<std::string, Command> commands_;        ///< keyed by "client op", like register values
-  std::map<std::string, std::uint64_t> answered_;  ///< key -> order of the newest answered command
+  /// The applied commands, keyed by the value that each writes ("client op").
+  std::map<std::string, Command> commands_;
+  /// For each key, the position in apply order of the newest acknowledged command.
+  std::map<std::string, std::uint64_t> answered_;
   std::uint64_t next_order_ = 1;
   std::uint64_t looks_ = 0;  ///< how often a replica with a valid lease was checked
 };

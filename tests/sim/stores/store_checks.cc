@@ -21,8 +21,8 @@ void StoreChecks::report(const std::string& checker, const std::string& what) {
 
 void StoreChecks::on_ready(StoreNode& node, const range::HostReady& ready) {
   for (const range::HostReady::Event& event : ready.events) {
-    // A real node would exit on kEntriesLost, and refuse its data directory. So report it as a
-    // violation.
+    // Report kEntriesLost as a violation, because a real node would exit and refuse its data
+    // directory.
     if (event.event.kind == raft::Event::Kind::kEntriesLost) {
       report("committed never lost", name(event.range) + " lacks entries that it has acked");
     }

@@ -1,5 +1,5 @@
-// Invariants of the ranges of simulated stores, checked with a view of all of them. The first
-// violation ends the run.
+// Checks the invariants of simulated ranges, with access to all stores. The first violation ends
+// the run.
 #pragma once
 
 #include <map>
@@ -69,9 +69,9 @@ class StoreChecks {
   std::map<std::pair<RangeId, raft::Index>, State> states_;
   std::map<std::pair<RangeId, raft::Index>, std::pair<std::uint64_t, std::uint64_t>> entries_;
   std::map<std::pair<std::uint64_t, std::uint64_t>, std::pair<RangeId, raft::Index>> ops_;
-  /// Last applied op, by (client, key).
+  /// The number of the last applied operation for each (client, key).
   std::map<std::pair<std::uint64_t, std::string>, std::uint64_t> last_op_;
-  std::map<std::string, std::string> last_value_;  ///< by key
+  std::map<std::string, std::string> last_value_;  ///< the value last written to each key
   std::map<RangeId, range::Descriptor> latest_;
 };
 

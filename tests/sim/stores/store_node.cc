@@ -27,7 +27,7 @@ StoreNode::StoreNode(range::StoreId id, Scheduler& scheduler, Network& network, 
 
 Micros StoreNode::clock() const { return scheduler_.now() * rate_per_mille_ / 1000; }
 
-/// Node time: starts from the wall clock, and then follows the monotonic clock.
+/// Returns the store's wall-clock time, which is its monotonic clock plus an offset.
 Micros StoreNode::wall() const { return clock() + wall_offset_; }
 
 void StoreNode::start() {

@@ -22,7 +22,7 @@
 
 namespace skald::sim {
 
-/// Marks the request ids of reads.
+/// This bit is set in the request id of every read.
 inline constexpr std::uint64_t kReadBit = std::uint64_t{1} << 39;
 
 struct StoreOptions {
@@ -37,14 +37,14 @@ struct StoreOptions {
   DiskOptions disk;
   Micros apply_delay_max = 5 * kMillisecond;
   Micros publish_delay_max = 5 * kMillisecond;
-  std::uint32_t flush_one_in = 20;     ///< odds of a flush on each tick
-  std::uint32_t damage_per_mille = 0;  ///< snapshot chunks that arrive damaged
+  std::uint32_t flush_one_in = 20;     ///< on average, one in this many ticks flushes
+  std::uint32_t damage_per_mille = 0;  ///< share of snapshot chunks that arrive damaged
   Micros safety = 20 * kSecond;
   Micros liveness = 600 * kSecond;
   Micros fault_interval = 800 * kMillisecond;
   Micros manage_interval = 1500 * kMillisecond;
   std::uint32_t clients = 3;
-  std::uint64_t loss_one_in = 200;  ///< odds of losing a client's request or reply
+  std::uint64_t loss_one_in = 200;  ///< one in this many client requests and replies is lost
   Micros op_interval = 20 * kMillisecond;
   FaultSet faults{};
   Reduction less;
@@ -61,11 +61,11 @@ class StoreObserver {
   /// Called when `set` has become durable.
   virtual void on_durable(StoreNode& node, const store::WriteSet& set) = 0;
   virtual void on_applied(StoreNode& node, RangeId range) = 0;
-  /// The store has made new state visible to readers, or its serve lease was extended.
+  /// Called when the store has made new state visible to readers, or its serve lease was extended.
   virtual void on_served(StoreNode& node) = 0;
   virtual void on_reply(StoreNode& node, const range::RangeReady::Answer& answer) = 0;
   virtual void on_packet(const range::Packet& packet) = 0;
-  /// The store failed to start, or returned an error although its data engine is healthy.
+  /// Called when the store fails to start, or returns an error although its data engine is healthy.
   virtual void on_broken(StoreNode& node, const std::string& why) = 0;
   /// Called when the data engine fails, which ends the store's process.
   virtual void on_failed(StoreNode& node) = 0;
@@ -135,7 +135,8 @@ class StoreNode {
   void rebuild(range::Range& range);
   void publish_later(RangeId range);
   void publish(RangeId range);
-  /// Returns false if `status` is an error, which ends the simulated process.
+  /// Returns true if `status` is ok. Otherwise reports the error through the observer's on_broken()
+  /// or on_failed(), and returns false.
   bool ok(const Status& status);
   Micros wall() const;
 
@@ -159,8 +160,8 @@ class StoreNode {
   std::unique_ptr<range::SnapshotReceivers> receivers_;
   std::map<RangeId, Published> published_;
   std::map<RangeId, std::uint64_t> serve_until_;
-  std::set<RangeId> publishing_;  ///< ranges with a scheduled publish event
-  std::set<RangeId> working_;     ///< ranges with a scheduled work event
+  std::set<RangeId> publishing_;  ///< ranges for which a call of publish() is scheduled
+  std::set<RangeId> working_;     ///< ranges for which an apply or rebuild step is scheduled
   Micros apply_free_at_ = 0;
   Process process_{scheduler_};
   bool draining_ = false;

@@ -8,10 +8,12 @@
 namespace skald::sim {
 namespace {
 
-constexpr std::uint64_t kRequestShift = 40;  ///< a request id has the client in its upper bits
+/// The position of the client's number in a request id, in bits.
+constexpr std::uint64_t kRequestShift = 40;
 constexpr std::size_t kReadsMax = 50;
 constexpr std::size_t kRangesWanted = 10;
-constexpr std::uint64_t kCalmWork = 10;  ///< operations of each client after the faults end
+/// The number of operations that each client must complete after the faults have ended.
+constexpr std::uint64_t kCalmWork = 10;
 
 }  // namespace
 
@@ -140,7 +142,8 @@ void StoreWorld::on_reply(StoreNode& node, const range::RangeReady::Answer& answ
   const std::uint64_t client = answer.id >> kRequestShift;
   trace_.fold(77, answer.id, static_cast<std::uint64_t>(answer.reply.outcome));
   if ((answer.id & kReadBit) != 0 && client == 0) return told_read(node, answer);
-  if (client == 0 || (!calm_ && random_.one_in(options_.loss_one_in))) return;  // lost
+  // Ignore replies that belong to no client, and lose some others while faults are active.
+  if (client == 0 || (!calm_ && random_.one_in(options_.loss_one_in))) return;
   scheduler_.after(random_.below(3000), [this, client, answer] {
     Client& state = clients_.at(client);
     state.router->on_reply(answer.id & ((std::uint64_t{1} << kRequestShift) - 1), answer.reply);
@@ -152,7 +155,7 @@ void StoreWorld::schedule_client(std::uint64_t client) {
   scheduler_.after(random_.below(2 * options_.op_interval + 1), [this, client] {
     Client& state = clients_.at(client);
     work(client, state);
-    if (random_.one_in(20)) {  // learn from a random store's announcement, which may be stale
+    if (random_.one_in(20)) {  // teach the router a random store's ranges, which may be stale
       StoreNode& node = any_node(random_);
       if (node.up()) {
         for (const auto& [id, range] : node.host().ranges()) {

@@ -1,5 +1,5 @@
-// A simulated subcluster of stores: ranges that split, move and change leaders under faults, with
-// clients that write through routers.
+// Simulates a set of stores whose ranges split, move and change leaders while faults are injected.
+// Clients write to the ranges through routers.
 //
 // In the first phase faults are injected, and only safety is checked. Then all faults end, and the
 // stores must recover: all commands answered, one leader per range, equal replicas, and no removed
@@ -33,7 +33,7 @@ class StoreWorld final : private StoreObserver {
     std::uint64_t next_op = 1;
     std::uint64_t acked = 0;
     std::uint64_t reads = 0;
-    std::uint64_t work_when_calm = 0;  ///< acked writes plus reads at the end of the faults
+    std::uint64_t work_when_calm = 0;  ///< the value of work() when the faults ended
 
     std::uint64_t work() const { return acked + reads; }
   };

@@ -1,5 +1,6 @@
-// A library that tests preload. Each sync takes 15 ms longer, as on an SD card or a hard disk. If
-// SLOW_DISK_FILE is set, the file that it names holds the current delay in milliseconds.
+// A library that tests preload to simulate a slow disk. It makes each sync take 15 ms longer, as on
+// an SD card or a hard disk. If the environment variable SLOW_DISK_FILE is set, the delay in
+// milliseconds is read from that file instead.
 #include <dlfcn.h>
 
 #include <chrono>
