@@ -39,8 +39,4 @@ Result<ApiToken> read_api_token(std::string_view entry) {
                   std::string(rest)};
 }
 
-std::string entry_of(const ApiToken& token) {
-  return token.name + " " + std::string(name_of(token.role)) + " " + token.hash;
-}
-
 }  // namespace skald::config

@@ -28,6 +28,5 @@ struct ApiToken {
 constexpr std::string_view name_of(Role role) { return kRoleNames[static_cast<std::size_t>(role)]; }
 
 Result<ApiToken> read_api_token(std::string_view entry);
-std::string entry_of(const ApiToken& token);
 
 }  // namespace skald::config
