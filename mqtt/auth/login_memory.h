@@ -26,8 +26,8 @@ class LoginMemory {
   /// `key` is the HMAC key, and `most` is the maximum number of digests that are kept.
   LoginMemory(std::string key, std::size_t most) : key_(std::move(key)), most_(most) {}
 
-  /// Sets roughly how long an unused digest stays valid: between 0.5 and 1.5 times `keep_ms`, or
-  /// less if the cache fills up. 0 switches the cache off.
+  /// An unused digest stays valid for between `keep_ms` / 2 and `keep_ms`, or less if the cache
+  /// fills up. The next add() or has() erases expired digests. 0 switches the cache off.
   void set_period(std::uint64_t keep_ms);
 
   /// Hashes the parts together with their boundaries, so {"ab", "c"} and {"a", "bc"} give different

@@ -252,8 +252,7 @@ class Dispatch {
     std::uint64_t matches_made = 0;  // topic lookups that the cache could not answer
     std::uint64_t no_subscribers = 0;
     std::uint64_t to_other_loops = 0;
-    // Publications sent to inboxes. One that is delivered both at QoS 0 and at a higher QoS counts
-    // twice.
+    // Publications sent to at least one inbox.
     std::uint64_t to_inboxes = 0;
     // QoS 0 messages dropped because their group had no connected member, or the chosen member had
     // left.
