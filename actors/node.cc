@@ -156,8 +156,8 @@ class Node {
 
   bool is_alive() const { return state_.is_alive(); }
 
-  /// True if start() failed because the node left its own cluster to join another. A new start will
-  /// succeed.
+  /// True if start() failed because the node emptied its data directory to join another cluster.
+  /// The caller should start again with a new Node.
   bool left_own_cluster() const { return left_own_cluster_; }
 
   /// Ends the few actors that already run while a starting node waits for its cluster.

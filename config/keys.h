@@ -68,7 +68,8 @@ std::span<const Key> keys();
 /// Returns null if there is no such key.
 const Key* find_key(std::string_view section, std::string_view name);
 bool is_section(std::string_view section);
-/// True for sections that may appear more than once, such as `[[listener]]`.
+/// True for the key table's repeatable sections: `[[listener]]`, `[[bridge]]`, `[[queue]]` and
+/// `[[sink]]`.
 bool is_repeated(std::string_view section);
 /// The number of tables in a repeated section such as `[[listener]]`; 1 for other sections.
 std::size_t count_of(const Options& options, std::string_view section);

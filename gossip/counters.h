@@ -60,9 +60,10 @@ class StoredCounters {
   }
 
   const Counters& get() const { return stored_; }
-  /// Increments this node's count when that is due, and stores the counters through `write` if they
-  /// have changed. Call it several times a second with the current counters. `write` must sync, and
-  /// return false on failure. Returns true if the count has gone up and must be announced.
+  /// Saves `known`, the current counters, through `write` if they differ from the stored ones.
+  /// First increments `known.count` if `has_lease` is set and an increment is due. Returns true if
+  /// an increment was saved; announce it then. Call it several times a second. `write` must sync,
+  /// and return false on failure.
   bool keep(Counters known, std::uint64_t now_us, bool has_lease,
             const std::function<bool(const Counters&)>& write);
 

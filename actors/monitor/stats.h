@@ -1,7 +1,8 @@
 // Stats that loops and stores report to the monitor once a second, and their totals per tenant and
 // for the node.
 //
-// Counters only grow; gauges are current values. A tenant that has users stays listed permanently.
+// Counters only grow; gauges are current values. Once a loop has counted anything for a tenant,
+// that tenant stays in all of the loop's later reports.
 #pragma once
 
 #include <cstdint>

@@ -186,8 +186,7 @@ void Peer::lose(std::uint64_t pair, const std::string& reason) {
     pairing_.lost(pair);
     return;
   }
-  // This has no effect when called from accept(), because pairing_ then already holds the id of the
-  // new connections.
+  // If accept() called us, pairing_ already holds the new pair's id and ignores the next call.
   pairing_.lost(pair);
   const bool was_connected = pair_->is_whole;
   const bool has_stopped = pair_->is_leaving;

@@ -9,8 +9,8 @@
 // reopens it and retries the write once a second, which is safe because writes are idempotent.
 // Meanwhile nothing is acked, and once enough proposals are pending, new ones are refused.
 //
-// A failure during idle-time cleanup also makes the log unusable. The next write or read() then
-// reopens the log. read() cannot wait for a write to do so, because no write may ever come.
+// A failure during idle-time cleanup also makes the log unusable, until the next write or read()
+// reopens it. read() reopens the log itself, because another write may never come.
 //
 // The queue of pending writes has no limit of its own. It stays bounded because each range limits
 // its uncommitted bytes (raft/options.h).

@@ -52,7 +52,8 @@ inline void put_u8(unsigned value, std::string& out) { out.push_back(static_cast
 
 inline void put_id(Property id, std::string& out) { put_u8(static_cast<unsigned>(id), out); }
 
-// Each writes one property; those for optional values write nothing if there is no value.
+// Each function below writes one property. The overloads that take a std::optional write nothing if
+// it is empty.
 inline void put_byte_property(Property id, unsigned value, std::string& out) {
   put_id(id, out);
   put_u8(value, out);

@@ -59,8 +59,9 @@ std::optional<OldMember> decode_old_member(std::string_view key);
 /// an empty tenant and an empty filter, which no route has.
 const std::string& tombstone_prefix();
 
-/// Returns the key prefix that all members of a shared group have in common, if `key` extends such
-/// a prefix. `key` need not be a complete key.
+/// The keys of a shared group's members share a prefix: tenant, filter, kind and group. Returns
+/// that prefix of `key`, or nullopt if `key` has none or ends right after it. `key` may be
+/// incomplete.
 std::optional<std::string> group_prefix(std::string_view key);
 
 }  // namespace skald::dist

@@ -1,9 +1,9 @@
 // The state machine of the dist range, which holds the replicated routes. It implements the
 // interface in kv/range/state_machine.h.
 //
-// Owned by the replica of one dist range (or by the in-memory driver), and used by one thread at a
-// time. Every route is one stored record (keys.h). The routes are also kept in memory, in
-// copy-on-write tries, so snapshot() makes an immutable copy in O(1).
+// Owned by the replica of one dist range, and used by one thread at a time. Every route is one
+// stored record (keys.h). The routes are also kept in memory, in copy-on-write tries, so snapshot()
+// makes an immutable copy in O(1).
 //
 // Duplicate commands, and commands from liveness epochs that have ended, never reach apply():
 // command_channels.h filters them out. So a delayed command cannot restore a route of an ended

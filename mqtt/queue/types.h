@@ -242,7 +242,7 @@ struct Claimed {
 struct Reroute {
   enum class Change : std::uint8_t { declared, undeclared, ended };
 
-  std::uint64_t intent = 0;  ///< also the new incarnation of the route
+  std::uint64_t intent = 0;  ///< the intent's id, which is also the route's new incarnation
   std::string prefix;
   Change change = Change::ended;
 };

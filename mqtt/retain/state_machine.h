@@ -48,7 +48,8 @@ class StateMachine {
   Applied apply(const range::ApplyContext& context, const Command& command);
   RetainSnapshot snapshot() const { return messages_->snapshot(); }
   const std::shared_ptr<Messages>& messages() const { return messages_; }
-  /// The time when the next message expires; absent if none ever does. Propose Expire then.
+  /// The earliest expiry time of any message, at which the leader should propose Expire. Returns
+  /// nullopt if no message has an expiry.
   std::optional<mqtt::TimeMs> next_expiry_ms() const;
 
   void boundary_changed(const range::Boundary& boundary);

@@ -67,7 +67,9 @@ void Session::resume(const Resume& resume) {
 
 Stored Session::deliver_stored(WireForms& forms, const Delivery& delivery, Seq seq) {
   if (!persistent_) {
-    if (state_ != State::connecting) return Stored::no_room;  // meant for another session
+    // This session has no persistent state and is not connecting, so the message must be for
+    // another session.
+    if (state_ != State::connecting) return Stored::no_room;
     persistent_ = std::make_unique<Persistent>();
   }
   persistent_->out.heard_of(seq);

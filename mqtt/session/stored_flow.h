@@ -66,9 +66,8 @@ class StoredFlow {
   bool behind() const { return next_ <= known_ || unsure_; }
 
   bool has_room(inbox::Seq seq) const;
-  /// True if a read of the queue is worthwhile. That requires room for the next message. In
-  /// addition, either inbox messages fill at most half of the window, or none was sent for
-  /// kPatienceMs.
+  /// True if the queue is worth reading: the next message has room, and either inbox messages fill
+  /// at most half of the window or no inbox message was sent in the last kPatienceMs.
   bool worth_reading(mqtt::TimeMs now_ms) const;
   std::uint32_t free() const {
     return open() < size() ? size() - static_cast<std::uint32_t>(open()) : 0;

@@ -11,7 +11,7 @@
 
 namespace skald::codec {
 
-/// Puts the bytes in quotes, and escapes all but printable ASCII as \xNN.
+/// Puts the bytes in double quotes. Escapes quotes, backslashes and all but printable ASCII.
 std::string in_quotes(std::string_view bytes);
 
 /// Formats the packet, and omits the fields that have their default value.

@@ -68,8 +68,9 @@ BOOST_AUTO_TEST_CASE(a_member_without_its_file_is_refused) {
   BOOST_CHECK(opened.error().message.find("/data/CLUSTER") != std::string::npos);
 }
 
-/// Cuts the power at each file system call in turn, including the calls of the cleanup afterwards.
-/// The directory must end up either as a complete member of the cluster, or as good as new.
+/// Cuts the power at each file system call of a founding in turn, and again within the first 17
+/// calls of the recovery. The directory must end up as a complete member of the cluster, or as good
+/// as new.
 BOOST_AUTO_TEST_CASE(an_unfinished_founding_is_nobodys) {
   for (std::uint64_t at = 1; at < 400; ++at) {
     FaultFileSystem files(at);

@@ -1,6 +1,7 @@
-// Checks that a SUBSCRIBE gets the latest retained message (I4, I5). A read of write A is certainly
-// stale if another write B began after A ended, and B ended before the read began. This check needs
-// no search, and remains valid when messages expire or writes have unknown outcomes.
+// Checks that a SUBSCRIBE (a read) gets the latest retained publish (a write): I4, I5. A read that
+// returns the value of write A is stale if another write began after A ended, and ended before the
+// read began. This rule needs no search through possible orders, and holds even if messages expire
+// or writes have unknown outcomes.
 #include <algorithm>
 #include <unordered_map>
 
