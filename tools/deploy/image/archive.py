@@ -67,7 +67,8 @@ def layer_of(program):
         return entry
     layer = io.BytesIO()
     with tempfile.TemporaryDirectory() as work, tarfile.open(fileobj=layer, mode="w") as tar:
-        output("tools/deploy/image/root", output("tools/deb/build", program, work), f"{work}/root")
+        package = output("env", "DPKG_DEB_COMPRESSOR_TYPE=none", "tools/deb/build", program, work)
+        output("tools/deploy/image/root", package, f"{work}/root")
         tar.add(f"{work}/root", ".", filter=neutral)
     return layer.getvalue()
 
