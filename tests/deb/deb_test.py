@@ -1,5 +1,5 @@
 """The Debian package in a fresh Debian: installs, is started as its unit says, serves, is upgraded
-over itself with its state, removed, purged.
+over itself with its state, restored as docs/backup.md says, removed, purged.
 
     ./dev deb-test [--work DIR] [--keep] [SUITE...]
 
@@ -25,6 +25,8 @@ import time
 
 from tests.deb.debian import APT, Debian, Failed, check, run, suite_of_this_machine, why_not
 from tests.deb.manual_test import check_completion, check_page
+from tests.docs.elsewhere import APT_INSTALL, DEB_TEST
+from tests.docs.terminal import Terminal, blocks_with
 from tools.testbed import ROOT, Client, WireError
 from tools.testbed import packets as mqtt
 
@@ -93,10 +95,22 @@ def unit_is_good(debian):
     print("   " + score.strip().split("\n")[-1].strip())
 
 
-def serves(debian, kept):
-    """In a network of its own, so that the unit's ports are free."""
+def in_own_network(*options):
+    """Starts this program again where the unit's ports are free."""
     run("unshare", "--net", "--pid", "--fork", "--kill-child", sys.executable, "-m", __spec__.name,
-        "--serve", debian.path, *(["--kept"] if kept else []))
+        *options)
+
+
+def serves(debian, kept):
+    in_own_network("--serve", debian.path, *(["--kept"] if kept else []))
+
+
+def installs_tools(debian):
+    debian.install("sudo")
+    for block in blocks_with(APT_INSTALL):
+        for command in filter(re.compile(APT_INSTALL).fullmatch, block.commands()):
+            debian.run("sh", "-c", f"yes | {command}")
+    debian.run("which", "mosquitto_pub", "mosquitto_sub", "openssl", "curl")
 
 
 def upgrades(debian, package, work):
@@ -140,10 +154,13 @@ def test(suite, work):
         ("serves", lambda: serves(debian, False)),
         ("upgrades over itself", lambda: upgrades(debian, package, work)),
         ("serves what it had", lambda: serves(debian, True)),
+        ("restores a backup", lambda: in_own_network("--restore", debian.path)),
+        ("serves what the backup had", lambda: serves(debian, True)),
         ("removes, state kept", lambda: removes(debian)),
         ("installs again over its state", lambda: debian.install("/skald.deb")),
         ("serves what it still had", lambda: serves(debian, True)),
         ("purges everything", lambda: purges(debian)),
+        ("the tools of the guides install", lambda: installs_tools(debian)),
     ]
     for name, step in steps:
         begun = time.monotonic()
@@ -228,6 +245,25 @@ def serve(root, kept):
     service.end()
 
 
+def restore(root):
+    run("ip", "link", "set", "lo", "up")
+    running, backup = [Service(root)], "/var/backups/skald.backup"
+
+    def systemctl(words):
+        if words == ["stop", "skald"]:
+            running.pop().end()
+        else:
+            check(words == ["start", "skald"], f"no stand-in for systemctl {words}")
+            running.append(Service(root))
+    terminal = Terminal(root, "systemctl", systemctl, ["chroot", root, "bash"])
+    ctl = "skald ctl --data /var/lib/skald"
+    terminal.enter(f"{ctl} backup {backup}; chown skald {backup}")
+    terminal.enter(f"{ctl} publish deb/kept 'after the backup' --retain --qos 1")
+    terminal.follow("runuser")
+    terminal.check_all_followed(DEB_TEST)
+    terminal.enter(f"systemctl stop skald; rm -r {backup} /var/lib/skald.before")
+
+
 def reload_and_look(service):
     service.process.send_signal(signal.SIGHUP)
     service.expect("RELOADING=1")
@@ -249,7 +285,11 @@ def main():
     parser.add_argument("--keep", action="store_true", help="leaves the folders")
     parser.add_argument("--serve", help=argparse.SUPPRESS)
     parser.add_argument("--kept", action="store_true", help=argparse.SUPPRESS)
+    parser.add_argument("--restore", help=argparse.SUPPRESS)
     arguments = parser.parse_args()
+    if arguments.restore:
+        restore(arguments.restore)
+        return 0
     if arguments.serve:
         serve(arguments.serve, arguments.kept)
         return 0

@@ -6,25 +6,38 @@ import re
 
 from tests.docs.page import blocks
 
-CHART = "skald tools/deploy/helm/skald"
-DEB, RELEASE = "tests/deb/deb_test.py", "tests/deploy/release.py"
+DEB_TEST = "tests/deb/deb_test.py"  # ./dev deb-test
+IMAGE_TEST, PODS_TEST = "tests/deploy/image_test.py", "tests/deploy/pods_test.py"  # ./dev pods
+
+# DEB_TEST reads this from the page, and runs it in a chroot.
+APT_INSTALL = r"sudo apt install [a-z -]+"
+
+# Another test reads these from the page and runs them, and fails if it has left one out.
+FOLLOWED_BY = {
+    # In a chroot. `systemctl` is a stand-in, which starts and stops the unit's ExecStart.
+    DEB_TEST: r"systemctl (stop|start) skald|runuser .*|(mv|install) .*/var/lib/skald\S*",
+    # `docker` is a stand-in (tests/deploy/engine.py), which runs the real image in namespaces. That
+    # tests names, paths, order and the commands in the containers, but not Docker's own options.
+    IMAGE_TEST: r"(\(umask 077; )?docker (run|exec|volume|compose) .*",
+    # The programs, the registry and the control plane are real. Three commands of kubectl are
+    # stand-ins: `exec` runs its command in the pod, `logs` reads the pod's log, and after
+    # `port-forward` the test connects to those ports from within the pod.
+    PODS_TEST: r"(\(umask 077; )?kubectl .*|helm (?!.* level=).*|skopeo .* docker://\S+",
+}
 
 # Another test takes the same step, with its own paths and values: the pattern, that test's file,
-# and the text in it that takes the step. ./dev deb-test and ./dev pods run most of these.
+# and the text in it that takes the step.
 TESTED_BY = [
-    (r"\./dev deb", DEB, "def build("),
-    (r"(sudo )?apt install \./\S*skald_\S+\.deb", DEB, "def installs("),
+    (r"\./dev deb", DEB_TEST, "def build("),
+    (r"(sudo )?apt install \./\S*skald_\S+\.deb", DEB_TEST, "def installs("),
     (r"\./dev image", "tests/deploy/container.py", "write_archive(program"),
-    (rf"helm install {CHART} --set image.repository=\S+", RELEASE, '"install", CHART'),
-    (rf"helm install {CHART} -f \S+ --set restore=true", "tests/deploy/pods_test.py",
-     "def restore("),
-    (rf"helm upgrade {CHART} --reset-then-reuse-values --set \S+", RELEASE,
-     '"upgrade", CHART, "--reset-then-reuse-values"'),
-    (r"helm uninstall skald", RELEASE, 'helm("uninstall")'),
+    (r"helm upgrade skald tools/deploy/helm/skald --reset-then-reuse-values --set level=2",
+     PODS_TEST, "def next_release("),
     (r"skald ctl level 2", "tests/upgrade/levels_test.py", '"level", "2"'),  # needs a new release
 ]
 
-# Another test reads the first block of this language from the page, and runs it.
+# Another test reads the first block of this language from the page, and runs it. For
+# mosquitto.md it uses its own paths, and stands in for `systemctl`.
 READ_BY = {
     ("docs/mosquitto.md", "sh"): "tests/wire/migration/import_database_test.py",
     ("docs/proxies.md", "haproxy"): "tests/wire/listeners/proxies_test.py",
@@ -37,19 +50,11 @@ READ_BY = {
 NOT_RUN = [
     # It runs this test.
     r"\./dev test",
-    # They change the machine, or need systemd. deb-test starts the unit's ExecStart by itself.
-    r"sudo apt install mosquitto-clients openssl curl",
-    r"systemctl (status|stop|start|restart --no-block) skald",
-    r"mv /var/lib/skald /var/lib/skald.before",
-    r"install -d -o skald -g skald -m 750 /var/lib/skald",
-    r"runuser -u skald -- skald node --config \S+ --restore \S+",
-    # They need a container engine or a registry. ./dev pods runs the image without one.
-    r"docker (build|run|exec|volume rm) .*",
-    r"(\(umask 077; )?docker compose (up|exec|down|run|rm) .*",
-    r"skopeo copy oci-archive:build/skald-image.tar docker\S+",
-    # ./dev pods has no kubectl. It calls the API server, and enters the containers directly.
-    r"(\(umask 077; )?kubectl (rollout|exec|get|create secret|port-forward|logs|delete) .*",
-    r"helm get values skald .*",
+    # They need a running systemd.
+    r"systemctl (status|restart --no-block) skald",
+    # They need a container engine.
+    r"docker build .*",
+    r"skopeo copy oci-archive:build/skald-image.tar docker-daemon:\S+",
 ]
 
 RUNNABLE = re.compile(r"(skald|mosquitto_[ps]ub|openssl|curl|node|python3|sudo -u postgres psql"
@@ -59,7 +64,7 @@ SYSTEM_PATH = re.compile(r"(?<![\w/])/(etc|var|usr|run)/")
 
 
 def patterns():
-    return [*NOT_RUN, *(pattern for pattern, _, _ in TESTED_BY)]
+    return [*NOT_RUN, APT_INSTALL, *FOLLOWED_BY.values(), *(pattern for pattern, _, _ in TESTED_BY)]
 
 
 def is_listed(page, command):
