@@ -2,14 +2,20 @@
 import contextlib
 import json
 import os
+import re
 import shutil
 import subprocess
 import tempfile
 
 from tools.deploy.image.archive import write_archive
-from tools.testbed import PATIENCE, check
+from tools.testbed import PATIENCE, ROOT, check
 
 from .machine import attempt, read, run, write
+
+
+def password_in(printed):
+    """From the output of `skald ctl user add`."""
+    return re.search(r"shown only now: (\S+)", printed)[1]
 
 
 class Image:
@@ -22,6 +28,14 @@ class Image:
         self.root = f"{folder}/bundle/rootfs"
         self.config = json.loads(run("skopeo", "inspect", "--config", "--raw", source))["config"]
         os.makedirs(f"{folder}/logs", exist_ok=True)
+
+    def sources(self):
+        """A new folder that looks like the root of the sources after `./dev image`."""
+        folder = tempfile.mkdtemp(dir=self.folder, prefix="sources-")
+        shutil.copytree(f"{ROOT}/tools/deploy", f"{folder}/tools/deploy")
+        os.mkdir(f"{folder}/build")
+        os.link(self.archive, f"{folder}/build/skald-image.tar")
+        return folder
 
 
 class Container:
@@ -78,12 +92,15 @@ class Container:
             with contextlib.suppress(ProcessLookupError):
                 os.kill(pid, number)
 
+    def inside(self, *command):
+        """A command line that does as `docker exec`."""
+        return ["env", "-i", *map("=".join, self.variables.items()), shutil.which("nsenter"),
+                "--target", str(self.pid()), "--net", "--pid", "--mount", "--root", "--wd",
+                *self.user, *command]
+
     def attempt(self, *command, given=b"", timeout=3 * PATIENCE):
-        """As `docker exec`."""
-        return subprocess.run(
-            [shutil.which("nsenter"), "--target", str(self.pid()), "--net", "--pid", "--mount",
-             "--root", "--wd", *self.user, *command],
-            env=self.variables, input=given, capture_output=True, timeout=timeout, check=False)
+        return subprocess.run(self.inside(*command), input=given, capture_output=True,
+                              timeout=timeout, check=False)
 
     def run(self, *command, given=b""):
         done = self.attempt(*command, given=given)

@@ -21,7 +21,7 @@ def path_of(kind, thing):
 
 
 class ControlPlane:
-    """Writes FOLDER/.kube/config, where helm looks for it."""
+    """Writes FOLDER/.kube/config, where helm and kubectl look for it."""
 
     def __init__(self, folder):
         self.token, own = secrets.token_hex(), f"{folder}/api"

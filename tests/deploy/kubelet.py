@@ -5,6 +5,7 @@ import threading
 from tools.testbed import elapse
 
 from .pod import STEP, Pod
+from .registry import Registry
 
 ZONES = {f"machine-{number}": f"zone-{number % 3}" for number in range(6)}
 
@@ -12,7 +13,7 @@ ZONES = {f"machine-{number}": f"zone-{number % 3}" for number in range(6)}
 class Kubelet:
     def __init__(self, api, network, image):
         self.api, self.network, self.image = api, network, image
-        self.images = [image]  # that pods may name
+        self.registry = Registry(image)
         self.pods = {}     # by uid, also those that have ended
         self.crashes = []  # of containers, in words
         self.wanted = api.watch("/api/v1/pods")

@@ -10,7 +10,7 @@ import traceback
 from tools.testbed import ROOT, check
 
 HOME = f"{ROOT}/build-deploy"
-PACKAGES = ["kubernetes-helm", "kubernetes-server", "etcd", "docker-compose"]
+PACKAGES = ["kubernetes-helm", "kubernetes-server", "kubernetes-client", "etcd", "docker-compose"]
 
 
 def attempt(*command, **options):
@@ -56,7 +56,7 @@ def isolated(test):
         os._exit(code)  # the kernel ends all that the test has started
     if os.geteuid() != 0:
         raise SystemExit("this test makes namespaces, so it takes root")
-    if not os.path.exists(f"{HOME}/bin/helm"):
+    if not os.path.exists(f"{HOME}/bin/kubectl"):
         if not shutil.which("micromamba"):
             raise SystemExit(f"micromamba is needed to install {', '.join(PACKAGES)}")
         run("micromamba", "create", "-y", "-q", "-p", HOME, "-c", "conda-forge", *PACKAGES)

@@ -140,7 +140,7 @@ class Pod:
     # -- containers
 
     def _start(self, spec):
-        image = {f"skald:{one.tag}": one for one in self.kubelet.images}[spec["image"]]
+        image = self.kubelet.registry.pull(spec["image"])
         variables = {"KUBERNETES_SERVICE_HOST": GATEWAY, "KUBERNETES_SERVICE_PORT": str(PORT)}
         for one in spec.get("env", []):
             variables[one["name"]] = (self._field(one["valueFrom"]["fieldRef"])

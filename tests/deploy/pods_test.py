@@ -1,30 +1,31 @@
 """The Helm chart under a real control plane, with its pods running under load: `./dev pods`.
 
 Helm and the controllers of Kubernetes decide when pods start and stop, by the chart's probes and
-hooks alone. The test does only what docs/containers.md tells an operator to do.
+hooks alone. The test does only what docs/containers.md tells an operator to do, and
+takes the commands from that page.
 """
 import argparse
 import base64
-import hashlib
 import os
+import re
 import signal
 import threading
 import time
 import traceback
 
+from tests.docs.elsewhere import PODS_TEST
+from tests.docs.terminal import Terminal
 from tools.testbed import ROOT, check, elapse, equal, until
 
-from .container import Image
+from .container import Image, password_in
 from .control_plane import CHART, ControlPlane
 from .kubelet import ZONES, Kubelet
 from .load import Load
 from .machine import attempt, certificate, isolated, read, run, write
 from .network import Network
+from .registry import REGISTRY
 from .release import Release
 
-FULL_VALUES = f"{ROOT}/tests/deploy/full-values.yaml"
-TOKEN = "skald_" + "1" * 64
-FULL = ["-f", FULL_VALUES, "--set", f"apiToken.sha256={hashlib.sha256(TOKEN.encode()).hexdigest()}"]
 DNS_CACHE = 30  # seconds, as CoreDNS is mostly configured
 WILL_GRACE = 30  # seconds that a client has to come back when a node has sent it away
 MISTAKES = {
@@ -39,9 +40,13 @@ MISTAKES = {
 }
 
 
+def full_values(token_hash):
+    return ["-f", f"{ROOT}/tests/deploy/full-values.yaml", "--set", f"apiToken.sha256={token_hash}"]
+
+
 def lint():
     image = ["--set", "image.repository=skald"]
-    for values in ([], FULL):
+    for values in ([], full_values("a" * 64)):
         run("helm", "lint", "--strict", CHART, *image, *values)
     digits = run("helm", "template", CHART, *image, "-f", "-", input="image: {tag: 1234567}")
     check('"skald:1234567"' in digits, "a tag of digits is changed")
@@ -58,6 +63,31 @@ class Story:
         self.program, self.api = program, ControlPlane(folder)
         self.kubelet = Kubelet(self.api, network, image)
         self.release, self.load, self.killed = Release(self.kubelet, "plain"), None, False
+        self.terminal = Terminal(image.sources(), "kubectl", self.kubectl)
+        self.terminal.placeholders = {"REGISTRY": REGISTRY, "VERSION": "later"}
+        self.forwarded = {}  # hosts by port
+        os.mkdir(f"{folder}/bin")
+        os.symlink(os.path.abspath(program), f"{folder}/bin/skald")
+        os.environ["PATH"] = f"{folder}/bin:{os.environ['PATH']}"
+
+    def kubectl(self, words):
+        """The real one, except for the three commands that a kubelet serves."""
+        def pod(name):
+            return self.kubelet.pod(self.release.namespace, name)
+        match words:
+            case ["exec", "-i", name, "--", *command]:
+                return pod(name).container.inside(*command)
+            case ["exec", name, "--", *command]:
+                return ["sh", "-c", '"$@" </dev/null', "-", *pod(name).container.inside(*command)]
+            case ["logs", name]:
+                text = self.terminal.quoted("until it says")
+                self.release.wait_for(lambda: pod(name) and pod(name).container
+                                      and text in pod(name).container.log, f"{name} says {text}")
+            case ["port-forward", name, *ports]:
+                self.forwarded = dict.fromkeys(ports, pod(name).host)
+            case _:
+                return ["command", "kubectl", *words]
+        return None
 
     def kill(self, pods):
         self.killed = True
@@ -76,8 +106,8 @@ class Story:
     def set_secrets(self, password):
         """A certificate for listeners, and a file with the user "bob"."""
         self.release.set_secret("site", certificate(f"{self.folder}/{password}", "DNS:site"))
-        run(f"{self.kubelet.image.root}/usr/bin/skald", "passwd", "--file", f"{self.folder}/users",
-            "--stdin", "bob", input=password + "\n")
+        run("skald", "passwd", "--file", f"{self.folder}/users", "--stdin", "bob",
+            input=password + "\n")
         self.release.set_secret("users", {"passwords": read(f"{self.folder}/users")})
 
     def lets_in(self, pod, site, password):
@@ -97,8 +127,14 @@ class Story:
     # -- the steps
 
     def first_start(self):
-        self.release.install()
+        password = password_in(self.terminal.follow("image.repository=REGISTRY")[-1])
         self.release.wait(3)
+        token, _ = self.terminal.follow("kubectl port-forward")
+        # A forwarded connection arrives on the loopback address of the pod.
+        run("nsenter", f"--net={self.forwarded['1883'].namespace}", "mosquitto_pub",
+            "-u", "alice", "-P", password, "-t", "a", "-n")
+        run("nsenter", f"--net={self.forwarded['9883'].namespace}", "curl", "-fsS",
+            "-H", f"Authorization: Bearer {token}", "http://127.0.0.1:9883/api/status")
         equal(len({ZONES[pod.spec["nodeName"]] for pod in self.release.pods()}), 3, "zones")
         check(self.release.pod(0).host.refuses_anonymous_clients(), "an anonymous client is let in")
         self.load = Load(self.release.address, self.release.pod(0).container.add_user("load"))
@@ -140,12 +176,19 @@ class Story:
         self.release.wait(len(others) + 1)
         equal(self.release.pods()[:-1], others, "the other pods")
 
+    def upgrade(self):
+        """To the same image under another tag."""
+        self.kubelet.registry.push(self.kubelet.image, "later")
+        self.terminal.follow("image.tag=VERSION")
+        equal({pod.main["image"] for pod in self.release.pods()}, {f"{REGISTRY}/skald:later"})
+        self.release.wait(3)
+
     def next_release(self):
         """Not a default step: it needs `skald-trial`, which is built with the tests."""
         os.mkdir(f"{self.folder}/trial")
         image = Image(f"{os.path.dirname(self.program)}/tests/upgrade/skald-trial",
                       f"{self.folder}/trial")
-        self.kubelet.images.append(image)
+        self.kubelet.registry.push(image, image.tag)
         self.release.upgrade(f"image.tag={image.tag},level=2")  # the Job has to await the rollout
         self.release.wait(3)
         equal({pod.container.ctl("status")["level"] for pod in self.release.pods()}, {2}, "levels")
@@ -157,7 +200,10 @@ class Story:
         equal(self.release.pods()[:len(staying)], staying, "the pods that stay")
 
     def grow(self):
-        self.scale(5)
+        staying = self.release.pods()
+        self.terminal.follow("replicas=5")
+        self.release.wait(5)
+        equal(self.release.pods()[:len(staying)], staying, "the pods that stay")
 
     def shrink(self):
         self.scale(3)
@@ -204,6 +250,22 @@ class Story:
         check(after["self"] != before["self"], "the node has kept its volume")
         equal(after["cluster"], before["cluster"], "its cluster")
 
+    def replaced_volume(self):
+        before = self.release.pod(1).container.ctl("status")
+        self.terminal.follow("kubectl delete pod")
+        after = self.release.pod(1).container.ctl("status")
+        check(after["self"] != before["self"], "the node has kept its volume")
+        self.release.wait(3)
+
+    def restore_in_place(self):
+        owed = set(self.load.acknowledged)
+        self.terminal.follow("-- skald ctl backup")
+        self.load.running, self.killed = False, True  # a restore publishes wills
+        self.terminal.follow("restore=true")
+        self.release.wait(3)
+        self.load.verify_away(owed)
+        self.load = Load(self.release.address, self.load.password)
+
     def reinstall(self):
         """With the old claims, and a new authority."""
         self.killed = True
@@ -222,9 +284,8 @@ class Story:
         for kind in ("ServiceMonitor", "PrometheusRule"):
             self.api.define("monitoring.coreos.com", kind)
         self.set_secrets("third")
-        release.set_secret("own-authority", certificate(f"{self.folder}/own", "DNS:own"))
-        release.set_secret("own-token", {"token": TOKEN})
-        release.install(*FULL)
+        printed = self.terminal.follow("kubectl create secret")[-1]
+        release.install(*full_values(re.search(r"\b[0-9a-f]{64}\b", printed)[0]))
         release.wait_for(lambda: release.pod(0) and release.pod(0).container, "the first pod runs")
         pod, upload = release.pod(0), ["sh", "-c", "cat >restore.part && mv restore.part restore"]
         first = pod.container
@@ -244,7 +305,8 @@ class Story:
         monitor = self.api.call("GET", release.path("servicemonitors/skald", group))["spec"]
         authority = self.secret(**monitor["endpoints"][0]["tlsConfig"]["ca"]["secret"])
         check("skald_ready" in self.https("metrics", authority), "no metrics")
-        check("jobs/#" in self.https("api/queues", authority, TOKEN), "the queue is missing")
+        token = self.secret("own-token", "token")
+        check("jobs/#" in self.https("api/queues", authority, token), "the queue is missing")
         rules = self.api.call("GET", release.path("prometheusrules/skald", group))["spec"]
         equal(sum(len(one["rules"]) for one in rules["groups"]),
               read(f"{ROOT}/tools/grafana/alerts.yml").count("- alert:"), "alert rules")
@@ -257,9 +319,10 @@ class Story:
         self.load.verify_away(self.load.acknowledged)
 
 
-STEPS = ["rolling_update", "swapped_secrets", "wrong_key", "grow", "shrink", "grow", "eviction",
-         "rollback", "late_wills", "all_killed", "lost_volume", "reinstall", "restore", "options",
-         "lost_volume", "down_to_one", "session_away"]
+STEPS = ["rolling_update", "swapped_secrets", "wrong_key", "upgrade", "grow", "shrink", "grow",
+         "eviction", "rollback", "late_wills", "all_killed", "lost_volume", "replaced_volume",
+         "restore_in_place", "reinstall", "restore", "options", "lost_volume", "down_to_one",
+         "session_away"]
 
 
 def fail_with_thread(failure):
@@ -286,6 +349,8 @@ def main():
             check(story.killed or not story.load.wills, f"{step}: false wills: {story.load.wills}")
             equal(story.kubelet.crashes, [], "containers")
             print(f"ok {step} in {time.monotonic() - began:.0f} s: {result}")
+        if set(STEPS) <= set(arguments.steps):
+            story.terminal.check_all_followed(PODS_TEST)
     isolated(test)
 
 

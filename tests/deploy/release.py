@@ -5,16 +5,18 @@ from tools.testbed import check, elapse, equal, until
 
 from .control_plane import CHART
 from .machine import run
+from .registry import REGISTRY
 
 PATIENCE = 300  # seconds for a rollout, as in helm
 
 
 class Release:
-    """Is called "skald", and has a namespace of its own."""
+    """Is called "skald", and has a namespace of its own, which becomes the current one."""
 
     def __init__(self, kubelet, namespace):
         self.kubelet, self.api, self.namespace = kubelet, kubelet.api, namespace
         self.api.add_namespace(namespace)
+        run("kubectl", "config", "set-context", "--current", "--namespace", namespace)
         self.sets = self.api.watch(self.path("statefulsets", "apis/apps"))
 
     def path(self, rest, group="api"):
@@ -24,7 +26,7 @@ class Release:
         return run("helm", "-n", self.namespace, command, "skald", *words)
 
     def install(self, *words):
-        self.helm("install", CHART, "--set", "image.repository=skald", *words)
+        self.helm("install", CHART, "--set", f"image.repository={REGISTRY}/skald", *words)
 
     def upgrade(self, *settings):
         self.helm("upgrade", CHART, "--reset-then-reuse-values", "--set", ",".join(settings))
