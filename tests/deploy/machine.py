@@ -43,6 +43,14 @@ def certificate(stem, name):
     return {"tls.crt": read(f"{stem}.crt"), "tls.key": read(f"{stem}.key")}
 
 
+def unpack_program(name):
+    """Takes a program out of its Debian package. Installing the package would start a service."""
+    with tempfile.TemporaryDirectory() as folder:
+        run("apt-get", "download", name, cwd=folder)
+        run("dpkg-deb", "-x", os.listdir(folder)[0], "root", cwd=folder)
+        shutil.copy(f"{folder}/root/usr/bin/{name}", f"{HOME}/bin")
+
+
 def isolated(test):
     """Starts this program again with a network, mounts and processes of its own, and there calls
     test(folder). The folder stays if the test fails."""
@@ -60,6 +68,8 @@ def isolated(test):
         if not shutil.which("micromamba"):
             raise SystemExit(f"micromamba is needed to install {', '.join(PACKAGES)}")
         run("micromamba", "create", "-y", "-q", "-p", HOME, "-c", "conda-forge", *PACKAGES)
+    if not os.path.exists(f"{HOME}/bin/docker-registry"):
+        unpack_program("docker-registry")
     folder = tempfile.mkdtemp(prefix="skald-deploy-")
     # The shell is the first process, and collects the orphans.
     code = subprocess.call(
