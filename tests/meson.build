@@ -11,6 +11,10 @@ test_main = declare_dependency(dependencies: boost,
 boost_test = declare_dependency(dependencies: test_main, compile_args: '-O0')
 boost_test_optimised = declare_dependency(dependencies: test_main, compile_args: '-O1')
 
+# For tests that need the machine for themselves. They come last, because Meson lets all other tests
+# end before each of them.
+alone = {'is_parallel': false, 'priority': -1}
+
 subdir('house')
 subdir('conformance')
 subdir('base')

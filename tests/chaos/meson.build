@@ -19,10 +19,6 @@ test('chaos_report', python, env: python_env, args: files('report_test.py'))
 test('chaos_ports', python, env: python_env, args: files('ports_test.py'))
 test('chaos_relay', python, env: python_env, args: files('relay_test.py'))
 
-# The following tests need the machine for themselves. They come last, because Meson lets all other
-# tests end before each of them.
-alone = {'is_parallel': false, 'priority': -1}
-
 # What three nodes promise their clients: a few times here, thousands by ./dev chaos cluster.
 test('chaos_cluster', python, env: python_env, timeout: 300, kwargs: alone,
   args: [files('promises_test.py'), skald_program])

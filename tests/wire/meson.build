@@ -37,6 +37,8 @@ foreach subject, names : wire_tests
       args: [files(subject / name + '.py'), skald_program], suite: 'wire')
   endforeach
 endforeach
+test('wire-huge_message', python, env: python_env, timeout: 120, suite: 'wire', kwargs: alone,
+  args: [files('storage/huge_message_test.py'), skald_program])
 
 store_codec_test = executable('store_codec_test', 'store_codec_test.cc', include_directories: root,
   implicit_include_directories: false, dependencies: [kv_wire, boost_test])

@@ -1,17 +1,15 @@
 """Much and large at once into ranges: no command may be more than a range takes, or everything
 behind it would wait until the node is killed."""
 import itertools
-import os
 import sys
 import threading
 
 from tests.wire.harness import brokers, main, memory
-from tools.testbed import Node, check, equal
+from tools.testbed import Node, equal
 from tools.testbed.packets import disconnect, prop, publish, suback, subscribe
 
 OWN = brokers(None)
 EXPIRY = prop(0x11, 600)
-MB = 1 << 20
 
 
 def publish_at_once(broker, count, size, retain):
@@ -52,26 +50,6 @@ def test_many_large_retained_messages_at_once():
     with Node() as broker:
         equal(publish_at_once(broker, 30, 900_000, True), {0x10})
         equal(publish_at_once(broker, 1, 10, True), {0x10})
-
-
-@OWN
-@memory(900)
-def test_one_message_of_any_size_that_is_configured():
-    size = 40 * MB
-    with Node(env={"mqtt.max_packet_size": size + MB,
-                     "mqtt.max_queued_bytes": 1 << 30}) as broker:
-        away(broker)
-        publisher = broker.client("publisher", 5)
-        payload = os.urandom(MB) * (size // MB)
-        for retain in (False, True):
-            publisher.send(publish("large", payload, 1, 1, 5, retain=retain))
-            equal(publisher.next(30).reason, 0)
-        publisher.send(publish("large", "small", 1, 2, 5))
-        equal(publisher.next(20).reason, 0)
-        client = broker.client("away", 5, clean=False, properties=EXPIRY)
-        check(client.next(30).payload == payload, "the first message is another")
-        check(client.next(30).payload == payload, "the second message is another")
-        equal(client.next(20).payload, b"small")
 
 
 def end_long_filters(*forms):

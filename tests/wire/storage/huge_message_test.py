@@ -1,0 +1,31 @@
+"""A message of 40 MB. The node refuses a publish that takes 5 s, so this test runs alone."""
+import os
+import sys
+
+from tests.wire.harness import MB, main, memory
+from tests.wire.storage.large_commands_test import EXPIRY, OWN, away
+from tools.testbed import Node, check, equal
+from tools.testbed.packets import publish
+
+
+@OWN
+@memory(900)
+def test_one_message_of_any_size_that_is_configured():
+    size = 40 * MB
+    with Node(env={"mqtt.max_packet_size": size + MB, "mqtt.max_queued_bytes": 1 << 30}) as broker:
+        away(broker)
+        publisher = broker.client("publisher", 5)
+        payload = os.urandom(MB) * (size // MB)
+        for retain in (False, True):
+            publisher.send(publish("large", payload, 1, 1, 5, retain=retain))
+            equal(publisher.next(30).reason, 0)
+        publisher.send(publish("large", "small", 1, 2, 5))
+        equal(publisher.next(20).reason, 0)
+        client = broker.client("away", 5, clean=False, properties=EXPIRY)
+        check(client.next(30).payload == payload, "the first message is another")
+        check(client.next(30).payload == payload, "the second message is another")
+        equal(client.next(20).payload, b"small")
+
+
+if __name__ == "__main__":
+    sys.exit(main(globals()))
