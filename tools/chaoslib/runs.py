@@ -14,6 +14,7 @@ from .presence import Presence
 from .probes import Probes
 from .sessions import Canaries, Groups, Lives
 from .subscriptions import NewSubscriptions
+from .verdict import WANTED
 from .workloads import PubSub, Retained, Takeovers, Wills
 
 
@@ -36,10 +37,19 @@ async def keep_alive(world):
             connection.ping()
 
 
+async def enough_work(args, world, times, at_most=10.0):
+    """Prolongs a round on a slow machine, until each workload has done its work that often."""
+    wanted = [what for name, what in WANTED if name in args.workloads.split(",")]
+    end = time.monotonic() + at_most
+    while any(world.counts.get(what, 0) < times for what in wanted) and time.monotonic() < end:
+        await asyncio.sleep(0.05)
+
+
 async def rounds(args, scene, pubsub):
     world, broker, rng = scene.world, scene.cluster, scene.random
     for number in range(args.rounds):
         await asyncio.sleep(args.round_seconds * (0.25 + 1.5 * rng.random()))
+        await enough_work(args, world, number + 1)
         world.check_tasks()
         if args.settle_every and number % args.settle_every == args.settle_every - 1:
             await settle(world, pubsub, 1000)
