@@ -17,8 +17,9 @@ case_sources = files('cases/broker_cases.cc', 'cases/cases.cc', 'cases/cluster_c
   'cases/level_cases.cc')
 sim_dependencies = [range, route, landscape, kv_wire, broker, services, balancers, lifecycle,
   session_testing, history_checker, linearizable]
+# clang 14 cannot compile coroutines with the sanitizer's check of function types.
 sim_mqtt_lib = static_library('sim_mqtt', sim_mqtt_sources, include_directories: root,
-  dependencies: sim_dependencies)
+  cpp_args: get_option('fuzz') ? ['-fno-sanitize=function'] : [], dependencies: sim_dependencies)
 sim_lib = static_library('sim', sim_sources, include_directories: root, link_with: sim_mqtt_lib,
   dependencies: sim_dependencies)
 sim = executable('sim', files('main.cc'), include_directories: root, link_with: sim_lib,
