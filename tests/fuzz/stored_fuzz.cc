@@ -9,7 +9,8 @@
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::uint8_t* const end = data + size;
   skald::session::testing::StoredWorld world([&data, end](std::uint32_t below) {
-    return data == end ? 0U : std::uint32_t{*data++} % below;
+    // The choice 0 makes a read of the queue fail, so it must not repeat for ever during heal().
+    return data == end ? below - 1 : std::uint32_t{*data++} % below;
   });
   for (int step = 0; step < 3000 && data != end && world.fault().empty(); ++step) world.step();
   world.heal();
