@@ -363,7 +363,7 @@ class Range {
     /// The snapshot sent to this follower reaches at least this log index.
     raft::Index copied_from = 0;
   };
-  /// What the leader knows about each follower. Filled only while this replica leads.
+  /// The leader's record of each follower. Filled only while this replica leads.
   std::map<ReplicaId, Follower> followers_;
   std::uint64_t ticks_ = 0;
   bool may_hold_ = true;

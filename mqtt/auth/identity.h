@@ -51,7 +51,7 @@ struct Claims {
   std::uint64_t lasts_ms = 0;  // the connection ends after this time; 0: never
 };
 
-/// Who an authenticated client is. It is immutable, so all clients that log in with the password of
+/// An authenticated client. It is immutable, so all clients that log in with the password of
 /// one file-based account share one instance.
 struct Identity {
   std::string tenant;

@@ -25,7 +25,7 @@ struct LoginAnswer {
   const char* why = "";  // a literal for the log
   // The reason code that the client gets if the result is `deny`.
   codec::ReasonCode reason = codec::ReasonCode::not_authorized;
-  Claims claims{};  // Who the client is, if the result is `allow`.
+  Claims claims{};  // The client's identity, if the result is `allow`.
 };
 
 /// The JSON members that hold the claims of a token or a service's answer. Null: absent.

@@ -53,7 +53,7 @@ struct Expired {
   std::uint64_t messages = 0;  // dropped with the session
 };
 
-/// What is kept in memory about a queued message. Its content is only in the store.
+/// The in-memory entry of a queued message. Its content is only in the store.
 struct Queued {
   mqtt::TimeMs expiry_ms = 0;
   std::uint32_t bytes : 31 = 0;
