@@ -163,13 +163,13 @@ WebSocketAnswer answer_head(std::string_view head, const WebSocketRules& rules) 
 }  // namespace
 
 WebSocketAnswer answer_request(std::string_view bytes, const WebSocketRules& rules) {
+  // HTTP methods begin with a capital letter. Clients of plain MQTT or TLS are refused at once,
+  // because they would never complete a request.
+  if (!bytes.empty() && (bytes.front() < 'A' || bytes.front() > 'Z')) {
+    return refuse("400 Bad Request", "not a WebSocket request");
+  }
   const std::size_t end = bytes.substr(0, kRequestMax).find(kHeadEnd);
   if (end == std::string_view::npos) {
-    // Refuse at once if the bytes cannot be the start of a GET request. This happens when a plain
-    // MQTT client connects to this port.
-    if (!bytes.substr(0, 4).starts_with(std::string_view("GET ").substr(0, bytes.size()))) {
-      return refuse("400 Bad Request", "not a WebSocket request");
-    }
     return bytes.size() < kRequestMax
                ? WebSocketAnswer{}
                : refuse("431 Request Header Fields Too Large", "WebSocket request too long");

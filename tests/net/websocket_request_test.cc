@@ -79,6 +79,18 @@ BOOST_AUTO_TEST_CASE(every_beginning_is_incomplete) {
   }
 }
 
+BOOST_AUTO_TEST_CASE(logging_does_not_depend_on_how_a_request_is_split) {
+  const std::string health_check = "OPTIONS / HTTP/1.0\r\n\r\n";
+  for (std::size_t size = 0; size < health_check.size(); ++size) {
+    BOOST_TEST(outcome(health_check.substr(0, size)) == "incomplete");
+  }
+  BOOST_TEST(answer_request(health_check, {}).plain_http);
+  for (const char* mqtt : {"\x10", "\x10\r\n\r\n"}) {
+    BOOST_TEST(outcome(mqtt) == "400 Bad Request");
+    BOOST_TEST(!answer_request(mqtt, {}).plain_http);
+  }
+}
+
 BOOST_AUTO_TEST_CASE(forwarded_for_the_last_proxy) {
   const std::string request =
       changed("Host:", "X-Forwarded-For: 203.0.113.1, 192.0.2.7\r\nx-forwarded-for: ::7\r\nHost:");
