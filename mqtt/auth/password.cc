@@ -6,6 +6,7 @@
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
 
+#include <algorithm>
 #include <charconv>
 #include <limits>
 #include <optional>
@@ -151,7 +152,8 @@ Result<PasswordHash> PasswordHash::parse_scram(std::string_view text) {
 }
 
 Result<PasswordHash> PasswordHash::parse(std::string_view text) {
-  if (text.size() > kMaxHashTextBytes) {
+  // Base64 padding does not count, because text() may add some, and its result must parse again.
+  if (text.size() - std::ranges::count(text, '=') > kMaxHashTextBytes) {
     return Error{"password hash: longer than " + std::to_string(kMaxHashTextBytes) + " characters"};
   }
   if (text.starts_with("SCRAM-SHA-256$")) return parse_scram(text);

@@ -33,6 +33,12 @@ BOOST_AUTO_TEST_CASE(a_long_salt_is_read_whole_or_refused) {
   BOOST_TEST(!PasswordHash::parse(with_salt(4000)).ok());
 }
 
+BOOST_AUTO_TEST_CASE(the_longest_hash_is_still_valid_with_padding) {
+  const Result<PasswordHash> read =
+      PasswordHash::parse("$7$101$" + std::string(1954, 'A') + "$" + std::string(86, 'A'));
+  BOOST_TEST((read.ok() && PasswordHash::parse(read->text()).ok()));
+}
+
 BOOST_AUTO_TEST_CASE(hashes_of_other_programs) {
   for (const std::string_view text : kForeign) {
     BOOST_TEST_CONTEXT(text) {
