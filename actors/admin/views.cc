@@ -118,10 +118,13 @@ Result<NodeId> find_node(const Picture& picture, std::string_view word) {
 }
 
 Result<RangeSeen> find_range(const Picture& picture, std::string_view word) {
+  if (word.size() < kIdDigits) {
+    return Error{"name a range by at least " + std::to_string(kIdDigits) +
+                 " digits of its id; `skald ctl ranges` lists them"};
+  }
   std::vector<RangeSeen> found;
   for (const RangeSeen& range : picture.ranges) {
-    const bool is_meant = word.size() >= kIdDigits && hex_id(range.id.value).starts_with(word);
-    if (is_meant) found.push_back(range);
+    if (hex_id(range.id.value).starts_with(word)) found.push_back(range);
   }
   if (found.size() == 1) return found.front();
   return Error{(found.empty() ? "there is no range " : "several ranges begin with ") +

@@ -115,7 +115,7 @@ BOOST_AUTO_TEST_CASE(ranges_are_found_by_their_ids) {
   picture.ranges[1].id = RangeId{0xabcd000000000002};
   BOOST_TEST((find_range(picture, "abcd000000000002")->id == picture.ranges[1].id));
   BOOST_TEST(!find_range(picture, "abcd").ok());
-  BOOST_TEST(!find_range(picture, "abc").ok());
+  BOOST_TEST(find_range(picture, "abc").error().message.starts_with("name a range by at least 4"));
   BOOST_TEST(!find_range(picture, "ffff").ok());
 }
 
