@@ -1,9 +1,10 @@
 // RedundantEpochRemoval: finds leftover replicas on this node, whose range no longer lists this
 // store as a member.
 //
-// A pure function. A leftover replica asks its former peers whether it is still a member, but they
-// may all be gone. The command makes it ask the current voters. Gossip may be stale, so the store
-// destroys the replica only when they confirm its removal (kv/range/host_messages.cc).
+// A pure function. For each leftover replica, it returns a command to ask the range's current
+// voters whether the replica is still a member. On its own, a replica asks only its former peers,
+// which may all be gone. Gossip may be stale, so the store destroys the replica only after the
+// voters confirm the removal (kv/range/host_messages.cc).
 #pragma once
 
 #include <vector>

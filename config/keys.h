@@ -78,7 +78,7 @@ std::string title_of(std::string_view section);
 
 /// "integer", "boolean", "string", "list" or "choice".
 std::string_view type_name(const Key& key);
-/// Describes the allowed values for errors and the reference: "an integer from 1 to 65535 (ms)".
+/// Describes the key's allowed values, for example "an integer from 1 to 65535 (ms)".
 std::string allowed(const Key& key);
 /// The strings as a TOML array.
 std::string list_text(const std::vector<std::string>& list);

@@ -49,8 +49,8 @@ class Registry {
   static constexpr std::size_t kNodesMax = 1000;
   static constexpr std::size_t kEntriesMax = 64;
 
-  /// `now_us` (node time) is the first version of this node's entries. If the clock was set back
-  /// since the last start, heard_digest() repairs the versions.
+  /// This node's version numbers count up from `now_us` (node time), so that they exceed those of
+  /// its previous run. If the clock was set back, heard_digest() raises them.
   Registry(NodeId self, std::uint64_t now_us) : self_(self) { nodes_[self].newest = now_us; }
 
   /// Changes an entry of this node. Returns the delta for the other nodes; empty if nothing

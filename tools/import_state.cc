@@ -58,7 +58,7 @@ struct Counts {
   std::size_t refused = 0;  // messages and subscriptions that the node refused
   std::size_t newer = 0;    // retained messages skipped because the node has one for the topic
   std::size_t met = 0;      // sessions whose client has already connected to the node
-  std::size_t clean = 0;    // sessions counted in `met` that are transient on the node
+  std::size_t clean = 0;    // of those, clients that have reconnected with a clean session
 
   void add(const Counts& other) {
     for (const auto count : {&Counts::sessions, &Counts::subscriptions, &Counts::queued,

@@ -63,8 +63,9 @@ class DataDirectory {
   /// if it does not exist.
   Result<std::string> read_counters();
   Status write_counters(std::string text);
-  /// Deletes everything but the lock, and gives the node the id `fresh`. It needs a new id because
-  /// other nodes may still believe that the old one holds replicas. Requires: no database is open.
+  /// Resets the directory to its initial state, and gives the node the id `fresh`. It needs a new
+  /// id because other nodes may still believe that the old one holds replicas. Requires: no
+  /// database is open.
   Status empty(NodeId fresh);
 
   /// Opens the log store. Overrides `path` and `must_exist` in the options.

@@ -83,7 +83,7 @@ class Subscriber {
   struct Filter {
     TopicMap::Wanted wanted;
     std::vector<std::size_t> covered_by{};
-    std::uint32_t id = 0;          // subscription identifier; 0: it overlaps with no other filter
+    std::uint32_t id = 0;          // subscription identifier; 0 if this filter overlaps no other
     State state = State::unknown;  // tells whether the broker's session has this subscription
     bool planned = false;          // the current connection has planned its SUBSCRIBE
     bool refused = false;          // the broker refused it on the current connection

@@ -17,8 +17,8 @@ bool Dispatch::reaches_fleet(std::string_view tenant, std::string_view topic) {
   return entry.routes.inboxes != nullptr && entry.routes.inboxes->is_fleet();
 }
 
-/// Adds the deliveries for the matching inboxes to inserts_ and unlogged_, and counts them in the
-/// stats.
+/// Adds the deliveries for the matching inboxes to inserts_ and unlogged_. If there are any, counts
+/// the publication once.
 void Dispatch::deliver_to_inboxes(const std::shared_ptr<const dist::InboxMatches>& matches,
                                   mqtt::PublicationView& publication) {
   if (list_deliveries(matches, publication) > 0) ++counters_.to_inboxes;

@@ -47,8 +47,8 @@ class QueueAppends final : public ReceiverKind {
   /// Records a will's client id and user, which sinks get with the message. `held` is the will's
   /// number in HeldPublishes, or 0 if it is dispatched now.
   void name_will(const inbox::PublishWill& will, std::uint64_t held);
-  /// Appends a message that a sink could not deliver to the sink's dead-letter queue. The message
-  /// is wrapped in the publish that was just received from the sink (mqtt/sink/message.h).
+  /// Appends an undeliverable message to the sink's dead-letter queue. Reads the message from the
+  /// payload of the publish that the sink has just sent (mqtt/sink/message.h).
   void add_dead_letter(session::Session& sink);
   void send(const Outgoing& outgoing) override;
   void send_rest() override;

@@ -254,8 +254,9 @@ bool RetainedFeeds::feed(Session& session, Owed& owed) {
   std::size_t steps = kFeedStepsPerRound;
   auto& connection = Connection::of(session);
   if (session.persistent() && connection.durable->feeding) return false;
-  // Keep live messages from starving retained ones. Once the earlier backlog has been sent,
-  // retained messages get one turn, even if the session is full again.
+  // Keep live messages from starving retained ones. When the feed finds the session full, it
+  // records the backlog in `owed.behind`. Once that backlog is sent, retained QoS 1 and 2 messages
+  // get one turn, even if the session has filled up again.
   const bool has_turn = owed.behind && session.is_beyond(*owed.behind);
   if (has_turn) owed.behind.reset();
   std::uint64_t token = 0;  // one token for all inserts of this call; created on first use

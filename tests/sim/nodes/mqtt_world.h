@@ -25,7 +25,7 @@ struct MqttOptions {
   std::uint32_t pauses = 0;
   std::uint32_t partitions = 0;
   std::uint32_t splits = 0;  // number of attempts to split an inbox range
-  std::uint32_t kills = 0;   // number of node kills; each waits until all nodes serve again
+  std::uint32_t kills = 0;   // number of node kills; a kill happens only while all nodes serve
   // Membership changes. The faults above are injected anew during each change.
   std::vector<Change> changes;
   std::size_t group_size = 3;
