@@ -1,7 +1,6 @@
 #include "actors/rpc/buffered_stream.h"
 
 #include <algorithm>
-#include <cstring>
 #include <utility>
 
 #include "config/base/assert.h"
@@ -11,7 +10,7 @@ namespace skald::actors {
 kj::Promise<std::size_t> BufferedStream::tryRead(void* to, std::size_t min, std::size_t max) {
   auto* const bytes = static_cast<kj::byte*>(to);
   const std::size_t had = std::min(in_end_ - in_begin_, max);
-  std::memcpy(bytes, in_.begin() + in_begin_, had);
+  std::copy_n(in_.begin() + in_begin_, had, bytes);  // `bytes` is null for an empty message
   in_begin_ += had;
   if (had >= min) return had;
   if (max - had >= in_.size()) {
@@ -23,7 +22,7 @@ kj::Promise<std::size_t> BufferedStream::tryRead(void* to, std::size_t min, std:
       .then([this, rest = bytes + had, had, most = max - had](std::size_t n) {
         in_begin_ = std::min(n, most);
         in_end_ = n;
-        std::memcpy(rest, in_.begin(), in_begin_);
+        std::copy_n(in_.begin(), in_begin_, rest);
         return had + in_begin_;
       });
 }

@@ -75,7 +75,7 @@ auto read_message(std::string_view bytes, Read read) -> decltype(read(typename S
   const auto* words = reinterpret_cast<const capnp::word*>(bytes.data());
   if (reinterpret_cast<std::uintptr_t>(bytes.data()) % kWord != 0) {
     aligned.resize(bytes.size() / kWord);
-    std::memcpy(aligned.data(), bytes.data(), bytes.size());
+    bytes.copy(reinterpret_cast<char*>(aligned.data()), bytes.size());
     words = reinterpret_cast<const capnp::word*>(aligned.data());
   }
   capnp::ReaderOptions options;

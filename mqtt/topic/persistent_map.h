@@ -107,7 +107,7 @@ class MapEntry : public Counted {
   static MapEntry* create(std::string_view key, T value, std::string_view tail = {}) {
     void* memory = ::operator new(sizeof(MapEntry) + key.size() + tail.size());
     auto* entry = new (memory) MapEntry(static_cast<std::uint32_t>(key.size()), std::move(value));
-    std::memcpy(static_cast<char*>(memory) + sizeof(MapEntry), key.data(), key.size());
+    key.copy(static_cast<char*>(memory) + sizeof(MapEntry), key.size());
     tail.copy(static_cast<char*>(memory) + sizeof(MapEntry) + key.size(), tail.size());
     return entry;
   }
