@@ -183,6 +183,9 @@ class Runner:
             left.stop()
             print(left.accusation(), end="")
             Node.started.remove(left)
+        while Node.sanitizer_reports:  # the exit code hides these if the case kills its node
+            print(f"failed {name}: {Node.sanitizer_reports.pop(0)}")
+            outcome = "failed"
         file = os.path.basename(sys.argv[0]).removesuffix("_test.py")
         limit = getattr(function, "memory", MEMORY)
         if not Costs.take(f"wire {file}: {name.split(' ')[0]}", name, limit):

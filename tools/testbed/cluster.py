@@ -118,8 +118,11 @@ class Cluster:
             if node:
                 node.forget_clients()
                 node.process.terminate()
-        for node in self.nodes:
+        for number, node in enumerate(self.nodes, 1):
             codes.append(node.ended(2 * PATIENCE) if node else 0)
+            if node and (kind is WireError or codes[-1]):
+                print(f"node{number} ended with {codes[-1]}:")
+                print(node.accusation() or "".join(node.log[-15:]))
             Node.started[:] = [one for one in Node.started if one is not node]
         self.folder.cleanup()
         if kind is None and any(codes):

@@ -82,6 +82,7 @@ class Node(Server):
 
     program = os.path.join(ROOT, "build", "skald")  # for nodes that name no other
     started = []  # all nodes, so that a test runner can stop those that a case leaves behind
+    sanitizer_reports = []  # log lines of all nodes
     measure = None  # of a test runner: called with each node that serves; see `costs`
 
     def __init__(self, loops=2, env=None, arguments=(), descriptors=None, wait=True, program=None,
@@ -106,6 +107,8 @@ class Node(Server):
             self.wait_until_it_serves()
 
     def _on_line(self, line):
+        if line and ("runtime error:" in line or "Sanitizer:" in line):
+            Node.sanitizer_reports.append(line)
         found = line and re.search(r"listens on (\S+?)(?::(\d+))? for (MQTT[^(]*) \(", line)
         if found:
             self.ports[found.group(3)] = int(found.group(2) or 0)

@@ -133,7 +133,7 @@ def test_strangers_on_the_port():
                 bystander.well()
                 session.ask("nodes")
         until(lambda: broker.sockets() <= sockets + 20, "few connections are kept")
-        check(broker.memory() < used + 16 * harness.MB, "memory")
+        check(broker.memory() < used + harness.slack(16 * harness.MB), "memory")
         # Without the certificate nobody gets further than its request.
         def is_refused(words):
             try:
@@ -145,7 +145,7 @@ def test_strangers_on_the_port():
                 return True
         for words in (b"CAF", b"x" * 100 * harness.MB):
             check(is_refused(words), "a client without a certificate")
-        check(broker.memory() < used + 16 * harness.MB, "memory")
+        check(broker.memory() < used + harness.slack(16 * harness.MB), "memory")
         for one in held:
             one.close()
         session.ask("status")
