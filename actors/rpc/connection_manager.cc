@@ -24,10 +24,12 @@ constexpr std::size_t kMaxSaid = 1000;
 
 }  // namespace
 
-/// The bootstrap interface that another node gets when it connects.
+/// The bootstrap interface that another node gets when it connects. It keeps the manager in memory,
+/// because Cap'n Proto may run a call after the manager has ended.
 class ConnectionManager::HandshakeServer final : public schema::Handshake::Server {
  public:
-  HandshakeServer(ConnectionManager& board, std::uint64_t guest) : board_(board), guest_(guest) {}
+  HandshakeServer(ConnectionManager& board, std::uint64_t guest)
+      : board_(board), handle_(board.ctrl()), guest_(guest) {}
 
   kj::Promise<void> hello(HelloContext context) override {
     const gossip::Hello theirs = read_hello(context.getParams().getHello());
@@ -74,6 +76,7 @@ class ConnectionManager::HandshakeServer final : public schema::Handshake::Serve
 
  private:
   ConnectionManager& board_;
+  const caf::strong_actor_ptr handle_;
   const std::uint64_t guest_;
 };
 

@@ -78,11 +78,12 @@ struct Arrived {
 }  // namespace
 
 /// The RPC object that the other node calls. It refers to its Pair of connections by id, not by
-/// pointer, because the Pair may be destroyed first.
+/// pointer, because the Pair may be destroyed first: Cap'n Proto may run a call after the
+/// call's connection is gone. For the same reason, this object keeps the Peer in memory.
 class Peer::LinkServer final : public schema::Link::Server {
  public:
   LinkServer(Peer& peer, Channel channel, std::uint64_t pair)
-      : peer_(peer), channel_(channel), pair_(pair) {}
+      : peer_(peer), handle_(peer.ctrl()), channel_(channel), pair_(pair) {}
 
   kj::Promise<void> push(PushContext context) override {
     kj::Promise<void> taken = peer_.take(channel_, pair_, context.getParams().getFrames());
@@ -101,6 +102,7 @@ class Peer::LinkServer final : public schema::Link::Server {
 
  private:
   Peer& peer_;
+  const caf::strong_actor_ptr handle_;
   const Channel channel_;
   const std::uint64_t pair_;
 };
@@ -190,7 +192,8 @@ void Peer::lose(std::uint64_t pair, const std::string& reason) {
   pairing_.lost(pair);
   const bool was_connected = pair_->is_whole;
   const bool has_stopped = pair_->is_leaving;
-  loop().discard(std::exchange(pair_, nullptr));
+  // The pair's callbacks may still run, so this actor must outlive it.
+  loop().discard(std::pair(caf::strong_actor_ptr(ctrl()), std::exchange(pair_, nullptr)));
   if (!was_connected) return;
   spdlog::warn("cluster: lost {}: {}", describe(hello_), has_stopped ? "it has stopped" : reason);
   lines_->set_connected(*line_, {hello_.node, false}, hello_.name);

@@ -301,6 +301,25 @@ BOOST_FIXTURE_TEST_CASE(what_was_sent_before_the_end_arrives, RpcWorld) {
 
 /// A starting node adopts its peer's time, even if the peer begins to serve after they have
 /// connected.
+/// Calls that arrive at the last moment must not touch freed actors. `./dev asan` detects that.
+BOOST_FIXTURE_TEST_CASE(a_node_stops_while_frames_arrive, RpcWorld) {
+  for (int round = 0; round < 10; ++round) {
+    RpcNode a(system, 1, [](RpcOptions& options) { options.windows = {4096, 4096}; });
+    RpcNode b(system, 2);
+    a.dial(b);
+    BOOST_REQUIRE(a.heard->wait_changes({true}));
+    const std::jthread sender([&a](const std::stop_token& stop) {
+      while (!stop.stop_requested()) {
+        static_cast<void>(a.network->send(NodeId{2}, Channel::bulk, Port::cluster, "x"));
+        std::this_thread::yield();
+      }
+    });
+    BOOST_REQUIRE(b.heard->wait_frames(1));
+    b.network.reset();
+    BOOST_TEST(a.heard->wait_changes({true, false}));
+  }
+}
+
 BOOST_FIXTURE_TEST_CASE(a_node_that_begins_takes_the_time_of_others, RpcWorld) {
   constexpr std::uint64_t kHourMs = 3'600'000;
   Clock ahead;
