@@ -128,15 +128,15 @@ void take_answer(Authenticator* self, NodeState& node, const LoginTold& told) {
 }
 
 void take_token(Authenticator* self, NodeState& node, const TokenCheck& wanted) {
+  const caf::actor& asker = node.loop_actors[broker::asking_loop(wanted.id)];
   std::atomic<std::uint64_t>& waiting = node.auth_counters.token_bytes;
   if (waiting.load(std::memory_order_relaxed) + wanted.token.size() > kTokenBytesMax) {
     ++node.auth_counters.refused_busy;
-    self->send(node.loop_actors[broker::asking_loop(wanted.id)],
-               Vouched{broker::token_of(wanted.id), kTokensBusy});
+    self->send(asker, Vouched{broker::token_of(wanted.id), kTokensBusy});
     return;
   }
   waiting.fetch_add(wanted.token.size(), std::memory_order_relaxed);
-  self->send(self->state.token_checker, wanted);
+  self->send(self->state.token_checker, wanted, asker.address());
 }
 
 void set_options(Authenticator* self, NodeState& node, const config::Options& options) {

@@ -49,7 +49,8 @@ void take_keys(TokenCheckerState& state, NodeState& node, const KeysFetched& fet
   }
 }
 
-void check_token(TokenCheckerActor* self, NodeState& node, const TokenCheck& wanted) {
+void check_token(TokenCheckerActor* self, NodeState& node, const TokenCheck& wanted,
+                 const caf::actor_addr& asker) {
   AuthCounters& counters = node.auth_counters;
   const std::uint64_t now_ms = node.clock.now_ms();
   auth::LoginAnswer answer = kTokensBusy;
@@ -61,8 +62,11 @@ void check_token(TokenCheckerActor* self, NodeState& node, const TokenCheck& wan
   if (answer.result == auth::ServiceResult::allow) ++counters.tokens;
   if (answer.result == auth::ServiceResult::deny) ++counters.failures;
   counters.token_bytes.fetch_sub(wanted.token.size(), std::memory_order_relaxed);
-  self->send(node.loop_actors[broker::asking_loop(wanted.id)],
-             Vouched{broker::token_of(wanted.id), std::move(answer)});
+  // Do not look the loop up by its number. A backlog can outlast a liveness epoch, and the next
+  // epoch's loops use the same request numbers for other clients.
+  if (const auto loop = caf::actor_cast<caf::actor>(asker)) {
+    self->send(loop, Vouched{broker::token_of(wanted.id), std::move(answer)});
+  }
   fetch_keys_if_due(self, node);
 }
 
@@ -70,7 +74,9 @@ void check_token(TokenCheckerActor* self, NodeState& node, const TokenCheck& wan
 
 caf::behavior token_checker(TokenCheckerActor* self, NodeState* node) {
   set_issuer(self, *node, node->options.auth);
-  return {[self, node](const TokenCheck& wanted) { check_token(self, *node, wanted); },
+  return {[self, node](const TokenCheck& wanted, const caf::actor_addr& asker) {
+            check_token(self, *node, wanted, asker);
+          },
           [self, node](const KeysFetched& fetched) { take_keys(self->state, *node, fetched); },
           [self, node](const NewRules& rules) { set_issuer(self, *node, rules.options->auth); },
           [self, node](Tick) {

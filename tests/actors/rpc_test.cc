@@ -299,8 +299,6 @@ BOOST_FIXTURE_TEST_CASE(what_was_sent_before_the_end_arrives, RpcWorld) {
   }
 }
 
-/// A starting node adopts its peer's time, even if the peer begins to serve after they have
-/// connected.
 /// Calls that arrive at the last moment must not touch freed actors. `./dev asan` detects that.
 BOOST_FIXTURE_TEST_CASE(a_node_stops_while_frames_arrive, RpcWorld) {
   for (int round = 0; round < 10; ++round) {
@@ -320,6 +318,8 @@ BOOST_FIXTURE_TEST_CASE(a_node_stops_while_frames_arrive, RpcWorld) {
   }
 }
 
+/// A starting node adopts its peer's time, even if the peer begins to serve after they have
+/// connected.
 BOOST_FIXTURE_TEST_CASE(a_node_that_begins_takes_the_time_of_others, RpcWorld) {
   constexpr std::uint64_t kHourMs = 3'600'000;
   Clock ahead;
