@@ -278,6 +278,7 @@ void AdminActor::handle(std::uint64_t asker, admin::TestSink& command) {
 /// Opens the gateway on a separate thread, because that takes tens of milliseconds.
 template <>
 void AdminActor::handle(std::uint64_t asker, admin::OpenConsole&) {
+  if (!ticker_) return;  // close() has been called
   if (console_open_ && !console_->ended()) return answer(asker, *console_open_);
   console_askers_.push_back(asker);
   if (console_ && !console_->ended()) return;

@@ -94,7 +94,8 @@ class AdminActor final : public Pinned {
   std::unique_ptr<admin::Socket> socket_;
   std::optional<Ticker> ticker_;
   std::map<std::uint64_t, Asker> askers_;
-  std::uint64_t last_asker_ = 0;
+  // Starts at the time, so that a peer's late answer to an earlier admin actor matches no question.
+  std::uint64_t last_asker_ = Clock::monotonic_us();
   // The number of the current round. In each round, we ask the cluster actor and the stores for
   // their status.
   std::uint64_t round_ = 0;
