@@ -4,7 +4,7 @@ import socket
 import sys
 import time
 
-from tests.wire.harness import brokers, main, memory, slack, time_factor
+from tests.wire.harness import brokers, main, memory, time_factor
 from tools.testbed import PATIENCE, Cluster, WireError, check, elapse, equal, until
 from tools.testbed.links import Links
 from tools.testbed.packets import PINGREQ, PINGRESP, connect, prop, puback, publish, subscribe
@@ -170,7 +170,7 @@ def test_39_strangers_on_the_port_of_nodes():
                     took = round_trip(source, to, "a", str(number))
                     check(max(took) < time_factor(), f"a message took {took} s")
             grown = cluster.nodes[0].memory() - before
-            check(grown < slack(40 << 20), f"{grown} bytes for strangers")
+            check(grown < 40 << 20, f"{grown} bytes for strangers")
             cluster.kill(2)
             cluster.start(2)
             cluster.wait()
