@@ -5,26 +5,7 @@
 
 #include <algorithm>
 
-#include "actors/rpc/buffered_stream.h"
-
 namespace skald::actors {
-namespace {
-
-/// Returns the limits for reading incoming RPC messages. They must never change, because a receiver
-/// with a smaller limit than the sender's would close the connection. Our calls stay far below them
-/// (Peer::kCallBytes).
-capnp::ReaderOptions reader_options() {
-  capnp::ReaderOptions options;
-  options.traversalLimitInWords = (64 << 20) / sizeof(capnp::word);
-  return options;
-}
-
-Stream buffered(Stream stream) {
-  stream.bytes = kj::heap<BufferedStream>(kj::mv(stream.bytes));
-  return stream;
-}
-
-}  // namespace
 
 std::string brief(const kj::Exception& exception) {
   // Shorten descriptions such as "OpenSSL error; message = error:0A000086:..." to their first
@@ -55,20 +36,17 @@ std::string remote_address(kj::AsyncIoStream& stream) {
 }
 
 Connection::Connection(Stream stream)
-    : stream_(buffered(kj::mv(stream))),
-      network_(*stream_.bytes, capnp::rpc::twoparty::Side::CLIENT, reader_options()),
+    : stream_(kj::mv(stream)),
+      network_(*stream_.bytes, capnp::rpc::twoparty::Side::CLIENT),
       rpc_(capnp::makeRpcClient(network_)) {}
 
 Connection::Connection(Stream stream, schema::Handshake::Client handshake)
-    : stream_(buffered(kj::mv(stream))),
-      network_(*stream_.bytes, capnp::rpc::twoparty::Side::SERVER, reader_options()),
+    : stream_(kj::mv(stream)),
+      network_(*stream_.bytes, capnp::rpc::twoparty::Side::SERVER),
       rpc_(capnp::makeRpcServer(network_, kj::mv(handshake))) {}
 
 schema::Handshake::Client Connection::handshake() {
-  capnp::MallocMessageBuilder message(4);
-  auto vat = message.initRoot<capnp::rpc::twoparty::VatId>();
-  vat.setSide(capnp::rpc::twoparty::Side::SERVER);
-  return rpc_.bootstrap(vat).castAs<schema::Handshake>();
+  return rpc_.bootstrap(network_.getPeerVatId()).castAs<schema::Handshake>();
 }
 
 }  // namespace skald::actors

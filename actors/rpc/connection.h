@@ -12,6 +12,7 @@
 #include <string>
 
 #include "actors/rpc/node.capnp.h"
+#include "actors/rpc/vat_network.h"
 
 namespace skald::actors {
 
@@ -40,14 +41,14 @@ class Connection {
   /// Returns a promise that is fulfilled when the connection ends. Use it to detect a disconnect.
   /// The exception of a failed RPC call is not reliable for that, because other failures have the
   /// same type.
-  kj::Promise<void> ended() { return network_.onDisconnect(); }
+  kj::Promise<void> ended() { return network_.ended(); }
   const std::string& remote() const { return stream_.remote; }
   /// Returns null without TLS.
   const SSL* tls() const { return stream_.tls; }
 
  private:
   Stream stream_;
-  capnp::TwoPartyVatNetwork network_;
+  VatNetwork network_;
   capnp::RpcSystem<capnp::rpc::twoparty::VatId> rpc_;
 };
 

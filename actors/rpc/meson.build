@@ -4,9 +4,9 @@ node_schema = custom_target('node_schema', input: ['node.capnp', 'gossip.capnp']
 node_schema_lib = static_library('skald_node_schema', node_schema, dependencies: capnp_rpc,
   override_options: ['werror=false', 'warning_level=0'], cpp_args: '-w')
 rpc_lib = static_library('skald_rpc',
-  files('buffered_stream.cc', 'call.cc', 'connection.cc', 'relays.cc', 'gossip_codec.cc',
+  files('call.cc', 'connection.cc', 'relays.cc', 'gossip_codec.cc',
         'hello_codec.cc', 'kj_loop.cc', 'line.cc', 'lines.cc', 'peer.cc',
-        'rpc_network.cc', 'connection_manager.cc', 'tls_stream.cc'),
+        'rpc_network.cc', 'connection_manager.cc', 'tls_stream.cc', 'vat_network.cc'),
   node_schema[0], node_schema[1], include_directories: root, implicit_include_directories: false,
   cpp_args: '-DCAF_ENABLE_TYPE_ID_CHECKS',
   dependencies: [actors_dependencies, gossip, capnp_rpc])

@@ -20,9 +20,10 @@ constexpr std::uint64_t kPingAfterUs[kChannels] = {timing::kPingControlUs, timin
 /// and are later batched into larger calls. Each pending call costs the library a few KB.
 constexpr std::size_t kCallsUnderWay = 64;
 constexpr std::size_t kBytesUnderWay = 8 << 20;
-/// We delay our answers to incoming calls, in order to send them with our next call or at the next
-/// tick. Once this many calls or bytes are unanswered, we answer at once.
-constexpr std::size_t kUnansweredCalls = 8;
+/// We answer incoming calls in batches: a separate answer would wake the other node, and run the
+/// library's code with cold CPU caches. Answers leave at the next tick, with our next call once
+/// half of kUnansweredCalls wait, or at once when this many calls or bytes are unanswered.
+constexpr std::size_t kUnansweredCalls = 32;
 constexpr std::size_t kUnansweredBytes = 128 << 10;
 /// While the received frames that actors have not handled yet exceed this many bytes, we do not
 /// answer bulk calls. That makes the senders pause.
@@ -291,7 +292,7 @@ void Peer::pump(Channel channel) {
 
 void Peer::push(Channel channel, std::vector<Line::Piece> taken) {
   ChannelLink& one = link_of(*pair_, channel);
-  answer(one);
+  if (2 * one.unanswered.size() >= kUnansweredCalls) answer(one);
   const auto kept = one.pieces.insert(one.pieces.end(), std::move(taken));
   std::size_t bytes = 0;
   for (const Line::Piece& piece : *kept) bytes += piece.bytes.size();

@@ -106,7 +106,7 @@ class Peer final : public KjPinned, private kj::TaskSet::ErrorHandler {
     std::size_t bytes = 0;  // frame bytes in those calls
     bool is_full = false;   // sending is paused, because `calls` or `bytes` is at its limit
     std::string partial;    // the pieces of a large frame received so far
-    // We delay answering the other node's calls, and confirming its answers, until our next call.
+    // We delay answering the other node's calls, and confirming its answers, until a later call.
     // Each separate message would wake that node.
     std::vector<kj::Own<kj::PromiseFulfiller<void>>> unanswered;  // the other node's calls
     std::size_t unanswered_bytes = 0;
