@@ -1,5 +1,6 @@
 #include "balancers/range_leader.h"
 
+#include <algorithm>
 #include <map>
 #include <set>
 
@@ -7,7 +8,9 @@ namespace skald::balancers {
 
 using range::StoreId;
 
-std::optional<Command> range_leader(const View& view) {
+namespace {
+
+std::optional<Command> spread_leaders(const View& view) {
   std::map<StoreId, std::size_t> leads;
   std::set<StoreId> drained;
   for (const StoreSeen& seen : view.stores) {
@@ -37,6 +40,34 @@ std::optional<Command> range_leader(const View& view) {
     }
   }
   return best;
+}
+
+std::optional<Command> gather_leaders(const View& view, StoreId at) {
+  const auto seen = std::ranges::find(view.stores, at, &StoreSeen::store);
+  if (!view.is_alive(at) || seen->is_suspect || seen->starts || seen->drains || seen->leaves)
+    return std::nullopt;
+  for (const auto& [id, range] : view.ranges()) {
+    const Standing standing = standing_of(range);
+    if (!standing.is_changing && !standing.voters.contains(at)) return spread_leaders(view);
+  }
+  for (const auto& [id, range] : view.ranges()) {
+    const StoreId leader = view.leader_of(id);
+    if (leader != at && view.is_alive(leader) && !standing_of(range).is_changing)
+      return Command{id, range.epoch, range::TransferTo{at}};
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+std::optional<Command> range_leader(const View& view) {
+  std::uint64_t load = 0;
+  for (const auto& [id, store] : view.landscape->stores()) {
+    if (view.is_alive(id)) load = std::max<std::uint64_t>(load, store.last.logged_mib_per_s);
+  }
+  if (load >= view.settings.spread_mib_per_s) return spread_leaders(view);
+  if (2 * load >= view.settings.spread_mib_per_s) return std::nullopt;
+  return gather_leaders(view, view.leader_of_first());
 }
 
 }  // namespace skald::balancers

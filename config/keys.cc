@@ -390,7 +390,12 @@ constexpr Key kKeys[] = {
   {"store.inbox.balancer.replica_cnt", "enabled", in<kInbox, &S::replica_cnt>, 0, 1, "",
    "as for `store.dist`", {}},
   {"store.inbox.balancer.range_leader", "enabled", in<kInbox, &S::range_leader>, 0, 1, "",
-   "spreads the leaders of the ranges of persistent sessions over the nodes", {}},
+   "places the leaders of the ranges of persistent sessions: on one node while the load is light, "
+   "and spread over the nodes otherwise", {}},
+  {"store.inbox.balancer.range_leader", "spread_mib_per_second", in<kInbox, &S::spread_mib_per_s>,
+   0, 100'000, "",
+   "spread the leaders when a node's inbox log grows this fast, and gather them below half of it. "
+   "0 always spreads them, which costs more CPU", {}},
   {"store.inbox.balancer.unreachable_replica_removal", "enabled",
    in<kInbox, &S::unreachable_replica_removal>, 0, 1, "",
    "as for `store.dist`", {}},

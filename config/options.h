@@ -346,6 +346,7 @@ struct StoreOptions {
   std::uint32_t split_mib_per_s = 32;
   std::uint32_t split_stored_mib = 1024;  // a range that holds more on disk is split
   std::uint32_t ranges_max = 64;          // no splits beyond this many ranges
+  std::uint32_t spread_mib_per_s = 4;     // see balancers/range_leader.h
 
   bool operator==(const StoreOptions&) const = default;
 };

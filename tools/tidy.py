@@ -108,6 +108,7 @@ EXCEPTIONS = {
     ("untested", "mqtt/tombstones.cc"): "its users test it: tests/dist, tests/retain",
     ("lock", "mqtt/publication.h"): "counts references to payloads that loops share",
     ("lock", "mqtt/topic/counted.h"): "counts references to route snapshots that loops share",
+    ("hash-iteration", "kv/store/write_cache.cc"): "sorts the entries before it returns them",
     ("unreferenced", "*/__*__.py"): "Python finds them by their names",
     ("import-path", "tools/tidy.py"): "names the words it looks for",
     ("import-path", "tests/house/*"): "holds examples of what is refused",

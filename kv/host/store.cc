@@ -129,8 +129,10 @@ void Store::finish_tick() {
         catch_up_.step(*host_, placement_.known(), [this](RangeId range, Done done) {
           request_here({range, range::ReadRequest{}}, std::move(done));
         });
-    if (auto news = placement_.announce(now_ms_, has_caught_up))
+    if (auto news = placement_.announce(now_ms_, has_caught_up)) {
+      news->says.logged_mib_per_s = upkeep_.logged_mib_per_s(now_ms_);
       ready_.announcement = std::move(news);
+    }
     give_up_silent();
   }
   application_.on_tick();

@@ -79,6 +79,7 @@ void Upkeep::logged(const store::WriteSet& set, std::uint64_t now_ms) {
   if (bytes == 0) return;
   unflushed_bytes_ += bytes;
   logged_bytes_ += bytes;
+  log_rate_.add(bytes, now_ms * 1000);
   logged_ms_ = now_ms;
 }
 
@@ -121,6 +122,8 @@ bool Upkeep::is_quiet(std::uint64_t now_ms) const {
 }
 
 void Upkeep::tick(std::uint64_t now_ms, bool disk_is_full) {
+  const std::uint64_t cancelled_before = std::exchange(cancelled_, data_.cancelled_deletes());
+  erased_ -= std::min(erased_, cancelled_ - cancelled_before);
   const bool is_modest = now_ms - flushed_ms_ >= timing::kQuietMs;
   const bool much = unflushed_bytes_ >= flush_bytes_ / (is_modest ? kModestShare : 1);
   const bool long_ago = unflushed_bytes_ > 0 && now_ms - flushed_ms_ >= timing::kFlushAfterMs;

@@ -53,6 +53,10 @@ class Upkeep {
   bool verifies() const { return verifies_; }
   bool is_busy() const { return is_under_way() || !to_compact_.empty(); }
   std::size_t unflushed_bytes() const { return unflushed_bytes_; }
+  /// See landscape::StoreAnnouncement::logged_mib_per_s.
+  std::uint32_t logged_mib_per_s(std::uint64_t now_ms) {
+    return static_cast<std::uint32_t>(log_rate_.per_s(now_ms * 1000) >> 20);
+  }
 
  private:
   bool is_quiet(std::uint64_t now_ms) const;
@@ -72,8 +76,10 @@ class Upkeep {
   // Bytes of log entries flushed since free memory was last returned to the system.
   std::size_t freed_bytes_ = 0;
   std::uint64_t logged_ms_ = 0;  // time at which the last command was logged
+  range::Rate log_rate_;
   std::uint64_t flushed_ms_ = 0;
-  std::uint64_t erased_ = 0;  // keys erased since the last compaction
+  std::uint64_t erased_ = 0;     // keys erased since the last compaction
+  std::uint64_t cancelled_ = 0;  // DataStore::cancelled_deletes() at the last tick
   // Bytes logged since the last compaction. Starts high, because an earlier process may have left
   // much to compact.
   std::uint64_t logged_bytes_ = std::uint64_t{1} << 40;

@@ -39,6 +39,9 @@ struct StoreAnnouncement {
   };
   std::vector<Replica> replicas;
   std::vector<RangeId> empty;  ///< ranges whose replica awaits its first snapshot
+  /// How much the store has lately written to its logs, rounded down. Followers write as much as
+  /// leaders, so this does not change when a leader moves.
+  std::uint32_t logged_mib_per_s = 0;
 };
 
 struct StoreView {

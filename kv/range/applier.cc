@@ -217,11 +217,12 @@ Status Applier::run_machine(const ApplyContext& context, std::string_view bytes,
   result.visible = true;
   Result<MachineResult> done = machine_->apply(context, bytes);
   if (!done.ok()) return done.error();
+  if (result.batch.writes.empty()) result.batch.writes.reserve(done->writes.size() + 2);
   for (Write& write : done->writes) {
     const std::optional<store::Space> space = store::find_space(record_.extents, write.key);
     SKALD_ASSERT(space.has_value());  // state machines write only inside their boundary
     if (write.kind == Write::Kind::put) {
-      result.batch.put(*space, std::move(write.key), std::move(write.value));
+      result.batch.put(*space, std::move(write.key), std::move(write.value), write.is_new);
     } else {
       result.batch.erase(*space, std::move(write.key));
     }

@@ -14,27 +14,24 @@ constexpr double kSecondsOfSum = static_cast<double>(kHalfLifeUs) / 1e6 / 0.6931
 /// large or busy queue would have its range split again and again.
 constexpr std::uint64_t kSmallestShare = 8;
 
-std::uint64_t rate(double sum) {
-  return static_cast<std::uint64_t>(std::llround(sum / kSecondsOfSum));
-}
-
 }  // namespace
 
-void LoadMeter::decay(std::uint64_t now_us) {
-  if (now_us <= at_us_) return;
-  if (at_us_ != 0) {
-    const double factor =
-        std::exp2(-static_cast<double>(now_us - at_us_) / static_cast<double>(kHalfLifeUs));
-    commands_ *= factor;
-    bytes_ *= factor;
+void Rate::add(std::uint64_t amount, std::uint64_t now_us) {
+  if (now_us > at_us_) {
+    sum_ *= std::exp2(-static_cast<double>(now_us - at_us_) / static_cast<double>(kHalfLifeUs));
+    at_us_ = now_us;
   }
-  at_us_ = now_us;
+  sum_ += static_cast<double>(amount);
+}
+
+std::uint64_t Rate::per_s(std::uint64_t now_us) {
+  add(0, now_us);
+  return static_cast<std::uint64_t>(std::llround(sum_ / kSecondsOfSum));
 }
 
 bool LoadMeter::on_command(std::size_t bytes, std::uint64_t now_us) {
-  decay(now_us);
-  commands_ += 1;
-  bytes_ += static_cast<double>(bytes);
+  commands_.add(1, now_us);
+  bytes_.add(bytes, now_us);
   if (now_us - sampled_us_ < kSampleEveryUs) return false;
   sampled_us_ = now_us;
   return true;
@@ -52,11 +49,10 @@ void LoadMeter::sample(std::string_view key) {
 }
 
 LoadReport LoadMeter::report(const Boundary& boundary, std::uint64_t now_us) {
-  decay(now_us);
   std::erase_if(samples_, [&boundary](const std::string& key) { return !boundary.contains(key); });
   LoadReport report;
-  report.commands_per_s = rate(commands_);
-  report.bytes_per_s = rate(bytes_);
+  report.commands_per_s = commands_.per_s(now_us);
+  report.bytes_per_s = bytes_.per_s(now_us);
   if (samples_.size() < kSamples / 2) return report;
   std::vector<std::string> sorted = samples_;
   std::sort(sorted.begin(), sorted.end());

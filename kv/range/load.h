@@ -43,6 +43,17 @@ struct LoadReport {
   bool operator==(const LoadReport&) const = default;
 };
 
+/// An exponentially weighted moving average of an amount per second.
+class Rate {
+ public:
+  void add(std::uint64_t amount, std::uint64_t now_us);
+  std::uint64_t per_s(std::uint64_t now_us);
+
+ private:
+  std::uint64_t at_us_ = 0;
+  double sum_ = 0;
+};
+
 class LoadMeter {
  public:
   explicit LoadMeter(Random random) : random_(random) {}
@@ -55,13 +66,10 @@ class LoadMeter {
   LoadReport report(const Boundary& boundary, std::uint64_t now_us);
 
  private:
-  void decay(std::uint64_t now_us);
-
   Random random_;
-  std::uint64_t at_us_ = 0;
   std::uint64_t sampled_us_ = 0;
-  double commands_ = 0;
-  double bytes_ = 0;
+  Rate commands_;
+  Rate bytes_;
   std::vector<std::string> samples_;
 };
 

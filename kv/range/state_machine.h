@@ -59,7 +59,8 @@ struct Write {
 
   Kind kind = Kind::put;
   std::string key;
-  std::string value;  // empty for erase
+  std::string value;    // empty for erase
+  bool is_new = false;  // optional; see store::WriteView::is_new
 
   bool operator==(const Write&) const = default;
 };

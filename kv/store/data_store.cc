@@ -84,7 +84,8 @@ Status DataStore::write(const DataBatch& batch) {
   writes.reserve(batch.writes.size() + batch.applied.size());
   for (const DataWrite& write : batch.writes) {
     SKALD_ASSERT(write.space >= kFirstSpace);
-    writes.push_back({rest.substr(0, sizeof(std::uint32_t) + write.key.size()), write.value});
+    writes.push_back(
+        {rest.substr(0, sizeof(std::uint32_t) + write.key.size()), write.value, write.is_new});
     rest.remove_prefix(writes.back().key.size());
   }
   const std::lock_guard order(order_);

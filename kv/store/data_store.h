@@ -145,6 +145,8 @@ class DataStore {
   /// apply thread.
   Status compact(Space space, const Interval& interval);
 
+  std::uint64_t cancelled_deletes() { return engine_->cancelled_deletes(); }
+
   /// Deferred checks of the data files for damage; see Engine::verify_next().
   bool has_unverified() const { return engine_->has_unverified(); }
   Status verify_next() { return engine_->verify_next(); }

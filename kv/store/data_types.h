@@ -45,6 +45,7 @@ struct DataWrite {
   Space space = 0;
   std::string key;
   std::optional<std::string> value;  // absent: delete the key
+  bool is_new = false;               // see WriteView::is_new
 };
 
 /// Changes that are written completely or not at all, over any number of ranges of the store.
@@ -55,8 +56,8 @@ struct DataBatch {
   std::vector<RangeId> removed;
   std::vector<Garbage> garbage;
 
-  void put(Space space, std::string key, std::string value) {
-    writes.push_back({space, std::move(key), std::move(value)});
+  void put(Space space, std::string key, std::string value, bool is_new = false) {
+    writes.push_back({space, std::move(key), std::move(value), is_new});
   }
   void erase(Space space, std::string key) {
     writes.push_back({space, std::move(key), std::nullopt});

@@ -3,10 +3,12 @@
 #include <leveldb/db.h>
 #include <leveldb/write_batch.h>
 
-#include <algorithm>
+#include <atomic>
+#include <mutex>
 #include <utility>
 
 #include "kv/store/database.h"
+#include "kv/store/write_cache.h"
 
 namespace skald::store {
 namespace {
@@ -70,27 +72,26 @@ class DiskEngine final : public Engine {
                           .compress = true,
                           .verify_tables = options.verify_tables,
                           .verify_at_open_bytes = options.verify_at_open_bytes,
-                          .hold_background = options.hold_background}) {}
+                          .hold_background = options.hold_background}),
+        cache_bytes_max_(options.write_buffer_bytes / 8) {}
 
-  /// Sorts the writes, because the memtable's skip list is faster in key order. Only the last write
-  /// of each key is applied.
   Status apply(std::vector<WriteView> writes) override {
-    std::ranges::stable_sort(writes, {}, &WriteView::key);
-    leveldb::WriteBatch batch;
-    for (std::size_t i = 0; i < writes.size(); ++i) {
-      const WriteView& write = writes[i];
-      if (i + 1 < writes.size() && writes[i + 1].key == write.key) continue;
-      if (write.value.has_value()) {
-        batch.Put(slice(write.key), slice(*write.value));
-      } else {
-        batch.Delete(slice(write.key));
-      }
+    if (Status s = status(); !s) return s;
+    {
+      const std::lock_guard lock(mutex_);
+      for (const WriteView& write : writes) cache_.add(write);
+      cancelled_deletes_ = cache_.cancelled_deletes();
+      if (cache_.bytes() < cache_bytes_max_) return {};
     }
-    return database_.write(batch, false);
+    return write_back();
   }
 
   Result<std::optional<std::string>> get(std::string_view key) override {
     if (Status s = status(); !s) return s.error();
+    {
+      const std::lock_guard lock(mutex_);
+      if (const auto cached = cache_.find(key)) return std::optional<std::string>(cached->value);
+    }
     std::string value;
     const leveldb::Status got = database_.db().Get(checked_read(), slice(key), &value);
     if (got.ok()) return std::optional(std::move(value));
@@ -99,18 +100,23 @@ class DiskEngine final : public Engine {
   }
 
   std::shared_ptr<EngineSnapshot> snapshot() override {
+    static_cast<void>(write_back());  // after a failure, cursor() refuses to read the snapshot
     return std::make_shared<DiskSnapshot>(database_);
   }
 
   Result<std::unique_ptr<EngineCursor>> cursor(const EngineSnapshot* snapshot) override {
-    if (Status s = status(); !s) return s.error();
+    if (Status s = snapshot == nullptr ? write_back() : status(); !s) return s.error();
     leveldb::ReadOptions read = checked_read();
     if (snapshot != nullptr) read.snapshot = static_cast<const DiskSnapshot*>(snapshot)->at;
     return std::unique_ptr<EngineCursor>(std::make_unique<DiskCursor>(database_, read));
   }
 
-  Status flush() override { return database_.flush(); }
+  Status flush() override {
+    if (Status s = write_back(); !s) return s;
+    return database_.flush();
+  }
   Status compact(std::string_view begin, std::string_view end) override {
+    if (Status s = write_back(); !s) return s;
     return database_.compact(begin, end);
   }
   std::uint64_t approximate_bytes(std::string_view begin, std::string_view end) override {
@@ -120,14 +126,44 @@ class DiskEngine final : public Engine {
     database_.db().GetApproximateSizes(&range, 1, &bytes);
     return bytes;
   }
-  std::uint64_t memory_bytes() override { return database_.memory_bytes(); }
+  std::uint64_t memory_bytes() override {
+    const std::lock_guard lock(mutex_);
+    return database_.memory_bytes() + cache_.bytes();
+  }
+  std::uint64_t cancelled_deletes() override { return cancelled_deletes_; }
   Status status() const override { return database_.usable(); }
   bool has_unverified() const override { return database_.has_unverified(); }
   Status verify_next() override { return database_.verify_next(); }
-  Status reopen() override { return database_.open(); }
+  Status reopen() override {
+    Status opened = database_.open();
+    if (opened) cache_.clear();
+    return opened;
+  }
 
  private:
+  /// Writes the whole cache in one batch, so that LevelDB always has the state after some apply().
+  Status write_back() {
+    const std::lock_guard lock(mutex_);
+    if (cache_.bytes() == 0) return status();
+    leveldb::WriteBatch batch;
+    for (const WriteView& write : cache_.sorted()) {
+      if (write.value.has_value()) {
+        batch.Put(slice(write.key), slice(*write.value));
+      } else {
+        batch.Delete(slice(write.key));
+      }
+    }
+    Status written = database_.write(batch, false);
+    if (written) cache_.clear();
+    return written;
+  }
+
   Database database_;
+  const std::size_t cache_bytes_max_;
+  std::mutex mutex_;
+  WriteCache cache_;  // guarded by mutex_
+  // A copy of the cache's count, so that a store's tick need not wait for a write-back.
+  std::atomic<std::uint64_t> cancelled_deletes_{0};
 };
 
 }  // namespace

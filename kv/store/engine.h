@@ -30,6 +30,9 @@ struct EngineWrite {
 struct WriteView {
   std::string_view key;
   std::optional<std::string_view> value;
+  /// A promise that the key does not exist before this put. If it is deleted soon, the engine can
+  /// then skip both writes. A false promise brings an old value back; the simulator checks for it.
+  bool is_new = false;
 };
 
 /// Iterates over the keys in order, as of the cursor's creation. Hold it for milliseconds only,
@@ -75,6 +78,8 @@ class Engine {
 
   /// Memory used by unflushed data and caches. For MemoryEngine, the size of all keys and values.
   virtual std::uint64_t memory_bytes() = 0;
+  /// The number of deletes so far that left nothing to compact, because their key was never stored.
+  virtual std::uint64_t cancelled_deletes() { return 0; }
 
   /// True while some files that existed when the engine was opened are not yet checked for damage.
   virtual bool has_unverified() const { return false; }

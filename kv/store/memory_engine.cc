@@ -86,7 +86,9 @@ Status MemoryEngine::apply(std::vector<WriteView> writes) {
   for (const WriteView& view : writes) {
     const EngineWrite write{std::string(view.key), std::optional<std::string>(view.value)};
     std::optional<std::string> before = put(map, write.key, write.value);
-    if (may_fail_) undo_.back().push_back({write.key, std::move(before)});
+    if (!may_fail_) continue;
+    SKALD_ASSERT(!view.is_new || !before);
+    undo_.back().push_back({write.key, std::move(before)});
   }
   return {};
 }

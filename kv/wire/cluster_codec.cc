@@ -61,6 +61,7 @@ std::string encode(const landscape::StoreAnnouncement& store) {
     replicas[i].setTerm(replica.term);
   }
   to.setHasCaughtUp(store.has_caught_up);
+  to.setLoggedMibPerS(store.logged_mib_per_s);
   to.setHasSlowDisk(store.has_slow_disk);
   auto empty = to.initEmpty(static_cast<unsigned>(store.empty.size()));
   for (unsigned i = 0; i < empty.size(); ++i) empty.set(i, store.empty[i].value);
@@ -72,6 +73,7 @@ Result<landscape::StoreAnnouncement> decode_store(std::string_view bytes) {
       bytes, [](schema::Store::Reader from) -> Result<landscape::StoreAnnouncement> {
         landscape::StoreAnnouncement store;
         store.has_caught_up = from.getHasCaughtUp();
+        store.logged_mib_per_s = from.getLoggedMibPerS();
         store.has_slow_disk = from.getHasSlowDisk();
         for (const auto one : from.getReplicas()) {
           Result<range::Descriptor> range = range::decode_descriptor(text(one.getDescriptor()));

@@ -99,7 +99,7 @@ RouteResult StateMachine::change_route(const range::ApplyContext& context,
     return RouteResult::full;
   }
   table_.put(route);
-  writes.push_back({range::Write::Kind::put, std::move(key), route_value(route)});
+  writes.push_back({range::Write::Kind::put, std::move(key), route_value(route), !present});
   return RouteResult::done;
 }
 

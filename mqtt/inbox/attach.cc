@@ -148,7 +148,7 @@ void StateMachine::take(Work& work, Session& session, const Attach& attach, bool
   table_.set_owner(session, attach.owner);
   ++usage_of(attach.name.tenant).online;
   tell_connected(work, session, attach);
-  put_session(work, session);
+  put_session(work, session, /*is_new=*/!resumes);
   if (previous) {
     // The incarnation can serve as the intent id, because both come from next_number().
     const std::uint64_t id = session.incarnation;

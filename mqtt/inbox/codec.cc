@@ -349,7 +349,9 @@ skald::Result<Command> decode_command(std::string_view bytes) {
   for (std::size_t left = read_count(reader); left > 0 && reader.ok(); --left) {
     command.publications.push_back(mqtt::read_publication(reader));
   }
-  for (std::size_t left = read_count(reader); left > 0 && reader.ok(); --left) {
+  const std::size_t count = read_count(reader);
+  command.operations.reserve(std::min<std::size_t>(count, 1024));  // the count is not checked yet
+  for (std::size_t left = count; left > 0 && reader.ok(); --left) {
     command.operations.push_back(alternative<Operation>(reader.u8(), reader));
     std::visit(Read{reader, version}, command.operations.back());
   }

@@ -198,7 +198,8 @@ Seq StateMachine::enqueue(Work& work, Session& session, const Insert::Target& ta
   ++inbox.usage.messages;
   inbox.usage.bytes += bytes;
   touch(session);
-  work.put(message_key(session.key(), seq), message_value(target, queued, content.encoded));
+  work.put(message_key(session.key(), seq), message_value(target, queued, content.encoded),
+           /*is_new=*/true);
   return seq;
 }
 

@@ -10,8 +10,8 @@
 
 namespace skald::inbox {
 
-void StateMachine::Work::put(std::string key, std::string value) {
-  applied.writes.push_back({range::Write::Kind::put, std::move(key), std::move(value)});
+void StateMachine::Work::put(std::string key, std::string value, bool is_new) {
+  applied.writes.push_back({range::Write::Kind::put, std::move(key), std::move(value), is_new});
 }
 
 void StateMachine::Work::erase(std::string key) {
@@ -129,8 +129,8 @@ std::vector<std::string> StateMachine::take_touched() {
   return std::exchange(touched_, {});
 }
 
-void StateMachine::put_session(Work& work, const Session& session) const {
-  work.put(session_key(session.key()), session_value(session, table_.owner_of(session)));
+void StateMachine::put_session(Work& work, const Session& session, bool is_new) const {
+  work.put(session_key(session.key()), session_value(session, table_.owner_of(session)), is_new);
 }
 
 std::optional<std::uint64_t> StateMachine::next_due_us() const {

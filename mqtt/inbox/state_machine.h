@@ -152,7 +152,7 @@ class StateMachine {
     std::uint64_t numbers = 0;  // incarnations and intent ids allocated so far
     std::uint64_t events = 0;   // presence event numbers allocated so far
 
-    void put(std::string key, std::string value);
+    void put(std::string key, std::string value, bool is_new = false);
     void erase(std::string key);
     OperationResult& list(Result result, std::uint32_t target = 0);
   };
@@ -220,7 +220,7 @@ class StateMachine {
   /// Marks the usage of the session's tenant as changed, for take_touched(). Requires: the session
   /// is persistent.
   void touch(const Session& session);
-  void put_session(Work& work, const Session& session) const;
+  void put_session(Work& work, const Session& session, bool is_new = false) const;
 
   // attach.cc
   static bool is_valid(const Work& work, const Attach& attach);

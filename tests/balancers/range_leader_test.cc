@@ -33,6 +33,26 @@ BOOST_AUTO_TEST_CASE(the_founder_gives_two_thirds_away) {
   for (const auto& [store, count] : leaders(scene)) BOOST_TEST((count == 2 || count == 3));
 }
 
+BOOST_AUTO_TEST_CASE(leaders_spread_under_load_and_gather_below_half_of_it) {
+  Scene scene = founded();
+  scene.ranges[1].end = "1z";  // makes it begin with the first key
+  const auto leaders_at = [&scene](std::uint32_t mib_per_s) {
+    scene.logged_mib_per_s = mib_per_s;
+    for (int moves = 0; const auto command = range_leader(scene.look()); ++moves) {
+      BOOST_REQUIRE(moves < 8);
+      scene.carry_out(*command);
+    }
+    return leaders(scene).size();
+  };
+  BOOST_TEST(leaders_at(3) == 1U);
+  BOOST_TEST(leaders_at(4) == 3U);
+  BOOST_TEST(leaders_at(2) == 3U);
+  scene.drained = {scene.ranges[1].leader};
+  BOOST_TEST(leaders_at(1) == 3U);
+  scene.drained = {};
+  BOOST_TEST(leaders_at(1) == 1U);
+}
+
 BOOST_AUTO_TEST_CASE(a_dead_node_gets_none) {
   Scene scene = founded();
   scene.silent_us[3] = 1;

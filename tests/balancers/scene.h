@@ -33,6 +33,7 @@ class Scene {
   std::map<std::uint64_t, Range> ranges;
   std::map<std::uint64_t, std::uint64_t> silent_us;  ///< how long each node has been silent
   Stores drained;
+  std::uint32_t logged_mib_per_s = 100;        ///< the load of every store
   std::map<std::uint64_t, std::string> zones;  ///< the zone of each node
   /// (range, store) pairs whose replica is in the configuration, but missing on the store.
   std::set<std::pair<std::uint64_t, std::uint64_t>> missing;
@@ -44,6 +45,7 @@ class Scene {
       says.store = range::StoreId{store};
       says.node = NodeId{store};
       says.version = 1;
+      says.logged_mib_per_s = logged_mib_per_s;
       for (const auto& [id, range] : ranges) {
         const bool is_here = range.voters.contains(store) || range.learners.contains(store);
         if (!is_here || missing.contains({id, store})) continue;

@@ -140,8 +140,8 @@ def run(programs, options, found):
             cluster.wait()
             if count > 1:
                 until(lambda cluster=cluster: cluster.has_voters(3), "three voters", 60)
-                until(functools.partial(cluster.has_spread_leaders, dict(programs)[build]),
-                      "the leaders are spread", 60)
+                until(functools.partial(cluster.has_placed_leaders, dict(programs)[build]),
+                      "the leaders are placed", 60)
         for name in sorted(options.rows, key=ORDER.index):
             for (count, build), cluster in clusters.items():
                 found[name, count, build].append((measure if ROWS[name].pairs else measure_visits)(

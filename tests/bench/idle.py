@@ -44,7 +44,7 @@ def main():
     Node.program = os.path.abspath(arguments.program)
     worst = 0
     with Cluster(3) as cluster:
-        until(cluster.has_spread_leaders, "the leaders are spread", 60)
+        until(cluster.has_placed_leaders, "the leaders are placed", 60)
         time.sleep(SETTLE_S)
         sent = [bytes_sent(node.pid) for node in cluster.nodes]
         before = [by_thread(node.pid) for node in cluster.nodes]

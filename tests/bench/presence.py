@@ -18,7 +18,7 @@ def measure(mode, args):
         for config in cluster.configs:
             config.write(preamble=f'[tenant.default]\npresence = "{mode}"\n' * (mode != "off"))
         cluster.start_all()
-        until(lambda: elapse(0.5) or (cluster.has_voters(3) and cluster.has_spread_leaders()),
+        until(lambda: elapse(0.5) or (cluster.has_voters(3) and cluster.has_placed_leaders()),
               "balance", 60)
         watcher = cluster.nodes[1].subscriber(("$SYS/brokers/+/clients/#", 1), version=4,
                                               name="watcher", clean=False)

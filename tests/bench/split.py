@@ -44,7 +44,7 @@ def main():
     failed = False
     with Cluster() as cluster, tempfile.TemporaryDirectory(prefix="skald-bench-") as folder:
         until(lambda: cluster.has_voters(3), "three voters", 60)
-        until(cluster.has_spread_leaders, "the leaders are spread", 60)
+        until(cluster.has_placed_leaders, "the leaders are placed", 60)
         for name in ("before", "during", "after"):
             out = os.path.join(folder, name)
             clients = load(cluster.nodes[0].port, arguments.rate, name, out)

@@ -10,19 +10,21 @@ from .checks import PATIENCE, WireError, equal, until
 from .node import Node, NodeConfig
 from .ports import free_ports
 
+SPREAD_KEY = "spread_mib_per_second"
+
 
 class Cluster:
     """`nodes[i]` is a Node, or None while it is stopped. `hosts`: where other nodes call a node,
     by index; something has to listen there, and to pass on to its port on 127.0.0.1. `tls`: nodes
     talk TLS, with certificates of `skald cert`; SKALD_WIRE_TLS=1 makes that the default. `admin`:
-    nodes have HTTP endpoints."""
+    nodes have HTTP endpoints. `spread`: the inbox leaders spread even without load."""
 
     def __init__(self, count=3, loops=2, env="Test", start=True, hosts=None,
-                 tls="SKALD_WIRE_TLS" in os.environ, admin=False):
+                 tls="SKALD_WIRE_TLS" in os.environ, admin=False, spread=False):
         self.folder = tempfile.TemporaryDirectory(prefix="skald-cluster-")
         self.ports = free_ports(count)
         self.nodes = [None] * count
-        self.loops = loops
+        self.loops, self.spread = loops, spread
         self.certificates = os.path.join(self.folder.name, "certificates") if tls else None
         if tls:
             subprocess.run([Node.program, "cert", "--dir", self.certificates, "--env", env,
@@ -57,6 +59,9 @@ class Cluster:
 
     def start(self, index, *arguments, **options):
         """Does not wait for the node, which may need the others before it serves."""
+        if self.spread:
+            options["env"] = {f"store.inbox.balancer.range_leader.{SPREAD_KEY}": 0,
+                              **(options.get("env") or {})}
         self.nodes[index] = Node(self.loops, arguments=("--config", self.config(index), *arguments),
                                  wait=False, **options)
         return self.nodes[index]
@@ -96,6 +101,13 @@ class Cluster:
         leaders = [one["leader"] for one in ranges if one["store"] == "inbox"]
         counts = [leaders.count(node) for node in {*leaders}]
         return len(counts) == len(self.nodes) and max(counts) - min(counts) <= 1
+
+    def has_placed_leaders(self, program=None):
+        """The leaders of a new, idle cluster will not move. They stay on the founder, unless the
+        build is too old to gather them."""
+        keys = subprocess.check_output([program or Node.program, "node", "--print-config"],
+                                       text=True)
+        return (SPREAD_KEY in keys and not self.spread) or self.has_spread_leaders(program)
 
     def kill(self, index):
         """As a power cut would end the process; the data stays."""

@@ -304,6 +304,8 @@ void draw_cluster(Random& random, MqttOptions& options) {
   options.network.reset_per_mille = 0;
 }
 
+/// For seeds from here up to kFirstSeedOfUpgrades, the inbox leaders gather on one node.
+constexpr std::uint64_t kFirstSeedOfGathering = 18'000'000;
 /// For seeds from here up to kFirstSeedOfGroups, the `members` simulation upgrades its cluster.
 constexpr std::uint64_t kFirstSeedOfUpgrades = 19'000'000;
 /// For seeds from here up to kFirstSeedOfPresence, only the shared-group workload runs.
@@ -367,6 +369,9 @@ MqttOptions draw_mqtt_options(std::uint64_t seed, std::uint32_t nodes) {
   options.node.disk.sync_spread = random.between(100, 20'000);
   options.node.disk.slow_per_mille = random.one_in(3) ? 20 : 0;
   options.node.nodes = nodes;
+  // Simulated loads are light, so the leaders spread only if the setting forces them to.
+  if (seed < kFirstSeedOfGathering || seed >= kFirstSeedOfUpgrades)
+    options.node.config.inbox_store.spread_mib_per_s = 0;
   options.node.has_in_memory_sessions = nodes == 1 && random.one_in(2);
   if (nodes > 1) draw_cluster(random, options);
   // Keep the skew within 500 ms, because nodes would correct a larger one (gossip::takes_time_of).

@@ -33,6 +33,7 @@ struct Site : broker::World {
   static MqttNodeOptions options_of(std::uint32_t nodes, std::uint32_t voter_count,
                                     std::uint32_t zones) {
     MqttNodeOptions options{.nodes = nodes, .voters = 0, .balances = true, .zones = zones};
+    options.config.inbox_store.spread_mib_per_s = 0;
     options.set_voter_count(voter_count);
     return options;
   }

@@ -64,7 +64,7 @@ def test_sessions_are_counted_and_listed_one_by_one():
 @OWN
 @memory(400)
 def test_replicas_and_balancers_of_a_cluster_under_load():
-    with Cluster() as cluster:
+    with Cluster(spread=True) as cluster:
         until(lambda: cluster.has_voters(3), "three voters", READY)
         until(cluster.has_spread_leaders, "the balancers are done", READY)
         places = [cluster.data(index) for index in range(3)]

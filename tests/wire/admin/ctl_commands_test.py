@@ -62,7 +62,7 @@ def test_clients_are_searched_by_state_and_sorted_by_queue():
 
 @OWN
 def test_sessions_of_any_node_are_subscribed_and_unsubscribed():
-    with Cluster() as cluster:
+    with Cluster(spread=True) as cluster:
         data, other = cluster.data(0), cluster.nodes[1]
         until(lambda: cluster.has_voters(3) and cluster.has_spread_leaders(), "balance", 60)
         clients = [other.client("transient"), other.client("persistent", properties=EXPIRY)]

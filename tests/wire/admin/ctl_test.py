@@ -368,7 +368,7 @@ def test_a_balancer_is_tuned_on_all_nodes():
 @OWN
 @memory(400)
 def test_a_balancer_is_switched_off_on_all_nodes():
-    with Cluster() as cluster:
+    with Cluster(spread=True) as cluster:
         until(lambda: cluster.has_voters(3), "three voters", READY)
         refused = ctl(cluster.data(0), "balancer", "inbox.leader", "off", fails=True)
         check("inbox.range_leader" in refused, f"names that there are: {refused}")

@@ -291,7 +291,7 @@ def test_groups_of_clients_do_not_push_a_declared_queue_out():
 @OWN
 @memory(400)
 def test_in_a_cluster():
-    with Cluster(start=False) as cluster:
+    with Cluster(start=False, spread=True) as cluster:
         for config in cluster.configs:
             config.write(preamble=table())
         cluster.start_all()

@@ -25,7 +25,7 @@ def test_a_clock_that_is_wrong_by_an_hour_ends_no_session():
     """Its node comes to lead ranges, and the leader says what time it is."""
     variables = wrong_clock("+1h")
     library = variables.pop("LD_PRELOAD")
-    cluster = Cluster(start=False, hosts=Links.HOSTS)
+    cluster = Cluster(start=False, spread=True, hosts=Links.HOSTS)
     with Links(cluster) as links, cluster:
         cluster.start_all()
         until(cluster.has_spread_leaders, "the leaders are spread", READY)

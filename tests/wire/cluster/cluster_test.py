@@ -15,10 +15,10 @@ KEEPS = prop(0x11, 600)  # a session that outlives its connection
 READY = 60  # seconds; a loaded machine
 
 
-def with_defaults(count=3):
+def with_defaults(count=3, spread=False):
     """Nodes that do not run yet. Their files name ports, also for HTTP, and leave addresses and the
     environment to the defaults."""
-    cluster = Cluster(count, start=False, tls=False)
+    cluster = Cluster(count, start=False, tls=False, spread=spread)
     for config, port in zip(cluster.configs, free_ports(count)):
         config.write(admin_port=port, host=None, bind=None, env=None)
     return cluster

@@ -167,7 +167,7 @@ def members(cluster, index=0):
 @OWN
 @memory(400)
 def test_ranges_are_split_while_backups_begin():
-    with Cluster() as cluster, futures.ThreadPoolExecutor() as other_operator:
+    with Cluster(spread=True) as cluster, futures.ThreadPoolExecutor() as other_operator:
         until(lambda: cluster.has_voters(3), "three voters", READY)
         file = os.path.join(cluster.folder.name, "backup")
 

@@ -19,7 +19,7 @@ class Drained(Cluster):
     """Three nodes with HTTP endpoints."""
 
     def __init__(self):
-        super().__init__(admin=True)
+        super().__init__(admin=True, spread=True)
         self.wait_until_ready()
         until(lambda: self.has_voters(3), "three voters", READY)
 

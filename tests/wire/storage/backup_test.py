@@ -101,7 +101,7 @@ def restored_is_whole(nodes, before):
 @OWN
 @memory(400)
 def test_a_loaded_cluster_becomes_a_new_one():
-    with folder() as place, with_defaults() as old, with_defaults() as new:
+    with folder() as place, with_defaults(spread=True) as old, with_defaults() as new:
         file = os.path.join(place, "backup")
         old.start_all()
         until(lambda: old.has_voters(3), "three voters", READY)

@@ -1,0 +1,69 @@
+#include "kv/store/write_cache.h"
+
+#include <absl/hash/hash.h>
+#include <absl/strings/string_view.h>
+
+#include <algorithm>
+
+namespace skald::store {
+
+WriteCache::Entry::Entry(const WriteView& write, bool is_new_key)
+    : key_size(static_cast<std::uint32_t>(write.key.size())),
+      value_size(static_cast<std::uint32_t>(write.value ? write.value->size() : 0)),
+      is_delete(!write.value),
+      is_new(is_new_key),
+      text(std::make_unique_for_overwrite<char[]>(std::size_t{key_size} + value_size)) {
+  write.key.copy(text.get(), key_size);
+  if (write.value) write.value->copy(text.get() + key_size, value_size);
+}
+
+WriteView WriteCache::Entry::view() const {
+  if (is_delete) return {*this, std::nullopt};
+  return {*this, std::string_view(text.get() + key_size, value_size)};
+}
+
+std::size_t WriteCache::Entry::bytes() const {
+  constexpr std::size_t kOverheadBytes = 128;  // the table, the allocator, and sorted()
+  return kOverheadBytes + key_size + value_size;
+}
+
+std::size_t WriteCache::Hash::operator()(std::string_view key) const {
+  return absl::Hash<absl::string_view>()({key.data(), key.size()});
+}
+
+void WriteCache::add(const WriteView& write) {
+  bool is_new = write.is_new;
+  if (const auto earlier = entries_.find(write.key); earlier != entries_.end()) {
+    // Only the first cached write tells what the database has. A key that is new after a cached
+    // delete is still in the database.
+    is_new = earlier->is_new;
+    bytes_ -= earlier->bytes();
+    entries_.erase(earlier);
+  }
+  if (is_new && !write.value) {
+    ++cancelled_deletes_;
+  } else {
+    bytes_ += entries_.insert(Entry(write, is_new)).first->bytes();
+  }
+}
+
+std::optional<WriteView> WriteCache::find(std::string_view key) const {
+  const auto found = entries_.find(key);
+  if (found == entries_.end()) return std::nullopt;
+  return found->view();
+}
+
+std::vector<WriteView> WriteCache::sorted() const {
+  std::vector<WriteView> all;
+  all.reserve(entries_.size());
+  for (const Entry& entry : entries_) all.push_back(entry.view());
+  std::ranges::sort(all, {}, &WriteView::key);
+  return all;
+}
+
+void WriteCache::clear() {
+  entries_.clear();
+  bytes_ = 0;
+}
+
+}  // namespace skald::store

@@ -1,0 +1,64 @@
+// A write-back cache in front of LevelDB's memtable.
+//
+// The memtable keeps every version of a key, and each costs a search, a flush and compactions. But
+// most writes are obsolete within milliseconds: an applied index is overwritten, and a message is
+// deleted when its subscriber acknowledges it. This cache keeps only the last write of each key,
+// and nothing of a key that was both created (WriteView::is_new) and deleted.
+//
+// Owned by the disk engine, which writes all of it back in one batch when bytes() reaches a limit.
+// Not thread-safe.
+#pragma once
+
+#include <absl/container/flat_hash_set.h>
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "kv/store/engine.h"
+
+namespace skald::store {
+
+class WriteCache {
+ public:
+  void add(const WriteView& write);
+  /// The last write of `key`. Views are valid until the cache changes.
+  std::optional<WriteView> find(std::string_view key) const;
+  /// All writes in key order, in which the memtable takes them fastest.
+  std::vector<WriteView> sorted() const;
+  void clear();
+
+  /// The approximate memory in use; 0 if the cache is empty.
+  std::size_t bytes() const { return bytes_; }
+  /// See Engine::cancelled_deletes().
+  std::uint64_t cancelled_deletes() const { return cancelled_deletes_; }
+
+ private:
+  struct Entry {
+    Entry(const WriteView& write, bool is_new_key);
+    operator std::string_view() const { return {text.get(), key_size}; }  // NOLINT: for lookups
+    WriteView view() const;
+    std::size_t bytes() const;
+
+    std::uint32_t key_size;
+    std::uint32_t value_size;
+    bool is_delete;
+    bool is_new;                   // the database below does not have the key
+    std::unique_ptr<char[]> text;  // the key, followed by the value
+  };
+  struct Hash {
+    using is_transparent = void;
+    std::size_t operator()(std::string_view key) const;
+  };
+  struct Equal : std::equal_to<std::string_view> {
+    using is_transparent = void;
+  };
+
+  absl::flat_hash_set<Entry, Hash, Equal> entries_;
+  std::size_t bytes_ = 0;
+  std::uint64_t cancelled_deletes_ = 0;
+};
+
+}  // namespace skald::store
