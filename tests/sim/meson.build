@@ -46,6 +46,7 @@ sim_runs = {
   'splits': '--world splits --nodes 3 --seeds 30',
   'kills': '--world kills --nodes 3 --seeds 20',
   'members': '--world members --seeds 30',
+  'gathered leaders': '--world members --first 18000001 --seeds 20',
   'groups': '--world mqtt --nodes 3 --first 20000001 --seeds 20',
   'presence': '--world splits --nodes 3 --first 60000001 --seeds 20',
   'upgrades': '--world members --first 19000001 --seeds 6',
