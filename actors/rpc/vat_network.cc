@@ -16,8 +16,8 @@ constexpr std::size_t kWord = sizeof(capnp::word);
 constexpr std::size_t kInputWords = (16 << 10) / kWord;
 /// Segments up to this size are copied together, so that they share a TLS record.
 constexpr std::size_t kCopiedWords = (4 << 10) / kWord;
-/// A larger output buffer is freed instead of reused.
-constexpr std::size_t kKeptBytes = 256 << 10;
+/// A write of this size takes no further messages, because TLS encrypts each write in one step.
+constexpr std::size_t kWriteBytes = 256 << 10;
 
 static_assert(std::endian::native == std::endian::little);  // as the segment table is
 static_assert(VatNetwork::kSegmentsMax / 2 < kInputWords);  // a segment table always fits
@@ -115,7 +115,7 @@ kj::Own<capnp::OutgoingRpcMessage> VatNetwork::newOutgoingMessage(unsigned first
 }
 
 void VatNetwork::send(kj::Own<Outgoing> message) {
-  queued_.add(kj::mv(message));
+  queued_.push_back(kj::mv(message));
   if (std::exchange(flushes_, true)) return;
   writing_ = kj::evalLast([this] { return flush(); }).eagerlyEvaluate([this](kj::Exception&&) {
     end_->fulfill();
@@ -127,10 +127,13 @@ kj::Promise<void> VatNetwork::flush() {
   leaving_.clear();
   pieces_.clear();
   copied_.clear();
-  if (copied_.capacity() > kKeptBytes) copied_.shrink_to_fit();
+  if (copied_.capacity() > kWriteBytes) copied_.shrink_to_fit();
   flushes_ = !queued_.empty();
   if (!flushes_) return kj::READY_NOW;
-  std::swap(leaving_, queued_);
+  for (std::size_t bytes = 0; !queued_.empty() && bytes < kWriteBytes; queued_.pop_front()) {
+    bytes += queued_.front()->sizeInWords() * kWord;
+    leaving_.add(kj::mv(queued_.front()));
+  }
   const auto put = [this](std::size_t number) {
     copied_.append(reinterpret_cast<const char*>(&number), sizeof(std::uint32_t));
   };

@@ -15,6 +15,7 @@
 #include <kj/vector.h>
 
 #include <cstddef>
+#include <deque>
 #include <string>
 
 namespace skald::actors {
@@ -64,7 +65,7 @@ class VatNetwork final : public capnp::TwoPartyVatNetworkBase,
   std::size_t in_begin_ = 0;  // the unparsed bytes of in_; they begin at a word boundary
   std::size_t in_end_ = 0;
 
-  kj::Vector<kj::Own<Outgoing>> queued_;
+  std::deque<kj::Own<Outgoing>> queued_;
   // The write in progress: its messages, copies of their small parts, and what the stream writes.
   kj::Vector<kj::Own<Outgoing>> leaving_;
   std::string copied_;
