@@ -4,11 +4,13 @@ project('skald', 'cpp',
   meson_version: '>=1.0.0',
   default_options: ['cpp_std=c++20', 'buildtype=plain', 'optimization=2', 'debug=false',
                     'warning_level=2', 'werror=true', 'b_ndebug=false', 'unity=on',
-                    'unity_size=100'])
+                    'unity_size=100', 'b_staticpic=false'])
 
 cpp = meson.get_compiler('cpp')
 add_project_arguments(cpp.get_supported_arguments('-Wconversion', '-Wno-sign-conversion'),
   language: 'cpp')
+# This and b_staticpic=false save CPU: with -fPIC, GCC would inline no public function.
+add_project_arguments('-fno-plt', language: 'cpp')
 if get_option('fail_points')
   add_project_arguments('-DSKALD_FAIL_POINTS', language: 'cpp')
 endif
@@ -49,8 +51,13 @@ subdir('mqtt')
 subdir('tools')  # Ninja keeps this order; as the last unit, this one would leave a core idle
 subdir('actors')
 
+# See actors/allocator.h. Sanitizers bring their own allocator.
+allocator = []
+if get_option('b_sanitize') == 'none' and not get_option('fuzz')
+  allocator = dependency('libtcmalloc_minimal')
+endif
 # Declared here so that it lands at build/skald.
-skald_program = executable('skald', dependencies: [commands, actors])
+skald_program = executable('skald', dependencies: [allocator, commands, actors])
 
 if get_option('tests')
   add_languages('c', native: false)  # the example of a balancer

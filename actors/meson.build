@@ -17,7 +17,7 @@ if get_option('fail_points')
   fail_point_sources = files('fail_points.cc', 'store/failing_disk.cc')
 endif
 actors_lib = static_library('skald_actors', fail_point_sources,
-  files('acceptor.cc', 'admin/admin_actor.cc', 'admin/admin_gathering.cc',
+  files('acceptor.cc', 'admin/admin_actor.cc', 'admin/admin_gathering.cc', 'allocator.cc',
         'admin/known_tenants.cc', 'admin/tenant_limits.cc',
         'admin/console_certificate.cc', 'admin/console_client.cc', 'admin/console_door.cc',
         'admin/console_gateway.cc', 'admin/console_system.cc',

@@ -5,7 +5,6 @@
 // * `import` migrates from Mosquitto.
 // * `bench` generates load.
 #include <fcntl.h>
-#include <malloc.h>
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
@@ -15,6 +14,7 @@
 #include <string>
 #include <string_view>
 
+#include "actors/allocator.h"
 #include "actors/cluster/balancer_library.h"
 #include "actors/fail_points.h"
 #include "actors/net/node_certificates.h"
@@ -167,11 +167,6 @@ skald::actors::Supervision supervision() {
   return found;
 }
 
-/// Disables glibc's "fast bins". They collect small freed blocks, which some later allocator call
-/// merges all at once. After a million routes are freed, that call would block Raft's ticks for 0.7
-/// seconds.
-void merge_freed_memory_at_once() { mallopt(M_MXFAST, 0); }
-
 /// Prints a warning for each sink whose secrets cannot be loaded, or whose queue would be lost in a
 /// restart. These problems do not keep the node from starting.
 void warn_of_sinks(const skald::config::Options& options) {
@@ -238,7 +233,7 @@ int run_node(const NodeArguments& arguments) {
   }
 #endif
   if (arguments.restore && !restore(*arguments.restore, loaded->options)) return 1;
-  merge_freed_memory_at_once();
+  skald::actors::tune_allocator();
   return skald::actors::run_node(
       *loaded, [&arguments] { return load(arguments); }, files, supervision());
 }

@@ -1,6 +1,5 @@
 #include "actors/store/log_writer.h"
 
-#include <malloc.h>
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
@@ -8,6 +7,7 @@
 #include <chrono>
 #include <utility>
 
+#include "actors/allocator.h"
 #include "actors/loop/thread_name.h"
 #include "actors/messages.h"
 
@@ -264,7 +264,7 @@ void LogWriter::maybe_compact(bool idle) {
   compacted_at_ = time;
   background_.submit([this] {
     static_cast<void>(log_->compact());  // if this fails, the next write reports it
-    malloc_trim(0);                      // return the freed memtable to the OS
+    release_free_memory();               // the compaction has freed a memtable
     {
       const std::lock_guard lock(mutex_);
       compacting_ = false;

@@ -1,12 +1,12 @@
 #include "actors/store/store_actor.h"
 
-#include <malloc.h>
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
 #include <caf/send.hpp>
 #include <utility>
 
+#include "actors/allocator.h"
 #include "actors/fail_points.h"
 #include "actors/logging.h"
 #include "actors/store/replica_actor.h"
@@ -268,7 +268,7 @@ void StoreActor::use_disks(stores::Ready& ready) {
       caf::anon_send(self, worth ? DataTidied{{}, *worth} : DataTidied{worth.error(), {}});
     });
   }
-  if (ready.trim_memory) background.submit([] { malloc_trim(0); });
+  if (ready.trim_memory) background.submit(release_free_memory);
   if (!ready.to_free.empty()) {
     background.submit([all = std::move(ready.to_free)]() mutable { all.clear(); });
   }
