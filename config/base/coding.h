@@ -23,9 +23,11 @@ inline void put_u8(std::string& out, std::uint8_t v) { out.push_back(static_cast
 /// Appends `v` in fixed-width big-endian form, so that the bytes sort in numeric order.
 template <std::unsigned_integral T>
 void put_be(std::string& out, T v) {
-  for (int shift = static_cast<int>(sizeof(T) - 1) * 8; shift >= 0; shift -= 8) {
-    out.push_back(static_cast<char>((v >> shift) & 0xff));
+  char bytes[sizeof v];
+  for (std::size_t i = 0; i < sizeof v; ++i) {
+    bytes[i] = static_cast<char>((v >> (sizeof v - 1 - i) * 8) & 0xff);
   }
+  out.append(bytes, sizeof v);
 }
 inline void put_be16(std::string& out, std::uint16_t v) { put_be(out, v); }
 inline void put_be32(std::string& out, std::uint32_t v) { put_be(out, v); }
@@ -49,11 +51,10 @@ inline void put_bytes(std::string& out, std::string_view v) {
 /// Appends a string to a key, preserving sort order. For example, "a" sorts before "ab", whatever
 /// follows them in the key. A zero byte is escaped as 00 ff, and 00 01 ends the string.
 inline void put_ordered(std::string& out, std::string_view v) {
-  for (const char c : v) {
-    out.push_back(c);
-    if (c == '\0') out.push_back('\xff');
+  for (std::size_t zero = 0; (zero = v.find('\0')) != v.npos; v.remove_prefix(zero + 1)) {
+    out.append(v.substr(0, zero + 1)).push_back('\xff');
   }
-  out.push_back('\0');
+  out.append(v).push_back('\0');
   out.push_back('\x01');
 }
 

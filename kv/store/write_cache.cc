@@ -7,8 +7,12 @@
 
 namespace skald::store {
 
-WriteCache::Entry::Entry(const WriteView& write, bool is_new_key)
-    : key_size(static_cast<std::uint32_t>(write.key.size())),
+WriteCache::Key::Key(std::string_view of)
+    : text(of), hash(absl::Hash<absl::string_view>()({of.data(), of.size()})) {}
+
+WriteCache::Entry::Entry(const WriteView& write, std::size_t key_hash, bool is_new_key)
+    : hash(key_hash),
+      key_size(static_cast<std::uint32_t>(write.key.size())),
       value_size(static_cast<std::uint32_t>(write.value ? write.value->size() : 0)),
       is_delete(!write.value),
       is_new(is_new_key),
@@ -18,8 +22,9 @@ WriteCache::Entry::Entry(const WriteView& write, bool is_new_key)
 }
 
 WriteView WriteCache::Entry::view() const {
-  if (is_delete) return {*this, std::nullopt};
-  return {*this, std::string_view(text.get() + key_size, value_size)};
+  const std::string_view key(text.get(), key_size);
+  if (is_delete) return {key, std::nullopt};
+  return {key, std::string_view(text.get() + key_size, value_size)};
 }
 
 std::size_t WriteCache::Entry::bytes() const {
@@ -27,13 +32,10 @@ std::size_t WriteCache::Entry::bytes() const {
   return kOverheadBytes + key_size + value_size;
 }
 
-std::size_t WriteCache::Hash::operator()(std::string_view key) const {
-  return absl::Hash<absl::string_view>()({key.data(), key.size()});
-}
-
 void WriteCache::add(const WriteView& write) {
+  const Key key(write.key);
   bool is_new = write.is_new;
-  if (const auto earlier = entries_.find(write.key); earlier != entries_.end()) {
+  if (const auto earlier = entries_.find(key); earlier != entries_.end()) {
     // Only the first cached write tells what the database has. A key that is new after a cached
     // delete is still in the database.
     is_new = earlier->is_new;
@@ -43,12 +45,12 @@ void WriteCache::add(const WriteView& write) {
   if (is_new && !write.value) {
     ++cancelled_deletes_;
   } else {
-    bytes_ += entries_.insert(Entry(write, is_new)).first->bytes();
+    bytes_ += entries_.insert(Entry(write, key.hash, is_new)).first->bytes();
   }
 }
 
 std::optional<WriteView> WriteCache::find(std::string_view key) const {
-  const auto found = entries_.find(key);
+  const auto found = entries_.find(Key(key));
   if (found == entries_.end()) return std::nullopt;
   return found->view();
 }

@@ -36,12 +36,21 @@ class WriteCache {
   std::uint64_t cancelled_deletes() const { return cancelled_deletes_; }
 
  private:
+  /// Keys carry their hash, so that the table can grow without reading their text.
+  struct Key {
+    explicit Key(std::string_view of);
+    Key(std::string_view of, std::size_t its_hash) : text(of), hash(its_hash) {}
+
+    std::string_view text;
+    std::size_t hash;
+  };
   struct Entry {
-    Entry(const WriteView& write, bool is_new_key);
-    operator std::string_view() const { return {text.get(), key_size}; }  // NOLINT: for lookups
+    Entry(const WriteView& write, std::size_t key_hash, bool is_new_key);
+    operator Key() const { return {{text.get(), key_size}, hash}; }  // NOLINT: for lookups
     WriteView view() const;
     std::size_t bytes() const;
 
+    std::size_t hash;
     std::uint32_t key_size;
     std::uint32_t value_size;
     bool is_delete;
@@ -50,10 +59,13 @@ class WriteCache {
   };
   struct Hash {
     using is_transparent = void;
-    std::size_t operator()(std::string_view key) const;
+    std::size_t operator()(const Key& key) const { return key.hash; }
   };
-  struct Equal : std::equal_to<std::string_view> {
+  struct Equal {
     using is_transparent = void;
+    bool operator()(const Key& a, const Key& b) const {
+      return a.hash == b.hash && a.text == b.text;
+    }
   };
 
   absl::flat_hash_set<Entry, Hash, Equal> entries_;
