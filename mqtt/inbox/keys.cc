@@ -120,10 +120,6 @@ std::string_view payload_prefix(std::string_view key) {
 
 std::string message_key(const Name& name, Seq seq) { return message_key(inbox_prefix(name), seq); }
 
-std::string messages_end(const Name& name) {
-  return prefix_end(with_tag(inbox_prefix(name), Tag::message, 0));
-}
-
 skald::Result<ParsedKey> parse_key(std::string_view key) {
   const auto damaged = [] { return Error{"inbox: a stored key cannot be read"}; };
   Reader reader(key);

@@ -88,9 +88,7 @@ std::string payload_key(PayloadId id);
 /// byte. Otherwise returns an empty view.
 std::string_view payload_prefix(std::string_view key);
 
-/// To read the queued messages from `seq` on, scan from message_key() to messages_end().
 std::string message_key(const Name& name, Seq seq);
-std::string messages_end(const Name& name);
 
 struct ParsedKey {
   // The key records an ended liveness epoch. Then `rest` holds the epoch, and no other field is

@@ -90,8 +90,8 @@ std::string intent_value(const Effect& intent);
 std::optional<Effect> read_intent(std::uint64_t id, std::string_view prefix,
                                   std::string_view value);
 
-/// decode_message() decodes a record from a scan between message_key() and messages_end(). To fetch
-/// a shared payload it calls `read`, which must return the value of a key in the same range.
+/// decode_message() decodes the record at a message_key(). To fetch a shared payload it calls
+/// `read`, which must return the value of a key in the same range.
 using ReadValue = absl::FunctionRef<std::optional<std::string>(const std::string& key)>;
 skald::Result<Message> decode_message(const range::Record& record, ReadValue read);
 

@@ -167,6 +167,18 @@ std::optional<SessionState> StateMachine::session_state(const Name& name) const 
   return state;
 }
 
+std::optional<StateMachine::Page> StateMachine::page(const Name& name, Seq from,
+                                                     std::size_t count) const {
+  const Found found = find(name);
+  if (found.session == nullptr || found.session->inbox == nullptr) return std::nullopt;
+  const Inbox& inbox = *found.session->inbox;
+  const auto& messages = inbox.traffic().messages;
+  Page page{.seqs = {}, .last = inbox.last};
+  for (auto at = messages.lower_bound(from); at != messages.end() && page.seqs.size() < count; ++at)
+    page.seqs.push_back(at->first);
+  return page;
+}
+
 // Returns a one-byte key, so that all keys with the same first byte (the hash byte) stay together.
 // Byte 0 cannot be a split point, because nothing precedes it.
 std::optional<std::string> StateMachine::split_key(std::string_view hint) const {

@@ -11,9 +11,9 @@
 // * rebuild.cc: restoring all of that from the records
 // * queue_calls.cc: calls to the queues of shared groups (mqtt/queue/machine.h)
 //
-// Only the size and expiry of a queued message are in memory. To deliver messages, read the store
-// from message_key(name, seq) to messages_end(name). A queue's last sequence number is derived from
-// its newest message, and gets a record of its own only when that message is erased. So an insert
+// Only the size and expiry of a queued message are in memory. To deliver messages, list them with
+// page(), and read each at its message_key(). A queue's last sequence number is derived from its
+// newest message, and gets a record of its own only when that message is erased. So an insert
 // is one write. Messages may share a payload (Insert::shares), which is erased with the last of
 // them; a rebuild counts the references.
 //
@@ -82,6 +82,13 @@ class StateMachine {
   std::optional<std::uint64_t> next_due_us() const;
   /// Returns nullopt unless a persistent session with this name exists.
   std::optional<SessionState> session_state(const Name& name) const;
+  /// The sequence numbers of some queued messages of a persistent session.
+  struct Page {
+    std::vector<Seq> seqs;
+    Seq last = 0;  ///< of the newest message that the session has ever had
+  };
+  /// Lists up to `count` messages, beginning at `from`; nullopt if there is no such session.
+  std::optional<Page> page(const Name& name, Seq from, std::size_t count) const;
   /// Returns the session's current connection, if any. `route` is the incarnation of a
   /// subscription. If that subscription was made by an earlier session with this client id, returns
   /// nullopt. Pass 0 to skip this check.

@@ -276,31 +276,31 @@ broker::SessionStateFound find_state(const broker::SessionStateWanted& wanted,
   return found;
 }
 
+/// Reads each message by its key. A scan would first move the store's whole write cache into
+/// LevelDB, and then walk over the deleted messages of the next session.
 broker::MessagesFetched fetch_messages(const broker::FetchMessages& wanted, range::Range* range,
                                        store::DataStore& data) {
   broker::MessagesFetched fetched{.session = wanted.session, .messages = {}, .next = wanted.from};
-  fetched.failed = true;
-  if (range == nullptr) return fetched;
-  const auto state = inbox_of(*range).session_state(wanted.name);
-  auto at = data.iterate(range->applier().record().extents);
-  if (!state || !at) return fetched;
-  const broker::MessagesFetched failed = fetched;
-  fetched.failed = false;
+  broker::MessagesFetched failed = fetched;
+  failed.failed = true;
+  if (range == nullptr) return failed;
+  // List one message more, to learn whether the page ends at the tail of the queue.
+  const auto page = inbox_of(*range).page(wanted.name, wanted.from, wanted.max_messages + 1UL);
+  if (!page) return failed;
+  const auto read = [&](const std::string& key) { return value_of(key, *range, data); };
   std::size_t bytes = 0;
-  at->seek(inbox::message_key(wanted.name, wanted.from));
-  const std::string end = inbox::messages_end(wanted.name);
-  for (; at->valid() && at->status() && at->key() < end; at->next()) {
+  for (const inbox::Seq seq : page->seqs) {
     if (fetched.messages.size() >= wanted.max_messages || bytes >= wanted.max_bytes) return fetched;
-    Result<inbox::Message> message =
-        inbox::decode_message({at->key(), at->value()},
-                              [&](const std::string& key) { return value_of(key, *range, data); });
+    const std::string key = inbox::message_key(wanted.name, seq);
+    const std::optional<std::string> value = read(key);
+    if (!value) return failed;
+    Result<inbox::Message> message = inbox::decode_message({key, *value}, read);
     if (!message) return failed;
     bytes += message->publication->size_bytes();
-    fetched.next = message->seq + 1;
+    fetched.next = seq + 1;
     fetched.messages.push_back(std::move(*message));
   }
-  if (!at->status()) return failed;
-  fetched.next = state->last + 1;
+  fetched.next = page->last + 1;
   fetched.at_tail = true;
   return fetched;
 }

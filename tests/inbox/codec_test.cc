@@ -85,8 +85,7 @@ BOOST_AUTO_TEST_CASE(keys_of_a_session_lie_together_and_are_read_back) {
       BOOST_REQUIRE(key > ended_epoch_key(hash_byte(parsed->hash), epoch(~0ULL, ~0ULL)));
       keys.emplace_back(key, name);
     }
-    BOOST_REQUIRE(message_key(name, ~0ULL) < messages_end(name));
-    BOOST_REQUIRE(accepted_key(prefix, 0) >= messages_end(name));
+    BOOST_REQUIRE(message_key(name, ~0ULL) < accepted_key(prefix, 0));
   }
   std::sort(keys.begin(), keys.end());
   std::vector<Name> seen;

@@ -158,7 +158,7 @@ struct Range {
   /// spaces.
   std::string queue(const Name& name) const {
     std::string all;
-    const std::string end = messages_end(name);
+    const std::string end = message_key(name, ~0ULL);
     for (auto at = records.lower_bound(message_key(name, 0));
          at != records.end() && at->first < end; ++at) {
       const auto message = decode_message({at->first, at->second}, reader_of(records));

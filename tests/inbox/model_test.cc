@@ -204,7 +204,7 @@ void compare(const Model& model, const StateMachine& machine, const Records& rec
       BOOST_REQUIRE_EQUAL(message->publication->payload(), entry.payload);
       ++at;
     }
-    BOOST_REQUIRE(at == records.end() || at->first >= messages_end(name));
+    BOOST_REQUIRE(at == records.end() || at->first >= message_key(name, ~0ULL));
   }
 }
 

@@ -110,6 +110,22 @@ BOOST_AUTO_TEST_SUITE_END()
 
 BOOST_AUTO_TEST_SUITE(queues)
 
+BOOST_AUTO_TEST_CASE(a_page_lists_the_messages_that_are_left) {
+  Range range;
+  BOOST_TEST(!range.machine.page(kName, 1, 9).has_value());
+  const Incarnation me = range(attach(60)).incarnation;
+  for (const char* one : {"1", "2", "3", "4", "5"}) range.insert(kName, one);
+  range(Finish{kName, me, {2, 5}});
+  const auto page = [&](Seq from, std::size_t count) {
+    return *range.machine.page(kName, from, count);
+  };
+  BOOST_TEST((page(1, 9).seqs == std::vector<Seq>{1, 3, 4}));
+  BOOST_TEST((page(2, 1).seqs == std::vector<Seq>{3}));
+  BOOST_TEST(page(1, 0).seqs.empty());
+  BOOST_TEST(page(6, 9).seqs.empty());
+  BOOST_TEST(page(6, 9).last == 5U);
+}
+
 BOOST_AUTO_TEST_CASE(messages_reach_who_is_online) {
   Range range;
   const Incarnation me = range(attach(60)).incarnation;
