@@ -1,6 +1,7 @@
 #include "kv/host/upkeep.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "kv/timing.h"
@@ -21,6 +22,8 @@ constexpr std::size_t kModestShare = 8;
 constexpr std::uint64_t kCompactAfterErased = 200'000;
 constexpr std::uint64_t kCompactQuietErased = 100;
 constexpr std::uint64_t kCompactRewrites = 4;
+/// Intervals are compacted together up to this size on disk.
+constexpr std::uint64_t kCompactPieceBytes = 48 << 20;
 /// Under load, compactions take at most 1/kCompactShare of the time.
 constexpr std::uint64_t kCompactShare = 10;
 /// Large records (see Replica::bulk_prefix()) are compacted away once the erased ones occupy
@@ -43,7 +46,7 @@ Result<std::optional<store::Garbage>> tidy(store::DataStore& data, const Tidy& p
   if (piece.compact || piece.verifies) {
     const Status done = piece.verifies
                             ? data.verify_next()
-                            : data.compact(piece.compact->space, piece.compact->interval);
+                            : data.compact(*piece.compact, piece.through.value_or(*piece.compact));
     if (!done) return done.error();
     return std::optional<store::Garbage>();
   }
@@ -165,24 +168,39 @@ bool Upkeep::is_worth_compacting(std::uint64_t now_ms, bool disk_is_full) {
   return bytes <= kCompactRewrites * logged_bytes_;
 }
 
+/// Joins neighbouring intervals into one piece, because LevelDB rewrites whole tables. Compacting
+/// each small interval by itself would rewrite the same tables many times.
+void Upkeep::plan_compaction() {
+  std::vector<store::Garbage> all;
+  for (const store::ReplicaRecord& record : data_.replicas()) {
+    all.push_back({record.local_space, {}});
+    for (const store::Extent& one : record.extents) all.push_back({one.space, one.interval});
+  }
+  std::ranges::sort(all, {},
+                    [](const auto& one) { return std::tie(one.space, one.interval.begin); });
+  for (store::Garbage& one : all) {
+    if (!to_compact_.empty() &&
+        data_.approximate_bytes(*to_compact_.back().compact, one) <= kCompactPieceBytes) {
+      to_compact_.back().through = std::move(one);
+    } else {
+      to_compact_.push_back({std::move(one)});
+    }
+  }
+}
+
 void Upkeep::tidy_more(std::uint64_t now_ms, bool disk_is_full) {
   if (is_tidying_) return;
   if (to_compact_.empty() && now_ms >= compact_not_before_ms_ &&
       is_worth_compacting(now_ms, disk_is_full)) {
     erased_ = logged_bytes_ = compact_ms_ = 0;
     compact_not_before_ms_ = now_ms + timing::kQuietMs;
-    for (const store::ReplicaRecord& record : data_.replicas()) {
-      to_compact_.push_back({record.local_space, {}});
-      for (const store::Extent& one : record.extents) {
-        to_compact_.push_back({one.space, one.interval});
-      }
-    }
+    plan_compaction();
   }
   bulk_under_way_ = next_bulk(now_ms);
   if (bulk_under_way_) {
     ready_.tidy = Tidy{bulk_under_way_};
   } else if (!to_compact_.empty()) {
-    ready_.tidy = Tidy{std::move(to_compact_.back())};
+    ready_.tidy = std::move(to_compact_.back());
     to_compact_.pop_back();
   } else if (now_ms >= began_ms_ + timing::kQuietMs && data_.has_unverified()) {
     ready_.tidy = Tidy{.compact = {}, .verifies = true};
@@ -208,7 +226,7 @@ void Upkeep::tidied(std::optional<store::Garbage> worth, std::uint64_t now_ms) {
   }
   compact_ms_ += now_ms - piece_began_ms_;
   compact_not_before_ms_ = std::max(compact_not_before_ms_, now_ms + kCompactShare * compact_ms_);
-  if (worth) to_compact_.push_back(std::move(*worth));
+  if (worth) to_compact_.push_back({std::move(worth)});
 }
 
 }  // namespace skald::host

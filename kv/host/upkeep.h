@@ -62,6 +62,7 @@ class Upkeep {
   bool is_quiet(std::uint64_t now_ms) const;
   void maybe_trim(std::uint64_t now_ms);
   bool is_worth_compacting(std::uint64_t now_ms, bool disk_is_full);
+  void plan_compaction();
   bool is_large(const store::Garbage& erased);
   std::optional<store::Garbage> next_bulk(std::uint64_t now_ms);
 
@@ -83,7 +84,7 @@ class Upkeep {
   // Bytes logged since the last compaction. Starts high, because an earlier process may have left
   // much to compact.
   std::uint64_t logged_bytes_ = std::uint64_t{1} << 40;
-  std::vector<store::Garbage> to_compact_;
+  std::vector<Tidy> to_compact_;
   std::uint64_t compact_ms_ = 0;  // time spent on the current compaction
   std::uint64_t compact_not_before_ms_ = 0;
   std::uint64_t piece_began_ms_ = 0;

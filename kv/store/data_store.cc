@@ -186,6 +186,11 @@ std::uint64_t DataStore::approximate_bytes(const Extents& extents) {
   return bytes;
 }
 
+std::uint64_t DataStore::approximate_bytes(const Garbage& first, const Garbage& last) {
+  return engine_->approximate_bytes(physical_key(first.space, first.interval.begin),
+                                    physical_end(last.space, last.interval.end));
+}
+
 Result<std::shared_ptr<DataSnapshot>> DataStore::snapshot(RangeId range) {
   const std::lock_guard order(order_);
   if (Status s = engine_->status(); !s) return s.error();
@@ -234,7 +239,12 @@ Result<DataStore::GarbageStep> DataStore::collect_garbage(std::uint64_t max_keys
 }
 
 Status DataStore::compact(Space space, const Interval& interval) {
-  return engine_->compact(physical_key(space, interval.begin), physical_end(space, interval.end));
+  return compact({space, interval}, {space, interval});
+}
+
+Status DataStore::compact(const Garbage& first, const Garbage& last) {
+  return engine_->compact(physical_key(first.space, first.interval.begin),
+                          physical_end(last.space, last.interval.end));
 }
 
 DataCounters DataStore::counters() const {

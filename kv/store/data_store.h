@@ -134,6 +134,8 @@ class DataStore {
   std::uint64_t memory_bytes() { return engine_->memory_bytes(); }
   /// Approximate size on disk; may leave out data that is not flushed yet.
   std::uint64_t approximate_bytes(const Extents& extents);
+  /// The same for all that compact(first, last) covers.
+  std::uint64_t approximate_bytes(const Garbage& first, const Garbage& last);
 
   struct GarbageStep {
     bool more = false;
@@ -144,6 +146,8 @@ class DataStore {
   /// Frees the disk space of deleted keys. May block for a long time, so do not call it on the
   /// apply thread.
   Status compact(Space space, const Interval& interval);
+  /// Compacts from the beginning of `first` to the end of `last`, with all spaces in between.
+  Status compact(const Garbage& first, const Garbage& last);
 
   std::uint64_t cancelled_deletes() { return engine_->cancelled_deletes(); }
 

@@ -102,6 +102,33 @@ BOOST_AUTO_TEST_CASE(data_is_flushed_when_much_is_logged_or_all_is_quiet_but_nev
   BOOST_TEST(flushes_at(timing::kQuietMs + 2));
 }
 
+BOOST_AUTO_TEST_CASE(small_ranges_are_compacted_together_but_not_across_much_garbage) {
+  const auto data = std::move(*store::DataStore::open(std::make_unique<store::MemoryEngine>()));
+  store::DataBatch batch;
+  for (std::uint64_t range = 8; range > 0; --range) {
+    const store::Space space = data->allocate_space();
+    batch.replicas.push_back(
+        {RangeId{range}, ReplicaId{1}, data->allocate_space(), {{{}, space}}, "config"});
+    batch.applied.emplace_back(RangeId{range}, store::Applied{1, 1});
+    batch.erase(space, "key");
+    if (range == 5) batch.put(data->allocate_space(), "of no replica", std::string(50 << 20, 'x'));
+  }
+  BOOST_REQUIRE(data->write(batch).ok());
+  Ready ready;
+  Upkeep upkeep(*data, ready, 1000);
+  upkeep.applied(batch);
+  upkeep.tick(0, true);
+  for (const std::size_t first : {4U, 0U}) {
+    BOOST_REQUIRE(ready.tidy && ready.tidy->through);
+    BOOST_TEST(ready.tidy->compact->space == batch.replicas[first].extents.front().space);
+    BOOST_TEST(ready.tidy->through->space == batch.replicas[first + 3].local_space);
+    BOOST_TEST(tidy(*data, *ready.tidy).ok());
+    upkeep.tidied({}, 10);
+    upkeep.tidy_more(10, true);
+  }
+  BOOST_TEST(!upkeep.is_busy());
+}
+
 /// Unlike LevelDB, the in-memory engine frees erased records at once. So the test erases them only
 /// when it simulates a compaction.
 BOOST_AUTO_TEST_CASE(erased_bulk_is_compacted_by_its_bytes_and_seldom_in_vain) {
