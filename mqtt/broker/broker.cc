@@ -457,7 +457,10 @@ void Broker::send_requests() {
     appends_.send_rest();
     // Flush to other nodes first. The requests below may trigger a client's will, which must not
     // overtake that client's publishes.
-    if (!loop_.linger.holds()) nodes_.flush();
+    if (!loop_.linger.holds()) {
+      nodes_.flush();
+      loop_.send_route_requests();
+    }
     const std::vector<inbox::Completion> answered = inbox_.send();
     if (answered.empty()) return;
     for (const inbox::Completion& completion : answered) {
@@ -571,6 +574,7 @@ bool Broker::is_idle() const {
   // Also wait for messages in flight to other nodes. If a node is unresponsive, we ack the publish
   // and keep resending it. Stopping now could therefore lose an acked message (docs/design.md, P1).
   const bool waits = inbox_.waiting_bytes() > 0 || inbox_.size() > 0 || !departures_.empty() ||
+                     loop_.has_route_requests() ||
                      (nodes_.waiting_bytes() > 0 && SKALD_GUARD(Guard::kStopAwaitsChannels));
   // Give up if nothing can be committed, or if messages with very many persistent subscribers
   // (fleets) delay the stop too long. This is as safe as a crash, because those messages have not

@@ -9,7 +9,9 @@ namespace {
 
 // The setting `cluster.time_scale` does not apply to these times. They only trade latency for CPU,
 // and no protocol depends on them.
-constexpr std::uint64_t kPeriodUs = 1600;
+constexpr std::uint64_t kPeriodUs = 1700;
+constexpr std::uint64_t kReplicatedPeriodUs = 3000;
+constexpr std::uint64_t kReplicatedBusyPeriodUs = 7500;
 constexpr std::uint64_t kLongestUs = 20'000;
 constexpr std::uint32_t kFullBatch = 128;
 constexpr std::uint32_t kBusyBatch = 6;
@@ -18,18 +20,24 @@ constexpr std::uint64_t kEagerUs = 500'000;
 
 }  // namespace
 
-/// The publishes may wait for a quarter of the time that their client was silent. Subtract 1 ms
+/// The publishes may wait for half of the time that their client was silent. Subtract 1 ms
 /// first, because the clock counts whole milliseconds.
 void Linger::add_burst(std::uint64_t silent_ms) {
-  patience_us_ = std::min(patience_us_, (std::max<std::uint64_t>(silent_ms, 1) - 1) * 1000 / 4);
+  patience_us_ = std::min(patience_us_, (std::max<std::uint64_t>(silent_ms, 1) - 1) * 1000 / 2);
 }
 
-/// Returns the minimum interval between batches. After a large batch, it grows with that batch's
+/// Returns the minimum interval between batches. After a busy batch, it grows with that batch's
 /// round-trip time. After a small batch it stays short, because a longer wait would gather few
-/// extra messages.
+/// extra messages. A replicated commit costs three times as much as other batches, so it is worth a
+/// longer wait.
 std::uint64_t Linger::period_us() const {
-  if (sent_publishes_ < kBusyBatch) return kPeriodUs;
-  return std::max(kPeriodUs, (answered_us_ - sent_us_) * 3 / 2);
+  const bool is_replicated = !is_alone_ && (has_stored_ || requests_ > 0);
+  const std::uint64_t least_us = is_replicated ? kReplicatedPeriodUs : kPeriodUs;
+  if (requests_ > 0 && (!overlaps_ || sent_requests_ + sent_publishes_ < kBusyBatch)) return 0;
+  if (requests_ == 0 && sent_publishes_ < kBusyBatch) return early_us_ + least_us;
+  const std::uint64_t trip_us = answered_us_ - sent_us_;
+  return early_us_ + std::max({least_us, trip_us * 3 / 2,
+                               is_replicated ? std::min(trip_us * 3, kReplicatedBusyPeriodUs) : 0});
 }
 
 /// Checks whether delaying the batch was useful. The delay was useless if no message arrived in its
@@ -43,22 +51,27 @@ void Linger::judge_wait(std::uint64_t now_us) {
 
 std::uint64_t Linger::end_round(std::uint64_t now_us, bool is_answered) {
   if (is_answered) answered_us_ = std::min(answered_us_, now_us);
+  overlaps_ |= requests_ > 0 && answered_us_ == kNever;
   const bool is_urgent = patience_us_ == 0;
   if (patience_us_ != kNever) {
     if (deadline_us_ == kNever) first_us_ = now_us;
-    last_us_ = now_us;
+    const std::uint64_t gap_us = now_us - std::exchange(last_us_, now_us);
+    gap_us_ = (3 * gap_us_ + std::min(gap_us, kReplicatedPeriodUs)) / 4;
     if (now_us < eager_until_us_) patience_us_ = 0;
     deadline_us_ = std::min(deadline_us_, now_us + std::exchange(patience_us_, kNever));
   }
   if (deadline_us_ == kNever && requests_ + publishes_ == 0) return 0;
-  std::uint64_t due_us = std::min(deadline_us_, sent_us_ + kLongestUs);
-  if (answered_us_ != kNever)
-    due_us = std::min(due_us, requests_ > 0 ? now_us : sent_us_ + period_us());
-  if (now_us < due_us && requests_ + publishes_ < kFullBatch) return due_us - now_us;
+  const std::uint64_t turn_us = answered_us_ == kNever ? kNever : sent_us_ + period_us();
+  const std::uint64_t due_us = std::min({deadline_us_, turn_us, sent_us_ + kLongestUs});
+  const bool expects_more = requests_ > 0 || last_us_ + gap_us_ <= due_us;
+  if (now_us < due_us && expects_more && requests_ + publishes_ < kFullBatch)
+    return due_us - now_us;
+  early_us_ = !expects_more && due_us == turn_us && now_us < due_us ? due_us - now_us : 0;
   if (!is_urgent && deadline_us_ != kNever && now_us > first_us_) judge_wait(now_us);
   sent_us_ = now_us;
+  sent_requests_ = std::exchange(requests_, 0);
   sent_publishes_ = std::exchange(publishes_, 0);
-  requests_ = 0;
+  has_stored_ = overlaps_ = false;
   answered_us_ = deadline_us_ = kNever;
   return 0;
 }

@@ -1,5 +1,6 @@
 #include "mqtt/broker/loop_state.h"
 
+#include <algorithm>
 #include <iterator>
 #include <utility>
 #include <vector>
@@ -32,6 +33,7 @@ LoopState::LoopState(const Node& of, std::uint16_t loop, mqtt::TimeMs now)
       index(loop),
       now_ms(now),
       dispatch(dispatch_options(node, index), workspace, node.receivers),
+      linger(node.is_alone()),
       stats(node.shared, node.journal, now_ms),
       authority(*this),
       rights(*this),
@@ -92,6 +94,11 @@ void LoopState::send_credits() {
   for (const dispatch::Credit& credit : dispatch.back_pressure().take_credits()) {
     if (credit.publisher != 0) ready.credits.push_back(credit);
   }
+}
+
+void LoopState::send_route_requests() {
+  std::ranges::move(route_requests_, std::back_inserter(ready.route_requests));
+  route_requests_.clear();
 }
 
 void LoopState::hear(const dispatch::Credit& credit) {

@@ -40,6 +40,13 @@ class LoopState {
   void receive(const dispatch::LoopBatch& batch);
   void send_credits();
   void hear(const dispatch::Credit& credit);
+  /// Route requests linger with the inbox commands, so that both share frames and syncs.
+  void request_route(RouteRequest request) {
+    linger.add_request();
+    route_requests_.push_back(std::move(request));
+  }
+  void send_route_requests();
+  bool has_route_requests() const { return !route_requests_.empty(); }
 
   /// Starts or continues a trace; see Tracer::read.
   trace::Tracer::Answer read_trace(const trace::Subject& subject, std::uint64_t after);
@@ -74,6 +81,8 @@ class LoopState {
   std::vector<session::Session*> flush_pressed();
   void hold_for_pressed(session::Session& publisher);
   void hold_for_pressed(const dispatch::RemotePublisher& publisher);
+
+  std::vector<RouteRequest> route_requests_;  // those that linger
 };
 
 }  // namespace skald::broker

@@ -1,22 +1,58 @@
 #include "mqtt/broker/linger.h"
 
+#include <algorithm>
 #include <boost/test/unit_test.hpp>
+#include <utility>
+#include <vector>
 
 namespace skald::broker::linger_test {
 namespace {
 
-/// A fixture in which a first publish has just been sent without delay, so the next ones may be
-/// held back for batching.
+/// A fixture in which publishes have just been sent, in close succession and without delay. So the
+/// next ones may be held back for batching.
 struct Lingering {
-  Lingering() { BOOST_TEST(publish(1000) == 0U); }
+  explicit Lingering(bool is_alone = true) : linger(is_alone) {
+    for (int i = 0; i < 20; ++i) BOOST_TEST(publish(1) == 0U);
+  }
 
   std::uint64_t round(std::uint64_t after_us, bool is_answered = true) {
     return linger.end_round(now_us += after_us, is_answered);
   }
-  std::uint64_t publish(std::uint64_t silent_ms, bool is_answered = true) {
-    linger.add_publish();
+  std::uint64_t publish(std::uint64_t silent_ms, bool is_answered = true,
+                        std::uint64_t after_us = 100) {
+    linger.add_publish(true);
     linger.add_burst(silent_ms);
-    return round(100, is_answered);
+    return round(after_us, is_answered);
+  }
+
+  /// Publishes of many clients arrive at equal distances, and each batch is answered at once.
+  struct Steady {
+    double batch_size = 0;
+    std::uint64_t median_wait_us = 0;
+    std::uint64_t longest_wait_us = 0;
+    int alarms = 0;  // batches that left by a timer
+  };
+  Steady steady(std::uint64_t gap_us) {
+    Steady found;
+    std::vector<std::uint64_t> waiting, waits;
+    int batches = 0;
+    const auto sent = [&] {
+      ++batches;
+      for (const std::uint64_t us : std::exchange(waiting, {})) waits.push_back(now_us - us);
+      round(0);
+    };
+    for (std::uint64_t next_us = now_us + gap_us; waits.size() < 3000; next_us += gap_us) {
+      waiting.push_back(next_us);
+      const std::uint64_t due_us = publish(1000, true, next_us - now_us);
+      if (due_us >= gap_us) continue;
+      if (due_us > 0) ++found.alarms;
+      if (due_us == 0 || round(due_us) == 0) sent();
+    }
+    std::ranges::sort(waits);
+    found.batch_size = static_cast<double>(waits.size()) / batches;
+    found.median_wait_us = waits[waits.size() / 2];
+    found.longest_wait_us = waits.back();
+    return found;
   }
 
   Linger linger;
@@ -33,9 +69,9 @@ BOOST_AUTO_TEST_CASE(publishes_in_close_succession_leave_together) {
   BOOST_TEST(!linger.holds());
 }
 
-BOOST_AUTO_TEST_CASE(a_client_waits_a_quarter_of_its_own_pace_at_most) {
-  BOOST_TEST(publish(3, false) == 500U);
-  BOOST_TEST(publish(1000, false) == 400U);
+BOOST_AUTO_TEST_CASE(a_client_waits_half_of_its_own_pace_at_most) {
+  BOOST_TEST(publish(3, false) == 1000U);
+  BOOST_TEST(publish(1000, false) == 900U);
   BOOST_TEST(publish(1, false) == 0U);
 }
 
@@ -43,6 +79,42 @@ BOOST_AUTO_TEST_CASE(a_request_waits_only_for_the_last_answer) {
   linger.add_request();
   BOOST_TEST(round(100, false) > 0U);
   BOOST_TEST(round(100) == 0U);
+}
+
+BOOST_AUTO_TEST_CASE(after_a_busy_batch_a_request_waits_for_a_period) {
+  Lingering cluster(false);
+  for (int i = 0; i < 10; ++i) cluster.linger.add_request();
+  BOOST_TEST(cluster.round(100) == 0U);
+  cluster.linger.add_request();
+  BOOST_TEST(cluster.round(1000, false) > 0U);
+  BOOST_TEST(cluster.round(1000) == 4000U);
+  BOOST_TEST(cluster.round(4000) == 0U);
+}
+
+BOOST_AUTO_TEST_CASE(the_steps_of_one_client_with_many_filters_never_wait) {
+  Lingering cluster(false);
+  for (int step = 0; step < 3; ++step) {
+    for (int filter = 0; filter < 10; ++filter) cluster.linger.add_request();
+    BOOST_TEST(cluster.round(1000) == 0U);
+    cluster.round(100, false);
+  }
+}
+
+BOOST_AUTO_TEST_CASE(a_steady_stream_is_batched_without_a_timer_and_with_short_waits) {
+  const Steady alone = steady(500);
+  BOOST_TEST(alone.batch_size > 3.3);
+  BOOST_TEST(alone.median_wait_us <= 500U);
+  BOOST_TEST(alone.alarms < 10);
+  const Steady replicated = Lingering(false).steady(2000);
+  BOOST_TEST(replicated.batch_size > 1.45);
+  BOOST_TEST(replicated.median_wait_us == 0U);
+  BOOST_TEST(replicated.longest_wait_us <= 3000U);
+  BOOST_TEST(replicated.alarms < 10);
+}
+
+BOOST_AUTO_TEST_CASE(a_slow_stream_never_waits) {
+  Lingering cluster(false);
+  BOOST_TEST(cluster.steady(3500).longest_wait_us == 0U);
 }
 
 BOOST_AUTO_TEST_CASE(a_range_that_does_not_answer_holds_up_nobody_for_long) {
@@ -57,7 +129,7 @@ BOOST_AUTO_TEST_CASE(urgent_work_and_a_full_batch_take_everything_along) {
   linger.add_urgent();
   BOOST_TEST(!linger.holds());
   BOOST_TEST(round(1, false) == 0U);
-  for (int i = 0; i < 1000; ++i) linger.add_publish();
+  for (int i = 0; i < 1000; ++i) linger.add_publish(true);
   BOOST_TEST(publish(1000, false) == 0U);
 }
 

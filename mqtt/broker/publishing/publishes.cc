@@ -14,7 +14,7 @@ void Publishes::send(Session& from, const dispatch::PublishResult& result) {
   const std::uint64_t id = joins ? joinable_ : open_.open(open_.defer(from));
   joinable_ = result.pending ? 0 : id;
   has_sent_ = true;
-  loop_.linger.add_publish();
+  loop_.linger.add_publish(result.pending);
   send({loop_.workspace.publication, &from, id}, result);
 }
 

@@ -68,7 +68,7 @@ void QueueCalls::manage(const std::string& tenant, const std::string& id,
 void QueueCalls::change_route(RouteRequest request, Done done) {
   request.tenant = loop_.stats.intern(request.tenant);
   if (done) routes_.emplace(request.token = ++last_token_, std::move(done));
-  loop_.ready.route_requests.push_back(std::move(request));
+  loop_.request_route(std::move(request));
 }
 
 /// Removing the route leaves a tombstone. Every node with a member of the group adds the same

@@ -158,11 +158,11 @@ void Subscriptions::completed(const SubscribeWait& wait, const inbox::Completion
     answer(token, dispatch::SubscribeOutcome::done);
     return;
   }
-  request_route({.kind = RouteRequest::Kind::add,
-                 .tenant = loop_.stats.intern(pending.name.tenant),
-                 .filter = std::string(parsed.filter),
-                 .token = wait_for(token),
-                 .receiver = route_of(pending, subscription)});
+  loop_.request_route({.kind = RouteRequest::Kind::add,
+                       .tenant = loop_.stats.intern(pending.name.tenant),
+                       .filter = std::string(parsed.filter),
+                       .token = wait_for(token),
+                       .receiver = route_of(pending, subscription)});
 }
 
 // -- unsubscribing
@@ -205,14 +205,14 @@ bool Subscriptions::begin_removal(const PendingAck& pending, const std::string& 
     return true;
   }
   const topic::Filter parsed = parsed_again(filter);
-  request_route({.kind = RouteRequest::Kind::remove,
-                 .tenant = loop_.stats.intern(pending.name.tenant),
-                 .filter = std::string(parsed.filter),
-                 .token = wait_for({.ack = ack, .filter = filter, .inbox = true}),
-                 .receiver = route_of(pending, subscription),
-                 .leaves_tombstone =
-                     (subscription.incarnation < pending.incarnation || pending.to_operator) &&
-                     SKALD_GUARD(Guard::kRouteTombstone)});
+  loop_.request_route({.kind = RouteRequest::Kind::remove,
+                       .tenant = loop_.stats.intern(pending.name.tenant),
+                       .filter = std::string(parsed.filter),
+                       .token = wait_for({.ack = ack, .filter = filter, .inbox = true}),
+                       .receiver = route_of(pending, subscription),
+                       .leaves_tombstone = (subscription.incarnation < pending.incarnation ||
+                                            pending.to_operator) &&
+                                           SKALD_GUARD(Guard::kRouteTombstone)});
   return true;
 }
 

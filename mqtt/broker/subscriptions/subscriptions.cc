@@ -320,11 +320,11 @@ ReasonCode Subscriptions::subscribe_here(Session& session, const topic::Filter& 
   if (!first && added) return ReasonCode::success;
   ++pending.waiting;
   ++adding_[key];
-  request_route({.kind = RouteRequest::Kind::subscribe,
-                 .tenant = session.tenant(),
-                 .filter = std::string(parsed.filter),
-                 .token = wait_for({.ack = change.ack, .filter = filter, .adding = key}),
-                 .receiver = {}});
+  loop_.request_route({.kind = RouteRequest::Kind::subscribe,
+                       .tenant = session.tenant(),
+                       .filter = std::string(parsed.filter),
+                       .token = wait_for({.ack = change.ack, .filter = filter, .adding = key}),
+                       .receiver = {}});
   return ReasonCode::success;
 }
 
@@ -388,11 +388,11 @@ void Subscriptions::drop(Session& session, const std::string& filter) {
   } else {
     const bool last = loop_.dispatch.unsubscribe(session, parsed.filter);
     if (last && !is_sys(parsed.filter) && !loop_.node.is_alone()) {
-      request_route({.kind = RouteRequest::Kind::unsubscribe,
-                     .tenant = session.tenant(),
-                     .filter = std::string(parsed.filter),
-                     .token = 0,
-                     .receiver = {}});
+      loop_.request_route({.kind = RouteRequest::Kind::unsubscribe,
+                           .tenant = session.tenant(),
+                           .filter = std::string(parsed.filter),
+                           .token = 0,
+                           .receiver = {}});
     }
     parts_.feeds.cancel(session.number, parsed.filter);
   }

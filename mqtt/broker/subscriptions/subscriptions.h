@@ -134,9 +134,6 @@ class Subscriptions {
   void answer(const Token& done, dispatch::SubscribeOutcome outcome);
   bool awaits_lease(std::uint64_t key, PendingAck& pending);
   void settle(std::uint64_t key);
-  void request_route(RouteRequest request) {
-    loop_.ready.route_requests.push_back(std::move(request));
-  }
 
   // Persistent sessions only:
   codec::ReasonCode subscribe_kept(Connection& from, const std::string& filter,
