@@ -149,22 +149,23 @@ class Scene:
              sum(max(0, self.disk(part) - before) for part, before in disk.items()), 150)
         show("bytes a session more in memory", (self.nodes[2].memory() - memory) / self.sessions)
 
-    def announce_through_a_kill(self):
-        """QoS 2; the publisher's node dies when the first of some devices has the message."""
-        watchers = [self.nodes[0].subscriber((fleet.TOPIC, 1), name=f"watcher{number}",
+    def announce_through_a_kill(self, victim):
+        """QoS 2; the publisher's node dies when the first of some devices has the message. Node 0
+        is the leader of the ranges."""
+        watchers = [self.nodes[1].subscriber((fleet.TOPIC, 1), name=f"watcher{number}",
                                              version=4, clean=False) for number in range(4)]
         self.announced.append(os.urandom(PAYLOAD_BYTES))
-        publisher = self.nodes[2].client("publisher", **PERSISTENT)
+        publisher = self.nodes[victim].client("publisher", **PERSISTENT)
         publisher.send(publish(fleet.TOPIC, self.announced[-1], 2, 1))
         until(lambda: any(one.readable(0) for one in watchers), "a device has it", PATIENCE)
         check(not publisher.readable(0), "too few sessions for a kill in the middle")
-        self.cluster.kill(2)
+        self.cluster.kill(victim)
         with timed("from a kill in the middle to PUBCOMP of the repeat"):
             publisher = self.nodes[1].client("publisher", **PERSISTENT)
             publisher.send(publish(fleet.TOPIC, self.announced[-1], 2, 1, dup=True))
             equal(publisher.receive(PATIENCE), pubrec(1), "PUBREC")
             publisher.exchange(pubrel(1), pubcomp(1))
-        show("seconds until the killed node serves", self.start(2))
+        show("seconds until the killed node serves", self.start(victim))
 
     def draw(self, first=0):
         drawn = random.sample(range(first, self.sessions), min(DRAWN, self.sessions - first))
@@ -201,7 +202,7 @@ class Scene:
                 stalls.split_a_range(self.cluster.data(0))
             show("ms of the latest tick so far", self.latest_tick_ms(), 250)
             self.nodes[2].forget_clients()
-            self.announce_through_a_kill()
+            self.announce_through_a_kill(2)
             self.connect(range(2, connected, 3), 3)
             with timed("more until all nodes are ready"):
                 self.cluster.wait_until_ready(PATIENCE)
@@ -248,7 +249,7 @@ def main():
             scene.under_load(options.connected)
         else:
             scene.announce_and_weigh()
-            scene.announce_through_a_kill()
+            scene.announce_through_a_kill(0)
         scene.draw(options.connected)
         scene.finish()
     return 1 if missed else 0
