@@ -2,7 +2,9 @@
 
 #include <malloc.h>
 
-#include <cstddef>
+#include <algorithm>
+
+#include "kv/timing.h"
 
 // From <gperftools/malloc_extension_c.h>. Their addresses are null unless tcmalloc is linked.
 extern "C" {
@@ -12,19 +14,43 @@ extern "C" {
 
 namespace skald::actors {
 
+namespace {
+
+constexpr std::size_t kReleasedAtOnceBytes = 4 << 20;
+
+bool has_tcmalloc() { return MallocExtension_ReleaseToSystem != nullptr; }
+
+std::size_t free_heap_bytes() {
+  std::size_t bytes = 0;
+  MallocExtension_GetNumericProperty("tcmalloc.pageheap_free_bytes", &bytes);
+  return bytes;
+}
+
+/// Asks for little at a time, because tcmalloc meanwhile holds a lock that all threads need.
+void release_heap_bytes(std::size_t bytes) {
+  for (std::size_t done = 0; done < bytes; done += kReleasedAtOnceBytes)
+    MallocExtension_ReleaseToSystem(kReleasedAtOnceBytes);
+}
+
+}  // namespace
+
 /// Disables glibc's "fast bins". They collect small freed blocks, which some later allocator call
 /// merges all at once. After a million routes are freed, that call would block Raft's ticks for 0.7
 /// seconds.
 void tune_allocator() { mallopt(M_MXFAST, 0); }
 
 void release_free_memory() {
-  if (MallocExtension_ReleaseToSystem == nullptr) return static_cast<void>(malloc_trim(0));
-  // Ask for little at a time, because tcmalloc meanwhile holds a lock that all threads need.
-  constexpr std::size_t kSliceBytes = 4 << 20;
-  std::size_t free_bytes = 0;
-  MallocExtension_GetNumericProperty("tcmalloc.pageheap_free_bytes", &free_bytes);
-  for (std::size_t done = 0; done < free_bytes; done += kSliceBytes)
-    MallocExtension_ReleaseToSystem(kSliceBytes);
+  if (has_tcmalloc()) return release_heap_bytes(free_heap_bytes());
+  malloc_trim(0);
+}
+
+void UnusedMemory::tick(std::uint64_t now_us) {
+  if (!has_tcmalloc()) return;
+  least_free_bytes_ = std::min(least_free_bytes_, free_heap_bytes());
+  if (now_us - since_us_ < timing::kQuietMs * 1000) return;
+  if (least_free_bytes_ >= kReleasedAtOnceBytes) release_heap_bytes(least_free_bytes_);
+  since_us_ = now_us;
+  least_free_bytes_ = free_heap_bytes();
 }
 
 }  // namespace skald::actors

@@ -4,11 +4,26 @@
 // (design.md section 3). Both allocators keep freed memory until they are told to release it.
 #pragma once
 
+#include <cstddef>
+#include <cstdint>
+
 namespace skald::actors {
 
 /// Call it once, before a node starts its threads.
 void tune_allocator();
 /// Returns freed memory to the operating system. Thread-safe, but slow: call it in the background.
 void release_free_memory();
+
+/// Releases the memory that has stayed free for some seconds, for example after a huge packet.
+/// tcmalloc would do so only while more is being freed. Owned by the main thread.
+class UnusedMemory {
+ public:
+  /// Call it several times a second.
+  void tick(std::uint64_t now_us);
+
+ private:
+  std::uint64_t since_us_ = 0;
+  std::size_t least_free_bytes_ = 0;  // the minimum since since_us_
+};
 
 }  // namespace skald::actors

@@ -13,6 +13,7 @@
 
 #include "actors/acceptor.h"
 #include "actors/admin/admin_actor.h"
+#include "actors/allocator.h"
 #include "actors/authenticator.h"
 #include "actors/bridge/bridges.h"
 #include "actors/capacity.h"
@@ -345,6 +346,7 @@ class Node {
          .quorums_stay = state_.margin >= 0});
     for (const Notice& notice : lifecycle_->take_notices()) log_notice(notice);
     state_.lifecycle = lifecycle_->state();
+    unused_memory_.tick(Clock::monotonic_us());
   }
 
   Status take(node::Step step) {
@@ -591,6 +593,7 @@ class Node {
   std::vector<std::unique_ptr<Loop>> store_loops_;
   std::unique_ptr<LogWriter> log_writer_;
   Background background_;
+  UnusedMemory unused_memory_;
   std::unique_ptr<Loop> control_loop_;
   caf::actor monitor_;
   std::vector<net::ListeningSocket> sockets_;  // held until they are passed to the acceptor

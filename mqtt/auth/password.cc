@@ -5,6 +5,7 @@
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
+#include <sys/mman.h>
 
 #include <algorithm>
 #include <charconv>
@@ -65,6 +66,14 @@ const unsigned char* bytes(std::string_view text) {
 }
 unsigned char* bytes(std::string& text) { return reinterpret_cast<unsigned char*>(text.data()); }
 
+/// Argon2 needs many megabytes for a moment. They bypass the allocator, which would keep them.
+int map_memory(std::uint8_t** memory, std::size_t size) {
+  void* const mapped = mmap(nullptr, size, PROT_READ | PROT_WRITE,
+                            MAP_PRIVATE | MAP_ANONYMOUS | MAP_POPULATE, -1, 0);
+  *memory = mapped == MAP_FAILED ? nullptr : static_cast<std::uint8_t*>(mapped);
+  return *memory == nullptr ? ARGON2_MEMORY_ALLOCATION_ERROR : ARGON2_OK;
+}
+
 bool argon2id_raw(std::string_view password, std::string_view salt, const Argon2Cost& cost,
                   std::string& out) {
   argon2_context context{};
@@ -80,6 +89,8 @@ bool argon2id_raw(std::string_view password, std::string_view salt, const Argon2
   context.lanes = cost.lanes;
   context.threads = 1;  // the caller decides how many cores logins may take
   context.version = ARGON2_VERSION_13;
+  context.allocate_cbk = map_memory;
+  context.free_cbk = [](std::uint8_t* memory, std::size_t size) { munmap(memory, size); };
   return argon2_ctx(&context, Argon2_id) == ARGON2_OK;
 }
 

@@ -2,9 +2,9 @@
 import os
 import sys
 
-from tests.wire.harness import MB, main, memory
+from tests.wire.harness import MB, Skip, main, memory, sanitized
 from tests.wire.storage.large_commands_test import EXPIRY, OWN, away
-from tools.testbed import Node, check, equal
+from tools.testbed import Node, check, equal, until
 from tools.testbed.packets import publish
 
 
@@ -25,6 +25,18 @@ def test_one_message_of_any_size_that_is_configured():
         check(client.next(30).payload == payload, "the first message is another")
         check(client.next(30).payload == payload, "the second message is another")
         equal(client.next(20).payload, b"small")
+
+
+@OWN
+@memory(400)
+def test_its_memory_goes_back_to_the_system():
+    if sanitized():
+        raise Skip("a sanitizer keeps freed memory")
+    with Node(env={"mqtt.max_packet_size": 41 * MB}) as broker:
+        publisher, before = broker.client("publisher", 5), broker.memory()
+        publisher.send(publish("nobody", bytes(40 * MB), 1, 1, 5))
+        equal(publisher.next(30).reason, 0x10)
+        until(lambda: broker.memory() < before + 20 * MB, "it is freed", 30)
 
 
 if __name__ == "__main__":
