@@ -36,7 +36,7 @@ std::uint64_t Linger::period_us() const {
   if (requests_ > 0 && (!overlaps_ || sent_requests_ + sent_publishes_ < kBusyBatch)) return 0;
   if (requests_ == 0 && sent_publishes_ < kBusyBatch) return early_us_ + least_us;
   const std::uint64_t trip_us = answered_us_ - sent_us_;
-  return early_us_ + std::max({least_us, trip_us * 3 / 2,
+  return early_us_ + std::max({least_us, requests_ > 0 ? trip_us * 2 : trip_us * 3 / 2,
                                is_replicated ? std::min(trip_us * 3, kReplicatedBusyPeriodUs) : 0});
 }
 
