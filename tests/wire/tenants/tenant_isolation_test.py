@@ -263,6 +263,12 @@ def test_46_two_tenants_with_everything_equal():
             stats_are_apart(broker, sides)
             if epoch < 3:
                 restart(broker, sides, epoch != 1)
+        # A member's share of its group's messages depends on its speed.
+        for _ in range(4 * ROUNDS):
+            for side in sides:
+                if any(len(member.got) <= 100 for member in side.members):
+                    side.burst()
+            rest(sides)
         for side in sides:
             topics = retained_of(broker, side)
             check(len(topics) >= 8 and "wills/x" in topics, f"retained: {sorted(topics)}")
