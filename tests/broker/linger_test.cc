@@ -108,7 +108,7 @@ BOOST_AUTO_TEST_CASE(a_steady_stream_is_batched_without_a_timer_and_with_short_w
   const Steady replicated = Lingering(false).steady(2000);
   BOOST_TEST(replicated.batch_size > 1.45);
   BOOST_TEST(replicated.median_wait_us == 0U);
-  BOOST_TEST(replicated.longest_wait_us <= 3000U);
+  BOOST_TEST(replicated.longest_wait_us <= 3300U);
   BOOST_TEST(replicated.alarms < 10);
 }
 

@@ -15,8 +15,8 @@ using session::Session;
 namespace {
 
 /// Messages that the client is done with are reported to the inbox once this many have accumulated,
-/// or on the next tick.
-constexpr std::size_t kFinishAt = 128;
+/// or on the next tick. Early reports let messages end in the store's write cache.
+constexpr std::size_t kFinishAt = 32;
 
 bool by_server(session::End end) {
   return end == session::End::shutting_down || end == session::End::administrative ||
