@@ -11,6 +11,12 @@ add_project_arguments(cpp.get_supported_arguments('-Wconversion', '-Wno-sign-con
   language: 'cpp')
 # This and b_staticpic=false save CPU: with -fPIC, GCC would inline no public function.
 add_project_arguments('-fno-plt', language: 'cpp')
+# SKALD_ASSERT stays on. The libraries' own assertions are left to builds with sanitizers: with them,
+# Abseil's B-trees compare everything four times.
+is_sanitized = get_option('b_sanitize') != 'none' or get_option('fuzz')
+if not is_sanitized
+  add_project_arguments('-DNDEBUG', language: 'cpp')
+endif
 if get_option('fail_points')
   add_project_arguments('-DSKALD_FAIL_POINTS', language: 'cpp')
 endif
@@ -53,7 +59,7 @@ subdir('actors')
 
 # See actors/allocator.h. Sanitizers bring their own allocator.
 allocator = []
-if get_option('b_sanitize') == 'none' and not get_option('fuzz')
+if not is_sanitized
   allocator = dependency('libtcmalloc_minimal')
 endif
 # Declared here so that it lands at build/skald.
