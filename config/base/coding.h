@@ -35,11 +35,12 @@ inline void put_be64(std::string& out, std::uint64_t v) { put_be(out, v); }
 
 /// 7 bits per byte, least significant first; at most 10 bytes. Does not preserve sort order.
 inline void put_varint(std::string& out, std::uint64_t v) {
-  while (v >= 0x80) {
-    out.push_back(static_cast<char>((v & 0x7f) | 0x80));
-    v >>= 7;
-  }
-  out.push_back(static_cast<char>(v));
+  if (v < 0x80) return out.push_back(static_cast<char>(v));
+  char bytes[10];
+  std::size_t size = 0;
+  for (; v >= 0x80; v >>= 7) bytes[size++] = static_cast<char>((v & 0x7f) | 0x80);
+  bytes[size++] = static_cast<char>(v);
+  out.append(bytes, size);
 }
 
 /// A varint length, then the bytes. Does not preserve sort order.
@@ -90,19 +91,17 @@ class Reader {
 
   /// Rejects encodings longer than necessary or beyond 64 bits: each value has one encoding.
   std::uint64_t varint() {
+    const auto* bytes = reinterpret_cast<const unsigned char*>(rest_.data());
+    const std::size_t most = rest_.size() < 10 ? rest_.size() : 10;
     std::uint64_t v = 0;
-    unsigned shift = 0;
-    for (const char* at = rest_.data(); at != rest_.data() + rest_.size() && shift < 64; ++at) {
-      const auto byte = static_cast<std::uint8_t>(*at);
-      const bool too_big = shift == 63 && byte > 1;
-      const bool padded = shift > 0 && byte == 0;
+    for (std::size_t i = 0; i < most; ++i) {
+      v |= std::uint64_t{bytes[i] & 0x7fU} << (7 * i);
+      if (bytes[i] >= 0x80) continue;
+      const bool too_big = i == 9 && bytes[i] > 1;
+      const bool padded = i > 0 && bytes[i] == 0;
       if (too_big || padded) break;
-      v |= std::uint64_t{byte & 0x7fU} << shift;
-      if (byte < 0x80) {
-        rest_.remove_prefix(static_cast<std::size_t>(at + 1 - rest_.data()));
-        return v;
-      }
-      shift += 7;
+      rest_.remove_prefix(i + 1);
+      return v;
     }
     fail();
     return 0;
@@ -125,18 +124,22 @@ class Reader {
   /// Reads a string that `put_ordered` wrote.
   std::string ordered() {
     std::string v;
-    for (;;) {
-      const std::size_t zero = rest_.find('\0');
-      if (zero == std::string_view::npos) break;
-      v.append(rest_.substr(0, zero));
-      rest_.remove_prefix(zero + 1);
-      const std::uint8_t mark = u8();
-      if (mark == 0x01 && ok_) return v;
-      if (mark != 0xff) break;
-      v.push_back('\0');
+    ordered(v);
+    return v;
+  }
+  /// The same into `v`, whose memory is reused.
+  void ordered(std::string& v) {
+    v.clear();
+    for (std::size_t zero = 0;
+         (zero = rest_.find('\0')) != rest_.npos && zero + 1 < rest_.size();) {
+      const char mark = rest_[zero + 1];
+      if (mark != '\x01' && mark != '\xff') break;
+      v.append(rest_.data(), mark == '\x01' ? zero : zero + 1);
+      rest_.remove_prefix(zero + 2);
+      if (mark == '\x01') return;
     }
     fail();
-    return {};
+    v.clear();
   }
 
   /// Reads the version byte of a record, and fails unless it is from 1 to `newest`. After a
@@ -152,7 +155,7 @@ class Reader {
 
  private:
   template <std::unsigned_integral T>
-  T be() {
+  [[gnu::always_inline]] T be() {
     const std::string_view from = raw(sizeof(T));
     std::uint64_t v = 0;
     for (const char c : from) v = (v << 8) | static_cast<unsigned char>(c);

@@ -19,14 +19,14 @@ bool too_many_levels(std::string_view text, const Limits& limits) {
 }
 
 Refusal check_filter_level(std::string_view level, bool last) {
-  if (level.find('#') != std::string_view::npos) {
-    if (level.size() != 1) return Refusal::hash_not_alone;
-    if (!last) return Refusal::hash_not_last;
+  bool has_hash = false, has_plus = false;
+  for (const char c : level) {
+    has_hash |= c == '#';
+    has_plus |= c == '+';
   }
-  if (level.find('+') != std::string_view::npos && level.size() != 1) {
-    return Refusal::plus_not_alone;
-  }
-  return Refusal::none;
+  if (has_hash && level.size() != 1) return Refusal::hash_not_alone;
+  if (has_hash && !last) return Refusal::hash_not_last;
+  return has_plus && level.size() != 1 ? Refusal::plus_not_alone : Refusal::none;
 }
 
 }  // namespace
