@@ -102,7 +102,11 @@ struct ReadRest {
     inbox.no_local = (options & kNoLocal) != 0;
     inbox.subscription_id = static_cast<std::uint32_t>(id);
     if (id > UINT32_MAX) reader.fail();
-    if ((options & kHasUser) != 0) inbox.user = reader.bytes();
+    if ((options & kHasUser) != 0) {
+      inbox.user = reader.bytes();
+    } else {
+      inbox.user.reset();
+    }
   }
   void operator()(QueueReceiver& queue) const {
     queue.incarnation = reader.varint();
@@ -118,12 +122,6 @@ struct ReadRest {
   void operator()(GroupReceiver& group) const { (*this)(group.member); }
 };
 
-InboxReceiver read_inbox(Reader& reader) {
-  InboxReceiver inbox;
-  inbox.inbox = reader.ordered();
-  return inbox;
-}
-
 SessionMember read_member(Reader& reader) {
   if (reader.u8() != kSession) reader.fail();
   SessionMember session;
@@ -132,16 +130,33 @@ SessionMember read_member(Reader& reader) {
   return session;
 }
 
-Receiver read_receiver(Reader& reader) {
+/// Reuses the memory of an InboxReceiver. ReadRest sets its other fields.
+void read_receiver(Reader& reader, Receiver& receiver) {
   const std::uint8_t kind = reader.u8();
-  if (kind == kInbox) return read_inbox(reader);
-  if (kind == kMember) {
+  if (kind == kInbox) {
+    auto* inbox = std::get_if<InboxReceiver>(&receiver);
+    reader.ordered((inbox != nullptr ? *inbox : receiver.emplace<InboxReceiver>()).inbox);
+  } else if (kind == kMember) {
     std::string group = reader.ordered();
-    return GroupReceiver{.group = std::move(group), .member = read_member(reader)};
+    receiver = GroupReceiver{.group = std::move(group), .member = read_member(reader)};
+  } else if (kind == kQueue) {
+    receiver = QueueReceiver{.queue = reader.ordered()};
+  } else {
+    if (kind != kNode) reader.fail();
+    receiver = NodeReceiver{.epoch = read_liveness_epoch(reader)};
   }
-  if (kind == kQueue) return QueueReceiver{.queue = reader.ordered()};
-  if (kind != kNode) reader.fail();
-  return NodeReceiver{.epoch = read_liveness_epoch(reader)};
+}
+
+Status read_key(std::string_view key, Route& route) {
+  Reader reader(key);
+  reader.ordered(route.tenant);
+  reader.ordered(route.filter);
+  read_receiver(reader, route.receiver);
+  if (reader.done() && route.tenant != OldMember::kTenant) return {};
+  if (!decode_old_member(key)) return Error{"dist: a route's key cannot be read"};
+  route = {std::string(OldMember::kTenant), std::string(OldMember::kFilter),
+           InboxReceiver{std::string(key)}};
+  return {};
 }
 
 }  // namespace
@@ -166,15 +181,9 @@ std::string route_value(const Route& route) {
 }
 
 Result<Route> decode_route_key(std::string_view key) {
-  Reader reader(key);
   Route route;
-  route.tenant = reader.ordered();
-  route.filter = reader.ordered();
-  route.receiver = read_receiver(reader);
-  if (reader.done() && route.tenant != OldMember::kTenant) return route;
-  if (!decode_old_member(key)) return Error{"dist: a route's key cannot be read"};
-  return Route{std::string(OldMember::kTenant), std::string(OldMember::kFilter),
-               InboxReceiver{std::string(key)}};
+  if (const Status read = read_key(key, route); !read) return read.error();
+  return route;
 }
 
 std::optional<OldMember> decode_old_member(std::string_view key) {
@@ -199,17 +208,22 @@ const std::string& tombstone_prefix() {
   return prefix;
 }
 
-Result<Route> decode_route(std::string_view key, std::string_view value) {
-  Result<Route> route = decode_route_key(key);
-  if (!route.ok()) return route;
+Status decode_route(std::string_view key, std::string_view value, Route& route) {
+  if (Status read = read_key(key, route); !read) return read;
   Reader reader(value);
   reader.version(kRecordVersion);
-  std::visit(ReadRest{reader}, route->receiver);
-  if (route->tenant == OldMember::kTenant) {
+  std::visit(ReadRest{reader}, route.receiver);
+  if (route.tenant == OldMember::kTenant) {
     reader.varint();
     if (reader.u8() != 0) read_liveness_epoch(reader);
   }
   if (!reader.done()) return unreadable(reader, "value of a route");
+  return {};
+}
+
+Result<Route> decode_route(std::string_view key, std::string_view value) {
+  Route route;
+  if (const Status read = decode_route(key, value, route); !read) return read.error();
   return route;
 }
 

@@ -36,6 +36,8 @@ Result<Route> decode_route_key(std::string_view key);
 
 /// The reverse of route_key and route_value.
 Result<Route> decode_route(std::string_view key, std::string_view value);
+/// The same into `route`, whose memory is reused.
+Status decode_route(std::string_view key, std::string_view value, Route& route);
 
 /// A route in a legacy format. Releases without group queues stored one route for each persistent
 /// member of a shared group.

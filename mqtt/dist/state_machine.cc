@@ -155,12 +155,11 @@ Status StateMachine::rebuild_chunk(std::span<const range::Record> records) {
       if (Status loaded = tombstones_.load(record); !loaded) return loaded;
       continue;
     }
-    Result<Route> route = decode_route(record.key, record.value);
-    if (!route.ok()) return route.error();
-    if (!is_valid(*route) || !boundary_.contains(record.key)) {
+    if (Status read = decode_route(record.key, record.value, rebuilt_); !read) return read;
+    if (!is_valid(rebuilt_) || !boundary_.contains(record.key)) {
       return Error{"dist: a stored route is not valid, or not of this range"};
     }
-    table_.put(*route);
+    table_.put(rebuilt_);
   }
   return {};
 }

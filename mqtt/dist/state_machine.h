@@ -80,6 +80,7 @@ class StateMachine {
   mqtt::Tombstones tombstones_;
   range::Boundary boundary_;
   bool rebuilding_ = false;
+  Route rebuilt_;  // the last route of a rebuild, whose memory serves the next
 };
 
 static_assert(range::StateMachine<StateMachine>);

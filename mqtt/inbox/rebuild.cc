@@ -91,9 +91,7 @@ Status StateMachine::rebuild_record(const range::Record& record) {
 
 bool StateMachine::rebuild_session(const ParsedKey& key, std::string_view value) {
   std::optional<SessionRecord> record = read_session(value);
-  if (!record || !key.rest.empty() || record->user.size() > kMaxNameBytes ||
-      table_.find(key.hash, key.prefix) != nullptr)
-    return false;
+  if (!record || !key.rest.empty() || record->user.size() > kMaxNameBytes) return false;
   Session& session = table_.add(key.hash, key.prefix, record->user);
   session.incarnation = record->incarnation;
   session.birth = record->birth;
@@ -206,10 +204,14 @@ void StateMachine::boundary_changed(const range::Boundary& boundary) {
   rebuilt_ = nullptr;
   queues_.boundary_changed(boundary);
   // Checking the first key byte (the hash byte) is enough, because ranges split only on that byte.
-  table_.set_aside([&boundary](std::uint64_t hash) {
+  const auto leaves = [&boundary](std::uint64_t hash) {
     const auto byte = static_cast<char>(hash_byte(hash));
     return !boundary.contains({&byte, 1});
-  });
+  };
+  // Sessions are sorted by hash. If the first and the last stay, as after a rebuild, all stay.
+  const SessionSet& all = table_.sessions();
+  if (!all.empty() && (leaves(all.begin()->hash) || leaves(all.rbegin()->hash)))
+    table_.set_aside(leaves);
   free_split_off();
   absl::erase_if(payloads_,
                  [&](const auto& one) { return !boundary.contains(payload_key(one.first)); });

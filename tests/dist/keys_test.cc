@@ -32,6 +32,18 @@ std::vector<Route> examples() {
 
 BOOST_AUTO_TEST_SUITE(keys)
 
+BOOST_AUTO_TEST_CASE(a_reused_route_keeps_nothing_of_the_one_before) {
+  std::vector<Route> routes = examples();
+  routes.push_back({"t", "a", InboxReceiver{.inbox = "with a user", .user = "alice"}});
+  for (const Route& before : routes) {
+    for (const Route& route : routes) {
+      Route reused = before;
+      BOOST_REQUIRE(decode_route(route_key(route), route_value(route), reused).ok());
+      BOOST_CHECK(reused == route);
+    }
+  }
+}
+
 BOOST_AUTO_TEST_CASE(round_trips_and_truncations) {
   for (const Route& route : examples()) {
     const std::string key = route_key(route);
