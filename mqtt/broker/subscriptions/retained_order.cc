@@ -9,10 +9,10 @@ namespace skald::broker {
 
 void RetainedOrder::subscribed(std::uint64_t session, const retain::Feed::Wanted& wanted,
                                mqtt::TimeMs now_ms) {
-  const auto [found, is_new] = sessions_.try_emplace(session);
-  if (is_new) looks_.emplace_back(now_ms + kWindowMs, session);
-  found->second.is_active = !is_new;
   cancel(session, wanted.filter);
+  const auto [found, is_new] = sessions_.try_emplace(session);
+  if (is_new) looks_.emplace_back(found->second.look_ms = now_ms + kWindowMs, session);
+  found->second.is_active = !is_new;
   found->second.subscriptions.emplace(wanted.filter, Subscription{wanted});
 }
 
@@ -30,6 +30,9 @@ void RetainedOrder::cancel(std::uint64_t session, std::string_view filter) {
   if (one == found->second.subscriptions.end()) return;
   topics_ -= one->second.live.size();
   found->second.subscriptions.erase(one);
+  if (!found->second.subscriptions.empty()) return;
+  if (looks_.back() == std::pair(found->second.look_ms, session)) looks_.pop_back();
+  sessions_.erase(found);
 }
 
 void RetainedOrder::drop(std::uint64_t session) {
@@ -108,13 +111,13 @@ void RetainedOrder::tick(mqtt::TimeMs now_ms, absl::FunctionRef<bool(std::uint64
   for (; !looks_.empty() && looks_.front().first <= now_ms; looks_.pop_front()) {
     const std::uint64_t session = looks_.front().second;
     const auto found = sessions_.find(session);
-    if (found == sessions_.end()) continue;
+    if (found == sessions_.end() || found->second.look_ms != looks_.front().first) continue;
     const bool is_active =
         is_fed(session) || std::ranges::any_of(found->second.subscriptions, [](const auto& one) {
           return one.second.fed_up_to == kNotYet;
         });
     if (std::exchange(found->second.is_active, is_active) || is_active) {
-      looks_.emplace_back(now_ms + kWindowMs, session);
+      looks_.emplace_back(found->second.look_ms = now_ms + kWindowMs, session);
     } else {
       drop(session);
     }

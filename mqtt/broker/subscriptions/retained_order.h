@@ -46,6 +46,11 @@ class RetainedOrder {
   /// Call this when the subscription's snapshot of retained messages is taken. `number` is the last
   /// retain number in that snapshot.
   void begin(std::uint64_t session, std::string_view filter, std::uint64_t number);
+  /// True if no live copy of the publishes up to `number` is expected any more. A subscription that
+  /// finds no retained message in such a snapshot has nothing to order: cancel() it.
+  static bool is_settled(std::uint64_t number, mqtt::TimeMs now_ms) {
+    return number == 0 || number / 1000 + kWindowMs <= now_ms;
+  }
   void cancel(std::uint64_t session, std::string_view filter);
   void drop(std::uint64_t session);
   bool watches(std::uint64_t session) const { return sessions_.contains(session); }
@@ -88,11 +93,12 @@ class RetainedOrder {
   };
   struct Watched {
     std::map<std::string, Subscription, std::less<>> subscriptions;  // by filter
-    bool is_active = false;  // recently used, so it survives the next expiry check
+    mqtt::TimeMs look_ms = 0;  // the time of its next expiry check
+    bool is_active = false;    // recently used, so it survives that check
   };
 
   absl::flat_hash_map<std::uint64_t, Watched> sessions_;
-  // The time of each session's next expiry check, with the session number, earliest first.
+  // Expiry checks with their session's number, earliest first. Those of forgotten sessions stay.
   std::deque<std::pair<mqtt::TimeMs, std::uint64_t>> looks_;
   std::size_t topics_ = 0;
 };
