@@ -45,7 +45,7 @@ void ConnectionActor::on_exit_message(const caf::exit_msg&) {
 
 void ConnectionActor::start() {
   enter();
-  self_ = caf::strong_actor_ptr{ctrl()};
+  caf::intrusive_ptr_add_ref(ctrl());
   event_assign(&read_event_, loop().base(), transport_.fd(), EV_READ | EV_PERSIST,
                &ConnectionActor::on_readable, this);
   SKALD_ASSERT(event_add(&read_event_, nullptr) == 0);
@@ -156,7 +156,7 @@ void ConnectionActor::end() {
   loop_actor_.closed();
   enter();
   cleanup(caf::exit_reason::user_shutdown, &loop());
-  self_ = nullptr;  // this often drops the last reference and destroys *this
+  caf::intrusive_ptr_release(ctrl());  // often the last reference, which destroys *this
 }
 
 }  // namespace skald::actors

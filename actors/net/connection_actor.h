@@ -2,8 +2,11 @@
 // and the broker's connection (mqtt/broker/connections/connection.h).
 //
 // It owns the socket and both libevent events. While the events point to the actor, it holds a
-// strong handle to itself, because an actor dies with its last handle. end() frees the socket and
+// reference to itself, because an actor dies with its last handle. end() frees the socket and
 // the events on the loop, so the destructor has nothing to do and may run on any thread.
+//
+// With CAF's control block, the actor exactly fills tcmalloc's size class of 1,152 bytes. One more
+// field, here or in Connection or Session, costs 128 bytes a client.
 #pragma once
 
 #include <event2/event.h>
@@ -56,10 +59,9 @@ class ConnectionActor final : public LightActor, private broker::ClientTransport
   net::Transport transport_;
   const bool from_proxy_;   // the peer is a trusted proxy
   bool announced_ = false;  // announce() has run, so it must not log again
+  bool wanted_ = true;      // the broker wants input from the client
   event read_event_{};
   event* write_event_ = nullptr;
-  bool wanted_ = true;  // the broker wants input from the client
-  caf::strong_actor_ptr self_;
   broker::Connection connection_;
 };
 

@@ -104,7 +104,7 @@ void Broker::tick(std::uint64_t now_us) {
   // Never skip twice in a row, because a loop that is always late must still run its timers.
   stood_still_ = late && !stood_still_;
   if (stood_still_) return;
-  loop_.dispatch.refresh();
+  loop_.dispatch.release_snapshot();
   tick_lease();
   connections_.advance_wheel();
   loop_.dispatch.back_pressure().tick(loop_.now_ms);
@@ -174,7 +174,7 @@ Broker::Moved Broker::move_clients(std::size_t count, std::string_view server) {
 
 void Broker::add(Connection& connection) {
   connections_.add(connection);
-  wheel().add(connection.timer, loop_.now_ms + options().mqtt.connect_timeout_ms);
+  wheel().add(connection, loop_.now_ms + options().mqtt.connect_timeout_ms);
   ++loop_.stats.totals().connections;
   if (stopping_) connection.close(ReasonCode::server_shutting_down, End::shutting_down);
 }

@@ -118,6 +118,12 @@ void Dispatch::changed_here(std::string_view tenant, bool in_tries) {
   }
 }
 
+void Dispatch::release_snapshot() {
+  tries_ = ReceiverTries();
+  tries_version_ = 0;
+  may_be_stale_ = true;
+}
+
 void Dispatch::refresh() {
   may_be_stale_ = false;
   const std::uint64_t before = tries_version_;

@@ -105,9 +105,9 @@ class Dispatch {
   /// receivers, so it sees every subscription that exists now.
   void new_burst() { may_be_stale_ = true; }
 
-  /// Takes a fresh snapshot at once. Also call it on each tick, so that an idle loop keeps no old
-  /// routes.
-  void refresh();
+  /// Lets go of the snapshot until the next match. Call it on each tick: a snapshot keeps old routes
+  /// in memory, and makes changes of the table copy the nodes that it shares.
+  void release_snapshot();
 
   /// Sets the source of the tenants' fan-out limits. Pass null if no tenant has such a limit.
   void limit_fan_out(FanOutLimits* limits);
@@ -237,7 +237,7 @@ class Dispatch {
   std::vector<std::pair<std::uint16_t, LoopBatch>> take_batches(session::Session* publisher);
 
   /// True if the node's table of receivers holds kMaxFilters filters or more.
-  bool is_full() const { return tries_.size() >= kMaxFilters; }
+  bool is_full() const { return receivers_.size() >= kMaxFilters; }
   std::size_t match_cache_bytes() const { return cache_.bytes(); }
 
   BackPressure& back_pressure() { return back_pressure_; }
@@ -278,6 +278,7 @@ class Dispatch {
   MatchEntry& match(std::string_view tenant, std::string_view topic);
   MatchEntry& match_cached(std::string_view tenant, std::string_view topic);
   void changed_here(std::string_view tenant, bool in_tries);
+  void refresh();
   void turn_to(std::string_view tenant);
   void forget_last() {
     last_tenant_ = {};

@@ -110,7 +110,7 @@ std::size_t Output::consume_urgent(std::size_t n) {
 std::size_t Output::consume_packet(std::size_t n) {
   const PacketEnd end = packet_end();
   const std::size_t taken = std::min(n, end.size - packet_sent_);
-  packet_sent_ += taken;
+  packet_sent_ += static_cast<std::uint32_t>(taken);
   if (packet_sent_ == end.size) {
     packet_ = end.buffer;
     packet_sent_ = 0;

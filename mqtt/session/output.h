@@ -117,7 +117,7 @@ class Output {
   std::uint32_t packet_ = 0;  // offset of the first packet that is not yet fully sent
   std::size_t pending_ = 0;
   BufferPool* pool_;
-  std::size_t packet_sent_ = 0;    // bytes already sent of the packet at packet_
+  std::uint32_t packet_sent_ = 0;  // bytes already sent of the packet at packet_
   std::uint32_t control_end_ = 0;  // end of the last control packet in the buffer
   std::unique_ptr<std::vector<Reference>> references_;
   std::unique_ptr<Urgent> urgent_;

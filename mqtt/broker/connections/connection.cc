@@ -47,7 +47,6 @@ std::size_t cut_off(session::Output::Piece* pieces, std::size_t count, std::uint
 Connection::Connection(Broker& broker, ClientTransport& transport, Peer peer)
     : broker_(broker), transport_(transport), session_(broker.workspace()), peer_(std::move(peer)) {
   session_.shell = this;
-  timer.connection = this;
 }
 
 // -- bytes from the client
@@ -238,7 +237,7 @@ void Connection::refuse(codec::ReasonCode reason, End end, const char* why) {
   if (codec::passes_by_itself(reason) && broker_.now_ms() < last_try && !exchange_) {
     kept_out_ = true;
     why_kept_out_ = why;
-    broker_.wheel().add(timer, std::min(broker_.now_ms() + kTryAgainMs, last_try));
+    broker_.wheel().add(*this, std::min(broker_.now_ms() + kTryAgainMs, last_try));
     return;
   }
   session_.refuse(reason, end, why);
@@ -288,7 +287,7 @@ void Connection::read_on() {
   const bool much = input_.size() > kAsideMax;
   const bool may = !much || (session_.awaits_acks() && of_loop < kAsideOfLoopMax &&
                              input_.size() < broker_.options().mqtt.publisher_credit);
-  if (much && may) of_loop += aside_counted_ = input_.size();
+  if (much && may) of_loop += aside_counted_ = static_cast<std::uint32_t>(input_.size());
   set_reading(may);
 }
 
@@ -415,9 +414,9 @@ void Connection::linger() {
     broker_.session_over(*this);
     const std::uint64_t commit_ms =
         timing::kAwaitCommitsUs / 1000 * broker_.options().cluster.time_scale;
-    broker_.wheel().add(timer, broker_.now_ms() + (waits ? commit_ms : kLingerMs));
+    broker_.wheel().add(*this, broker_.now_ms() + (waits ? commit_ms : kLingerMs));
     read_enough_ = postponed_ = false;
-    if (std::exchange(sent_enough_, false)) writing_ = false;
+    if (sent_enough_) sent_enough_ = writing_ = false;
     set_reading(true);
     if (owed_ || !session_.output().empty()) {
       flush();  // calls linger() again
@@ -435,7 +434,7 @@ void Connection::linger() {
 void Connection::say_goodbye() {
   if (phase_ != Phase::detaching) return;
   phase_ = Phase::lingering;
-  broker_.wheel().add(timer, broker_.now_ms() + kLingerMs);
+  broker_.wheel().add(*this, broker_.now_ms() + kLingerMs);
   flush();
 }
 
@@ -446,12 +445,13 @@ void Connection::on_timer() {
     return;
   }
   if (session_.state() == Session::State::connecting) {
-    if (!std::exchange(kept_out_, false)) {
+    if (!kept_out_) {
       close(codec::ReasonCode::server_busy, End::server_busy, "timed out waiting for admission");
       return;
     }
+    kept_out_ = false;
     broker_.wheel().add(
-        timer, session_.last_received_ms() + answer_time_ms(broker_.options().mqtt) + kTryAgainMs);
+        *this, session_.last_received_ms() + answer_time_ms(broker_.options().mqtt) + kTryAgainMs);
     tried_again = true;
     log_in();
     return;
@@ -483,9 +483,9 @@ void Connection::watch_over(std::uint64_t heard_ms) {
     next = std::min(next, heard_ms + patience);
   }
   if (next == kNever) {
-    TimingWheel::remove(timer);
+    TimingWheel::remove(*this);
   } else {
-    broker_.wheel().add(timer, next);
+    broker_.wheel().add(*this, next);
   }
 }
 
@@ -495,7 +495,7 @@ void Connection::end() {
   forget_question();
   broker_.departures().forget(session_id);
   phase_ = Phase::ended;
-  TimingWheel::remove(timer);
+  TimingWheel::remove(*this);
   session_.output().clear();
   transport_.end();  // may destroy this object
 }

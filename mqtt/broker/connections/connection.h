@@ -27,14 +27,9 @@
 namespace skald::broker {
 
 class Broker;
-class Connection;
 
-/// A connection's only timer. Connection::on_timer() lists its uses.
-struct ConnectionTimer : TimingWheel::Timer {
-  Connection* connection = nullptr;
-};
-
-class Connection {
+/// A connection is its own timer; on_timer() lists its uses.
+class Connection : public TimingWheel::Timer {
  public:
   /// kReadSize limits one read. Up to kCarryMax bytes of an unfinished packet are copied in front
   /// of the newly read bytes.
@@ -150,7 +145,6 @@ class Connection {
   };
 
   // State that the broker's parts keep for this connection.
-  ConnectionTimer timer;
   session::StallWatch stall;
   Owed owed;
   std::uint64_t session_id = 0;   // assigned when the attach begins
@@ -221,29 +215,29 @@ class Connection {
   session::Session session_;
   Peer peer_;
   Phase phase_ = Phase::open;
-  bool reading_ = true;
-  bool watched_ = true;   // the transport is being read: reading_, and not over the bandwidth limit
-  bool writing_ = false;  // output waits for room in the transport, or for bandwidth
-  bool owed_ = false;     // the transport may hold unsent bytes, so flush() must call write()
+  bool watched_ = true;  // the transport is being read: reading_, and not over the bandwidth limit
+  bool reading_ : 1 = true;
+  bool writing_ : 1 = false;  // output waits for room in the transport, or for bandwidth
+  bool owed_ : 1 = false;     // the transport may hold unsent bytes, so flush() must call write()
   // True if the bytes of the current read must be appended to input_, instead of being parsed in
   // the shared read buffer.
-  bool aside_ = false;
+  bool aside_ : 1 = false;
   // True if the client has used up its InBoundBandWidth. Reading pauses until rested() resumes it.
-  bool read_enough_ = false;
+  bool read_enough_ : 1 = false;
   // True while input waits because the node has no lease or, before CONNECT, the admission queue is
   // full. rested() ends the wait.
-  bool postponed_ = false;
+  bool postponed_ : 1 = false;
   // True if the client has used up its OutBoundBandWidth. Writing pauses until rested() resumes it.
-  bool sent_enough_ = false;
-  bool kept_out_ = false;       // refused for now: CONNECT is retried when the timer fires
-  bool ended_early_ = false;    // the client has closed while its input still waits
-  bool awaits_rights_ = false;  // CONNECT or the next packet waits for the HTTP service
-  bool was_probe_ = false;      // see was_probe()
-  bool processing_ = false;     // process() is running, so a flush must not end the connection
+  bool sent_enough_ : 1 = false;
+  bool kept_out_ : 1 = false;        // refused for now: CONNECT is retried when the timer fires
+  bool ended_early_ : 1 = false;     // the client has closed while its input still waits
+  bool awaits_rights_ : 1 = false;   // CONNECT or the next packet waits for the HTTP service
+  bool was_probe_ : 1 = false;       // see was_probe()
+  bool processing_ : 1 = false;      // process() is running, so a flush must not end the connection
+  std::uint32_t aside_counted_ = 0;  // this connection's share of Workspace::aside_bytes
   // Position in input_ up to which Session::receive_past_block() has scanned.
   std::size_t scan_ = 0;
-  std::size_t aside_counted_ = 0;  // this connection's share of Workspace::aside_bytes
-  std::string input_;              // bytes that are not a whole packet yet, or that must wait
+  std::string input_;  // bytes that are not a whole packet yet, or that must wait
   Pace in_;
   Pace out_;
   auth::Access access_;

@@ -43,7 +43,7 @@ End end_of(codec::ReasonCode reason) {
 }  // namespace
 
 void Connection::on_connect() {
-  broker_.wheel().add(timer, broker_.now_ms() + answer_time_ms(broker_.options().mqtt));
+  broker_.wheel().add(*this, broker_.now_ms() + answer_time_ms(broker_.options().mqtt));
   log_in();
 }
 
@@ -240,7 +240,8 @@ bool Connection::has_rights_for(std::string_view in) {
 }
 
 void Connection::rights_known() {
-  const bool has_waited = std::exchange(awaits_rights_, false);
+  const bool has_waited = awaits_rights_;
+  awaits_rights_ = false;
   if (session_.state() == Session::State::connecting && has_waited) return enter();
   if (session_.state() != Session::State::connected) return;
   if (has_waited) broker_.dispatch().back_pressure().let_go(session_);

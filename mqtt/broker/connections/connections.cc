@@ -31,9 +31,8 @@ std::size_t Connections::unleased() const {
 }
 
 void Connections::advance_wheel() {
-  wheel_.advance(loop_.now_ms, [](TimingWheel::Timer& timer) {
-    static_cast<ConnectionTimer&>(timer).connection->on_timer();
-  });
+  wheel_.advance(loop_.now_ms,
+                 [](TimingWheel::Timer& timer) { static_cast<Connection&>(timer).on_timer(); });
 }
 
 void Connections::bury(Connection& session) {

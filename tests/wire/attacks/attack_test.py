@@ -60,12 +60,11 @@ def test_02_huge_length_before_authentication():
     """1000 sockets announce 256 MB: each is closed at once, and costs nothing."""
     with Node(2) as broker:
         before = broker.memory()
-        for _ in range(4):  # 1000 open connections alone would take most of the bound
-            clients = [broker.socket() for _ in range(250)]
-            for client in clients:
-                client.send(unhex("10ffffff7f") + b"\0" * 100)
-            for client in clients:
-                client.expect_end()
+        clients = [broker.socket() for _ in range(1000)]
+        for client in clients:
+            client.send(unhex("10ffffff7f") + b"\0" * 100)
+        for client in clients:
+            client.expect_end()
         check(broker.memory() - before < slack(3 * MB), "memory for what was announced")
         Bystander(broker).well()
 
