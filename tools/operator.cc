@@ -270,21 +270,33 @@ int perform(const Command& command, admin::ListQueues& list, const Invocation& c
   return print(admin::rates_text(*before, *now, passed.count(), call.picture));
 }
 
+/// Looks for the queue. Its absence counts only if all nodes have answered, and each range had one
+/// leader before and after. So this waits while leaders change, as they do after a node's start.
+Result<admin::QueueDetail> find_queue(const admin::DeclareQueue& declare, const Invocation& call) {
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
+  const auto is_steady = [](const admin::RangeSeen& before, const admin::RangeSeen& after) {
+    return before.leader && before.leader == after.leader;
+  };
+  for (auto before = call.picture.ranges; std::chrono::steady_clock::now() < deadline;) {
+    auto found = admin::expect<admin::QueueDetail>(
+        call.ask(admin::PeekQueue{declare.tenant, declare.name, 1}));
+    if (!found || !found->queue.empty()) return found;
+    auto after = admin::expect<admin::Picture>(call.ask(admin::Look{}));
+    if (!after) return after.error();
+    if (found->scope.silent.empty() && std::ranges::equal(before, after->ranges, is_steady))
+      return found;
+    before = std::move(after->ranges);
+    std::this_thread::sleep_for(std::chrono::milliseconds(200));
+  }
+  return Error{"some nodes do not answer, so the present settings are not known; try again"};
+}
+
 /// Declares a queue. DeclareQueue replaces all of its settings, so this first fills in the current
 /// value of each setting that the operator has left out.
 int perform(const Command& command, admin::DeclareQueue& declare, const Invocation& call) {
-  const auto found = admin::expect<admin::QueueDetail>(
-      call.ask(admin::PeekQueue{declare.tenant, declare.name, 1}));
+  const auto found = find_queue(declare, call);
   if (!found) return call.fail(found.error().message);
-  if (found->queue.empty()) {
-    const bool is_sure =
-        found->scope.silent.empty() &&
-        std::ranges::count(call.picture.ranges, NodeId{}, &admin::RangeSeen::leader) == 0;
-    return is_sure
-               ? call.show(declare)
-               : call.fail(
-                     "some nodes do not answer, so the present settings are not known; try again");
-  }
+  if (found->queue.empty()) return call.show(declare);
   const admin::QueueSeen& now = found->queue.front();
   const auto keep = [&](const char* option, auto& wanted, const auto& present) {
     if (command.line.count(option) == 0) wanted = present;
