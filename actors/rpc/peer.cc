@@ -130,9 +130,9 @@ void Peer::taskFailed(kj::Exception&& exception) {
 
 bool Peer::is_alive() const { return is_connected() && *silent_us() < timing::kAnsweredRecentlyUs; }
 
+/// A ping alone does not end idle mode: two idle followers exchange nothing else.
 bool Peer::is_idle() const {
-  return is_connected() &&
-         *silent_us() < kPingAfterUs[static_cast<std::size_t>(Channel::control)] &&
+  return is_connected() && *silent_us() < timing::kRelayDoubtUs &&
          loop().awake_us() - bulk_us_ >= timing::kNetworkIdleUs;
 }
 

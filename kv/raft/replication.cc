@@ -37,6 +37,7 @@ void Raft::tick_leader() {
       return;
     }
   }
+  update_anchor();  // leases are granted on ticks, perhaps in the burst that brought the answers
   tick_transfer();
   tick_snapshots();
   tick_departing();

@@ -134,7 +134,7 @@ void MqttLinks::flush(Machine from) {
 
 bool MqttLinks::is_idle(Machine at) const {
   return std::ranges::all_of(sides_, [&](const auto& one) {
-    return one.first.first != at || (silent_us(at, one.first.second) < timing::kPingControlUs &&
+    return one.first.first != at || (silent_us(at, one.first.second) < timing::kRelayDoubtUs &&
                                      scheduler_.now() >= one.second.bulk + timing::kNetworkIdleUs);
   });
 }
