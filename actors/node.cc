@@ -284,7 +284,7 @@ class Node {
   }
 
   Status await_service() {
-    for (;; core_.take_mail(std::chrono::milliseconds(20))) {
+    for (;; core_.take_mail(std::chrono::milliseconds(5))) {
       if (Status done = go_on(); !done || state_.state().has_loops()) return done;
       if (!told_to_end()) continue;
       // No client is served yet, so no orderly stop is needed.
@@ -522,6 +522,10 @@ class Node {
       sockets_ = std::move(*sockets);
     }
     spawn_all(sockets_);
+    // The first lease is one round trip away. Without it, clients would wait for a tick.
+    const std::uint64_t until_us = Clock::cluster_us() + timing::kTickUs;
+    while (!state_.has_lease() && Clock::cluster_us() < until_us)
+      std::this_thread::sleep_for(std::chrono::milliseconds(1));
     state_.answered_us = Clock::monotonic_us();
     if (!monitor_) start_monitor();
     state_.waits_for.set({});

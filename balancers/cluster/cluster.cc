@@ -110,6 +110,12 @@ Ready Cluster::take_ready() {
   ready_.registry_changed |= heard.news;
   if (heard.news) landscapes_.learn();
   landscapes_.share();
+  // A starting node waits for this, so do not leave it to the next tick.
+  if (!serves_ && !status_.ranges_have_voters && status_.cluster && landscapes_.stores_run()) {
+    controls_.follow();
+    follow_drain();
+    status_.ranges_have_voters = ranges_have_voters();
+  }
   status_.is_removed = removals_.has(self_.node);
   if (std::exchange(told_, status_) != status_) ready_.news.status = status_;
   return std::exchange(ready_, {});

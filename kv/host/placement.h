@@ -53,6 +53,8 @@ class Placement {
   /// Builds the announcement that the store sends when it closes its replicas after a write
   /// failure.
   Announcement announce_failure();
+  /// Makes the next announce() return an announcement, even if nothing has changed.
+  void announce_soon() { announced_.clear(); }
   /// Returns the report for Ready::started, or nullopt if this store cannot serve clients yet.
   std::optional<Started> started(std::uint64_t now_us) const;
 

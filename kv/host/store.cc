@@ -111,8 +111,8 @@ void Store::tick() {
   } else if (upkeep_.tick_in_memory(now_ms_)) {
     cut_logs(data_.flush());
   }
-  idle_.tick(host_ && has_started_ && !upkeep_.is_busy() && requests_.size() == 0 &&
-             !application_.is_busy());
+  if (!has_started_) idle_.note_work();  // its first request for a lease must not wait
+  idle_.tick(host_ && !upkeep_.is_busy() && requests_.size() == 0 && !application_.is_busy());
   if (!idle_.is_on() || !options_.alone) return;
   for (const auto& [id, replica] : replicas()) {
     const auto due_ms = replica->has_machine() ? replica->next_due_ms() : std::nullopt;
@@ -448,7 +448,9 @@ void Store::end_round() {
   if (has_started_ || !host_) return;
   ready_.started = placement_.started(environment_.now_us());
   has_started_ = ready_.started.has_value();
-  if (has_started_) application_.on_started();
+  if (!has_started_) return;
+  placement_.announce_soon();
+  application_.on_started();
 }
 
 }  // namespace skald::host

@@ -61,6 +61,7 @@ class LivenessLedger {
   /// `anchor_us` is the leader's lease_anchor(), or nullopt while it has no quorum.
   std::uint64_t renew(LivenessEpoch epoch, std::optional<std::uint64_t> anchor_us,
                       std::uint64_t now_us);
+  bool knows(LivenessEpoch epoch) const { return due_us_.contains(epoch); }
   /// Returns the epochs that have expired; they are never renewed again. `anchor_us` is the
   /// leader's lease_anchor(). Call it several times a second.
   std::vector<LivenessEpoch> tick(std::optional<std::uint64_t> anchor_us, std::uint64_t now_us);

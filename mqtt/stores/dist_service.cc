@@ -9,6 +9,15 @@
 
 namespace skald::stores {
 
+namespace {
+
+/// Renewals of a liveness epoch are routine, but clients wait for its first lease.
+host::Frame::Channel channel_for(bool is_first) {
+  return is_first ? host::Frame::Channel::control : host::Frame::Channel::lazy;
+}
+
+}  // namespace
+
 class DistService::DistReplica final : public host::Replica {
  public:
   DistReplica(std::shared_ptr<range::Range> range, DistService& service)
@@ -42,7 +51,7 @@ const range::Range* DistService::dist_range() {
 
 void DistService::serve(LivenessEpoch epoch) {
   Service::serve(epoch);
-  if (epoch.number) return;
+  if (epoch.number) return tick_liveness();  // clients wait for the first lease
   liveness_.forget_own();
   ready().liveness_lease = Ready::LivenessLease{};
 }
@@ -52,8 +61,13 @@ void DistService::on_tick() {
   writer_.tick();
   if (!replaced_.empty() && node().now_us() >= replaced_.back().first + 1000 * timing::kQuietMs)
     ready().to_free.push_back(std::make_shared<decltype(replaced_)>(std::exchange(replaced_, {})));
+  tick_liveness();
+}
+
+void DistService::tick_liveness() {
+  if (store().options().alone || store().host() == nullptr) return;
   const range::Range* dist = dist_range();
-  if (store().options().alone || dist == nullptr || !dist->initialised()) return;
+  if (dist == nullptr || !dist->initialised()) return;
   carry_out(liveness_.tick(*dist, epoch(), node().now_us()), *dist);
 }
 
@@ -80,7 +94,8 @@ void DistService::carry_out(NodeLiveness::Ready todo, const range::Range& dist) 
   tell_lapsed();
   if (!todo.renewal) return;
   if (const NodeId at = store().placement().leader_elsewhere(id)) {
-    store().tell(at, host::Frame::Channel::lazy, liveness::encode_liveness_message(*todo.renewal));
+    store().tell(at, channel_for(liveness_.until_us() == 0),
+                 liveness::encode_liveness_message(*todo.renewal));
   } else {
     take(liveness_.answer(*todo.renewal, dist, node().now_us()));
   }
@@ -110,9 +125,11 @@ void DistService::hear(NodeId from, std::string_view bytes) {
     liveness_.take(*lapsed, node().now_us());
     tell_lapsed();
   } else if (const range::Range* dist = dist_range()) {
-    const liveness::RenewalAnswer reply =
-        liveness_.answer(std::get<liveness::Renewal>(*message), *dist, node().now_us());
-    store().tell(from, host::Frame::Channel::lazy, liveness::encode_liveness_message(reply));
+    const auto& renewal = std::get<liveness::Renewal>(*message);
+    const host::Frame::Channel channel = channel_for(liveness_.is_new(renewal.epoch));
+    store().tell(
+        from, channel,
+        liveness::encode_liveness_message(liveness_.answer(renewal, *dist, node().now_us())));
   }
 }
 

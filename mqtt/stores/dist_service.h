@@ -37,6 +37,7 @@ class DistService final : public Service {
   void hear(NodeId from, std::string_view bytes) override;
 
   const range::Range* dist_range();
+  void tick_liveness();
   void carry_out(NodeLiveness::Ready todo, const range::Range& dist);
   void take(const liveness::RenewalAnswer& answer);
   void tell_lapsed();

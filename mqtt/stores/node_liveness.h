@@ -53,6 +53,8 @@ class NodeLiveness {
   void known() { known_ = true; }
   liveness::RenewalAnswer answer(const liveness::Renewal& renewal, const range::Range& dist,
                                  std::uint64_t now_us);
+  /// True if this node leads, and `epoch` has yet to get its first lease.
+  bool is_new(LivenessEpoch epoch) const { return ledger_ && !ledger_->knows(epoch); }
   void take(const liveness::RenewalAnswer& answer);
   void take(const liveness::Lapsed& lapsed, std::uint64_t now_us);
   /// Returns the epochs of all nodes without a serve lease, or nullopt if that list is unchanged

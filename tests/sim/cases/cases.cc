@@ -72,6 +72,7 @@ constexpr ScriptedCase kWithClients[] = {
     SKALD_CASE(a_request_to_idle_stores_does_not_wait_for_their_ticks, 402),
     SKALD_CASE(idle_nodes_keep_their_leases, 403),
     SKALD_CASE(idle_nodes_keep_their_leases, 404),
+    SKALD_CASE(a_node_that_starts_gets_its_lease_at_once, 0),
     SKALD_CASE(an_idle_node_publishes_a_delayed_will_in_time, 405),
     SKALD_CASE(a_request_to_a_leader_that_stands_still_is_asked_again, 406),
     SKALD_CASE(a_request_to_a_store_that_has_failed_is_asked_again, 406),

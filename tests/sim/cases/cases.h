@@ -97,6 +97,7 @@ Violation a_qos_2_publish_comes_once_though_its_node_dies();
 // host_cases.cc
 Violation a_request_to_idle_stores_does_not_wait_for_their_ticks();
 Violation idle_nodes_keep_their_leases();
+Violation a_node_that_starts_gets_its_lease_at_once();
 Violation an_idle_node_publishes_a_delayed_will_in_time();
 Violation a_request_to_a_leader_that_stands_still_is_asked_again();
 Violation a_request_to_a_store_that_has_failed_is_asked_again();

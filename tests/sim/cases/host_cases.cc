@@ -109,6 +109,21 @@ Violation idle_nodes_keep_their_leases() {
   return {};
 }
 
+/// The first liveness lease of a node must not wait for a tick, neither its own nor the leader's.
+Violation a_node_that_starts_gets_its_lease_at_once() {
+  for (const std::size_t index : {0U, 1U, 2U}) {
+    World world(kThree);
+    MqttNode& node = *world.cluster.nodes[index];
+    node.crash();
+    world.pass(2 * kUntilIdle + index * 70 * kMillisecond);
+    node.start();
+    time_until(world, 10 * kSecond, [&] { return node.serves(); });
+    const Micros took = time_until(world, kSecond, [&] { return node.may_act(); });
+    if (took > 10 * kMillisecond) return late("the first lease", took);
+  }
+  return {};
+}
+
 /// Guard 405: a delayed will must be published on time, even if the node is in idle mode.
 Violation an_idle_node_publishes_a_delayed_will_in_time() {
   World world;
