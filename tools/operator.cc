@@ -288,7 +288,9 @@ Result<admin::QueueDetail> find_queue(const admin::DeclareQueue& declare, const 
     before = std::move(after->ranges);
     std::this_thread::sleep_for(std::chrono::milliseconds(200));
   }
-  return Error{"some nodes do not answer, so the present settings are not known; try again"};
+  return Error{
+      "nodes do not answer or ranges have no steady leader, so the present settings are not known; "
+      "try again"};
 }
 
 /// Declares a queue. DeclareQueue replaces all of its settings, so this first fills in the current

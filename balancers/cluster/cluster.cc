@@ -111,7 +111,8 @@ Ready Cluster::take_ready() {
   if (heard.news) landscapes_.learn();
   landscapes_.share();
   // A starting node waits for this, so do not leave it to the next tick.
-  if (!serves_ && !status_.ranges_have_voters && status_.cluster && landscapes_.stores_run()) {
+  if (!serves_ && !status_.ranges_have_voters && status_.cluster && landscapes_.stores_run() &&
+      !environment_.is_refused_as_removed()) {
     controls_.follow();
     follow_drain();
     status_.ranges_have_voters = ranges_have_voters();

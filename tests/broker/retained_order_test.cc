@@ -10,7 +10,7 @@ constexpr mqtt::TimeMs kWindowMs = RetainedOrder::kWindowMs;
 struct Order {
   void subscribe(std::uint64_t session, const std::string& filter, mqtt::TimeMs now_ms) {
     order.subscribed(session, {.filter = filter}, now_ms);
-    order.begin(session, filter, 100);
+    order.begin(session, {.filter = filter}, 100, true, now_ms);
   }
   void tick(mqtt::TimeMs now_ms) {
     order.tick(now_ms, [](std::uint64_t) { return false; });
@@ -21,12 +21,30 @@ struct Order {
 
 BOOST_FIXTURE_TEST_SUITE(retained_order, Order)
 
-BOOST_AUTO_TEST_CASE(a_snapshot_is_settled_one_window_after_its_last_publish) {
-  constexpr mqtt::TimeMs kPublishedMs = 1'700'000'000'000;
-  BOOST_TEST(RetainedOrder::is_settled(0, 0));
-  BOOST_TEST(!RetainedOrder::is_settled(kPublishedMs * 1000, kPublishedMs - 1));
-  BOOST_TEST(!RetainedOrder::is_settled(kPublishedMs * 1000, kPublishedMs + kWindowMs - 1));
-  BOOST_TEST(RetainedOrder::is_settled(kPublishedMs * 1000, kPublishedMs + kWindowMs));
+BOOST_AUTO_TEST_CASE(finding_nothing_is_remembered_only_while_live_copies_may_come) {
+  const auto is_remembered = [this](std::uint64_t number, mqtt::TimeMs now_ms) {
+    order.subscribed(1, {.filter = "a"}, now_ms);
+    order.begin(1, {.filter = "a"}, number, false, now_ms);
+    return order.watches(1);
+  };
+  BOOST_TEST(!is_remembered(0, 0));
+  BOOST_TEST(is_remembered(100, 5));
+  BOOST_TEST(is_remembered(100, 4 + kWindowMs));
+  BOOST_TEST(!is_remembered(100, 5 + kWindowMs));
+  BOOST_TEST(is_remembered(101, 6 + kWindowMs));
+}
+
+BOOST_AUTO_TEST_CASE(a_late_copy_is_fed_again_though_an_overlapping_subscribe_found_nothing) {
+  const retain::Feed::Wanted first{.filter = "a"}, second{.filter = "a", .replaces = true};
+  order.subscribed(1, first, 0);
+  order.subscribed(1, second, 0);
+  order.begin(1, first, 0, false, 0);
+  order.begin(1, second, 101, true, 0);
+  mqtt::PublicationView late;
+  late.topic = "a";
+  late.info.retain_number = 100;
+  BOOST_REQUIRE(order.watches(1));
+  BOOST_TEST(order.judge(1, late, 1).to_feed_again.size() == 1U);
 }
 
 BOOST_AUTO_TEST_CASE(a_session_is_forgotten_with_its_last_subscription) {

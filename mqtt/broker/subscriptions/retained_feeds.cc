@@ -121,11 +121,9 @@ void RetainedFeeds::start(Session& session, const retain::Feed::Wanted& wanted) 
   }
   if (auto retained = loop_.node.shared.newer_retained(retained_version_))
     retained_ = std::move(retained);
-  const std::uint64_t number = retained_ ? retained_->number() : 0;
-  order_.begin(session.number, wanted.filter, number);
-  if (!retained_ || !may_match(retained_, session.tenant(), wanted.filter)) {
-    if (RetainedOrder::is_settled(number, loop_.now_ms))
-      order_.cancel(session.number, wanted.filter);
+  const bool has_any = retained_ && may_match(retained_, session.tenant(), wanted.filter);
+  order_.begin(session.number, wanted, retained_ ? retained_->number() : 0, has_any, loop_.now_ms);
+  if (!has_any) {
     if (session.persistent()) tell_fed(session, wanted.filter);
     end_feed(0);  // ends no feed; only releases the snapshot if it is unused
     return;

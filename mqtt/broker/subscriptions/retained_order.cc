@@ -16,11 +16,16 @@ void RetainedOrder::subscribed(std::uint64_t session, const retain::Feed::Wanted
   found->second.subscriptions.emplace(wanted.filter, Subscription{wanted});
 }
 
-void RetainedOrder::begin(std::uint64_t session, std::string_view filter, std::uint64_t number) {
+void RetainedOrder::begin(std::uint64_t session, const retain::Feed::Wanted& wanted,
+                          std::uint64_t number, bool may_match, mqtt::TimeMs now_ms) {
+  if (std::exchange(number_, number) != number) number_since_ms_ = now_ms;
+  const bool expects_live_copies = number != 0 && now_ms < number_since_ms_ + kWindowMs;
+  if (!may_match && !expects_live_copies) return cancel(session, wanted.filter);
+  // The entry is gone if an overlapping SUBSCRIBE of the same filter has found nothing.
   const auto found = sessions_.find(session);
-  if (found == sessions_.end()) return;
-  const auto one = found->second.subscriptions.find(filter);
-  if (one != found->second.subscriptions.end()) one->second.fed_up_to = number;
+  if (found == sessions_.end() || !found->second.subscriptions.contains(wanted.filter))
+    subscribed(session, wanted, now_ms);
+  sessions_.at(session).subscriptions.at(wanted.filter).fed_up_to = number;
 }
 
 void RetainedOrder::cancel(std::uint64_t session, std::string_view filter) {

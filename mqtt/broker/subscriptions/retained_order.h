@@ -16,7 +16,8 @@
 //
 // Owned by the loop's RetainedFeeds. A session is remembered for at least kWindowMs after it got
 // its last retained message. There is one entry per subscription, and at most kTopicsMax topics in
-// total. Beyond that limit, a retained message may be resent needlessly.
+// total. Beyond that limit, a retained message may be resent needlessly. A subscription that finds
+// no retained message is not remembered if nothing has been retained for kWindowMs.
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
@@ -44,13 +45,9 @@ class RetainedOrder {
   /// begin() or cancel() for it.
   void subscribed(std::uint64_t session, const retain::Feed::Wanted& wanted, mqtt::TimeMs now_ms);
   /// Call this when the subscription's snapshot of retained messages is taken. `number` is the last
-  /// retain number in that snapshot.
-  void begin(std::uint64_t session, std::string_view filter, std::uint64_t number);
-  /// True if no live copy of the publishes up to `number` is expected any more. A subscription that
-  /// finds no retained message in such a snapshot has nothing to order: cancel() it.
-  static bool is_settled(std::uint64_t number, mqtt::TimeMs now_ms) {
-    return number == 0 || number / 1000 + kWindowMs <= now_ms;
-  }
+  /// retain number in that snapshot, and `may_match` is false if it has nothing for the filter.
+  void begin(std::uint64_t session, const retain::Feed::Wanted& wanted, std::uint64_t number,
+             bool may_match, mqtt::TimeMs now_ms);
   void cancel(std::uint64_t session, std::string_view filter);
   void drop(std::uint64_t session);
   bool watches(std::uint64_t session) const { return sessions_.contains(session); }
@@ -101,6 +98,8 @@ class RetainedOrder {
   // Expiry checks with their session's number, earliest first. Those of forgotten sessions stay.
   std::deque<std::pair<mqtt::TimeMs, std::uint64_t>> looks_;
   std::size_t topics_ = 0;
+  std::uint64_t number_ = 0;          // of the last snapshot
+  mqtt::TimeMs number_since_ms_ = 0;  // when begin() first saw it
 };
 
 }  // namespace skald::broker
