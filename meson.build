@@ -11,8 +11,8 @@ add_project_arguments(cpp.get_supported_arguments('-Wconversion', '-Wno-sign-con
   language: 'cpp')
 # This and b_staticpic=false save CPU: with -fPIC, GCC would inline no public function.
 add_project_arguments('-fno-plt', language: 'cpp')
-# SKALD_ASSERT stays on. The libraries' own assertions are left to builds with sanitizers: with them,
-# Abseil's B-trees compare everything four times.
+# SKALD_ASSERT stays on. The libraries' own assertions are left to builds with sanitizers: with
+# them, Abseil's B-trees compare everything four times.
 is_sanitized = get_option('b_sanitize') != 'none' or get_option('fuzz')
 if not is_sanitized
   add_project_arguments('-DNDEBUG', language: 'cpp')

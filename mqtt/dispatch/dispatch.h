@@ -105,8 +105,8 @@ class Dispatch {
   /// receivers, so it sees every subscription that exists now.
   void new_burst() { may_be_stale_ = true; }
 
-  /// Lets go of the snapshot until the next match. Call it on each tick: a snapshot keeps old routes
-  /// in memory, and makes changes of the table copy the nodes that it shares.
+  /// Lets go of the snapshot until the next match. Call it on each tick: a snapshot keeps old
+  /// routes in memory, and makes changes of the table copy the nodes that it shares.
   void release_snapshot();
 
   /// Sets the source of the tenants' fan-out limits. Pass null if no tenant has such a limit.

@@ -182,22 +182,28 @@ BOOST_AUTO_TEST_CASE(a_new_subscriber_learns_a_retained_message_whose_node_has_d
   }
 }
 
-/// The publisher has seen no PUBREC, and resends the message through another node.
+/// The publisher has seen no PUBREC, and resends the message through another node. The PUBREC races
+/// with the delivery, so several moments are tried, and some must leave the publisher without it.
 BOOST_AUTO_TEST_CASE(a_qos_2_publish_comes_once_though_its_node_dies) {
-  World world({.nodes = 3, .voters = 3});
-  MqttConnection& reader = world.connect_to(2, world.stage.session("r", 0));
-  world.subscribe(reader, "a", QoS::exactly_once);
-  MqttSession& writer = world.stage.session("w", kHour);
-  world.connect_to(1, writer).publish("a", QoS::exactly_once);
-  for (int i = 0; i < 1000 && world.delivered(reader) == 0; ++i) world.pass(kMillisecond / 10);
-  world.cluster.nodes[0]->crash();
-  BOOST_TEST(world.delivered(reader) == 1U);
-  BOOST_TEST(world.count("pubrec") == 0U);
-  world.pass(5 * kSecond);
-  world.connect_to(3, writer);
-  world.pass(kSecond);
-  BOOST_TEST(world.count("pubcomp") == 1U);
-  BOOST_TEST(world.delivered(reader) == 1U);
+  int resent = 0;
+  for (sim::Micros moment = 0; moment < 500 * kMillisecond; moment += 70 * kMillisecond) {
+    World world({.nodes = 3, .voters = 3});
+    world.pass(moment);
+    MqttConnection& reader = world.connect_to(2, world.stage.session("r", 0));
+    world.subscribe(reader, "a", QoS::exactly_once);
+    MqttSession& writer = world.stage.session("w", kHour);
+    world.connect_to(1, writer).publish("a", QoS::exactly_once);
+    for (int i = 0; i < 1000 && world.delivered(reader) == 0; ++i) world.pass(kMillisecond / 10);
+    world.cluster.nodes[0]->crash();
+    BOOST_TEST(world.delivered(reader) == 1U);
+    resent += world.count("pubrec") == 0 ? 1 : 0;
+    world.pass(5 * kSecond);
+    world.connect_to(3, writer);
+    world.pass(kSecond);
+    BOOST_TEST(world.count("pubcomp") == 1U);
+    BOOST_TEST(world.delivered(reader) == 1U);
+  }
+  BOOST_TEST(resent > 0);
 }
 
 BOOST_AUTO_TEST_CASE(an_ack_waits_until_the_disk_has_the_message) {
