@@ -145,6 +145,7 @@ void LoopActor::on_round() noexcept {
   if (const std::uint64_t us = broker_.end_round(now_us)) alarm_->wake_within(us, now_us);
   carry_out();
   if (stop_asked_by_ != nullptr) maybe_stopped();
+  if (const std::uint64_t us = broker_.pause_us()) loop().pause(us);
 }
 
 // -- queries from the broker

@@ -382,6 +382,7 @@ void Broker::burst_done(Connection& from) {
   if (session.persistent()) sessions_.collect(from);
   if (!session.output().empty()) loop_.dispatch.mark_dirty(session);
   progressed(from);
+  if (!loop_.dispatch.dirty().empty()) loop_.linger.add_exchange();
 }
 
 void Broker::progressed(Connection& session) {

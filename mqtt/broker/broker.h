@@ -170,6 +170,8 @@ class Broker {
   /// `now_us` comes from a monotonic clock. Unless the result is 0, call this again after that many
   /// microseconds (linger.h).
   std::uint64_t end_round(std::uint64_t now_us);
+  /// How long the sockets may be left unread after that round, unless a message arrives.
+  std::uint64_t pause_us() const { return loop_.linger.pause_us(); }
   bool has_buried() const { return connections_.has_buried(); }
 
   /// True if there is output for other actors, which take_ready() returns.

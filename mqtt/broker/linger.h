@@ -15,6 +15,9 @@
 //     clients seem to wait for each other.
 //   * Everything else leaves at once, and flushes all waiting messages.
 //
+// Even reading a publish costs a wake. So while dense publishes only linger, and no client gets an
+// immediate answer, the loop *pauses* between reads (as network cards coalesce interrupts).
+//
 // A pure value, owned by the loop's broker. A full batch leaves at once, and every wait has a limit
 // (linger.cc).
 #pragma once
@@ -38,6 +41,8 @@ class Linger {
   }
   /// Reports the publishes of a client that had published nothing for `silent_ms`.
   void add_burst(std::uint64_t silent_ms);
+  /// Reports that a client's input has led to output at once.
+  void add_exchange() { has_exchange_ = true; }
   /// True if commands should be held back for now.
   bool holds() const {
     return patience_us_ != 0 &&
@@ -48,25 +53,32 @@ class Linger {
   /// previous batch. Returns the time until the next batch is due, or 0 if that batch is empty or
   /// due now.
   std::uint64_t end_round(std::uint64_t now_us, bool is_answered);
+  /// How long the loop may leave its sockets unread after that round; at most a millisecond.
+  std::uint64_t pause_us() const { return pause_us_; }
 
  private:
   static constexpr std::uint64_t kNever = ~std::uint64_t{0};
 
   std::uint64_t period_us() const;
+  void plan_pause(std::uint64_t now_us, std::uint64_t due_us);
   void judge_wait(std::uint64_t now_us);
 
   const bool is_alone_;
   std::uint32_t requests_ = 0;
   std::uint32_t publishes_ = 0;
+  std::uint32_t bursts_ = 0;   // in this round
+  bool has_exchange_ = false;  // in this round
   bool has_stored_ = false;
   bool overlaps_ = false;               // a request arrived before the last batch was answered
   std::uint64_t patience_us_ = kNever;  // the shortest maximum delay among this round's messages
   std::uint64_t deadline_us_ = kNever;  // the earliest deadline of the waiting messages
   std::uint64_t first_us_ = 0;          // when the oldest of the waiting publishes arrived
   std::uint64_t last_us_ = 0;           // when the newest of the waiting publishes arrived
-  std::uint64_t gap_us_ = 0;            // the smoothed time between rounds that have publishes
+  std::uint64_t gap_us_ = 0;            // the smoothed time between bursts of publishes
   std::uint32_t waits_in_vain_ = 0;
   std::uint64_t eager_until_us_ = 0;
+  std::uint64_t attentive_until_us_ = 0;  // no pauses before this time
+  std::uint64_t pause_us_ = 0;
   // These fields describe the last batch that was sent.
   std::uint64_t sent_us_ = 0;
   std::uint64_t early_us_ = 0;     // how much earlier than its period allowed

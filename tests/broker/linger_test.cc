@@ -112,6 +112,22 @@ BOOST_AUTO_TEST_CASE(a_steady_stream_is_batched_without_a_timer_and_with_short_w
   BOOST_TEST(replicated.alarms < 10);
 }
 
+BOOST_AUTO_TEST_CASE(reading_pauses_under_dense_publishes_unless_a_client_is_answered_at_once) {
+  const auto longest_pause_us = [this](std::uint64_t gap_us, int exchange_every) {
+    std::uint64_t longest = 0;
+    for (int i = 0; i < 400; ++i) {
+      if (i % exchange_every == 0) linger.add_exchange();
+      const std::uint64_t due_us = publish(1000, true, gap_us);
+      BOOST_TEST(linger.pause_us() <= due_us);
+      longest = std::max(longest, linger.pause_us());
+    }
+    return longest;
+  };
+  BOOST_TEST(longest_pause_us(100, 40) == 0U);
+  BOOST_TEST(longest_pause_us(100, 400) == 1000U);
+  BOOST_TEST(longest_pause_us(1000, 400) == 0U);
+}
+
 BOOST_AUTO_TEST_CASE(a_slow_stream_never_waits) {
   Lingering cluster(false);
   BOOST_TEST(cluster.steady(3500).longest_wait_us == 0U);
