@@ -29,6 +29,18 @@ Status check_logs(const range::HostStart& found, const store::DataStore& data,
   return {};
 }
 
+/// Makes all ranges defer the same followers, because a node is spared a sync only if no range
+/// needs it. The latest choice counts, so one range's discovery of a slow follower serves all.
+void defer_alike(const range::StoreHost& host) {
+  const range::Range* latest = nullptr;
+  for (const auto& [id, range] : host.ranges()) {
+    const std::uint64_t before = latest == nullptr ? 0 : latest->raft().deferred_at();
+    if (range->leads_up_to_date() && range->raft().deferred_at() > before) latest = range.get();
+  }
+  if (latest == nullptr) return;
+  for (const auto& [id, range] : host.ranges()) range->defer_like(*latest);
+}
+
 }  // namespace
 
 Store::Store(Options options, store::DataStore& data, Environment& environment,
@@ -134,6 +146,7 @@ void Store::finish_tick() {
       ready_.announcement = std::move(news);
     }
     give_up_silent();
+    if (options_.host.range.raft.thrifty) defer_alike(*host_);
   }
   application_.on_tick();
 }

@@ -128,6 +128,13 @@ class Raft {
   /// leadership transfer.
   std::optional<std::uint64_t> lease_anchor() const;
 
+  /// The time of the last tick before a commit deferred another follower (Options::thrifty), or 0.
+  std::uint64_t deferred_at() const { return deferred_at_; }
+  /// Overrides that choice until the next commit. A bad choice delays that commit by one tick.
+  void set_deferred(ReplicaId follower, bool deferred) {
+    progress_.at(follower).deferred = deferred;
+  }
+
   /// Asserts every invariant between the parts. For tests and simulation: O(members).
   void check_invariants() const;
 
@@ -283,6 +290,7 @@ class Raft {
   std::uint32_t transfer_ticks_ = 0;
   bool timeout_now_sent_ = false;
   Index own_term_start_ = 0;  ///< index of this leader's first no-op
+  std::uint64_t deferred_at_ = 0;
   Index released_ = 0;  ///< entries up to this index may go to all followers (see Options::thrifty)
   std::size_t unreleased_bytes_ = 0;  ///< size of the entries after released_
   Index urgent_ = 0;  ///< followers are told of commits up to this index at once (see hurry())

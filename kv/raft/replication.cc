@@ -217,7 +217,9 @@ void Raft::maybe_commit() {
   if (log_.term(index) != term_ && SKALD_GUARD(Guard::kCommitOwnTerm)) return;
   commit_to(index);
   for (auto& [peer, progress] : progress_) {
+    const bool was_deferred = progress.deferred;
     progress.deferred = options_.thrifty && progress.match < index;
+    if (progress.deferred && !was_deferred) deferred_at_ = now_;
   }
   while (!uncommitted_.empty() && uncommitted_.front().last <= commit_) {
     uncommitted_bytes_ -= uncommitted_.front().bytes;

@@ -272,6 +272,27 @@ void Range::written(std::uint64_t write_number) {
   raft_.written(write_number);
 }
 
+void Range::defer_like(const Range& other) {
+  const auto is_steady = [](const Range& range) {
+    return range.leads_up_to_date() && range.raft_.config().outgoing.empty();
+  };
+  if (!is_steady(*this) || !is_steady(other) || raft_.commit() < raft_.last_index()) return;
+  const std::vector<ReplicaId>& theirs = other.raft_.config().voters;
+  if (raft_.config().voters.size() != theirs.size()) return;
+  std::vector<std::pair<ReplicaId, bool>> choice;
+  for (const ReplicaId voter : raft_.config().voters) {
+    if (voter == id()) continue;
+    const Replica* twin = other.descriptor().on(store_of(voter).value_or(StoreId{}));
+    if (twin == nullptr || twin->id == other.id() || std::ranges::count(theirs, twin->id) == 0)
+      return;
+    const bool keeps_up = raft_.progress().at(voter).flow == raft::Progress::Flow::kReplicate;
+    const bool deferred = other.raft_.progress().at(twin->id).deferred;
+    if (!deferred && !keeps_up) return;
+    choice.emplace_back(voter, deferred);
+  }
+  for (const auto& [voter, deferred] : choice) raft_.set_deferred(voter, deferred);
+}
+
 std::unique_ptr<Applier> Range::begin_rebuild() {
   rebuild_begun_ = true;
   return std::move(replaced_);

@@ -261,6 +261,9 @@ class Range {
   /// True if the replica on `store` certainly holds no serve lease. Only the leader can know this,
   /// so followers always return false.
   bool has_lapsed(StoreId store) const;
+  /// Defers the followers on the same stores as `other` does (raft::Options::thrifty). Does nothing
+  /// unless both lead, have their voters on the same stores, and no commit is under way here.
+  void defer_like(const Range& other);
 
  private:
   struct Proposed {

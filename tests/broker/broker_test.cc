@@ -206,6 +206,38 @@ BOOST_AUTO_TEST_CASE(a_qos_2_publish_comes_once_though_its_node_dies) {
   BOOST_TEST(resent > 0);
 }
 
+BOOST_AUTO_TEST_CASE(the_ranges_of_one_leader_spare_the_same_follower_its_syncs) {
+  World world(kThree);
+  for (std::uint64_t byte = 16; byte < 256; byte += 16) {
+    for (const auto& node : world.cluster.nodes) node->split_inbox(byte << 56, RangeId{byte});
+    world.pass(2 * kSecond);
+  }
+  const NodeId leader = world.node.leader_of("r0");
+  for (int i = 0; i < 60; ++i) {
+    const std::string name = "r" + std::to_string(i);
+    if (world.node.leader_of(name) != leader) continue;
+    MqttConnection& reader = world.connect_to(1, world.stage.session(name, kHour));
+    world.subscribe(reader, "a", QoS::at_least_once);
+    reader.disconnect();
+  }
+  MqttConnection& writer = world.connect_to(leader.value, world.stage.session("w", 0));
+  const auto syncs_of_followers = [&] {
+    std::vector<std::uint64_t> syncs;
+    for (std::size_t i = 0; i < 3; ++i) {
+      if (i + 1 != leader.value) syncs.push_back(world.cluster.nodes[i]->disk().counters().syncs);
+    }
+    return syncs;
+  };
+  const auto before = syncs_of_followers();
+  constexpr std::uint64_t kMessages = 200;
+  for (std::size_t i = 0; i < kMessages; ++i) {
+    world.publish_all(writer, "a", 1);
+    world.pass(5 * kMillisecond);
+  }
+  const auto after = syncs_of_followers();
+  BOOST_TEST(after[0] - before[0] + after[1] - before[1] < kMessages * 3 / 2);
+}
+
 BOOST_AUTO_TEST_CASE(an_ack_waits_until_the_disk_has_the_message) {
   World world;
   MqttSession& away = world.stage.session("away", kHour);
