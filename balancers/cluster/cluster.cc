@@ -635,7 +635,12 @@ bool Cluster::has_refuge_from(NodeId node) const {
   const auto takes = [&](NodeId one) {
     return one != node && !controls_.drain_rate(one) && !removals_.has(one);
   };
-  return takes(self_.node) || std::ranges::any_of(peers_.members_heard(), takes);
+  // A starting node may get its leases from peers whose introductions are still under way.
+  const auto may_take = [&](NodeId one) {
+    const bool may_be_member = peers_.is_member(one) || !peers_.all().contains(one);
+    return may_be_member && peers_.is_heard(one) && takes(one);
+  };
+  return takes(self_.node) || std::ranges::any_of(peers_.connected(), may_take);
 }
 
 // -- removals -------------------------------------------------------------------------------------

@@ -136,13 +136,18 @@ Violation a_drain_outlasts_a_restart() {
   Site site(3);
   site.by.drain(site[3], 10);
   site.pass(kSecond);
-  site.by.stop(site[3]);
-  site.by.start(site[3]);
-  for (int i = 0; i < 2000; ++i) {
-    site.pass(10 * kMillisecond);
-    if (site[3].is_ready()) return {"drain", "a drained node is ready after its restart"};
+  for (Micros moment = 0; moment < 200 * kMillisecond; moment += 25 * kMillisecond) {
+    site.by.stop(site[3]);
+    site.pass(moment);
+    site.by.start(site[3]);
+    for (int i = 0; i < 1000; ++i) {
+      site.pass(5 * kMillisecond);
+      if (site[3].serves() && !site[3].state().is_drained())
+        return {"drain", "a drained node takes clients after its restart"};
+    }
+    if (!site[3].serves()) return {"liveness", "the node does not serve"};
   }
-  return site[3].serves() ? Violation{} : Violation{"liveness", "the node does not serve"};
+  return {};
 }
 
 /// Guard 439: a new node at a dead node's address must replace the dead node as a voter.
