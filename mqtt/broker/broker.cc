@@ -373,7 +373,8 @@ void Broker::subscribe(Connection& from) {
 void Broker::burst_done(Connection& from) {
   Session& session = from.session();
   if (loop_.dispatch.has_batches()) loop_.send_batches(&session);
-  if (publishes_.burst_done() || loop_.dispatch.has_to_nodes()) {
+  const bool lingers = publishes_.burst_done() || loop_.dispatch.has_to_nodes();
+  if (lingers) {
     nodes_.send_rest();
     const auto now_ms = static_cast<std::uint32_t>(loop_.now_ms);
     loop_.linger.add_burst(now_ms - std::exchange(from.published_ms, now_ms));
@@ -382,7 +383,7 @@ void Broker::burst_done(Connection& from) {
   if (session.persistent()) sessions_.collect(from);
   if (!session.output().empty()) loop_.dispatch.mark_dirty(session);
   progressed(from);
-  if (!loop_.dispatch.dirty().empty()) loop_.linger.add_exchange();
+  if (!lingers || !loop_.dispatch.dirty().empty()) loop_.linger.add_exchange();
 }
 
 void Broker::progressed(Connection& session) {

@@ -15,8 +15,8 @@
 //     clients seem to wait for each other.
 //   * Everything else leaves at once, and flushes all waiting messages.
 //
-// Even reading a publish costs a wake. So while dense publishes only linger, and no client gets an
-// immediate answer, the loop *pauses* between reads (as network cards coalesce interrupts).
+// Even reading a publish costs a wake. So while a loop reads nothing but dense publishes that
+// linger, it *pauses* between reads (as network cards coalesce interrupts).
 //
 // A pure value, owned by the loop's broker. A full batch leaves at once, and every wait has a limit
 // (linger.cc).
@@ -41,7 +41,7 @@ class Linger {
   }
   /// Reports the publishes of a client that had published nothing for `silent_ms`.
   void add_burst(std::uint64_t silent_ms);
-  /// Reports that a client's input has led to output at once.
+  /// Reports other input than publishes that linger, or input that has led to output at once.
   void add_exchange() { has_exchange_ = true; }
   /// True if commands should be held back for now.
   bool holds() const {
