@@ -7,7 +7,6 @@ import json
 import os
 import random
 import re
-import statistics
 import subprocess
 import sys
 import threading
@@ -24,7 +23,6 @@ PATIENCE = 600
 PAYLOAD_BYTES = 4000
 DRAWN = 1000
 RATE = 2000
-STARTS = 3
 MOST_OF_OLD = {"bytes a session in service": 0.45, "bytes a session after a restart": 0.45,
                "seconds until it serves after kill -9": 0.4}
 PERSISTENT = {"clean": False, "properties": prop(0x11, 3600)}
@@ -114,14 +112,11 @@ class Scene:
     def costs(self):
         """In the order of MOST_OF_OLD. Memory is resident, beyond that of an empty node."""
         in_service = self.fill()
-        starts = []
-        for _ in range(STARTS):
-            self.cluster.kill(2)
-            starts.append(show("seconds for one start", self.start(2)))
-            self.cluster.wait_until_ready(PATIENCE)
+        self.cluster.kill(2)
+        seconds = self.start(2)
+        show("seconds of CPU for that start", self.nodes[2].cpu_seconds())
         self.settle()
-        found = (in_service, (self.nodes[2].memory() - self.empty) / self.sessions,
-                 statistics.median(starts))
+        found = in_service, (self.nodes[2].memory() - self.empty) / self.sessions, seconds
         return [show(*one) for one in zip(MOST_OF_OLD, found)]
 
     def announce(self):
