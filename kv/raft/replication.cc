@@ -46,7 +46,14 @@ void Raft::tick_leader() {
   // Send them now if a heartbeat is due or an entry is still uncommitted. That lets these followers
   // step in when one of the usual followers is slow.
   if (beats || commit_ < last_index()) release_deferred();
-  if (beats) begin_round();
+  if (!beats) return;
+  heartbeat_elapsed_ = 0;
+  // One round is enough for ticks that come in a burst, as in a store's idle mode.
+  const bool is_begun = std::ranges::any_of(outbox_, [this](const Message& message) {
+    const auto* heartbeat = std::get_if<Heartbeat>(&message.body);
+    return heartbeat != nullptr && heartbeat->round != 0 && message.term == term_;
+  });
+  if (!is_begun) begin_round();
 }
 
 void Raft::release_deferred() {

@@ -374,7 +374,16 @@ BOOST_AUTO_TEST_CASE(lease_anchor_is_the_time_of_an_answered_round) {
   hear(2, HeartbeatResponse{.round = 2, .index = 2});
   run();
   BOOST_TEST((raft.lease_anchor() == 1100u));
+  // An idle store gets answers and several ticks in one burst. The ticks see the answers, and begin
+  // only one round.
   hear(2, HeartbeatResponse{.round = 3, .index = 2});
+  for (const std::uint64_t now : {1400, 1401, 1402, 1403}) raft.tick(now);
+  BOOST_TEST((raft.lease_anchor() == 1200u));
+  const auto is_heartbeat = [](const Message& message) {
+    const auto* heartbeat = std::get_if<Heartbeat>(&message.body);
+    return heartbeat != nullptr && heartbeat->round != 0;
+  };
+  BOOST_TEST(std::ranges::count_if(raft.take_ready().messages, is_heartbeat) == 2);
   BOOST_TEST((raft.transfer(ReplicaId{2}) == Refusal::kNone));
   run();
   BOOST_TEST(!raft.lease_anchor().has_value());
