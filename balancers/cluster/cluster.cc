@@ -81,12 +81,8 @@ void Cluster::tick() {
   }
   gossip_.tick(peers_.members_heard(), now_us);
   ready_.registry_changed = true;
-  controls_.follow();
-  follow_drain();
-  if (!serves_ && landscapes_.stores_run()) {
-    wait_for(missing());
-    status_.ranges_have_voters = ranges_have_voters();
-  }
+  follow_settings();
+  if (is_starting()) wait_for(missing());
   landscapes_.share();
   if (serves_ && !status_.has_its_seats) {
     const std::string lacks = lacks_for_seats();
@@ -104,6 +100,18 @@ void Cluster::tick() {
   part_from_removed();
 }
 
+bool Cluster::is_starting() const {
+  return status_.cluster && landscapes_.stores_run() && !serves_;
+}
+
+/// Applies the operators' settings. Only after that may a starting node decide to serve, because
+/// they may say that it is drained.
+void Cluster::follow_settings() {
+  controls_.follow();
+  follow_drain();
+  if (is_starting()) status_.ranges_have_voters = ranges_have_voters();
+}
+
 Ready Cluster::take_ready() {
   gossip::Gossip::Ready heard = gossip_.take_ready();
   ready_.gossip = std::move(heard.messages);
@@ -111,12 +119,8 @@ Ready Cluster::take_ready() {
   if (heard.news) landscapes_.learn();
   landscapes_.share();
   // A starting node waits for this, so do not leave it to the next tick.
-  if (!serves_ && !status_.ranges_have_voters && status_.cluster && landscapes_.stores_run() &&
-      !environment_.is_refused_as_removed()) {
-    controls_.follow();
-    follow_drain();
-    status_.ranges_have_voters = ranges_have_voters();
-  }
+  if (is_starting() && !status_.ranges_have_voters && !environment_.is_refused_as_removed())
+    follow_settings();
   status_.is_removed = removals_.has(self_.node);
   if (std::exchange(told_, status_) != status_) ready_.news.status = status_;
   return std::exchange(ready_, {});

@@ -123,6 +123,8 @@ class Cluster {
   void warn_of_crowded_zone(StoreKind store, const balancers::View& view);
   void warn_if_not_spared(const balancers::View& inboxes);
 
+  bool is_starting() const;
+  void follow_settings();
   void follow_drain();
   bool has_refuge_from(NodeId node) const;
   std::string why_not_removed(NodeId node) const;
