@@ -22,14 +22,14 @@ void Gossip::set(std::string_view key, std::string value) {
 }
 
 void Gossip::tell_all(const Message& message) {
-  for (const NodeId node : hears_) ready_.messages.emplace_back(node, message);
+  for (const NodeId node : hears_) ready_.messages.push_back({node, message});
 }
 
-void Gossip::ask(NodeId node) {
+void Gossip::ask(NodeId node, bool is_routine) {
   Message message;
   message.digest = registry_.digest();
   message.asks = true;
-  ready_.messages.emplace_back(node, std::move(message));
+  ready_.messages.push_back({node, std::move(message), is_routine});
 }
 
 void Gossip::tick(const Nodes& hears, std::uint64_t now_us) {
@@ -40,7 +40,8 @@ void Gossip::tick(const Nodes& hears, std::uint64_t now_us) {
   for (const NodeId node : added) ask(node);
   if (now_us - round_us_ >= timing::kGossipRoundUs && !hears_.empty()) {
     round_us_ = now_us;
-    ask(*std::next(hears_.begin(), static_cast<std::ptrdiff_t>(random_.below(hears_.size()))));
+    const auto chosen = static_cast<std::ptrdiff_t>(random_.below(hears_.size()));
+    ask(*std::next(hears_.begin(), chosen), true);
   }
   look_who_is_alive(now_us);
 }
@@ -75,7 +76,8 @@ void Gossip::receive(NodeId from, const Message& message) {
   Message answer;
   answer.deltas = registry_.missing_from(message.digest, kMessageBytes);
   if (message.asks) answer.digest = registry_.digest();
-  if (answer != Message{}) ready_.messages.emplace_back(from, std::move(answer));
+  const bool is_routine = answer.deltas.empty();
+  if (answer != Message{}) ready_.messages.push_back({from, std::move(answer), is_routine});
 }
 
 void Gossip::forget(NodeId node) {

@@ -32,6 +32,14 @@ struct Message {
   bool operator==(const Message&) const = default;
 };
 
+struct Outgoing {
+  NodeId to;
+  Message message;
+  /// The message belongs to a periodic comparison, and has no entries. Nobody waits for it, so it
+  /// may be delayed at both ends.
+  bool is_routine = false;
+};
+
 class Gossip {
  public:
   /// Approximate limit on the bytes of entries in one message.
@@ -51,7 +59,7 @@ class Gossip {
   void receive(NodeId from, const Message& message);
 
   struct Ready {
-    std::vector<std::pair<NodeId, Message>> messages;
+    std::vector<Outgoing> messages;
     bool news = false;  ///< entries of other nodes have changed
   };
   Ready take_ready() { return std::exchange(ready_, {}); }
@@ -62,7 +70,7 @@ class Gossip {
   void forget(NodeId node);
 
  private:
-  void ask(NodeId node);
+  void ask(NodeId node, bool is_routine = false);
   void tell_all(const Message& message);
   void look_who_is_alive(std::uint64_t now_us);
 

@@ -32,7 +32,7 @@ caf::behavior ClusterActor::make_behavior() {
     tick();
   });
   const auto self = caf::actor_cast<caf::actor>(ctrl());
-  for (const Port port : {Port::cluster, Port::gossip}) node_.network->listen(port, self);
+  for (const Port port : {Port::cluster, Port::gossip}) node_.network->listen_lazily(port, self);
   // Other nodes may still send publishes that are meant for an earlier run of this node. Listen on
   // the delivery ports until the loops take them over, so that hear() can reject those publishes.
   for (std::uint16_t channel = 0; channel < kDeliveryChannels; ++channel) {
@@ -52,15 +52,12 @@ caf::behavior ClusterActor::make_behavior() {
   }
   tick();
   return {[this](const PeerFrames& frames) {
-            for (const std::string& bytes : frames.frames) {
-              const Status heard = hear(frames, bytes);
-              if (heard) continue;
-              spdlog::warn("cluster: cannot decode a message from node {:x}: {}", frames.from.value,
-                           heard.error().message);
-            }
+            collect();
+            hear(frames);
             carry_out();
           },
           [this](const PeerChanged& change) {
+            if (!change.connected) collect();  // the last frames of that connection
             cluster_.on_peer(change.node, change.connected);
             carry_out();
           },
@@ -107,12 +104,29 @@ void ClusterActor::close() {
 }
 
 void ClusterActor::tick() {
+  collect();
   tenant_news_.tell(cluster_.gossip(), node_.clock.now_ms());
   const ReloadBoard::Outcome reload = node_.reloads.outcome();
   cluster_.set_files(reload.digest, !reload.error.empty());
   if (node_.state().is_leaving) cluster_.leave();
   cluster_.tick();
   carry_out();
+}
+
+/// Introductions are heard first, because the gossip of a node is ignored until it has sent one.
+void ClusterActor::collect() {
+  const std::vector<PeerFrames> gossip = node_.network->collect(Port::gossip);
+  for (const PeerFrames& frames : node_.network->collect(Port::cluster)) hear(frames);
+  for (const PeerFrames& frames : gossip) hear(frames);
+}
+
+void ClusterActor::hear(const PeerFrames& frames) {
+  for (const std::string& bytes : frames.frames) {
+    const Status heard = hear(frames, bytes);
+    if (heard) continue;
+    spdlog::warn("cluster: cannot decode a message from node {:x}: {}", frames.from.value,
+                 heard.error().message);
+  }
 }
 
 Status ClusterActor::hear(const PeerFrames& frames, const std::string& bytes) {
@@ -207,15 +221,17 @@ void ClusterActor::carry_out(std::function<void(const Status&)> then) {
   Network& network = *node_.network;
   for (const Notice& notice : ready.notices) log_notice(notice);
   if (ready.waits_for) node_.waits_for.set(*ready.waits_for);
+  const auto send_to = [&network](NodeId to, Port port, bool is_urgent, std::string frame) {
+    is_urgent ? network.send(to, Channel::control, port, std::move(frame))
+              : network.send_soon(to, port, std::move(frame));
+  };
   if (ready.introduction) {
     const std::string frame = wire::encode(*ready.introduction);
-    for (const NodeId node : cluster_.peers().connected()) {
-      ready.is_urgent ? network.send(node, Channel::control, Port::cluster, frame)
-                      : network.send_soon(node, Port::cluster, frame);
-    }
+    for (const NodeId node : cluster_.peers().connected())
+      send_to(node, Port::cluster, ready.is_urgent, frame);
   }
-  for (const auto& [to, message] : ready.gossip)
-    network.send_soon(to, Port::gossip, encode(message));
+  for (const gossip::Outgoing& one : ready.gossip)
+    send_to(one.to, Port::gossip, !one.is_routine, encode(one.message));
   for (const landscape::KnownNode& gone : ready.gone) network.forget(gone.node, gone.endpoint);
   if (ready.bootstrap) send(bootstrap_, BootstrapLook{std::move(*ready.bootstrap)});
   for (auto& [store, landscape] : ready.landscapes) {

@@ -58,6 +58,8 @@ class ClusterActor final : public Pinned, private cluster::Environment {
   void add_balancer(StoreKind store, balancers::Balancer balancer);
   void close();
   void tick();
+  void collect();
+  void hear(const PeerFrames& frames);
   Status hear(const PeerFrames& frames, const std::string& bytes);
   ClusterSeen look(LookWanted wanted);
   Result<std::string> run(const admin::Question& command);

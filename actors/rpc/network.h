@@ -93,7 +93,7 @@ class Network {
   /// listener are dropped.
   virtual void listen(Port port, caf::actor actor) = 0;
   /// Like listen(), but the actor polls for its frames. It must call collect() on each of its
-  /// ticks, and whenever it gets PeerFrames or PeerChanged. The network wakes it, with an empty
+  /// ticks, on PeerFrames, and before it handles a disconnect. The network wakes it, with an empty
   /// PeerFrames, only for urgent frames or a large backlog.
   virtual void listen_lazily(Port port, caf::actor actor) { listen(port, std::move(actor)); }
   /// Removes and returns, in order, the frames that have arrived for `port` since the last call.

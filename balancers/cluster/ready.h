@@ -77,7 +77,7 @@ struct Ready {
 
   std::optional<Introduction> introduction;  ///< to be sent to all connected nodes
   bool is_urgent = false;                    ///< send the introduction at once, without batching
-  std::vector<std::pair<NodeId, gossip::Message>> gossip;
+  std::vector<gossip::Outgoing> gossip;
   std::vector<KnownNode> gone;  ///< removed nodes that the network must forget
 
   /// The input of RangeBootstrap, whose plan goes to Cluster::decide().

@@ -93,6 +93,21 @@ BOOST_FIXTURE_TEST_CASE(nodes_stay_in_idle_mode_until_there_is_work_or_silence, 
   BOOST_TEST(!a.network->in_idle_mode());
 }
 
+BOOST_FIXTURE_TEST_CASE(nodes_that_exchange_only_pings_stay_in_idle_mode, RpcWorld) {
+  RpcNode a(system, 1);
+  RpcNode b(system, 2);
+  a.dial(b);
+  BOOST_REQUIRE(a.heard->wait_changes({true}));
+  const auto deadline = std::chrono::steady_clock::now() + kLong;
+  // Each answered ping resets the silence. Start over if an answer was late.
+  std::uint64_t silent_us = 0;
+  for (int pings = 0; pings < 4; std::this_thread::yield()) {
+    BOOST_REQUIRE(std::chrono::steady_clock::now() < deadline);
+    const std::uint64_t before_us = std::exchange(silent_us, a.network->silent_us(NodeId{2}));
+    pings = a.network->in_idle_mode() ? pings + (silent_us < before_us ? 1 : 0) : 0;
+  }
+}
+
 BOOST_FIXTURE_TEST_CASE(both_may_dial_at_once_and_one_seed_is_enough, RpcWorld) {
   std::vector<std::unique_ptr<RpcNode>> nodes;
   for (std::uint64_t id = 1; id <= 5; ++id) nodes.push_back(std::make_unique<RpcNode>(system, id));

@@ -121,6 +121,27 @@ BOOST_DATA_TEST_CASE(idle_nodes_say_little, kSizes, size) {
   BOOST_TEST(per_node <= 150 + 70 * static_cast<double>(size));
 }
 
+BOOST_AUTO_TEST_CASE(only_comparisons_that_bring_no_entries_may_be_delayed) {
+  Gossip one(NodeId{1}, kSecond, Random(1));
+  Gossip other(NodeId{2}, kSecond, Random(2));
+  one.tick({NodeId{2}}, 0);
+  const std::vector<Outgoing> first = one.take_ready().messages;
+  BOOST_TEST(first.size() == 2U);  // whom it hears, and its first question
+  BOOST_TEST(std::ranges::none_of(first, &Outgoing::is_routine));
+
+  other.set("name", "other");
+  for (const std::uint64_t round : {1, 2}) {
+    one.tick({NodeId{2}}, round * kSecond);
+    const Outgoing question = one.take_ready().messages.at(0);
+    BOOST_TEST(question.is_routine);
+    other.receive(NodeId{1}, question.message);
+    const Outgoing answer = other.take_ready().messages.at(0);
+    BOOST_TEST(answer.is_routine == (round == 2));
+    one.receive(NodeId{2}, answer.message);
+    one.take_ready();
+  }
+}
+
 BOOST_AUTO_TEST_CASE(a_new_node_learns_everything_from_one) {
   World world(10, 4);
   for (const NodeId node : world.alive()) world.at(node).set("name", std::to_string(node.value));

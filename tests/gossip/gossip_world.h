@@ -54,7 +54,8 @@ class World {
     }
     for (const NodeId node : alive()) {
       at(node).tick(hears(node), now_us_);
-      for (auto& [to, message] : at(node).take_ready().messages) send(node, to, std::move(message));
+      for (Outgoing& one : at(node).take_ready().messages)
+        send(node, one.to, std::move(one.message));
     }
   }
   void run(std::uint64_t us) {

@@ -35,6 +35,7 @@ MqttNode::Control::Control(MqttNode& node)
 
 void MqttNode::Control::beat(std::uint64_t beat_ms) {
   if (beat_ms % timing::kClusterTickMs != 0) return;
+  collect();
   tell_cluster([](cluster::Cluster& cluster) { cluster.tick(); });
   tell_lifecycle([](node::Lifecycle&) {});
 }
@@ -190,6 +191,7 @@ MqttLinks::End::Answer MqttNode::Control::meet(const gossip::Hello& theirs) {
 void MqttNode::Control::on_peer(Machine peer, bool connected) {
   say((connected ? "is connected to node " : "has lost node ") + std::to_string(peer));
   connected ? void(connected_.insert(NodeId{peer})) : void(connected_.erase(NodeId{peer}));
+  if (!connected) collect();
   tell_cluster(
       [peer, connected](cluster::Cluster& cluster) { cluster.on_peer(NodeId{peer}, connected); });
   node_.on_peer(NodeId{peer}, connected);
@@ -219,6 +221,10 @@ void MqttNode::Control::tell_cluster(std::function<void(cluster::Cluster&)> inpu
   });
 }
 
+void MqttNode::Control::collect() {
+  for (auto& input : std::exchange(arrived_, {})) tell_cluster(std::move(input));
+}
+
 Result<std::string> MqttNode::Control::command(const Command& command) {
   Result<std::string> answer = command(*cluster_);
   carry_out();
@@ -228,7 +234,10 @@ Result<std::string> MqttNode::Control::command(const Command& command) {
 void MqttNode::Control::carry_out() {
   cluster::Ready ready = cluster_->take_ready();
   const auto send_to_cluster = [this](NodeId to, bool is_urgent, auto input) {
-    send(to, is_urgent, [input](Control& other) { other.tell_cluster(input); });
+    send(to, is_urgent, [is_urgent, input](Control& other) {
+      other.arrived_.push_back(input);
+      if (is_urgent) other.collect();
+    });
   };
   for (const Notice& notice : ready.notices) say(notice.text);
   if (ready.waits_for) waits_for_ = *ready.waits_for;
@@ -237,9 +246,9 @@ void MqttNode::Control::carry_out() {
     send_to_cluster(node, ready.is_urgent,
                     [says = *ready.introduction](cluster::Cluster& other) { other.hear(says); });
   }
-  for (auto& [to, message] : ready.gossip) {
-    auto shared = std::make_shared<const gossip::Message>(std::move(message));
-    send_to_cluster(to, false, [from = node_.id_, shared](cluster::Cluster& other) {
+  for (gossip::Outgoing& one : ready.gossip) {
+    auto shared = std::make_shared<const gossip::Message>(std::move(one.message));
+    send_to_cluster(one.to, !one.is_routine, [from = node_.id_, shared](cluster::Cluster& other) {
       other.hear(from, *shared);
     });
   }

@@ -66,7 +66,9 @@ class MqttNode::Control final : public MqttLinks::End, private cluster::Environm
   void stop(Letter then);
   void go_on();
   void take(node::Step step);
+  void poll_for_lease();
   void keep_counters();
+  void collect();
   void carry_out();
   void balance(Balancer& balancer, const balancers::View& view);
   /// Sends a message to node `to`. On arrival, `deliver` is called with that node's Control.
@@ -81,6 +83,7 @@ class MqttNode::Control final : public MqttLinks::End, private cluster::Environm
   std::deque<Balancer> balancers_;
   gossip::StoredCounters stored_;
   gossip::Counters counters_;  // working copy of stored_, exchanged with peers in hellos
+  std::vector<std::function<void(cluster::Cluster&)>> arrived_;  // frames that wait for collect()
   std::set<NodeId> connected_;
   std::set<NodeId> gone_;
   std::string waits_for_;
