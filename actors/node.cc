@@ -284,7 +284,7 @@ class Node {
   }
 
   Status await_service() {
-    for (;; core_.take_mail(std::chrono::milliseconds(5))) {
+    for (;; core_.take_mail(std::chrono::milliseconds(node::kStartPollMs))) {
       if (Status done = go_on(); !done || state_.state().has_loops()) return done;
       if (!told_to_end()) continue;
       // No client is served yet, so no orderly stop is needed.
@@ -366,6 +366,9 @@ class Node {
         break;
       case node::Step::open_listeners:
         return open_listeners();
+      case node::Step::serve:
+        start_loops();
+        break;
       case node::Step::hand_over:
         core_.send(state_.cluster, HandOver{});
         for (const caf::actor& store : stores()) core_.send(store, HandOver{});
@@ -522,16 +525,18 @@ class Node {
       sockets_ = std::move(*sockets);
     }
     spawn_all(sockets_);
-    // The first lease is one round trip away. Without it, clients would wait for a tick.
-    const std::uint64_t until_us = Clock::cluster_us() + timing::kTickUs;
-    while (!state_.has_lease() && Clock::cluster_us() < until_us)
-      std::this_thread::sleep_for(std::chrono::milliseconds(1));
+    watch();  // the wait for the lease begins now
+    lifecycle_->listens();
+    return {};
+  }
+
+  void start_loops() {
     state_.answered_us = Clock::monotonic_us();
     if (!monitor_) start_monitor();
     state_.waits_for.set({});
     for (auto& loop : loops_) loop->start();
     log_how_to_let_in(*rules_.configured().users->with(state_.records.newest()), state_.options);
-    lifecycle_->listens();
+    lifecycle_->serves();
     state_.lifecycle = lifecycle_->state();
     for (const net::ListeningSocket& socket : std::exchange(sockets_, {})) {
       spdlog::info(
@@ -540,7 +545,6 @@ class Node {
           net::name_of(socket), socket.listener->speaks(), state_.options.node.name, getpid(),
           loops_.size(), capacity_.workers, state_.connections_max, capacity_.descriptors);
     }
-    return {};
   }
 
   void spawn_all(std::vector<net::ListeningSocket> sockets) {

@@ -111,6 +111,8 @@ void Lifecycle::last_epoch_ended() {
   go_on();
 }
 
+void Lifecycle::listens() { enter(Phase::waiting_for_lease, 0, timing::kTickUs); }
+
 void Lifecycle::epoch_ended() {
   if (std::exchange(has_epoch_ended_, true)) return;
   notices_.push_back(
@@ -195,6 +197,8 @@ void Lifecycle::go_on() {
                               " s; this node serves, but no other node may stop or lose its disk "
                               "now (`skald ctl ranges` shows the voters)"});
     }
+  } else if (state_.phase == Phase::waiting_for_lease) {
+    if (steps_.empty() && (health_.leases_until_us > now_us_ || is_late)) steps_ = {Step::serve};
   } else if (state_.phase == Phase::handing_over && (awaited_ == 0 || is_late)) {
     enter(Phase::closing_clients, 0, has_epoch_ended_ ? 0 : timing::kAwaitCommitsUs);
     steps_.push_back(Step::close_clients);

@@ -21,6 +21,8 @@
 
 namespace skald::node {
 
+inline constexpr std::uint64_t kStartPollMs = 5;
+
 enum class Step : std::uint8_t {
   /// Empty the data directory and start again. This happens when a node leaves its own unused
   /// single-node cluster to join another cluster.
@@ -31,7 +33,9 @@ enum class Step : std::uint8_t {
   open_stores,  ///< open the stores, then call stores_opened()
   /// Advance node time to at least newest_stamp_us(), then call begin_epoch().
   begin_epoch,
-  open_listeners,  ///< open the listeners and create the loops, then call listens()
+  /// Open the listeners, create the loops, and tell the stores to serve. Then call listens().
+  open_listeners,
+  serve,  ///< start the loops, then call serves()
   /// Tell each store and the cluster actor to hand over to other nodes. Call handed_over() for each
   /// answer.
   hand_over,
@@ -51,7 +55,8 @@ struct Start {
   std::uint32_t time_scale = 1;  ///< tick() time runs slower than real time by this factor
 };
 
-/// External conditions that the shell samples five times a second.
+/// External conditions that the shell samples five times a second, and every kStartPollMs
+/// while the node starts.
 struct Health {
   std::uint64_t leases_until_us = ~std::uint64_t{0};  ///< when the node's earliest lease ends
   bool disk_fails = false;
@@ -72,7 +77,8 @@ class Lifecycle {
   /// calls last_epoch_ended() for each.
   EpochNumber begin_epoch(std::uint64_t node_time_ms);
   void last_epoch_ended();
-  void listens() { state_.phase = Phase::serving; }
+  void listens();
+  void serves() { state_.phase = Phase::serving; }
   /// Call when the other nodes have ended this node's current liveness epoch.
   void epoch_ended();
   /// Begins a graceful stop that takes at most `grace_us` of real time. The node keeps serving

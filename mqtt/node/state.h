@@ -23,6 +23,8 @@ enum class Phase : std::uint8_t {
   waiting_for_voters,
   removed,  ///< removed by an operator: the node waits for ever
   opening_listeners,
+  /// For one tick at most. The first leases are a round trip away; clients would wait longer.
+  waiting_for_lease,
   serving,
   handing_over,     ///< stopping: passes the leadership of its ranges to other nodes
   closing_clients,  ///< closing connections and detaching their sessions
@@ -55,7 +57,7 @@ struct State {
   bool is_leaving : 1 = false;
   std::uint32_t drain_rate = broker::Drain::kOff;  ///< see broker::Drain::set()
 
-  /// has_stores() is true if the store actors exist, and has_loops() if the loop actors do.
+  /// has_stores() is true if the store actors exist, and has_loops() if the loops run.
   bool has_stores() const { return phase > Phase::opening; }
   bool has_loops() const { return phase >= Phase::serving; }
   /// True once the node has begun its current liveness epoch. Before that, any publish from another

@@ -50,7 +50,7 @@ BOOST_AUTO_TEST_CASE(a_stop_without_a_majority_gives_up_commits_and_does_not_bla
   lifecycle.tick(timing::kWaitForVotersUs, {});
   BOOST_CHECK(steps_of(lifecycle).back() == Step::open_listeners);
   BOOST_TEST(lifecycle.take_notices().size() == 1U);  // a notice about too few voters
-  lifecycle.listens();
+  lifecycle.serves();
   lifecycle.stop();
   const std::uint64_t closing_us = timing::kWaitForVotersUs + timing::kAwaitHandOverUs;
   lifecycle.tick(closing_us, {});
@@ -59,6 +59,19 @@ BOOST_AUTO_TEST_CASE(a_stop_without_a_majority_gives_up_commits_and_does_not_bla
   lifecycle.tick(closing_us + timing::kAwaitCommitsUs, {});
   BOOST_TEST(lifecycle.state().cannot_commit);
   BOOST_TEST(!lifecycle.state().disk_full);
+}
+
+BOOST_AUTO_TEST_CASE(the_loops_start_with_the_first_lease_or_after_a_tick_without_one) {
+  const std::uint64_t rows[][2] = {{1000, timing::kLivenessUs}, {timing::kTickUs, 0}};
+  for (const auto& [now_us, leases_until_us] : rows) {
+    Lifecycle lifecycle({true, {}, false});
+    lifecycle.listens();
+    lifecycle.tick(now_us - 1, {.leases_until_us = 0});
+    BOOST_TEST(steps_of(lifecycle).empty());
+    lifecycle.tick(now_us, {.leases_until_us = leases_until_us});
+    lifecycle.tick(now_us, {.leases_until_us = leases_until_us});
+    BOOST_CHECK(steps_of(lifecycle) == std::vector{Step::serve});
+  }
 }
 
 BOOST_AUTO_TEST_CASE(clients_leave_at_a_pace_that_keeps_time_for_the_stop) {

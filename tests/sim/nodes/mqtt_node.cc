@@ -318,7 +318,7 @@ void MqttNode::begin_epoch(EpochNumber number) {
   }
 }
 
-void MqttNode::serve() {
+void MqttNode::create_loops() {
   served_.push_back(epoch_.number);
   const std::uint64_t seed = random_.next();
   // The broker delivers to a large number of persistent subscribers in batches ("slices"). On half
@@ -348,11 +348,14 @@ void MqttNode::serve() {
                             .fleet = fleet};
     loop.broker = std::make_unique<broker::Broker>(node, index, wall_us() / 1000);
   }
-  serves_ = true;
-  if (trace_.loud()) trace_.say(id_.value, "serves");
   for (const auto& store : stores_) {
     store->tell([this](stores::Service& service) { service.serve(epoch_); });
   }
+}
+
+void MqttNode::start_loops() {
+  serves_ = true;
+  if (trace_.loud()) trace_.say(id_.value, "serves");
   tick_loops();
 }
 

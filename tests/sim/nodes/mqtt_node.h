@@ -280,7 +280,8 @@ class MqttNode final : private broker::Shared {
   void epoch_is_silent(LivenessEpoch epoch);
   LivenessEpoch epoch_before() const { return {id_, EpochNumber{epoch_.number.value - 1}}; }
   void begin_epoch(EpochNumber number);
-  void serve();
+  void create_loops();
+  void start_loops();
   void end_loops();
   void tell_keeper(std::function<void(broker::RouteKeeper&)> what);
   void request(StoreKind of, Actor asker, broker::Requests requests);

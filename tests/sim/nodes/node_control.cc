@@ -133,9 +133,13 @@ void MqttNode::Control::take(node::Step step) {
       }
       return node_.begin_epoch(lifecycle_.begin_epoch(wall_us() / 1000));
     case node::Step::open_listeners:
-      node_.serve();
+      node_.create_loops();
       tell_cluster([](cluster::Cluster& cluster) { cluster.serve(); });
-      return lifecycle_.listens();
+      lifecycle_.listens();
+      return poll_for_lease();
+    case node::Step::serve:
+      node_.start_loops();
+      return lifecycle_.serves();
     case node::Step::hand_over:
       for (const auto& store : node_.stores_) {
         store->tell([](stores::Service& service) { service.store().hand_over(); });
@@ -148,6 +152,14 @@ void MqttNode::Control::take(node::Step step) {
       tell_cluster([](cluster::Cluster& cluster) { cluster.serve(false); });
       return node_.on_begin_anew();
   }
+}
+
+void MqttNode::Control::poll_for_lease() {
+  node_.after(node::kStartPollMs * kMillisecond, [this] {
+    if (state_.phase != node::Phase::waiting_for_lease) return;
+    tell_lifecycle([](node::Lifecycle&) {});
+    poll_for_lease();
+  });
 }
 
 void MqttNode::Control::keep_counters() {
