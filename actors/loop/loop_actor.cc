@@ -48,7 +48,7 @@ LoopActor::LoopActor(caf::actor_config& config, NodeState& node)
 
 caf::behavior LoopActor::make_behavior() {
   loop().set_client(this);
-  ticker_.emplace(loop().base(), broker::TimingWheel::kTickMs, [this] {
+  ticker_.emplace(loop().base(), broker_.tick_period_ms(), [this] {
     enter();
     new_burst();
     broker_.tick(Clock::cluster_us());
@@ -144,6 +144,7 @@ void LoopActor::on_round() noexcept {
   const std::uint64_t now_us = Clock::monotonic_us();
   if (const std::uint64_t us = broker_.end_round(now_us)) alarm_->wake_within(us, now_us);
   carry_out();
+  ticker_->set_period(broker_.tick_period_ms());
   if (stop_asked_by_ != nullptr) maybe_stopped();
   if (const std::uint64_t us = broker_.pause_us()) loop().pause(us);
 }

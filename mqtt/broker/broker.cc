@@ -5,6 +5,7 @@
 #include <utility>
 #include <variant>
 
+#include "kv/timing.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/guards.h"
 #include "mqtt/broker/publishing/publisher_properties.h"
@@ -22,6 +23,12 @@ namespace {
 /// If two ticks are further apart than this, the process is assumed to have been paused, not merely
 /// busy.
 constexpr mqtt::TimeMs kStandstillMs = 1000;
+
+/// After this many ticks without work, a loop enters idle mode, and ticks at the longer period.
+/// That is a multiple of the idle stores' period, so they wake together.
+constexpr std::uint64_t kIdleTicks = 10;
+constexpr mqtt::TimeMs kIdleTickMs = 600;
+static_assert(kIdleTickMs % timing::kIdleNetworkMs == 0 && kIdleTickMs < kStandstillMs);
 
 /// With this many SUBACKs and retained publishes pending, fewer new clients are admitted.
 constexpr std::size_t kBusyAcks = 256;
@@ -127,6 +134,20 @@ void Broker::tick(std::uint64_t now_us) {
   send_away(drain_.due(loop_.now_ms), drain_.why());
   if (lease_.sends_clients_away())
     send_away(SIZE_MAX, "this node reaches no majority of its cluster");
+  quiet_ticks_ = needs_ticks() ? 0 : quiet_ticks_ + 1;
+}
+
+/// True while something is under way whose deadline or retry depends on ticks.
+bool Broker::needs_ticks() const {
+  return !is_idle() || !lease_.may_act() || held_.size() > 0 || loop_.is_traced();
+}
+
+/// The parts read the time and the state of other nodes at ticks. So the round that ends idle mode
+/// ticks before it sends anything.
+void Broker::end_idle_mode() { owes_tick_ |= std::exchange(quiet_ticks_, 0) >= kIdleTicks; }
+
+std::uint64_t Broker::tick_period_ms() const {
+  return quiet_ticks_ < kIdleTicks ? TimingWheel::kTickMs : kIdleTickMs;
 }
 
 void Broker::tick_lease() {
@@ -173,6 +194,7 @@ Broker::Moved Broker::move_clients(std::size_t count, std::string_view server) {
 // -- connections
 
 void Broker::add(Connection& connection) {
+  end_idle_mode();
   connections_.add(connection);
   wheel().add(connection, loop_.now_ms + options().mqtt.connect_timeout_ms);
   ++loop_.stats.totals().connections;
@@ -180,6 +202,7 @@ void Broker::add(Connection& connection) {
 }
 
 void Broker::on_rules(const auth::DirectoryRef& users, const config::Options& options) {
+  end_idle_mode();
   set_users(users->with(loop_.authority.directory().records()));
   take_options(options);
   for (Connection* connection : connections_.all()) {
@@ -383,7 +406,7 @@ void Broker::burst_done(Connection& from) {
   if (session.persistent()) sessions_.collect(from);
   if (!session.output().empty()) loop_.dispatch.mark_dirty(session);
   progressed(from);
-  if (!lingers || !loop_.dispatch.dirty().empty()) loop_.linger.add_exchange();
+  if (!lingers || !loop_.dispatch.dirty().empty()) read_pause_.add_exchange();
 }
 
 void Broker::progressed(Connection& session) {
@@ -404,6 +427,7 @@ void Broker::on_inbox_replies(const Replies& replies) {
 }
 
 void Broker::on_inbox_batch(const InboxBatch& inbox_batch) {
+  end_idle_mode();
   for (const range::Descriptor& range : inbox_batch.ranges) inbox_.learn(range);
   for (const inbox::Deliver& delivery : inbox_batch.deliveries) sessions_.deliver(delivery);
   for (const inbox::Waiting& one : inbox_batch.waiting) sessions_.heard_of(one);
@@ -424,6 +448,7 @@ void Broker::on_credit(const dispatch::Credit& credit) {
 }
 
 void Broker::on_frame(const wire::LoopFrame& frame) {
+  end_idle_mode();
   if (!lease_.hold(frame)) hear(frame);
 }
 
@@ -475,6 +500,7 @@ void Broker::send_requests() {
 // -- rounds
 
 std::uint64_t Broker::end_round(std::uint64_t now_us) {
+  if (std::exchange(owes_tick_, false)) tick(now_us);
   if (review_due_) review_clients();
   inserts_.send_slices();
   for (auto& [id, packet] : held_.take_due()) {
@@ -494,12 +520,13 @@ std::uint64_t Broker::end_round(std::uint64_t now_us) {
   held_.round();
   publishes_.send_rest();
   attachments_.admit(subscriptions_.size() + held_.size() > kBusyAcks);
-  const std::uint64_t lingers_us = loop_.linger.end_round(now_us, inbox_.is_answered());
+  const Linger::Plan plan = loop_.linger.end_round(now_us, inbox_.is_answered());
+  read_pause_.end_round(now_us, plan);
   send_requests();
   if (loop_.dispatch.has_batches()) loop_.send_batches(nullptr);
   if (loop_.dispatch.back_pressure().has_credits()) loop_.send_credits();
   remote_holds_.flush();
-  return lingers_us == 0 && loop_.linger.holds() ? 1 : lingers_us;
+  return plan.wait_us == 0 && loop_.linger.holds() ? 1 : plan.wait_us;
 }
 
 void Broker::flush_dirty() {
@@ -557,7 +584,8 @@ LoopLoad Broker::load() {
           .delivery_channel_dropped_total = nodes_.dropped(),
           .frames_held = lease_.frames(),
           .clients_held = connections_.unleased(),
-          .wills_held = lease_.wills()};
+          .wills_held = lease_.wills(),
+          .read_pauses_total = read_pause_.total()};
 }
 
 void Broker::stop() {

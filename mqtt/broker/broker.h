@@ -32,6 +32,7 @@
 #include "mqtt/broker/queues/declared_queues.h"
 #include "mqtt/broker/queues/old_members.h"
 #include "mqtt/broker/queues/queue_intents.h"
+#include "mqtt/broker/read_pause.h"
 #include "mqtt/broker/sessions/attachments.h"
 #include "mqtt/broker/sessions/departures.h"
 #include "mqtt/broker/sessions/inbox_calls.h"
@@ -157,8 +158,11 @@ class Broker {
   /// others at once.
   void on_rules(const auth::DirectoryRef& users, const config::Options& options);
 
-  /// Call this every TimingWheel::kTickMs. `now_us` comes from a monotonic clock.
+  /// Call this every tick_period_ms(). `now_us` comes from a monotonic clock.
   void tick(std::uint64_t now_us);
+  /// TimingWheel::kTickMs, or more in idle mode: after a second without a connection or any other
+  /// work. It may change with each round.
+  std::uint64_t tick_period_ms() const;
   /// Call tick_throttle() when Ready::watch_throttle is set, and feed() when Ready::feed is set.
   void tick_throttle(std::uint64_t now_us) {
     inbox_.tick_throttle(now_us);
@@ -171,12 +175,15 @@ class Broker {
   /// microseconds (linger.h).
   std::uint64_t end_round(std::uint64_t now_us);
   /// How long the sockets may be left unread after that round, unless a message arrives.
-  std::uint64_t pause_us() const { return loop_.linger.pause_us(); }
+  std::uint64_t pause_us() const { return read_pause_.us(); }
   bool has_buried() const { return connections_.has_buried(); }
 
   /// True if there is output for other actors, which take_ready() returns.
   bool has_ready() const { return !loop_.ready.empty(); }
-  Ready take_ready() { return std::exchange(loop_.ready, {}); }
+  Ready take_ready() {
+    end_idle_mode();
+    return std::exchange(loop_.ready, {});
+  }
 
   /// Closes every connection, including any that arrive later.
   void stop();
@@ -199,6 +206,8 @@ class Broker {
  private:
   void hear(const wire::LoopFrame& frame);
   void tick_lease();
+  bool needs_ticks() const;
+  void end_idle_mode();
   void flush_dirty();
   void release_publishers();
   void take_options(const config::Options& options);
@@ -249,10 +258,13 @@ class Broker {
   Subscriptions subscriptions_;
 
   Drain drain_;
+  ReadPause read_pause_;
   std::unique_ptr<char[]> read_buffer_;
   std::string properties_;  // buffer for the current publish, if the broker adds properties
   mqtt::TimeMs last_tick_ms_ = 0;
+  std::uint64_t quiet_ticks_ = 0;  // ticks since the last work
   std::uint64_t records_version_ = 0;
+  bool owes_tick_ = false;  // idle mode has ended since the last tick
   bool review_due_ = false;
   bool stood_still_ = false;  // the last tick followed a pause of the process
   bool stopping_ = false;

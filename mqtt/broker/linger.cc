@@ -17,8 +17,6 @@ constexpr std::uint32_t kFullBatch = 128;
 constexpr std::uint32_t kBusyBatch = 6;
 constexpr std::uint32_t kWaitsInVain = 8;
 constexpr std::uint64_t kEagerUs = 500'000;
-constexpr std::uint64_t kPauseUs = 1000;
-constexpr std::uint64_t kAttentiveUs = 5000;
 
 }  // namespace
 
@@ -43,13 +41,6 @@ std::uint64_t Linger::period_us() const {
                                is_replicated ? std::min(trip_us * 3, kReplicatedBusyPeriodUs) : 0});
 }
 
-/// A pause must gather more than one publish, and end in time for the last ones of the batch.
-void Linger::plan_pause(std::uint64_t now_us, std::uint64_t due_us) {
-  const std::uint64_t end_us = std::min(now_us + kPauseUs, due_us - 2 * gap_us_);
-  if (now_us >= attentive_until_us_ && 2 * end_us > 2 * now_us + 3 * gap_us_)
-    pause_us_ = end_us - now_us;
-}
-
 /// Checks whether delaying the batch was useful. The delay was useless if no message arrived in its
 /// second half. After kWaitsInVain useless delays in a row, delaying is switched off for kEagerUs.
 void Linger::judge_wait(std::uint64_t now_us) {
@@ -59,14 +50,13 @@ void Linger::judge_wait(std::uint64_t now_us) {
   eager_until_us_ = now_us + kEagerUs;
 }
 
-std::uint64_t Linger::end_round(std::uint64_t now_us, bool is_answered) {
+Linger::Plan Linger::end_round(std::uint64_t now_us, bool is_answered) {
   if (is_answered) answered_us_ = std::min(answered_us_, now_us);
   overlaps_ |= requests_ > 0 && answered_us_ == kNever;
   const bool is_urgent = patience_us_ == 0;
-  if (std::exchange(has_exchange_, false) || requests_ > 0 || (is_urgent && bursts_ > 0))
-    attentive_until_us_ = now_us + kAttentiveUs;
   const std::uint32_t bursts = std::exchange(bursts_, 0);
-  pause_us_ = 0;
+  Plan plan;
+  plan.is_awaited = requests_ > 0 || (is_urgent && bursts > 0);
   if (patience_us_ != kNever) {
     if (deadline_us_ == kNever) first_us_ = now_us;
     const std::uint64_t gap_us = (now_us - std::exchange(last_us_, now_us)) / std::max(bursts, 1U);
@@ -74,13 +64,14 @@ std::uint64_t Linger::end_round(std::uint64_t now_us, bool is_answered) {
     if (now_us < eager_until_us_) patience_us_ = 0;
     deadline_us_ = std::min(deadline_us_, now_us + std::exchange(patience_us_, kNever));
   }
-  if (deadline_us_ == kNever && requests_ + publishes_ == 0) return 0;
+  if (bursts > 0) plan.gap_us = gap_us_;
+  if (deadline_us_ == kNever && requests_ + publishes_ == 0) return plan;
   const std::uint64_t turn_us = answered_us_ == kNever ? kNever : sent_us_ + period_us();
   const std::uint64_t due_us = std::min({deadline_us_, turn_us, sent_us_ + kLongestUs});
   const bool expects_more = requests_ > 0 || last_us_ + gap_us_ <= due_us;
   if (now_us < due_us && expects_more && requests_ + publishes_ < kFullBatch) {
-    if (bursts > 0) plan_pause(now_us, due_us);
-    return due_us - now_us;
+    plan.wait_us = due_us - now_us;
+    return plan;
   }
   early_us_ = !expects_more && due_us == turn_us && now_us < due_us ? due_us - now_us : 0;
   if (!is_urgent && deadline_us_ != kNever && now_us > first_us_) judge_wait(now_us);
@@ -89,7 +80,7 @@ std::uint64_t Linger::end_round(std::uint64_t now_us, bool is_answered) {
   sent_publishes_ = std::exchange(publishes_, 0);
   has_stored_ = overlaps_ = false;
   answered_us_ = deadline_us_ = kNever;
-  return 0;
+  return plan;
 }
 
 }  // namespace skald::broker

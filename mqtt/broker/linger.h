@@ -15,19 +15,25 @@
 //     clients seem to wait for each other.
 //   * Everything else leaves at once, and flushes all waiting messages.
 //
-// Even reading a publish costs a wake. So while a loop reads nothing but dense publishes that
-// linger, it *pauses* between reads (as network cards coalesce interrupts).
-//
 // A pure value, owned by the loop's broker. A full batch leaves at once, and every wait has a limit
 // (linger.cc).
 #pragma once
 
 #include <cstdint>
+#include <optional>
 
 namespace skald::broker {
 
 class Linger {
  public:
+  /// The outcome of a round.
+  struct Plan {
+    std::uint64_t wait_us = 0;  ///< until the next batch is due; 0 if it is empty or due now
+    /// The usual time between bursts of publishes. Set only if this round had a burst.
+    std::optional<std::uint64_t> gap_us;
+    bool is_awaited = false;  ///< a request waits, or a burst could not linger
+  };
+
   /// `is_alone`: the node has no cluster, so its commits are not replicated.
   explicit Linger(bool is_alone) : is_alone_(is_alone) {}
 
@@ -41,8 +47,6 @@ class Linger {
   }
   /// Reports the publishes of a client that had published nothing for `silent_ms`.
   void add_burst(std::uint64_t silent_ms);
-  /// Reports other input than publishes that linger, or input that has led to output at once.
-  void add_exchange() { has_exchange_ = true; }
   /// True if commands should be held back for now.
   bool holds() const {
     return patience_us_ != 0 &&
@@ -50,24 +54,19 @@ class Linger {
   }
 
   /// Call this at the end of each round. `is_answered` tells whether the inboxes have answered the
-  /// previous batch. Returns the time until the next batch is due, or 0 if that batch is empty or
-  /// due now.
-  std::uint64_t end_round(std::uint64_t now_us, bool is_answered);
-  /// How long the loop may leave its sockets unread after that round; at most a millisecond.
-  std::uint64_t pause_us() const { return pause_us_; }
+  /// previous batch.
+  Plan end_round(std::uint64_t now_us, bool is_answered);
 
  private:
   static constexpr std::uint64_t kNever = ~std::uint64_t{0};
 
   std::uint64_t period_us() const;
-  void plan_pause(std::uint64_t now_us, std::uint64_t due_us);
   void judge_wait(std::uint64_t now_us);
 
   const bool is_alone_;
   std::uint32_t requests_ = 0;
   std::uint32_t publishes_ = 0;
-  std::uint32_t bursts_ = 0;   // in this round
-  bool has_exchange_ = false;  // in this round
+  std::uint32_t bursts_ = 0;  // in this round
   bool has_stored_ = false;
   bool overlaps_ = false;               // a request arrived before the last batch was answered
   std::uint64_t patience_us_ = kNever;  // the shortest maximum delay among this round's messages
@@ -77,8 +76,6 @@ class Linger {
   std::uint64_t gap_us_ = 0;            // the smoothed time between bursts of publishes
   std::uint32_t waits_in_vain_ = 0;
   std::uint64_t eager_until_us_ = 0;
-  std::uint64_t attentive_until_us_ = 0;  // no pauses before this time
-  std::uint64_t pause_us_ = 0;
   // These fields describe the last batch that was sent.
   std::uint64_t sent_us_ = 0;
   std::uint64_t early_us_ = 0;     // how much earlier than its period allowed

@@ -5,6 +5,8 @@
 #include <utility>
 #include <vector>
 
+#include "mqtt/broker/read_pause.h"
+
 namespace skald::broker::linger_test {
 namespace {
 
@@ -16,7 +18,9 @@ struct Lingering {
   }
 
   std::uint64_t round(std::uint64_t after_us, bool is_answered = true) {
-    return linger.end_round(now_us += after_us, is_answered);
+    const Linger::Plan plan = linger.end_round(now_us += after_us, is_answered);
+    pause.end_round(now_us, plan);
+    return plan.wait_us;
   }
   std::uint64_t publish(std::uint64_t silent_ms, bool is_answered = true,
                         std::uint64_t after_us = 100) {
@@ -56,6 +60,7 @@ struct Lingering {
   }
 
   Linger linger;
+  ReadPause pause;
   std::uint64_t now_us = 1'000'000;
 };
 
@@ -116,10 +121,10 @@ BOOST_AUTO_TEST_CASE(reading_pauses_under_dense_publishes_unless_a_client_is_ans
   const auto longest_pause_us = [this](std::uint64_t gap_us, int exchange_every) {
     std::uint64_t longest = 0;
     for (int i = 0; i < 400; ++i) {
-      if (i % exchange_every == 0) linger.add_exchange();
+      if (i % exchange_every == 0) pause.add_exchange();
       const std::uint64_t due_us = publish(1000, true, gap_us);
-      BOOST_TEST(linger.pause_us() <= due_us);
-      longest = std::max(longest, linger.pause_us());
+      BOOST_TEST(pause.us() <= due_us);
+      longest = std::max(longest, pause.us());
     }
     return longest;
   };

@@ -30,6 +30,9 @@ void MqttNode::tick_loops() {
     if (epochs == epochs_) tick_loops();
   });
   for (const auto& loop : loops_) {
+    if ((loop->since_tick_ms += broker::TimingWheel::kTickMs) < loop->broker->tick_period_ms())
+      continue;
+    loop->since_tick_ms = 0;
     tell(loop->index, [this](broker::Broker& broker) { broker.tick(scheduler_.now()); });
   }
 }
@@ -37,6 +40,8 @@ void MqttNode::tick_loops() {
 void MqttNode::tell(std::uint16_t loop, std::function<void(broker::Broker&)> what) {
   post(loop, [this, to = loops_[loop].get(), what = std::move(what)] { input(*to, what); });
 }
+
+broker::Broker& MqttNode::broker_of(std::uint16_t loop) { return *loops_.at(loop)->broker; }
 
 void MqttNode::send_clients_away() {
   for (const auto& loop : loops_) {
@@ -107,6 +112,7 @@ void MqttNode::end_round(Loop& loop) {
   if (lingers != 0 && std::exchange(loop.alarm, now + lingers) != now + lingers) {
     after(lingers, [this, &loop] { input(loop, [](broker::Broker&) {}); });
   }
+  loop.reads_at = now + loop.broker->pause_us();
   read_trace(loop);
   carry_out(loop);
   trace_.fold(3, loop.index, loop.broker->dispatch().counters().publications);
@@ -225,6 +231,7 @@ std::uint64_t MqttNode::connect(std::uint16_t loop, MqttClientEnd& client) {
       Socket::Around{.scheduler = scheduler_,
                      .number = id,
                      .input = input_of,
+                     .is_paused = [this, &of] { return scheduler_.now() < of.reads_at; },
                      .gone = [this, id] { after(0, [this, id] { sockets_.erase(id); }); },
                      .delay = options_.network_delay,
                      .buffer = options_.socket_bytes},

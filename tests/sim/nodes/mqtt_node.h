@@ -204,6 +204,7 @@ class MqttNode final : private broker::Shared {
   /// Makes the client stop or resume reading from its socket.
   void set_reading(std::uint64_t socket, bool reading);
 
+  broker::Broker& broker_of(std::uint16_t loop);
   Disk& disk() { return disk_; }
   /// Called when the broker reports a dropped message. `client` is the id of a client or of a
   /// queue.

@@ -59,8 +59,14 @@ void MqttSocket::watch(bool reading) {
 void MqttSocket::read_later() {
   if (ended_ || !watched_ || read_comes_ || (sent_.empty() && !closed_)) return;
   read_comes_ = true;
-  after(random_.below(around_.delay + 1), [this] {
+  read_after(random_.below(around_.delay + 1));
+}
+
+void MqttSocket::read_after(Micros delay) {
+  constexpr Micros kLookAgain = 50;
+  after(delay, [this] {
     if (ended_) return;
+    if (around_.is_paused()) return read_after(kLookAgain);
     around_.input([this](broker::Broker&) {
       read_comes_ = false;
       if (!ended_ && watched_) read();

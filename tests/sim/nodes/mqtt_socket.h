@@ -23,6 +23,8 @@ class MqttSocket final : public broker::ClientTransport {
     std::uint64_t number;  ///< the connection's number, used as broker::Peer::number
     /// Runs a callback on the broker of the connection's event loop.
     std::function<void(const std::function<void(broker::Broker&)>&)> input;
+    /// True while that loop leaves its sockets unread (broker::ReadPause).
+    std::function<bool()> is_paused;
     /// Called when the broker has released the connection. The socket may be freed later, but not
     /// from within this call.
     std::function<void()> gone;
@@ -49,6 +51,7 @@ class MqttSocket final : public broker::ClientTransport {
   void end() override;
 
   void read_later();
+  void read_after(Micros delay);
   void read();
   void deliver_later();
   void deliver();
