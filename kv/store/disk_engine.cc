@@ -3,7 +3,7 @@
 #include <leveldb/db.h>
 #include <leveldb/write_batch.h>
 
-#include <atomic>
+#include <future>
 #include <mutex>
 #include <utility>
 
@@ -80,17 +80,18 @@ class DiskEngine final : public Engine {
     {
       const std::lock_guard lock(mutex_);
       for (const WriteView& write : writes) cache_.add(write);
-      cancelled_deletes_ = cache_.cancelled_deletes();
       if (cache_.bytes() < cache_bytes_max_) return {};
     }
-    return write_back();
+    return begin_write_back();
   }
 
   Result<std::optional<std::string>> get(std::string_view key) override {
     if (Status s = status(); !s) return s.error();
     {
       const std::lock_guard lock(mutex_);
-      if (const auto cached = cache_.find(key)) return std::optional<std::string>(cached->value);
+      for (const WriteCache* cache : {&cache_, &leaving_}) {
+        if (const auto cached = cache->find(key)) return std::optional<std::string>(cached->value);
+      }
     }
     std::string value;
     const leveldb::Status got = database_.db().Get(checked_read(), slice(key), &value);
@@ -128,42 +129,75 @@ class DiskEngine final : public Engine {
   }
   std::uint64_t memory_bytes() override {
     const std::lock_guard lock(mutex_);
-    return database_.memory_bytes() + cache_.bytes();
+    return database_.memory_bytes() + cache_.bytes() + leaving_.bytes();
   }
-  std::uint64_t cancelled_deletes() override { return cancelled_deletes_; }
+  std::uint64_t cancelled_deletes() override {
+    const std::lock_guard lock(mutex_);
+    return cache_.cancelled_deletes() + leaving_.cancelled_deletes();
+  }
   Status status() const override { return database_.usable(); }
   bool has_unverified() const override { return database_.has_unverified(); }
   Status verify_next() override { return database_.verify_next(); }
   Status reopen() override {
-    Status opened = database_.open();
-    if (opened) cache_.clear();
-    return opened;
+    const std::lock_guard writer(writer_mutex_);
+    if (writing_.valid()) static_cast<void>(writing_.get());
+    if (Status opened = database_.open(); !opened) return opened;
+    const std::lock_guard lock(mutex_);
+    cache_.clear();
+    leaving_.clear();
+    return {};
   }
 
  private:
-  /// Writes the whole cache in one batch, so that LevelDB always has the state after some apply().
+  /// Returns once LevelDB has all writes so far.
   Status write_back() {
+    const std::lock_guard writer(writer_mutex_);
+    if (Status s = detach_cache(); !s) return s;
+    return write_leaving();
+  }
+
+  /// Leaves the work to another thread, because it takes some 50 ms of CPU, which would delay
+  /// Raft's ticks. Waits only if the previous write-back has not ended.
+  Status begin_write_back() {
+    const std::lock_guard writer(writer_mutex_);
+    if (Status s = detach_cache(); !s) return s;
+    writing_ = std::async([this] { return write_leaving(); });
+    return {};
+  }
+
+  /// Moves the cached writes to `leaving_`. Requires: `writer_mutex_` is held.
+  Status detach_cache() {
+    if (Status s = writing_.valid() ? writing_.get() : Status(); !s) return s;
+    if (Status s = status(); !s) return s;
     const std::lock_guard lock(mutex_);
-    if (cache_.bytes() == 0) return status();
+    std::swap(cache_, leaving_);
+    return {};
+  }
+
+  /// Writes one batch, so that LevelDB always has the state after some apply().
+  Status write_leaving() {
+    if (leaving_.bytes() == 0) return {};
     leveldb::WriteBatch batch;
-    for (const WriteView& write : cache_.sorted()) {
+    for (const WriteView& write : leaving_.sorted()) {
       if (write.value.has_value()) {
         batch.Put(slice(write.key), slice(*write.value));
       } else {
         batch.Delete(slice(write.key));
       }
     }
-    Status written = database_.write(batch, false);
-    if (written) cache_.clear();
-    return written;
+    if (Status written = database_.write(batch, false); !written) return written;
+    const std::lock_guard lock(mutex_);
+    leaving_.clear();
+    return {};
   }
 
   Database database_;
   const std::size_t cache_bytes_max_;
-  std::mutex mutex_;
-  WriteCache cache_;  // guarded by mutex_
-  // A copy of the cache's count, so that a store's tick need not wait for a write-back.
-  std::atomic<std::uint64_t> cancelled_deletes_{0};
+  std::mutex mutex_;  // guards the two caches; never held during a write-back
+  WriteCache cache_;
+  WriteCache leaving_;  // older than cache_, and being written back. Its writer reads it unlocked.
+  std::mutex writer_mutex_;      // lets one write-back begin at a time, and guards writing_
+  std::future<Status> writing_;  // declared last: its destructor waits for the write-back
 };
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <boost/test/unit_test.hpp>
 #include <memory>
+#include <semaphore>
 
 #include "kv/store/disk_engine.h"
 #include "kv/store/memory_engine.h"
@@ -283,6 +284,31 @@ BOOST_AUTO_TEST_CASE(extents_are_split_and_found) {
   BOOST_TEST(split_extents(extents, "a").first.empty());
   BOOST_TEST((split_extents(extents, "b").second == extents));
   BOOST_TEST((clip_extents(extents, {"c", "e"}) == Extents{{{"c", "d"}, 16}, {{"d", "e"}, 17}}));
+}
+
+BOOST_AUTO_TEST_CASE(writes_and_reads_go_on_while_a_write_back_waits_for_the_disk) {
+  FaultFileSystem files(1);
+  std::binary_semaphore is_stuck(0), may_go_on(0);
+  const std::unique_ptr<Engine> engine = must(open_disk_engine(files, small_engine()));
+  files.on_create = [&, is_first = true]() mutable {
+    if (!std::exchange(is_first, false)) return;
+    is_stuck.release();
+    may_go_on.acquire();
+  };
+  // Each of these fills the cache and a memtable, so the second write-back needs a new table.
+  const std::string large(small_engine().write_buffer_bytes, 'v');
+  BOOST_TEST(engine->apply({{"a", large}}).ok());
+  BOOST_TEST(engine->apply({{"b", large}, {"c", "old"}}).ok());
+  is_stuck.acquire();
+  BOOST_TEST(engine->apply({{"c", std::nullopt}, {"d", "new"}}).ok());
+  const auto check_all = [&] {
+    BOOST_CHECK(must(engine->get("a")) == large && must(engine->get("b")) == large);
+    BOOST_CHECK(!must(engine->get("c")) && must(engine->get("d")) == "new");
+  };
+  check_all();
+  may_go_on.release();
+  BOOST_TEST((engine->flush().ok() && engine->reopen().ok()));
+  check_all();
 }
 
 }  // namespace

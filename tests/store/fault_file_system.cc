@@ -162,6 +162,7 @@ int FaultFileSystem::open_read(const std::string& path) {
 }
 
 int FaultFileSystem::create(const std::string& path) {
+  if (on_create) on_create();
   const std::lock_guard lock(mutex_);
   if (const int failed = enter(true); failed < 0) return failed;
   if (!names_.contains(directory_of(path))) return -ENOENT;

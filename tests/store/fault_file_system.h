@@ -11,6 +11,7 @@
 // crash, every call fails until restart(). The seed determines all random choices.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -37,6 +38,9 @@ class FaultFileSystem final : public FileSystem {
   void crash_now() { crashed_ = true; }
   /// Makes the file system usable again after a crash. Requires: no file is open.
   void restart();
+
+  /// Called before a file is created, on the creating thread. It may block.
+  std::function<void()> on_create;
 
   // Functions for damaging files.
   std::vector<std::string> paths() const;
