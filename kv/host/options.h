@@ -17,7 +17,7 @@ struct Options {
   /// If false, an in-memory store skips writing records to its data store. That is safe if its
   /// state machines answer all reads from their own memory.
   bool reads_data = true;
-  /// The maximum bytes of log entries that one range applies in one step.
+  /// The bytes of log entries that the ranges apply in one step, together.
   std::size_t apply_bytes = 256 << 10;
   /// The data is flushed once this many bytes have been logged since the last flush.
   std::size_t flush_bytes = 64 << 20;

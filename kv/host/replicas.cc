@@ -12,6 +12,8 @@ namespace {
 
 // The maximum number of records that rebuilds read in one step, across all ranges.
 constexpr std::size_t kRebuildRecords = 1000;
+// The ranges share Options::apply_bytes. Smaller shares than this allows would make tiny batches.
+constexpr std::size_t kApplySharesMax = 16;
 
 }  // namespace
 
@@ -72,8 +74,8 @@ Result<bool> Replicas::apply(store::DataStore& data) {
   }
   const std::vector<RangeId> to_apply = host_->to_apply();
   for (const RangeId id : to_apply) {
-    store::DataBatch batch =
-        host_->apply(id, options_.apply_bytes, [&data] { return data.allocate_space(); });
+    const std::size_t bytes = options_.apply_bytes / std::min(to_apply.size(), kApplySharesMax);
+    store::DataBatch batch = host_->apply(id, bytes, [&data] { return data.allocate_space(); });
     upkeep_.applied(batch);
     if (options_.in_memory && !options_.reads_data) batch.writes.clear();
     if (const Status written = data.write(batch); !written) return written.error();
