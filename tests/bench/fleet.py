@@ -180,11 +180,11 @@ class Scene:
                 fleet.name_of(number), 4, clean=False), numbers))
 
     def load(self, number):
-        """Some seconds of messages between persistent sessions. Returns how many were lost."""
+        """Some seconds of messages between persistent sessions. Returns the generator's report."""
         out = f"{self.cluster.folder.name}/load{number}"
         code = split.load(self.nodes[0].port, RATE, f"load{number}", out).wait(PATIENCE)
         with open(out, encoding="utf-8") as file:
-            return json.load(file)["lost"], code != 0
+            return {**json.load(file), "failed": code != 0}
 
     def latest_tick_ms(self):
         return 1000 * max(self.metric(index, "skald_store_tick_delay_max_seconds")
@@ -210,8 +210,10 @@ class Scene:
                 subprocess.run([Node.program, "ctl", "--data", self.cluster.data(0), "backup",
                                 self.cluster.folder.name + "/backup"], check=True,
                                stdout=subprocess.DEVNULL)
-        show("messages of the load that were lost", sum(lost for lost, _ in loads), 0)
-        show("runs of the load that failed", sum(failed for _, failed in loads), 0)
+        show("messages of the load that were lost", sum(one["lost"] for one in loads), 0)
+        show("runs of the load that failed", sum(one["failed"] for one in loads), 0)
+        show("ms of the load's longest wait",
+             max(one["delivery"]["max_us"] for one in loads) / 1000)
 
     def finish(self):
         show("liveness epochs of running nodes that ended",

@@ -22,7 +22,8 @@ def load(port, rate, name, out):
     return subprocess.Popen(
         [Node.program, "bench", "pair", "--port", str(port), "--quiet", "-n", "100", "-q", "1",
          "-V", "5", "--clean-start", "false", "--session-expiry", "600", "--prefix", name,
-         "--topic", name + "/%i", "-r", str(rate), "-d", str(SECONDS), "--json", out],
+         "--topic", name + "/%i", "-r", str(rate), "-d", str(SECONDS), "--json", out,
+         "--drain", "30000"],  # a message that waits for a split is late, not lost
         stdout=subprocess.DEVNULL)
 
 
