@@ -192,7 +192,8 @@ def main():
     parser = argparse.ArgumentParser(prog="./dev bench cluster", description=__doc__)
     parser.add_argument("--skald", default=os.path.join(ROOT, "build", "skald"))
     parser.add_argument("--against", metavar="OLD", help="an older build of skald")
-    parser.add_argument("--rows", default="".join(ROWS), help="their letters, as in: abd")
+    parser.add_argument("--rows", default="".join(ROWS), metavar="LETTERS",
+                        help="; ".join(f"{name}: {row.title}" for name, row in ROWS.items()))
     parser.add_argument("--nodes", type=int, nargs="+", default=[1, 3])
     parser.add_argument("--seconds", type=float, default=1.5)
     parser.add_argument("--runs", type=int, default=5)

@@ -21,6 +21,7 @@ from tools.testbed.packets import PUBLISH, prop, puback, pubcomp, publish, pubre
 
 PATIENCE = 600
 PAYLOAD_BYTES = 4000
+LEAST_SESSIONS = 30_000
 DRAWN = 1000
 RATE = 2000
 MOST_OF_OLD = {"bytes a session in service": 0.45, "bytes a session after a restart": 0.45,
@@ -186,7 +187,7 @@ class Scene:
         with open(out, encoding="utf-8") as file:
             return {**json.load(file), "failed": code != 0}
 
-    def latest_tick_ms(self):
+    def tick_delay_ms(self):
         return 1000 * max(self.metric(index, "skald_store_tick_delay_max_seconds")
                           for index in range(3))
 
@@ -200,7 +201,7 @@ class Scene:
                 device.send(puback(packet.packet_id))
             with timed("for a split"):
                 stalls.split_a_range(self.cluster.data(0))
-            show("ms of the latest tick so far", self.latest_tick_ms(), 250)
+            show("ms of a tick's longest delay so far", self.tick_delay_ms(), 250)
             self.nodes[2].forget_clients()
             self.announce_through_a_kill(2)
             self.connect(range(2, connected, 3), 3)
@@ -218,7 +219,7 @@ class Scene:
     def finish(self):
         show("liveness epochs of running nodes that ended",
              sum(len(node.logged("ended this.* liveness epoch")) for node in self.nodes), 0)
-        show("ms of the latest tick", self.latest_tick_ms(), 250)
+        show("ms of a tick's longest delay", self.tick_delay_ms(), 250)
         show("MB of the largest node at its peak",
              max(node.status("VmHWM") for node in self.nodes) / 1e6)
 
@@ -239,6 +240,8 @@ def main():
     parser.add_argument("--connected", type=int, default=0, help=f"so many of them stay connected; "
                         f"adds {RATE} messages a second, a split and a backup")
     options = parser.parse_args()
+    if options.sessions < LEAST_SESSIONS:
+        parser.error(f"a kill in the middle of a message needs {LEAST_SESSIONS} sessions or more")
     brokers.raise_file_limit()
     old = []
     if options.against:

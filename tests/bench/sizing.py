@@ -1,7 +1,8 @@
 """`./dev bench sizing`: memory, disk and CPU of one node for each thing that it holds
-(docs/sizing.md). Memory and disk are measured when the node has flushed."""
+(docs/sizing.md). Memory and disk are measured when the node has flushed. It takes about three
+minutes."""
+import argparse
 import os
-import sys
 import tempfile
 
 from tests.bench import brokers
@@ -49,7 +50,9 @@ def retained_messages(node):
 
 
 def main():
-    Node.program = os.path.abspath(sys.argv[1]) if sys.argv[1:] else Node.program
+    parser = argparse.ArgumentParser(prog="./dev bench sizing", description=__doc__)
+    parser.add_argument("--skald", default=Node.program)
+    Node.program = os.path.abspath(parser.parse_args().skald)
     brokers.raise_file_limit()
     print(f"{'for each of the':20}{'memory B':>10}{'disk B':>10}{'CPU us':>10}")
     with tempfile.TemporaryDirectory() as data, Node(1, {"node.data_dir": data}) as node:
