@@ -227,14 +227,14 @@ Status Database::write(leveldb::WriteBatch& batch, bool sync) {
   const std::lock_guard lock(writing_);
   const leveldb::Status status = db_->Write(options, &batch);
   if (!status.ok()) return poison(explain("write", status));
+  if (Status s = env_->status(); !s) {
+    return poison(Error{options_.path + ": write failed: " + s.error().message});
+  }
   settle();
   return {};
 }
 
 Status Database::probe() {
-  if (Status s = env_->status(); !s) {
-    return poison(Error{options_.path + ": write failed: " + s.error().message});
-  }
   // LevelDB reports a background failure only to writers, so write an empty batch.
   leveldb::WriteBatch nothing;
   return write(nothing, false);
@@ -272,8 +272,10 @@ Status Database::span(std::string_view begin, std::string_view end) {
 
 Status Database::compact(std::string_view begin, std::string_view end) {
   if (Status s = flush(); !s) return s;
-  if (Status s = span(begin, end); !s) return s;
   {
+    // Begin before span(), whose write waits for any other. So no earlier failure is on its way.
+    const DiskEnv::Compaction compaction(*env_);
+    if (Status s = span(begin, end); !s) return s;
     const DiskEnv::Release release(*env_);
     const leveldb::Slice first(begin.data(), begin.size());
     const leveldb::Slice last(end.data(), end.size());

@@ -2,6 +2,7 @@
 
 #include <leveldb/env.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <chrono>
 #include <condition_variable>
@@ -13,6 +14,7 @@
 
 #include "config/base/assert.h"
 #include "kv/store/files.h"
+#include "kv/store/write_failure.h"
 
 namespace skald::store {
 namespace {
@@ -55,17 +57,27 @@ class SequentialDiskFile final : public leveldb::SequentialFile {
   std::uint64_t offset_ = 0;
 };
 
+/// `file` is negative if `tail` has all of it.
 class RandomAccessDiskFile final : public leveldb::RandomAccessFile {
  public:
-  RandomAccessDiskFile(FileSystem& files, int file, std::string path)
-      : files_(files), file_(file), path_(std::move(path)) {}
-  ~RandomAccessDiskFile() override { files_.close(file_); }
+  RandomAccessDiskFile(FileSystem& files, int file, std::string path,
+                       std::shared_ptr<const WriteFailure::Tail> tail)
+      : files_(files), file_(file), path_(std::move(path)), tail_(std::move(tail)) {}
+  ~RandomAccessDiskFile() override {
+    if (file_ >= 0) files_.close(file_);
+  }
 
   LStatus Read(std::uint64_t offset, std::size_t n, leveldb::Slice* result,
                char* scratch) const override {
-    const std::int64_t got = read_fully(files_, file_, offset, {scratch, n});
+    const std::size_t on_disk =
+        tail_ ? std::min<std::uint64_t>(n, tail_->offset - std::min(offset, tail_->offset)) : n;
+    const std::int64_t got =
+        on_disk == 0 ? 0 : read_fully(files_, file_, offset, {scratch, on_disk});
     if (got < 0) return to_status(path_, got);
-    *result = leveldb::Slice(scratch, static_cast<std::size_t>(got));
+    auto size = static_cast<std::size_t>(got);
+    if (tail_ && offset + size - tail_->offset < tail_->bytes.size())
+      size += tail_->bytes.copy(scratch + size, n - size, offset + size - tail_->offset);
+    *result = leveldb::Slice(scratch, size);
     return LStatus::OK();
   }
 
@@ -73,60 +85,69 @@ class RandomAccessDiskFile final : public leveldb::RandomAccessFile {
   FileSystem& files_;
   const int file_;
   const std::string path_;
+  const std::shared_ptr<const WriteFailure::Tail> tail_;
 };
 
-/// Invariant: after a failure, nothing more is written, and every call reports that failure.
+/// Invariant: after a failure, nothing more is written. Every call reports that failure, unless it
+/// is hidden.
 class WritableDiskFile final : public leveldb::WritableFile {
  public:
-  WritableDiskFile(FileSystem& files, int file, std::string path)
-      : files_(files), file_(file), path_(std::move(path)) {}
+  WritableDiskFile(FileSystem& files, WriteFailure& failure, std::string path)
+      : files_(files), failure_(failure), path_(std::move(path)) {
+    attempt([this] { return file_ = files_.create(path_); });
+  }
   ~WritableDiskFile() override { close(); }
 
+  const LStatus& status() const { return status_; }
   LStatus Append(const leveldb::Slice& data) override {
     if (!status_.ok()) return status_;
     buffer_.append(data.data(), data.size());
     return buffer_.size() < kWriteBuffer ? status_ : Flush();
   }
   LStatus Flush() override {
-    if (status_.ok() && !buffer_.empty()) {
-      note(write_fully(files_, file_, buffer_));
-      buffer_.clear();
+    if (!status_.ok() || buffer_.empty()) return status_;
+    if (attempt([this] { return write_fully(files_, file_, buffer_); })) {
+      size_ += buffer_.size();
+    } else if (status_.ok()) {
+      failure_.keep(path_, size_, buffer_);
     }
+    buffer_.clear();
     return status_;
   }
   LStatus Sync() override {
     if (!Flush().ok()) return status_;
-    if (!name_durable_) {
-      note(files_.sync_directory(directory_of(path_)));
-      name_durable_ = status_.ok();
-    }
-    if (status_.ok()) note(files_.sync(file_));
+    if (!name_durable_)
+      name_durable_ = attempt([this] { return files_.sync_directory(directory_of(path_)); });
+    if (status_.ok()) attempt([this] { return files_.sync(file_); });
     return status_;
   }
   LStatus Close() override {
-    const LStatus flushed = Flush();
     close();
-    return flushed;
+    return status_;
   }
 
  private:
-  void note(int result) {
-    if (result < 0) status_ = to_status(path_, result);
+  /// Makes a call that changes the disk, unless the Env has failed. Returns true if it succeeded.
+  template <class Call>
+  bool attempt(Call call) {
+    LStatus result = failure_.status();
+    if (result.ok()) result = to_status(path_, call());
+    if (!result.ok() && !failure_.hide(result)) status_ = result;
+    return result.ok();
   }
   void close() {
-    if (!open_) return;
     static_cast<void>(Flush());
-    files_.close(file_);
-    open_ = false;
+    if (file_ >= 0) files_.close(std::exchange(file_, -1));
   }
 
   FileSystem& files_;
-  const int file_;
+  WriteFailure& failure_;
   const std::string path_;
+  int file_ = -1;
+  std::uint64_t size_ = 0;  // on disk
   std::string buffer_;
   LStatus status_;
   bool name_durable_ = false;
-  bool open_ = true;
 };
 
 class DiscardedFile final : public leveldb::WritableFile {
@@ -242,9 +263,11 @@ class DiskEnv::Impl final : public leveldb::EnvWrapper {
   LStatus NewRandomAccessFile(const std::string& path,
                               leveldb::RandomAccessFile** result) override {
     *result = nullptr;
+    auto tail = failure.tail_of(path);
     const int file = files_.open_read(path);
-    if (file >= 0) *result = new RandomAccessDiskFile(files_, file, path);
-    return to_status(path, file);
+    if (file < 0 && (!tail || tail->offset > 0)) return to_status(path, file);
+    *result = new RandomAccessDiskFile(files_, file, path, std::move(tail));
+    return LStatus::OK();
   }
   LStatus NewWritableFile(const std::string& path, leveldb::WritableFile** result) override {
     *result = nullptr;
@@ -252,10 +275,10 @@ class DiskEnv::Impl final : public leveldb::EnvWrapper {
       *result = new DiscardedFile;
       return LStatus::OK();
     }
-    if (const LStatus broken = status(); !broken.ok()) return broken;
-    const int file = files_.create(path);
-    if (file >= 0) *result = new WritableDiskFile(files_, file, path);
-    return to_status(path, file);
+    auto file = std::make_unique<WritableDiskFile>(files_, failure, path);
+    if (!file->status().ok()) return file->status();
+    *result = file.release();
+    return LStatus::OK();
   }
   LStatus NewAppendableFile(const std::string& path, leveldb::WritableFile** result) override {
     // Not supported, and not needed with reuse_logs off. Appending to a log after a torn record
@@ -268,7 +291,7 @@ class DiskEnv::Impl final : public leveldb::EnvWrapper {
     return to_status(path, files_.list(path, *names));
   }
   LStatus RemoveFile(const std::string& path) override {
-    if (const LStatus broken = status(); !broken.ok()) return broken;
+    if (const LStatus broken = failure.status(); !broken.ok()) return broken;
     return to_status(path, files_.remove(path));
   }
   LStatus CreateDir(const std::string& path) override {
@@ -284,15 +307,14 @@ class DiskEnv::Impl final : public leveldb::EnvWrapper {
     return to_status(path, n);
   }
   LStatus RenameFile(const std::string& from, const std::string& to) override {
-    if (const LStatus broken = status(); !broken.ok()) return broken;
+    if (const LStatus broken = failure.status(); !broken.ok()) return broken;
     const int renamed = files_.rename(from, to);
     if (renamed < 0) return to_status(to, renamed);
     // If the directory sync fails, still report the rename as successful, and fail later operations
     // instead. If we returned an error, LevelDB would assume that CURRENT was not replaced. It
     // would then delete the new MANIFEST, which CURRENT already points to.
     const int synced = files_.sync_directory(directory_of(to));
-    const std::lock_guard lock(mutex_);
-    if (synced < 0 && status_.ok()) status_ = to_status(to, synced);
+    if (synced < 0) failure.set(to_status(to, synced));
     return LStatus::OK();
   }
   LStatus LockFile(const std::string& path, leveldb::FileLock** lock) override {
@@ -317,20 +339,12 @@ class DiskEnv::Impl final : public leveldb::EnvWrapper {
     return LStatus::NotSupported(path, "logger");
   }
 
-  LStatus status() const {
-    const std::lock_guard lock(mutex_);
-    return status_;
-  }
-
+  WriteFailure failure;
   BackgroundThread background;
 
  private:
   FileSystem& files_;
   const bool discard_logs_;
-  mutable std::mutex mutex_;
-  // The first failure to sync a directory after a rename. Once it is set, no more files are renamed
-  // or removed.
-  LStatus status_;
 };
 
 DiskEnv::DiskEnv(FileSystem& files, DiskEnvOptions options)
@@ -339,13 +353,18 @@ DiskEnv::~DiskEnv() = default;
 
 leveldb::Env& DiskEnv::env() { return *impl_; }
 Status DiskEnv::status() const {
-  const LStatus status = impl_->status();
+  const LStatus status = impl_->failure.status();
   return status.ok() ? Status() : Status(Error{status.ToString()});
 }
 void DiskEnv::settle() { impl_->background.settle(); }
 
 DiskEnv::Hold::Hold(DiskEnv& env) : env_(env) { env_.impl_->background.hold(1); }
 DiskEnv::Hold::~Hold() { env_.impl_->background.hold(-1); }
+
+DiskEnv::Compaction::Compaction(DiskEnv& env) : env_(env) {
+  env_.impl_->failure.count_compactions(1);
+}
+DiskEnv::Compaction::~Compaction() { env_.impl_->failure.count_compactions(-1); }
 
 DiskEnv::Release::Release(DiskEnv& env) : env_(env) { env_.impl_->background.release(1); }
 DiskEnv::Release::~Release() { env_.impl_->background.release(-1); }

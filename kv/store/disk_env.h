@@ -38,8 +38,8 @@ class DiskEnv {
 
   leveldb::Env& env();
 
-  /// Returns an error if a directory sync has failed, so that file names may not be durable. Check
-  /// this after leveldb::DB::Open and after each flush.
+  /// Returns a failure that LevelDB was not told of: of a directory sync after a rename, or during a
+  /// Compaction. Check this after leveldb::DB::Open, and after each write and flush.
   Status status() const;
 
   /// While a Hold exists, no background work begins. Create one before leveldb::DB::Open to keep
@@ -62,6 +62,17 @@ class DiskEnv {
     ~Release();
     Release(const Release&) = delete;
     Release& operator=(const Release&) = delete;
+
+   private:
+    DiskEnv& env_;
+  };
+  /// Create one around a manual compaction; see write_failure.h.
+  class Compaction {
+   public:
+    explicit Compaction(DiskEnv& env);
+    ~Compaction();
+    Compaction(const Compaction&) = delete;
+    Compaction& operator=(const Compaction&) = delete;
 
    private:
     DiskEnv& env_;

@@ -7,6 +7,6 @@ store_lib = static_library('skald_store',
         'file_system.cc', 'files.cc', 'last_synced.cc', 'log_codec.cc', 'log_commit.cc',
         'log_types.cc',
         'memory_engine.cc', 'memory_log_store.cc', 'record_log.cc',
-        'replayable.cc', 'write_cache.cc'),
+        'replayable.cc', 'write_cache.cc', 'write_failure.cc'),
   include_directories: root, dependencies: [absl_hash, base, leveldb, threads])
 store = declare_dependency(link_with: store_lib, dependencies: [base])
