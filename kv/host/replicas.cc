@@ -67,7 +67,8 @@ Result<bool> Replicas::apply(store::DataStore& data) {
     Replica& replica = *find(id);
     const Status read = replica.rebuild(data, kRebuildRecords / to_rebuild.size() + 1, ready_);
     if (!read) {
-      tell(Notice::Level::fatal, id, " cannot be read: " + read.error().message);
+      // After a failed write, such as a flush on a full disk, the store reopens its data instead.
+      if (data.status()) tell(Notice::Level::fatal, id, " cannot be read: " + read.error().message);
       return read.error();
     }
     if (replica.has_machine()) publish(replica);
