@@ -258,9 +258,9 @@ class MqttWorld {
                          : Micros{200 * kMillisecond};
     options.eps_us += options_.node.clock_skew;
     // Allow four slow syncs for a SUBSCRIBE or UNSUBSCRIBE: two in the inbox range, and then two in
-    // the dist range.
+    // the dist range. On the way to each and back, it passes some eight mailboxes.
     if (options_.node.disk.slow_per_mille > 0) options.request_us = 4 * options_.node.disk.slow;
-    options.request_us += 4 * options_.slow_sync;
+    options.request_us += 4 * (options_.slow_sync + 8 * options_.node.message_delay);
     options.weak_transients = !alone();
     // A cluster needs more time: a dead node's liveness epoch ends only 3 s after it was last
     // heard, and only once there is a quorum.
