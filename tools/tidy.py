@@ -50,7 +50,8 @@ BANS = [
     Ban("socket", r"#include <(sys/socket|netinet/|sys/epoll|sys/eventfd|poll\.h|event2/)", CORES,
         ["kv/store/*env*"], "bytes come in and go out by arguments; sockets live in actors/"),
     Ban("thread", r"#include <(thread|future|pthread\.h|stop_token)>|\bstd::(j?thread|async)\b",
-        CORES, ["kv/store/*env*"], "cores are single-threaded values; threads live in actors/"),
+        CORES, ["kv/store/*env*", "kv/store/disk_engine.cc"],  # what stands around LevelDB
+        "cores are single-threaded values; threads live in actors/"),
     Ban("lock", r"#include <(mutex|shared_mutex|condition_variable|semaphore|latch|atomic)>|"
         r"\bstd::(mutex|shared_mutex|atomic\w*|condition_variable)\b", CORES, ["kv/store/*"],
         "cores are single-threaded values; share by publishing snapshots, from actors/"),

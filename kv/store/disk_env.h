@@ -38,8 +38,8 @@ class DiskEnv {
 
   leveldb::Env& env();
 
-  /// Returns a failure that LevelDB was not told of: of a directory sync after a rename, or during a
-  /// Compaction. Check this after leveldb::DB::Open, and after each write and flush.
+  /// Returns a failure that LevelDB was not told of: of a directory sync after a rename, or during
+  /// a Compaction. Check this after leveldb::DB::Open, and after each write and flush.
   Status status() const;
 
   /// While a Hold exists, no background work begins. Create one before leveldb::DB::Open to keep

@@ -2,7 +2,8 @@
 //
 // LevelDB 1.23 can crash if it records an error while a manual compaction runs. So for that time a
 // failure is *hidden*: the disk stays as after a power loss, the remaining writes are kept in
-// memory, and the compaction runs to its end. The Database reads status() instead.
+// memory, and the compaction runs to its end. The Database reads status() instead. A failed
+// read cannot be hidden in this way.
 //
 // Owned by one DiskEnv. Thread-safe.
 #pragma once
@@ -41,9 +42,9 @@ class WriteFailure {
   std::shared_ptr<const Tail> tail_of(const std::string& path) const;
 
  private:
-  /// Beyond this, failures are no longer hidden. It is twice the largest memtable, so the flush
-  /// that may interrupt a compaction is over by then, and LevelDB can fail safely.
-  static constexpr std::uint64_t kKeptBytesMax = 128 << 20;
+  /// Beyond this, failures are no longer hidden. It is four times the largest memtable, so the
+  /// flushes that may interrupt a compaction are over by then, and LevelDB can fail safely.
+  static constexpr std::uint64_t kKeptBytesMax = 256 << 20;
 
   mutable std::mutex mutex_;
   leveldb::Status status_;
