@@ -65,6 +65,7 @@ Status Store::open(range::HostStart found) {
   for (const range::Descriptor& range : environment_.first_ranges()) {
     const store::Space space = data_.allocate_space();
     host_->bootstrap(range, space, data_.allocate_space());
+    founds_ = true;
   }
   return {};
 }
@@ -335,6 +336,10 @@ void Store::tidied(const Status& status, std::optional<store::Garbage> worth) {
 bool Store::fail(const Status& status) {
   if (status) return false;
   if (!host_) return true;
+  if (founds_) {  // half-made ranges cannot be reopened; a new start drops them
+    notice(Notice::Level::fatal, "cannot create its first ranges; mend the disk and start again: " +
+                                     status.error().message);
+  }
   notice(Notice::Level::error,
          "cannot write its data; reopening it from the log: " + status.error().message);
   ready_.failing = true;
@@ -462,6 +467,7 @@ void Store::end_round() {
   ready_.started = placement_.started(environment_.now_us());
   has_started_ = ready_.started.has_value();
   if (!has_started_) return;
+  founds_ = false;
   placement_.announce_soon();
   application_.on_started();
 }

@@ -179,6 +179,7 @@ class Store {
   bool is_reopening_ = false;
   bool is_ticking_ = false;  // between tick() and finish_tick()
   bool has_started_ = false;
+  bool founds_ = false;  // open() has created the first ranges, and they have not started yet
 };
 
 }  // namespace skald::host
