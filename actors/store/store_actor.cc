@@ -281,6 +281,7 @@ void StoreActor::use_disks(stores::Ready& ready) {
 void StoreActor::log(const Notice& notice) {
   if (notice.level == Notice::Level::outdated) return node_.counters.set_outdated(notice.text);
   log_notice(notice);
+  if (notice.level == Notice::Level::fatal) write_last_lines();
   SKALD_ASSERT(notice.level != Notice::Level::fatal);
 }
 
