@@ -25,6 +25,8 @@ constexpr std::size_t kWriteBuffer = 64 * 1024;
 /// The longest time for which `hold_background` delays a job. Without a limit, a write that waits
 /// for a compaction would block for ever.
 constexpr auto kLongestHold = std::chrono::milliseconds(50);
+/// A data store is read from end to end when it opens, and a compaction would compete with that.
+constexpr auto kReadAtStart = std::chrono::seconds(2);
 
 LStatus to_status(const std::string& path, std::int64_t code) {
   if (code >= 0) return LStatus::OK();
@@ -165,10 +167,13 @@ class HeldLock final : public leveldb::FileLock {
 };
 
 /// Runs jobs in order on one thread. If `held` is set (in tests), each job waits until a
-/// DiskEnv::Release exists or kLongestHold has passed.
+/// DiskEnv::Release exists or kLongestHold has passed. For the first `delay`, jobs wait likewise.
 class BackgroundThread {
  public:
-  explicit BackgroundThread(bool held) : held_(held), thread_([this] { run(); }) {}
+  BackgroundThread(bool held, std::chrono::seconds delay)
+      : held_(held),
+        begins_(std::chrono::steady_clock::now() + delay),
+        thread_([this] { run(); }) {}
   ~BackgroundThread() {
     {
       const std::lock_guard lock(mutex_);
@@ -217,9 +222,8 @@ class BackgroundThread {
       changed_.wait(lock, [this] { return stopping_ || !jobs_.empty(); });
       if (jobs_.empty()) return;
       changed_.wait(lock, [this] { return holds_ == 0; });
-      if (held_) {
-        changed_.wait_for(lock, kLongestHold, [this] { return stopping_ || released_ > 0; });
-      }
+      changed_.wait_until(lock, held_ ? std::chrono::steady_clock::now() + kLongestHold : begins_,
+                          [this] { return stopping_ || released_ > 0; });
       const auto [function, argument] = jobs_.front();
       jobs_.pop_front();
       running_ = true;
@@ -232,6 +236,7 @@ class BackgroundThread {
   }
 
   const bool held_;
+  const std::chrono::steady_clock::time_point begins_;
   std::mutex mutex_;
   std::condition_variable changed_;
   std::deque<std::pair<void (*)(void*), void*>> jobs_;
@@ -250,7 +255,8 @@ class DiskEnv::Impl final : public leveldb::EnvWrapper {
  public:
   Impl(FileSystem& files, DiskEnvOptions options)
       : EnvWrapper(leveldb::Env::Default()),
-        background(options.hold_background),
+        background(options.hold_background,
+                   options.discard_logs ? kReadAtStart : std::chrono::seconds(0)),
         files_(files),
         discard_logs_(options.discard_logs) {}
 
