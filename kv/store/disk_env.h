@@ -54,7 +54,7 @@ class DiskEnv {
    private:
     DiskEnv& env_;
   };
-  /// While a Release exists, the work that `hold_background` delays may run. Create one around any
+  /// A Release lets work run that `hold_background` or a recent start delays. Create one around any
   /// LevelDB call that waits for background work.
   class Release {
    public:
