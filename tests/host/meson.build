@@ -1,2 +1,2 @@
-test('host', executable('host_test', files('parts_test.cc'), include_directories: root,
-  dependencies: [host, boost_test]))
+test('host', executable('host_test', files('parts_test.cc', 'store_test.cc'),
+  include_directories: root, dependencies: [host, boost_test]))
