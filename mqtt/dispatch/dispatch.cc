@@ -283,7 +283,8 @@ PublishResult Dispatch::publish(mqtt::PublicationView& publication, Session* pub
   for (LoopMask left = entry.other_loops; left != 0; left &= left - 1) {
     batch(static_cast<std::uint16_t>(std::countr_zero(left)), {.publication = publication.share()});
   }
-  if (elsewhere) hand_to_nodes(entry.routes.nodes, publication, publisher);
+  if (elsewhere)
+    to_nodes_.add(entry.routes.nodes, publication, publisher == nullptr ? 0 : publisher->number);
   const bool awaits_nodes = elsewhere && publication.info.qos != QoS::at_most_once;
   if (!inboxes_or_groups) return {.matched = true, .awaits_nodes = awaits_nodes};
   if (entry.routes.inboxes) deliver_to_inboxes(entry.routes.inboxes, publication);
@@ -410,23 +411,6 @@ void Dispatch::receive(const LoopItem& item, mqtt::TimeMs now_ms) {
   forms_.reset(publication, now_ms);
   if (item.member.session != 0) return hand_to_member(item.member);
   deliver_local(match(publication.tenant, publication.topic), publication, nullptr);
-}
-
-void Dispatch::hand_to_nodes(const std::vector<LivenessEpoch>& nodes,
-                             const mqtt::PublicationView& publication, const Session* publisher) {
-  const std::size_t begin = to_nodes_.bytes.size();
-  wire::put_item(to_nodes_.bytes, publication, publisher == nullptr ? 0 : publisher->number);
-  for (const LivenessEpoch& node : nodes) {
-    to_nodes_.deliveries.push_back({.to = node, .begin = begin, .end = to_nodes_.bytes.size()});
-  }
-}
-
-void Dispatch::take_to_nodes(ToNodes& taken) {
-  constexpr std::size_t kKeepBytes = 1 << 20;  // a larger buffer is freed instead of reused
-  taken.deliveries.clear();
-  taken.bytes.clear();
-  if (taken.bytes.capacity() > kKeepBytes) taken.bytes.shrink_to_fit();
-  std::swap(taken, to_nodes_);
 }
 
 void Dispatch::receive(wire::DeliveryItemView& item, const RemotePublisher& publisher,

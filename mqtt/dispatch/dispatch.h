@@ -29,6 +29,7 @@
 #include "mqtt/dispatch/inbox_rights.h"
 #include "mqtt/dispatch/match_cache.h"
 #include "mqtt/dispatch/receivers.h"
+#include "mqtt/dispatch/to_nodes.h"
 #include "mqtt/dist/route_snapshot.h"
 #include "mqtt/inbox/types.h"
 #include "mqtt/publication.h"
@@ -55,27 +56,12 @@ struct LoopBatch {
   std::vector<LoopItem> items;
 };
 
-/// One publication for the clients of another node.
-struct NodeDelivery {
-  LivenessEpoch to;
-  std::size_t begin = 0;  // Offset of the encoded item (wire/delivery_item.h) in ToNodes::bytes.
-  std::size_t end = 0;
-};
-struct ToNodes {
-  std::string bytes;
-  std::vector<NodeDelivery> deliveries;
-
-  std::string_view items(const NodeDelivery& first, const NodeDelivery& last) const {
-    return std::string_view(bytes).substr(first.begin, last.end - first.begin);
-  }
-};
-
 /// The outcome of publish().
 struct PublishResult {
   bool matched = false;  // somebody has a matching subscription
   /// The publication goes to inboxes or queues; see inserts() and queues(). Its ack waits for them.
   bool pending = false;
-  /// The publication goes to other nodes at QoS 1 or 2; see take_to_nodes().
+  /// The publication goes to other nodes at QoS 1 or 2; see to_nodes().
   bool awaits_nodes = false;
   /// True if only shared groups or declared queues have matched. `matched` may then be wrong,
   /// because a route can outlive its queue.
@@ -179,11 +165,9 @@ class Dispatch {
 
   // -- other nodes --------------------------------------------------------------------------------
 
-  /// True if publish() has produced messages for other nodes. They are kept in order.
-  bool has_to_nodes() const { return !to_nodes_.deliveries.empty(); }
-  /// Moves the pending messages for other nodes into `taken`. The buffers that `taken` had are
-  /// reused for the next messages.
-  void take_to_nodes(ToNodes& taken);
+  /// The messages for other nodes that publish() has produced. The caller sends and clears them.
+  ToNodes& to_nodes() { return to_nodes_; }
+  bool has_to_nodes() const { return !to_nodes_.runs().empty(); }
   /// Delivers a message from another node to this node's clients.
   void receive(wire::DeliveryItemView& item, const RemotePublisher& publisher, mqtt::TimeMs now_ms);
   /// Sets the unresponsive nodes. Members of shared groups on them are chosen last.
@@ -319,8 +303,6 @@ class Dispatch {
   std::size_t list_deliveries(const std::shared_ptr<const dist::InboxMatches>& matches,
                               mqtt::PublicationView& publication);
   void batch(std::uint16_t loop, LoopItem item);
-  void hand_to_nodes(const std::vector<LivenessEpoch>& nodes,
-                     const mqtt::PublicationView& publication, const session::Session* publisher);
   void no_member_for(const mqtt::PublicationView& publication, std::string_view why);
 
   // These report events to operators who trace a topic (traced.cc).

@@ -68,10 +68,8 @@ void Dispatch::deliver_shared(const SharedTarget& target, mqtt::PublicationView&
       group.members[chooser_.choose(target.hash, group.members.size(), ready, turn)];
   const wire::Member member{chosen.session, target.hash, chosen.loop};
   if (chosen.epoch.node != options_.epoch.node) {
-    const std::size_t begin = to_nodes_.bytes.size();
-    wire::put_member(to_nodes_.bytes, member);
-    wire::put_item(to_nodes_.bytes, publication, publisher == nullptr ? 0 : publisher->number);
-    to_nodes_.deliveries.push_back({chosen.epoch, begin, to_nodes_.bytes.size()});
+    to_nodes_.add({&chosen.epoch, 1}, publication, publisher == nullptr ? 0 : publisher->number,
+                  member);
   } else if (chosen.epoch != options_.epoch) {
     no_member_for(publication, "the chosen member has left");
   } else if (chosen.loop != options_.loop) {

@@ -47,7 +47,7 @@ struct DeliveryBatch {
   std::uint16_t channel = 0;  ///< the sender's loop
   std::uint64_t first = 1;
   std::uint32_t count = 0;
-  /// The encoded publications, to be read with next_item(). This points into `held`, or into the
+  /// The encoded publications, to be read with an ItemReader. This points into `held`, or into the
   /// frame that the batch was decoded from.
   std::string_view items;
   std::shared_ptr<const std::string> held{};
@@ -62,6 +62,7 @@ struct DeliveryAck {
   std::uint16_t channel = 0;
   std::uint64_t through = 0;
   bool gap = false;
+  bool reads_short_items = true;  ///< false from builds that are older than short items
 };
 
 /// Lists the publishers that must pause because their subscribers cannot keep up. Each loop of the
@@ -110,7 +111,7 @@ class DeliverySender {
                  const DeliveryChannelOptions& options = {})
       : self_(self), channel_(channel), options_(options) {}
 
-  /// Queues `count` consecutive `items`, as written by put_item(). take_done() later returns
+  /// Queues `count` consecutive `items`, one sequence of an ItemWriter. take_done() later returns
   /// `waiter`, an id that the caller chooses (0: nobody waits). Returns false and queues nothing if
   /// the channel is full or the epoch has ended.
   bool add(LivenessEpoch to, std::string_view items, std::uint32_t count, std::uint64_t waiter);
@@ -177,6 +178,7 @@ class DeliverySender {
     std::uint64_t gap_at = 0;
     bool silent = false;
     bool ended = false;
+    bool reads_short_items = false;  ///< an ack has said so
     std::deque<Frame> kept;
   };
 

@@ -6,8 +6,9 @@
 namespace skald::wire {
 namespace {
 
-constexpr std::uint8_t kForAll = 1;
+constexpr std::uint8_t kFull = 1;
 constexpr std::uint8_t kForMember = 2;
+constexpr std::uint8_t kShort = 3;
 
 /// The fixed-size header of an item; the item's strings follow it. The struct is copied to the wire
 /// as it is, for speed. These items are most of the traffic between nodes, and varint encoding
@@ -30,7 +31,17 @@ struct Head {
   std::uint8_t after_topic = 0;   ///< bytes between the topic and the properties
   std::uint8_t unused = 0;
 };
-static_assert(sizeof(Head) == 56 && std::endian::native == std::endian::little);
+/// The header of a short item; the packet follows it. The fields are those of Head.
+struct Sizes {
+  std::uint16_t payload = 0;
+  std::uint16_t properties = 0;
+  std::uint8_t topic = 0;
+  std::uint8_t flags = 0;
+  std::uint8_t before_topic = 0;
+  std::uint8_t after_topic = 0;
+};
+static_assert(sizeof(Head) == 56 && sizeof(Sizes) == 8 &&
+              std::endian::native == std::endian::little);
 
 constexpr unsigned kQos = 3;
 constexpr unsigned kRetain = 1 << 2;
@@ -41,9 +52,31 @@ constexpr unsigned kPacket = 1 << 4;
 constexpr unsigned kPacketIsV5 = 1 << 5;
 constexpr std::uint32_t kMostBytes = 1 << 28;  // no MQTT packet is larger
 
+template <class Header>
+void put_struct(std::string& out, std::uint8_t kind, const Header& header) {
+  char bytes[1 + sizeof header] = {static_cast<char>(kind)};
+  std::memcpy(bytes + 1, &header, sizeof header);
+  out.append(bytes, sizeof bytes);
+}
+
+template <class Header>
+Header read_struct(Reader& reader) {
+  Header header;
+  const std::string_view bytes = reader.raw(sizeof header);
+  if (reader.ok()) std::memcpy(&header, bytes.data(), sizeof header);
+  return header;
+}
+
+void read_flags(Reader& reader, std::uint8_t flags, mqtt::PublicationInfo& info) {
+  if ((flags & kQos) > 2 || flags >= 2 * kPacketIsV5) return reader.fail();
+  info.qos = static_cast<codec::QoS>(flags & kQos);
+  info.retain = (flags & kRetain) != 0;
+}
+
 /// Returns the original PUBLISH packet, and records its layout in `head`. Empty if there is none,
 /// or if read_packet() could not parse it.
-std::string_view packet_of(const mqtt::PublicationView& publication, Head& head) {
+template <class Header>
+std::string_view packet_of(const mqtt::PublicationView& publication, Header& head) {
   const std::string_view packet = publication.frame;
   if (packet.empty()) return {};
   const auto before = static_cast<std::size_t>(publication.topic.data() - packet.data());
@@ -61,7 +94,8 @@ std::string_view packet_of(const mqtt::PublicationView& publication, Head& head)
   return packet;
 }
 
-void read_packet(Reader& reader, const Head& head, mqtt::PublicationView& publication) {
+template <class Header>
+void read_packet(Reader& reader, const Header& head, mqtt::PublicationView& publication) {
   const std::size_t names = std::size_t{head.before_topic} + head.topic;
   const std::size_t body = std::size_t{head.properties} + head.payload;
   const std::string_view packet = reader.raw(names + head.after_topic + body);
@@ -76,85 +110,11 @@ void read_packet(Reader& reader, const Head& head, mqtt::PublicationView& public
   publication.frame_is_v5 = (head.flags & kPacketIsV5) != 0;
 }
 
-void read_for_all(Reader& reader, DeliveryItemView& item) {
-  mqtt::PublicationView& publication = item.publication;
-  Head head;
-  const std::string_view bytes = reader.raw(sizeof head);
-  if (!reader.ok()) return;
-  std::memcpy(&head, bytes.data(), sizeof head);
-  const bool impossible = (head.flags & kQos) > 2 || head.flags >= 2 * kPacketIsV5 ||
-                          head.properties > kMostBytes || head.payload > kMostBytes;
-  if (impossible) return reader.fail();
-  item.sender = head.sender;
-  mqtt::PublicationInfo& info = publication.info;
-  info = {.publisher = {{NodeId{head.node}, EpochNumber{0}}, head.session},
-          .sequence = head.sequence,
-          .stamp_ms = head.stamp_ms,
-          .qos = static_cast<codec::QoS>(head.flags & kQos),
-          .retain = (head.flags & kRetain) != 0};
-  if ((head.flags & kHasMore) != 0) {
-    info.publisher.epoch.number.value = reader.varint();
-    info.retain_number = reader.varint();
-    info.expiry_ms = reader.varint();
-  }
-  publication.tenant = reader.raw(head.tenant);
-  if ((head.flags & kPacket) != 0) return read_packet(reader, head, publication);
-  publication.topic = reader.raw(head.topic);
-  publication.properties = reader.raw(head.properties);
-  publication.payload = reader.raw(head.payload);
-}
-
 Member read_member(Reader& reader) {
   const std::uint64_t session = reader.varint();
   const std::uint64_t loop = reader.varint();
   if (session == 0 || loop > 0xFFFF) reader.fail();
   return {session, reader.varint(), static_cast<std::uint16_t>(loop)};
-}
-
-}  // namespace
-
-void put_item(std::string& out, const mqtt::PublicationView& for_all, std::uint64_t sender) {
-  constexpr std::size_t kSmall = 512;  // a small item is appended in one piece
-  const mqtt::PublicationInfo& info = for_all.info;
-  const std::uint64_t more =
-      info.publisher.epoch.number.value | info.retain_number | info.expiry_ms;
-  Head head{
-      .node = info.publisher.epoch.node.value,
-      .session = info.publisher.session,
-      .sequence = info.sequence,
-      .stamp_ms = info.stamp_ms,
-      .sender = sender,
-      .payload = static_cast<std::uint32_t>(for_all.payload.size()),
-      .properties = static_cast<std::uint32_t>(for_all.properties.size()),
-      .topic = static_cast<std::uint16_t>(for_all.topic.size()),
-      .tenant = static_cast<std::uint16_t>(for_all.tenant.size()),
-      .flags = static_cast<std::uint8_t>(static_cast<unsigned>(info.qos) |
-                                         (info.retain ? kRetain : 0) | (more != 0 ? kHasMore : 0))};
-  const std::string_view packet = packet_of(for_all, head);
-  char bytes[1 + sizeof head + kSmall];
-  bytes[0] = static_cast<char>(kForAll);
-  std::memcpy(bytes + 1, &head, sizeof head);
-  std::size_t end = 1 + sizeof head;
-  if (!packet.empty() && more == 0 && for_all.tenant.size() + packet.size() <= kSmall) {
-    for (const std::string_view string : {for_all.tenant, packet}) {
-      if (!string.empty()) std::memcpy(bytes + end, string.data(), string.size());
-      end += string.size();
-    }
-    out.append(bytes, end);
-    return;
-  }
-  out.append(bytes, end);
-  if (more != 0) {
-    put_varint(out, info.publisher.epoch.number.value);
-    put_varint(out, info.retain_number);
-    put_varint(out, info.expiry_ms);
-  }
-  out.append(for_all.tenant);
-  if (!packet.empty()) {
-    out.append(packet);
-  } else {
-    out.append(for_all.topic).append(for_all.properties).append(for_all.payload);
-  }
 }
 
 void put_member(std::string& out, const Member& member) {
@@ -164,19 +124,139 @@ void put_member(std::string& out, const Member& member) {
   put_varint(out, member.group);
 }
 
-bool next_item(Reader& reader, DeliveryItemView& item) {
-  if (!reader.ok() || reader.done()) return false;
-  std::uint8_t kind = reader.u8();
+bool has_more(const mqtt::PublicationInfo& info) {
+  return (info.publisher.epoch.number.value | info.retain_number | info.expiry_ms) != 0;
+}
+
+/// Returns the flags that a publication has in every kind of item.
+std::uint8_t flags_of(const mqtt::PublicationInfo& info) {
+  return static_cast<std::uint8_t>(static_cast<unsigned>(info.qos) | (info.retain ? kRetain : 0));
+}
+
+void put_full(std::string& out, const mqtt::PublicationView& publication, std::uint64_t sender) {
+  const mqtt::PublicationInfo& info = publication.info;
+  Head head{.node = info.publisher.epoch.node.value,
+            .session = info.publisher.session,
+            .sequence = info.sequence,
+            .stamp_ms = info.stamp_ms,
+            .sender = sender,
+            .payload = static_cast<std::uint32_t>(publication.payload.size()),
+            .properties = static_cast<std::uint32_t>(publication.properties.size()),
+            .topic = static_cast<std::uint16_t>(publication.topic.size()),
+            .tenant = static_cast<std::uint16_t>(publication.tenant.size()),
+            .flags = static_cast<std::uint8_t>(flags_of(info) | (has_more(info) ? kHasMore : 0))};
+  const std::string_view packet = packet_of(publication, head);
+  put_struct(out, kFull, head);
+  if (has_more(info)) {
+    put_varint(out, info.publisher.epoch.number.value);
+    put_varint(out, info.retain_number);
+    put_varint(out, info.expiry_ms);
+  }
+  out.append(publication.tenant);
+  if (!packet.empty()) {
+    out.append(packet);
+  } else {
+    out.append(publication.topic).append(publication.properties).append(publication.payload);
+  }
+}
+
+/// Returns false, and writes nothing, if the publication has no packet or is too large.
+bool put_short(std::string& out, const mqtt::PublicationView& publication) {
+  if (publication.frame.size() > 0xFFFF || publication.topic.size() > 0xFF) return false;
+  Sizes sizes{.payload = static_cast<std::uint16_t>(publication.payload.size()),
+              .properties = static_cast<std::uint16_t>(publication.properties.size()),
+              .topic = static_cast<std::uint8_t>(publication.topic.size()),
+              .flags = flags_of(publication.info)};
+  const std::string_view packet = packet_of(publication, sizes);
+  if (packet.empty()) return false;
+  put_struct(out, kShort, sizes);
+  out.append(packet);
+  return true;
+}
+
+}  // namespace
+
+bool ItemWriter::continues(const mqtt::PublicationView& publication, std::uint64_t sender) const {
+  const mqtt::PublicationInfo& info = publication.info;
+  return may_continue_ && info.sequence == info_.sequence + 1 && info.stamp_ms == info_.stamp_ms &&
+         info.publisher == info_.publisher && sender == sender_ && !has_more(info) &&
+         publication.tenant == tenant_;
+}
+
+void ItemWriter::put(std::string& out, const mqtt::PublicationView& publication,
+                     std::uint64_t sender, const Member& member) {
+  if (member.session != 0) put_member(out, member);
+  if (continues(publication, sender) && put_short(out, publication)) {
+    ++info_.sequence;
+    return;
+  }
+  put_full(out, publication, sender);
+  may_continue_ = !has_more(publication.info);
+  info_ = publication.info;
+  sender_ = sender;
+  if (tenant_ != publication.tenant) tenant_ = publication.tenant;
+}
+
+void ItemReader::read_full(mqtt::PublicationView& publication) {
+  const auto head = read_struct<Head>(reader_);
+  if (head.properties > kMostBytes || head.payload > kMostBytes) reader_.fail();
+  may_continue_ = (head.flags & kHasMore) == 0;
+  sender_ = head.sender;
+  info_ = {.publisher = {{NodeId{head.node}, EpochNumber{0}}, head.session},
+           .sequence = head.sequence,
+           .stamp_ms = head.stamp_ms};
+  if (!may_continue_) {
+    info_.publisher.epoch.number.value = reader_.varint();
+    info_.retain_number = reader_.varint();
+    info_.expiry_ms = reader_.varint();
+  }
+  publication.info = info_;
+  read_flags(reader_, head.flags, publication.info);
+  tenant_ = reader_.raw(head.tenant);
+  if ((head.flags & kPacket) != 0) return read_packet(reader_, head, publication);
+  publication.topic = reader_.raw(head.topic);
+  publication.properties = reader_.raw(head.properties);
+  publication.payload = reader_.raw(head.payload);
+}
+
+void ItemReader::read_short(mqtt::PublicationView& publication) {
+  const auto sizes = read_struct<Sizes>(reader_);
+  if (!may_continue_ || (sizes.flags & (kPacket | kHasMore)) != kPacket) return reader_.fail();
+  publication.info = info_;
+  publication.info.sequence = ++info_.sequence;
+  read_flags(reader_, sizes.flags, publication.info);
+  read_packet(reader_, sizes, publication);
+}
+
+bool ItemReader::next(DeliveryItemView& item) {
+  if (!reader_.ok() || reader_.done()) return false;
+  std::uint8_t kind = reader_.u8();
   item.member.session = 0;
   item.publication.shared = {};
   item.publication.frame = {};
   if (kind == kForMember) {
-    item.member = read_member(reader);
-    kind = reader.u8();
+    item.member = read_member(reader_);
+    kind = reader_.u8();
   }
-  if (kind != kForAll) reader.fail();
-  read_for_all(reader, item);
-  return reader.ok();
+  if (kind == kShort) {
+    read_short(item.publication);
+  } else if (kind == kFull) {
+    read_full(item.publication);
+  } else {
+    reader_.fail();
+  }
+  item.publication.tenant = tenant_;
+  item.sender = sender_;
+  return reader_.ok();
+}
+
+std::string with_full_heads(std::string_view items) {
+  std::string full;
+  ItemReader reader(items);
+  for (DeliveryItemView item; reader.next(item);) {
+    ItemWriter().put(full, item.publication, item.sender, item.member);
+  }
+  return full;
 }
 
 }  // namespace skald::wire

@@ -1,8 +1,10 @@
 // The wire format of one publication on a delivery channel. The sending loop encodes it once, and
 // the receiving loop reads it without copying.
 //
-// An item is u8 1 | head | strings (see delivery_item.cc). For a member of a shared group, it is
-// preceded by u8 2 | varint session | varint loop | varint group.
+// An item is u8 1 | head | strings (see delivery_item.cc). A *short* item is u8 3 | sizes | packet:
+// the next publish of the same client, whose other fields are those of the item before it. For a
+// member of a shared group, an item is preceded by u8 2 | varint session | varint loop | varint
+// group.
 #pragma once
 
 #include <cstdint>
@@ -24,7 +26,7 @@ struct Member {
   std::uint16_t loop = 0;
 };
 
-/// A message as next_item() reads it.
+/// A message as ItemReader reads it.
 struct DeliveryItemView {
   mqtt::PublicationView publication;
   /// The publishing session, to be paused if receivers are behind; 0: none.
@@ -32,10 +34,48 @@ struct DeliveryItemView {
   Member member;
 };
 
-void put_item(std::string& out, const mqtt::PublicationView& for_all, std::uint64_t sender = 0);
-/// Writes a prefix that addresses the next item to this group member only.
-void put_member(std::string& out, const Member& member);
-/// Returns false at the end. Also returns false, and fails the reader, if the bytes are malformed.
-bool next_item(Reader& reader, DeliveryItemView& item);
+/// Encodes a sequence of items, which must reach their reader together and in this order.
+class ItemWriter {
+ public:
+  /// Appends an item to `out`. It is short if it can be. For the parameters, see DeliveryItemView.
+  void put(std::string& out, const mqtt::PublicationView& publication, std::uint64_t sender = 0,
+           const Member& member = {});
+  /// Begins a new sequence: the next item does not refer to an earlier one.
+  void restart() { may_continue_ = false; }
+
+ private:
+  bool continues(const mqtt::PublicationView& publication, std::uint64_t sender) const;
+
+  // These fields describe the last item.
+  bool may_continue_ = false;
+  mqtt::PublicationInfo info_;
+  std::uint64_t sender_ = 0;
+  std::string tenant_;
+};
+
+/// Reads sequences of items. The items point into `bytes`.
+class ItemReader {
+ public:
+  explicit ItemReader(std::string_view bytes) : reader_(bytes) {}
+
+  /// Returns false at the end, or if the bytes are malformed.
+  bool next(DeliveryItemView& item);
+  /// False once malformed bytes have been found.
+  bool ok() const { return reader_.ok(); }
+
+ private:
+  void read_full(mqtt::PublicationView& publication);
+  void read_short(mqtt::PublicationView& publication);
+
+  Reader reader_;
+  // These fields describe the last item.
+  bool may_continue_ = false;
+  mqtt::PublicationInfo info_;
+  std::uint64_t sender_ = 0;
+  std::string_view tenant_;
+};
+
+/// Returns the same items, none of them short.
+std::string with_full_heads(std::string_view items);
 
 }  // namespace skald::wire

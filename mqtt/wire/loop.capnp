@@ -39,4 +39,5 @@ struct DeliveryAck @0x892de9252e4842c8 {
   id @0 :DeliveryChannelId;
   through @1 :UInt64;
   gap @2 :Bool;
+  readsShortItems @3 :Bool;  # delivery_item.h
 }

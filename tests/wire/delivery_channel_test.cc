@@ -3,6 +3,7 @@
 #include <boost/test/unit_test.hpp>
 #include <deque>
 #include <set>
+#include <sstream>
 
 #include "config/base/random.h"
 #include "kv/timing.h"
@@ -22,12 +23,12 @@ const LivenessEpoch kReceiver{NodeId{2}, EpochNumber{20}};
 constexpr auto kHeard = [](NodeId) { return std::uint64_t{0}; };
 constexpr auto kSilent = [](NodeId) { return timing::kSilentUs; };
 
-std::string item(std::uint64_t number, std::size_t bytes = 0) {
+std::string item(std::uint64_t number, std::size_t bytes = 0, const wire::Member& member = {}) {
   mqtt::PublicationInfo info;
   info.sequence = number;
   const auto publication = mqtt::Publication::make(info, "t", "a", {}, std::string(bytes, 'x'));
   std::string encoded;
-  wire::put_item(encoded, mqtt::PublicationView::of(publication));
+  wire::ItemWriter().put(encoded, mqtt::PublicationView::of(publication), 0, member);
   return encoded;
 }
 
@@ -40,15 +41,62 @@ bool add(DeliverySender& sender, LivenessEpoch to, const std::string& item, std:
 DeliveryAck hand(DeliveryReceiver& receiver, const DeliveryBatch& batch,
                  std::vector<std::uint64_t>& got) {
   const std::size_t skip = receiver.accept(batch);
-  Reader reader(batch.items);
+  wire::ItemReader reader(batch.items);
   wire::DeliveryItemView item;
-  for (std::size_t i = 0; wire::next_item(reader, item); ++i) {
+  for (std::size_t i = 0; reader.next(item); ++i) {
     if (i >= skip) got.push_back(item.publication.info.sequence);
   }
   BOOST_TEST(reader.ok());
   DeliveryAck ack;
   BOOST_TEST(receiver.answer(batch, ack));
   return ack;
+}
+
+/// A PUBLISH packet of QoS 0 and its view. Only the sizes of its fixed header are right.
+struct Packet {
+  Packet(const mqtt::PublicationInfo& info, std::size_t topic, std::size_t payload)
+      : bytes("head" + std::string(topic, 't') + std::string(payload, 'p')) {
+    view.info = info;
+    view.tenant = "tenant";
+    view.frame = bytes;
+    view.topic = view.frame.substr(4, topic);
+    view.payload = view.frame.substr(4 + topic);
+  }
+
+  const std::string bytes;
+  mqtt::PublicationView view;
+};
+
+/// Encodes `count` consecutive publishes of one client.
+std::string burst(std::uint64_t count) {
+  std::string bytes;
+  wire::ItemWriter writer;
+  for (std::uint64_t i = 1; i <= count; ++i)
+    writer.put(bytes, Packet({.publisher = {}, .sequence = i}, 1, i).view);
+  return bytes;
+}
+
+/// Describes every field of an item.
+std::string text_of(const wire::DeliveryItemView& item) {
+  const auto& [info, tenant, topic, properties, payload, frame, id_offset, is_v5, shared] =
+      item.publication;
+  std::ostringstream out;
+  for (const std::uint64_t number : std::initializer_list<std::uint64_t>{
+           info.publisher.epoch.node.value, info.publisher.epoch.number.value,
+           info.publisher.session, info.sequence, info.stamp_ms, info.expiry_ms, info.retain_number,
+           info.retain, static_cast<std::uint64_t>(info.qos), item.sender, item.member.session}) {
+    out << number << ' ';
+  }
+  out << tenant << ' ' << topic << ' ' << properties << ' ' << payload << ' ' << frame;
+  return out.str();
+}
+
+std::vector<std::string> texts_of(std::string_view items) {
+  std::vector<std::string> texts;
+  wire::ItemReader reader(items);
+  for (wire::DeliveryItemView item; reader.next(item);) texts.push_back(text_of(item));
+  if (!reader.ok()) texts.emplace_back("malformed");
+  return texts;
 }
 
 }  // namespace
@@ -262,10 +310,8 @@ BOOST_AUTO_TEST_CASE(each_publication_arrives_once_and_in_order_over_any_network
 }
 
 BOOST_AUTO_TEST_CASE(batches_and_answers_come_back_from_bytes) {
-  std::string member;
-  wire::put_member(member, {.session = 5, .group = UINT64_MAX, .loop = 1});
   DeliverySender sender(kSender, 3);
-  add(sender, kReceiver, member + item(1, 100), 0);
+  add(sender, kReceiver, item(1, 100, {.session = 5, .group = UINT64_MAX, .loop = 1}), 0);
   add(sender, kReceiver, item(2), 0);
   const DeliveryBatch batch = sender.take_batches().at(0);
   const std::string bytes = wire::encode(batch);
@@ -276,19 +322,20 @@ BOOST_AUTO_TEST_CASE(batches_and_answers_come_back_from_bytes) {
   BOOST_TEST(
       (back.from == kSender && back.to == kReceiver && back.channel == 3 && back.first == 1));
   BOOST_TEST(back.count == 2U);
-  Reader reader(back.items);
+  wire::ItemReader reader(back.items);
   wire::DeliveryItemView read;
-  BOOST_REQUIRE(wire::next_item(reader, read));
+  BOOST_REQUIRE(reader.next(read));
   BOOST_TEST(read.publication.payload == std::string(100, 'x'));
   BOOST_TEST(
       (read.member.session == 5 && read.member.group == UINT64_MAX && read.member.loop == 1));
-  BOOST_REQUIRE(wire::next_item(reader, read));
+  BOOST_REQUIRE(reader.next(read));
   BOOST_TEST(read.member.session == 0U);
-  BOOST_TEST((!wire::next_item(reader, read) && reader.ok()));
+  BOOST_TEST((!reader.next(read) && reader.ok()));
   const auto ack =
       wire::decode_loop_frame(wire::encode(DeliveryAck{kSender, kReceiver, 3, 7, true}));
   BOOST_REQUIRE(ack.ok());
   BOOST_TEST((std::get<DeliveryAck>(*ack).through == 7 && std::get<DeliveryAck>(*ack).gap));
+  BOOST_TEST(std::get<DeliveryAck>(*ack).reads_short_items);
   const auto held = wire::decode_loop_frame(
       wire::encode(wire::HeldList{kSender, kReceiver, 3, 1, {5, 1U << 30}}));
   BOOST_REQUIRE(held.ok());
@@ -296,9 +343,9 @@ BOOST_AUTO_TEST_CASE(batches_and_answers_come_back_from_bytes) {
   const auto read_all = [](std::string_view frame) {
     const auto any = wire::decode_loop_frame(frame);
     if (!any || any->index() != 0) return;
-    Reader items(std::get<DeliveryBatch>(*any).items);
+    wire::ItemReader items(std::get<DeliveryBatch>(*any).items);
     wire::DeliveryItemView one;
-    while (wire::next_item(items, one)) {
+    while (items.next(one)) {
     }
   };
   Random random(1);
@@ -338,23 +385,79 @@ BOOST_AUTO_TEST_CASE(a_packet_that_can_be_forwarded_travels_as_it_is) {
     BOOST_TEST(got.properties.empty());
   };
   std::string bytes;
-  wire::put_item(bytes, sent);
+  wire::ItemWriter().put(bytes, sent);
   sent.info.expiry_ms = 9;
-  wire::put_item(bytes, sent);
+  wire::ItemWriter().put(bytes, sent);
   sent.frame = {};
-  wire::put_item(bytes, sent);
-  Reader reader(bytes);
+  wire::ItemWriter().put(bytes, sent);
+  wire::ItemReader reader(bytes);
   wire::DeliveryItemView item;
   for (const std::uint64_t expiry_ms : {0, 9, 9}) {
     sent.info.expiry_ms = expiry_ms;
-    BOOST_REQUIRE(wire::next_item(reader, item));
+    BOOST_REQUIRE(reader.next(item));
     check(item.publication);
   }
   BOOST_TEST(item.publication.frame.empty());
-  BOOST_TEST(reader.done());
-  Reader again(bytes);
-  BOOST_REQUIRE(wire::next_item(again, item));
+  BOOST_TEST((!reader.next(item) && reader.ok()));
+  wire::ItemReader again(bytes);
+  BOOST_REQUIRE(again.next(item));
   BOOST_TEST(item.publication.frame == packet);
   BOOST_TEST(item.publication.frame_packet_id_offset == 5U);
   BOOST_TEST(!item.publication.frame_is_v5);
+}
+
+BOOST_AUTO_TEST_CASE(the_next_publish_of_a_client_takes_nine_bytes_besides_its_packet) {
+  BOOST_TEST(burst(3).size() - burst(2).size() == 9 + Packet({}, 1, 3).bytes.size());
+  const std::string alone = burst(2).substr(burst(1).size());
+  BOOST_TEST(texts_of(alone) == std::vector<std::string>{"malformed"});
+}
+
+BOOST_AUTO_TEST_CASE(whatever_differs_from_the_item_before_arrives) {
+  Random random(1);
+  const auto seldom = [&random](std::uint64_t value) { return random.one_in(20) ? value : 0; };
+  std::string bytes;
+  std::vector<std::string> sent;
+  wire::ItemWriter writer;
+  for (std::uint64_t sequence = 1; sent.size() < 2000; sequence += 1 + seldom(1)) {
+    const Packet packet({.publisher = {{NodeId{1 + seldom(1)}, EpochNumber{seldom(1)}}, seldom(1)},
+                         .sequence = sequence,
+                         .retain_number = seldom(1),
+                         .stamp_ms = seldom(1),
+                         .expiry_ms = seldom(1),
+                         .retain = random.one_in(2)},
+                        255 + seldom(1), random.one_in(50) ? 65'536 : random.below(300));
+    wire::DeliveryItemView item{packet.view, seldom(1), {.session = seldom(1)}};
+    if (random.one_in(20)) item.publication.tenant = "other";
+    if (random.one_in(20)) item.publication.frame = {};
+    writer.put(bytes, item.publication, item.sender, item.member);
+    sent.push_back(text_of(item));
+  }
+  BOOST_TEST((texts_of(bytes) == sent));
+  BOOST_TEST((texts_of(wire::with_full_heads(bytes)) == sent));
+  BOOST_TEST(wire::with_full_heads(bytes).size() > bytes.size() + 20'000);
+}
+
+BOOST_AUTO_TEST_CASE(damaged_short_items_are_read_within_their_bytes) {
+  Random random(1);
+  for (int round = 0; round < 20'000; ++round) {
+    std::string damaged = burst(4);
+    damaged[random.below(damaged.size())] = static_cast<char>(random.below(256));
+    BOOST_REQUIRE(!texts_of(damaged).empty());
+  }
+}
+
+BOOST_AUTO_TEST_CASE(only_a_node_that_has_said_so_gets_short_items) {
+  DeliverySender sender(kSender, 0);
+  const std::string items = burst(3);
+  const auto send = [&](LivenessEpoch to) {
+    sender.add(to, items, 3, 0);
+    return std::string(sender.take_batches().at(0).items);
+  };
+  BOOST_TEST(send(kReceiver) == wire::with_full_heads(items));
+  sender.on_ack({.from = kSender, .to = kReceiver, .through = 3, .reads_short_items = false});
+  BOOST_TEST(send(kReceiver) == wire::with_full_heads(items));
+  sender.on_ack({.from = kSender, .to = kReceiver, .through = 6});
+  BOOST_TEST(send(kReceiver) == items);
+  // The node has restarted, perhaps with an older build.
+  BOOST_TEST(send({kReceiver.node, EpochNumber{21}}) == wire::with_full_heads(items));
 }

@@ -41,46 +41,29 @@ void NodeDeliveries::settle() {
   for (const std::uint64_t publish : sender_.take_done()) open_.answered(publish);
 }
 
-/// Counts the publications, starting at `first`, that can be copied in one piece: they go to the
-/// same node, and their bytes are contiguous.
-std::uint32_t NodeDeliveries::run_from(std::size_t first) const {
-  constexpr std::size_t kRunBytes = 16 << 10;  // limits how far a batch can exceed its target size
-  const auto& all = to_send_.deliveries;
-  std::size_t next = first + 1;
-  while (next < all.size() && all[next].to == all[first].to &&
-         all[next].begin == all[next - 1].end && all[next].end - all[first].begin <= kRunBytes) {
-    ++next;
-  }
-  return static_cast<std::uint32_t>(next - first);
-}
-
 /// Adds the pending publications to the channels to other nodes, and returns the number of acks to
 /// expect. `publish` is the id in OpenPublishes that waits for those acks, or 0 for none.
 std::uint32_t NodeDeliveries::put_on_channels(std::uint64_t publish) {
-  if (!loop_.dispatch.has_to_nodes()) return 0;
-  loop_.dispatch.take_to_nodes(to_send_);
+  dispatch::ToNodes& pending = loop_.dispatch.to_nodes();
   std::uint32_t taken = 0;
-  std::uint32_t count = 1;
-  for (std::size_t i = 0; i < to_send_.deliveries.size(); i += count) {
-    const dispatch::NodeDelivery& delivery = to_send_.deliveries[i];
-    count = publish == 0 ? run_from(i) : 1;
-    const std::string_view items = to_send_.items(delivery, to_send_.deliveries[i + count - 1]);
-    if (sender_.add(delivery.to, items, count, publish)) {
+  for (const dispatch::ToNodes::Run& run : pending.runs()) {
+    if (sender_.add(run.to, pending.items(run), run.count, publish)) {
       ++taken;
     } else {
-      dropped_ += count;
-      if (loop_.is_traced()) trace_dropped(items);
+      dropped_ += run.count;
+      if (loop_.is_traced()) trace_dropped(pending.items(run));
     }
   }
+  pending.clear();
   return taken;
 }
 
 /// Traces messages that were dropped because the other node's channel was full, or its liveness
 /// epoch has ended.
 void NodeDeliveries::trace_dropped(std::string_view items) {
-  Reader reader(items);
+  wire::ItemReader reader(items);
   wire::DeliveryItemView item;
-  while (wire::next_item(reader, item)) {
+  while (reader.next(item)) {
     loop_.tell_tracer(trace::What::dropped, item.publication.tenant, item.publication, {},
                       "for another node, which does not answer");
   }
@@ -127,9 +110,9 @@ void NodeDeliveries::pay_owed() {
 bool NodeDeliveries::hand_out(const wire::DeliveryBatch& batch) {
   const std::size_t known = receiver_.accept(batch);
   bool is_awaited = known > 0;
-  Reader reader(batch.items);
+  wire::ItemReader reader(batch.items);
   wire::DeliveryItemView item;
-  for (std::size_t i = 0; known < batch.count && wire::next_item(reader, item); ++i) {
+  for (std::size_t i = 0; known < batch.count && reader.next(item); ++i) {
     if (i < known) continue;
     is_awaited = is_awaited || item.publication.info.qos != codec::QoS::at_most_once;
     const dispatch::RemotePublisher publisher{batch.from, batch.channel, item.sender};

@@ -74,7 +74,6 @@ class NodeDeliveries final : public ReceiverKind {
 
   std::uint32_t put_on_channels(std::uint64_t publish);
   void trace_dropped(std::string_view items);
-  std::uint32_t run_from(std::size_t first) const;
   void release();
   bool hand_out(const wire::DeliveryBatch& batch);
   void answer(const wire::DeliveryBatch& batch, bool is_awaited);
@@ -91,7 +90,6 @@ class NodeDeliveries final : public ReceiverKind {
   /// For each other loop, the bytes sent to it since we last asked it for a confirmation.
   std::vector<std::uint64_t> unasked_bytes_;
   std::uint64_t lent_bytes_ = 0;
-  dispatch::ToNodes to_send_;
   // Publishers paused because a channel has too many unacked bytes.
   std::deque<std::uint64_t> held_;
   std::uint64_t dropped_ = 0;

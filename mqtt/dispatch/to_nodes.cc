@@ -1,0 +1,32 @@
+#include "mqtt/dispatch/to_nodes.h"
+
+#include <algorithm>
+
+namespace skald::dispatch {
+
+void ToNodes::add(std::span<const LivenessEpoch> nodes, const mqtt::PublicationView& publication,
+                  std::uint64_t sender, const wire::Member& member) {
+  constexpr std::size_t kRunBytes = 16 << 10;  // limits how far a batch can exceed its target size
+  const bool continues = open_ > 0 && std::ranges::equal(open_runs(), nodes, {}, &Run::to) &&
+                         bytes_.size() - runs_.back().begin + publication.size_bytes() <= kRunBytes;
+  if (!continues) {
+    writer_.restart();
+    for (const LivenessEpoch node : nodes) runs_.push_back({.to = node, .begin = bytes_.size()});
+    open_ = nodes.size();
+  }
+  writer_.put(bytes_, publication, sender, member);
+  for (Run& run : open_runs()) {
+    ++run.count;
+    run.end = bytes_.size();
+  }
+}
+
+void ToNodes::clear() {
+  constexpr std::size_t kKeepBytes = 1 << 20;  // a larger buffer is freed instead of reused
+  runs_.clear();
+  open_ = 0;
+  bytes_.clear();
+  if (bytes_.capacity() > kKeepBytes) bytes_.shrink_to_fit();
+}
+
+}  // namespace skald::dispatch
