@@ -14,8 +14,11 @@ constexpr std::uint64_t kStoredPeriodUs = 1870;
 constexpr std::uint64_t kReplicatedPeriodUs = 3300;
 constexpr std::uint64_t kReplicatedBusyPeriodUs = 7500;
 constexpr std::uint64_t kLongestUs = 20'000;
-constexpr std::uint32_t kFullBatch = 128;
+constexpr std::uint32_t kFullPublishes = 128;
+constexpr std::uint32_t kFullRequests = 512;
 constexpr std::uint32_t kBusyBatch = 6;
+constexpr std::uint32_t kStormBatch = 16;
+constexpr std::uint64_t kStormUs = 50'000;
 constexpr std::uint32_t kWaitsInVain = 8;
 constexpr std::uint64_t kEagerUs = 500'000;
 
@@ -37,9 +40,11 @@ std::uint64_t Linger::period_us() const {
   const std::uint64_t least_us = is_replicated ? kReplicatedPeriodUs
                                  : has_stored_ ? kStoredPeriodUs
                                                : kPeriodUs;
+  const std::uint64_t trip_us = answered_us_ - sent_us_;
+  if (requests_ > 0 && sent_us_ < storm_until_us_)
+    return std::max({least_us, trip_us * 2, storm_trip_us_ * 2});
   if (requests_ > 0 && (!overlaps_ || sent_requests_ + sent_publishes_ < kBusyBatch)) return 0;
   if (requests_ == 0 && sent_publishes_ < kBusyBatch) return early_us_ + least_us;
-  const std::uint64_t trip_us = answered_us_ - sent_us_;
   return early_us_ + std::max({least_us, requests_ > 0 ? trip_us * 2 : trip_us * 3 / 2,
                                is_replicated ? std::min(trip_us * 3, kReplicatedBusyPeriodUs) : 0});
 }
@@ -51,6 +56,15 @@ void Linger::judge_wait(std::uint64_t now_us) {
   if (waits_in_vain_ < kWaitsInVain) return;
   waits_in_vain_ = 0;
   eager_until_us_ = now_us + kEagerUs;
+}
+
+/// In a storm, small or quick batches occur between the large ones, so the last batch alone is no
+/// measure of the load.
+void Linger::judge_storm(std::uint64_t now_us) {
+  if (is_alone_ || !overlaps_ || sent_requests_ < kStormBatch) return;
+  const std::uint64_t trip_us = std::min(std::min(answered_us_, now_us) - sent_us_, kLongestUs);
+  storm_trip_us_ = ((sent_us_ < storm_until_us_ ? 3 * storm_trip_us_ : 0) + trip_us) / 4;
+  storm_until_us_ = now_us + kStormUs;
 }
 
 Linger::Plan Linger::end_round(std::uint64_t now_us, bool is_answered) {
@@ -72,12 +86,13 @@ Linger::Plan Linger::end_round(std::uint64_t now_us, bool is_answered) {
   const std::uint64_t turn_us = answered_us_ == kNever ? kNever : sent_us_ + period_us();
   const std::uint64_t due_us = std::min({deadline_us_, turn_us, sent_us_ + kLongestUs});
   const bool expects_more = requests_ > 0 || last_us_ + gap_us_ <= due_us;
-  if (now_us < due_us && expects_more && requests_ + publishes_ < kFullBatch) {
+  if (now_us < due_us && expects_more && requests_ < kFullRequests && publishes_ < kFullPublishes) {
     plan.wait_us = due_us - now_us;
     return plan;
   }
   early_us_ = !expects_more && due_us == turn_us && now_us < due_us ? due_us - now_us : 0;
   if (!is_urgent && deadline_us_ != kNever && now_us > first_us_) judge_wait(now_us);
+  judge_storm(now_us);
   sent_us_ = now_us;
   sent_requests_ = std::exchange(requests_, 0);
   sent_publishes_ = std::exchange(publishes_, 0);

@@ -6,7 +6,8 @@
 //   * The first message after a pause leaves at once.
 //   * Requests (attaches, subscribes, route changes and detaches) wait until the inboxes have
 //     answered the last batch (Nagle, RFC 896). If they had to wait and that batch was busy, they
-//     also wait for a period. So the steps of a single client are not delayed.
+//     also wait for a period. So the steps of a single client are not delayed. In a cluster, a
+//     large batch that had to wait shows a *storm* of clients; all requests then wait for a while.
 //   * Publishes always wait for that period, but at most half of the time since their client's
 //     previous publish. This protects a client that awaits each ack.
 //   * Publishes leave early if no further one is expected before their batch is due. The next
@@ -62,6 +63,7 @@ class Linger {
 
   std::uint64_t period_us() const;
   void judge_wait(std::uint64_t now_us);
+  void judge_storm(std::uint64_t now_us);
 
   const bool is_alone_;
   std::uint32_t requests_ = 0;
@@ -76,6 +78,8 @@ class Linger {
   std::uint64_t gap_us_ = 0;            // the smoothed time between bursts of publishes
   std::uint32_t waits_in_vain_ = 0;
   std::uint64_t eager_until_us_ = 0;
+  std::uint64_t storm_until_us_ = 0;
+  std::uint64_t storm_trip_us_ = 0;  // the smoothed round-trip time of batches in a storm
   // These fields describe the last batch that was sent.
   std::uint64_t sent_us_ = 0;
   std::uint64_t early_us_ = 0;     // how much earlier than its period allowed

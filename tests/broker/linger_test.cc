@@ -96,6 +96,27 @@ BOOST_AUTO_TEST_CASE(after_a_busy_batch_a_request_waits_for_a_period) {
   BOOST_TEST(cluster.round(4000) == 0U);
 }
 
+BOOST_AUTO_TEST_CASE(in_a_storm_a_request_waits_even_after_a_small_batch) {
+  const auto wait_after_small_batch = [](bool is_alone, std::uint64_t later_us) {
+    Lingering node(is_alone);
+    for (int i = 0; i < 20; ++i) node.linger.add_request();
+    BOOST_TEST(node.round(100) == 0U);
+    node.linger.add_request();
+    node.round(100, false);
+    BOOST_TEST(node.round(node.round(100)) == 0U);  // the small batch leaves
+    node.round(100);
+    node.linger.add_request();
+    if (later_us == 0) return node.round(100);
+    BOOST_TEST(node.round(later_us) == 0U);
+    node.round(100);
+    node.linger.add_request();
+    return node.round(100);
+  };
+  BOOST_TEST(wait_after_small_batch(false, 0) == 3100U);
+  BOOST_TEST(wait_after_small_batch(false, 50'000) == 0U);
+  BOOST_TEST(wait_after_small_batch(true, 0) == 0U);
+}
+
 BOOST_AUTO_TEST_CASE(the_steps_of_one_client_with_many_filters_never_wait) {
   Lingering cluster(false);
   for (int step = 0; step < 3; ++step) {
