@@ -91,7 +91,7 @@ void NodeRoutes::unsubscribe(std::string_view tenant, std::string_view filter, s
   if (transition == nullptr) {
     if (at->loops != 0) return;
     Transition& removal = begin(*at);
-    removal.may_exist = true;
+    removal.may_exist = removal.is_intact = true;
     enqueue(removal, Phase::removing);
     return;
   }
@@ -190,6 +190,11 @@ NodeRoutes::Batch NodeRoutes::next_batch() {
     bytes += transition.key.size();
     if (!changes.empty() && bytes > limits_.max_bytes_per_batch) break;
     to_propose_.pop_front();
+    // A loop wants the filter again, as when a client reconnects.
+    if (std::exchange(transition.is_intact, false) && filter_of(transition).loops != 0) {
+      on_added(transition, Outcome::visible);
+      continue;
+    }
     // No loop wants the filter any more.
     if (transition.phase == Phase::adding && filter_of(transition).loops == 0) {
       if (!transition.may_exist) {

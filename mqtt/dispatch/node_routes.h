@@ -13,7 +13,8 @@
 //   "removing" if the route may exist anyway, and to "absent" if not.
 // * present: The route is applied. The last unsubscribe() leads to "removing".
 // * removing: A removal is queued or in flight. Success leads to "absent", or to "adding" if a loop
-//   has subscribed meanwhile. A failed removal is proposed again by retry(), so that no route is
+//   has subscribed meanwhile. If that happens before the removal is proposed, the route just stays.
+//   A failed removal is proposed again by retry(), so that no route is
 //   left behind.
 //
 // Invariant: each filter has at most one change in flight.
@@ -149,6 +150,7 @@ class NodeRoutes {
     std::string_view key;  // points to Filter::key
     Phase phase = Phase::adding;
     bool may_exist = false;  // earlier changes may have left the route in place
+    bool is_intact = false;  // the route is present, and its removal has not been proposed yet
     // Subscribe requests that wait for the route to be added. If a removal is pending, the route is
     // added again afterwards.
     absl::InlinedVector<Waiter, 1> waiters{};

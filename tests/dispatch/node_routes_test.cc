@@ -98,6 +98,27 @@ BOOST_AUTO_TEST_CASE(subscribe_while_removing_adds_again) {
   BOOST_CHECK((routes.take_ready().answers == Answers{{0, 2, SubscribeOutcome::done}}));
 }
 
+BOOST_AUTO_TEST_CASE(subscribe_before_the_removal_is_proposed_keeps_the_route) {
+  NodeRoutes routes(kSelf);
+  routes.subscribe("t", "a", 0, 1);
+  routes.take_ready();
+  reply(routes, 1, {Outcome::visible});
+  routes.take_ready();
+  routes.unsubscribe("t", "a", 0);
+  routes.subscribe("t", "a", 1, 2);
+  const NodeRoutes::Ready ready = routes.take_ready();
+  routes.check_invariants();
+  BOOST_CHECK(text_of(ready).empty());
+  BOOST_CHECK((ready.answers == Answers{{1, 2, SubscribeOutcome::done}}));
+  // A removal whose outcome is unknown may have been applied, so the route must be added again.
+  routes.unsubscribe("t", "a", 1);
+  BOOST_CHECK(text_of(routes.take_ready()) == Lines{"2 remove t a"});
+  reply(routes, 2, {Outcome::unknown});
+  routes.retry();
+  routes.subscribe("t", "a", 0, 3);
+  BOOST_CHECK(routes.take_ready().answers.empty());
+}
+
 BOOST_AUTO_TEST_CASE(a_refused_add_fails_and_can_be_retried) {
   NodeRoutes routes(kSelf);
   routes.subscribe("t", "a", 0, 1);
