@@ -23,12 +23,7 @@ namespace {
 /// If two ticks are further apart than this, the process is assumed to have been paused, not merely
 /// busy.
 constexpr mqtt::TimeMs kStandstillMs = 1000;
-
-/// After this many ticks without work, a loop enters idle mode, and ticks at the longer period.
-/// That is a multiple of the idle stores' period, so they wake together.
-constexpr std::uint64_t kIdleTicks = 10;
-constexpr mqtt::TimeMs kIdleTickMs = 600;
-static_assert(kIdleTickMs % timing::kIdleNetworkMs == 0 && kIdleTickMs < kStandstillMs);
+static_assert(IdleMode::kTickMs < kStandstillMs);
 
 /// With this many SUBACKs and retained publishes pending, fewer new clients are admitted.
 constexpr std::size_t kBusyAcks = 256;
@@ -116,6 +111,7 @@ void Broker::tick(std::uint64_t now_us) {
   connections_.advance_wheel();
   loop_.dispatch.back_pressure().tick(loop_.now_ms);
   loop_.tick_traces();
+  loop_.tick_route_requests();
   loop_.rights.tick();
   subscriptions_.tick();
   inbox_.tick(now_us);
@@ -134,20 +130,12 @@ void Broker::tick(std::uint64_t now_us) {
   send_away(drain_.due(loop_.now_ms), drain_.why());
   if (lease_.sends_clients_away())
     send_away(SIZE_MAX, "this node reaches no majority of its cluster");
-  quiet_ticks_ = needs_ticks() ? 0 : quiet_ticks_ + 1;
+  idle_mode_.tick(needs_ticks());
 }
 
 /// True while something is under way whose deadline or retry depends on ticks.
 bool Broker::needs_ticks() const {
   return !is_idle() || !lease_.may_act() || held_.size() > 0 || loop_.is_traced();
-}
-
-/// The parts read the time and the state of other nodes at ticks. So the round that ends idle mode
-/// ticks before it sends anything.
-void Broker::end_idle_mode() { owes_tick_ |= std::exchange(quiet_ticks_, 0) >= kIdleTicks; }
-
-std::uint64_t Broker::tick_period_ms() const {
-  return quiet_ticks_ < kIdleTicks ? TimingWheel::kTickMs : kIdleTickMs;
 }
 
 void Broker::tick_lease() {
@@ -194,7 +182,7 @@ Broker::Moved Broker::move_clients(std::size_t count, std::string_view server) {
 // -- connections
 
 void Broker::add(Connection& connection) {
-  end_idle_mode();
+  idle_mode_.end();
   connections_.add(connection);
   wheel().add(connection, loop_.now_ms + options().mqtt.connect_timeout_ms);
   ++loop_.stats.totals().connections;
@@ -202,7 +190,7 @@ void Broker::add(Connection& connection) {
 }
 
 void Broker::on_rules(const auth::DirectoryRef& users, const config::Options& options) {
-  end_idle_mode();
+  idle_mode_.end();
   set_users(users->with(loop_.authority.directory().records()));
   take_options(options);
   for (Connection* connection : connections_.all()) {
@@ -427,7 +415,7 @@ void Broker::on_inbox_replies(const Replies& replies) {
 }
 
 void Broker::on_inbox_batch(const InboxBatch& inbox_batch) {
-  end_idle_mode();
+  idle_mode_.end();
   for (const range::Descriptor& range : inbox_batch.ranges) inbox_.learn(range);
   for (const inbox::Deliver& delivery : inbox_batch.deliveries) sessions_.deliver(delivery);
   for (const inbox::Waiting& one : inbox_batch.waiting) sessions_.heard_of(one);
@@ -448,7 +436,7 @@ void Broker::on_credit(const dispatch::Credit& credit) {
 }
 
 void Broker::on_frame(const wire::LoopFrame& frame) {
-  end_idle_mode();
+  idle_mode_.end();
   if (!lease_.hold(frame)) hear(frame);
 }
 
@@ -500,7 +488,7 @@ void Broker::send_requests() {
 // -- rounds
 
 std::uint64_t Broker::end_round(std::uint64_t now_us) {
-  if (std::exchange(owes_tick_, false)) tick(now_us);
+  if (idle_mode_.take_owed_tick()) tick(now_us);
   if (review_due_) review_clients();
   inserts_.send_slices();
   for (auto& [id, packet] : held_.take_due()) {

@@ -21,6 +21,7 @@
 #include "mqtt/broker/connections/drain.h"
 #include "mqtt/broker/connections/overdue_answers.h"
 #include "mqtt/broker/connections/stalled_clients.h"
+#include "mqtt/broker/idle_mode.h"
 #include "mqtt/broker/loop_state.h"
 #include "mqtt/broker/presence/presence_events.h"
 #include "mqtt/broker/publishing/held_publishes.h"
@@ -160,9 +161,8 @@ class Broker {
 
   /// Call this every tick_period_ms(). `now_us` comes from a monotonic clock.
   void tick(std::uint64_t now_us);
-  /// TimingWheel::kTickMs, or more in idle mode: after a second without a connection or any other
-  /// work. It may change with each round.
-  std::uint64_t tick_period_ms() const;
+  /// See IdleMode. It may change with each round.
+  std::uint64_t tick_period_ms() const { return idle_mode_.tick_period_ms(); }
   /// Call tick_throttle() when Ready::watch_throttle is set, and feed() when Ready::feed is set.
   void tick_throttle(std::uint64_t now_us) {
     inbox_.tick_throttle(now_us);
@@ -181,7 +181,7 @@ class Broker {
   /// True if there is output for other actors, which take_ready() returns.
   bool has_ready() const { return !loop_.ready.empty(); }
   Ready take_ready() {
-    end_idle_mode();
+    idle_mode_.end();
     return std::exchange(loop_.ready, {});
   }
 
@@ -207,7 +207,6 @@ class Broker {
   void hear(const wire::LoopFrame& frame);
   void tick_lease();
   bool needs_ticks() const;
-  void end_idle_mode();
   void flush_dirty();
   void release_publishers();
   void take_options(const config::Options& options);
@@ -259,12 +258,11 @@ class Broker {
 
   Drain drain_;
   ReadPause read_pause_;
+  IdleMode idle_mode_;
   std::unique_ptr<char[]> read_buffer_;
   std::string properties_;  // buffer for the current publish, if the broker adds properties
   mqtt::TimeMs last_tick_ms_ = 0;
-  std::uint64_t quiet_ticks_ = 0;  // ticks since the last work
   std::uint64_t records_version_ = 0;
-  bool owes_tick_ = false;  // idle mode has ended since the last tick
   bool review_due_ = false;
   bool stood_still_ = false;  // the last tick followed a pause of the process
   bool stopping_ = false;

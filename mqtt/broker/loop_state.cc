@@ -96,7 +96,17 @@ void LoopState::send_credits() {
   }
 }
 
+void LoopState::request_route(RouteRequest request) {
+  constexpr std::size_t kFullBatch = 1000;
+  if (request.kind != RouteRequest::Kind::unsubscribe || route_requests_.size() >= kFullBatch) {
+    linger.add_request();
+    are_routes_due_ = true;
+  }
+  route_requests_.push_back(std::move(request));
+}
+
 void LoopState::send_route_requests() {
+  if (!std::exchange(are_routes_due_, false)) return;
   std::ranges::move(route_requests_, std::back_inserter(ready.route_requests));
   route_requests_.clear();
 }

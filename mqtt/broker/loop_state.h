@@ -40,11 +40,10 @@ class LoopState {
   void receive(const dispatch::LoopBatch& batch);
   void send_credits();
   void hear(const dispatch::Credit& credit);
-  /// Route requests linger with the inbox commands, so that both share frames and syncs.
-  void request_route(RouteRequest request) {
-    linger.add_request();
-    route_requests_.push_back(std::move(request));
-  }
+  /// Route requests linger with the inbox commands, so that both share frames and syncs. Nobody
+  /// waits for an `unsubscribe`, so it leaves only with the next other request, or after a tick.
+  void request_route(RouteRequest request);
+  void tick_route_requests() { are_routes_due_ = has_route_requests(); }
   void send_route_requests();
   bool has_route_requests() const { return !route_requests_.empty(); }
 
@@ -83,6 +82,7 @@ class LoopState {
   void hold_for_pressed(const dispatch::RemotePublisher& publisher);
 
   std::vector<RouteRequest> route_requests_;  // those that linger
+  bool are_routes_due_ = false;
 };
 
 }  // namespace skald::broker

@@ -1,9 +1,13 @@
-// Tests how a loop saves wakes, on simulated nodes: idle mode, and pauses between reads.
+// Tests how a loop saves wakes, on simulated nodes: idle mode, pauses between reads, and
+// late removals of routes.
+#include <algorithm>
 #include <boost/test/unit_test.hpp>
 #include <string>
 #include <vector>
 
+#include "mqtt/broker/idle_mode.h"
 #include "mqtt/broker/read_pause.h"
+#include "mqtt/stores/dist_service.h"
 #include "tests/broker/world.h"
 
 namespace skald::broker::wakes_test {
@@ -33,6 +37,37 @@ BOOST_AUTO_TEST_CASE(a_loop_leaves_idle_mode_while_its_node_has_no_lease) {
   world.cut_off(1, true);
   world.pass(2 * kSecond);
   BOOST_TEST(!is_in_idle_mode(world.node));
+}
+
+BOOST_AUTO_TEST_CASE(only_the_end_of_idle_mode_calls_for_a_tick_at_once) {
+  IdleMode mode;
+  mode.tick(false);
+  mode.end();
+  BOOST_TEST(!mode.take_owed_tick());
+  while (mode.tick_period_ms() != IdleMode::kTickMs) mode.tick(false);
+  mode.end();
+  mode.end();
+  BOOST_TEST(mode.take_owed_tick());
+  BOOST_TEST(!mode.take_owed_tick());
+}
+
+BOOST_AUTO_TEST_CASE(the_route_of_a_client_that_has_left_goes_with_the_next_tick) {
+  World world(kThree);
+  range::Range& dist = *world.node.ranges(StoreKind::dist).front();
+  const auto has_route = [&dist] { return !stores::routes_of(dist).routes().empty(); };
+  sim::Micros longest = 0;
+  for (int turn = 0; turn < 10; ++turn) {
+    MqttConnection& client = world.connect_to(1, world.stage.session("c", 0));
+    world.subscribe(client, "a", QoS::at_least_once);
+    world.pass(turn * 10 * kMillisecond);
+    BOOST_REQUIRE(has_route());
+    client.disconnect();
+    sim::Micros took = 0;
+    for (; has_route() && took < kSecond; took += kMillisecond) world.pass(kMillisecond);
+    longest = std::max(longest, took);
+  }
+  BOOST_TEST(longest > 70 * kMillisecond);
+  BOOST_TEST(longest < 150 * kMillisecond);
 }
 
 BOOST_AUTO_TEST_CASE(dense_publishes_are_read_in_pauses_and_a_bystander_waits_for_one_at_most) {
