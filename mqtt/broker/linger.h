@@ -6,8 +6,8 @@
 //   * The first message after a pause leaves at once.
 //   * Requests (attaches, subscribes, route changes and detaches) wait until the inboxes have
 //     answered the last batch (Nagle, RFC 896). If they had to wait and that batch was busy, they
-//     also wait for a period. So the steps of a single client are not delayed. In a cluster, a
-//     large batch that had to wait shows a *storm* of clients; all requests then wait for a while.
+//     also wait for a period. So a single client that awaits each answer is not delayed. In a
+//     cluster, requests during a large batch show a *storm*; for 50 ms, all keep that period.
 //   * Publishes always wait for that period, but at most half of the time since their client's
 //     previous publish. This protects a client that awaits each ack.
 //   * Publishes leave early if no further one is expected before their batch is due. The next

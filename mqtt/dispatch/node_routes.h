@@ -13,9 +13,8 @@
 //   "removing" if the route may exist anyway, and to "absent" if not.
 // * present: The route is applied. The last unsubscribe() leads to "removing".
 // * removing: A removal is queued or in flight. Success leads to "absent", or to "adding" if a loop
-//   has subscribed meanwhile. If that happens before the removal is proposed, the route just stays.
-//   A failed removal is proposed again by retry(), so that no route is
-//   left behind.
+//   has subscribed meanwhile. If a loop subscribes before the removal is proposed, the route just
+//   stays. A failed removal is proposed again by retry(), so that no route is left behind.
 //
 // Invariant: each filter has at most one change in flight.
 #pragma once

@@ -17,10 +17,10 @@ bool DeliverySender::add(LivenessEpoch to, std::string_view items, std::uint32_t
     channel.to = to;
     channel.patience_us = options_.repeat_us;
   }
+  if (channel.to != to || channel.ended) return false;
   std::string full;
   if (!channel.reads_short_items && count > 1) items = full = with_full_heads(items);
-  if (channel.to != to || channel.ended || channel.bytes + items.size() > options_.bytes_max)
-    return false;
+  if (channel.bytes + items.size() > options_.bytes_max) return false;
   Frame& frame = open_frame(channel);
   frame.items->append(items);
   frame.count += count;

@@ -335,7 +335,11 @@ BOOST_AUTO_TEST_CASE(batches_and_answers_come_back_from_bytes) {
       wire::decode_loop_frame(wire::encode(DeliveryAck{kSender, kReceiver, 3, 7, true}));
   BOOST_REQUIRE(ack.ok());
   BOOST_TEST((std::get<DeliveryAck>(*ack).through == 7 && std::get<DeliveryAck>(*ack).gap));
-  BOOST_TEST(std::get<DeliveryAck>(*ack).reads_short_items);
+  for (const bool reads : {false, true}) {  // an older build leaves the field false
+    const DeliveryAck sent{.from = kSender, .to = kReceiver, .reads_short_items = reads};
+    const auto got = wire::decode_loop_frame(wire::encode(sent));
+    BOOST_TEST(std::get<DeliveryAck>(*got).reads_short_items == reads);
+  }
   const auto held = wire::decode_loop_frame(
       wire::encode(wire::HeldList{kSender, kReceiver, 3, 1, {5, 1U << 30}}));
   BOOST_REQUIRE(held.ok());
