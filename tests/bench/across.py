@@ -188,10 +188,20 @@ def misses(name, count, new, old):
             yield f"{key} has risen by more than {later}"
 
 
+def add_programs(parser, against_help):
+    """Adds --skald and --against, whose values become absolute paths."""
+    def program(path):
+        if not os.access(path, os.X_OK):
+            raise argparse.ArgumentTypeError(f"{path} is no program")
+        return os.path.abspath(path)
+
+    parser.add_argument("--skald", type=program, default=os.path.join(ROOT, "build", "skald"))
+    parser.add_argument("--against", type=program, metavar="OLD", help=against_help)
+
+
 def main():
     parser = argparse.ArgumentParser(prog="./dev bench cluster", description=__doc__)
-    parser.add_argument("--skald", default=os.path.join(ROOT, "build", "skald"))
-    parser.add_argument("--against", metavar="OLD", help="an older build of skald")
+    add_programs(parser, "an older build of skald")
     parser.add_argument("--rows", default="".join(ROWS), metavar="LETTERS",
                         help="; ".join(f"{name}: {row.title}" for name, row in ROWS.items()))
     parser.add_argument("--nodes", type=int, nargs="+", default=[1, 3])
@@ -199,12 +209,15 @@ def main():
     parser.add_argument("--runs", type=int, default=5)
     parser.add_argument("--threads", action="store_true",
                         help="also the microseconds (and wakes) of each thread for an operation")
-    parser.add_argument("--gates", action="store_true", help="exit with 1 when a limit is missed")
+    parser.add_argument("--gates", action="store_true",
+                        help="exit with 1 when a limit is missed; ratios need --against")
     options = parser.parse_args()
     if not {*options.rows} <= {*ROWS}:
         parser.error(f"the rows are {', '.join(ROWS)}")
-    Node.program = os.path.abspath(options.skald)
-    programs = [("old", os.path.abspath(options.against))] if options.against else []
+    if min(options.runs, options.seconds, *options.nodes) <= 0:
+        parser.error("--runs, --seconds and --nodes must be above 0")
+    Node.program = options.skald
+    programs = [("old", options.against)] if options.against else []
     programs.append(("new", Node.program))
     found, missed = collections.defaultdict(list), []
     began = machine_ticks()

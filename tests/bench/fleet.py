@@ -14,9 +14,9 @@ import time
 import urllib.request
 from concurrent import futures
 
-from tests.bench import brokers, split, stalls
+from tests.bench import across, brokers, split, stalls
 from tests.bench.inboxes import used_mb
-from tools.testbed import ROOT, Cluster, Node, check, elapse, equal, fleet, until
+from tools.testbed import Cluster, Node, check, elapse, equal, fleet, until
 from tools.testbed.packets import PUBLISH, prop, puback, pubcomp, publish, pubrec, pubrel
 
 PATIENCE = 600
@@ -67,15 +67,30 @@ def repeated(step):
 class Scene:
     def __init__(self, cluster, sessions):
         self.cluster, self.nodes, self.sessions = cluster, cluster.nodes, sessions
-        self.announced = []
+        self.announced, self.peak = [], 0
         cluster.wait_until_ready(PATIENCE)
         self.empty = self.memory()
 
     def memory(self):
         return max(node.memory() for node in self.nodes)
 
-    def cpu_us(self):
-        return sum(node.cpu_seconds() for node in self.nodes) * 1e6
+    @contextlib.contextmanager
+    def counted(self):
+        ports = [config.admin_port for config in self.cluster.configs]
+        before = across.counters(self.nodes, ports)
+        yield
+        used = across.counters(self.nodes, ports) - before
+        show("us of CPU a session, all nodes", used["cpu_s"] * 1e6 / self.sessions)
+        for key in ("wakes", *across.METRICS):
+            show(f"{key} for 1,000 sessions, all nodes", used[key] * 1000 / self.sessions)
+
+    def highest_memory(self):
+        self.peak = max(self.peak, *(node.status("VmHWM") for node in self.nodes))
+        return self.peak
+
+    def kill(self, index):
+        self.highest_memory()
+        self.cluster.kill(index)
 
     def disk(self, part):
         """Bytes a session on one node."""
@@ -95,10 +110,8 @@ class Scene:
 
     def fill(self):
         """Returns the bytes of a session."""
-        before = self.cpu_us()
-        with timed("to connect, subscribe and leave"):
+        with self.counted(), timed("to connect, subscribe and leave"):
             fleet.enrol([node.port for node in self.nodes], range(self.sessions))
-        show("us of CPU a session, all nodes", (self.cpu_us() - before) / self.sessions)
         show("MB of the largest node right afterwards", self.memory() / 1e6)
         self.settle()
         show("bytes a session on disk, without the log", self.disk("stores"))
@@ -113,7 +126,7 @@ class Scene:
     def costs(self):
         """In the order of MOST_OF_OLD. Memory is resident, beyond that of an empty node."""
         in_service = self.fill()
-        self.cluster.kill(2)
+        self.kill(2)
         seconds = self.start(2)
         show("seconds of CPU for that start", self.nodes[2].cpu_seconds())
         self.settle()
@@ -132,13 +145,12 @@ class Scene:
                     bystander.send(puback(packet.packet_id))
             return time.monotonic() - began
 
-        publisher, before = self.nodes[0].client(), self.cpu_us()
+        publisher = self.nodes[0].client()
         self.announced.append(os.urandom(PAYLOAD_BYTES))
         with repeated(round_trip) as waits:
-            with timed(f"until {PAYLOAD_BYTES} B to all are acknowledged"):
+            with self.counted(), timed(f"until {PAYLOAD_BYTES} B to all are acknowledged"):
                 publisher.send(publish(fleet.TOPIC, self.announced[-1], 1, 1))
                 equal(publisher.receive(PATIENCE), puback(1), "PUBACK")
-            show("us of CPU a session, all nodes", (self.cpu_us() - before) / self.sessions)
             elapse(1)  # a follower may still be applying it
         show("ms of a bystander's longest wait", 1000 * max(waits), 250)
 
@@ -160,7 +172,7 @@ class Scene:
         publisher.send(publish(fleet.TOPIC, self.announced[-1], 2, 1))
         until(lambda: any(one.readable(0) for one in watchers), "a device has it", PATIENCE)
         check(not publisher.readable(0), "too few sessions for a kill in the middle")
-        self.cluster.kill(victim)
+        self.kill(victim)
         with timed("from a kill in the middle to PUBCOMP of the repeat"):
             publisher = self.nodes[1].client("publisher", **PERSISTENT)
             publisher.send(publish(fleet.TOPIC, self.announced[-1], 2, 1, dup=True))
@@ -220,13 +232,12 @@ class Scene:
         show("liveness epochs of running nodes that ended",
              sum(len(node.logged("ended this.* liveness epoch")) for node in self.nodes), 0)
         show("ms of a tick's longest delay", self.tick_delay_ms(), 250)
-        show("MB of the largest node at its peak",
-             max(node.status("VmHWM") for node in self.nodes) / 1e6)
+        show("MB of the largest node at its peak", self.highest_memory() / 1e6)
 
 
 @contextlib.contextmanager
 def scene_of(program, sessions):
-    Node.program = os.path.abspath(program)
+    Node.program = program
     print(f"{program}, {sessions:,} sessions", flush=True)
     with Cluster(loops=1, admin=True) as cluster:
         yield Scene(cluster, sessions)
@@ -234,14 +245,16 @@ def scene_of(program, sessions):
 
 def main():
     parser = argparse.ArgumentParser(prog="./dev bench fleet", description=__doc__)
-    parser.add_argument("--skald", default=os.path.join(ROOT, "build", "skald"))
-    parser.add_argument("--against", metavar="OLD", help="compares memory and the start with it")
-    parser.add_argument("--sessions", type=int, default=300_000)
+    across.add_programs(parser, "compares memory and the start with it")
+    parser.add_argument("--sessions", type=int, default=300_000,
+                        help=f"at least {LEAST_SESSIONS}; default %(default)s")
     parser.add_argument("--connected", type=int, default=0, help=f"so many of them stay connected; "
                         f"adds {RATE} messages a second, a split and a backup")
     options = parser.parse_args()
     if options.sessions < LEAST_SESSIONS:
         parser.error(f"a kill in the middle of a message needs {LEAST_SESSIONS} sessions or more")
+    if not 0 <= options.connected < options.sessions:
+        parser.error("--connected must be from 0 to below --sessions")
     brokers.raise_file_limit()
     old = []
     if options.against:
