@@ -27,6 +27,12 @@ char first_byte(QoS qos, const Delivery& delivery) {
                            (delivery.dup ? 8U : 0U));
 }
 
+/// True if the message has expired on its way to the session, for example between nodes. With an
+/// interval of 0 it is still meant for connected clients, so every message gets a second.
+bool is_too_late(const mqtt::PublicationInfo& info, mqtt::TimeMs now_ms) {
+  return info.expiry_ms != 0 && std::max(info.expiry_ms, info.stamp_ms + 1000) <= now_ms;
+}
+
 /// Publishers are paused when a receiver has more than this queued, even if its queue limit is much
 /// higher. This is because the queue is held in memory.
 constexpr std::uint32_t kBehindMessages = 500;
@@ -61,6 +67,10 @@ bool Session::is_beyond(const Backlog& backlog) const {
 
 Session::Outcome Session::deliver(WireForms& forms, const Delivery& delivery) {
   if (state_ != State::connected) return Outcome::dropped;
+  if (is_too_late(forms.publication().info, forms.now_ms())) [[unlikely]] {
+    lose(kExpired, forms.publication());  // [MQTT-3.3.2-5]
+    return Outcome::dropped;
+  }
   const QoS qos = std::min(forms.publication().info.qos, delivery.granted);
   const auth::Decision right = right_to(forms.publication().topic);
   if (right == auth::Decision::denied) [[unlikely]] {

@@ -50,6 +50,25 @@ BOOST_AUTO_TEST_CASE(a_publish_reaches_subscribers_of_all_nodes) {
   BOOST_TEST(world.count("puback") == 1);
 }
 
+/// [MQTT-3.3.2-5]
+BOOST_AUTO_TEST_CASE(a_message_that_expires_between_nodes_is_dropped) {
+  World world(kThree);
+  MqttConnection& writer = world.connect_to(1, world.stage.session("w", 0));
+  for (const QoS qos : {QoS::at_most_once, QoS::at_least_once}) {
+    const std::string client = "r" + std::to_string(static_cast<int>(qos));
+    world.subscribe(world.connect_to(3, world.stage.session(client, 0)), "#", qos);
+  }
+  writer.publish("instant", QoS::at_least_once, false, false, 0);
+  world.pass(100 * kMillisecond);
+  BOOST_TEST(delivered(world, "instant") == 2U);
+  world.cluster.nodes[2]->pause(1500 * kMillisecond);
+  writer.publish("brief", QoS::at_least_once, false, false, 1);
+  writer.publish("lasting", QoS::at_least_once, false, false, 10);
+  world.pass(4 * kSecond);
+  BOOST_TEST(delivered(world, "brief") == 0U);
+  BOOST_TEST(delivered(world, "lasting") == 2U);
+}
+
 BOOST_AUTO_TEST_CASE(other_nodes_answer_to_many_qos_0_messages_at_once) {
   World world(kThree);
   MqttConnection& reader = world.connect_to(1, world.stage.session("r", 0));
