@@ -10,7 +10,7 @@ namespace {
 // The setting `cluster.time_scale` does not apply to these times. They only trade latency for CPU,
 // and no protocol depends on them.
 constexpr std::uint64_t kPeriodUs = 1700;
-constexpr std::uint64_t kStoredPeriodUs = 1870;
+constexpr std::uint64_t kStoredPeriodUs = 1750;
 constexpr std::uint64_t kReplicatedPeriodUs = 3300;
 constexpr std::uint64_t kReplicatedBusyPeriodUs = 7500;
 constexpr std::uint64_t kLongestUs = 20'000;
