@@ -9,6 +9,7 @@
 // From <gperftools/malloc_extension_c.h>. Their addresses are null unless tcmalloc is linked.
 extern "C" {
 [[gnu::weak]] int MallocExtension_GetNumericProperty(const char* property, std::size_t* value);
+[[gnu::weak]] int MallocExtension_SetNumericProperty(const char* property, std::size_t value);
 [[gnu::weak]] void MallocExtension_ReleaseToSystem(std::size_t bytes);
 }
 
@@ -37,7 +38,14 @@ void release_heap_bytes(std::size_t bytes) {
 /// Disables glibc's "fast bins". They collect small freed blocks, which some later allocator call
 /// merges all at once. After a million routes are freed, that call would block Raft's ticks for 0.7
 /// seconds.
-void tune_allocator() { mallopt(M_MXFAST, 0); }
+///
+/// Also limits the freed blocks that tcmalloc caches for the threads. Each one keeps its pages from
+/// being released, so with the default of 32 MiB, a node kept 45 MiB more after a burst.
+void tune_allocator(std::size_t loops) {
+  mallopt(M_MXFAST, 0);
+  if (!has_tcmalloc()) return;
+  MallocExtension_SetNumericProperty("tcmalloc.max_total_thread_cache_bytes", (7 + loops) << 20);
+}
 
 void release_free_memory() {
   if (has_tcmalloc()) return release_heap_bytes(free_heap_bytes());

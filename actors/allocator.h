@@ -9,8 +9,8 @@
 
 namespace skald::actors {
 
-/// Call it once, before a node starts its threads.
-void tune_allocator();
+/// Call it once, before a node starts its threads. `loops` is the number of those for connections.
+void tune_allocator(std::size_t loops);
 /// Returns freed memory to the operating system. Thread-safe, but slow: call it in the background.
 void release_free_memory();
 

@@ -15,6 +15,7 @@
 #include <string_view>
 
 #include "actors/allocator.h"
+#include "actors/capacity.h"
 #include "actors/cluster/balancer_library.h"
 #include "actors/fail_points.h"
 #include "actors/net/node_certificates.h"
@@ -233,7 +234,7 @@ int run_node(const NodeArguments& arguments) {
   }
 #endif
   if (arguments.restore && !restore(*arguments.restore, loaded->options)) return 1;
-  skald::actors::tune_allocator();
+  skald::actors::tune_allocator(skald::actors::capacity_for(loaded->options).loops);
   return skald::actors::run_node(
       *loaded, [&arguments] { return load(arguments); }, files, supervision());
 }
