@@ -11,7 +11,7 @@ namespace {
 // and no protocol depends on them.
 constexpr std::uint64_t kPeriodUs = 1700;
 constexpr std::uint64_t kStoredPeriodUs = 1750;
-constexpr std::uint64_t kReplicatedPeriodUs = 3300;
+constexpr std::uint64_t kReplicatedPeriodUs = 3650;
 constexpr std::uint64_t kReplicatedBusyPeriodUs = 7500;
 constexpr std::uint64_t kLongestUs = 20'000;
 constexpr std::uint32_t kFullPublishes = 128;

@@ -112,7 +112,7 @@ BOOST_AUTO_TEST_CASE(in_a_storm_a_request_waits_even_after_a_small_batch) {
     node.linger.add_request();
     return node.round(100);
   };
-  BOOST_TEST(wait_after_small_batch(false, 0) == 3100U);
+  BOOST_TEST(wait_after_small_batch(false, 0) == 3450U);
   BOOST_TEST(wait_after_small_batch(false, 50'000) == 0U);
   BOOST_TEST(wait_after_small_batch(true, 0) == 0U);
 }
@@ -134,7 +134,7 @@ BOOST_AUTO_TEST_CASE(a_steady_stream_is_batched_without_a_timer_and_with_short_w
   const Steady replicated = Lingering(false).steady(2000);
   BOOST_TEST(replicated.batch_size > 1.45);
   BOOST_TEST(replicated.median_wait_us == 0U);
-  BOOST_TEST(replicated.longest_wait_us <= 3300U);
+  BOOST_TEST(replicated.longest_wait_us <= 3650U);
   BOOST_TEST(replicated.alarms < 10);
 }
 
@@ -156,7 +156,7 @@ BOOST_AUTO_TEST_CASE(reading_pauses_under_dense_publishes_unless_a_client_is_ans
 
 BOOST_AUTO_TEST_CASE(a_slow_stream_never_waits) {
   Lingering cluster(false);
-  BOOST_TEST(cluster.steady(3500).longest_wait_us == 0U);
+  BOOST_TEST(cluster.steady(3850).longest_wait_us == 0U);
 }
 
 BOOST_AUTO_TEST_CASE(a_range_that_does_not_answer_holds_up_nobody_for_long) {
