@@ -88,6 +88,27 @@ class RelayTest(unittest.TestCase):
         self.relay.back.held = False
         self.assertEqual(receive(client, 1), b"b")
 
+    def test_a_connection_goes_on_while_another_is_being_identified(self):
+        client = self.connect()
+        client.sendall(b"a")
+        self.assertEqual(receive(client, 1), b"a")
+        asked, known = threading.Event(), threading.Event()
+        self.addCleanup(known.set)
+
+        def slow_directions(_port):
+            asked.set()
+            known.wait()
+            return self.relay.forth, self.relay.back
+
+        self.relay.directions = slow_directions
+        stranger = self.connect()
+        self.assertTrue(asked.wait(30))
+        client.sendall(b"b")
+        self.assertEqual(receive(client, 1), b"b")
+        known.set()
+        stranger.sendall(b"c")
+        self.assertEqual(receive(stranger, 1), b"c")
+
     def test_a_cut_closes_and_new_connections_are_taken_again(self):
         client = self.connect()
         client.sendall(b"a")

@@ -8,7 +8,10 @@
 
 RemoteLinks runs them in a process of their own, so that a busy driver does not slow the nodes.
 """
+import contextlib
+import glob
 import os
+import re
 import subprocess
 import sys
 import types
@@ -20,20 +23,19 @@ from .relay import Direction, Relay
 def socket_of(port, to_port):
     """The kernel's name of the connection between these two, as /proc/PID/fd shows it. Connections
     that have ended have their ports for a while, and no name."""
-    ends = [f":{port:04X}", f":{to_port:04X}"]
-    with open("/proc/net/tcp", encoding="ascii") as table:
-        for row in map(str.split, table):
-            if [row[1][-5:], row[2][-5:]] == ends and row[9] != "0":
-                return f"socket:[{row[9]}]"
-    return None
+    with open("/proc/net/tcp", "rb") as table:
+        rows = table.read()
+    # One search, because splitting each row of a large table would hold up the relays' threads.
+    found = re.search(rb":%04X \w+:%04X(?: +\S+){6} +([1-9]\d*) " % (port, to_port), rows)
+    return found and f"socket:[{found[1].decode()}]"
 
 
 def has(pid, name):
-    folder = f"/proc/{pid}/fd"
-    try:
-        return any(os.readlink(os.path.join(folder, fd)) == name for fd in os.listdir(folder))
-    except OSError:
-        return False
+    for link in glob.glob(f"/proc/{pid}/fd/*"):
+        with contextlib.suppress(OSError):  # closed meanwhile
+            if os.readlink(link) == name:
+                return True
+    return False
 
 
 class Links:

@@ -11,6 +11,7 @@ Give nodes the relay's port as a seed, and an address that leads nowhere as thei
 each other's real ports. A thread of its own runs the relay; its fields may be set from any thread.
 """
 import collections
+import concurrent.futures
 import random
 import selectors
 import socket
@@ -20,6 +21,7 @@ import time
 STEP_S = 0.002
 RESEND_S = 0.2  # TCP waits for so long before it repeats what was lost; the rest waits behind it
 STRANGER_S = 2  # to find out which process has made a connection
+MAX_ADMITTING = 8
 CHUNK = 65536
 MAX_WAITING = 1 << 20  # bytes of one direction; then its sender is not read
 
@@ -72,7 +74,8 @@ class Pipe:
 
 class Relay:
     """`directions`: called with the port that a connection comes from; says which two Directions it
-    has, or None as long as that is not known. By default all connections share two."""
+    has, or None as long as that is not known. By default all connections share two. It runs on
+    another thread, because a slow answer would otherwise delay the connections that exist."""
 
     def __init__(self, to_port, port=0, host="127.0.0.1", directions=None):
         self.forth, self.back = Direction(), Direction()
@@ -80,7 +83,8 @@ class Relay:
         self.closed = False
         self.to_port = to_port
         self.pairs = []
-        self.strangers = []  # (socket, port, since when)
+        self.strangers = []  # futures of admit()
+        self.admitting = concurrent.futures.ThreadPoolExecutor(MAX_ADMITTING)
         self.cuts = 0
         self.ending = False
         self.listener = socket.create_server((host, port))
@@ -113,6 +117,8 @@ class Relay:
             now = time.monotonic()
             self.keep([pair for pair in self.pairs if self.lives(pair, now)])
             self.wait()
+        self.admitting.shutdown()
+        self.take_admitted()
         self.keep([])
 
     def wait(self):
@@ -127,33 +133,38 @@ class Relay:
             selector.select(STEP_S * 10)
 
     def accept(self):
-        now = time.monotonic()
         try:
             client, source = self.listener.accept()
-            self.strangers.append((client, source[1], now))
+            self.strangers.append(
+                self.admitting.submit(self.admit, client, source[1], time.monotonic()))
         except BlockingIOError:
             pass
-        # Others must not wait while it is unknown whose connection this is.
-        self.strangers = [one for one in self.strangers if not self.admit(*one, now)]
+        self.take_admitted()
 
-    def admit(self, client, port, since, now):
-        """False: try again."""
+    def take_admitted(self):
+        for stranger in [one for one in self.strangers if one.done()]:
+            self.strangers.remove(stranger)
+            if pair := stranger.result():
+                self.pairs.append(pair)
+
+    def admit(self, client, port, since):
+        """Returns the two pipes of the connection, or None if it is refused."""
         try:
-            if self.closed or now - since > STRANGER_S:
-                raise ConnectionRefusedError
-            directions = self.directions(port)
-            if directions is None:
-                return False
+            while True:
+                if self.closed or self.ending or time.monotonic() - since > STRANGER_S:
+                    raise ConnectionRefusedError
+                if directions := self.directions(port):
+                    break
+                time.sleep(STEP_S * 5)
             server = socket.create_connection(("127.0.0.1", self.to_port), timeout=5)
         except OSError:
             client.close()
-            return True
+            return None
         for end in (client, server):
             end.setblocking(False)
             end.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         forth, back = directions
-        self.pairs.append((Pipe(client, server, forth), Pipe(server, client, back)))
-        return True
+        return Pipe(client, server, forth), Pipe(server, client, back)
 
     @staticmethod
     def lives(pair, now):
