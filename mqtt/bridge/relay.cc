@@ -150,10 +150,13 @@ Relay::Outcome Relay::pass_on(const Arrival& arrival, const codec::PublishView& 
   const bool is_overtaken = from == Side::remote && message.retain && name.two_way &&
                             (watches_[from].retains(message.topic) ||
                              retained_.is_on_its_way(name.topic, watches_[from].pongs()));
+  // A message in its last moment has an interval of 0, which Mosquitto 2.0 reads as "for ever".
+  std::optional<std::uint32_t> expiry_s = message.message_expiry_s;
+  if (from == Side::local && expiry_s == 0U) expiry_s = 1;
   const codec::PublishHead head{.topic = name.topic,
                                 .forward_properties = message.forward_properties,
                                 .subscription_ids = {},
-                                .message_expiry_s = message.message_expiry_s,
+                                .message_expiry_s = expiry_s,
                                 .packet_id = message.packet_id,
                                 .qos = std::min(message.qos, link.max_qos),
                                 .dup = message.dup && link.max_qos != QoS::at_most_once,

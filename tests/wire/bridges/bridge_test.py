@@ -9,8 +9,8 @@ from tests.wire.certificates import Authority
 from tests.wire.harness import brokers, folder, have, main, memory
 from tools.testbed import (PATIENCE, Client, Cluster, Node, Server, WireError, check, elapse, equal,
                            free_ports, until)
-from tools.testbed.packets import (connect, disconnect, puback, pubcomp, publish, pubrec, pubrel,
-                                   suback, subscribe)
+from tools.testbed.packets import (connect, disconnect, prop, puback, pubcomp, publish, pubrec,
+                                   pubrel, suback, subscribe)
 
 OWN = brokers(None)
 STATE = "$SYS/broker/connection/far/state"
@@ -166,6 +166,15 @@ def test_both_ways_with_another_node():
     with folder() as place, Node() as far, Near(place, far.port) as near:
         near.wait_until_up()
         passes_both_ways(near, far.port, 5)
+
+
+@OWN
+def test_a_message_in_its_last_moment_still_expires_at_the_other_broker():
+    with folder() as place, Node() as far, Near(place, far.port) as near:
+        near.wait_until_up()
+        receiver = subscriber(far.port, 5, ("sensors/#", 0))
+        deliver(client(near.port), "sensors/a", "x", 0, properties=prop(0x02, 0))
+        equal(receiver.next().properties[0x02], 1, "Message Expiry Interval")
 
 
 @OWN
