@@ -9,8 +9,7 @@ namespace {
 
 // The setting `cluster.time_scale` does not apply to these times. They only trade latency for CPU,
 // and no protocol depends on them.
-constexpr std::uint64_t kPeriodUs = 1700;
-constexpr std::uint64_t kStoredPeriodUs = 1750;
+constexpr std::uint64_t kPeriodUs = 1750;
 constexpr std::uint64_t kReplicatedPeriodUs = 3650;
 constexpr std::uint64_t kReplicatedBusyPeriodUs = 7500;
 constexpr std::uint64_t kLongestUs = 20'000;
@@ -37,9 +36,7 @@ void Linger::add_burst(std::uint64_t silent_ms) {
 /// longer wait.
 std::uint64_t Linger::period_us() const {
   const bool is_replicated = !is_alone_ && (has_stored_ || requests_ > 0);
-  const std::uint64_t least_us = is_replicated ? kReplicatedPeriodUs
-                                 : has_stored_ ? kStoredPeriodUs
-                                               : kPeriodUs;
+  const std::uint64_t least_us = is_replicated ? kReplicatedPeriodUs : kPeriodUs;
   const std::uint64_t trip_us = answered_us_ - sent_us_;
   if (requests_ > 0 && sent_us_ < storm_until_us_)
     return std::max({least_us, trip_us * 2, storm_trip_us_ * 2});
