@@ -70,6 +70,27 @@ BOOST_AUTO_TEST_CASE(the_route_of_a_client_that_has_left_goes_with_the_next_tick
   BOOST_TEST(longest < 150 * kMillisecond);
 }
 
+BOOST_AUTO_TEST_CASE(a_full_batch_of_route_removals_does_not_wait_for_the_tick) {
+  World world(kThree);
+  range::Range& dist = *world.node.ranges(StoreKind::dist).front();
+  const auto routes = [&dist] { return stores::routes_of(dist).routes().size(); };
+  for (int turn = 0; turn < 4; ++turn) {  // leave at different times between two ticks
+    std::vector<MqttConnection*> clients;
+    for (int i = 0; i < 22; ++i) {
+      const std::string name = "c" + std::to_string(i);
+      clients.push_back(&world.begin_to_connect(1, world.stage.session(name, 0)));
+      world.pass(50 * kMillisecond);
+      for (int n = 0; n < 50; ++n) clients.back()->subscribe(name + "/" + std::to_string(n), {});
+    }
+    world.pass(kSecond + turn * 25 * kMillisecond);
+    BOOST_REQUIRE_EQUAL(routes(), 1100U);
+    for (MqttConnection* client : clients) client->disconnect();
+    world.pass(25 * kMillisecond);
+    BOOST_TEST(routes() < 100U);
+    world.pass(kSecond);
+  }
+}
+
 BOOST_AUTO_TEST_CASE(dense_publishes_are_read_in_pauses_and_a_bystander_waits_for_one_at_most) {
   World world({.message_delay = 10, .network_delay = 20});
   MqttSession& session = world.stage.session("reader", kHour);
