@@ -112,6 +112,8 @@ class Relay:
         while not self.ending:
             self.accept()
             if self.cuts:
+                concurrent.futures.wait(self.strangers)
+                self.take_admitted()
                 self.keep([])
                 self.cuts = 0
             now = time.monotonic()
