@@ -74,7 +74,8 @@ void MqttNode::read_trace(Loop& loop) {
     const trace::Tracer::Answer answer = loop.broker->read_trace(
         {std::string(auth::kDefaultTenant), {}, options_.traced}, loop.traced);
     for (const trace::Line& line : answer.lines) {
-      if (line.what != trace::What::dropped) continue;
+      // The checker knows by itself which messages may have expired.
+      if (line.what != trace::What::dropped || line.reason == session::kExpired.words) continue;
       const std::string loser = line.client.empty() ? full_queue_in(line.reason) : line.client;
       if (!loser.empty()) on_drop(loser, line.topic.substr(line.topic.rfind('/') + 1));
     }

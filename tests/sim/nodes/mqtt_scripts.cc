@@ -117,10 +117,14 @@ Script write(MqttStage& stage, Writer writer) {
         if (topic.ends_with('/')) topic += std::to_string(stage.history.last_message() + 1);
         const bool slow = std::ranges::any_of(
             writer.read_slowly, [&](const std::string& start) { return topic.starts_with(start); });
-        const std::optional<std::uint32_t> expiry =
-            !slow && random.one_in(20) ? std::optional<std::uint32_t>(kLasting) : std::nullopt;
-        connection.publish(topic, qos_of(writer.qos[random.below(writer.qos.size())]), false, false,
-                           expiry);
+        const bool expires = !slow && random.one_in(20);
+        const QoS qos = qos_of(writer.qos[random.below(writer.qos.size())]);
+        // No short expiry at QoS 1: there, a repeated publish is a new message with a new lifetime.
+        // If the first copy has expired, the second rightly follows later messages.
+        const std::uint32_t lifetime_s =
+            stage.has_short_expiries && qos != QoS::at_least_once ? 1 : kLasting;
+        connection.publish(topic, qos, false, false,
+                           expires ? std::optional(lifetime_s) : std::nullopt);
       }
       if (writer.absences && stage.now() > leaves) connection.abort();
     }

@@ -33,6 +33,9 @@ class MqttStage {
   /// If set, group queues are small enough to drop messages. Groups then use the topics "w4/#",
   /// which are traced so that the checker learns of each drop.
   bool has_small_groups = false;
+  /// If set, some messages expire after 1 s. It is not set where nodes fail, because an expired
+  /// message may then be resent out of order (docs/sessions.md).
+  bool has_short_expiries = false;
 
   /// The time allowed for retained messages to arrive. It is longer in a cluster, where a node
   /// sends them only when it is in contact with its peers.

@@ -49,6 +49,8 @@ class MqttWorld {
     start_nodes();
     stage_.group_size = options_.group_size;
     stage_.has_small_groups = options_.node.traced == kOfSmallGroups;
+    const auto failures = options_.crashes + options_.kills + options_.pauses + options_.partitions;
+    stage_.has_short_expiries = failures == 0 && options_.changes.empty();
     watch_queues();
     if (options_.node.traced == kOfFullQueues) begin_full_queues(stage_);
     if (has_presence()) begin_presence_events(stage_);
