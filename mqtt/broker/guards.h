@@ -32,6 +32,7 @@ namespace skald::broker {
   X(224, PublishersGoOn, "publishers that waited for a receiver go on", "liveness")               \
   X(225, FinishedTold, "the inbox hears what its client has finished", "I2")                      \
   X(226, AddedMeanwhile, "a second subscriber waits for a route that is being added", "I1")       \
+  X(227, DropTold, "the inbox hears at once of a message that has expired unsent", "I3")          \
   X(231, NodesAwaited, "a publish is acked when other nodes have it", "I1")                       \
   X(232, EvictedElsewhere, "a connection of another node that lost its session closes", "I6")     \
   X(233, LostAsked, "what was asked over a connection that broke is asked again", "liveness")     \

@@ -17,7 +17,8 @@ struct Persistent {
   std::vector<inbox::Seq> received;
   std::vector<std::uint16_t> releases;
   std::uint32_t granted_expiry_s = 0;
-  bool accepted_before = false;  // see Session::accepted_before()
+  bool accepted_before = false;    // see Session::accepted_before()
+  bool has_urgent_finish = false;  // see Session::has_urgent_finish()
 };
 
 }  // namespace skald::session

@@ -292,9 +292,8 @@ class Session {
   /// the read failed. All messages below `end` must have been passed to deliver_fetched(), unless
   /// it returned no_room. `at_tail` is true if the read reached the end of the queue.
   void fetch_done(inbox::Seq end, bool at_tail = true);
-  /// Returns the seqs of messages that the client has finished. Committing them is not urgent.
-  /// After the session has closed, call this once more, along with take_received() and
-  /// take_releases().
+  /// Returns the seqs of finished messages. Committing them is seldom urgent. After the session has
+  /// closed, call this once more, along with take_received() and take_releases().
   std::vector<inbox::Seq> take_finished();
   /// Seqs for which PUBREC has arrived. Commit them at once, then call received_committed() for
   /// each.
@@ -302,6 +301,9 @@ class Session {
   /// Sends PUBREL.
   void received_committed(inbox::Seq seq);
   bool has_finished() const;
+  /// True if take_finished() has a message that was dropped as expired or superseded. Commit that
+  /// at once: if the node fails first, the next connection resends it after newer messages.
+  bool has_urgent_finish() const;
   /// True if take_received() or take_releases() would return anything.
   bool has_uncommitted() const;
   /// The oldest message that was sent on this connection and has had no ack; 0: none. Still valid

@@ -88,6 +88,7 @@ Stored Session::deliver_fetched(WireForms& forms, const Delivery& delivery, Seq 
   out.skip_to(seq);  // A fetch omits finished messages, so a gap before `seq` can be skipped.
   const Stored done = send_stored(forms, delivery, seq);
   if (done == Stored::no_room) out.cut();
+  if (done == Stored::finished) out.dropped();
   return done;
 }
 
@@ -107,15 +108,13 @@ Stored Session::send_stored(WireForms& forms, const Delivery& delivery, Seq seq)
     return Stored::finished;
   }
   const bool repeated = out.sent_before(seq);
-  if (delivery.is_superseded && !repeated) {
-    finish_unsent(seq);
-    return Stored::finished;
-  }
   const mqtt::PublicationInfo& info = forms.publication().info;
-  if (info.expiry_ms != 0 && info.expiry_ms <= forms.now_ms() && !repeated) {
-    // Drop an expired message [MQTT-3.3.2-5], unless it may have been sent before. In that case the
-    // client may still hold its id, and would take a later message with that id for a duplicate.
-    lose(kExpired, forms.publication());
+  const bool is_expired = info.expiry_ms != 0 && info.expiry_ms <= forms.now_ms();
+  // Drop a superseded or expired message [MQTT-3.3.2-5], unless it may have been sent before. Then
+  // the client may still hold its id, and would take a later message with that id for a duplicate.
+  if ((delivery.is_superseded || is_expired) && !repeated) {
+    if (!delivery.is_superseded) lose(kExpired, forms.publication());
+    persistent_->has_urgent_finish = true;
     finish_unsent(seq);
     return Stored::finished;
   }
@@ -155,9 +154,9 @@ std::optional<Fetch> Session::take_fetch(mqtt::TimeMs now_ms) {
   if (out.reading() || !out.behind() || output_.size() > room / 2 || !out.worth_reading(now_ms)) {
     return std::nullopt;
   }
-  out.start_reading();
-  return Fetch{
-      .from = out.next(), .max_messages = out.free(), .max_bytes = room - output_.size() + 1};
+  return Fetch{.from = out.next(),
+               .max_messages = out.start_reading(),
+               .max_bytes = room - output_.size() + 1};
 }
 
 void Session::fetch_done(Seq end, bool at_tail) {
@@ -172,7 +171,9 @@ void Session::finish_unsent(Seq seq) {
 }
 
 std::vector<Seq> Session::take_finished() {
-  return persistent_ ? std::exchange(persistent_->finished, {}) : std::vector<Seq>();
+  if (!persistent_) return {};
+  persistent_->has_urgent_finish = false;
+  return std::exchange(persistent_->finished, {});
 }
 
 std::vector<Seq> Session::take_received() {
@@ -188,6 +189,8 @@ bool Session::awaits_acks() const {
 }
 
 bool Session::has_finished() const { return persistent_ && !persistent_->finished.empty(); }
+
+bool Session::has_urgent_finish() const { return persistent_ && persistent_->has_urgent_finish; }
 
 bool Session::has_uncommitted() const {
   return persistent_ && !(persistent_->received.empty() && persistent_->releases.empty());

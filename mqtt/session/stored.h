@@ -46,7 +46,8 @@ struct Resume {
 };
 
 /// A request to read unfinished messages in order, except those in Resume::received. The limits say
-/// how much the session can take now; the first message is returned even if it exceeds them.
+/// how much the session expects to take or drop; the first message is returned even if it exceeds
+/// them.
 struct Fetch {
   inbox::Seq from = 0;
   std::uint32_t max_messages = 0;

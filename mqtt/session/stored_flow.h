@@ -22,6 +22,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <utility>
 
 #include "mqtt/codec/types.h"
 #include "mqtt/publication.h"
@@ -75,9 +76,16 @@ class StoredFlow {
 
   /// True while a read of the queue is in progress. Only one runs at a time.
   bool reading() const { return reading_; }
-  void start_reading() {
+  /// Returns how many messages to read: enough to fill the window, and twice as many as the last
+  /// read has dropped. Otherwise a backlog could expire faster than a small window skips it.
+  std::uint32_t start_reading() {
     reading_ = true;
     cut_ = false;
+    return free() + 2U * std::exchange(dropped_, 0);
+  }
+  /// Call when a fetched message was finished without being sent.
+  void dropped() {
+    if (dropped_ < kMaxDropped) ++dropped_;
   }
   /// Call when a fetched message did not fit. The rest of that fetch is discarded.
   void cut() { cut_ = true; }
@@ -126,6 +134,7 @@ class StoredFlow {
   static constexpr std::uint64_t kIds = 65535;
   /// After this long without sending, read the queue as soon as one slot is free.
   static constexpr mqtt::TimeMs kPatienceMs = 20;
+  static constexpr std::uint16_t kMaxDropped = 1000;
 
   absl::btree_map<inbox::Seq, Stage> open_;
   absl::btree_map<std::uint16_t, Claim> borrowed_;
@@ -138,7 +147,8 @@ class StoredFlow {
   mqtt::TimeMs last_sent_ms_ = 0;
   std::uint16_t size_ = 1;
   std::uint16_t borrow_at_ = 0;
-  bool unsure_ = false;  // there may be messages above known_
+  std::uint16_t dropped_ = 0;  // by the current or last read, up to kMaxDropped
+  bool unsure_ = false;        // there may be messages above known_
   bool reading_ = false;
   bool cut_ = false;
   bool borrowed_last_ = false;  // no stored message was sent since the last borrow()

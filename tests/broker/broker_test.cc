@@ -69,6 +69,23 @@ BOOST_AUTO_TEST_CASE(a_message_that_expires_between_nodes_is_dropped) {
   BOOST_TEST(delivered(world, "lasting") == 2U);
 }
 
+BOOST_AUTO_TEST_CASE(a_small_window_skips_a_long_expired_backlog_quickly) {
+  World world(kThree);
+  MqttSession& session = world.stage.session("r", kHour);
+  session.receive_maximum = 1;
+  MqttConnection& before = world.connect_to(3, session);
+  world.subscribe(before, "a", QoS::at_least_once);
+  before.disconnect();
+  MqttConnection& writer = world.connect_to(1, world.stage.session("w", 0));
+  for (int i = 0; i < 5000; ++i) {
+    while (writer.room() == 0) world.pass(kMillisecond);
+    writer.publish("a", QoS::at_least_once, false, false, i < 4997 ? 1 : kHour);
+  }
+  world.pass(2 * kSecond);
+  const MqttConnection& reader = world.connect_to(3, session);  // returns after 500 ms
+  BOOST_TEST(world.delivered(reader) == 3U);
+}
+
 BOOST_AUTO_TEST_CASE(other_nodes_answer_to_many_qos_0_messages_at_once) {
   World world(kThree);
   MqttConnection& reader = world.connect_to(1, world.stage.session("r", 0));

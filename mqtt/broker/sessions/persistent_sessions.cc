@@ -141,12 +141,13 @@ void PersistentSessions::try_later(Connection& connection) {
 void PersistentSessions::collect(Connection& connection) {
   Session& session = connection.session();
   if (session.has_finished()) {
+    const bool is_urgent = session.has_urgent_finish() && SKALD_GUARD(Guard::kDropTold);
     for (const inbox::Seq seq : session.take_finished())
       connection.durable->finished.push_back(seq);
     // Report sooner if the queue's limit is low. Otherwise finished messages would make the queue
     // look full.
     const std::size_t part = session.limits().max_queued_messages / 8;
-    if (connection.durable->finished.size() >= std::min(kFinishAt, part)) {
+    if (is_urgent || connection.durable->finished.size() >= std::min(kFinishAt, part)) {
       tell(connection);
     } else {
       tell_sometime(connection);

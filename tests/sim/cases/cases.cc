@@ -52,6 +52,7 @@ constexpr ScriptedCase kWithClients[] = {
     SKALD_CASE(nothing_comes_late_from_an_ended_epoch, 242),
     SKALD_CASE(a_will_comes_once_though_the_next_leader_repeats_it, 243),
     SKALD_CASE(a_qos_2_publish_comes_once_though_its_node_dies, 243),
+    SKALD_CASE(a_dropped_message_does_not_follow_a_later_one, 227),
     SKALD_CASE(a_leader_that_stood_still_passes_nothing_old_on, 244),
     SKALD_CASE(a_will_waits_for_the_routes_of_its_node, 245),
     SKALD_CASE(an_ended_epoch_answers_no_retained_publish, 246),

@@ -76,6 +76,7 @@ Violation an_eviction_outlives_the_leader_that_ordered_it();
 Violation an_eviction_that_was_lost_is_repeated();
 Violation nothing_comes_late_from_an_ended_epoch();
 Violation a_will_comes_once_though_the_next_leader_repeats_it();
+Violation a_dropped_message_does_not_follow_a_later_one();
 Violation a_leader_that_stood_still_passes_nothing_old_on();
 
 // lease_loss_cases.cc

@@ -354,6 +354,36 @@ Violation a_will_comes_once_though_the_next_leader_repeats_it() {
   return {};
 }
 
+/// Guard 227: a session drops an expired message and sends the next one. Its node dies 20 ms later,
+/// which is enough for a commit. The expired message must not follow on the next connection.
+Violation a_dropped_message_does_not_follow_a_later_one() {
+  for (const QoS qos : {QoS::at_least_once, QoS::exactly_once}) {
+    for (const std::size_t dead : {1U, 2U, 3U}) {
+      Cluster world(kThree);
+      const std::size_t other = dead % 3 + 1;
+      MqttSession& session = world.stage.session("r", kHour);
+      MqttConnection& first = world.connect_to(other, session);
+      world.subscribe(first, "a", qos);
+      first.disconnect();
+      MqttConnection& writer = world.connect_to(other, world.stage.session("w", 0));
+      writer.publish("a", qos, false, false, 1);
+      const std::uint64_t expired = world.stage.history.last_message();
+      writer.publish("a", qos);
+      world.pass(2 * kSecond);
+      const MqttConnection& before = world.begin_to_connect(dead, session);
+      for (int i = 0; i < 10'000 && world.delivered(before) == 0; ++i) world.pass(100);
+      if (world.messages(before) != std::vector{expired + 1}) return {"I1", "nothing came"};
+      world.pass(20 * kMillisecond);
+      world.cluster.nodes[dead - 1]->crash();
+      world.pass(5 * kSecond);
+      if (std::ranges::count(world.messages(world.connect_to(other, session)), expired) > 0) {
+        return {"I3", "an expired message came behind a later one"};
+      }
+    }
+  }
+  return {};
+}
+
 /// Guard 244: QoS 0 messages go through the Raft log so that they do not overtake earlier QoS 1
 /// messages. The leader of the session's range freezes before delivering them. It must not deliver
 /// them out of order when it wakes up. The test tries each node, because any may be the leader.
