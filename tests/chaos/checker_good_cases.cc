@@ -262,6 +262,32 @@ const std::vector<Case> kGoodCases = {
 5001 connack c=4 sp=1
 90000 drained c=1 quiet=2000
 )")},
+    {"QoS 2 again after a kill to a transient client that was persistent once", "", setup(R"(
+8 connect c=6 id=t exp=600 n=1
+9 connack c=6
+9 close c=6
+10 connect c=3 id=t clean=1 n=1
+11 connack c=3
+12 sub c=3 s=1 f=q q=2
+13 suback c=3 s=1 rc=2
+50 pub c=2 m=1 t=q q=2 p=1
+51 deliver c=3 m=1 t=q q=2 p=1
+52 rec c=3 p=1
+53 rel c=3 p=1
+54 comp c=3 p=1
+60 kill n=1
+61 close c=3 srv=1
+62 close c=2 srv=1
+65 up n=1
+70 connect c=4 id=t clean=1 n=1
+71 connack c=4
+72 sub c=4 s=1 f=q q=2
+73 suback c=4 s=1 rc=2
+80 connect c=5 id=pub exp=600
+81 connack c=5 sp=1
+82 repub c=5 m=1 p=1
+83 deliver c=4 m=1 t=q q=2 p=2
+)")},
     {"QoS 2 again to the next session of a client whose node was cut off", "", setup(R"(
 10 connect c=3 id=t n=1
 11 connack c=3

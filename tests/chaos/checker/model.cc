@@ -402,11 +402,6 @@ bool Model::killed_between(std::uint64_t from, std::uint64_t until) const {
   return down != nullptr && down->time <= until;
 }
 
-bool Model::ended_by_kill(const Message& m, std::uint32_t session, std::uint64_t until) const {
-  const std::uint32_t any = sessions[session].connections.front();
-  return history.connections[any].expiry_s == 0 && killed_between(time(m.first), until);
-}
-
 bool Model::ended_by_standstill(std::uint32_t session, std::uint64_t from,
                                 std::uint64_t until) const {
   return std::ranges::any_of(sessions[session].connections, [&](std::uint32_t connection) {
@@ -438,8 +433,9 @@ bool Model::was_silent(std::uint64_t from, std::uint64_t until) const {
 /// * Nodes were frozen or partitioned between the publish and its ack.
 /// * A node was killed or stopped between the publish and `until`.
 bool Model::is_weak(const Message& m, std::uint32_t session, std::uint64_t until) const {
-  return options.weak_transients && was_silent(time(m.first), time(m.ack)) &&
-         ended_by_kill(m, session, until);
+  const std::uint32_t any = sessions[session].connections.front();
+  return options.weak_transients && history.connections[any].expiry_s == 0 &&
+         was_silent(time(m.first), time(m.ack)) && killed_between(time(m.first), until);
 }
 
 }  // namespace skald::checker

@@ -162,9 +162,6 @@ class Model {
   /// The first `up` at or after `time`; kForever when there is none.
   std::uint64_t next_up(std::uint64_t time) const;
   bool killed_between(std::uint64_t from, std::uint64_t until) const;
-  /// True if the session is transient, and any node was killed or stopped between the first publish
-  /// of `m` and `until`. The client's new session may then get the copy that the publisher resends.
-  bool ended_by_kill(const Message& m, std::uint32_t session, std::uint64_t until) const;
   /// True if the server closed a transient connection of the session in [from, until], during or
   /// shortly after a freeze of that connection's node.
   bool ended_by_standstill(std::uint32_t session, std::uint64_t from, std::uint64_t until) const;

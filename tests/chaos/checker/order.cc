@@ -58,26 +58,18 @@ std::uint32_t copies(const Model& model, std::uint32_t topic, std::uint32_t sess
   return std::max(own + shared, 1U);
 }
 
-/// The largest number of these deliveries on any one connection.
-std::size_t most_on_one(const Model& model, const std::vector<std::uint32_t>& deliveries) {
-  std::size_t most = 0;
-  std::unordered_map<std::uint32_t, std::size_t> by_connection;
-  for (const std::uint32_t i : deliveries) {
-    most = std::max(most, ++by_connection[model.event(i).connection]);
-  }
-  return most;
-}
-
 /// Groups one client's deliveries by session, and returns the size of the largest group. All the
-/// client's transient sessions count as one, because the broker deduplicates across them.
-std::size_t most_in_one_session(const Model& model, const std::vector<std::uint32_t>& deliveries) {
+/// client's transient sessions count as one, because the broker deduplicates across them. A failure
+/// ends that (principle 3), so `after_failure` counts each of them by itself.
+std::size_t most_in_one_session(const Model& model, const std::vector<std::uint32_t>& deliveries,
+                                bool after_failure) {
   std::size_t most = 0;
-  std::unordered_map<std::uint32_t, std::size_t> by_session;
+  std::unordered_map<std::uint32_t, std::size_t> kept, transient;
   for (const std::uint32_t i : deliveries) {
     const std::uint32_t connection = model.event(i).connection;
     const bool is_kept = model.history.connections[connection].expiry_s > 0;
-    const std::uint32_t session = is_kept ? model.connections[connection].incarnation : kNone;
-    most = std::max(most, ++by_session[session]);
+    most = std::max(most, is_kept ? ++kept[model.connections[connection].incarnation]
+                                  : ++transient[after_failure ? connection : kNone]);
   }
   return most;
 }
@@ -105,10 +97,10 @@ std::vector<bool> mark_first(const Model& model, Report& report) {
       report.judge(Invariant::kExactlyOnce);
       const std::uint32_t most = copies(model, m.topic, all[i].session);
       const std::uint64_t last = model.time(flows.back());
-      const bool renewed = (model.ended_by_kill(m, all[i].session, last) ||
-                            model.ended_by_standstill(all[i].session, model.time(m.first), last)) &&
-                           most_on_one(model, flows) <= most;
-      if (!renewed && most_in_one_session(model, flows) > most) {
+      const bool after_failure =
+          model.killed_between(model.time(m.first), last) ||
+          model.ended_by_standstill(all[i].session, model.time(m.first), last);
+      if (most_in_one_session(model, flows, after_failure) > most) {
         flows.insert(flows.begin(), m.first);
         flows.resize(std::min<std::size_t>(flows.size(), 6));
         report.violate(Invariant::kExactlyOnce, "QoS 2 delivered again", flows);
