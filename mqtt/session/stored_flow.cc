@@ -1,6 +1,7 @@
 #include "mqtt/session/stored_flow.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "config/base/assert.h"
 #include "config/base/random.h"
@@ -35,6 +36,15 @@ bool StoredFlow::has_room(Seq seq) const {
 bool StoredFlow::worth_reading(mqtt::TimeMs now_ms) const {
   if (!has_room(next_)) return false;
   return open_.size() <= size() / 2U || now_ms >= last_sent_ms_ + kPatienceMs;
+}
+
+std::uint32_t StoredFlow::start_reading() {
+  constexpr Seq kMaxExtra = 2000;
+  reading_ = true;
+  cut_ = false;
+  const Seq arrived = known_ - std::exchange(known_at_read_, known_);
+  const Seq extra = std::exchange(has_dropped_, false) ? std::min(2 * arrived, kMaxExtra) : 0;
+  return free() + static_cast<std::uint32_t>(extra);
 }
 
 void StoredFlow::sent(Seq seq, codec::QoS qos, mqtt::TimeMs now_ms) {

@@ -22,7 +22,6 @@
 
 #include <cstdint>
 #include <optional>
-#include <utility>
 
 #include "mqtt/codec/types.h"
 #include "mqtt/publication.h"
@@ -76,17 +75,12 @@ class StoredFlow {
 
   /// True while a read of the queue is in progress. Only one runs at a time.
   bool reading() const { return reading_; }
-  /// Returns how many messages to read: enough to fill the window, and twice as many as the last
-  /// read has dropped. Otherwise a backlog could expire faster than a small window skips it.
-  std::uint32_t start_reading() {
-    reading_ = true;
-    cut_ = false;
-    return free() + 2U * std::exchange(dropped_, 0);
-  }
+  /// Returns how many messages to read: enough to fill the window. If the last read has dropped
+  /// messages, adds twice as many as have arrived since. Otherwise a backlog could expire faster
+  /// than a small window skips it.
+  std::uint32_t start_reading();
   /// Call when a fetched message was finished without being sent.
-  void dropped() {
-    if (dropped_ < kMaxDropped) ++dropped_;
-  }
+  void dropped() { has_dropped_ = true; }
   /// Call when a fetched message did not fit. The rest of that fetch is discarded.
   void cut() { cut_ = true; }
   /// Ends a read of the queue. `end` is the seq at which it stopped (exclusive), or 0 if it failed.
@@ -134,12 +128,12 @@ class StoredFlow {
   static constexpr std::uint64_t kIds = 65535;
   /// After this long without sending, read the queue as soon as one slot is free.
   static constexpr mqtt::TimeMs kPatienceMs = 20;
-  static constexpr std::uint16_t kMaxDropped = 1000;
 
   absl::btree_map<inbox::Seq, Stage> open_;
   absl::btree_map<std::uint16_t, Claim> borrowed_;
   inbox::Seq next_ = 1;
-  inbox::Seq known_ = 0;  // the highest seq that we have heard of
+  inbox::Seq known_ = 0;          // the highest seq that we have heard of
+  inbox::Seq known_at_read_ = 0;  // known_ when the last read began
   inbox::Seq dup_up_to_ = 0;
   inbox::Seq sent_up_to_ = 0;
   // Messages up to this seq are sent one at a time; see Resume::suspect.
@@ -147,10 +141,10 @@ class StoredFlow {
   mqtt::TimeMs last_sent_ms_ = 0;
   std::uint16_t size_ = 1;
   std::uint16_t borrow_at_ = 0;
-  std::uint16_t dropped_ = 0;  // by the current or last read, up to kMaxDropped
-  bool unsure_ = false;        // there may be messages above known_
+  bool unsure_ = false;  // there may be messages above known_
   bool reading_ = false;
   bool cut_ = false;
+  bool has_dropped_ = false;    // in the current or last read
   bool borrowed_last_ = false;  // no stored message was sent since the last borrow()
 };
 

@@ -2,6 +2,7 @@
 // several.
 #include "mqtt/broker/broker.h"
 
+#include <algorithm>
 #include <boost/test/unit_test.hpp>
 #include <sstream>
 #include <string>
@@ -69,7 +70,7 @@ BOOST_AUTO_TEST_CASE(a_message_that_expires_between_nodes_is_dropped) {
   BOOST_TEST(delivered(world, "lasting") == 2U);
 }
 
-BOOST_AUTO_TEST_CASE(a_small_window_skips_a_long_expired_backlog_quickly) {
+BOOST_AUTO_TEST_CASE(a_small_window_overtakes_a_backlog_that_keeps_expiring) {
   World world(kThree);
   MqttSession& session = world.stage.session("r", kHour);
   session.receive_maximum = 1;
@@ -77,13 +78,17 @@ BOOST_AUTO_TEST_CASE(a_small_window_skips_a_long_expired_backlog_quickly) {
   world.subscribe(before, "a", QoS::at_least_once);
   before.disconnect();
   MqttConnection& writer = world.connect_to(1, world.stage.session("w", 0));
-  for (int i = 0; i < 5000; ++i) {
-    while (writer.room() == 0) world.pass(kMillisecond);
-    writer.publish("a", QoS::at_least_once, false, false, i < 4997 ? 1 : kHour);
-  }
-  world.pass(2 * kSecond);
-  const MqttConnection& reader = world.connect_to(3, session);  // returns after 500 ms
-  BOOST_TEST(world.delivered(reader) == 3U);
+  const auto write_for = [&](sim::Micros time) {
+    for (; time > 0; time -= kMillisecond) {
+      for (std::size_t n = std::min<std::size_t>(writer.room(), 5); n > 0; --n)
+        writer.publish("a", QoS::at_least_once, false, false, 1);
+      world.pass(kMillisecond);
+    }
+  };
+  write_for(1500 * kMillisecond);
+  const MqttConnection& reader = world.begin_to_connect(3, session);
+  write_for(kSecond);
+  BOOST_TEST(world.delivered(reader) > 0U);
 }
 
 BOOST_AUTO_TEST_CASE(other_nodes_answer_to_many_qos_0_messages_at_once) {

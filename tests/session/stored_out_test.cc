@@ -242,6 +242,28 @@ BOOST_AUTO_TEST_CASE(finished_unsent) {
   BOOST_TEST(client.peer.received() == Lines{"PUBLISH q2 #4 t=x dup expiry=0"});
 }
 
+BOOST_AUTO_TEST_CASE(a_read_exceeds_the_window_only_while_a_dropped_backlog_grows) {
+  Workspace workspace;
+  Lasting client(workspace);
+  client.connect.receive_maximum = 2;
+  client.resumes({.head = 1, .last = 100});
+  Session& session = client.peer.session;
+  // Returns the size of a read that drops or sends one message, while `last` is announced.
+  const auto read = [&](bool drops, Seq last) {
+    const Fetch fetch = session.take_fetch(client.peer.now_ms).value();
+    client.give(fetch.from, {.expiry_ms = drops ? 1U : 0U}, true);
+    if (!drops) client.peer.send_ack(PacketType::puback, StoredFlow::packet_id(fetch.from));
+    session.heard_of(last);
+    session.fetch_done(fetch.from + 1, false);
+    return fetch.max_messages;
+  };
+  BOOST_TEST(read(true, 100) == 2U);
+  BOOST_TEST(read(true, 110) == 2U);
+  BOOST_TEST(read(false, 120) == 22U);
+  BOOST_TEST(read(true, 100'000) == 2U);
+  BOOST_TEST(read(true, 100'000) == 2002U);
+}
+
 BOOST_AUTO_TEST_CASE(resume_receipts_then_repeats_then_new) {
   for (const Version version : kVersions) {
     for (const int aliases : {0, 5}) {
