@@ -27,7 +27,7 @@ if get_option('fuzz')
   add_project_link_arguments('-fsanitize=address,undefined', language: 'cpp')
 endif
 # Each target is compiled as one unit, because headers and templates cost more than our own code
-# (docs/development.md). In such a unit, GCC treats sources as headers.
+# (docs/internals/development.md). In such a unit, GCC treats sources as headers.
 large_unit = []
 if get_option('unity') == 'on' and cpp.get_id() == 'gcc'
   add_project_arguments('-Wno-subobject-linkage', language: 'cpp')
@@ -57,7 +57,7 @@ subdir('mqtt')
 subdir('tools')  # Ninja keeps this order; as the last unit, this one would leave a core idle
 subdir('actors')
 
-# See actors/allocator.h. Sanitizers bring their own allocator.
+# See actors/process/allocator.h. Sanitizers bring their own allocator.
 allocator = []
 if not is_sanitized
   allocator = dependency('libtcmalloc_minimal')

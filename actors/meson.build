@@ -4,7 +4,7 @@ libevent = dependency('libevent_core')
 prometheus = dependency('prometheus-cpp-core')
 curl = dependency('libcurl')
 subdir('net')
-subdir('admin')
+subdir('operations')
 subdir('api')
 subdir('http')
 actors_dependencies = [config, net, admin, api, http_server, store, range, route, landscape,
@@ -14,27 +14,27 @@ actors_dependencies = [config, net, admin, api, http_server, store, range, route
   curl, libevent, prometheus, spdlog, threads]
 fail_point_sources = []
 if get_option('fail_points')
-  fail_point_sources = files('fail_points.cc', 'store/failing_disk.cc')
+  fail_point_sources = files('process/fail_points.cc', 'store/failing_disk.cc')
 endif
 actors_lib = static_library('skald_actors', fail_point_sources,
-  files('acceptor.cc', 'admin/admin_actor.cc', 'admin/admin_gathering.cc', 'allocator.cc',
-        'admin/known_tenants.cc', 'admin/tenant_limits.cc',
-        'admin/console_certificate.cc', 'admin/console_client.cc', 'admin/console_door.cc',
-        'admin/console_gateway.cc', 'admin/console_system.cc',
+  files('broker/acceptor.cc', 'admin/admin_actor.cc', 'admin/admin_gathering.cc',
+        'process/allocator.cc', 'state/known_tenants.cc', 'admin/tenant_limits.cc',
+        'console/console_certificate.cc', 'console/console_client.cc', 'console/console_door.cc',
+        'console/console_gateway.cc', 'console/console_system.cc',
         'admin/own_parts.cc', 'bridge/bridge_actor.cc', 'bridge/bridges.cc',
         'client/lookup.cc', 'client/operator_client.cc', 'client/plug.cc',
-        'capacity.cc', 'certificates_in_force.cc',
-        'clock.cc', 'connection_log.cc', 'core_actors.cc',
-        'authenticator.cc', 'http/client.cc', 'log_file.cc', 'logging.cc', 'loop/actor_card.cc',
-        'loop/light_actor.cc', 'loop/loop.cc', 'loop/loop_survey.cc', 'loop/loop_actor.cc',
-        'loop/remote_jobs.cc', 'loop/ticker.cc', 'monitor/events.cc', 'monitor/stats.cc',
-        'monitor/live_messages.cc', 'monitor/metrics_text.cc', 'monitor/monitor.cc',
-        'monitor/monitor_api.cc', 'monitor/sys_topics.cc',
-        'net/connection_actor.cc', 'node.cc', 'node_lines.cc', 'queue_memory.cc',
-        'route_keeper_actor.cc', 'rules_in_force.cc', 'service_manager.cc',
-        'signals.cc', 'store/background.cc',
-        'store/log_writer.cc', 'store/open_stores.cc', 'token_checker.cc',
-        'watched_files.cc'),
+        'process/capacity.cc', 'node/certificates_in_force.cc',
+        'process/clock.cc', 'broker/connection_log.cc', 'state/core_actors.cc',
+        'broker/authenticator.cc', 'http/client.cc', 'process/log_file.cc', 'process/logging.cc',
+        'loop/actor_card.cc', 'loop/light_actor.cc', 'loop/loop.cc', 'broker/loop_survey.cc',
+        'broker/loop_actor.cc', 'loop/remote_jobs.cc', 'loop/ticker.cc', 'operations/events.cc',
+        'operations/stats.cc', 'monitor/live_messages.cc', 'monitor/metrics_text.cc',
+        'monitor/monitor.cc', 'monitor/monitor_api.cc', 'monitor/sys_topics.cc',
+        'broker/connection_actor.cc', 'node/node.cc', 'node/node_lines.cc', 'state/queue_memory.cc',
+        'broker/route_keeper_actor.cc', 'node/rules_in_force.cc', 'process/service_manager.cc',
+        'process/signals.cc', 'process/background.cc',
+        'store/log_writer.cc', 'store/open_stores.cc', 'broker/token_checker.cc',
+        'process/watched_files.cc'),
   include_directories: root, implicit_include_directories: false,
   cpp_args: ['-DCAF_ENABLE_TYPE_ID_CHECKS', large_unit],
   dependencies: actors_dependencies)

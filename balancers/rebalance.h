@@ -1,8 +1,8 @@
 // Spreads client connections evenly over the nodes: the logic of `skald ctl rebalance`.
 //
-// Pure; tools/rebalance.h does the I/O. A node cannot move a client. It can only ask the client to
-// leave, and a load balancer may then send the client back to a full node. So each step makes a new
-// plan from the current counts.
+// Pure; tools/skald/rebalance.h does the I/O. A node cannot move a client. It can only ask the
+// client to leave, and a load balancer may then send the client back to a full node. So each step
+// makes a new plan from the current counts.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// Cluster keys that Skald also accepts under BifroMQ's names (docs/bifromq.md).
+// Cluster keys that Skald also accepts under BifroMQ's names (docs/guides/bifromq.md).
 #pragma once
 
 #include <span>

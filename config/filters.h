@@ -7,9 +7,9 @@
 
 namespace skald::config {
 
-/// The prefix of the topics that report clients' connects and disconnects (docs/presence.md). A
-/// filter or permission rule matches these topics only if it spells out the prefix. For example,
-/// `$SYS/#` does not match them.
+/// The prefix of the topics that report clients' connects and disconnects
+/// (docs/guides/presence.md). A filter or permission rule matches these topics only if it spells
+/// out the prefix. For example, `$SYS/#` does not match them.
 inline constexpr std::string_view kPresenceRoot = "$SYS/brokers/";
 constexpr bool names_presence(std::string_view text) { return text.starts_with(kPresenceRoot); }
 

@@ -86,7 +86,7 @@ std::string list_text(const std::vector<std::string>& list);
 std::string value_text(const Key& key, const Options& options, std::size_t listener);
 /// True if the key has the same value in `a` and `b`. Secret parts are compared too.
 bool has_same_value(const Key& key, const Options& a, const Options& b, std::size_t listener);
-/// The reference of all keys for docs/configuration.md: one Markdown table per section.
+/// The reference of all keys for docs/reference/configuration.md: one Markdown table per section.
 std::string reference();
 
 /// Makes `text` a single line that is safe on a terminal. Characters that match steers_display()

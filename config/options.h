@@ -1,7 +1,7 @@
 // Everything that an operator can set, as plain values with their defaults.
 //
 // Each key is a field here and a row in config/keys.cc. Parsing, validation, `--print-config`, the
-// environment override and docs/configuration.md are derived from that row. Options that
+// environment override and docs/reference/configuration.md are derived from that row. Options that
 // config::load returns are within the limits of the rows and consistent with each other.
 #pragma once
 

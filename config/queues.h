@@ -1,4 +1,4 @@
-// Validates the settings of declared queues (docs/queues.md), whether they come from the
+// Validates the settings of declared queues (docs/guides/queues.md), whether they come from the
 // configuration file or from an operator's command.
 //
 // Pure.

@@ -1,4 +1,5 @@
-// Validates `[[sink]]` tables (docs/sinks.md), and derives the settings of each sink's queues.
+// Validates `[[sink]]` tables (docs/guides/sinks.md), and derives the settings of each sink's
+// queues.
 //
 // Pure.
 #pragma once

@@ -85,7 +85,7 @@ constexpr TenantRow kRows[kTenantKeys] = {
    "retained messages that a new subscription gets; 0 = all"},
   {"presence", false, 0, 2, {}, kYes,
    "\"events\": publish when a client comes or goes; \"state\": also retain who is online "
-   "([presence](presence.md))", kPresenceWords},
+   "([presence](../guides/presence.md))", kPresenceWords},
   {"publisher_properties", true, 0, 1, {}, kYes,
    "add the user properties `$clientid`, `$client_username` and `$timestamp` to each message"},
   {"sparkplug", true, 0, 1, {}, kYes,

@@ -93,7 +93,7 @@ enum class TenantProfile : std::uint8_t { home, iot, bifromq };
 inline constexpr std::string_view kTenantProfiles[] = {"home", "iot", "bifromq"};
 inline constexpr std::size_t kTenantProfileCount = 3;
 
-/// The values of TenantKey::presence (docs/presence.md).
+/// The values of TenantKey::presence (docs/guides/presence.md).
 enum class Presence : std::uint8_t { off, events, state };
 
 /// The effect of a setting in Skald.

@@ -2,10 +2,10 @@
 // section 4).
 //
 // The suffix of a name is its unit. A tick is a Raft tick of kTickMs. This file includes nothing of
-// Skald, so gossip/ may use it, too. Deadlines that a client sees are in docs/waits.md.
+// Skald, so gossip/ may use it, too. Deadlines that a client sees are in docs/reference/waits.md.
 //
 // The setting `cluster.time_scale` stretches all of these times by the same factor. The actors do
-// this by slowing down the clock and the ticks that they pass on (actors/clock.h).
+// this by slowing down the clock and the ticks that they pass on (actors/process/clock.h).
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
-// Safety checks for presence events (docs/presence.md), numbered 600 to 649. A test build can
-// switch each one off; see kv/raft/guards.h.
+// Safety checks for presence events (docs/guides/presence.md), numbered 600 to 649. A test build
+// can switch each one off; see kv/raft/guards.h.
 #pragma once
 
 #include "kv/raft/guards.h"

@@ -1,1 +1,1 @@
-"""The tests. Those in Python are modules of this package: docs/development.md."""
+"""The tests. Those in Python are modules of this package: docs/internals/development.md."""

@@ -2,9 +2,9 @@
 """Prints a random sample of comments for reading, and marks those that lack a subject.
 
 Usage: comments.py [--count N] [--seed S] [--all] [PATH...]. "What waits for its turn" makes readers
-guess the noun; "Messages that wait" does not (docs/development.md, "How we write"). A comment that
-begins with such a clause is marked with "!" and counted. --all searches every comment and prints
-only the marked ones; PATH limits the search to files below it.
+guess the noun; "Messages that wait" does not (docs/internals/development.md, "How we write"). A
+comment that begins with such a clause is marked with "!" and counted. --all searches every comment
+and prints only the marked ones; PATH limits the search to files below it.
 """
 import argparse
 import os

@@ -1,15 +1,2 @@
 subdir('bench')
-
-# All users of CLI11 are in this unit, so that it is compiled once.
-commands_sources = files('bench/cli.cc',
-  'backup.cc', 'cert.cc', 'certificate_chain.cc', 'certificates.cc',
-  'console.cc', 'ctl.cc', 'import.cc', 'import_state.cc', 'line_reader.cc',
-  'local_client.cc', 'main.cc', 'new_file.cc', 'operator.cc', 'passwd.cc', 'password_file.cc',
-  'private_node.cc', 'service_user.cc', 'sqlite_file.cc', 'token.cc', 'trace.cc',
-  'import_users.cc', 'rebalance.cc')
-commands_dependencies = [spdlog, auth, mosquitto, config, bench, dependency('CLI11'),
-  dependency('libedit'), dependency('sqlite3'), jansson, crypto]
-commands = declare_dependency(dependencies: commands_dependencies,
-  link_whole: static_library('skald_commands', commands_sources, include_directories: root,
-    implicit_include_directories: false, dependencies: commands_dependencies,
-    cpp_args: large_unit))
+subdir('skald')

@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
-"""The rules of the house that a machine can check; a test (tests/house) and `./dev tidy`.
+"""The rules of the house that a machine can check; a test (tests/tools/house) and `./dev tidy`.
 
 Usage: tidy.py [ROOT]. Prints one complaint a line, `path:line: rule: what to do`, and what is near
 a limit; exits with 1 when there is a complaint. Exceptions stand in EXCEPTIONS, with their reason.
 """
 import collections
 import fnmatch
+import graphlib
 import os
 import re
 import sys
@@ -28,17 +29,18 @@ WITH_TESTS = ["kv", "gossip", "balancers", "mqtt"]
 # Shells whose times no other node depends on: towards operators and other programs, and of the
 # process itself.
 OWN_TIMES = [f"actors/{name}" for name in (
-    "admin/*", "api/*", "bridge/*", "http/*", "monitor/*", "net/*", "connection_log.*",
-    "core_actors.cc", "logging.cc", "node_state.h", "rules_in_force.cc", "loop/loop_survey.cc",
-    "cluster/balancer_library.cc", "store/log_writer.cc", "store/store_survey.cc",
-    "authenticator.cc", "sink/*")]
+    "admin/*", "api/*", "bridge/*", "console/*", "http/*", "monitor/*", "net/*", "operations/*",
+    "sink/*", "broker/authenticator.cc", "broker/connection_actor.*", "broker/connection_log.*",
+    "broker/loop_survey.cc", "cluster/balancer_library.cc", "node/rules_in_force.cc",
+    "process/logging.cc", "state/core_actors.cc", "state/health.h", "state/node_state.h",
+    "store/log_writer.cc", "store/store_survey.cc")]
 
 Ban = collections.namedtuple("Ban", "rule pattern where but instead")
 # Patterns are searched line by line, with comments and the insides of strings blanked.
 BANS = [
     Ban("caf", r"#include <caf/", CODE, ["actors/*", "tests/actors/*"],
         "CAF stays in actors/; a core returns what to do"),
-    Ban("leveldb", r"#include <leveldb/", CODE, ["kv/store/*", "tests/store/*"],
+    Ban("leveldb", r"#include <leveldb/", CODE, ["kv/store/*", "tests/kv/store/*"],
         "use the engine interface of kv/store/"),
     Ban("toml", r"#include <toml\+\+/", CODE, ["config/*.cc"], "use config/load.h"),
     Ban("capnp-rpc", r"#include <(capnp/rpc|capnp/ez-rpc|kj/async)", CODE, ["actors/rpc/*"],
@@ -84,7 +86,8 @@ BANS = [
 # Words that the field's own have replaced (the glossary in ARCHITECTURE.md): the pattern, the word
 # to use, and where the old one means something else.
 RETIRED_WORDS = [
-    ("lanes?", "command channel or delivery channel", ["*/auth/password*", "tests/store/data_*"]),
+    ("lanes?", "command channel or delivery channel",
+     ["*/auth/password*", "tests/kv/store/data_*"]),
     ("post offices?", "loop actor", []),
     ("doz(?:es?|ing)", "idle mode", []),
     ("gatekeepers?", "authenticator", []),
@@ -104,20 +107,17 @@ RETIRED_NAMES = [
 
 # (rule, path pattern): why it is allowed there.
 EXCEPTIONS = {
-    ("untested", "mqtt/publication.cc"): "its users test it: tests/session, tests/dispatch",
-    ("untested", "mqtt/publication_codec.cc"): "its users test it: tests/retain",
-    ("untested", "mqtt/tombstones.cc"): "its users test it: tests/dist, tests/retain",
     ("lock", "mqtt/publication.h"): "counts references to payloads that loops share",
     ("lock", "mqtt/topic/counted.h"): "counts references to route snapshots that loops share",
     ("hash-iteration", "kv/store/write_cache.cc"): "sorts the entries before it returns them",
     ("unreferenced", "*/__*__.py"): "Python finds them by their names",
     ("import-path", "tools/tidy.py"): "names the words it looks for",
-    ("import-path", "tests/house/*"): "holds examples of what is refused",
+    ("import-path", "tests/tools/house/*"): "holds examples of what is refused",
     ("retired-word", "tools/tidy.py"): "names the words it looks for",
-    ("retired-word", "tests/house/*"): "holds examples of what is refused",
-    ("cited-page", "tests/house/*"): "holds examples of what is refused",
+    ("retired-word", "tests/tools/house/*"): "holds examples of what is refused",
+    ("cited-page", "tests/tools/house/*"): "holds examples of what is refused",
     ("marker", "tools/tidy.py"): "names the words it looks for",
-    ("marker", "tests/house/*"): "holds examples of what is refused",
+    ("marker", "tests/tools/house/*"): "holds examples of what is refused",
 }
 
 MAX_COLUMNS = 100
@@ -259,6 +259,7 @@ class Tidy:
                 self.retired_words(path, self.code[path], RETIRED_NAMES)
         for path, text in sorted({**self.files, **self.documents}.items()):
             self.retired_words(path, text, RETIRED_WORDS)
+        self.actor_layers()
         self.pages()
         self.citations()
 
@@ -283,7 +284,7 @@ class Tidy:
 
     def citations(self):
         for path, text in sorted({**self.files, **self.citing}.items()):
-            for line, cited in numbered(r"(docs/[\w-]+\.md(?:#[\w-]+)?)", text):
+            for line, cited in numbered(r"(docs/[\w/-]+\.md(?:#[\w-]+)?)", text):
                 target, _, anchor = cited.partition("#")
                 if why := self.why_broken(target, anchor):
                     self.complain("cited-page", path, line, why)
@@ -368,6 +369,24 @@ class Tidy:
             if layer in LAYERS and target.split("/")[0] not in LAYERS[layer].union(*more):
                 self.complain("layer", path, number, f"{layer}/ must not know {target}")
 
+    def actor_layers(self):
+        includes = collections.defaultdict(dict)  # folder: {included folder: (file, line)}
+        for path, code in sorted(self.code.items()):
+            top, folder, *rest = path.split("/")
+            if top != "actors":
+                continue
+            if not rest:
+                self.complain("actors-root", path, 1, "move it into the folder of its layer")
+            for line, other in numbered(r'^#include "actors/(\w+)/', code):
+                if other != folder:
+                    includes[folder].setdefault(other, (path, line))
+        try:
+            graphlib.TopologicalSorter(includes).prepare()
+        except graphlib.CycleError as error:
+            cycle = error.args[1][::-1]
+            for folder, other in zip(cycle, cycle[1:]):
+                self.complain("include-cycle", *includes[folder][other], " -> ".join(cycle))
+
     def function_lengths(self, path):
         for name, line, length in functions(self.code[path]):
             if length > MAX_FUNCTION_LINES:
@@ -389,7 +408,7 @@ class Tidy:
         parts = path.split("/")
         if parts[0] not in WITH_TESTS or not path.endswith(".cc"):
             return
-        tests = f"tests/{parts[:-1][:2][-1]}/"  # that of mqtt/broker/sessions/ is tests/broker/
+        tests = f"tests/{'/'.join(parts[:-1][:2])}/"  # deeper folders share their parent's
         if not any(other.startswith(tests) and other.endswith(".cc") for other in self.files):
             self.complain("untested", path, 1, f"{tests} has no test")
 

@@ -7,15 +7,15 @@
 #include <iterator>
 #include <utility>
 
-#include "actors/admin/accounts.h"
-#include "actors/admin/admin_codec.h"
-#include "actors/admin/audit.h"
-#include "actors/admin/descriptor.h"
-#include "actors/admin/known_tenants.h"
 #include "actors/admin/tenant_limits.h"
-#include "actors/logging.h"
-#include "actors/monitor/health.h"
+#include "actors/operations/accounts.h"
+#include "actors/operations/admin_codec.h"
+#include "actors/operations/audit.h"
+#include "actors/operations/descriptor.h"
+#include "actors/process/logging.h"
 #include "actors/sink/sinks.h"
+#include "actors/state/health.h"
+#include "actors/state/known_tenants.h"
 #include "balancers/cluster/levels.h"
 #include "config/base/assert.h"
 #include "config/base/release.h"

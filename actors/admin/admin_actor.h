@@ -22,17 +22,17 @@
 #include <string_view>
 #include <vector>
 
-#include "actors/admin/console_gateway.h"
-#include "actors/admin/gathering.h"
 #include "actors/admin/own_parts.h"
-#include "actors/admin/questions.h"
-#include "actors/admin/socket.h"
 #include "actors/client/operator_client.h"
+#include "actors/console/console_gateway.h"
 #include "actors/loop/pinned.h"
 #include "actors/loop/ticker.h"
-#include "actors/messages.h"
-#include "actors/node_state.h"
-#include "actors/store/background.h"
+#include "actors/operations/gathering.h"
+#include "actors/operations/questions.h"
+#include "actors/operations/socket.h"
+#include "actors/process/background.h"
+#include "actors/state/messages.h"
+#include "actors/state/node_state.h"
 
 namespace skald::actors {
 

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "actors/admin/admin_actor.h"
-#include "actors/admin/admin_codec.h"
-#include "actors/admin/descriptor.h"
+#include "actors/operations/admin_codec.h"
+#include "actors/operations/descriptor.h"
 #include "config/base/coding.h"
 
 namespace skald::actors {

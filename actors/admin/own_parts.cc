@@ -6,10 +6,10 @@
 #include <utility>
 
 #include "actors/admin/tenant_limits.h"
-#include "actors/fail_points.h"
-#include "actors/logging.h"
+#include "actors/broker/loop_survey.h"
 #include "actors/loop/actor_card.h"
-#include "actors/loop/loop_survey.h"
+#include "actors/process/fail_points.h"
+#include "actors/process/logging.h"
 #include "config/base/release.h"
 #include "mqtt/auth/judge.h"
 

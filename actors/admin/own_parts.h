@@ -9,8 +9,8 @@
 #include <map>
 #include <string>
 
-#include "actors/admin/gathering.h"
-#include "actors/node_state.h"
+#include "actors/operations/gathering.h"
+#include "actors/state/node_state.h"
 #include "mqtt/retain/snapshot.h"
 
 namespace skald::actors {

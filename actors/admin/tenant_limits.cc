@@ -4,7 +4,7 @@
 #include <map>
 #include <utility>
 
-#include "actors/admin/known_tenants.h"
+#include "actors/state/known_tenants.h"
 #include "config/keys.h"
 #include "config/limits.h"
 

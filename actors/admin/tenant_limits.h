@@ -3,8 +3,8 @@
 // Used by the admin actor.
 #pragma once
 
-#include "actors/admin/questions.h"
-#include "actors/node_state.h"
+#include "actors/operations/questions.h"
+#include "actors/state/node_state.h"
 
 namespace skald::actors {
 

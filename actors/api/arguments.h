@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "actors/admin/descriptor.h"
+#include "actors/operations/descriptor.h"
 #include "config/base/result.h"
 
 namespace skald::api {

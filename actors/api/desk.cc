@@ -7,10 +7,10 @@
 #include <memory>
 #include <utility>
 
-#include "actors/admin/json.h"
 #include "actors/api/arguments.h"
 #include "actors/api/openapi.h"
 #include "actors/api/token_hash.h"
+#include "actors/operations/json.h"
 #include "config/base/text.h"
 #include "mqtt/records/state.h"
 

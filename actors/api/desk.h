@@ -10,8 +10,8 @@
 #include <string_view>
 #include <vector>
 
-#include "actors/admin/descriptor.h"
 #include "actors/http/exchange.h"
+#include "actors/operations/descriptor.h"
 #include "config/api_token.h"
 #include "mqtt/records/table.h"
 

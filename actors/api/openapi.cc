@@ -7,7 +7,7 @@
 #include <memory>
 #include <type_traits>
 
-#include "actors/admin/descriptor.h"
+#include "actors/operations/descriptor.h"
 #include "config/base/release.h"
 
 namespace skald::api {

@@ -4,7 +4,7 @@
 
 #include <utility>
 
-#include "actors/entropy.h"
+#include "actors/process/entropy.h"
 #include "config/base/assert.h"
 
 namespace skald::actors {

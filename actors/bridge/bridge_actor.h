@@ -12,8 +12,8 @@
 
 #include "actors/client/plug.h"
 #include "actors/loop/pinned.h"
-#include "actors/messages.h"
-#include "actors/node_state.h"
+#include "actors/state/messages.h"
+#include "actors/state/node_state.h"
 #include "mqtt/bridge/bridge.h"
 
 namespace skald::actors {

@@ -10,9 +10,9 @@
 #include <string>
 #include <vector>
 
-#include "actors/core_actors.h"
 #include "actors/loop/loop.h"
-#include "actors/node_state.h"
+#include "actors/state/core_actors.h"
+#include "actors/state/node_state.h"
 #include "config/options.h"
 
 namespace skald::actors {

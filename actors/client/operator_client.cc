@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "actors/clock.h"
+#include "actors/process/clock.h"
 
 namespace skald::actors {
 

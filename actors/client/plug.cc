@@ -11,7 +11,7 @@
 #include <cstring>
 #include <utility>
 
-#include "actors/messages.h"
+#include "actors/state/messages.h"
 #include "config/base/assert.h"
 
 namespace skald::actors {

@@ -10,8 +10,8 @@
 #include <string>
 
 #include "actors/loop/pinned.h"
-#include "actors/messages.h"
-#include "actors/node_state.h"
+#include "actors/state/messages.h"
+#include "actors/state/node_state.h"
 #include "balancers/balancer.h"
 #include "balancers/pace.h"
 

@@ -8,7 +8,7 @@
 
 #include "actors/cluster/balancer_actor.h"
 #include "actors/cluster/balancer_library.h"
-#include "actors/logging.h"
+#include "actors/process/logging.h"
 #include "actors/rpc/gossip_codec.h"
 #include "kv/host/store_id.h"
 #include "kv/timing.h"

@@ -16,8 +16,8 @@
 #include "actors/cluster/tenant_news.h"
 #include "actors/loop/pinned.h"
 #include "actors/loop/ticker.h"
-#include "actors/messages.h"
-#include "actors/node_state.h"
+#include "actors/state/messages.h"
+#include "actors/state/node_state.h"
 #include "balancers/cluster/cluster.h"
 
 namespace skald::actors {

@@ -5,8 +5,8 @@
 #include <cstdlib>
 #include <sstream>
 
-#include "actors/entropy.h"
-#include "actors/logging.h"
+#include "actors/process/entropy.h"
+#include "actors/process/logging.h"
 #include "actors/store/holdings.h"
 #include "config/base/release.h"
 #include "config/endpoint.h"

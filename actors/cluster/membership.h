@@ -8,7 +8,7 @@
 #include <optional>
 #include <string>
 
-#include "actors/node_state.h"
+#include "actors/state/node_state.h"
 #include "balancers/cluster/cluster.h"
 #include "config/base/result.h"
 #include "kv/store/data_directory.h"

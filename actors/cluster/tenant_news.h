@@ -10,7 +10,7 @@
 #include <cstdint>
 #include <map>
 
-#include "actors/tenant_usage.h"
+#include "actors/state/tenant_usage.h"
 #include "config/base/ids.h"
 #include "gossip/gossip.h"
 

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "actors/clock.h"
+#include "actors/process/clock.h"
 #include "config/base/assert.h"
 
 namespace skald::actors::http {

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "actors/loop/thread_name.h"
+#include "actors/process/thread_name.h"
 #include "config/base/assert.h"
 
 namespace skald::actors {

@@ -6,8 +6,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "actors/clock.h"
-#include "actors/entropy.h"
+#include "actors/process/clock.h"
+#include "actors/process/entropy.h"
 #include "config/base/assert.h"
 
 namespace skald::actors {

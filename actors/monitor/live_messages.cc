@@ -3,8 +3,8 @@
 #include <utility>
 #include <vector>
 
-#include "actors/admin/json.h"
-#include "actors/clock.h"
+#include "actors/operations/json.h"
+#include "actors/process/clock.h"
 
 namespace skald::actors {
 

@@ -10,11 +10,11 @@
 #include <string>
 #include <vector>
 
-#include "actors/admin/questions.h"
-#include "actors/bridge/board.h"
-#include "actors/monitor/stats.h"
-#include "actors/rpc/peer_stats.h"
-#include "actors/store/log_stats.h"
+#include "actors/operations/questions.h"
+#include "actors/operations/stats.h"
+#include "actors/state/bridge_status.h"
+#include "actors/state/log_stats.h"
+#include "actors/state/peer_stats.h"
 #include "balancers/cluster/ready.h"
 #include "mqtt/records/table.h"
 #include "mqtt/tenant/usage.h"

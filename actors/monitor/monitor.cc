@@ -8,9 +8,9 @@
 #include <fstream>
 #include <utility>
 
-#include "actors/clock.h"
-#include "actors/connection_log.h"
-#include "actors/monitor/health.h"
+#include "actors/broker/connection_log.h"
+#include "actors/process/clock.h"
+#include "actors/state/health.h"
 #include "config/base/assert.h"
 
 namespace skald::actors {

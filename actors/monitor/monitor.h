@@ -17,14 +17,14 @@
 #include "actors/http/server.h"
 #include "actors/loop/pinned.h"
 #include "actors/loop/ticker.h"
-#include "actors/messages.h"
-#include "actors/monitor/events.h"
 #include "actors/monitor/live_messages.h"
 #include "actors/monitor/metrics_text.h"
-#include "actors/monitor/stats.h"
 #include "actors/monitor/sys_topics.h"
 #include "actors/net/listening_socket.h"
-#include "actors/node_state.h"
+#include "actors/operations/events.h"
+#include "actors/operations/stats.h"
+#include "actors/state/messages.h"
+#include "actors/state/node_state.h"
 
 namespace skald::actors {
 

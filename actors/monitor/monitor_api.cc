@@ -4,10 +4,10 @@
 #include <caf/send.hpp>
 #include <utility>
 
-#include "actors/admin/known_tenants.h"
 #include "actors/api/page.h"
-#include "actors/clock.h"
 #include "actors/monitor/monitor.h"
+#include "actors/process/clock.h"
+#include "actors/state/known_tenants.h"
 
 namespace skald::actors {
 

@@ -14,14 +14,14 @@
 #include <set>
 #include <string>
 
-#include "actors/clock.h"
+#include "actors/process/clock.h"
+#include "actors/process/shared_counters.h"
 #include "actors/rpc/call.h"
 #include "actors/rpc/connection.h"
 #include "actors/rpc/kj_loop.h"
 #include "actors/rpc/lines.h"
 #include "actors/rpc/peer.h"
 #include "actors/rpc/relays.h"
-#include "actors/shared_counters.h"
 #include "config/base/random.h"
 #include "gossip/address_book.h"
 #include "gossip/hello.h"

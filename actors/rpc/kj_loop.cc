@@ -6,9 +6,9 @@
 #include <algorithm>
 #include <future>
 
-#include "actors/clock.h"
-#include "actors/loop/thread_name.h"
 #include "actors/loop/ticker.h"
+#include "actors/process/clock.h"
+#include "actors/process/thread_name.h"
 #include "actors/rpc/connection.h"
 #include "kv/timing.h"
 

@@ -3,7 +3,7 @@
 #include <caf/send.hpp>
 #include <utility>
 
-#include "actors/fail_points.h"
+#include "actors/process/fail_points.h"
 #include "actors/rpc/rpc_messages.h"
 
 namespace skald::actors {

@@ -17,8 +17,8 @@
 #include <string>
 #include <vector>
 
-#include "actors/rpc/network.h"
-#include "actors/rpc/peer_stats.h"
+#include "actors/state/network.h"
+#include "actors/state/peer_stats.h"
 
 namespace skald::actors {
 

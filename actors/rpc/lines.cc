@@ -5,8 +5,8 @@
 #include <mutex>
 #include <utility>
 
-#include "actors/fail_points.h"
-#include "actors/messages.h"
+#include "actors/process/fail_points.h"
+#include "actors/state/messages.h"
 #include "config/base/hex.h"
 
 namespace skald::actors {

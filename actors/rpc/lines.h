@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "actors/rpc/line.h"
-#include "actors/rpc/network.h"
+#include "actors/state/network.h"
 
 namespace skald::actors {
 

@@ -7,9 +7,9 @@
 #include <caf/actor_system.hpp>
 #include <memory>
 
-#include "actors/clock.h"
-#include "actors/rpc/network.h"
-#include "actors/shared_counters.h"
+#include "actors/process/clock.h"
+#include "actors/process/shared_counters.h"
+#include "actors/state/network.h"
 #include "config/base/result.h"
 #include "config/options.h"
 

@@ -6,8 +6,8 @@
 #include <algorithm>
 #include <map>
 
-#include "actors/clock.h"
 #include "actors/net/node_certificates.h"
+#include "actors/process/clock.h"
 #include "actors/rpc/hello_codec.h"
 #include "actors/rpc/rpc_messages.h"
 #include "kv/timing.h"

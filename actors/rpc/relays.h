@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "actors/rpc/lines.h"
-#include "actors/rpc/network.h"
+#include "actors/state/network.h"
 #include "gossip/relay_path.h"
 
 namespace skald::actors {

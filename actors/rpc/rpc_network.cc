@@ -4,7 +4,7 @@
 #include <caf/send.hpp>
 #include <utility>
 
-#include "actors/entropy.h"
+#include "actors/process/entropy.h"
 #include "actors/rpc/connection_manager.h"
 #include "actors/rpc/open_network.h"
 #include "actors/rpc/rpc_messages.h"

@@ -14,11 +14,11 @@
 #include <string>
 #include <vector>
 
-#include "actors/clock.h"
+#include "actors/process/clock.h"
+#include "actors/process/shared_counters.h"
 #include "actors/rpc/kj_loop.h"
 #include "actors/rpc/lines.h"
-#include "actors/rpc/network.h"
-#include "actors/shared_counters.h"
+#include "actors/state/network.h"
 #include "config/base/result.h"
 #include "gossip/hello.h"
 

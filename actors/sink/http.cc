@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "actors/clock.h"
+#include "actors/process/clock.h"
 #include "actors/sink/target.h"
 #include "config/base/assert.h"
 #include "config/base/hex.h"

@@ -14,7 +14,7 @@
 namespace skald::actors {
 namespace {
 
-/// The column definitions of the sink's table. Keep docs/sinks.md in step with them.
+/// The column definitions of the sink's table. Keep docs/guides/sinks.md in step with them.
 constexpr const char* kTableColumns =
     " (id uuid PRIMARY KEY, time timestamptz NOT NULL, topic text NOT NULL, client_id text NOT "
     "NULL,"

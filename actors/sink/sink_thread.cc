@@ -9,8 +9,8 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "actors/clock.h"
-#include "actors/entropy.h"
+#include "actors/process/clock.h"
+#include "actors/process/entropy.h"
 #include "config/sinks.h"
 
 namespace skald::actors {

@@ -1,4 +1,4 @@
-// The sinks of a node (docs/sinks.md). Each sink has one thread.
+// The sinks of a node (docs/guides/sinks.md). Each sink has one thread.
 //
 // Used from the main thread only.
 #pragma once
@@ -8,7 +8,7 @@
 #include <memory>
 #include <string>
 
-#include "actors/sink/board.h"
+#include "actors/state/sink_status.h"
 #include "config/base/result.h"
 #include "config/options.h"
 

@@ -4,7 +4,7 @@
 #include <sstream>
 #include <vector>
 
-#include "actors/clock.h"
+#include "actors/process/clock.h"
 #include "config/base/text.h"
 #include "config/file.h"
 #include "config/secret.h"

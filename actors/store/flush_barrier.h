@@ -14,7 +14,7 @@
 #include <mutex>
 #include <optional>
 
-#include "actors/store/background.h"
+#include "actors/process/background.h"
 #include "actors/store/log_writer.h"
 #include "kv/store/data_store.h"
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "actors/messages.h"
+#include "actors/state/messages.h"
 #include "actors/store/log_writer.h"
 #include "kv/range/command.h"
 #include "mqtt/inbox/keys.h"

@@ -7,9 +7,9 @@
 #include <chrono>
 #include <utility>
 
-#include "actors/allocator.h"
-#include "actors/loop/thread_name.h"
-#include "actors/messages.h"
+#include "actors/process/allocator.h"
+#include "actors/process/thread_name.h"
+#include "actors/state/messages.h"
 
 namespace skald::actors {
 

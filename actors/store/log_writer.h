@@ -28,8 +28,8 @@
 #include <string>
 #include <thread>
 
-#include "actors/store/background.h"
-#include "actors/store/log_stats.h"
+#include "actors/process/background.h"
+#include "actors/state/log_stats.h"
 #include "kv/range/read_stores.h"
 #include "kv/store/log_store.h"
 

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "actors/messages.h"
+#include "actors/state/messages.h"
 #include "kv/range/read_stores.h"
 #include "kv/store/memory_engine.h"
 #include "kv/store/memory_log_store.h"

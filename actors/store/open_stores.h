@@ -5,8 +5,8 @@
 #include <memory>
 #include <vector>
 
-#include "actors/node_state.h"
-#include "actors/store/background.h"
+#include "actors/process/background.h"
+#include "actors/state/node_state.h"
 #include "actors/store/log_writer.h"
 #include "actors/store/store_setup.h"
 #include "config/base/result.h"

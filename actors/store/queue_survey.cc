@@ -4,15 +4,15 @@
 #include <set>
 #include <tuple>
 
-#include "actors/loop/loop_survey.h"
+#include "actors/broker/loop_survey.h"
 #include "config/base/hex.h"
 #include "config/base/utf8.h"
 #include "config/queues.h"
 #include "config/sinks.h"
+#include "mqtt/dispatch/chooser.h"
 #include "mqtt/publication_codec.h"
 #include "mqtt/queue/dead_letter.h"
 #include "mqtt/queue/names.h"
-#include "mqtt/share/chooser.h"
 #include "mqtt/stores/inbox_replica.h"
 
 namespace skald::actors {
@@ -154,7 +154,7 @@ std::string label_of(const LedQueue& one) {
   return id.substr(0, id.find('/') + 1)
       .append(whole_characters(one.parsed().group, config::kMaxQueueNameBytes))
       .append("/")
-      .append(hex_id(share::hash_of(*one.tenant, id)));
+      .append(hex_id(dispatch::group_hash(*one.tenant, id)));
 }
 
 }  // namespace

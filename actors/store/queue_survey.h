@@ -5,8 +5,8 @@
 
 #include <string>
 
-#include "actors/admin/gathering.h"
-#include "actors/monitor/stats.h"
+#include "actors/operations/gathering.h"
+#include "actors/operations/stats.h"
 #include "kv/host/store.h"
 
 namespace skald::actors {

@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "actors/loop/pinned.h"
-#include "actors/messages.h"
+#include "actors/state/messages.h"
 #include "kv/host/replica.h"
 
 namespace skald::actors {

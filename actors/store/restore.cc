@@ -7,9 +7,9 @@
 #include <utility>
 #include <vector>
 
-#include "actors/clock.h"
-#include "actors/entropy.h"
-#include "actors/messages.h"
+#include "actors/process/clock.h"
+#include "actors/process/entropy.h"
+#include "actors/state/messages.h"
 #include "config/base/release.h"
 #include "kv/range/applier.h"
 #include "kv/range/backup_file.h"

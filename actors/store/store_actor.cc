@@ -6,9 +6,9 @@
 #include <caf/send.hpp>
 #include <utility>
 
-#include "actors/allocator.h"
-#include "actors/fail_points.h"
-#include "actors/logging.h"
+#include "actors/process/allocator.h"
+#include "actors/process/fail_points.h"
+#include "actors/process/logging.h"
 #include "actors/store/replica_actor.h"
 #include "actors/store/store_admin.h"
 #include "balancers/balancer.h"

@@ -19,8 +19,8 @@
 
 #include "actors/loop/pinned.h"
 #include "actors/loop/ticker.h"
-#include "actors/messages.h"
-#include "actors/node_state.h"
+#include "actors/state/messages.h"
+#include "actors/state/node_state.h"
 #include "actors/store/flush_barrier.h"
 #include "actors/store/store_backup.h"
 #include "actors/store/store_setup.h"

@@ -5,7 +5,7 @@
 #include <functional>
 #include <string>
 
-#include "actors/messages.h"
+#include "actors/state/messages.h"
 #include "mqtt/stores/service.h"
 
 namespace skald::actors {

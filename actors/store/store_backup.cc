@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "actors/clock.h"
+#include "actors/process/clock.h"
 #include "mqtt/stores/inbox_replica.h"
 
 namespace skald::actors {

@@ -6,7 +6,7 @@
 #include <cstddef>
 #include <set>
 
-#include "actors/admin/gathering.h"
+#include "actors/operations/gathering.h"
 #include "kv/host/store.h"
 #include "kv/range/range_copies.h"
 

@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "actors/entropy.h"
-#include "actors/messages.h"
+#include "actors/process/entropy.h"
+#include "actors/state/messages.h"
 #include "kv/host/store_id.h"
 
 namespace skald::actors {

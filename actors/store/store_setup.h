@@ -6,8 +6,8 @@
 #include <caf/actor.hpp>
 #include <memory>
 
-#include "actors/node_state.h"
-#include "actors/store/background.h"
+#include "actors/process/background.h"
+#include "actors/state/node_state.h"
 #include "actors/store/log_writer.h"
 #include "kv/store/data_store.h"
 #include "mqtt/stores/service.h"

@@ -4,7 +4,7 @@
 #include <iterator>
 #include <utility>
 
-#include "actors/loop/loop_survey.h"
+#include "actors/broker/loop_survey.h"
 #include "actors/store/queue_survey.h"
 #include "actors/store/store_admin.h"
 #include "config/base/hex.h"

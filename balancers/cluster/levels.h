@@ -1,5 +1,5 @@
-// Decides whether a cluster's data format version (level) may be raised (docs/upgrades.md). A pure
-// function.
+// Decides whether a cluster's data format version (level) may be raised (docs/guides/upgrades.md).
+// A pure function.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // Fail points: faults built into a test build (meson -Dfail_points=true), and switched at run time
-// in the console (actors/fail_points.h).
+// in the console (actors/process/fail_points.h).
 //
 // Code reads a fault's current value with a call such as `fail_point(FailPoint::apply_ms)`. In
 // builds without fail points, the call returns the constant 0, so the fault is compiled out.

@@ -7,7 +7,8 @@
 // * SKALD_SABOTAGE: it is false for one selected guard. The sabotage tests prove that the simulator
 //   notices each missing guard (design.md section 9).
 // * SKALD_FAIL_POINTS (meson -Dfail_points=true): it is false for the guards that were switched off
-//   through actors/fail_points.h. This shows which faults tools/chaos detects in real processes.
+//   through actors/process/fail_points.h. This shows which faults tools/chaos detects in real
+//   processes.
 #pragma once
 
 #if defined(SKALD_SABOTAGE)

@@ -1,5 +1,5 @@
 // This program's release: its version, and the highest data format version (level) that it
-// understands (docs/upgrades.md).
+// understands (docs/guides/upgrades.md).
 #pragma once
 
 #include <cstdint>

@@ -54,7 +54,7 @@ class ListenerTranslator {
     if (!speaks_mqtt(old_)) {
       return leave_out(protocol,
                        "it is not for MQTT; Skald has a page and an API of its own, see "
-                       "docs/api.md");
+                       "docs/reference/api.md");
     }
     if (old_.unclear) {
       return leave_out(

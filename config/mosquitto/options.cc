@@ -15,7 +15,7 @@ constexpr std::int64_t kNoQueueLimit = 68'719'476'736;
 constexpr std::string_view kPlugin =
     "of the plug-ins only `password-file`, `acl-file` and `persist-sqlite` are taken, one of each; "
     "in place of another one, write its users into a `password_file` and their rights into an "
-    "`acl_file`, or see [logins.md](logins.md) for tokens and HTTP services";
+    "`acl_file`, or see [logins.md](../guides/logins.md) for tokens and HTTP services";
 constexpr std::string_view kCiphers = "Skald cannot narrow the ciphers that OpenSSL offers";
 constexpr std::string_view kUnknown =
     "the import does not know this option, which might restrict access";
@@ -122,7 +122,7 @@ constexpr Option kOptions[] = {
   {"enable_proxy_protocol", Group::listener, Fate::other, "listener", "proxy",
    "only proxies on this machine are trusted until `proxy_from` names yours"},
   {"http_dir", Group::listener, Fate::missing, "", "",
-   "let a web server serve the pages ([proxies.md](proxies.md))"},
+   "let a web server serve the pages ([proxies.md](../guides/proxies.md))"},
   {"listener", Group::listener, Fate::other, "listener", "port", "and `bind` for its address"},
   {"listener_allow_anonymous", Group::listener, Fate::other, "listener", "anonymous",
    "for this listener, in place of `allow_anonymous`"},
@@ -140,7 +140,8 @@ constexpr Option kOptions[] = {
   {"maximum_qos", Group::listener, Fate::other, "tenant.default", "MaximumQoS",
    "the old name of `max_qos`"},
   {"mount_point", Group::listener, Fate::guards, "", "",
-   "give its users a tenant of their own: name them `tenant/user` ([tenants.md](tenants.md))"},
+   "give its users a tenant of their own: name them `tenant/user` "
+   "([tenants.md](../guides/tenants.md))"},
   {"plugin_use", Group::listener, Fate::other, "", "", "see `plugin_load`"},
   {"port", Group::listener, Fate::other, "listener", "port", ""},
   {"protocol", Group::listener, Fate::other, "listener", "protocol",
@@ -317,7 +318,9 @@ std::string note_of(const Option& option) {
     if (middle == std::string::npos || close < middle) continue;  // not a link, as in `[mqtt]`
     std::string link = text.substr(middle + 2, close - middle - 2);
     link = link.substr(0, link.find('#'));
-    text.replace(open, close + 1 - open, "docs/" + (link.empty() ? "mosquitto.md" : link));
+    // Links are relative to the page that reference() generates.
+    text.replace(open, close + 1 - open,
+                 link.starts_with("../") ? "docs/" + link.substr(3) : "docs/reference/" + link);
   }
   return text;
 }

@@ -53,7 +53,7 @@ bool needs_version_2(std::string_view name, std::string_view value);
 
 /// The option's note without Markdown links, for a terminal.
 std::string note_of(const Option& option);
-/// The whole table in Markdown; docs/mosquitto-options.md holds it.
+/// The whole table in Markdown; docs/reference/mosquitto-options.md holds it.
 std::string reference();
 /// The hint for a Mosquitto option found in skald.toml: "; Mosquitto's max_inflight_messages: write
 /// max_inflight of [mqtt]". Empty for unknown options, options within a bridge, and generic names

@@ -1,5 +1,5 @@
-// Decides when to flush and when to compact a store's data (docs/stores.md). A flush allows the log
-// to be truncated, and a compaction frees disk space.
+// Decides when to flush and when to compact a store's data (docs/internals/stores.md). A flush
+// allows the log to be truncated, and a compaction frees disk space.
 //
 // A part of a store (store.h). At most one flush and one cleanup job (Tidy) run at a time.
 #pragma once

@@ -1,6 +1,6 @@
 // The rules of a role: lines of `allow|deny ACTION FILTER`. The first matching line decides.
 //
-// Pure. The record of a role holds this text. docs/users.md lists the actions.
+// Pure. The record of a role holds this text. docs/guides/users.md lists the actions.
 #pragma once
 
 #include <string_view>

@@ -590,7 +590,8 @@ void Broker::stop() {
 
 bool Broker::is_idle() const {
   // Also wait for messages in flight to other nodes. If a node is unresponsive, we ack the publish
-  // and keep resending it. Stopping now could therefore lose an acked message (docs/design.md, P1).
+  // and keep resending it. Stopping now could therefore lose an acked message
+  // (docs/internals/design.md, P1).
   const bool waits = inbox_.waiting_bytes() > 0 || inbox_.size() > 0 || !departures_.empty() ||
                      loop_.has_route_requests() ||
                      (nodes_.waiting_bytes() > 0 && SKALD_GUARD(Guard::kStopAwaitsChannels));

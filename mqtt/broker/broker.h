@@ -4,7 +4,7 @@
 // ticks. It writes packets to its clients' connections, and collects all other output in a Ready
 // (ready.h). It has no thread, clock, lock or socket. Its owner, the *shell*, sets the time before
 // each input, and sends the output of take_ready() afterwards. The shell is
-// actors/loop/loop_actor.h in production, and tests/sim/nodes/mqtt_node.h in the simulator.
+// actors/broker/loop_actor.h in production, and tests/sim/nodes/mqtt_node.h in the simulator.
 //
 // This class mainly dispatches incoming publishes, accepts and ends sessions, and flushes the
 // output. Most other work is done by its members, the *parts*. Each part handles one concern, and

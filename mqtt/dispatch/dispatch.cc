@@ -187,7 +187,7 @@ void Dispatch::fill(MatchEntry& entry, std::string_view tenant, std::string_view
   find_receivers(entry, tenant, topic);
   merge_local(entry);
   for (const dist::Matches::SharedGroup& group : entry.routes.groups) {
-    entry.groups.push_back({group.id, group.group, share::hash_of(tenant, group.id)});
+    entry.groups.push_back({group.id, group.group, group_hash(tenant, group.id)});
   }
   limit_groups(entry);
 }

@@ -23,6 +23,7 @@
 
 #include "config/base/ids.h"
 #include "mqtt/dispatch/back_pressure.h"
+#include "mqtt/dispatch/chooser.h"
 #include "mqtt/dispatch/fan_out.h"
 #include "mqtt/dispatch/handed_out.h"
 #include "mqtt/dispatch/inbox_delivery.h"
@@ -34,7 +35,6 @@
 #include "mqtt/inbox/types.h"
 #include "mqtt/publication.h"
 #include "mqtt/session/session.h"
-#include "mqtt/share/chooser.h"
 #include "mqtt/trace/event.h"
 #include "mqtt/wire/delivery_channel.h"
 
@@ -124,7 +124,7 @@ class Dispatch {
     session::Session::Subscription subscription;
     std::string group;  // the group's name
   };
-  /// Registers a member of the group whose share::hash_of() is `group`. Call remove_member() before
+  /// Registers a member of the group whose group_hash() is `group`. Call remove_member() before
   /// removing the member's session.
   void add_member(std::uint64_t group, const Member& member) {
     members_[{member.session->number, group}] = member;
@@ -329,7 +329,7 @@ class Dispatch {
   std::string last_topic_;  // the topic whose matches last_entry_ holds
   MatchEntry* last_entry_ = nullptr;
   BackPressure back_pressure_;
-  share::Chooser chooser_;
+  Chooser chooser_;
   session::WireForms forms_;
   FanOutLimits* fan_out_ = nullptr;
   InboxRights* inbox_rights_ = nullptr;

@@ -36,7 +36,7 @@ struct SharedTarget {
   // `id` and `group` point into data that MatchEntry::routes keeps alive.
   std::string_view id;  // the id of the group's queue
   const dist::Group* group = nullptr;
-  std::uint64_t hash = 0;  // identifies the group on all nodes (share::hash_of())
+  std::uint64_t hash = 0;  // identifies the group on all nodes (group_hash())
 };
 
 struct MatchVersions {

@@ -99,7 +99,7 @@ struct ReceiverTries {
 };
 
 /// A node's table of receivers, which must outlive the loops. This base class is single-threaded;
-/// actors/shared_receivers.h adds locking.
+/// actors/state/shared_receivers.h adds locking.
 class NodeReceivers {
  public:
   NodeReceivers() = default;

@@ -7,7 +7,7 @@
 
 namespace skald::inbox {
 
-/// The values are explained in docs/presence.md.
+/// The values are explained in docs/guides/presence.md.
 enum class EndReason : std::uint8_t {
   unknown,
   normal,

@@ -11,7 +11,7 @@
 // in the ranges (attach.cc).
 //
 // All loops of a node share one instance, which outlives them. This base class is single-threaded;
-// actors/shared_in_memory_sessions.h adds locking.
+// actors/state/shared_in_memory_sessions.h adds locking.
 //
 // Bounds: one in-memory session for each connection, one mark for each session with a record.
 #pragma once

@@ -82,7 +82,7 @@ struct Database {
 /// result.
 Result<Database> read_database(std::string_view text);
 
-// Helpers for reading the same state from other sources (tools/sqlite_file.h).
+// Helpers for reading the same state from other sources (tools/skald/sqlite_file.h).
 
 struct Properties {
   std::string forward;                // encoded like PublishView::forward_properties

@@ -1,4 +1,4 @@
-// The operations on a queue, and what it tells its consumers (docs/design.md, "Queues").
+// The operations on a queue, and what it tells its consumers (docs/internals/design.md, "Queues").
 //
 // A message for a shared group belongs to the group's queue, and members take it. Messages are
 // numbered by *offset*. A *consumer* is one subscription of one connection. A *claim* gives one

@@ -66,7 +66,7 @@ class RetainWalk {
 };
 
 /// The mutable table of retained messages. This base class is single-threaded. The subclass in
-/// actors/shared_retained.h holds a lock during each change, so that other threads can take
+/// actors/state/shared_retained.h holds a lock during each change, so that other threads can take
 /// snapshots.
 class Messages {
  public:

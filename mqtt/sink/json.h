@@ -1,4 +1,5 @@
-// Encodes messages as JSON (docs/sinks.md), and checks whether PostgreSQL accepts a text as JSON.
+// Encodes messages as JSON (docs/guides/sinks.md), and checks whether PostgreSQL accepts a text as
+// JSON.
 //
 // These functions run for every message, so they work on the text directly and build no JSON tree.
 #pragma once

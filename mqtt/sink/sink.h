@@ -1,4 +1,4 @@
-// One sink (docs/sinks.md): a client of its own node that consumes the sink's queue.
+// One sink (docs/guides/sinks.md): a client of its own node that consumes the sink's queue.
 //
 // The sink acknowledges a message when the target has confirmed it, or when the queue of dead
 // letters has it. It stores nothing: the queue redelivers unacknowledged messages to its next

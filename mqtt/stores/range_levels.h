@@ -1,5 +1,5 @@
 // Keeps all ranges of a store at the cluster's *level*, i.e. the data format version that the
-// cluster uses (docs/upgrades.md).
+// cluster uses (docs/guides/upgrades.md).
 //
 // The cluster's level is the highest level of any range. An operator raises the level of one range,
 // and the leaders of the other ranges then do the same. No other state is needed, so the change

@@ -1,7 +1,7 @@
 // The interface through which a node's loops access the shared count of tenants' usage
 // (tenant::Usage).
 //
-// The implementation takes a lock (actors/tenant_usage.h). Loops use this interface when a
+// The implementation takes a lock (actors/state/tenant_usage.h). Loops use this interface when a
 // connection or subscription begins or ends. They use it for a publish only if the tenant has a
 // limit that affects publishing, so other tenants pay nothing on the hot path.
 #pragma once

@@ -25,7 +25,7 @@ struct Limits {
 /// topics, unlike the $SYS topics that the broker itself publishes.
 inline constexpr std::string_view kBridgeStates = "$SYS/broker/connection/";
 
-/// Prefixes of shared subscriptions; `<group>/<filter>` follows (docs/queues.md).
+/// Prefixes of shared subscriptions; `<group>/<filter>` follows (docs/guides/queues.md).
 inline constexpr std::string_view kShare = "$share/";
 inline constexpr std::string_view kOrderedShare = "$oshare/";
 inline constexpr std::string_view kQueue = "$queue/";

@@ -22,7 +22,7 @@ struct Member {
   /// The number of the member's session. 0 means that the message is not for a group member, but
   /// for the non-shared subscriptions of transient sessions.
   std::uint64_t session = 0;
-  std::uint64_t group = 0;  ///< see share::hash_of
+  std::uint64_t group = 0;  ///< see dispatch::group_hash
   std::uint16_t loop = 0;
 };
 

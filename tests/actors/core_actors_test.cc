@@ -1,6 +1,6 @@
 // Tests that the main thread notices when a core actor exits, regardless of other messages that the
 // thread receives.
-#include "actors/core_actors.h"
+#include "actors/state/core_actors.h"
 
 #include <boost/test/unit_test.hpp>
 #include <caf/actor_system_config.hpp>
@@ -8,7 +8,7 @@
 #include <caf/send.hpp>
 #include <chrono>
 
-#include "actors/messages.h"
+#include "actors/state/messages.h"
 
 namespace skald::actors::core_actors_test {
 namespace {

@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 
-#include "actors/logging.h"
+#include "actors/process/logging.h"
 
 namespace {
 

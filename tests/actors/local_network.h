@@ -11,8 +11,8 @@
 #include <utility>
 #include <vector>
 
-#include "actors/messages.h"
-#include "actors/rpc/network.h"
+#include "actors/state/messages.h"
+#include "actors/state/network.h"
 
 namespace skald::actors {
 

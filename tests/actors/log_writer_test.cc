@@ -9,7 +9,7 @@
 #include <optional>
 #include <utility>
 
-#include "actors/messages.h"
+#include "actors/state/messages.h"
 #include "kv/store/memory_log_store.h"
 
 namespace skald::actors::log_writer_test {

@@ -10,7 +10,7 @@
 #include <thread>
 #include <vector>
 
-#include "actors/published.h"
+#include "actors/process/published.h"
 
 namespace {
 

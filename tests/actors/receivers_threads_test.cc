@@ -8,10 +8,10 @@
 #include <thread>
 #include <vector>
 
-#include "actors/shared_receivers.h"
+#include "actors/state/shared_receivers.h"
 #include "config/base/random.h"
 #include "mqtt/dispatch/dispatch.h"
-#include "tests/session/peer.h"
+#include "tests/mqtt/session/peer.h"
 
 namespace skald::actors {
 namespace {

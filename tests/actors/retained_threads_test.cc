@@ -11,7 +11,7 @@
 #include <thread>
 #include <vector>
 
-#include "actors/shared_retained.h"
+#include "actors/state/shared_retained.h"
 
 namespace {
 

@@ -1,4 +1,4 @@
-// Tests the guarantees of actors/rpc/network.h, with several nodes in one process over loopback.
+// Tests the guarantees of actors/state/network.h, with several nodes in one process over loopback.
 #include <boost/test/unit_test.hpp>
 #include <chrono>
 #include <memory>

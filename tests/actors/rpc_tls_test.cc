@@ -9,7 +9,7 @@
 
 #include "actors/net/node_certificates.h"
 #include "tests/actors/rpc_node.h"
-#include "tools/certificates.h"
+#include "tools/skald/certificates.h"
 
 namespace skald::actors::rpc_tls_test {
 namespace {

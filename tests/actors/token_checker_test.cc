@@ -1,5 +1,5 @@
 // Tests where the token checker sends its verdicts.
-#include "actors/token_checker.h"
+#include "actors/broker/token_checker.h"
 
 #include <boost/test/unit_test.hpp>
 #include <caf/actor_system.hpp>

@@ -14,7 +14,7 @@
 #include "config/base/coding.h"
 #include "kv/store/data_directory.h"
 #include "kv/timing.h"
-#include "tests/range/cluster.h"
+#include "tests/kv/range/cluster.h"
 
 namespace skald::bench {
 namespace {

@@ -5,11 +5,11 @@ test_broker = declare_dependency(link_with: test_broker_lib, dependencies: [code
 executable('plain_broker', 'plain_broker.cc', include_directories: root,
   dependencies: test_broker)
 test('bench', executable('bench_test', 'parts_test.cc', 'faulty_broker_test.cc',
-  '../../tools/bench/cli.cc',
+  bench_cli,
   include_directories: root, dependencies: [bench, test_broker, boost_test]), timeout: 120,
   suite: 'threads')
 # ./dev bench kv
-executable('kv_bench', 'kv_bench.cc', '../range/cluster.cc', '../sim/stores/kv_machine.cc',
+executable('kv_bench', 'kv_bench.cc', '../kv/range/cluster.cc', '../sim/stores/kv_machine.cc',
   include_directories: root, dependencies: [range], build_by_default: false)
 # By hand, minutes each: inboxes.py (offline sessions filled and drained), start.py (a million),
 # looking.py (an operator looks at 10,000 sessions), fleet_returns.py (all clients at once),

@@ -1,6 +1,6 @@
 """`./dev bench sizing`: memory, disk and CPU of one node for each thing that it holds
-(docs/sizing.md). Memory and disk are measured when the node has flushed. It takes about three
-minutes."""
+(docs/reference/sizing.md). Memory and disk are measured when the node has flushed. It takes about
+three minutes."""
 import argparse
 import os
 import tempfile

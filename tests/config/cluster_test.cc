@@ -180,10 +180,10 @@ BOOST_AUTO_TEST_CASE(names_of_bifromq) {
                       "[store.inbox] voter_count = \"many\": must"));
 }
 
-/// docs/bifromq.md maps each BifroMQ setting to its Skald key.
+/// docs/guides/bifromq.md maps each BifroMQ setting to its Skald key.
 BOOST_AUTO_TEST_CASE(each_name_of_bifromq_is_documented) {
   std::stringstream read;
-  read << std::ifstream(std::string(SKALD_SOURCE_ROOT) + "/docs/bifromq.md").rdbuf();
+  read << std::ifstream(std::string(SKALD_SOURCE_ROOT) + "/docs/guides/bifromq.md").rdbuf();
   for (const BifromqName& name : bifromq_names()) {
     BOOST_TEST(find_key(name.skald_section, name.skald_name) != nullptr, name.name);
     const std::string theirs = std::string(name.section) + (name.section.empty() ? "" : ".");

@@ -13,7 +13,7 @@ namespace skald::config::testing {
 /// writes the table there instead.
 inline void check_documented(const std::string& page, const std::string& name,
                              const std::string& table) {
-  const std::string path = std::string(SKALD_SOURCE_ROOT) + "/docs/" + page;
+  const std::string path = std::string(SKALD_SOURCE_ROOT) + "/docs/reference/" + page;
   std::stringstream read;
   read << std::ifstream(path).rdbuf();
   std::string text = read.str();
@@ -28,7 +28,7 @@ inline void check_documented(const std::string& page, const std::string& name,
     return;
   }
   BOOST_TEST((text.substr(from, end - from) == table),
-             "run ./dev test config with UPDATE_GOLDEN=1, and commit docs/" + page);
+             "run ./dev test config with UPDATE_GOLDEN=1, and commit docs/reference/" + page);
 }
 
 }  // namespace skald::config::testing

@@ -21,7 +21,7 @@ from tests.wire.harness import Skip, brokers, folder, have, main
 from tools.testbed import ROOT, Node, check
 
 OWN = brokers(None)
-PRACTICE_NODE = "docs/first-client.md#start-a-practice-node"
+PRACTICE_NODE = "docs/guides/first-client.md#start-a-practice-node"
 # Each of these lists continues first-cluster.md on a cluster of its own.
 ON_A_CLUSTER = {
     "newcomer": ["queues", "sinks", "backup"],
@@ -58,7 +58,7 @@ def case_for(pages):
 
 def cases_of_pages():
     """Every guide is in a case. One that links to the practice node begins with that."""
-    paths = {name: [f"docs/{page}.md" for page in ("first-cluster", *pages)]
+    paths = {name: [f"docs/guides/{page}.md" for page in ("first-cluster", *pages)]
              for name, pages in ON_A_CLUSTER.items()}
     for page in guides():
         if blocks(page) and not any(page in pages for pages in paths.values()):

@@ -6,8 +6,9 @@ import re
 
 from tests.docs.page import blocks
 
-DEB_TEST = "tests/deb/deb_test.py"  # ./dev deb-test
-IMAGE_TEST, PODS_TEST = "tests/deploy/image_test.py", "tests/deploy/pods_test.py"  # ./dev pods
+DEB_TEST = "tests/tools/deb/deb_test.py"  # ./dev deb-test
+IMAGE_TEST = "tests/tools/deploy/image_test.py"  # ./dev pods
+PODS_TEST = "tests/tools/deploy/pods_test.py"  # ./dev pods
 
 # DEB_TEST reads this from the page, and runs it in a chroot.
 APT_INSTALL = r"sudo apt install [a-z -]+"
@@ -16,8 +17,9 @@ APT_INSTALL = r"sudo apt install [a-z -]+"
 FOLLOWED_BY = {
     # In a chroot. `systemctl` is a stand-in, which starts and stops the unit's ExecStart.
     DEB_TEST: r"systemctl (stop|start) skald|runuser .*|(mv|install) .*/var/lib/skald\S*",
-    # `docker` is a stand-in (tests/deploy/engine.py), which runs the real image in namespaces. That
-    # tests names, paths, order and the commands in the containers, but not Docker's own options.
+    # `docker` is a stand-in (tests/tools/deploy/engine.py), which runs the real image in
+    # namespaces. That tests names, paths, order and the commands in the containers, but not
+    # Docker's own options.
     IMAGE_TEST: r"(\(umask 077; )?docker (run|exec|volume|compose) .*",
     # The programs, the registry and the control plane are real. Three commands of kubectl are
     # stand-ins: `exec` runs its command in the pod, `logs` reads the pod's log, and after
@@ -30,7 +32,7 @@ FOLLOWED_BY = {
 TESTED_BY = [
     (r"\./dev deb", DEB_TEST, "def build("),
     (r"(sudo )?apt install \./\S*skald_\S+\.deb", DEB_TEST, "def installs("),
-    (r"\./dev image", "tests/deploy/container.py", "write_archive(program"),
+    (r"\./dev image", "tests/tools/deploy/container.py", "write_archive(program"),
     (r"helm upgrade skald tools/deploy/helm/skald --reset-then-reuse-values --set level=2",
      PODS_TEST, "def next_release("),
     (r"skald ctl level 2", "tests/upgrade/levels_test.py", '"level", "2"'),  # needs a new release
@@ -39,11 +41,11 @@ TESTED_BY = [
 # Another test reads the first block of this language from the page, and runs it. For
 # mosquitto.md it uses its own paths, and stands in for `systemctl`.
 READ_BY = {
-    ("docs/mosquitto.md", "sh"): "tests/wire/migration/import_database_test.py",
-    ("docs/proxies.md", "haproxy"): "tests/wire/listeners/proxies_test.py",
-    ("docs/proxies.md", "nginx"): "tests/wire/listeners/proxies_test.py",
-    ("docs/queues.md", "python"): "tests/wire/admin/declared_queues_test.py",
-    ("docs/queues.md", "js"): "tests/wire/admin/declared_queues_test.py",
+    ("docs/guides/mosquitto.md", "sh"): "tests/wire/migration/import_database_test.py",
+    ("docs/guides/proxies.md", "haproxy"): "tests/wire/listeners/proxies_test.py",
+    ("docs/guides/proxies.md", "nginx"): "tests/wire/listeners/proxies_test.py",
+    ("docs/guides/queues.md", "python"): "tests/wire/admin/declared_queues_test.py",
+    ("docs/guides/queues.md", "js"): "tests/wire/admin/declared_queues_test.py",
 }
 
 # No test runs these.

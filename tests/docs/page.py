@@ -54,6 +54,6 @@ def prose(page):
 
 
 def guides():
-    """README, and the pages that the index lists under Start and Guides."""
-    listed = read("docs/README.md").split("## Reference")[0]
-    return ["README.md", *(f"docs/{name}" for name in re.findall(r"\]\(([\w-]+\.md)\)", listed))]
+    """README and all guides."""
+    pages = sorted(pathlib.Path(ROOT, "docs", "guides").glob("*.md"))
+    return ["README.md", *(f"docs/guides/{page.name}" for page in pages)]

@@ -10,7 +10,7 @@
 #include "mqtt/queue/claim_buffer.h"
 #include "mqtt/queue/dead_letter.h"
 #include "tests/fuzz/fault.h"
-#include "tests/queue/replica.h"
+#include "tests/mqtt/queue/replica.h"
 
 namespace skald::queue {
 namespace {

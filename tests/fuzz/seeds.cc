@@ -9,8 +9,8 @@
 #include "mqtt/inbox/codec.h"
 #include "mqtt/inbox/peer_messages.h"
 #include "mqtt/queue/dead_letter.h"
-#include "tests/codec/golden.h"
-#include "tests/queue/examples.h"
+#include "tests/mqtt/codec/golden.h"
+#include "tests/mqtt/queue/examples.h"
 
 namespace skald::fuzz {
 namespace {

@@ -2,7 +2,7 @@
 // * the time until all nodes learn of a change, a death or a healed partition
 // * the number of live nodes that are mistaken for dead
 // * the amount of traffic
-// `gossip_test --log_level=message` prints the figures quoted in docs/cluster.md.
+// `gossip_test --log_level=message` prints the figures quoted in docs/internals/cluster.md.
 #include <algorithm>
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>

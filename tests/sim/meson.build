@@ -1,4 +1,4 @@
-sim_sources = files('../range/cluster.cc', 'cases/case.cc', 'engine/disk.cc',
+sim_sources = files('../kv/range/cluster.cc', 'cases/case.cc', 'engine/disk.cc',
   'stores/lease_world.cc', 'raft_group/group_checks.cc', 'raft_group/group_nemesis.cc',
   'raft_group/group_node.cc', 'raft_group/group_options.cc', 'raft_group/group_workload.cc',
   'raft_group/group_world.cc', 'engine/history.cc', 'stores/kv_machine.cc', 'engine/faults.cc',

@@ -22,7 +22,7 @@
 #include "mqtt/presence_guards.h"
 #include "mqtt/queue/guards.h"
 #include "mqtt/wire/guards.h"
-#include "tests/raft/script.h"
+#include "tests/kv/raft/script.h"
 #include "tests/sim/cases/cases.h"
 #include "tests/sim/engine/runner.h"
 #include "tests/sim/nodes/mqtt_world.h"

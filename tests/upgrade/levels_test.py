@@ -1,11 +1,11 @@
-"""This release and `skald-trial`, which supports one level more (docs/upgrades.md)."""
+"""This release and `skald-trial`, which supports one level more (docs/guides/upgrades.md)."""
 import contextlib
 import os
 import random
 import shutil
 import sys
 
-from tests.deploy.load import Load
+from tests.tools.deploy.load import Load
 from tests.wire.admin.ctl_test import ask, ctl
 from tests.wire.auth.auth_test import user
 from tests.wire.cluster.cluster_test import READY

@@ -3,5 +3,6 @@ skald_trial = executable('skald-trial', 'trial_release.cc', include_directories:
   dependencies: [commands, actors])
 test('wire-levels', python, env: python_env, args: [files('levels_test.py'), skald_program],
   depends: skald_trial, suite: 'wire', timeout: 600)
-test('wire-manual', python, env: python_env, args: [files('../deb/manual_test.py'), skald_program],
+test('wire-manual', python, env: python_env,
+  args: [files('../tools/deb/manual_test.py'), skald_program],
   suite: 'wire', timeout: 600)

@@ -10,7 +10,7 @@ import shutil
 import subprocess
 import sys
 
-from tests.deb.debian import Debian, Failed, suite_of_this_machine, why_not
+from tests.tools.deb.debian import Debian, Failed, suite_of_this_machine, why_not
 
 # It has its own view of files: that Debian, with the processes, devices and /tmp of this machine.
 PROGRAM = """#!/bin/sh

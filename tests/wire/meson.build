@@ -40,17 +40,6 @@ endforeach
 test('wire-huge_message', python, env: python_env, timeout: 120, suite: 'wire', kwargs: alone,
   args: [files('storage/huge_message_test.py'), skald_program])
 
-store_codec_test = executable('store_codec_test', 'store_codec_test.cc', include_directories: root,
-  implicit_include_directories: false, dependencies: [kv_wire, boost_test])
-test('store-codec', store_codec_test)
-cluster_codec_test = executable('cluster_codec_test', 'cluster_codec_test.cc',
-  include_directories: root, implicit_include_directories: false,
-  dependencies: [cluster_wire, boost_test])
-test('cluster-codec', cluster_codec_test)
-delivery_channel_test = executable('delivery_channel_test', 'delivery_channel_test.cc',
-  include_directories: root,
-  implicit_include_directories: false, dependencies: [mqtt_wire, boost_test])
-test('delivery_channel', delivery_channel_test)
 slow_disk = shared_module('slow_disk', 'storage/slow_disk.cc', name_prefix: '',
   dependencies: dependency('dl'))
 test('wire-slow_disk', python, env: python_env,

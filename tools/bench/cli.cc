@@ -15,7 +15,7 @@
 #include "tools/bench/payload.h"
 #include "tools/bench/process_stats.h"
 #include "tools/bench/report.h"
-#include "tools/empty_values.h"
+#include "tools/skald/empty_values.h"
 
 namespace skald::bench {
 namespace {

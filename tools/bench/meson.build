@@ -3,3 +3,4 @@ bench_lib = static_library('skald_bench',
         'judge.cc', 'plan.cc', 'process_stats.cc', 'publisher.cc', 'report.cc', 'worker.cc'),
   include_directories: root, dependencies: [base, threads])
 bench = declare_dependency(link_with: bench_lib, dependencies: [base, threads])
+bench_cli = files('cli.cc')  # compiled with the other users of CLI11

@@ -58,7 +58,7 @@ class Broker:
         self.is_up = False  # it serves, and nobody has ended it
         self.restart_times = []
         self.name = ""  # in the history, of a node of a cluster
-        self.fail_points = []  # of a test build, at its next start: actors/fail_points.h
+        self.fail_points = []  # of a test build, at its next start: actors/process/fail_points.h
 
     def launch(self, **options):
         return Server(self.command, **options)

@@ -355,7 +355,7 @@ class Retained:
 
     async def _is_held(self, connection):
         """A node without a lease holds retained messages back, for longer than a scan is patient
-        (docs/waits.md). It answers nothing else either."""
+        (docs/reference/waits.md). It answers nothing else either."""
         if not self.world.history.several_nodes or not connection.open:
             return False
         began = asyncio.get_running_loop().time()

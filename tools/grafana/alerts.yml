@@ -1,5 +1,5 @@
 # Alert rules for Prometheus. They expect the scrape job to be called "skald".
-# Every metric is in docs/metrics.md; tests/wire/admin/monitor_test.py compares them.
+# Every metric is in docs/reference/metrics.md; tests/wire/admin/monitor_test.py compares them.
 groups:
   - name: skald
     rules:

@@ -11,7 +11,7 @@
     fleet.py     many persistent sessions that are away
     checks.py    expectations, and waits with a deadline
 
-It needs nothing but the standard library. docs/development.md says how its users are run.
+It needs nothing but the standard library. docs/internals/development.md says how its users are run.
 """
 from .checks import PATIENCE, WireError, check, elapse, equal, until
 from .client import Client

@@ -1,5 +1,6 @@
 // The interface through which the broker exchanges bytes with one client. It is implemented by a
-// socket and its protocol layers (actors/net/connection_actor.h), and by a pipe in the simulator.
+// socket and its protocol layers (actors/broker/connection_actor.h), and by a pipe in the
+// simulator.
 //
 // Bytes from the client come through Connection::space() and received().
 #pragma once

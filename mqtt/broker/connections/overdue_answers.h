@@ -1,6 +1,6 @@
-// Closes a connection whose ack is overdue because a range does not answer (docs/waits.md). The
-// client then reconnects and retries. Sending a refusal instead would be wrong, because the command
-// may still be committed.
+// Closes a connection whose ack is overdue because a range does not answer
+// (docs/reference/waits.md). The client then reconnects and retries. Sending a refusal instead
+// would be wrong, because the command may still be committed.
 //
 // A part of the loop's broker.
 #pragma once

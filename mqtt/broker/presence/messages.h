@@ -1,4 +1,5 @@
-// Pure functions that build the topics and JSON payloads of presence messages (docs/presence.md).
+// Pure functions that build the topics and JSON payloads of presence messages
+// (docs/guides/presence.md).
 //
 // A connection's loop sends a description of the connection to its inbox. A loop on the node that
 // leads the inbox range builds the messages from that description.

@@ -1,5 +1,5 @@
 // Holds back a loop's input while its node has no serve lease, because its routes may then be stale
-// (docs/design.md section 4).
+// (docs/internals/design.md section 4).
 //
 // Clients: all packets except pings wait. Otherwise a publish could miss a subscription that this
 // node has not heard of yet. A node that was only paused regains its lease within a few ticks. If

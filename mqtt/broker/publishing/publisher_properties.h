@@ -1,4 +1,4 @@
-// The user properties that tell who has published a message, and when (docs/presence.md).
+// The user properties that tell who has published a message, and when (docs/guides/presence.md).
 #pragma once
 
 #include <string>

@@ -24,7 +24,7 @@ struct Outgoing {
 
 class ReceiverKind {
  public:
-  /// The timeout for a publish that waits for a range (docs/waits.md).
+  /// The timeout for a publish that waits for a range (docs/reference/waits.md).
   static constexpr mqtt::TimeMs kPatienceMs = 5000;
 
   /// Sends the publication to the receivers of this kind that Dispatch::publish() has just found.

@@ -138,7 +138,7 @@ void Consumers::route_member(const Consumer& consumer, RouteRequest::Kind kind,
   Session& session = consumer.session();
   const topic::Filter parsed = topic::parse_filter(subscription.filter);
   const std::string group(parsed.group);
-  const std::uint64_t hash = share::hash_of(session.tenant(), subscription.filter);
+  const std::uint64_t hash = dispatch::group_hash(session.tenant(), subscription.filter);
   if (kind == RouteRequest::Kind::add) {
     loop_.dispatch.add_member(hash, {&session, subscription.granted, group});
   } else {

@@ -112,7 +112,7 @@ void QueueIntents::move(const WorkRef& work, const queue::Transfer& transfer, st
   }
   const queue::ConsumerId& consumer = transfer.claims.consumer;
   const mqtt::Publisher publisher{
-      {NodeId{share::hash_of(transfer.tenant, transfer.queue)}, consumer.epoch.number},
+      {NodeId{dispatch::group_hash(transfer.tenant, transfer.queue)}, consumer.epoch.number},
       consumer.number};
   queue::Append append = appends_.begin(target->incarnation);
   append.once.push_back({0, publisher, claim, transfer.claims.lowest});

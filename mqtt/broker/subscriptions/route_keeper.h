@@ -4,7 +4,7 @@
 // to group members and inboxes are forwarded unchanged. All changes are sent in order on one
 // command channel. While a command is in flight, further changes are batched for the next.
 //
-// This class does no I/O. After each input, its owner (actors/route_keeper_actor.h) calls
+// This class does no I/O. After each input, its owner (actors/broker/route_keeper_actor.h) calls
 // take_ready() until the result is empty, and processes each result's fields in order.
 #pragma once
 

@@ -52,13 +52,13 @@ struct Options {
   /// Requires that overlapping subscriptions of a session yield one copy. Implied by `strict`.
   bool one_copy = false;
   /// If set, a transient session may miss an acked message in one case: the ack was sent during a
-  /// freeze or partition, and the publisher's node then died. Promises P1 and P5 in docs/design.md
-  /// allow this.
+  /// freeze or partition, and the publisher's node then died. Promises P1 and P5 in
+  /// docs/internals/design.md allow this.
   bool weak_transients = false;
   /// Periods in which nodes were frozen or partitioned, in addition to those in the history. In
   /// such a period, a publish may be acked before it reaches a transient session on an unreachable
-  /// node (P1 in docs/design.md). If the publisher then moves to another node, its later messages
-  /// may arrive first.
+  /// node (P1 in docs/internals/design.md). If the publisher then moves to another node, its later
+  /// messages may arrive first.
   std::vector<Silence> silences{};
   /// Step limit of the linearizability search per topic. A topic that needs more is left unjudged.
   std::uint64_t search_steps = 20'000'000;

@@ -262,7 +262,7 @@ class Order {
 
   /// Returns a key that is equal for messages that must stay in order. MQTT orders only messages of
   /// the same QoS. Skald (Options::strict) orders messages of any QoS, except that QoS 0 may
-  /// overtake the queued messages of a persistent session (docs/delivery.md).
+  /// overtake the queued messages of a persistent session (docs/internals/delivery.md).
   unsigned qos_key(const Event& e, const Message& m) const {
     const bool one_order = e.qos() > 0 || model_.history.connections[e.connection].expiry_s == 0;
     if (model_.options.strict && one_order) return 0xF;

@@ -1,5 +1,5 @@
-// The checker's findings. For each invariant of docs/proof.md, it counts the checked cases and
-// lists the violations with the events that prove them.
+// The checker's findings. For each invariant of docs/internals/proof.md, it counts the checked
+// cases and lists the violations with the events that prove them.
 #pragma once
 
 #include <array>

@@ -6,7 +6,7 @@
 #include <unordered_map>
 
 #include "tests/chaos/checker/registers.h"
-#include "tests/checker/linearizable.h"
+#include "tests/chaos/linearizable/linearizable.h"
 
 namespace skald::checker {
 namespace {

@@ -4,7 +4,7 @@
 #include <set>
 #include <string>
 
-#include "tests/broker/world.h"
+#include "tests/mqtt/broker/world.h"
 #include "tests/sim/cases/cases.h"
 
 namespace skald::sim {

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "kv/timing.h"
-#include "tests/broker/world.h"
+#include "tests/mqtt/broker/world.h"
 #include "tests/sim/cases/cases.h"
 
 namespace skald::sim {

@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "tests/broker/world.h"
+#include "tests/mqtt/broker/world.h"
 #include "tests/sim/cases/cases.h"
 
 namespace skald::sim {
@@ -158,7 +158,7 @@ Violation a_publish_waits_for_the_lease_of_its_node() {
 }
 
 /// Guard 422: a node that is cut off must close new connections within 2 s of the cut
-/// (docs/waits.md). Existing connections may stay open for longer.
+/// (docs/reference/waits.md). Existing connections may stay open for longer.
 Violation a_node_without_a_lease_closes_new_clients() {
   broker::World world(kThree);
   MqttConnection& old = world.connect_to(3, world.stage.session("old", 0));

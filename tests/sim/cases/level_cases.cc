@@ -1,5 +1,5 @@
-// Scripted cases with nodes of two releases in one cluster (docs/upgrades.md). Guard numbers refer
-// to balancers/guards.h.
+// Scripted cases with nodes of two releases in one cluster (docs/guides/upgrades.md). Guard numbers
+// refer to balancers/guards.h.
 #include "balancers/cluster/cluster.h"
 #include "tests/sim/cases/cases.h"
 #include "tests/sim/nodes/site.h"

@@ -1,7 +1,7 @@
 // Scripted cases for the guards of mqtt/presence_guards.h that random seeds rarely reach.
 #include <string>
 
-#include "tests/broker/world.h"
+#include "tests/mqtt/broker/world.h"
 #include "tests/sim/cases/cases.h"
 
 namespace skald::sim {

@@ -1,11 +1,11 @@
-// Scripted cases of shared groups and their queues (mqtt/queue/guards.h; docs/design.md, section
-// 10). Each case ends by inspecting the stores.
+// Scripted cases of shared groups and their queues (mqtt/queue/guards.h; docs/internals/design.md,
+// section 10). Each case ends by inspecting the stores.
 #include <algorithm>
 #include <functional>
 #include <string>
 
 #include "mqtt/queue/names.h"
-#include "tests/broker/world.h"
+#include "tests/mqtt/broker/world.h"
 #include "tests/sim/cases/cases.h"
 #include "tests/sim/nodes/queue_checks.h"
 

@@ -9,7 +9,7 @@
 #include <map>
 #include <string>
 
-#include "tests/checker/linearizable.h"
+#include "tests/chaos/linearizable/linearizable.h"
 #include "tests/sim/engine/outcome.h"
 
 namespace skald::sim {

@@ -1,4 +1,4 @@
-// The connections between simulated nodes, with the guarantees of actors/rpc/network.h: frames to
+// The connections between simulated nodes, with the guarantees of actors/state/network.h: frames to
 // one node on one channel arrive in order and at most once while the connection lasts. A break
 // loses frames silently, and one end may notice late. Each node dials all running nodes; addresses
 // and relays are not simulated.

@@ -1,4 +1,5 @@
-// The event loops of a simulated node, and their sockets. Stands in for actors/loop/loop_actor.cc.
+// The event loops of a simulated node, and their sockets. Stands in for
+// actors/broker/loop_actor.cc.
 #include <algorithm>
 #include <utility>
 

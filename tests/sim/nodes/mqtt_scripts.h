@@ -34,7 +34,7 @@ class MqttStage {
   /// which are traced so that the checker learns of each drop.
   bool has_small_groups = false;
   /// If set, some messages expire after 1 s. It is not set where nodes fail, because an expired
-  /// message may then be resent out of order (docs/sessions.md).
+  /// message may then be resent out of order (docs/internals/sessions.md).
   bool has_short_expiries = false;
 
   /// The time allowed for retained messages to arrive. It is longer in a cluster, where a node

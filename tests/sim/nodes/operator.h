@@ -1,5 +1,5 @@
 // Simulates the operators and the service manager. It restarts nodes that have died, and changes
-// the cluster's members as docs/replace-nodes.md describes.
+// the cluster's members as docs/guides/replace-nodes.md describes.
 //
 // The Operator's methods block, and run the scheduler meanwhile. A call that times out records a
 // violation, and all later calls return at once. Every stop and start of a node is recorded in the

@@ -2,7 +2,7 @@
 // operator.
 #pragma once
 
-#include "tests/broker/world.h"
+#include "tests/mqtt/broker/world.h"
 #include "tests/sim/nodes/operator.h"
 
 namespace skald::sim {

@@ -1,4 +1,5 @@
-"""Declared queues: the file, the commands of operators, what they see, and docs/queues.md."""
+"""Declared queues: the file, the commands of operators, what they see, and
+docs/guides/queues.md."""
 import os
 import re
 import subprocess
@@ -315,7 +316,8 @@ def test_in_a_cluster():
 
 
 def example(language):
-    return next(block.text for block in blocks("docs/queues.md") if block.language == language)
+    return next(block.text for block in blocks("docs/guides/queues.md")
+                if block.language == language)
 
 
 def run_example(language, *program):

@@ -221,7 +221,8 @@ def two_listeners(place):
 
 @OWN
 def test_every_metric_is_documented():
-    """docs/metrics.md holds this table between two markers. UPDATE_GOLDEN=1 rewrites it there."""
+    """docs/reference/metrics.md holds this table between two markers. UPDATE_GOLDEN=1 rewrites it
+    there."""
     more = ("[tenant.t]\nTotalConnections = 5\n[[bridge]]\nname = 'b'\n"
             "addresses = ['127.0.0.1:1']\ntopics = ['x']\n[[queue]]\nname = 'q'\nfilter = 'q'\n"
             "[[sink]]\nname = 's'\nfilter = 's'\nurl = 'http://127.0.0.1:1'\n")
@@ -232,22 +233,24 @@ def test_every_metric_is_documented():
         broker.until_metric(of("skald_client_connects_total"), 3)  # with bridge and sink
         broker.until_metric(of("skald_queues"), 3)
         table = reference(broker.http("/metrics")[1])
-    path = os.path.join(ROOT, "docs", "metrics.md")
+    path = os.path.join(ROOT, "docs/reference/metrics.md")
     with open(path, encoding="utf-8") as file:
         before, begin, rest = file.read().partition("<!-- metrics: begin -->\n")
     told, end, after = rest.partition("<!-- metrics: end -->")
-    check(begin and end, "the markers of docs/metrics.md")
+    check(begin and end, "the markers of docs/reference/metrics.md")
     if os.environ.get("UPDATE_GOLDEN"):
         with open(path, "w", encoding="utf-8") as file:
             file.write(before + begin + table + end + after)
         return
     differ = sorted(set(table.splitlines()) ^ set(told.splitlines()))
-    check(table == told, f"run with UPDATE_GOLDEN=1, and commit docs/metrics.md: {differ}")
+    check(table == told,
+          f"run with UPDATE_GOLDEN=1, and commit docs/reference/metrics.md: {differ}")
 
 
 def documented():
-    """{metric: its labels} of docs/metrics.md, which the case above compares with a node."""
-    with open(os.path.join(ROOT, "docs", "metrics.md"), encoding="utf-8") as file:
+    """{metric: its labels} of docs/reference/metrics.md, which the case above compares with a
+    node."""
+    with open(os.path.join(ROOT, "docs/reference/metrics.md"), encoding="utf-8") as file:
         rows = re.findall(r"^\| `(\w+)` \| (\w+) \| (.*?) \|", file.read(), re.MULTILINE)
     known = {}
     for name, kind, labels in rows:

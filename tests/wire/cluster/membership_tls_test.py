@@ -1,4 +1,4 @@
-"""Certificates between nodes, by the recipes of docs/node-certificates.md: making,
+"""Certificates between nodes, by the recipes of docs/guides/node-certificates.md: making,
 renewing and revoking them."""
 import http.client
 import pathlib
@@ -23,7 +23,7 @@ SETTLED = 60  # seconds that a cluster may take for a change
 
 def recipe(beginning):
     """The first code block of the page that begins so."""
-    return next(block.text for block in blocks("docs/node-certificates.md")
+    return next(block.text for block in blocks("docs/guides/node-certificates.md")
                 if block.text.startswith(beginning))
 
 

@@ -1,4 +1,5 @@
-"""No client waits for ever (docs/waits.md): the quorum is cut under each wait, in each version."""
+"""No client waits for ever (docs/reference/waits.md): the quorum is cut under each wait, in each
+version."""
 import sys
 import time
 

@@ -1,4 +1,4 @@
-"""The examples of docs/proxies.md with the real programs: HAProxy before MQTT, nginx before
+"""The examples of docs/guides/proxies.md with the real programs: HAProxy before MQTT, nginx before
 WebSocket. Skald sees the client's address, and not the proxy's."""
 import os
 import re
@@ -11,7 +11,7 @@ from tools.testbed.packets import connect
 
 OWN = brokers(None)
 OPEN_TO_ALL = "[mqtt]\nallow_anonymous = true\n"
-PAGE = os.path.join(ROOT, "docs", "proxies.md")
+PAGE = os.path.join(ROOT, "docs/guides/proxies.md")
 
 
 def example(first_line, **ports):

@@ -358,8 +358,8 @@ class Watch(threading.Thread):
 
 
 def moving_day(site):
-    """The commands of docs/mosquitto.md, with the paths of this site."""
-    page = os.path.join(ROOT, "docs", "mosquitto.md")
+    """The commands of docs/guides/mosquitto.md, with the paths of this site."""
+    page = os.path.join(ROOT, "docs/guides/mosquitto.md")
     with open(page, encoding="utf-8") as file:
         commands = file.read().split("```")[1].splitlines()[1:]
     paths = {"/etc/mosquitto/mosquitto.conf": f"{site.path('mosquitto.conf')} --data "

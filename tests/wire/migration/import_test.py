@@ -347,7 +347,7 @@ def test_websockets():
 
 @OWN
 def test_a_bridge_beside_the_node():
-    """docs/mosquitto.md: Mosquitto goes on as a bridge between Skald and another broker."""
+    """docs/guides/mosquitto.md: Mosquitto goes on as a bridge between Skald and another broker."""
     with folder() as place:
         site = Site(place)
         own, far, middle = site.ports

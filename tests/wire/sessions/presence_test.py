@@ -1,4 +1,4 @@
-"""Presence events and retained states (docs/presence.md)."""
+"""Presence events and retained states (docs/guides/presence.md)."""
 import contextlib
 import json
 import sys

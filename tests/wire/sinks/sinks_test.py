@@ -14,10 +14,10 @@ import urllib.parse
 import uuid
 
 from tests.docs.page import blocks
-from tests.sink.real import cases
-from tests.sink.real.cases import Sinking, arrived, numbers, send
-from tests.sink.real.targets import PASSWORD, Http, Postgresql
-from tests.sink.real.trials import campaign
+from tests.mqtt.sink.real import cases
+from tests.mqtt.sink.real.cases import Sinking, arrived, numbers, send
+from tests.mqtt.sink.real.targets import PASSWORD, Http, Postgresql
+from tests.mqtt.sink.real.trials import campaign
 from tests.wire.auth.auth_test import user as user_table
 from tests.wire.certificates import Authority
 from tests.wire.harness import brokers, main, memory
@@ -41,7 +41,7 @@ def fresh(kind):
 @OWN
 def test_the_statement_of_the_document():
     target = fresh(Postgresql)
-    shown = [block.text for block in blocks("docs/sinks.md")]
+    shown = [block.text for block in blocks("docs/guides/sinks.md")]
     at = next(n for n, text in enumerate(shown) if "statement =" in text)
     target.sql(shown[at - 1])
     with Sinking(target, statement=shown[at].split('"""')[1]) as node:

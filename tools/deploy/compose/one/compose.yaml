@@ -1,4 +1,4 @@
-# One node. See docs/containers.md.
+# One node. See docs/guides/containers.md.
 #   docker compose up -d
 #   docker compose exec skald skald ctl user add alice
 name: skald

@@ -1,4 +1,4 @@
-# Three nodes behind HAProxy. See docs/containers.md.
+# Three nodes behind HAProxy. See docs/guides/containers.md.
 #   docker compose up -d
 #   docker compose exec node1 skald ctl user add alice
 name: skald-cluster

@@ -1,4 +1,4 @@
-# docs/containers.md explains how to install, scale, back up and restore.
+# docs/guides/containers.md explains how to install, scale, back up and restore.
 
 image:
   repository: ""        # required: where you have pushed the image
@@ -9,18 +9,18 @@ image:
 # 1, or 3 to 32. Change it by `helm upgrade`, which removes nodes before their pods end.
 replicas: 3
 
-# Raises the level of the data formats once all pods support it (docs/upgrades.md). After that, pods
+# Raises the level of the data formats once all pods support it (docs/guides/upgrades.md). After that, pods
 # cannot go back to an older release. 0 leaves the level as it is.
 level: 0
 
-# Each is a port of the Service, and takes the keys of [[listener]] in docs/configuration.md.
+# Each is a port of the Service, and takes the keys of [[listener]] in docs/reference/configuration.md.
 # `secret` names a Secret with tls.crt and tls.key; `nodePort` is for the Service.
 # `mqtt: null` removes the plain listener.
 listeners:
   mqtt: {port: 1883}
   # mqtts: {port: 8883, protocol: tls, secret: mqtt-example-org}
 
-# The configuration file (docs/configuration.md), written as YAML.
+# The configuration file (docs/reference/configuration.md), written as YAML.
 config: {}
   # mqtt: {max_packet_size: 262144}
   # auth: {password_file: /etc/secrets/mqtt-users/passwords}
@@ -77,7 +77,7 @@ alertRules:
   enabled: false
   labels: {}
 
-# See docs/sizing.md. A limit on CPU makes a node stand still at times, so there is none.
+# See docs/reference/sizing.md. A limit on CPU makes a node stand still at times, so there is none.
 resources:
   requests: {cpu: 250m, memory: 256Mi}
 

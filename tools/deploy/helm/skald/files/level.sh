@@ -1,4 +1,4 @@
-# Raises the cluster to $LEVEL (docs/upgrades.md). The nodes refuse until all of them support it.
+# Raises the cluster to $LEVEL (docs/guides/upgrades.md). The nodes refuse until all of them support it.
 step() {
   asked=$NAME-0
   state="$asked does not answer, or does not accept the token"

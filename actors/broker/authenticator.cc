@@ -1,0 +1,218 @@
+#include "actors/broker/authenticator.h"
+
+#include <spdlog/spdlog.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include <atomic>
+#include <caf/send.hpp>
+#include <string>
+#include <utility>
+
+#include "actors/broker/token_checker.h"
+#include "config/base/assert.h"
+#include "mqtt/auth/service.h"
+#include "mqtt/broker/connections/answer_time.h"
+
+namespace skald::actors {
+
+namespace {
+
+using auth::LoginResult;
+using Authenticator = AuthenticatorActor;
+
+constexpr std::size_t kSecretBytes = 32;
+/// Limit on the total size of tokens that wait to be checked. Further logins get kTokensBusy, a
+/// temporary failure.
+constexpr std::size_t kTokenBytesMax = 16 << 20;
+
+auth::LoginScheduler::Options options_of(const config::Options& options) {
+  return {.max_failures_user = options.auth.max_failures_user,
+          .max_failures_address = options.auth.max_failures_address,
+          .queue_max = options.auth.hash_queue,
+          .remember_ms = std::uint64_t{options.auth.remember_logins_s} * 1000,
+          .patience_ms = broker::answer_time_ms(options.mqtt),
+          .questions_max = options.auth.http_requests};
+}
+
+void count(AuthCounters& counters, LoginResult result) {
+  const auto one_more = [](std::atomic<std::uint64_t>& counter) {
+    counter.fetch_add(1, std::memory_order_relaxed);
+  };
+  if (result == LoginResult::no) one_more(counters.failures);
+  if (result == LoginResult::limited) one_more(counters.limited);
+  if (result == LoginResult::busy) one_more(counters.refused_busy);
+  if (result == LoginResult::unavailable) spdlog::error("cannot verify a password: out of memory?");
+}
+
+/// Records that an HTTP service gave no usable answer. Logs at most once per kLineMs in the whole
+/// process.
+void note_failure(NodeState& node, const char* key, const http::Client::Response& response) {
+  constexpr std::uint64_t kLineMs = 10'000;
+  static std::atomic<std::uint64_t> next_line_ms{0};
+  // The HTTP client itself counts requests that got no answer.
+  if (response.status != 0) ++node.auth_counters.http.failures;
+  const std::uint64_t now_ms = node.clock.now_ms();
+  if (now_ms < next_line_ms.load(std::memory_order_relaxed)) return;
+  next_line_ms.store(now_ms + kLineMs, std::memory_order_relaxed);
+  const std::string what = response.status == 0 ? std::string("no answer: ") + response.error
+                           : response.status == 200
+                               ? "the answer is not JSON with the result allow, deny or ignore"
+                               : "the answer has the status " + std::to_string(response.status);
+  spdlog::warn("[auth] {}: {}", key, what);
+}
+
+/// Sends the request to the HTTP service. `request.done` is normally called on the HTTP client's
+/// thread.
+void post(AuthenticatorState& state, http::Client::Request request) {
+  // A reload may have removed the service.
+  if (request.url.empty()) return request.done({.error = "it is no longer configured"});
+  state.http->post(std::move(request));
+}
+
+void ask_about_login(Authenticator* self, NodeState& node, auth::Login login) {
+  std::string question = login.question;
+  auto done = [authenticator = caf::actor_cast<caf::actor>(self), &node,
+               login = std::move(login)](const http::Client::Response& response) {
+    const auth::LoginAnswer answer =
+        auth::read_login_answer(response.status, response.body, login.user_name, Clock::wall_ms());
+    if (answer.result == auth::ServiceResult::failed) note_failure(node, "http_url", response);
+    caf::anon_send(authenticator, LoginTold{login, answer});
+  };
+  post(self->state, {http::Client::Kind::login, self->state.options.http_url, std::move(question),
+                     std::move(done)});
+}
+
+void ask_about_rights(Authenticator* self, NodeState& node, const ServiceQuestion& question) {
+  using Kind = http::Client::Kind;
+  auto done = [&node, asker = node.loop_actors[broker::asking_loop(question.id)],
+               token = broker::token_of(question.id),
+               use = question.use](const http::Client::Response& response) {
+    const auth::ServiceResult result = auth::read_rights_answer(response.status, response.body);
+    if (result == auth::ServiceResult::failed) note_failure(node, "http_rights_url", response);
+    caf::anon_send(asker, RightsTold{token, use, result, response.lasts_ms});
+  };
+  post(self->state, {question.use.renewal ? Kind::renewal : Kind::packet,
+                     self->state.options.http_rights_url, question.body, std::move(done)});
+}
+
+/// Hands waiting logins to the hashers and the HTTP service, and sends verdicts to the loops.
+void go_on(Authenticator* self, NodeState& node) {
+  AuthenticatorState& state = self->state;
+  while (!state.idle.empty()) {
+    std::optional<auth::Login> login = state.scheduler->next(node.clock.now_ms());
+    if (!login) break;
+    self->send(state.idle.back(), Credentials{std::move(*login)});
+    state.idle.pop_back();
+  }
+  while (std::optional<auth::Login> login = state.scheduler->next_question(node.clock.now_ms())) {
+    ask_about_login(self, node, std::move(*login));
+  }
+  for (const auth::LoginScheduler::Answer& answer : state.scheduler->answers()) {
+    count(node.auth_counters, answer.result);
+    self->send(node.loop_actors[broker::asking_loop(answer.id)],
+               CredentialVerdict{broker::token_of(answer.id), answer.result});
+  }
+  node.auth_counters.waiting.store(state.scheduler->waiting(), std::memory_order_relaxed);
+  node.auth_counters.remembered.store(state.scheduler->remembered(), std::memory_order_relaxed);
+}
+
+void take_answer(Authenticator* self, NodeState& node, const LoginTold& told) {
+  const std::uint64_t id = told.login.id;
+  if (self->state.scheduler->told(told.login, told.answer.result, node.clock.now_ms())) {
+    if (told.answer.result == auth::ServiceResult::deny) ++node.auth_counters.failures;
+    self->send(node.loop_actors[broker::asking_loop(id)],
+               Vouched{broker::token_of(id), told.answer});
+  }
+  go_on(self, node);
+}
+
+void take_token(Authenticator* self, NodeState& node, const TokenCheck& wanted) {
+  const caf::actor& asker = node.loop_actors[broker::asking_loop(wanted.id)];
+  std::atomic<std::uint64_t>& waiting = node.auth_counters.token_bytes;
+  if (waiting.load(std::memory_order_relaxed) + wanted.token.size() > kTokenBytesMax) {
+    ++node.auth_counters.refused_busy;
+    self->send(asker, Vouched{broker::token_of(wanted.id), kTokensBusy});
+    return;
+  }
+  waiting.fetch_add(wanted.token.size(), std::memory_order_relaxed);
+  self->send(self->state.token_checker, wanted, asker.address());
+}
+
+void set_options(Authenticator* self, NodeState& node, const config::Options& options) {
+  AuthenticatorState& state = self->state;
+  state.options = options.auth;
+  const http::Client::Options http{.timeout_ms = options.auth.http_timeout_ms,
+                                   .requests = options.auth.http_requests,
+                                   .remember_s = options.auth.http_remember_s,
+                                   .ca_file = options.auth.http_ca_file,
+                                   .headers = options.auth.http_headers};
+  if (state.http) {
+    state.http->set_options(http);
+  } else if (!options.auth.http_url.empty() || !options.auth.http_rights_url.empty()) {
+    state.http = std::make_unique<http::Client>(http, state.secret, node.auth_counters.http);
+  }
+}
+
+}  // namespace
+
+caf::behavior hasher(caf::event_based_actor*, AuthCounters* counters) {
+  // Lower this thread's priority, so that a login storm cannot starve the store and RPC threads,
+  // which must renew leases in time.
+  setpriority(PRIO_PROCESS, 0, getpriority(PRIO_PROCESS, 0) + 5);
+  return {[counters](const Credentials& wanted) {
+    ++counters->running;
+    HashDone done{wanted.login, wanted.login.hash.matches(wanted.login.password)};
+    --counters->running;
+    return done;
+  }};
+}
+
+caf::behavior authenticator(Authenticator* self, NodeState* node) {
+  std::string& secret = self->state.secret;
+  secret.resize(kSecretBytes);
+  SKALD_ASSERT(getentropy(secret.data(), secret.size()) == 0);
+  self->state.scheduler = std::make_unique<auth::LoginScheduler>(
+      options_of(node->options), node->seed, secret, [node](std::string_view tenant) {
+        // Spending 0 only checks the tenant's connect rate limit. The connection is counted later,
+        // when the client is admitted.
+        return node->usage.spend(tenant, config::TenantKey::total_connect_per_second, 0,
+                                 node->clock.now_ms());
+      });
+  set_options(self, *node, node->options);
+  self->state.token_checker = self->spawn<caf::detached + caf::linked>(token_checker, node);
+  const std::size_t hashers = node->hash_threads;
+  for (std::size_t i = 0; i < hashers; ++i) {
+    self->state.idle.push_back(
+        self->spawn<caf::detached + caf::linked>(hasher, &node->auth_counters));
+  }
+  return {
+      [self, node](const Credentials& wanted) {
+        self->state.scheduler->take(wanted.login, node->clock.now_ms());
+        go_on(self, *node);
+      },
+      [self, node](const TokenCheck& wanted) { take_token(self, *node, wanted); },
+      [self, node](const ServiceQuestion& question) { ask_about_rights(self, *node, question); },
+      [self, node](const LoginTold& told) { take_answer(self, *node, told); },
+      [self, node](const ClientLeft& left) {
+        if (left.ended) {
+          self->state.scheduler->drop(left.id);
+        } else {
+          self->state.scheduler->postpone(left.id);
+        }
+        node->auth_counters.waiting.store(self->state.scheduler->waiting(),
+                                          std::memory_order_relaxed);
+      },
+      [self, node](const HashDone& done) {
+        self->state.idle.push_back(caf::actor_cast<caf::actor>(self->current_sender()));
+        self->state.scheduler->compared(done.login, done.match, node->clock.now_ms());
+        go_on(self, *node);
+      },
+      [self, node](const NewRules& rules) {
+        self->state.scheduler->set_options(options_of(*rules.options));
+        set_options(self, *node, *rules.options);
+        self->send(self->state.token_checker, rules);
+      }};
+}
+
+}  // namespace skald::actors

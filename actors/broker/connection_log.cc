@@ -1,0 +1,266 @@
+#include "actors/broker/connection_log.h"
+
+#include <spdlog/spdlog.h>
+
+#include <algorithm>
+#include <array>
+
+#include "actors/process/clock.h"
+#include "config/base/hex.h"
+#include "config/base/utf8.h"
+
+namespace skald::actors {
+
+using session::End;
+
+namespace {
+
+constexpr std::size_t kShownMax = 256;
+
+/// The text that follows "disconnected" in the log line.
+const char* words(End end) {
+  switch (end) {
+    case End::by_client:
+      return ".";
+    case End::none:
+    case End::connection_closed:
+      return ": connection closed by client.";
+    case End::keep_alive:
+    case End::connect_timeout:
+      return ": exceeded timeout.";
+    case End::taken_over:
+      return ": session taken over.";
+    case End::malformed:
+      return ": malformed packet.";
+    case End::protocol_error:
+      return ": protocol error.";
+    case End::receive_maximum:
+      return ": receive maximum exceeded.";
+    case End::packet_too_large:
+      return ": oversize packet.";
+    case End::topic_alias:
+      return ": topic alias invalid.";
+    case End::quota:
+      return ": quota exceeded.";
+    case End::not_authorized:
+      return ": not authorised.";
+    case End::bad_credentials:
+      return ": bad username or password.";
+    case End::client_id_invalid:
+      return ": client identifier not valid.";
+    case End::server_busy:
+      return ": server busy.";
+    case End::shutting_down:
+      return ": server shutting down.";
+    case End::administrative:
+      return ": administrative action.";
+    case End::internal:
+      return ": internal error.";
+  }
+  return ".";
+}
+
+/// True for white space (including all that `\s` matches), zero-width characters, and characters
+/// that control a display.
+bool misleads(std::uint32_t code) {
+  return steers_display(code) || code == ' ' || code == 0xA0 || code == 0x1680 ||
+         (code >= 0x2000 && code <= 0x200D) || code == 0x202F ||
+         (code >= 0x205F && code <= 0x2065) || code == 0x3000;
+}
+
+/// State for rate-limiting the log lines about new connections, so that outsiders cannot flood the
+/// log. There is one per loop, like the EventLog.
+struct ConnectionLines {
+  std::uint64_t second = 0;
+  std::uint32_t written = 0;
+  std::uint64_t left_out = 0;
+};
+
+}  // namespace
+
+std::string escaped(std::string_view text) {
+  static constexpr std::string_view kSpecial = "\\'[]<>()";
+  std::string out;
+  for (std::string_view rest = whole_characters(text, kShownMax); !rest.empty();) {
+    const Character next = character_at(rest);
+    const bool escape =
+        next.size == 0 || misleads(next.code) || kSpecial.find(rest[0]) != std::string_view::npos;
+    const std::string_view bytes = rest.substr(0, std::max<std::size_t>(next.size, 1));
+    rest.remove_prefix(bytes.size());
+    if (!escape) {
+      out += bytes;
+      continue;
+    }
+    for (const char c : bytes) out.append("\\x").append(hex_text({&c, 1}));
+  }
+  if (text.size() > kShownMax) out += "...";
+  return out;
+}
+
+void log_connection(const broker::Peer& from) {
+  if (!is_logged(LineLevel::notice)) return;
+  thread_local ConnectionLines lines;
+  const std::uint64_t second = Clock::monotonic_us() / 1'000'000;
+  if (second != lines.second) {
+    if (lines.left_out > 0) spdlog::info("New connections: {} more not written.", lines.left_out);
+    lines = {.second = second};
+  }
+  if (lines.written == EventLog::kLinesPerSecond) {
+    ++lines.left_out;
+    return;
+  }
+  ++lines.written;
+  spdlog::info("New connection from {}:{} on port {}.", from.address, from.port, from.local_port);
+}
+
+void ConnectionLog::accepted(mqtt::TimeMs now_ms, const broker::Connection& connection,
+                             std::string_view user, bool clean_start) {
+  if (!is_logged(LineLevel::notice)) return events_.count(EventKind::client_connected);
+  const session::Session& session = connection.session();
+  const broker::Peer& from = connection.peer();
+  const std::string id = escaped(session.client_id());
+  const auto line = [&] {
+    const std::string who = user.empty() ? "" : ", u'" + escaped(user) + "'";
+    return fmt::format("New client connected from {}:{} as {} (p{}, c{}, k{}{}).", from.address,
+                       from.port, id, static_cast<int>(session.version()), clean_start ? 1 : 0,
+                       session.keep_alive_s(), who);
+  };
+  events_.note(EventKind::client_connected, LineLevel::notice, now_ms,
+               {{"tenant", escaped(session.tenant())},
+                {"client_id", id},
+                {"user", escaped(user)},
+                {"address", from.address},
+                {"port", std::to_string(from.port)}},
+               line);
+}
+
+void ConnectionLog::ended(mqtt::TimeMs now_ms, const broker::Connection& connection) {
+  const session::Session& session = connection.session();
+  const broker::Peer& from = connection.peer();
+  const bool was_client = !session.tenant().empty();
+  const EventKind kind = event_of(session.end(), was_client);
+  const LineLevel level = connection.was_probe() ? LineLevel::debug : LineLevel::notice;
+  if (!is_logged(level)) return events_.count(kind);
+  const codec::Connect* refused = session.refused();
+  const std::string& requested = refused != nullptr ? refused->client_id : session.client_id();
+  const std::string id = requested.empty() ? "<unknown>" : escaped(requested);
+  const std::string user =
+      refused != nullptr && refused->user_name ? escaped(*refused->user_name) : "";
+  const auto line = [&] {
+    return fmt::format(
+        "Client {} [{}:{}] disconnected{}{}{}", id, from.address, from.port, words(session.end()),
+        *session.end_message() == '\0' ? "" : std::string(" (") + session.end_message() + ")",
+        user.empty() ? "" : " u'" + user + "'");
+  };
+  events_.note(kind, level, now_ms,
+               {{"tenant", escaped(session.tenant())},
+                {"client_id", id},
+                {"address", from.address},
+                {"port", std::to_string(from.port)},
+                {"user", user},
+                {"detail", session.end_message()}},
+               line);
+}
+
+void ConnectionLog::refused(mqtt::TimeMs now_ms, EventKind kind, std::string_view tenant,
+                            const broker::Connection& connection, std::string_view what) {
+  const bool by_limits = kind == EventKind::out_of_tenant_resource;
+  // Log a refused subscription at the default level. Clients often ignore their SUBACK, so this
+  // line may be the only hint why a device gets no messages. Such refusals are rare.
+  const bool subscription = kind == EventKind::sub_action_disallow;
+  const auto level = by_limits      ? config::LogLevel::warning
+                     : subscription ? config::LogLevel::notice
+                                    : config::LogLevel::info;
+  if (!is_logged(level)) {
+    events_.count(kind);
+    return;
+  }
+  events_.note(kind, level, now_ms,
+               {{"tenant", escaped(tenant)},
+                {"client_id", escaped(connection.session().client_id())},
+                {"address", connection.peer().address},
+                // `what` is either the name of a limit, which is safe, or a topic from the client,
+                // which must be escaped.
+                {"what", by_limits ? std::string(what) : escaped(what)}});
+}
+
+void ConnectionLog::done(mqtt::TimeMs now_ms, EventKind kind, std::string_view tenant,
+                         std::string_view what, std::string_view client_id) {
+  if (!wants_details()) {
+    events_.count(kind);
+    return;
+  }
+  events_.note(
+      kind, config::LogLevel::debug, now_ms,
+      {{"tenant", escaped(tenant)}, {"client_id", escaped(client_id)}, {"what", escaped(what)}});
+}
+
+void ConnectionLog::stalled(mqtt::TimeMs now_ms, const broker::Connection& connection,
+                            const mqtt::Publication& next) {
+  const std::string client = escaped(connection.session().client_id());
+  const std::string topic = escaped(next.topic());
+  const std::size_t bytes = next.payload().size();
+  events_.note(EventKind::client_stalled, LineLevel::warning, now_ms,
+               {{"tenant", escaped(connection.session().tenant())},
+                {"client_id", client},
+                {"topic", topic},
+                {"bytes", std::to_string(bytes)}},
+               [&] {
+                 return fmt::format(
+                     "Client {} [{}:{}] has acknowledged nothing for a minute and gets no more "
+                     "messages: its window is full (topic '{}', {} bytes).",
+                     client, connection.peer().address, connection.peer().port, topic, bytes);
+               });
+}
+
+void ConnectionLog::stuck(mqtt::TimeMs now_ms, const broker::Connection& connection,
+                          const mqtt::Publication& message, std::uint32_t ends, bool dropped) {
+  const std::string client = escaped(connection.session().client_id());
+  const std::string topic = escaped(message.topic());
+  const std::string bytes = std::to_string(message.payload().size());
+  events_.note(
+      EventKind::message_stuck, LineLevel::warning, now_ms,
+      {{"tenant", escaped(connection.session().tenant())},
+       {"client_id", client},
+       {"topic", topic},
+       {"bytes", bytes},
+       {"connections", std::to_string(ends)}},
+      [&] {
+        return fmt::format(
+            "{} connections of client {} have ended without an acknowledgement for one message "
+            "(topic '{}', {} bytes): {}.",
+            ends, client, topic, bytes,
+            dropped ? "it is dropped, as mqtt.set_aside_after says"
+                    : "all later ones wait behind it");
+      });
+}
+
+void ConnectionLog::duel(mqtt::TimeMs now_ms, const broker::Connection& connection,
+                         std::string_view other) {
+  const std::string& tenant = connection.identity()->tenant;
+  const std::string& client_id = connection.session().client_id();
+  while (!duels_.empty() &&
+         (duels_.size() == kDuelsMax || now_ms > duels_.front().told_ms + kDuelSilenceMs)) {
+    duels_.pop_front();
+  }
+  for (const Duel& told : duels_) {
+    if (told.tenant == tenant && told.client_id == client_id) return;
+  }
+  duels_.push_back({now_ms, tenant, client_id});
+  const std::string id = escaped(client_id);
+  const broker::Peer& from = connection.peer();
+  const std::string address = from.address + ":" + std::to_string(from.port);
+  events_.note(EventKind::client_id_shared, LineLevel::warning, now_ms,
+               {{"tenant", escaped(connection.identity()->tenant)},
+                {"client_id", id},
+                {"address", address},
+                {"other", std::string(other)}},
+               [&] {
+                 return fmt::format(
+                     "Client id {} is used by several devices, which disconnect each other: {} "
+                     "and {}.",
+                     id, address, other);
+               });
+}
+
+}  // namespace skald::actors

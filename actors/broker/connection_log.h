@@ -1,0 +1,64 @@
+// Log lines about connections. They follow Mosquitto's format, so that existing fail2ban filters
+// match them.
+//
+// Values that clients choose (ids, user names, topics) are cut at 256 bytes. White space, control
+// characters, brackets, single quotes and backslashes in them are written as \xNN. So a client can
+// neither forge a line nor get another address banned, because a fail2ban pattern that contains
+// white space or a bracket never matches inside such a value.
+#pragma once
+
+#include <deque>
+#include <string>
+#include <string_view>
+
+#include "actors/operations/events.h"
+#include "actors/state/messages.h"
+#include "mqtt/broker/connections/connection.h"
+#include "mqtt/broker/monitoring/journal.h"
+
+namespace skald::actors {
+
+/// Returns `text` truncated and escaped as described above, for use in a log line.
+std::string escaped(std::string_view text);
+
+/// Logs a new connection, up to kLinesPerSecond a second. Call on the connection's loop.
+void log_connection(const broker::Peer& from);
+
+/// Counts and logs the events of one loop's broker.
+class ConnectionLog final : public broker::Journal {
+ public:
+  void accepted(mqtt::TimeMs now_ms, const broker::Connection& connection, std::string_view user,
+                bool clean_start) override;
+  void ended(mqtt::TimeMs now_ms, const broker::Connection& connection) override;
+  void refused(mqtt::TimeMs now_ms, EventKind kind, std::string_view tenant,
+               const broker::Connection& connection, std::string_view what) override;
+  void done(mqtt::TimeMs now_ms, EventKind kind, std::string_view tenant, std::string_view what,
+            std::string_view client_id) override;
+  void stalled(mqtt::TimeMs now_ms, const broker::Connection& connection,
+               const mqtt::Publication& next) override;
+  void stuck(mqtt::TimeMs now_ms, const broker::Connection& connection,
+             const mqtt::Publication& message, std::uint32_t ends, bool dropped) override;
+  /// Warns that several devices share a client id, once in ten minutes for each id.
+  void duel(mqtt::TimeMs now_ms, const broker::Connection& connection,
+            std::string_view other) override;
+  bool wants_details() const override { return is_logged(config::LogLevel::debug); }
+
+  EventLog& events() { return events_; }
+
+ private:
+  static constexpr std::size_t kDuelsMax = 1000;
+  static constexpr mqtt::TimeMs kDuelSilenceMs = 600'000;
+
+  /// A logged warning that several devices share a client id. It is remembered so that further
+  /// takeovers do not repeat it.
+  struct Duel {
+    mqtt::TimeMs told_ms = 0;
+    std::string tenant;
+    std::string client_id;
+  };
+
+  EventLog events_;
+  std::deque<Duel> duels_;  // recently logged warnings, oldest first
+};
+
+}  // namespace skald::actors

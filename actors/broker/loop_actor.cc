@@ -1,0 +1,371 @@
+#include "actors/broker/loop_actor.h"
+
+#include <poll.h>
+#include <spdlog/spdlog.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <caf/send.hpp>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "actors/broker/connection_actor.h"
+#include "actors/broker/loop_survey.h"
+#include "actors/net/listener.h"
+#include "actors/process/logging.h"
+#include "config/base/assert.h"
+#include "mqtt/stores/ready.h"
+#include "mqtt/wire/loop_codec.h"
+
+namespace skald::actors {
+
+namespace {
+
+broker::Node node_of(NodeState& node, broker::Shared& shared, broker::Journal& journal) {
+  return {.options = node.options,
+          .epoch = node.epoch,
+          .seed = node.seed,
+          .loops = static_cast<std::uint16_t>(node.connections.size()),
+          .queue_memory_bytes = node.queue_memory.max,
+          .users = node.users,
+          .inbox_ranges = node.ranges[static_cast<std::size_t>(StoreKind::inbox)],
+          .retain_ranges = node.ranges[static_cast<std::size_t>(StoreKind::retain)],
+          .receivers = node.receivers,
+          .usage = node.usage,
+          .shared = shared,
+          .journal = journal,
+          .in_memory_sessions = node.network == nullptr ? &node.in_memory_sessions : nullptr};
+}
+
+}  // namespace
+
+LoopActor::LoopActor(caf::actor_config& config, NodeState& node)
+    : Pinned(config),
+      node_(node),
+      broker_(node_of(node, *this, log_), loop().index(), node.clock.now_ms()) {}
+
+caf::behavior LoopActor::make_behavior() {
+  loop().set_client(this);
+  ticker_.emplace(loop().base(), broker_.tick_period_ms(), [this] {
+    enter();
+    new_burst();
+    broker_.tick(Clock::cluster_us());
+  });
+  alarm_.emplace(loop().base());
+  throttle_event_ = evtimer_new(loop().base(), &LoopActor::on_throttle, this);
+  SKALD_ASSERT(throttle_event_ != nullptr);
+  const std::size_t loops = node_.connections.size();
+  for (std::size_t channel = loop().index();
+       node_.network != nullptr && channel < kDeliveryChannels; channel += loops) {
+    node_.network->listen(port_of_loop(static_cast<std::uint16_t>(channel)),
+                          caf::actor_cast<caf::actor>(ctrl()));
+  }
+  return {[this](const AcceptedSockets& accepted) { input([&] { accept(accepted); }); },
+          [this](const RangeReplies& replies) {
+            input([&] {
+              if (replies.store == StoreKind::retain) {
+                broker_.on_retain_replies(replies.replies);
+              } else {
+                broker_.on_inbox_replies(replies.replies);
+              }
+            });
+          },
+          [this](const InboxBatch& inbox_batch) {
+            input([&] { broker_.on_inbox_batch(inbox_batch); });
+          },
+          [this](const Evicted& evicted) { input([&] { broker_.on_gone(evicted); }); },
+          [this](const EpochsLapsed& lapsed) { input([&] { broker_.on_lapsed(lapsed.epochs); }); },
+          [this](const SessionStateFound& found) { input([&] { broker_.on_state(found); }); },
+          [this](const MessagesFetched& fetched) { input([&] { broker_.on_fetched(fetched); }); },
+          [this](const RouteAnswers& answers) { input([&] { broker_.on_routes(answers); }); },
+          [this](const Handover& handover) { input([&] { broker_.on_batch(*handover.batch); }); },
+          [this](const PeerFrames& frames) { input([&] { hear(frames); }); },
+          [this](const PeerChanged& change) {
+            if (change.connected) input([&] { broker_.on_connected(change.node); });
+          },
+          [this](const CreditReturn& returned) {
+            for (const dispatch::Credit& credit : returned.credits) broker_.on_credit(credit);
+          },
+          [this](const CredentialVerdict& verdict) { input([&] { broker_.on_verdict(verdict); }); },
+          [this](const Vouched& vouched) { input([&] { broker_.on_vouched(vouched); }); },
+          [this](const RightsTold& told) { input([&] { broker_.on_told(told); }); },
+          [this](const NewRules& rules) {
+            input([&] { broker_.on_rules(rules.users, *rules.options); });
+            return RulesTaken{};
+          },
+          [this](const ReportWanted& wanted) { return report(wanted); },
+          [this](const PartWanted& wanted) {
+            const auto done = [to = caf::actor_cast<caf::actor>(current_sender()),
+                               question = wanted.question, actor = wanted.actor](admin::Part part) {
+              caf::anon_send(to, PartSeen{question, actor, std::move(part)});
+            };
+            input([&] { LoopSurvey(broker_, node_, loop().index()).look(wanted, done); });
+          },
+          [this](const OperatorCommand& command) { input([&] { obey(command); }); },
+          [this](const SysUpdate& update) { input([&] { broker_.on_sys(update); }); },
+          [this](FeedMore) { input([&] { broker_.feed(); }); },
+          [this](Stop) {
+            stop_asked_by_ = current_sender();
+            for (auto* line : {&tls_line_, &plain_line_}) {
+              line->clear([this](const Accepted& socket) { drop(socket); });
+            }
+            input([&] { broker_.stop(); });
+          }};
+}
+
+void LoopActor::on_exit() {
+  loop().set_client(nullptr);
+  ticker_.reset();
+  alarm_.reset();
+  if (throttle_event_ != nullptr) event_free(std::exchange(throttle_event_, nullptr));
+}
+
+void LoopActor::new_burst() {
+  broker_.set_time(node_.clock.now_ms());
+  broker_.set_disk(node_.state().disk_full, node_.state().cannot_commit);
+  broker_.set_queues_full(node_.queue_memory.full());
+  broker_.set_drain(node_.state().drain_rate, node_.state().is_leaving);
+  broker_.new_burst();
+}
+
+void LoopActor::on_throttle(evutil_socket_t, short, void* self) noexcept {
+  auto* loop_actor = static_cast<LoopActor*>(self);
+  loop_actor->enter();
+  loop_actor->new_burst();
+  loop_actor->broker_.tick_throttle(Clock::cluster_us());
+}
+
+void LoopActor::on_round() noexcept {
+  enter();
+  new_burst();
+  begin_handshakes();
+  const std::uint64_t now_us = Clock::monotonic_us();
+  if (const std::uint64_t us = broker_.end_round(now_us)) alarm_->wake_within(us, now_us);
+  carry_out();
+  ticker_->set_period(broker_.tick_period_ms());
+  if (stop_asked_by_ != nullptr) maybe_stopped();
+  if (const std::uint64_t us = broker_.pause_us()) loop().pause(us);
+}
+
+// -- queries from the broker
+
+std::string_view LoopActor::intern(std::string_view tenant) {
+  return node_.tenants.intern(std::string(tenant));
+}
+
+std::shared_ptr<const retain::RetainSnapshot> LoopActor::newer_retained(std::uint64_t& version) {
+  return node_.retained.newer(version);
+}
+
+session::Stuck LoopActor::stuck_of(const inbox::Name& name, inbox::Incarnation birth) {
+  return node_.stuck.of(name, birth);
+}
+
+broker::Leases LoopActor::leases() const {
+  if (node_.network == nullptr) return {};
+  return {Clock::cluster_us(), node_.act_until_us(), node_.epoch_until_us,
+          node_.serve_until(StoreKind::retain)};
+}
+
+std::uint64_t LoopActor::silent_us(NodeId node) const {
+  return node_.network == nullptr ? ~std::uint64_t{0} : node_.network->silent_us(node);
+}
+
+EpochNumber LoopActor::ended(NodeId node) const {
+  if (auto newer = node_.ended_epochs.newer(ended_version_)) ended_ = std::move(newer);
+  if (!ended_) return {};
+  const auto found = ended_->find(node);
+  return found == ended_->end() ? EpochNumber{} : found->second;
+}
+
+void LoopActor::ended_behind(const inbox::Name& name, inbox::Incarnation birth, inbox::Seq seq) {
+  node_.stuck.ended(name, birth, seq);
+}
+
+// -- carrying out the broker's output (broker::Ready)
+
+void LoopActor::send_all(broker::Ready ready) {
+  enter();
+  ask_authenticator(ready);
+  send_to_loops(ready);
+  if (node_.network != nullptr) send_to_nodes(ready);
+  if (!ready.route_requests.empty()) {
+    caf::anon_send(node_.route_keeper,
+                   RouteRequests{loop().index(), std::move(ready.route_requests)});
+  }
+  ask_stores(ready);
+  for (const inbox::Evict& evict : ready.evictions) {
+    InboxBatch inbox_batch;
+    inbox_batch.evictions.push_back(evict);
+    caf::anon_send(node_.loop_actors[stores::loop_of(evict.owner.session)], std::move(inbox_batch));
+  }
+  for (Evicted& evicted : ready.gone_for) {
+    // If the session's owner is on another node, send the message to the inbox store, which
+    // forwards it.
+    const bool here = evicted.owner.epoch == node_.epoch;
+    const caf::actor& to = here ? node_.loop_actors[stores::loop_of(evicted.owner.session)]
+                                : node_.stores[static_cast<std::size_t>(StoreKind::inbox)];
+    caf::anon_send(to, std::move(evicted));
+  }
+  for (const Notice& notice : ready.notices) log_notice(notice);
+  if (ready.feed) send(caf::actor_cast<caf::actor>(ctrl()), FeedMore{});
+  if (ready.watch_throttle && !evtimer_pending(throttle_event_, nullptr)) {
+    const timeval period{0, inbox::InsertThrottle::kTickUs};
+    event_add(throttle_event_, &period);
+  }
+}
+
+void LoopActor::ask_stores(broker::Ready& ready) {
+  if (!ready.retain.empty()) {
+    send(node_.stores[static_cast<std::size_t>(StoreKind::retain)],
+         RangeRequests{std::move(ready.retain)});
+  }
+  const caf::actor& inboxes = node_.stores[static_cast<std::size_t>(StoreKind::inbox)];
+  for (broker::InboxRequest& inbox_request : ready.inbox) {
+    if (auto* requests = std::get_if<broker::Requests>(&inbox_request)) {
+      send(inboxes, RangeRequests{std::move(*requests)});
+    } else if (auto* state = std::get_if<SessionStateWanted>(&inbox_request)) {
+      send(inboxes, std::move(*state));
+    } else if (auto* fetch = std::get_if<FetchMessages>(&inbox_request)) {
+      send(inboxes, std::move(*fetch));
+    } else if (auto* pass = std::get_if<PassOn>(&inbox_request)) {
+      send(inboxes, std::move(*pass));
+    } else {
+      send(inboxes, std::move(std::get<IntentsDone>(inbox_request)));
+    }
+  }
+}
+
+void LoopActor::ask_authenticator(broker::Ready& ready) {
+  for (auth::Login& login : ready.logins) {
+    caf::anon_send(node_.authenticator, Credentials{std::move(login)});
+  }
+  for (TokenCheck& token : ready.tokens) caf::anon_send(node_.authenticator, std::move(token));
+  for (ServiceQuestion& question : ready.questions) {
+    caf::anon_send(node_.authenticator, std::move(question));
+  }
+  for (const ClientLeft& left : ready.left) caf::anon_send(node_.authenticator, left);
+  if (ready.failed_logins > 0) {
+    node_.auth_counters.failures.fetch_add(ready.failed_logins, std::memory_order_relaxed);
+  }
+}
+
+void LoopActor::send_to_loops(broker::Ready& ready) {
+  for (auto& [to, batch] : ready.batches) {
+    caf::anon_send(node_.loop_actors[to],
+                   Handover{std::make_shared<const dispatch::LoopBatch>(std::move(batch))});
+  }
+  if (!ready.credits.empty()) {
+    std::vector<std::vector<dispatch::Credit>> by_loop(node_.loop_actors.size());
+    for (const dispatch::Credit& credit : ready.credits) by_loop[credit.loop].push_back(credit);
+    for (std::size_t to = 0; to < by_loop.size(); ++to) {
+      if (by_loop[to].empty()) continue;
+      caf::anon_send(node_.loop_actors[to], CreditReturn{std::move(by_loop[to])});
+    }
+  }
+}
+
+void LoopActor::send_to_nodes(const broker::Ready& ready) {
+  for (const wire::DeliveryBatch& batch : ready.delivery_batches) {
+    node_.network->send(batch.to.node, Channel::bulk, port_of_loop(batch.channel),
+                        wire::encode(batch));
+  }
+  const auto send_back = [this](const auto& answers) {
+    for (const auto& one : answers) {
+      node_.network->send(one.from.node, Channel::bulk, port_of_loop(one.channel),
+                          wire::encode(one));
+    }
+  };
+  send_back(ready.held_lists);
+  send_back(ready.delivery_acks);
+}
+
+void LoopActor::hear(const PeerFrames& frames) {
+  for (const std::string& bytes : frames.frames) {
+    const Result<wire::LoopFrame> frame = wire::decode_loop_frame(bytes);
+    if (!frame) {
+      spdlog::warn("node {:x}: {}", frames.from.value, frame.error().message);
+      continue;
+    }
+    broker_.on_frame(*frame);
+  }
+}
+
+// -- accepting connections, reporting stats, stopping
+
+void LoopActor::accept(const AcceptedSockets& accepted) {
+  for (const Accepted& socket : accepted.sockets) {
+    auto& line = socket.listener->has_tls() ? tls_line_ : plain_line_;
+    if (socket.from.own || line.enter(socket, broker_.now_ms())) serve(socket);
+  }
+}
+
+void LoopActor::begin_handshakes() {
+  const auto if_gone = [this](const Accepted& socket) { return end_if_gone(socket); };
+  for (auto* line : {&tls_line_, &plain_line_}) {
+    for (const Accepted& socket : line->end_round(broker_.now_ms(), if_gone)) serve(socket);
+  }
+  if (tls_line_.empty() && plain_line_.empty()) return;
+  // More handshakes are waiting. Send ourselves an empty message to trigger another round, so that
+  // open sockets are served in between.
+  send(caf::actor_cast<caf::actor>(ctrl()), AcceptedSockets{});
+}
+
+bool LoopActor::end_if_gone(const Accepted& socket) {
+  pollfd hang_up{.fd = socket.fd, .events = POLLRDHUP, .revents = 0};
+  if (poll(&hang_up, 1, 0) != 1) return false;
+  char sent[4096];
+  const std::size_t size =
+      socket.listener->has_tls()
+          ? 0
+          : std::max<ssize_t>(0, recv(socket.fd, sent, sizeof sent, MSG_PEEK | MSG_DONTWAIT));
+  const bool is_all = size != sizeof sent;
+  if (is_all && broker::is_only_connect({sent, size})) {
+    ++abandoned_;
+    drop(socket);
+  } else {
+    serve(socket);
+  }
+  return true;
+}
+
+void LoopActor::drop(const Accepted& socket) {
+  close(socket.fd);
+  closed();
+}
+
+void LoopActor::serve(const Accepted& socket) {
+  const caf::actor made =
+      spawn_pinned<ConnectionActor, caf::hidden + caf::lazy_init>(loop(), *this, socket);
+  auto* session = static_cast<ConnectionActor*>(caf::actor_cast<caf::abstract_actor*>(made));
+  session->start();
+  broker_.add(session->connection());
+}
+
+void LoopActor::obey(const OperatorCommand& command) {
+  const auto from = caf::actor_cast<caf::actor>(current_sender());
+  LoopSurvey(broker_, node_, loop().index())
+      .obey(command.command, [from, asker = command.asker](admin::Answer answer) {
+        caf::anon_send(from, Commanded{asker, std::move(answer)});
+      });
+}
+
+LoopReport LoopActor::report(const ReportWanted& wanted) {
+  log_.events().tell_left_out(node_.clock.now_ms());
+  LoopReport report = broker_.report();
+  report.round = wanted.round;
+  report.load.handshakes = tls_line_.size() + plain_line_.size();
+  report.load.handshakes_abandoned_total = abandoned_;
+  report.events = log_.events().counts();
+  return report;
+}
+
+void LoopActor::maybe_stopped() {
+  if (!broker_.is_idle()) return;
+  const auto asked = caf::actor_cast<caf::actor>(std::exchange(stop_asked_by_, nullptr));
+  caf::anon_send(asked, Stopped{"loop actor " + std::to_string(loop().index())});
+}
+
+}  // namespace skald::actors

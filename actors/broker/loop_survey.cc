@@ -1,0 +1,382 @@
+#include "actors/broker/loop_survey.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <type_traits>
+#include <utility>
+
+#include "actors/operations/queue_questions.h"
+#include "actors/operations/trace_marks.h"
+#include "actors/state/known_tenants.h"
+#include "config/keys.h"
+#include "mqtt/broker/connections/connection.h"
+#include "mqtt/codec/reasons.h"
+
+namespace skald::actors {
+
+namespace {
+
+using session::Session;
+
+constexpr mqtt::TimeMs kLongMs = 1000;  // shorter waits are not reported
+
+bool is_connected(const broker::Connection& connection) {
+  return connection.session().state() == Session::State::connected && !connection.buried;
+}
+
+bool is_called(const broker::Connection& connection, const admin::ClientName& name) {
+  return is_connected(connection) && connection.session().client_id() == name.id &&
+         connection.session().tenant() == name.tenant;
+}
+
+std::string text_of(const broker::Peer& peer) {
+  const bool v6 = peer.address.find(':') != std::string::npos;
+  return (v6 ? "[" + peer.address + "]" : peer.address) + ":" + std::to_string(peer.port);
+}
+
+/// Describes what the session is waiting for. Empty if it waits only for its client.
+std::string wait_of(const Session& session) {
+  if (session.subscribing()) return "its subscription is not known to all nodes yet";
+  if (session.publish_blocked()) return "a receiver of its messages, or their storage, is slow";
+  return {};
+}
+
+std::string state_of(const Session& session) {
+  std::string state = wait_of(session);
+  if (session.slow()) return "takes messages too slowly: those of QoS 0 are dropped";
+  if (session.behind()) return "behind with its messages";
+  return state;
+}
+
+/// Tells an operator whether this client can receive messages on `topic` (for admin::ShowRoute).
+const char* way_to(const Session& session, std::string_view topic) {
+  if (!session.may_receive(topic)) return "not at all: no right to the topic";
+  return session.slow() ? "connected, but too slow for QoS 0" : "connected";
+}
+
+void add(const std::string& filter, const codec::SubscriptionOptions& options, std::uint32_t id,
+         admin::ClientDetail& to) {
+  to.subscriptions.push_back({filter, static_cast<std::uint64_t>(options.qos), id, options.no_local,
+                              options.retain_as_published});
+}
+
+admin::Answer answer_of(codec::ReasonCode code, bool subscribes) {
+  if (codec::is_error(code) || code == codec::ReasonCode::no_subscription_existed)
+    return admin::Refused{std::string(admin::Refused::kNotDone) + codec::name(code)};
+  if (!subscribes) return admin::Done{"unsubscribed"};
+  return admin::Done{"subscribed with QoS " + std::to_string(static_cast<int>(code))};
+}
+
+}  // namespace
+
+/// Iterates backwards, so that no connection is missed if another closes between calls. Closing
+/// moves the last connection into the freed slot, and we have already visited the last one.
+template <class Visit>
+std::string LoopSurvey::each(const std::string& resume, Visit visit) {
+  broker::Connections& all = broker_.connections();
+  std::size_t left = all.size();
+  if (!resume.empty()) left = std::min<std::size_t>(left, std::strtoull(resume.c_str(), {}, 10));
+  for (std::size_t seen = 0; seen < kAtOnce && left > 0; ++seen) visit(all.at(--left));
+  return left == 0 ? std::string() : std::to_string(left);
+}
+
+admin::ClientSeen LoopSurvey::describe(const broker::Connection& connection) const {
+  const Session& session = connection.session();
+  const mqtt::TimeMs now_ms = broker_.now_ms();
+  admin::ClientSeen seen;
+  seen.name = {std::string(session.tenant()), session.client_id()};
+  if (connection.identity()) seen.user = connection.identity()->user;
+  seen.connected = true;
+  seen.node = node_.epoch.node;
+  seen.address = text_of(connection.peer());
+  seen.listener = connection.peer().local_port;
+  seen.since_ms = (connection.incarnation >> inbox::kIncarnationBits) / 1000;
+  seen.version = session.is_v5() ? "5" : codec::name(session.version());
+  seen.keep_alive_s = session.keep_alive_s();
+  seen.silent_ms = now_ms - std::min(now_ms, session.last_received_ms());
+  seen.unsent_bytes = session.output().size();
+  seen.in_flight = session.in_flight();
+  seen.state = state_of(session);
+  seen.persistent = session.persistent();
+  seen.expires_s = session.session_expiry_s();
+  seen.queued = session.queued();
+  seen.queued_bytes = session.queued_bytes();
+  if (connection.durable) {
+    seen.subscriptions = connection.durable->subscriptions.size();
+  } else if (session.subscriptions() != nullptr) {
+    seen.subscriptions = session.subscriptions()->size();
+  }
+  return seen;
+}
+
+template <class Question>
+admin::Part LoopSurvey::part(const Question&, const std::string&) {
+  return {admin::Refused{}, {}};
+}
+
+template <>
+admin::Part LoopSurvey::part(const admin::ListClients& question, const std::string& resume) {
+  admin::Clients found;
+  if (question.state == "away") return {std::move(found), {}};
+  std::string next = each(resume, [&](const broker::Connection& connection) {
+    const Session& session = connection.session();
+    const bool fits =
+        is_connected(connection) &&
+        (question.tenant.empty() || session.tenant() == question.tenant) &&
+        session.client_id().starts_with(question.prefix) &&
+        connection.identity()->user.starts_with(question.user) &&
+        (question.address.empty() || text_of(connection.peer()).starts_with(question.address)) &&
+        std::pair(session.tenant(), std::string_view(session.client_id())) >
+            std::pair(std::string_view(question.after.tenant), std::string_view(question.after.id));
+    if (fits) found.clients.push_back(describe(connection));
+  });
+  return {std::move(found), std::move(next)};
+}
+
+/// Reports 0 waiting and handled messages for each session, because connection actors are driven by
+/// socket events, not by their mailboxes.
+template <>
+admin::Part LoopSurvey::part(const admin::ListSessions& question, const std::string& resume) {
+  admin::Actors found;
+  std::string next = each(resume, [&](const broker::Connection& connection) {
+    if (!is_connected(connection)) return;
+    const Session& session = connection.session();
+    std::string name = config::escaped(std::string(session.tenant()) + "/" + session.client_id());
+    if (name <= question.after) return;
+    found.actors.push_back(
+        {node_.epoch.node, "session", "loop " + std::to_string(loop_), 0, 0, std::move(name)});
+  });
+  return {std::move(found), std::move(next)};
+}
+
+template <>
+admin::Part LoopSurvey::part(const admin::ShowClient& question, const std::string& resume) {
+  admin::ClientDetail found;
+  std::string next = each(resume, [&](const broker::Connection& connection) {
+    if (!is_called(connection, question.name)) return;
+    found.client.push_back(describe(connection));
+    // A persistent session's subscriptions are reported by its inbox.
+    const Session::Subscriptions* all = connection.session().subscriptions();
+    if (all == nullptr || connection.session().persistent()) return;
+    for (auto one = all->upper_bound(question.after); one != all->end(); ++one) {
+      if (found.subscriptions.size() > admin::rows_of(question.limit)) break;
+      add(one->first, one->second.options, one->second.id, found);
+    }
+  });
+  return {std::move(found), std::move(next)};
+}
+
+template <>
+admin::Part LoopSurvey::part(const admin::ShowQueue& question, const std::string& resume) {
+  admin::Queue found;
+  std::string next = each(resume, [&](const broker::Connection& connection) {
+    if (!is_called(connection, question.name) || connection.session().persistent()) return;
+    found.found = true;
+    const std::size_t most = question.after + admin::rows_of(question.limit) + 1;
+    std::uint64_t number = 0;  // position in the queue, used in place of a sequence number
+    connection.session().visit_queued(most,
+                                      [&](const mqtt::Publication& publication, codec::QoS qos) {
+                                        if (++number <= question.after) return;
+                                        admin::QueuedMessage& row = found.messages.emplace_back();
+                                        row.seq = number;
+                                        row.qos = static_cast<std::uint64_t>(qos);
+                                        actors::describe(publication, row);
+                                      });
+  });
+  return {std::move(found), std::move(next)};
+}
+
+/// Lists this loop's transient sessions that have a subscription matching the topic. Persistent
+/// sessions are listed by the admin actor of the node that the operator asked.
+template <>
+admin::Part LoopSurvey::part(const admin::ShowRoute& question, const std::string&) {
+  admin::Route found;
+  dispatch::ReceiverTries tries;
+  std::uint64_t version = 0;
+  node_.receivers.refresh(tries, version);
+  const std::uint64_t most = admin::rows_of(question.limit);
+  const auto add = [&](const Session& session, const std::string& filter, std::string group,
+                       codec::QoS qos, bool no_local) {
+    found.more |= found.receivers.size() == most;
+    if (found.more) return;
+    found.receivers.push_back({session.client_id(), filter, std::move(group),
+                               way_to(session, question.topic), node_.epoch.node,
+                               static_cast<std::uint64_t>(qos), no_local});
+  };
+  const auto match = [&question](const auto& of_tenants, auto visit) {
+    if (const auto* trie = of_tenants.find(question.tenant))
+      trie->match_named(question.topic, visit);
+  };
+  match(tries.local, [&](const std::string& filter, const auto& receivers) {
+    if (const dispatch::LoopSubscribers* mine = receivers.find(loop_)) {
+      for (const dispatch::LocalSubscription& one : mine->sessions) {
+        add(*one.session, filter, {}, one.options.qos, one.options.no_local);
+      }
+    }
+  });
+  match(tries.routes.tries(), [&](const std::string& filter, const auto& routes) {
+    routes->groups().for_each([&](const auto& group) {
+      const std::string name(topic::parse_filter(group.key()).group);
+      for (const dist::SessionMember& member : group.value.members) {
+        if (member.epoch != node_.epoch || member.loop != loop_) continue;
+        const Session* session = broker_.dispatch().find(member.session);
+        if (session != nullptr) add(*session, filter, name, member.qos, false);
+      }
+    });
+  });
+  return {std::move(found), {}};
+}
+
+template <>
+admin::Part LoopSurvey::part(const admin::ListWaits& question, const std::string& resume) {
+  admin::Waits found;
+  const mqtt::TimeMs now_ms = broker_.now_ms();
+  std::string next = each(resume, [&](const broker::Connection& connection) {
+    const Session& session = connection.session();
+    const mqtt::TimeMs since_ms =
+        session.publish_blocked() ? session.blocked_ms() : session.last_received_ms();
+    const mqtt::TimeMs waits_ms = now_ms - std::min(now_ms, since_ms);
+    if (connection.buried || waits_ms < kLongMs ||
+        found.waits.size() >= admin::rows_of(question.limit)) {
+      return;
+    }
+    std::string name = session.client_id(), reason = wait_of(session);
+    if (session.state() == Session::State::connecting) {
+      name = session.connect_packet().client_id;
+      reason = connection.identity() == nullptr ? "its login is still being checked"
+                                                : "its session is not free, or not found yet";
+      if (*connection.why_kept_out() != '\0') reason = connection.why_kept_out();
+    } else if (session.state() != Session::State::connected) {
+      return;
+    }
+    if (reason.empty()) return;
+    name = (name.empty() ? "(no client id)" : name) + " " + text_of(connection.peer());
+    found.waits.push_back({node_.epoch.node, "client", std::move(name), waits_ms, reason});
+  });
+  return {std::move(found), std::move(next)};
+}
+
+template <>
+admin::Part LoopSurvey::part(const admin::Kick& command, const std::string& resume) {
+  const auth::Account* account = broker_.authority().directory().by_login(command.name);
+  const std::string user = account == nullptr
+                               ? auth::spelled_out(command.name)
+                               : account->identity->tenant + "/" + account->identity->user;
+  admin::Kicked kicked;
+  std::string next = each(resume, [&](broker::Connection& connection) {
+    if (!is_connected(connection) || connection.peer().own) return;
+    const auth::Identity& who = *connection.identity();
+    if (command.kind == "user" ? who.tenant + "/" + who.user != user : who.tenant != command.name)
+      return;
+    connection.close(codec::ReasonCode::administrative_action, session::End::administrative,
+                     "by an operator");
+    ++kicked.closed;
+  });
+  return {std::move(kicked), std::move(next)};
+}
+
+/// Redirects this loop's share of `command.count` clients. If the count does not divide evenly, the
+/// loops take turns with the remainder, so that it does not always fall to a loop without clients.
+template <>
+admin::Part LoopSurvey::part(const admin::MoveClients& command, const std::string&) {
+  const std::size_t loops = node_.connections.size();
+  const std::size_t turn = (loop_ + broker_.now_ms() / 1000) % loops;
+  const auto [closed, left] = broker_.move_clients((command.count + turn) / loops, command.to);
+  return {admin::Moved{{},
+                       closed,
+                       left,
+                       node::why_not_ready(node_.state()).empty(),
+                       node_.options.node.public_address},
+          {}};
+}
+
+template <>
+admin::Part LoopSurvey::part(const admin::Disconnect& command, const std::string& resume) {
+  admin::Answer answer = admin::Refused{};
+  std::string next = each(resume, [&](broker::Connection& connection) {
+    if (!is_called(connection, command.name)) return;
+    connection.close(codec::ReasonCode::administrative_action, session::End::administrative,
+                     "by an operator");
+    answer = admin::Done{"the connection of " + command.name.id + " is closed"};
+  });
+  return {std::move(answer), std::move(next)};
+}
+
+template <>
+admin::Part LoopSurvey::part(const admin::ReadTrace& question, const std::string&) {
+  const NodeId node = node_.epoch.node;
+  trace::Tracer::Answer read =
+      broker_.read_trace({question.name.tenant, question.name.id, question.filter},
+                         admin::TraceMarks(question.after).of(node, loop_));
+  admin::TraceMarks mark;
+  mark.set(node, loop_, read.last);
+  admin::Trace found{.scope = {},
+                     .lines = {},
+                     .left_out = read.left_out,
+                     .next = mark.text(),
+                     .more = read.more,
+                     .busy = read.refused};
+  for (trace::Line& line : read.lines) {
+    const bool has_packet = line.packet != codec::PacketType::reserved;
+    found.lines.push_back({.at_ms = line.at_ms,
+                           .node = node,
+                           .client = std::move(line.client),
+                           .event = trace::name(line.what),
+                           .packet = has_packet ? codec::name(line.packet) : "",
+                           .packet_id = line.packet_id,
+                           .topic = std::move(line.topic),
+                           .qos = static_cast<std::uint64_t>(line.qos),
+                           .bytes = line.bytes,
+                           .reason = std::move(line.reason)});
+  }
+  return {std::move(found), {}};
+}
+
+void LoopSurvey::obey(const admin::Question& command, std::function<void(admin::Answer)> done) {
+  const auto told = [done = std::move(done)](const Result<std::string>& result) {
+    result ? done(admin::Done{*result}) : done(admin::Refused{result.error().message});
+  };
+  broker::DeclaredQueues& queues = broker_.declared_queues();
+  if (const auto* purge = std::get_if<admin::PurgeQueue>(&command)) {
+    return queues.command(purge->tenant, purge->name, queue::Purge{}, told);
+  }
+  if (const auto* requeue = std::get_if<admin::Requeue>(&command)) {
+    return queues.command(requeue->tenant, requeue->name, queue::MoveBack{}, told);
+  }
+  if (const auto* undeclare = std::get_if<admin::UndeclareQueue>(&command)) {
+    return queues.command(undeclare->tenant, undeclare->name, queue::Undeclare{}, told);
+  }
+  const auto& declare = std::get<admin::DeclareQueue>(command);
+  const Status known = check_tenant_may_exist(declare.tenant, node_);
+  known ? queues.declare(admin::options_of(declare), told) : told(known.error());
+}
+
+std::optional<std::pair<admin::ClientName, broker::Subscriptions::OperatorChange>>
+subscription_change(const admin::Question& question) {
+  using Change = broker::Subscriptions::OperatorChange;
+  if (const auto* add = std::get_if<admin::SubscribeClient>(&question))
+    return std::pair(add->name, Change{add->filter, static_cast<codec::QoS>(add->qos), {}});
+  if (const auto* remove = std::get_if<admin::UnsubscribeClient>(&question))
+    return std::pair(remove->name, Change{remove->filter, std::nullopt, {}});
+  return std::nullopt;
+}
+
+void LoopSurvey::look(const PartWanted& wanted, const std::function<void(admin::Part)>& done) {
+  auto change = subscription_change(*wanted.what);
+  if (!change)
+    return done(
+        std::visit([&](const auto& one) { return part(one, wanted.resume); }, *wanted.what));
+  change->second.done = [done,
+                         subscribes = change->second.qos.has_value()](codec::ReasonCode code) {
+    done({answer_of(code, subscribes), {}});
+  };
+  if (wanted.away) return broker_.subscriptions().change(*wanted.away, std::move(change->second));
+  broker::Connection* client = nullptr;
+  std::string next = each(wanted.resume, [&](broker::Connection& connection) {
+    if (is_called(connection, change->first) && !connection.peer().own) client = &connection;
+  });
+  if (client == nullptr) return done({admin::Refused{}, std::move(next)});
+  broker_.subscriptions().change(*client, std::move(change->second));
+}
+
+}  // namespace skald::actors

@@ -1,0 +1,63 @@
+// Answers operators' questions about one loop: which clients it has, what they are waiting for, and
+// which of them would receive a topic.
+//
+// Runs on the loop. Each call scans at most kAtOnce connections and returns where to resume, so
+// even a question about a hundred thousand clients does not stall the loop.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <string>
+
+#include "actors/operations/gathering.h"
+#include "actors/state/messages.h"
+#include "actors/state/node_state.h"
+#include "mqtt/broker/broker.h"
+
+namespace skald::actors {
+
+/// Converts an admin::SubscribeClient or UnsubscribeClient into a change for the broker. The
+/// change's `done` callback is left unset. Returns nullopt for any other question.
+std::optional<std::pair<admin::ClientName, broker::Subscriptions::OperatorChange>>
+subscription_change(const admin::Question& question);
+
+class LoopSurvey {
+ public:
+  static constexpr std::size_t kAtOnce = 200;
+
+  LoopSurvey(broker::Broker& broker, const NodeState& node, std::uint16_t loop)
+      : broker_(broker), node_(node), loop_(loop) {}
+
+  /// Computes this loop's part of an answer, and passes it to `done`. That happens before look()
+  /// returns, unless the question changes subscriptions.
+  void look(const PartWanted& wanted, const std::function<void(admin::Part)>& done);
+  /// Carries out an operator's command on a queue, such as declare or purge. The first loop handles
+  /// these commands (admin::Handler::first_loop). `done` may be called before obey() returns.
+  void obey(const admin::Question& command, std::function<void(admin::Answer)> done);
+
+ private:
+  /// Calls visit(broker::Connection&) for the next batch of connections; returns where to resume.
+  template <class Visit>
+  std::string each(const std::string& resume, Visit visit);
+  admin::ClientSeen describe(const broker::Connection& connection) const;
+
+  /// Specialised for each question that the loops answer (admin::Handler::loops).
+  template <class Question>
+  admin::Part part(const Question& question, const std::string& resume);
+
+  broker::Broker& broker_;
+  const NodeState& node_;
+  const std::uint16_t loop_;
+};
+
+/// Fills a row of an answer from a message, truncating the payload.
+template <class Row>
+void describe(const mqtt::Publication& publication, Row& row) {
+  row.topic = publication.topic();
+  row.bytes = publication.payload().size();
+  row.payload = publication.payload().substr(0, admin::kPayloadShown);
+  row.received_ms = publication.info().stamp_ms;
+  row.expires_ms = publication.info().expiry_ms;
+}
+
+}  // namespace skald::actors

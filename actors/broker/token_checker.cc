@@ -1,0 +1,88 @@
+#include "actors/broker/token_checker.h"
+
+#include <spdlog/spdlog.h>
+
+#include <caf/send.hpp>
+#include <chrono>
+#include <utility>
+
+namespace skald::actors {
+
+namespace {
+
+void fetch_keys_if_due(TokenCheckerActor* self, NodeState& node) {
+  TokenCheckerState& state = self->state;
+  if (state.keys.url().empty()) return;
+  if (!std::exchange(state.ticks, true)) self->delayed_send(self, std::chrono::seconds(1), Tick{});
+  if (!state.keys.take_fetch(node.clock.now_ms())) return;
+  ++node.auth_counters.key_fetches;
+  auto done = [checker =
+                   caf::actor_cast<caf::actor>(self)](const http::Client::Response& response) {
+    caf::anon_send(checker, KeysFetched{response.status, response.body});
+  };
+  state.http->post({.url = state.keys.url(), .body = {}, .done = std::move(done)});
+}
+
+void set_issuer(TokenCheckerActor* self, NodeState& node, const config::AuthOptions& options) {
+  TokenCheckerState& state = self->state;
+  const http::Client::Options http{.timeout_ms = options.http_timeout_ms,
+                                   .ca_file = options.http_ca_file};
+  if (state.http) {
+    state.http->set_options(http);
+  } else if (!options.token_jwks_url.empty()) {
+    state.http = std::make_unique<http::Client>(http, "", state.counters);
+  }
+  state.keys.set_url(options.token_jwks_url);
+  fetch_keys_if_due(self, node);
+}
+
+void take_keys(TokenCheckerState& state, NodeState& node, const KeysFetched& fetched) {
+  const std::size_t before = state.keys.size();
+  const Status taken = state.keys.fetched(fetched.status, fetched.body, node.clock.now_ms());
+  const bool has_failed = std::exchange(state.failing, !taken);
+  if (!taken) ++node.auth_counters.key_fetch_failures;
+  if (!taken && !has_failed) {
+    spdlog::warn("[auth] token_jwks_url: cannot fetch keys: {}; the {} known keys stay",
+                 taken.error().message, before);
+  } else if (taken && (has_failed || before != state.keys.size() || before == 0)) {
+    spdlog::info("[auth] token_jwks_url: {} usable keys", state.keys.size());
+  }
+}
+
+void check_token(TokenCheckerActor* self, NodeState& node, const TokenCheck& wanted,
+                 const caf::actor_addr& asker) {
+  AuthCounters& counters = node.auth_counters;
+  const std::uint64_t now_ms = node.clock.now_ms();
+  auth::LoginAnswer answer = kTokensBusy;
+  if (now_ms < wanted.until_ms) {
+    answer = self->state.keys.check(*wanted.rules, wanted.token, now_ms, Clock::wall_ms());
+  } else {
+    ++counters.refused_busy;
+  }
+  if (answer.result == auth::ServiceResult::allow) ++counters.tokens;
+  if (answer.result == auth::ServiceResult::deny) ++counters.failures;
+  counters.token_bytes.fetch_sub(wanted.token.size(), std::memory_order_relaxed);
+  // Do not look the loop up by its number. A backlog can outlast a liveness epoch, and the next
+  // epoch's loops use the same request numbers for other clients.
+  if (const auto loop = caf::actor_cast<caf::actor>(asker)) {
+    self->send(loop, Vouched{broker::token_of(wanted.id), std::move(answer)});
+  }
+  fetch_keys_if_due(self, node);
+}
+
+}  // namespace
+
+caf::behavior token_checker(TokenCheckerActor* self, NodeState* node) {
+  set_issuer(self, *node, node->options.auth);
+  return {[self, node](const TokenCheck& wanted, const caf::actor_addr& asker) {
+            check_token(self, *node, wanted, asker);
+          },
+          [self, node](const KeysFetched& fetched) { take_keys(self->state, *node, fetched); },
+          [self, node](const NewRules& rules) { set_issuer(self, *node, rules.options->auth); },
+          [self, node](Tick) {
+            self->state.ticks = false;
+            fetch_keys_if_due(self, *node);
+          }};
+}
+
+}  // namespace skald::actors

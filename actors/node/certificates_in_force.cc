@@ -1,0 +1,56 @@
+#include "actors/node/certificates_in_force.h"
+
+#include <cstdint>
+#include <utility>
+#include <vector>
+
+#include "config/changes.h"
+#include "gossip/hello.h"
+
+namespace skald::actors {
+
+Status CertificatesInForce::begin() {
+  if (Status made = node_.listeners.make(node_.options); !made) return made;
+  auto of_cluster = read_of_cluster(node_.options);
+  if (!of_cluster) return of_cluster.error();
+  of_cluster_ = std::move(*of_cluster);
+  note_expiries();
+  // Warn of expiry right away. With an expired certificate, other nodes refuse this one, and
+  // startup may never finish.
+  look();
+  return {};
+}
+
+Status CertificatesInForce::renew(const config::Options& wanted) {
+  auto of_listeners = node_.listeners.read_certificates();
+  if (!of_listeners) return of_listeners.error();
+  auto of_cluster = read_of_cluster(wanted);
+  if (!of_cluster) return of_cluster.error();
+  node_.listeners.use(std::move(*of_listeners));
+  of_cluster_ = std::move(*of_cluster);
+  if (of_cluster_.context) node_.network->renew_tls(of_cluster_.context);
+  note_expiries();
+  return {};
+}
+
+void CertificatesInForce::look() {
+  node_.expiries.warn(static_cast<std::int64_t>(node_.clock.now_ms() / 1000));
+}
+
+/// Loads the certificates for connections to other nodes. They must match the `node.name` and
+/// `cluster.env` that the node started with, even if `wanted` has new values.
+Result<net::NodeCertificates> CertificatesInForce::read_of_cluster(
+    const config::Options& wanted) const {
+  const config::Options& running = node_.options;
+  return net::load_node_certificates(
+      (config::keeps_node_tls(running, wanted) ? wanted : running).cluster,
+      gossip::common_name(running.cluster.env, running.node.name));
+}
+
+void CertificatesInForce::note_expiries() {
+  std::vector<net::Expiry> all = node_.listeners.expiries();
+  all.insert(all.end(), of_cluster_.expiries.begin(), of_cluster_.expiries.end());
+  node_.expiries.set(std::move(all));
+}
+
+}  // namespace skald::actors

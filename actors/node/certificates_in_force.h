@@ -1,0 +1,43 @@
+// The certificates that a node uses for its listeners and for connections to other nodes. They are
+// loaded at startup and on each reload, and monitored for expiry.
+//
+// Used from the main thread only.
+#pragma once
+
+#include <openssl/ssl.h>
+
+#include <memory>
+
+#include "actors/net/node_certificates.h"
+#include "actors/state/node_state.h"
+#include "config/base/result.h"
+#include "config/options.h"
+
+namespace skald::actors {
+
+class CertificatesInForce {
+ public:
+  /// `node` must outlive this object.
+  explicit CertificatesInForce(NodeState& node) : node_(node) {}
+
+  /// Creates the node's listeners and reads all certificates. An error message names the setting
+  /// and the file at fault.
+  Status begin();
+  /// Reloads the certificates from their files, either all or none. Requires: in a cluster, the
+  /// network is open.
+  Status renew(const config::Options& wanted);
+  /// Warns of certificates that expire soon. Call it often; it logs only once a day and after a
+  /// reload.
+  void look();
+  /// The TLS context for other nodes; null if nodes talk without TLS.
+  const std::shared_ptr<SSL_CTX>& of_cluster() const { return of_cluster_.context; }
+
+ private:
+  Result<net::NodeCertificates> read_of_cluster(const config::Options& wanted) const;
+  void note_expiries();
+
+  NodeState& node_;
+  net::NodeCertificates of_cluster_;
+};
+
+}  // namespace skald::actors

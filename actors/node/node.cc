@@ -1,0 +1,707 @@
+#include "actors/node/node.h"
+
+#include <spdlog/spdlog.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <caf/send.hpp>
+#include <chrono>
+#include <csignal>
+#include <cstdio>
+#include <functional>
+#include <thread>
+
+#include "actors/admin/admin_actor.h"
+#include "actors/bridge/bridges.h"
+#include "actors/broker/acceptor.h"
+#include "actors/broker/authenticator.h"
+#include "actors/broker/loop_actor.h"
+#include "actors/broker/route_keeper_actor.h"
+#include "actors/cluster/cluster_actor.h"
+#include "actors/cluster/membership.h"
+#include "actors/loop/ticker.h"
+#include "actors/monitor/monitor.h"
+#include "actors/node/certificates_in_force.h"
+#include "actors/node/node_lines.h"
+#include "actors/node/rules_in_force.h"
+#include "actors/process/allocator.h"
+#include "actors/process/background.h"
+#include "actors/process/capacity.h"
+#include "actors/process/entropy.h"
+#include "actors/process/logging.h"
+#include "actors/process/signals.h"
+#include "actors/rpc/open_network.h"
+#include "actors/sink/sinks.h"
+#include "actors/state/core_actors.h"
+#include "actors/store/disk_watch.h"
+#include "actors/store/log_writer.h"
+#include "actors/store/node_files.h"
+#include "actors/store/open_stores.h"
+#include "actors/store/store_actor.h"
+#include "config/changes.h"
+#include "config/file.h"
+#include "config/keys.h"
+#include "config/sinks.h"
+#include "kv/store/data_directory.h"
+#include "kv/store/files.h"
+#include "kv/timing.h"
+#include "mqtt/auth/load_directory.h"
+#include "mqtt/node/lifecycle.h"
+#include "mqtt/queue/names.h"
+
+namespace skald::actors {
+
+namespace {
+
+caf::actor_system_config& configure(caf::actor_system_config& config, std::size_t workers) {
+  config.add_message_types<caf::id_block::skald>();
+  // Avoid the default `stealing` policy. It polls, which costs 33 % of a core at 100 messages/s
+  // (design.md section 3).
+  config.set("scheduler.policy", caf::atom("sharing"));
+  config.set("scheduler.max-threads", workers);
+  config.set("scheduler.max-throughput", std::size_t{64});
+  return config;
+}
+
+/// Flushes the log and returns `exit_code` for main. If the log is blocked, exits the process here.
+int ended(int exit_code) {
+  if (!write_last_lines()) std::_Exit(exit_code);
+  return exit_code;
+}
+
+class Node {
+ public:
+  Node(const config::Loaded& config, WatchedFiles& watched)
+      : capacity_(capacity_for(config.options)),
+        watched_(watched),
+        system_(configure(config_, capacity_.workers)),
+        core_(system_, mail()) {
+    state_.options = config.options;
+    watched_.watch(config.options, config.options);
+    state_.reloads.set({digest_of_files(config), {}, {}});
+    state_.epoch = {NodeId{random_u64()}, EpochNumber{state_.clock.now_ms()}};
+    state_.seed = random_u64();
+    state_.records.publish(std::make_shared<const records::Table>());
+    state_.receivers.seed(state_.seed);
+    state_.connections = std::vector<std::atomic<std::uint64_t>>(capacity_.loops);
+    state_.queue_memory.max = capacity_.queue_bytes_max;
+    state_.hash_threads = capacity_.hashers;
+    state_.connections_max = capacity_.connections_max;
+  }
+
+  Status start() {
+    auto users = load_users(state_.options);
+    if (!users) return users.error();
+    state_.users = std::move(*users);
+    rules_.begin();
+    log_warnings(state_.users->warnings());
+    log_who_is_let_in(*state_.users, state_.options);
+    if (Status made = certificates_.begin(); !made) return made;
+    auto sockets = state_.listeners.open();
+    if (!sockets) return sockets.error();
+    sockets_ = std::move(*sockets);
+    auto admin = state_.listeners.open_admin();
+    if (!admin) return admin.error();
+    admin_socket_ = std::move(*admin);
+    if (Status opened = open_directory(); !opened) return opened;
+    if (state_.options.cluster.port == 0) {
+      lifecycle_.emplace(node::Start{});
+    } else if (Status opened = open_cluster(); !opened) {
+      return opened;
+    }
+    return await_service();
+  }
+
+  /// Closes all clients and starts serving again in a new liveness epoch. Requires:
+  /// why_begin_anew() returns a reason.
+  Status begin_anew() {
+    if (!stop_clients(&node::Lifecycle::begin_anew))
+      return Error{"did not close its clients in time"};
+    auto admin = state_.listeners.open_admin();
+    if (!admin) return admin.error();
+    admin_socket_ = std::move(*admin);
+    lifecycle_->clients_gone();
+    watch();
+    start_monitor();
+    return await_service();
+  }
+
+  /// True if an operator has asked for a reload, or a file has changed.
+  bool wants_reload() {
+    reload_askers_ = state_.reloads.take_askers();
+    if (!reload_askers_.empty()) return true;
+    if (!state_.options.node.watch_files) return false;
+    const std::string file = watched_.changed(Clock::monotonic_us());
+    if (!file.empty()) spdlog::info("{} has changed", config::escaped(file));
+    return !file.empty();
+  }
+
+  void reload(const Reload& read) {
+    Result<ReloadBoard::Outcome> outcome = take_files(read);
+    if (!outcome) log_errors("reload: the old configuration is kept: ", outcome.error().message);
+    state_.reloads.set(outcome ? *outcome
+                               : ReloadBoard::Outcome{
+                                     state_.reloads.outcome().digest, outcome.error().message, {}});
+    for (const auto& asker : std::exchange(reload_askers_, {})) asker(state_.reloads.outcome());
+  }
+
+  /// Starts disconnecting the clients before a stop. has_left() returns true when that is done.
+  void leave() {
+    std::uint64_t clients = 0;
+    for (const auto& count : state_.connections) clients += count;
+    const std::uint64_t grace_us = state_.options.node.stop_grace_s * std::uint64_t{1'000'000};
+    lifecycle_->leave(grace_us, clients);
+    state_.lifecycle = lifecycle_->state();
+  }
+  bool has_left() const { return lifecycle_->has_left(); }
+
+  bool is_alive() const { return state_.is_alive(); }
+
+  /// True if start() failed because the node emptied its data directory to join another cluster.
+  /// The caller should start again with a new Node.
+  bool left_own_cluster() const { return left_own_cluster_; }
+
+  /// Ends the few actors that already run while a starting node waits for its cluster.
+  bool stop_waiting() {
+    // Destroy the membership first. Otherwise a late ClusterNews message could make it write the
+    // member list into the data directory, which has just been emptied.
+    membership_.reset();
+    std::vector<caf::actor> running = observers();
+    running.push_back(state_.cluster);
+    if (!core_.stop(running, [] {}) || !core_.end(running)) return false;
+    close_network();
+    monitor_ = nullptr;
+    state_.admin = nullptr;
+    control_loop_->stop();
+    return true;
+  }
+
+  const char* why_begin_anew() const { return lifecycle_->why_begin_anew(); }
+
+  /// Shuts the node down in order: clients, stores, cluster, then threads. Returns true if all
+  /// actors ended in time.
+  bool stop() {
+    is_stopping_ = true;
+    if (!stop_clients(&node::Lifecycle::stop)) return false;
+    if (!stop_and_wait(stores()) || !core_.end(stores())) return false;
+    if (state_.cluster && (!stop_and_wait({state_.cluster}) || !core_.end({state_.cluster}))) {
+      return false;
+    }
+    close_network();
+    monitor_ = nullptr;
+    state_.admin = nullptr;
+    state_.acceptor = nullptr;
+    state_.loop_actors.clear();
+    state_.route_keeper = nullptr;
+    state_.authenticator = nullptr;
+    state_.stores = {};
+    background_.stop();
+    control_loop_->stop();
+    for (auto& loop : store_loops_) loop->stop();
+    log_writer_->stop();
+    const store::LogCounters log = log_writer_->log().counters();
+    spdlog::info("log: {} synced writes, {} entries, {} bytes", log.commits, log.entries,
+                 log.bytes);
+    return true;
+  }
+
+  /// Does the main thread's periodic work, and handles its messages. Returns the name of a core
+  /// actor that has ended unexpectedly, or an empty string. Call it five times a second.
+  std::string look() {
+    caf::anon_send(state_.route_keeper, Tick{});
+    rules_.look();
+    certificates_.look();
+    queue_watch_.look(state_.queue_memory);
+    while (core_.take_mail({})) {
+    }
+    return core_.ended();
+  }
+
+  /// Carries out the lifecycle's steps that are due.
+  Status go_on() {
+    for (;;) {
+      watch();
+      const std::optional<node::Step> step = lifecycle_->next_step();
+      if (!step) return {};
+      if (Status done = take(*step); !done) return done;
+    }
+  }
+
+ private:
+  /// Applies the reloaded settings, except those that need a restart. On an error, nothing changes.
+  /// Returns once the settings are in effect on the whole node.
+  Result<ReloadBoard::Outcome> take_files(const Reload& read) {
+    watched_.note();
+    auto config = read();
+    if (!config) return config.error();
+    watched_.watch(state_.options, config->options);
+    if (const Status kept = config::check_sink_filters(rules_.options(), config->options); !kept)
+      return kept.error();
+    auto users = load_users(config->options);
+    if (!users) return users.error();
+    if (const Status renewed = certificates_.renew(config->options); !renewed)
+      return renewed.error();
+    log_warnings(config->warnings);
+    log_waiting_for_restart(state_.options, config->options);
+    ReloadBoard::Outcome outcome{
+        digest_of_files(*config), {}, config::waiting_for_restart(state_.options, config->options)};
+    const NewRules rules{std::move(*users),
+                         std::make_shared<const config::Options>(std::move(config->options))};
+    set_log_level(rules.options->log.level);
+    log_warnings(rules.users->warnings());
+    core_.send(monitor_, rules);
+    rules_.set(rules.users, rules.options);
+    bridges_.set(*rules.options, state_.acceptor);
+    await_queues_of_sinks(*rules.options);
+    sinks_.set(*rules.options, sink_host());
+    spdlog::info("reload: {} users, {} tenants in files", rules.users->size(),
+                 rules.options->tenants.size());
+    // Use the startup options, because a reload does not change listeners.
+    log_who_is_let_in(*rules.users->with(state_.records.newest()), state_.options);
+    return outcome;
+  }
+
+  /// Waits until the sinks' queues are declared, so that a publish right after a reload reaches the
+  /// new sinks.
+  void await_queues_of_sinks(const config::Options& options) {
+    const std::uint64_t until_us = Clock::cluster_us() + timing::kGatherUs;
+    dispatch::ReceiverTries tries;
+    std::uint64_t version = 0;
+    for (const config::SinkOptions& sink : options.sinks) {
+      const config::QueueOptions wanted = config::queue_of(sink);
+      const auto is_declared = [&] {
+        state_.receivers.refresh(tries, version);
+        return tries.routes.find(config::tenant_of(wanted), queue::alias_of(wanted.name)) !=
+               nullptr;
+      };
+      while (!is_declared() && Clock::cluster_us() < until_us)
+        core_.take_mail(std::chrono::milliseconds(20));
+      if (!is_declared())
+        spdlog::warn(
+            "sink {}: its queue is not declared yet, so messages miss it; `status` tells why",
+            sink.name);
+    }
+  }
+
+  Status await_service() {
+    for (;; core_.take_mail(std::chrono::milliseconds(node::kStartPollMs))) {
+      if (Status done = go_on(); !done || state_.state().has_loops()) return done;
+      if (!told_to_end()) continue;
+      // No client is served yet, so no orderly stop is needed.
+      spdlog::warn("asked to stop before this node began to serve; {}", state_.waits_for.get());
+      std::_Exit(ended(0));
+    }
+  }
+
+  /// Stops serving clients, and returns false on timeout. The order matters: stop accepting, then
+  /// close the clients, then end the actors that they need.
+  bool stop_clients(void (node::Lifecycle::*why)()) {
+    sinks_.stop();
+    std::vector<caf::actor> all = bridges_.actors();
+    if (!stop_and_wait(all) || !stop_and_wait(observers()) || !core_.end(all)) return false;
+    if (!stop_and_wait({state_.acceptor})) return false;
+    watch();
+    std::invoke(why, *lifecycle_);
+    while (go_on() && state_.state().phase == node::Phase::handing_over) {
+      core_.take_mail(std::chrono::milliseconds(20));
+    }
+    all = state_.loop_actors;
+    all.insert(all.end(), {state_.authenticator, state_.route_keeper, state_.acceptor, monitor_,
+                           state_.admin});
+    if (!are_clients_gone_ || !core_.end(all)) return false;
+    bridges_.close();
+    for (auto& loop : loops_) loop->stop();
+    return true;
+  }
+
+  /// Handles the messages that drive the lifecycle.
+  caf::message_handler mail() {
+    return {[this](const ClusterNews& told) {
+              const Status kept = membership_ ? membership_->keep(told.news) : Status{};
+              if (told.news.status) lifecycle_->on_status(*told.news.status);
+              state_.lifecycle = lifecycle_->state();
+              if (told.then) told.then(kept);
+            },
+            [this](StoreReady& store) {
+              state_.ranges[index(store.store)] = std::move(store.ranges);
+              lifecycle_->store_started(store.ended, store.stamp_us);
+            },
+            [this](const EndEpochEverywhere&) { lifecycle_->last_epoch_ended(); },
+            [this](EpochEnded) { lifecycle_->epoch_ended(); },
+            [this](HandedOver) { lifecycle_->handed_over(); }};
+  }
+
+  /// Passes the time and the state of leases, disks and quorums to the lifecycle.
+  void watch() {
+    // watch_counters() writes a file, so skip it during a stop: a hung disk would block the stop.
+    if (network_ && !is_stopping_) membership_->watch_counters();
+    // Keep the route keeper ticking during a stop, when look() no longer does so. A closing session
+    // may be waiting for the route keeper to retry a request.
+    if (is_stopping_) caf::anon_send(state_.route_keeper, Tick{});
+    lifecycle_->tick(
+        Clock::cluster_us(),
+        {.leases_until_us = std::min(state_.act_until_us(), state_.serve_until(StoreKind::retain)),
+         .disk_fails = (log_writer_ && log_writer_->failing()) || state_.stores_failing > 0,
+         .disk_is_low = disk_watch_.is_low(state_.options.node),
+         .quorums_stay = state_.margin >= 0});
+    for (const Notice& notice : lifecycle_->take_notices()) log_notice(notice);
+    state_.lifecycle = lifecycle_->state();
+    unused_memory_.tick(Clock::monotonic_us());
+  }
+
+  Status take(node::Step step) {
+    switch (step) {
+      case node::Step::empty_directory:
+        return empty_directory();
+      case node::Step::give_up:
+        return Error{state_.waits_for.get()};
+      case node::Step::begin_founding:
+        return data_->begin_founding(lifecycle_->cluster());
+      case node::Step::settle:
+        return settle();
+      case node::Step::open_stores:
+        return open_stores();
+      case node::Step::begin_epoch:
+        begin_epoch();
+        break;
+      case node::Step::open_listeners:
+        return open_listeners();
+      case node::Step::serve:
+        start_loops();
+        break;
+      case node::Step::hand_over:
+        core_.send(state_.cluster, HandOver{});
+        for (const caf::actor& store : stores()) core_.send(store, HandOver{});
+        break;
+      case node::Step::close_clients:
+        are_clients_gone_ = stop_and_wait(state_.loop_actors);
+        break;
+      case node::Step::end_loops:
+        tell_of({LivenessEpoch{state_.epoch.node, {}}, {}, {}});
+        break;
+    }
+    return {};
+  }
+
+  Result<auth::DirectoryRef> load_users(const config::Options& options) {
+    return auth::load_directory(options, config::read_account_file, state_.seed, ++rules_version_);
+  }
+
+  std::vector<caf::actor> stores() const {
+    std::vector<caf::actor> all;
+    for (const StoreKind kind : kStoreKinds) all.push_back(state_.stores[index(kind)]);
+    return all;
+  }
+  static std::size_t index(StoreKind kind) { return static_cast<std::size_t>(kind); }
+
+  Status open_directory() {
+    if (state_.options.node.data_dir.empty()) return {};
+    auto opened =
+        store::DataDirectory::open(files_, state_.options.node.data_dir, NodeId{random_u64()});
+    if (!opened) return opened.error();
+    data_ = std::move(*opened);
+    state_.epoch.node = data_->node();
+    return {};
+  }
+
+  Status open_cluster() {
+    // The client ports were opened only to check that they are available. Close them while this
+    // node waits for its cluster, so that clients try another node.
+    for (const net::ListeningSocket& socket : sockets_) net::close_listening(socket);
+    start_monitor();
+    Result<cluster::Start> start = membership_.emplace(state_, *data_).read();
+    if (!start) return start.error();
+    lifecycle_.emplace(
+        node::Start{true, start->self.cluster, data_->in_use(), state_.options.cluster.time_scale});
+    auto network = open_network(system_, state_.options, state_.epoch.node, state_.clock,
+                                state_.counters, certificates_.of_cluster());
+    if (!network) return network.error();
+    network_ = std::move(*network);
+    state_.network = network_.get();
+    state_.cluster =
+        spawn_pinned<ClusterActor>(*control_loop_, state_, std::move(*start), core_.address());
+    core_.watch(state_.cluster);
+    return {};
+  }
+
+  /// Destroys the network to the other nodes. Requires: the cluster actor has ended.
+  void close_network() {
+    network_.reset();
+    state_.network = nullptr;
+    state_.cluster = nullptr;
+  }
+
+  Status empty_directory() {
+    spdlog::info("{} held no client data and was emptied to join the cluster",
+                 state_.options.node.data_dir);
+    if (Status emptied = data_->empty(NodeId{random_u64()}); !emptied) return emptied;
+    left_own_cluster_ = true;
+    return Error{"restarting as a node of that cluster"};
+  }
+
+  Status settle() {
+    if (Status joined = data_->join(lifecycle_->cluster()); !joined) return joined;
+    network_->set_cluster(lifecycle_->cluster().value);
+    core_.send(state_.cluster, ClusterSettled{});
+    return {};
+  }
+
+  void start_monitor() {
+    std::optional<net::ListeningSocket> admin = std::move(admin_socket_);
+    const bool is_first = !control_loop_;
+    if (is_first) control_loop_ = std::make_unique<Loop>(system_, 0, "control");
+    if (admin) {
+      spdlog::info("{}://{}/ for operators, /metrics",
+                   admin->listener->has_tls() ? "https" : "http", net::name_of(*admin));
+    }
+    monitor_ = spawn_pinned<Monitor>(*control_loop_, state_, std::move(admin));
+    core_.watch(monitor_);
+    if (!is_first) core_.send(monitor_, rules_.configured());
+    state_.admin = spawn_admin(*control_loop_, state_);
+    core_.watch(state_.admin);
+    if (is_first) control_loop_->start();
+  }
+
+  /// The actors that run as soon as the control loop starts.
+  std::vector<caf::actor> observers() const { return {monitor_, state_.admin}; }
+
+  /// If `error` means that the disk refuses writes, waits a second and returns true, so that the
+  /// caller retries. A cluster node must not exit in this case. The service manager would conclude
+  /// that the data is unusable, and would not restart the node.
+  bool wait_for_disk(const Error& error) {
+    if (!store::is_refusal_of_disk(error) || told_to_end()) return false;
+    if (state_.waits_for.set("waiting for a disk that accepts writes")) {
+      spdlog::error("{}; trying again every second", error.message);
+    }
+    std::this_thread::sleep_for(std::chrono::seconds(1));
+    return true;
+  }
+
+  Status open_stores() {
+    auto opened = actors::open_stores(state_, data_.get(), background_);
+    while (!opened && state_.network != nullptr && wait_for_disk(opened.error())) {
+      opened = actors::open_stores(state_, data_.get(), background_);
+    }
+    if (!opened) return opened.error();
+    log_writer_ = std::move(opened->log);
+    log_writer_->start();
+    background_.start();
+    for (const auto& setup : opened->setups) {
+      setup->main = core_.address();
+      const StoreKind kind = setup->service->kind();
+      const auto number = static_cast<std::uint16_t>(kind);
+      store_loops_.push_back(
+          std::make_unique<Loop>(system_, number, std::string("store ") + store_name(kind)));
+      caf::actor& store = state_.stores[number];
+      store = spawn_pinned<StoreActor>(*store_loops_.back(), state_, setup);
+      core_.watch(store);
+    }
+    for (auto& loop : store_loops_) loop->start();
+    lifecycle_->stores_opened();
+    return {};
+  }
+
+  void begin_epoch() {
+    // Advance the clock to the time stamp of the newest stored command. Time in a range never goes
+    // backwards. If our clock were behind, the range's time would stand still, and nothing would
+    // expire until the clock caught up.
+    const std::uint64_t behind_us = state_.clock.not_before(lifecycle_->newest_stamp_us());
+    if (behind_us > 1'000'000) {
+      spdlog::warn(
+          "the clock is {} s behind the newest stored time; continuing from the stored time",
+          behind_us / 1'000'000);
+    }
+    state_.clock.settle();
+    state_.epoch.number = lifecycle_->begin_epoch(state_.clock.now_ms());
+    const LivenessEpoch before{state_.epoch.node, EpochNumber{state_.epoch.number.value - 1}};
+    for (const caf::actor& store : stores()) core_.send(store, EndEpochEverywhere{before});
+  }
+
+  Status open_listeners() {
+    if (network_) {  // certificates may have been renewed while this node waited for its cluster
+      if (Status renewed = certificates_.renew(rules_.options()); !renewed) return renewed;
+      auto sockets = state_.listeners.open();
+      if (!sockets) return sockets.error();
+      sockets_ = std::move(*sockets);
+    }
+    spawn_all(sockets_);
+    watch();  // the wait for the lease begins now
+    lifecycle_->listens();
+    return {};
+  }
+
+  void start_loops() {
+    state_.answered_us = Clock::monotonic_us();
+    if (!monitor_) start_monitor();
+    state_.waits_for.set({});
+    for (auto& loop : loops_) loop->start();
+    log_how_to_let_in(*rules_.configured().users->with(state_.records.newest()), state_.options);
+    lifecycle_->serves();
+    state_.lifecycle = lifecycle_->state();
+    for (const net::ListeningSocket& socket : std::exchange(sockets_, {})) {
+      spdlog::info(
+          "Skald listens on {} for {} (node {}, pid {}, {} loops, {} workers, at most {} "
+          "connections: {} file descriptors)",
+          net::name_of(socket), socket.listener->speaks(), state_.options.node.name, getpid(),
+          loops_.size(), capacity_.workers, state_.connections_max, capacity_.descriptors);
+    }
+  }
+
+  void spawn_all(std::vector<net::ListeningSocket> sockets) {
+    state_.authenticator = system_.spawn(authenticator, &state_);
+    core_.watch(state_.authenticator);
+    state_.route_keeper = system_.spawn(route_keeper, &state_);
+    core_.watch(state_.route_keeper);
+    state_.loop_actors.resize(capacity_.loops);
+    std::vector<std::unique_ptr<Loop>> loops;
+    for (std::size_t i = 0; i < capacity_.loops; ++i) {
+      loops.push_back(std::make_unique<Loop>(system_, static_cast<std::uint16_t>(i)));
+      state_.loop_actors[i] = spawn_pinned<LoopActor>(*loops.back(), state_);
+      core_.watch(state_.loop_actors[i]);
+    }
+    // New loops start with the startup users and limits. If those may have changed since, send the
+    // current ones before any client connects.
+    if (rules_.take_limits() || !loops_.empty()) rules_.tell();
+    state_.acceptor = spawn_pinned<Acceptor>(*loops.front(), state_, std::move(sockets));
+    core_.watch(state_.acceptor);
+    loops_ = std::move(loops);
+    bridges_.set(rules_.options(), state_.acceptor);
+    sinks_.set(rules_.options(), sink_host());
+    tell_of({state_.epoch, state_.loop_actors, state_.route_keeper});
+  }
+
+  /// Returns the interface through which sinks use this node. In a cluster, sinks run on the node
+  /// that runs the bridges.
+  SinkHost sink_host() {
+    return {&state_.sinks,
+            [this] { return state_.network == nullptr || state_.bridges.run_here(); },
+            [acceptor = state_.acceptor](int fd, const std::string& tenant) {
+              caf::anon_send(acceptor,
+                             OwnClient{fd, auth::own_identity(auth::ClientKind::sink, tenant)});
+            }};
+  }
+
+  void tell_of(const NodeServes& serves) {
+    for (const caf::actor& store : stores()) core_.send(store, serves);
+    if (network_) core_.send(state_.cluster, serves);
+  }
+
+  bool stop_and_wait(const std::vector<caf::actor>& actors) {
+    return core_.stop(actors, [this] { watch(); });
+  }
+
+  const Capacity capacity_;
+  WatchedFiles& watched_;
+  NodeFiles files_;
+  std::unique_ptr<store::DataDirectory> data_;  // null if the node keeps all data in memory
+  caf::actor_system_config config_;
+  caf::actor_system system_;
+  NodeState state_;
+  std::vector<std::unique_ptr<Loop>> loops_;
+  std::vector<std::unique_ptr<Loop>> store_loops_;
+  std::unique_ptr<LogWriter> log_writer_;
+  Background background_;
+  UnusedMemory unused_memory_;
+  std::unique_ptr<Loop> control_loop_;
+  caf::actor monitor_;
+  std::vector<net::ListeningSocket> sockets_;  // held until they are passed to the acceptor
+  std::optional<net::ListeningSocket> admin_socket_;
+  std::optional<node::Lifecycle> lifecycle_;
+  bool left_own_cluster_ = false;
+  bool is_stopping_ = false;
+  bool are_clients_gone_ = false;
+  std::uint64_t rules_version_ = 0;
+  std::vector<ReloadBoard::Asker> reload_askers_;
+  CertificatesInForce certificates_{state_};
+  DiskWatch disk_watch_;
+  QueueWatch queue_watch_;
+  CoreActors core_;
+  RulesInForce rules_{state_, core_};
+  std::optional<Membership> membership_;
+  std::unique_ptr<Network> network_;
+  Bridges bridges_{system_, state_, core_};
+  Sinks sinks_;
+};
+
+/// Serves until a stop signal has arrived and the clients have left. A second signal ends the wait
+/// for the clients.
+Status serve(Node& node, const Reload& reload, ServiceManager& manager) {
+  for (bool is_leaving = false; !is_leaving || !node.has_left();) {
+    if (const char* why = node.why_begin_anew()) {
+      spdlog::warn("closing all clients to start a new liveness epoch: {}", why);
+      if (Status again = node.begin_anew(); !again) return again;
+    }
+    const int signal =
+        next_signal(std::chrono::milliseconds(until_beat_us(timing::kClusterTickMs) / 1000 + 1));
+    if (signal == SIGTERM || signal == SIGINT) {
+      if (std::exchange(is_leaving, true)) break;
+      manager.stopping();
+      spdlog::info("stopping");
+      node.leave();
+      continue;
+    }
+    if (signal == SIGHUP && is_leaving) {
+      reopen_log();
+    } else if (signal == SIGHUP || (signal == 0 && !is_leaving && node.wants_reload())) {
+      manager.reloading();
+      reopen_log();
+      node.reload(reload);
+      manager.ready();
+    } else if (signal == SIGRTMIN) {
+      reopen_log();
+      spdlog::info("SIGRTMIN: log file reopened");
+    } else if (signal > 0) {
+      spdlog::info("{}: ignored; use SIGHUP to reload the configuration and reopen the log file",
+                   signal == SIGUSR1 ? "SIGUSR1" : "SIGUSR2");
+    }
+    if (node.is_alive()) manager.alive();
+    const std::string dead = node.look();
+    if (Status on = node.go_on(); !on) return on;
+    if (dead.empty()) continue;
+    spdlog::critical("{} ended unexpectedly", dead);
+    write_last_lines();
+    std::abort();
+  }
+  return {};
+}
+
+}  // namespace
+
+int run_node(const config::Loaded& config, const Reload& reload, WatchedFiles& files,
+             const Supervision& supervision) {
+  hold_signals();
+  const config::Options& options = config.options;
+  if (const Status logs = start_logging(options.log, options.node.name); !logs) {
+    std::fprintf(stderr, "%s\n", logs.error().message.c_str());
+    return 1;
+  }
+  log_warnings(config.warnings);
+  Clock::set_time_scale(options.cluster.time_scale);
+  ServiceManager manager(supervision);
+  for (;;) {
+    Node node(config, files);
+    if (const Status started = node.start(); !started) {
+      if (node.left_own_cluster() && node.stop_waiting()) continue;
+      log_errors("", started.error().message);
+      const int code = ended(told_to_end() ? 0 : 1);  // a requested stop is not a failure
+      // No client was served, so exit without joining the threads that wait for other nodes.
+      if (options.cluster.port != 0) std::_Exit(code);
+      return code;
+    }
+    manager.ready();
+    if (const Status served = serve(node, reload, manager); !served) {
+      log_errors("", served.error().message);
+      std::_Exit(ended(1));
+    }
+    if (!node.stop()) {
+      spdlog::critical("did not stop in time");
+      write_last_lines();
+      std::abort();
+    }
+    break;
+  }
+  spdlog::info("stopped");
+  return ended(0);
+}
+
+}  // namespace skald::actors

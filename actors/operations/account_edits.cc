@@ -1,0 +1,166 @@
+// Implements the commands of accounts.h.
+#include "actors/operations/accounts.h"
+#include "actors/operations/units.h"
+#include "actors/process/entropy.h"
+#include "config/base/coding.h"
+#include "config/base/hex.h"
+#include "config/base/text.h"
+#include "config/keys.h"
+#include "mqtt/auth/account_editor.h"
+
+namespace skald::admin {
+
+namespace {
+
+using Exists = auth::AccountEditor::Exists;
+
+constexpr std::size_t kUserSecretBytes = 16;
+constexpr std::size_t kTokenSecretBytes = 32;
+
+std::string random_bytes(std::size_t count) {
+  std::string bytes;
+  while (bytes.size() < count) put_be64(bytes, actors::random_u64());
+  return bytes;
+}
+
+/// Translates a command parameter into the new value of a field. An empty parameter gives nullopt
+/// (keep the old value); "-" gives an empty string (clear the field).
+std::optional<std::string> wanted_text(const std::string& parameter) {
+  if (parameter.empty()) return std::nullopt;
+  return parameter == "-" ? "" : parameter;
+}
+
+/// A visitor with one overload for each account command.
+struct Edits {
+  auth::AccountEditor& editor;
+  std::uint64_t now_ms;
+
+  static Answer done(const Status& status, const std::string& name, const std::string& what) {
+    if (!status) return Refused{status.error().message};
+    return Done{config::escaped(name) + " " + what};
+  }
+
+  Status set_user(auth::UserEdit edit, bool generates, Exists exists, Saved& saved) {
+    if (generates) {
+      edit.secret = hex_text(random_bytes(kUserSecretBytes));
+      saved.secrets.push_back({edit.login, *edit.secret});
+    }
+    return editor.set_user(edit, exists);
+  }
+
+  Answer set_user(const UserFields& q, bool is_new) {
+    auth::UserEdit edit{
+        .login = q.name, .roles = wanted_text(q.roles), .client_id = wanted_text(q.client_id)};
+    if (!q.hash.empty()) edit.hash = q.hash;
+    const bool generates = q.generate || (is_new && !edit.hash);
+    if (!generates && !edit.hash && !edit.roles && !edit.client_id) {
+      return Refused{"nothing to change: give a password, secret, roles or client id"};
+    }
+    Saved saved{config::escaped(q.name) + (is_new ? " is added" : " is changed")};
+    if (edit.roles ? edit.roles->empty() : is_new) {
+      saved.text += "; it has no role, so only an ACL file limits it within its tenant";
+    }
+    const Status set = set_user(edit, generates, is_new ? Exists::no : Exists::yes, saved);
+    return set ? Answer(std::move(saved)) : Refused{set.error().message};
+  }
+
+  Answer operator()(const ImportUsers& q) {
+    Saved saved;
+    std::uint64_t count = 0;
+    std::string_view rest = q.lines;
+    for (std::uint64_t number = q.first_line; !rest.empty(); ++number) {
+      const std::size_t size = std::min(rest.find('\n'), rest.size());
+      const std::string_view line = trimmed(rest.substr(0, size));
+      rest.remove_prefix(std::min(size + 1, rest.size()));
+      if (line.empty() || line.starts_with('#')) continue;
+      if (++count > kRowsMax) return Refused{"one command takes up to 1000 users"};
+      Result<auth::UserEdit> edit = auth::parse_user_line(line, q.generate);
+      if (edit && !edit->roles) edit->roles = wanted_text(q.roles);
+      // When generating secrets, require that the user is new. Otherwise a repeated import would
+      // replace secrets that devices already use.
+      const Exists exists = q.generate ? Exists::no : Exists::maybe;
+      const Status set = edit ? set_user(*edit, q.generate, exists, saved) : Status(edit.error());
+      if (!set) return Refused{"line " + std::to_string(number) + ": " + set.error().message};
+    }
+    saved.text = "users imported: " + std::to_string(count);
+    return saved;
+  }
+
+  Answer operator()(const AddUser& q) { return set_user(q, true); }
+  Answer operator()(const ChangeUser& q) { return set_user(q, false); }
+  Answer operator()(const DisableUser& q) {
+    return done(editor.set_user({.login = q.name, .disabled = true}, Exists::yes), q.name,
+                "is disabled");
+  }
+  Answer operator()(const EnableUser& q) {
+    return done(editor.set_user({.login = q.name, .disabled = false}, Exists::yes), q.name,
+                "is enabled");
+  }
+  Answer operator()(const DeleteUser& q) {
+    return done(editor.delete_user(q.name), q.name, "is deleted");
+  }
+  Answer operator()(const SetRole& q) {
+    return done(editor.set_role(q.name, q.rules), q.name, "is saved");
+  }
+  Answer operator()(const DeleteRole& q) {
+    return done(editor.delete_role(q.name), q.name, "is deleted");
+  }
+  Answer operator()(const AddTenant& q) {
+    return done(editor.add_tenant(q.name), q.name, "is added");
+  }
+  Answer operator()(const DisableTenant& q) {
+    return done(editor.enable_tenant(q.name, false), q.name, "is disabled");
+  }
+  Answer operator()(const EnableTenant& q) {
+    return done(editor.enable_tenant(q.name, true), q.name, "is enabled");
+  }
+  Answer operator()(const DeleteTenant& q) {
+    return done(editor.delete_tenant(q.name), q.name, "is deleted; its sessions and messages stay");
+  }
+  Answer operator()(const AddToken& q) {
+    const std::string secret = "skald_" + hex_text(random_bytes(kTokenSecretBytes));
+    const Status set = editor.set_token(q.name, q.role, hex_text(auth::digest_of(secret)));
+    if (!set) return Refused{set.error().message};
+    return Saved{q.name + " is added, with the role " + q.role, {{q.name, secret}}};
+  }
+  Answer operator()(const ChangeToken& q) {
+    return done(editor.set_token(q.name, q.role, ""), q.name, "is changed: " + q.role);
+  }
+  Answer operator()(const DeleteToken& q) {
+    return done(editor.delete_token(q.name), q.name, "is deleted");
+  }
+  Answer operator()(const Ban& q) {
+    const std::uint64_t until_ms = q.seconds == 0 ? 0 : now_ms + q.seconds * 1000;
+    return done(editor.ban({until_ms, q.kind, q.tenant, q.name, q.reason}, now_ms), q.name,
+                until_ms == 0 ? "is banned" : "is banned until " + time_text(until_ms) + " UTC");
+  }
+  Answer operator()(const Unban& q) {
+    return done(editor.unban({0, q.kind, q.tenant, q.name}), q.name, "is no longer banned");
+  }
+  Answer operator()(const auto&) { return Refused{"no actor answers this"}; }
+};
+
+}  // namespace
+
+Answer edit_accounts(const Question& command, const Accounts& accounts, records::Changes& changes) {
+  auth::AccountEditor editor(accounts.users, accounts.files);
+  Answer answer = std::visit(Edits{editor, accounts.now_ms}, command);
+  if (!std::holds_alternative<Refused>(answer)) changes = editor.take_changes();
+  return answer;
+}
+
+UserFields* with_password(Question& command) {
+  UserFields* user = std::get_if<AddUser>(&command);
+  if (user == nullptr) user = std::get_if<ChangeUser>(&command);
+  return user != nullptr && !user->password.empty() ? user : nullptr;
+}
+
+Status hash_password(UserFields& user) {
+  const auto hash = auth::PasswordHash::argon2id(std::exchange(user.password, {}),
+                                                 random_bytes(auth::PasswordHash::kSaltBytes));
+  if (!hash) return hash.error();
+  user.hash = hash->text();
+  return {};
+}
+
+}  // namespace skald::admin

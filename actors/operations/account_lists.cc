@@ -1,0 +1,137 @@
+// Implements the read-only queries of accounts.h. Their answers never contain the hash of a
+// password or token.
+#include <map>
+
+#include "actors/operations/accounts.h"
+#include "config/api_token.h"
+#include "mqtt/auth/bans.h"
+#include "mqtt/auth/base64.h"
+
+namespace skald::admin {
+
+namespace {
+
+/// Builds one page of a list that is sorted by name. The page starts after the name
+/// NamePage::after. Rows may come from both configuration files and stored records.
+template <class Row>
+class PageOfNames {
+ public:
+  explicit PageOfNames(NamePage page) : page_(std::move(page)) {}
+
+  /// Adds the row if it belongs on this page. Returns false if the page is full and the row sorts
+  /// after its end. If two rows have the same name, the first is kept.
+  bool add(Row row) {
+    const std::string name = row.name;
+    if (name <= page_.after || !name.starts_with(page_.prefix)) return true;
+    rows_.emplace(name, std::move(row));
+    if (rows_.size() <= rows_of(page_.limit)) return true;
+    more_ = true;
+    return rows_.extract(std::prev(rows_.end())).key() != name;
+  }
+  void add_stored(const Accounts& accounts, records::Kind kind, auto make_row) {
+    accounts.users.records()->scan(records::key_of(kind, page_.prefix),
+                                   records::key_of(kind, page_.after),
+                                   [&](std::string_view name, std::string_view value) {
+                                     return add(make_row(std::string(name), value));
+                                   });
+  }
+  template <class Whole>
+  Whole take() {
+    std::vector<Row> rows;
+    for (auto& [name, row] : rows_) rows.push_back(std::move(row));
+    return {std::move(rows), more_};
+  }
+
+ private:
+  const NamePage page_;
+  std::map<std::string, Row> rows_;
+  bool more_ = false;
+};
+
+Users list_users(NamePage question, const Accounts& accounts) {
+  for (std::string* name : {&question.prefix, &question.after}) {
+    if (!name->empty()) *name = auth::spelled_out(*name);
+  }
+  PageOfNames<UserSeen> page(question);
+  for (const auth::Account& one : accounts.users.accounts()) {
+    page.add({one.identity->tenant + "/" + one.identity->user, "file", "password"});
+  }
+  page.add_stored(accounts, records::Kind::user, [](std::string name, std::string_view value) {
+    const auth::StoredUser user = auth::StoredUser::decode(value);
+    const char* const login = !user.hash.empty()    ? "password"
+                              : user.digest.empty() ? "none"
+                                                    : "secret";
+    return UserSeen{std::move(name),
+                    "stored",
+                    login,
+                    user.disabled,
+                    std::string(user.roles),
+                    std::string(user.client_id)};
+  });
+  return page.take<Users>();
+}
+
+Roles list_roles(const NamePage& question, const Accounts& accounts) {
+  PageOfNames<RoleSeen> page(question);
+  page.add_stored(accounts, records::Kind::role, [](std::string name, std::string_view rules) {
+    return RoleSeen{std::move(name), std::string(rules)};
+  });
+  return page.take<Roles>();
+}
+
+Tenants list_tenants(const NamePage& question, const Accounts& accounts) {
+  PageOfNames<TenantSeen> page(question);
+  page.add_stored(accounts, records::Kind::tenant, [](std::string name, std::string_view state) {
+    return TenantSeen{std::move(name), "stored", state != auth::kTenantEnabled};
+  });
+  page.add({std::string(auth::kDefaultTenant), "file"});
+  for (const config::TenantOptions& one : accounts.files.tenants) page.add({one.name, "file"});
+  for (const std::string& name : accounts.users.tenants_of_files()) page.add({name, "file"});
+  return page.take<Tenants>();
+}
+
+Tokens list_tokens(const Accounts& accounts) {
+  Tokens found;
+  for (const std::string& entry : accounts.files.admin.tokens) {
+    const Result<config::ApiToken> token = config::read_api_token(entry);
+    if (token)
+      found.tokens.push_back({token->name, "file", std::string(config::name_of(token->role))});
+  }
+  for (const auto& [name, value] : accounts.users.records()->all(records::Kind::token)) {
+    found.tokens.push_back({name, "stored", value.substr(0, value.find(' '))});
+  }
+  return found;
+}
+
+Answer list_bans(const NamePage& question, const Accounts& accounts) {
+  const std::optional<std::string> from = auth::from_base64(question.after);
+  if (!from) return Refused{"`after` must be the `next` of the previous page"};
+  Bans found;
+  const auto add = [&](std::string_view name, std::string_view value) {
+    const auth::Ban ban = auth::Ban::decode(value);
+    if (!ban.holds(accounts.now_ms) || !ban.name.starts_with(question.prefix)) return true;
+    if (found.bans.size() == rows_of(question.limit)) {
+      found.next = auth::base64(name, false);
+      return false;
+    }
+    found.bans.push_back({std::string(ban.kind), std::string(ban.tenant), std::string(ban.name),
+                          ban.until_ms, std::string(ban.reason)});
+    return true;
+  };
+  const std::string all = records::key_of(records::Kind::ban);
+  accounts.users.records()->scan(all, all + *from, add);
+  return found;
+}
+
+}  // namespace
+
+std::optional<Answer> list_accounts(const Question& question, const Accounts& accounts) {
+  if (const auto* one = std::get_if<ListUsers>(&question)) return list_users(*one, accounts);
+  if (const auto* one = std::get_if<ListRoles>(&question)) return list_roles(*one, accounts);
+  if (const auto* one = std::get_if<ListTenants>(&question)) return list_tenants(*one, accounts);
+  if (const auto* one = std::get_if<ListBans>(&question)) return list_bans(*one, accounts);
+  if (std::holds_alternative<ListTokens>(question)) return list_tokens(accounts);
+  return std::nullopt;
+}
+
+}  // namespace skald::admin

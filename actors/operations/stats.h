@@ -1,0 +1,119 @@
+// Stats that loops and stores report to the monitor once a second, and their totals per tenant and
+// for the node.
+//
+// Counters only grow; gauges are current values. Once a loop has counted anything for a tenant,
+// that tenant stays in all of the loop's later reports.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "actors/operations/events.h"
+#include "actors/operations/questions.h"
+#include "mqtt/broker/monitoring/stats.h"
+#include "mqtt/dispatch/dispatch.h"
+#include "mqtt/inbox/session.h"
+#include "mqtt/queue/machine.h"
+#include "mqtt/retain/state_machine.h"
+#include "mqtt/session/session.h"
+
+namespace skald::actors {
+
+using broker::LoopLoad;
+using broker::LoopReport;
+using broker::TenantStats;
+
+/// Monitor -> loop actor, store: asks for stats. The reply carries the same round number.
+struct ReportWanted {
+  std::uint64_t round = 0;
+};
+/// The load and the counters of a store.
+struct StoreLoad {
+  std::uint64_t ranges = 0;
+  std::uint64_t asks = 0;  // requests not answered yet
+  std::uint64_t routes = 0;
+  std::uint64_t intents = 0;       // pending work that inbox ranges have recorded for other ranges
+  std::uint64_t memory_bytes = 0;  // size of the memtables, or of all data if in-memory
+  std::uint64_t unflushed_bytes = 0;
+  std::uint64_t disk_bytes = 0;
+  std::uint64_t batches_total = 0;
+  std::uint64_t writes_total = 0;
+  std::uint64_t flushes_total = 0;
+  std::uint64_t garbage = 0;        // key intervals that wait to be deleted
+  std::uint64_t copies = 0;         // open copies of ranges, for backups
+  std::uint64_t tick_delay_us = 0;  // the longest delay of a tick
+};
+/// Stats of the declared queues and shared groups in the inbox store.
+struct QueuesReport {
+  static constexpr std::size_t kListedMax = 500;
+
+  /// Up to kListedMax queues from the ranges that this node leads. Declared queues are preferred,
+  /// then the largest groups. The number is limited because queue names become metric labels.
+  std::vector<admin::QueueSeen> listed;
+  std::uint64_t not_listed = 0;
+  // Usage by tenant, summed over all replicas of this store.
+  std::map<std::string, queue::Usage, std::less<>> tenants;
+  // Number of publishers and former members that queues remember in order to recognize repeated
+  // requests (queue::RecentNumbers).
+  std::uint64_t remembered = 0;
+  std::uint64_t forgotten = 0;
+};
+/// Store -> monitor: the store's stats, in reply to ReportWanted.
+struct StoreReport {
+  std::uint64_t round = 0;
+  std::uint16_t store = 0;  // the reporting store's StoreKind, as a number
+  bool failing = false;     // the store's disk or the log's disk is failing
+  StoreLoad load;
+  std::map<std::string, inbox::Usage, std::less<>> inboxes;
+  std::vector<inbox::Expired> expired;  // sessions that have expired since the last report
+  std::map<std::string, retain::StateMachine::Usage, std::less<>> retained;
+  /// Inbox usage in only those ranges that this node leads. Summing it over all nodes therefore
+  /// counts each session once.
+  inbox::Usage led;
+  QueuesReport queues;
+};
+
+/// Stats of one tenant on this node, from all reports.
+struct TenantSummary {
+  TenantStats stats;
+  inbox::Usage inboxes;
+  queue::Usage queues;
+  retain::StateMachine::Usage retained;
+
+  std::uint64_t dropped() const;
+  std::uint64_t subscriptions() const { return stats.subscriptions + inboxes.subscriptions; }
+  std::uint64_t shared_subscriptions() const { return stats.shared + inboxes.shared; }
+};
+
+struct NodeSummary {
+  std::map<std::string, TenantSummary, std::less<>> tenants;
+  session::Counters unnamed;
+  dispatch::Dispatch::Counters dispatch;
+  LoopLoad load;
+  EventCounts events{};
+  std::uint64_t connections = 0;
+  std::uint64_t connections_total = 0;
+  std::uint64_t refused_disk_full = 0;
+  std::uint64_t stale_routes = 0;
+  std::vector<std::uint64_t> connections_by_loop;
+  QueuesReport queues;
+};
+
+void add(session::Counters& to, const session::Counters& more);
+void add(inbox::Usage& to, const inbox::Usage& more);
+void add(queue::Usage& to, const queue::Usage& more);
+/// The counters of queues, under the names that operators see.
+admin::QueueCounts counts_of(const queue::Counters& counters);
+admin::QueueDrops drops_of(const queue::Counters& counters);
+/// The stats of the whole node, as if it were one tenant; includes traffic that belongs to no
+/// tenant.
+TenantSummary whole_of(const NodeSummary& summary);
+/// Sums the reports for each tenant and for the node. Requires: one report from each loop and
+/// store.
+NodeSummary summary_of(const std::vector<LoopReport>& loops,
+                       const std::vector<StoreReport>& stores);
+
+}  // namespace skald::actors

@@ -1,0 +1,48 @@
+// Formats the cluster's status (Picture) as aligned tables, with names instead of ids. Pure
+// functions.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "actors/operations/questions.h"
+#include "config/base/result.h"
+
+namespace skald::admin {
+
+using Rows = std::vector<std::vector<std::string>>;
+
+std::string status_text(const Picture& picture);
+std::string nodes_text(const Picture& picture);
+std::string ranges_text(const Picture& picture);
+
+/// Escapes untrusted text for a table cell; "-" if it is empty.
+std::string or_dash(const std::string& text);
+/// Formats the rows as a table, with numbers aligned to the right. The first row holds the column
+/// titles.
+std::string table(const Rows& rows);
+/// Returns a table's footer, which tells the operator if rows are missing.
+std::string below(const Scope& scope, const Picture& picture, bool more);
+// Like below(), but also warns that sessions are missing if an inbox range has no leader. Defined
+// in client_questions.cc.
+std::string below_sessions(const Scope& scope, const Picture& picture, bool more);
+std::string messages_table(const std::vector<QueuedMessage>& messages);
+
+/// Finds a node by its name, its address, or a prefix of its id.
+Result<NodeId> find_node(const Picture& picture, std::string_view word);
+
+/// Finds a range by a prefix of its id.
+Result<RangeSeen> find_range(const Picture& picture, std::string_view word);
+
+/// Returns the leaderless ranges that have a copy on this node and too few reachable voters to
+/// elect a leader.
+std::vector<RangeSeen> ranges_without_quorum(const Picture& picture);
+/// True if a range has just lost its quorum, but still reports a leader. ranges_without_quorum()
+/// does not list such a range yet.
+bool is_losing_quorum(const Picture& picture);
+
+/// The node's name, or its id if that is all that is known.
+std::string name_of(const Picture& picture, NodeId node);
+
+}  // namespace skald::admin

@@ -1,0 +1,64 @@
+#include "actors/process/allocator.h"
+
+#include <malloc.h>
+
+#include <algorithm>
+
+#include "kv/timing.h"
+
+// From <gperftools/malloc_extension_c.h>. Their addresses are null unless tcmalloc is linked.
+extern "C" {
+[[gnu::weak]] int MallocExtension_GetNumericProperty(const char* property, std::size_t* value);
+[[gnu::weak]] int MallocExtension_SetNumericProperty(const char* property, std::size_t value);
+[[gnu::weak]] void MallocExtension_ReleaseToSystem(std::size_t bytes);
+}
+
+namespace skald::actors {
+
+namespace {
+
+constexpr std::size_t kReleasedAtOnceBytes = 4 << 20;
+
+bool has_tcmalloc() { return MallocExtension_ReleaseToSystem != nullptr; }
+
+std::size_t free_heap_bytes() {
+  std::size_t bytes = 0;
+  MallocExtension_GetNumericProperty("tcmalloc.pageheap_free_bytes", &bytes);
+  return bytes;
+}
+
+/// Asks for little at a time, because tcmalloc meanwhile holds a lock that all threads need.
+void release_heap_bytes(std::size_t bytes) {
+  for (std::size_t done = 0; done < bytes; done += kReleasedAtOnceBytes)
+    MallocExtension_ReleaseToSystem(kReleasedAtOnceBytes);
+}
+
+}  // namespace
+
+/// Disables glibc's "fast bins". They collect small freed blocks, which some later allocator call
+/// merges all at once. After a million routes are freed, that call would block Raft's ticks for 0.7
+/// seconds.
+///
+/// Also limits the freed blocks that tcmalloc caches for the threads. Each one keeps its pages from
+/// being released, so with the default of 32 MiB, a node kept 45 MiB more after a burst.
+void tune_allocator(std::size_t loops) {
+  mallopt(M_MXFAST, 0);
+  if (!has_tcmalloc()) return;
+  MallocExtension_SetNumericProperty("tcmalloc.max_total_thread_cache_bytes", (7 + loops) << 20);
+}
+
+void release_free_memory() {
+  if (has_tcmalloc()) return release_heap_bytes(free_heap_bytes());
+  malloc_trim(0);
+}
+
+void UnusedMemory::tick(std::uint64_t now_us) {
+  if (!has_tcmalloc()) return;
+  least_free_bytes_ = std::min(least_free_bytes_, free_heap_bytes());
+  if (now_us - since_us_ < timing::kQuietMs * 1000) return;
+  if (least_free_bytes_ >= kReleasedAtOnceBytes) release_heap_bytes(least_free_bytes_);
+  since_us_ = now_us;
+  least_free_bytes_ = free_heap_bytes();
+}
+
+}  // namespace skald::actors

@@ -1,0 +1,32 @@
+#include "actors/state/known_tenants.h"
+
+#include <set>
+
+#include "config/keys.h"
+
+namespace skald::actors {
+
+Status check_tenant_exists(const std::string& tenant, const NodeState& node) {
+  const auto rules = node.tenant_rules.newest();
+  if (!rules) return Error{"this node does not serve yet"};
+  std::set<std::string> all{std::string(auth::kDefaultTenant)};
+  if (const auto seen = node.retained_use.newest()) {
+    for (const auto& [name, use] : *seen) all.insert(name);
+  }
+  for (const config::TenantOptions& one : rules->options->tenants) all.insert(one.name);
+  if (tenant.empty() || all.contains(tenant) ||
+      rules->users->with(node.records.newest())->has_tenant(tenant))
+    return {};
+  std::string names;
+  for (const std::string& one : all) names += (names.empty() ? "" : ", ") + one;
+  return Error{"there is no tenant \"" + config::escaped(tenant) +
+               "\"; tenants that are configured or have clients: " + names};
+}
+
+Status check_tenant_may_exist(const std::string& tenant, const NodeState& node) {
+  const auto rules = node.tenant_rules.newest();
+  const bool may_come = rules && auth::is_tenant_name(tenant) && rules->users->has_vouchers();
+  return may_come ? Status{} : check_tenant_exists(tenant, node);
+}
+
+}  // namespace skald::actors

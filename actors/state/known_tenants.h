@@ -1,0 +1,24 @@
+// Checks that the tenant named in an operator's request exists.
+//
+// The check keeps mistyped tenant names from staying forever. Some operator requests connect an
+// internal client to the tenant, and a node never forgets a tenant that has had a client.
+// Thread-safe.
+#pragma once
+
+#include <string>
+
+#include "actors/state/node_state.h"
+#include "config/base/result.h"
+
+namespace skald::actors {
+
+/// Succeeds if this node knows the tenant from its configuration, users, clients or data. The
+/// default tenant (or an empty name) always exists. The error lists the known tenants.
+Status check_tenant_exists(const std::string& tenant, const NodeState& node);
+
+/// Like check_tenant_exists(), but accepts any valid name if clients can log in by token or HTTP
+/// service, because such logins can introduce new tenants. This lets operators set up a tenant's
+/// limits and retained messages in advance.
+Status check_tenant_may_exist(const std::string& tenant, const NodeState& node);
+
+}  // namespace skald::actors

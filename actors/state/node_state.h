@@ -1,0 +1,206 @@
+// Data that the actors of one node share: addresses, published snapshots, configuration.
+//
+// Created and owned by the node (node.h). Members that are neither atomic nor locked are set by the
+// main thread before the actors that read them run. Some, such as `epoch` and the addresses, are
+// set again for each new liveness epoch.
+#pragma once
+
+#include <absl/container/node_hash_set.h>
+
+#include <algorithm>
+#include <array>
+#include <atomic>
+#include <caf/actor.hpp>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <vector>
+
+#include "actors/net/expiries.h"
+#include "actors/net/listeners.h"
+#include "actors/operations/socket.h"
+#include "actors/process/clock.h"
+#include "actors/process/published.h"
+#include "actors/process/shared_counters.h"
+#include "actors/state/auth_counters.h"
+#include "actors/state/balancer_status.h"
+#include "actors/state/bridge_status.h"
+#include "actors/state/log_stats.h"
+#include "actors/state/network.h"
+#include "actors/state/queue_memory.h"
+#include "actors/state/reload_status.h"
+#include "actors/state/shared_in_memory_sessions.h"
+#include "actors/state/shared_receivers.h"
+#include "actors/state/shared_retained.h"
+#include "actors/state/sink_status.h"
+#include "actors/state/tenant_usage.h"
+#include "balancers/cluster/ready.h"
+#include "config/base/ids.h"
+#include "config/options.h"
+#include "kv/range/descriptor.h"
+#include "mqtt/auth/directory.h"
+#include "mqtt/node/state.h"
+#include "mqtt/retain/state_machine.h"
+#include "mqtt/session/stuck_messages.h"
+#include "mqtt/tenant/changes.h"
+
+namespace skald::actors {
+
+/// Keeps names permanently, so that a string_view of a name stays valid everywhere.
+class InternedNames {
+ public:
+  std::string_view intern(const std::string& name) {
+    const std::lock_guard lock(mutex_);
+    return *names_.insert(name).first;
+  }
+
+ private:
+  std::mutex mutex_;
+  absl::node_hash_set<std::string> names_;
+};
+
+/// Tracks messages that make a client disconnect each time they are delivered. All loops share this
+/// table, because the client may reconnect to another loop.
+class StuckTable {
+ public:
+  void ended(const inbox::Name& name, inbox::Incarnation birth, inbox::Seq seq) {
+    const std::lock_guard lock(mutex_);
+    messages_.ended(name, birth, seq);
+  }
+  session::Stuck of(const inbox::Name& name, inbox::Incarnation birth) {
+    const std::lock_guard lock(mutex_);
+    return messages_.of(name, birth);
+  }
+
+ private:
+  std::mutex mutex_;
+  session::StuckMessages messages_;
+};
+
+/// The reason why the node does not serve yet, in words for operators.
+class WaitsFor {
+ public:
+  /// Returns true if the reason has changed.
+  bool set(const std::string& what) {
+    const std::lock_guard lock(mutex_);
+    return std::exchange(what_, what) != what;
+  }
+  std::string get() const {
+    const std::lock_guard lock(mutex_);
+    return what_;
+  }
+
+ private:
+  mutable std::mutex mutex_;
+  std::string what_;
+};
+
+/// The users and tenants from the configuration. `options` does not include the limits that
+/// operators have changed at run time, which take precedence.
+struct TenantRules {
+  auth::DirectoryRef users;
+  std::shared_ptr<const config::Options> options;
+};
+
+struct NodeState {
+  config::Options options;
+  Clock clock;
+  LivenessEpoch epoch;
+  std::uint64_t seed = 0;
+  // Maximum number of client connections, derived from the file descriptor limit.
+  std::uint64_t connections_max = 0;
+  std::size_t hash_threads = 1;
+  /// The users that were configured at startup. A reload does not change this member, but sends a
+  /// new auth::Directory to each loop.
+  auth::DirectoryRef users;
+  AuthCounters auth_counters;
+  QueueMemory queue_memory;
+  StuckTable stuck;
+  LogStats log_stats;
+  BridgeBoard bridges;
+  SinkBoard sinks;
+  BalancerBoard balancers;
+  ReloadBoard reloads;
+  // The node's stats over the last hour, oldest first and ending with the current values. Published
+  // by the monitor.
+  Published<std::vector<admin::NodeStats>> stats;
+  admin::SocketCounters ctl;
+  net::Expiries expiries;  // expiry times of the listeners' and the cluster's certificates
+  TenantUsage usage;
+  Published<TenantRules> tenant_rules;  // published by the main thread
+  // The users, bans and other records that operators have stored. Published by the dist store;
+  // never null.
+  Published<records::Table> records;
+  /// Each known tenant's usage of retained messages. The monitor publishes it once a second.
+  Published<std::map<std::string, retain::StateMachine::Usage>> retained_use;
+  InternedNames tenants;
+  SharedReceivers receivers;
+  /// For each node, the latest liveness epoch (period of service) that has ended, according to this
+  /// node's replica of the dist range.
+  Published<std::map<NodeId, EpochNumber>> ended_epochs;
+  SharedInMemorySessions in_memory_sessions;  // only used without a cluster
+  SharedRetained retained;
+  /// Open connections per loop. The acceptor picks the loop with the fewest.
+  std::vector<std::atomic<std::uint64_t>> connections;
+  std::atomic<std::uint64_t> connections_refused{0};  // refused because of connections_max
+  /// The time at which all loops and stores last answered the monitor, by CLOCK_BOOTTIME. Initially
+  /// the start time.
+  std::atomic<std::uint64_t> answered_us{Clock::monotonic_us()};
+
+  /// The node's lifecycle state, written by the main thread. An actor address below is safe to read
+  /// once this state says that the actor exists.
+  std::atomic<node::State> lifecycle{};
+  node::State state() const { return lifecycle; }
+  std::atomic<unsigned> stores_failing{0};  // stores whose data is not open
+
+  // The voter counts of the ranges that this node leads. Published by the cluster actor, which also
+  // writes the next three members.
+  Published<std::vector<cluster::RangeVoters>> voters;
+  std::atomic<std::int64_t> margin{0};  // further node failures that the cluster can survive
+  std::atomic<std::uint32_t> nodes{1};  // connected nodes, including this one
+  std::atomic<std::uint32_t> nodes_with_other_files{0};
+  /// The cluster's data format version (mqtt/stores/range_levels.h). The stores write it.
+  std::atomic<std::uint32_t> level{1};
+  SharedCounters counters;
+  /// The network to other nodes; null without a cluster.
+  Network* network = nullptr;
+  WaitsFor waits_for;  // why the node does not serve clients yet; empty once it does
+  /// The times at which this node's leases expire, by Clock::cluster_us():
+  /// * serve_until_us: until then, its copies of routes and retained messages count as current.
+  /// * epoch_until_us: until then, its liveness epoch is valid.
+  /// Loops check the leases after each socket read, with act_until_us().
+  std::array<std::atomic<std::uint64_t>, 4> serve_until_us{};  // by StoreKind; dist and retain
+  std::atomic<std::uint64_t> epoch_until_us{0};
+
+  // Listeners and actor addresses, set while the node starts.
+  net::Listeners listeners;
+  caf::actor admin;
+  caf::actor cluster;  // null without a network
+  std::vector<caf::actor> loop_actors;
+  caf::actor route_keeper;
+  caf::actor authenticator;
+  caf::actor acceptor;
+
+  /// False if a loop or a store has hung for so long that only a restart helps.
+  bool is_alive() const {
+    if (!state().has_loops()) return true;  // the node is still waiting for other nodes
+    constexpr std::uint64_t kPatienceUs = 20'000'000;
+    return Clock::monotonic_us() - answered_us.load(std::memory_order_relaxed) < kPatienceUs;
+  }
+  std::array<caf::actor, 4> stores;  // by StoreKind
+  /// The cluster time until which this node may serve. Unlimited without a cluster.
+  std::uint64_t act_until_us() const {
+    if (network == nullptr) return ~std::uint64_t{0};
+    return std::min(serve_until(StoreKind::dist), epoch_until_us.load(std::memory_order_relaxed));
+  }
+  std::uint64_t serve_until(StoreKind store) const {
+    return serve_until_us[static_cast<std::size_t>(store)].load(std::memory_order_acquire);
+  }
+  bool has_lease() const { return Clock::cluster_us() < act_until_us(); }
+  /// The ranges of each store at the time when the node began to serve. Actors use them as their
+  /// initial routing table for commands, and learn of later changes from the stores' replies.
+  std::array<std::vector<range::Descriptor>, 4> ranges;
+};
+
+}  // namespace skald::actors

@@ -1,0 +1,39 @@
+// The states of all sinks of a node, for its metrics and for operators.
+#pragma once
+
+#include <map>
+#include <mutex>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "actors/operations/questions.h"
+
+namespace skald::actors {
+
+/// Holds the state that each sink has last reported. Thread-safe.
+class SinkBoard {
+ public:
+  void set(const admin::SinkSeen& sink) {
+    const std::lock_guard lock(mutex_);
+    sinks_[sink.name] = sink;
+  }
+  void drop(const std::string& name) {
+    const std::lock_guard lock(mutex_);
+    sinks_.erase(name);
+  }
+  /// All sinks, sorted by name. The lag is not filled in, because only the leader of a sink's queue
+  /// knows it.
+  std::vector<admin::SinkSeen> all() const {
+    const std::lock_guard lock(mutex_);
+    std::vector<admin::SinkSeen> all;
+    for (const auto& [name, sink] : sinks_) all.push_back(sink);
+    return all;
+  }
+
+ private:
+  mutable std::mutex mutex_;
+  std::map<std::string, admin::SinkSeen> sinks_;
+};
+
+}  // namespace skald::actors

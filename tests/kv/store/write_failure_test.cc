@@ -1,0 +1,88 @@
+// Tests what DiskEnv does with a failed write during a manual compaction.
+#include <leveldb/env.h>
+
+#include <boost/test/unit_test.hpp>
+#include <cerrno>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "kv/store/disk_engine.h"
+#include "kv/store/disk_env.h"
+#include "tests/kv/store/fault_file_system.h"
+
+namespace skald::store::write_failure_test {
+namespace {
+
+/// Writes "abcdef" in two pieces. Returns false if the Env reports a failure.
+bool write_file(DiskEnv& env, const std::string& path) {
+  leveldb::WritableFile* file = nullptr;
+  if (!env.env().NewWritableFile(path, &file).ok()) return false;
+  const std::unique_ptr<leveldb::WritableFile> owned(file);
+  return file->Append("abc").ok() && file->Flush().ok() && file->Append("def").ok() &&
+         file->Sync().ok() && file->Close().ok();
+}
+
+std::string read_file(DiskEnv& env, const std::string& path, std::uint64_t offset, std::size_t n) {
+  leveldb::RandomAccessFile* file = nullptr;
+  BOOST_REQUIRE(env.env().NewRandomAccessFile(path, &file).ok());
+  const std::unique_ptr<leveldb::RandomAccessFile> owned(file);
+  std::string scratch(n, '-');
+  leveldb::Slice got;
+  BOOST_REQUIRE(file->Read(offset, n, &got, scratch.data()).ok());
+  return got.ToString();
+}
+
+BOOST_AUTO_TEST_CASE(a_failure_during_a_compaction_is_hidden_and_nothing_more_reaches_the_disk) {
+  for (std::uint64_t call = 0;; ++call) {
+    FaultFileSystem files(call);
+    BOOST_REQUIRE(files.make_directory("/db") == 0);
+    DiskEnv env(files, {});
+    BOOST_REQUIRE(write_file(env, "/db/old"));
+    std::optional<DiskEnv::Compaction> compaction(env);
+    files.fail_at(files.calls() + 1 + call, ENOSPC);
+    BOOST_REQUIRE(write_file(env, "/db/first"));
+    if (env.status().ok()) {
+      BOOST_TEST(call >= 5U);  // create, two writes, and the syncs of directory and file
+      break;
+    }
+    BOOST_TEST(write_file(env, "/db/second"));
+    BOOST_TEST(!env.env().RemoveFile("/db/old").ok());
+    BOOST_TEST((files.exists("/db/old") && !files.exists("/db/second")));
+    for (const char* path : {"/db/first", "/db/second"}) {
+      BOOST_TEST(read_file(env, path, 0, 9) == "abcdef");
+      BOOST_TEST(read_file(env, path, 1, 1) + read_file(env, path, 2, 2) == "bcd");
+      BOOST_TEST(read_file(env, path, 4, 9) + read_file(env, path, 7, 1) == "ef");
+    }
+    compaction.reset();
+    BOOST_TEST(!write_file(env, "/db/third"));
+  }
+}
+
+BOOST_AUTO_TEST_CASE(a_compaction_reports_a_failure_at_any_call_and_loses_nothing) {
+  const std::string value(1000, 'v');
+  for (std::uint64_t call = 1;; ++call) {
+    FaultFileSystem files(call);
+    auto opened = open_disk_engine(files, {.path = "/data", .hold_background = true});
+    BOOST_REQUIRE(opened.ok());
+    Engine& engine = **opened;
+    for (int key = 0; key < 200; ++key) BOOST_REQUIRE(engine.apply({{std::to_string(key), value}}));
+    BOOST_REQUIRE(engine.flush() && engine.apply({{"7", std::nullopt}}) && engine.flush());
+    const std::uint64_t failing = files.calls() + call;
+    files.fail_at(failing, ENOSPC);
+    const bool is_done = engine.compact("0", "a").ok();
+    if (files.calls() < failing) {
+      BOOST_TEST((is_done && call > 8));
+      break;
+    }
+    BOOST_TEST(engine.status().ok() == is_done);  // only a file that is not removed does no harm
+    BOOST_REQUIRE(engine.reopen());
+    for (int key = 0; key < 200; ++key) {
+      const auto got = engine.get(std::to_string(key));
+      BOOST_REQUIRE(got.ok() && (key == 7 ? !*got : *got == value));
+    }
+  }
+}
+
+}  // namespace
+}  // namespace skald::store::write_failure_test

@@ -1,0 +1,117 @@
+// Publishers wait for a receiver that does not read, but no longer than necessary. The tests run on
+// one loop and on two, with publisher and receiver on the same loop or on different loops.
+#include <boost/test/unit_test.hpp>
+#include <functional>
+
+#include "tests/mqtt/broker/world.h"
+
+namespace skald::broker::back_pressure_test {
+namespace {
+
+const std::string kTopic(500, 't');  // a long topic makes the messages large
+constexpr int kBurst = 60;
+
+struct Pair {
+  Pair(std::uint16_t loops, std::uint64_t seed, std::uint32_t patience_ms)
+      : world(options(loops, patience_ms), seed) {
+    world.subscribe(sink, kTopic, QoS::at_most_once);
+  }
+  static sim::MqttNodeOptions options(std::uint16_t loops, std::uint32_t patience_ms) {
+    sim::MqttNodeOptions options;
+    options.loops = loops;
+    options.socket_bytes = 1000;
+    options.config.mqtt.write_buffer_low = 2000;
+    options.config.mqtt.write_buffer_high = 64'000;
+    options.config.mqtt.publisher_credit = 4000;
+    options.config.mqtt.slow_receiver_timeout_ms = patience_ms;
+    return options;
+  }
+  /// Publishes one message at a time. This keeps each of the broker's reads much smaller than
+  /// `write_buffer_high`, as in a default configuration.
+  void publish(int times) {
+    for (int i = 0; i < times; ++i) {
+      source.publish(kTopic, QoS::at_most_once);
+      world.pass(5 * kMillisecond);
+    }
+    world.pass(kSecond / 2);
+  }
+  bool is_held() { return !world.node.unrest().empty(); }
+
+  World world;
+  MqttConnection& source = world.connect("source");
+  MqttConnection& sink = world.connect("sink");
+};
+
+void on_all_loops(std::uint32_t patience_ms, const std::function<void(Pair&)>& test) {
+  for (const std::uint16_t loops : {std::uint16_t{1}, std::uint16_t{2}}) {
+    for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+      BOOST_TEST_CONTEXT(loops << " loops, seed " << seed) {
+        Pair pair(loops, seed, patience_ms);
+        test(pair);
+      }
+    }
+  }
+}
+
+BOOST_AUTO_TEST_SUITE(back_pressure)
+
+BOOST_AUTO_TEST_CASE(nothing_is_lost_while_publishers_wait) {
+  on_all_loops(60'000, [](Pair& pair) {
+    pair.sink.set_reading(false);
+    pair.publish(kBurst);
+    BOOST_TEST(pair.is_held());
+    pair.sink.set_reading(true);
+    pair.world.pass(kSecond);
+    BOOST_TEST(pair.world.delivered(pair.sink) == std::size_t{kBurst});
+    BOOST_TEST(!pair.is_held());
+  });
+}
+
+BOOST_AUTO_TEST_CASE(a_receiver_that_is_too_slow_holds_nobody_up) {
+  on_all_loops(1000, [](Pair& pair) {
+    pair.sink.set_reading(false);
+    pair.publish(kBurst);
+    BOOST_TEST(pair.is_held());
+    pair.world.pass(3 * kSecond);
+    BOOST_TEST(!pair.is_held());
+    pair.sink.set_reading(true);
+    pair.world.pass(kSecond);
+    const std::size_t some = pair.world.delivered(pair.sink);
+    BOOST_TEST(some > 0U);
+    BOOST_TEST(some < std::size_t{kBurst});
+    pair.publish(1);  // the receiver has caught up, so this message is not dropped
+    BOOST_TEST(pair.world.delivered(pair.sink) == some + 1);
+  });
+}
+
+/// The publishers are released long before their wait times out.
+BOOST_AUTO_TEST_CASE(a_receiver_that_ends_lets_its_publishers_go) {
+  on_all_loops(60'000, [](Pair& pair) {
+    MqttConnection& other = pair.world.connect("other");
+    pair.world.subscribe(other, kTopic, QoS::at_most_once);
+    pair.sink.set_reading(false);
+    pair.publish(kBurst);
+    BOOST_TEST(pair.is_held());
+    pair.sink.abort();
+    pair.world.pass(kSecond);
+    BOOST_TEST(!pair.is_held());
+    BOOST_TEST(pair.world.delivered(other) == std::size_t{kBurst});
+  });
+}
+
+BOOST_AUTO_TEST_CASE(a_publisher_may_end_while_it_waits) {
+  on_all_loops(60'000, [](Pair& pair) {
+    pair.sink.set_reading(false);
+    pair.publish(kBurst);
+    pair.source.abort();
+    pair.world.pass(kSecond);
+    pair.sink.set_reading(true);
+    pair.world.pass(kSecond);
+    BOOST_TEST(!pair.is_held());
+  });
+}
+
+BOOST_AUTO_TEST_SUITE_END()
+
+}  // namespace
+}  // namespace skald::broker::back_pressure_test

@@ -1,0 +1,359 @@
+"""The Helm chart under a real control plane, with its pods running under load: `./dev pods`.
+
+Helm and the controllers of Kubernetes decide when pods start and stop, by the chart's probes and
+hooks alone. The test does only what docs/guides/containers.md tells an operator to do, and
+takes the commands from that page.
+"""
+import argparse
+import base64
+import os
+import re
+import signal
+import threading
+import time
+import traceback
+
+from tests.docs.elsewhere import PODS_TEST
+from tests.docs.terminal import Terminal
+from tools.testbed import ROOT, check, elapse, equal, until
+
+from .container import Image, password_in
+from .control_plane import CHART, ControlPlane
+from .kubelet import ZONES, Kubelet
+from .load import Load
+from .machine import attempt, certificate, isolated, read, run, write
+from .network import Network
+from .registry import REGISTRY
+from .release import Release
+
+DNS_CACHE = 30  # seconds, as CoreDNS is mostly configured
+WILL_GRACE = 30  # seconds that a client has to come back when a node has sent it away
+MISTAKES = {
+    "image.repository=": "name the image",
+    "replicas=2": "two nodes",
+    "replicas=0": "replicas",
+    "replicaCount=5": "replicaCount",
+    "listeners.mqtt.protocol=tls": "listeners.mqtt",
+    "listeners.mqtt.secret=site": "listeners.mqtt",
+    "config.cluster.bootstrap=true": "config.cluster.bootstrap",
+    "apiToken.existingSecret=own": "apiToken.sha256",
+}
+
+
+def full_values(token_hash):
+    return ["-f", f"{ROOT}/tests/tools/deploy/full-values.yaml",
+            "--set", f"apiToken.sha256={token_hash}"]
+
+
+def lint():
+    image = ["--set", "image.repository=skald"]
+    for values in ([], full_values("a" * 64)):
+        run("helm", "lint", "--strict", CHART, *image, *values)
+    digits = run("helm", "template", CHART, *image, "-f", "-", input="image: {tag: 1234567}")
+    check('"skald:1234567"' in digits, "a tag of digits is changed")
+    for setting, words in MISTAKES.items():
+        done = attempt("helm", "template", CHART, *image, "--set", setting)
+        check(done.returncode != 0 and words in done.stderr, f"{setting}: {done.stderr}")
+
+
+class Story:
+    """Each step begins and ends with a cluster that is whole."""
+
+    def __init__(self, program, folder):
+        self.folder, network, image = folder, Network(folder, DNS_CACHE), Image(program, folder)
+        self.program, self.api = program, ControlPlane(folder)
+        self.kubelet = Kubelet(self.api, network, image)
+        self.release, self.load, self.killed = Release(self.kubelet, "plain"), None, False
+        self.terminal = Terminal(image.sources(), "kubectl", self.kubectl)
+        self.terminal.placeholders = {"REGISTRY": REGISTRY, "VERSION": "later"}
+        self.forwarded = {}  # hosts by port
+        os.mkdir(f"{folder}/bin")
+        os.symlink(os.path.abspath(program), f"{folder}/bin/skald")
+        os.environ["PATH"] = f"{folder}/bin:{os.environ['PATH']}"
+
+    def kubectl(self, words):
+        """The real one, except for the three commands that a kubelet serves."""
+        def pod(name):
+            return self.kubelet.pod(self.release.namespace, name)
+        match words:
+            case ["exec", "-i", name, "--", *command]:
+                return pod(name).container.inside(*command)
+            case ["exec", name, "--", *command]:
+                return ["sh", "-c", '"$@" </dev/null', "-", *pod(name).container.inside(*command)]
+            case ["logs", name]:
+                text = self.terminal.quoted("until it says")
+                self.release.wait_for(lambda: pod(name) and pod(name).container
+                                      and text in pod(name).container.log, f"{name} says {text}")
+            case ["port-forward", name, *ports]:
+                self.forwarded = dict.fromkeys(ports, pod(name).host)
+            case _:
+                return ["command", "kubectl", *words]
+        return None
+
+    def kill(self, pods):
+        self.killed = True
+        for pid in [pod.container.pid() for pod in pods]:
+            os.kill(pid, signal.SIGKILL)
+        until(lambda: len(self.kubelet.crashes) == len(pods), "the containers end")
+        self.kubelet.crashes.clear()
+
+    def replace(self, pods):
+        """The pods die without a word, and Kubernetes makes new ones."""
+        for pod in pods:
+            self.api.call("DELETE", pod.path)
+        self.kill(pods)  # during their preStop hooks
+        self.release.wait(len(self.release.pods()))
+
+    def set_secrets(self, password):
+        """A certificate for listeners, and a file with the user "bob"."""
+        self.release.set_secret("site", certificate(f"{self.folder}/{password}", "DNS:site"))
+        run("skald", "passwd", "--file", f"{self.folder}/users", "--stdin", "bob",
+            input=password + "\n")
+        self.release.set_secret("users", {"passwords": read(f"{self.folder}/users")})
+
+    def lets_in(self, pod, site, password):
+        return attempt("mosquitto_pub", "-h", pod.host.address, "-p", "8883", "--insecure",
+                       "--cafile", f"{self.folder}/{site}.crt", "-u", "bob", "-P", password,
+                       "-t", "$none", "-n").returncode == 0
+
+    def secret(self, name, key):
+        secret = self.api.call("GET", self.release.path(f"secrets/{name}"))
+        return base64.b64decode(secret["data"][key]).decode()
+
+    def https(self, path, authority, token=""):
+        return run("curl", "-fsS", "--cacert", write(f"{self.folder}/trusted", authority),
+                   "--connect-to", f"::{self.release.pod(0).host.address}:",
+                   "-H", f"Authorization: Bearer {token}", f"https://node.skald:9883/{path}")
+
+    # -- the steps
+
+    def first_start(self):
+        password = password_in(self.terminal.follow("image.repository=REGISTRY")[-1])
+        self.release.wait(3)
+        token, _ = self.terminal.follow("kubectl port-forward")
+        # A forwarded connection arrives on the loopback address of the pod.
+        run("nsenter", f"--net={self.forwarded['1883'].namespace}", "mosquitto_pub",
+            "-u", "alice", "-P", password, "-t", "a", "-n")
+        run("nsenter", f"--net={self.forwarded['9883'].namespace}", "curl", "-fsS",
+            "-H", f"Authorization: Bearer {token}", "http://127.0.0.1:9883/api/status")
+        equal(len({ZONES[pod.spec["nodeName"]] for pod in self.release.pods()}), 3, "zones")
+        check(self.release.pod(0).host.refuses_anonymous_clients(), "an anonymous client is let in")
+        self.load = Load(self.release.address, self.release.pod(0).container.add_user("load"))
+
+    def rolling_update(self):
+        before = {pod.host.address for pod in self.release.pods()}
+        access = self.secret("skald-authority", "tls.crt"), self.secret("skald-token", "token")
+        self.set_secrets("first")
+        self.release.upgrade(
+            "listeners.mqtts.port=8883,listeners.mqtts.protocol=tls,listeners.mqtts.secret=site",
+            "secrets={users},config.auth.password_file=/etc/secrets/users/passwords")
+        self.release.wait(3)
+        equal(before & {pod.host.address for pod in self.release.pods()}, set(), "old addresses")
+        self.https("api/status", *access)
+
+    def swapped_secrets(self):
+        pods = self.release.pods()
+        check(all(self.lets_in(pod, "first", "first") for pod in pods), "bob is refused")
+        self.set_secrets("second")
+        self.release.upgrade("config.tenant.shop.profile=iot,level=1")
+        for pod in pods:
+            self.release.wait_for(lambda: self.lets_in(pod, "second", "second"), "the new Secrets")
+            check(not self.lets_in(pod, "second", "first"), "the old password is accepted")
+            self.release.wait_for(lambda: "shop" in str(pod.container.ctl("tenants")), "the tenant")
+        self.release.wait(3)
+        equal(self.release.pods(), pods, "the pods")
+
+    def wrong_key(self):
+        """The rollout stops at its first pod, and a rollback mends that."""
+        others = self.release.pods()[:-1]
+        self.release.upgrade("config.mqtt.max_inflite=50")
+        until(lambda: self.kubelet.crashes, "a pod refuses the key", 120)
+        broken = self.release.pods()[-1]
+        check("max_inflite" in broken.container.log, "its log does not name the key")
+        self.release.helm("rollback")
+        until(lambda: self.release.pods()[-1] is not broken, "the pod is replaced", 120)
+        equal(set(self.kubelet.crashes), {f"{broken.name} ended with 1"}, "containers")
+        self.kubelet.crashes.clear()
+        self.release.wait(len(others) + 1)
+        equal(self.release.pods()[:-1], others, "the other pods")
+
+    def upgrade(self):
+        """To the same image under another tag."""
+        self.kubelet.registry.push(self.kubelet.image, "later")
+        self.terminal.follow("image.tag=VERSION")
+        equal({pod.main["image"] for pod in self.release.pods()}, {f"{REGISTRY}/skald:later"})
+        self.release.wait(3)
+
+    def next_release(self):
+        """Not a default step: it needs `skald-trial`, which is built with the tests."""
+        os.mkdir(f"{self.folder}/trial")
+        image = Image(f"{os.path.dirname(self.program)}/tests/upgrade/skald-trial",
+                      f"{self.folder}/trial")
+        self.kubelet.registry.push(image, image.tag)
+        self.release.upgrade(f"image.tag={image.tag},level=2")  # the Job has to await the rollout
+        self.release.wait(3)
+        equal({pod.container.ctl("status")["level"] for pod in self.release.pods()}, {2}, "levels")
+
+    def scale(self, count):
+        staying = self.release.pods()[:count]
+        self.release.upgrade(f"replicas={count}")
+        self.release.wait(count)
+        equal(self.release.pods()[:len(staying)], staying, "the pods that stay")
+
+    def grow(self):
+        staying = self.release.pods()
+        self.terminal.follow("replicas=5")
+        self.release.wait(5)
+        equal(self.release.pods()[:len(staying)], staying, "the pods that stay")
+
+    def shrink(self):
+        self.scale(3)
+
+    def eviction(self):
+        """As `kubectl drain` of two machines at once."""
+        def evicts(pod):
+            return self.api.request("POST", f"{pod.path}/eviction", {
+                "apiVersion": "policy/v1", "kind": "Eviction",
+                "metadata": {"name": pod.name}}).status == 201
+        pods = self.release.pods()
+        self.release.wait_for(lambda: evicts(pods[0]), "the budget allows one eviction")
+        check(not evicts(pods[1]), "the budget allows two evictions")
+        self.release.wait_for(lambda: self.release.pod(0) is not pods[0], "the pod ends")
+        self.release.wait(len(pods))
+
+    def late_wills(self):
+        """A false will would have come by now, and a true one does come."""
+        elapse(WILL_GRACE + 5)
+        self.load.connect("broken", will=True)[0].reset()
+        until(lambda: b"broken" in self.load.wills, "the will of a broken connection")
+        self.load.wills.remove(b"broken")
+
+    def rollback(self):
+        """To three nodes, while one of the two others is down."""
+        self.api.call("PATCH", self.release.path("statefulsets/skald", "apis/apps"),
+                      {"spec": {"replicas": 4}})
+        self.release.wait_for(lambda: not self.release.pod(4), "the pod ends")
+        self.release.helm("rollback", "--force-conflicts")
+        self.release.wait(3)
+
+    def all_killed(self):
+        pods = self.release.pods()
+        self.kill(pods)
+        self.release.wait(len(pods))
+        self.replace(pods)
+
+    def lost_volume(self):
+        """That of the first seed, which must not found another cluster."""
+        before = self.release.pod(0).container.ctl("status")
+        self.api.call("DELETE", self.release.path("persistentvolumeclaims/data-skald-0"))
+        self.replace([self.release.pod(0)])
+        after = self.release.pod(0).container.ctl("status")
+        check(after["self"] != before["self"], "the node has kept its volume")
+        equal(after["cluster"], before["cluster"], "its cluster")
+
+    def replaced_volume(self):
+        before = self.release.pod(1).container.ctl("status")
+        self.terminal.follow("kubectl delete pod")
+        after = self.release.pod(1).container.ctl("status")
+        check(after["self"] != before["self"], "the node has kept its volume")
+        self.release.wait(3)
+
+    def restore_in_place(self):
+        owed = set(self.load.acknowledged)
+        self.terminal.follow("-- skald ctl backup")
+        self.load.running, self.killed = False, True  # a restore publishes wills
+        self.terminal.follow("restore=true")
+        self.release.wait(3)
+        self.load.verify_away(owed)
+        self.load = Load(self.release.address, self.load.password)
+
+    def reinstall(self):
+        """With the old claims, and a new authority."""
+        self.killed = True
+        self.release.uninstall()
+        self.release.install()
+        self.release.wait(3)
+
+    def restore(self):
+        """Into another release, which has every option of the chart."""
+        owed = set(self.load.acknowledged)
+        backup = self.release.pod(1).container.run("skald", "ctl", "backup", "-")
+        self.load.running, self.killed = False, True  # a restore publishes wills
+        self.load.verify_away(self.load.acknowledged)
+        self.release.uninstall()
+        self.release = release = Release(self.kubelet, "full")
+        for kind in ("ServiceMonitor", "PrometheusRule"):
+            self.api.define("monitoring.coreos.com", kind)
+        self.set_secrets("third")
+        printed = self.terminal.follow("kubectl create secret")[-1]
+        release.install(*full_values(re.search(r"\b[0-9a-f]{64}\b", printed)[0]))
+        release.wait_for(lambda: release.pod(0) and release.pod(0).container, "the first pod runs")
+        pod, upload = release.pod(0), ["sh", "-c", "cat >restore.part && mv restore.part restore"]
+        first = pod.container
+        first.run(*upload, given=backup[:len(backup) // 2])
+        until(lambda: pod.container is not first, "half a backup is refused", 60)
+        self.kubelet.crashes.remove("skald-0 ended with 1")
+        pod.container.run(*upload, given=backup)
+        release.wait(4)
+        self.load.address = release.address
+        self.load.verify_away(owed)
+        self.load = Load(release.address, self.load.password)
+
+    def options(self):
+        release, group = self.release, "apis/monitoring.coreos.com"
+        equal({node["name"]: node["zone"] for node in release.pod(0).container.ctl("nodes")},
+              {pod.name: ZONES[pod.spec["nodeName"]] for pod in release.pods()}, "the zones")
+        monitor = self.api.call("GET", release.path("servicemonitors/skald", group))["spec"]
+        authority = self.secret(**monitor["endpoints"][0]["tlsConfig"]["ca"]["secret"])
+        check("skald_ready" in self.https("metrics", authority), "no metrics")
+        token = self.secret("own-token", "token")
+        check("jobs/#" in self.https("api/queues", authority, token), "the queue is missing")
+        rules = self.api.call("GET", release.path("prometheusrules/skald", group))["spec"]
+        equal(sum(len(one["rules"]) for one in rules["groups"]),
+              read(f"{ROOT}/tools/grafana/alerts.yml").count("- alert:"), "alert rules")
+
+    def down_to_one(self):
+        self.scale(1)
+        self.scale(3)
+
+    def session_away(self):
+        self.load.verify_away(self.load.acknowledged)
+
+
+STEPS = ["rolling_update", "swapped_secrets", "wrong_key", "upgrade", "grow", "shrink", "grow",
+         "eviction", "rollback", "late_wills", "all_killed", "lost_volume", "replaced_volume",
+         "restore_in_place", "reinstall", "restore", "options", "lost_volume", "down_to_one",
+         "session_away"]
+
+
+def fail_with_thread(failure):
+    traceback.print_exception(failure.exc_value)
+    os._exit(1)
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("program")
+    parser.add_argument("steps", nargs="*", default=STEPS, help=f"default: {' '.join(STEPS)}")
+    arguments = parser.parse_args()
+
+    def test(folder):
+        threading.excepthook = fail_with_thread
+        lint()
+        story = Story(arguments.program, folder)
+        print("Kubernetes", story.api.call("GET", "/version")["gitVersion"],
+              "and Helm", run("helm", "version", "--short").strip())
+        for step in ["first_start", *arguments.steps]:
+            began = time.monotonic()
+            getattr(story, step)()
+            result = story.load.verify()
+            check(story.killed or not story.load.wills, f"{step}: false wills: {story.load.wills}")
+            equal(story.kubelet.crashes, [], "containers")
+            print(f"ok {step} in {time.monotonic() - began:.0f} s: {result}")
+        if set(STEPS) <= set(arguments.steps):
+            story.terminal.check_all_followed(PODS_TEST)
+    isolated(test)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,124 @@
+#include "tools/skald/ctl.h"
+
+#include <sys/socket.h>
+#include <sys/time.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdio>
+#include <cstring>
+#include <utility>
+
+#include "actors/operations/admin_codec.h"
+#include "actors/operations/socket.h"
+#include "config/base/coding.h"
+#include "tools/skald/backup.h"
+#include "tools/skald/rebalance.h"
+
+namespace skald::tools {
+
+namespace {
+
+constexpr timeval kPatience{60, 0};
+
+Error no_node(const std::string& data) {
+  const int reason = errno;
+  std::string why = data + "/ctl: " + std::strerror(reason);
+  if (reason == ENOENT || reason == ECONNREFUSED) {
+    why += "; no node runs with this data directory";
+  } else if (reason == EACCES) {
+    why += "; run this as the user of the node, or as root";
+  }
+  return {std::move(why)};
+}
+
+/// Reads from `fd` until the node closes the connection, which it does after its answer.
+std::string receive_all(int fd) {
+  std::string all;
+  char piece[16 << 10];
+  for (;;) {
+    const ssize_t got = recv(fd, piece, sizeof piece, 0);
+    if (got < 0 && errno == EINTR) continue;
+    if (got <= 0) return all;
+    all.append(piece, static_cast<std::size_t>(got));
+  }
+}
+
+}  // namespace
+
+bool send_all(int fd, std::string_view bytes) {
+  while (!bytes.empty()) {
+    const ssize_t sent = send(fd, bytes.data(), bytes.size(), MSG_NOSIGNAL);
+    if (sent < 0 && errno == EINTR) continue;
+    if (sent <= 0) return false;
+    bytes.remove_prefix(static_cast<std::size_t>(sent));
+  }
+  return true;
+}
+
+Result<int> connect_to_node(const std::string& data) {
+  const Result<sockaddr_un> address = admin::address_in(data);
+  if (!address) return address.error();
+  const int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  if (fd < 0) return no_node(data);
+  for (const int way : {SO_RCVTIMEO, SO_SNDTIMEO}) {
+    setsockopt(fd, SOL_SOCKET, way, &kPatience, sizeof kPatience);
+  }
+  if (connect(fd, reinterpret_cast<const sockaddr*>(&*address), sizeof *address) == 0) return fd;
+  const Error error = no_node(data);
+  close(fd);
+  return error;
+}
+
+Result<admin::Answer> ask_by_socket(const std::string& data, admin::Question question) {
+  const Result<int> fd = connect_to_node(data);
+  if (!fd) return fd.error();
+  const bool sent = send_all(*fd, admin::framed(admin::encode(question)));
+  const std::string bytes = sent ? receive_all(*fd) : std::string();
+  close(*fd);
+  Reader in(bytes);
+  if (in.be32() != in.rest().size() || !in.ok()) {
+    return Error{"the node has closed the connection without an answer; its log may say why"};
+  }
+  return admin::decode_answer(in.rest(), question);
+}
+
+CLI::App* add_ctl_command(CLI::App& app, CtlArguments& arguments) {
+  CLI::App* ctl = app.add_subcommand("ctl", "inspect and control a running node and its cluster");
+  ctl->require_subcommand(1);
+  ctl->add_option("--data", arguments.data,
+                  "data directory of a node on this machine; by default taken from "
+                  "SKALD_NODE__DATA_DIR or SKALD_CONFIG");
+  ctl->add_flag("--json", arguments.command.json, "print JSON");
+  ctl->fallthrough();  // --json may follow the command
+  add_operator_commands(*ctl, arguments.command);
+  CLI::App* backup =
+      ctl->add_subcommand("backup", "copy sessions, retained messages and users into a file");
+  backup->add_option("file", arguments.backup, "file to write or overwrite; - for standard output")
+      ->required();
+  backup->add_option("--rate", arguments.backup_megabytes, "speed limit in MB per second")
+      ->check(CLI::Range(1, 10'000))
+      ->capture_default_str();
+  CLI::App* even = ctl->add_subcommand("rebalance", "even out the connections of the nodes");
+  even->add_option("--rate", arguments.rebalance_rate, "clients to move per second")
+      ->check(CLI::Range(1, 100'000))
+      ->capture_default_str();
+  even->callback([&arguments] {
+    arguments.command.run = [&arguments](const Invocation& call) {
+      return rebalance(call, arguments.rebalance_rate);
+    };
+  });
+  return ctl;
+}
+
+int run_ctl(const CtlArguments& arguments) {
+  const auto ask = [&arguments](admin::Question question) {
+    return ask_by_socket(arguments.data, std::move(question));
+  };
+  if (!arguments.command.run) {  // `backup` is the only command that does not set `run`
+    return back_up(arguments.backup, arguments.backup_megabytes, arguments.command.json, ask);
+  }
+  return run_operator(arguments.command, ask, "skald ctl: ");
+}
+
+}  // namespace skald::tools

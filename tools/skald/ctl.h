@@ -1,0 +1,35 @@
+// `skald ctl`: asks a running node about its cluster, and tells it what to do.
+#pragma once
+
+#include <CLI/CLI.hpp>
+#include <string>
+#include <string_view>
+
+#include "actors/operations/questions.h"
+#include "config/base/result.h"
+#include "tools/skald/operator.h"
+
+namespace skald::tools {
+
+struct CtlArguments {
+  std::string data;
+  std::string backup;                   ///< the file that `backup` writes
+  std::uint64_t backup_megabytes = 32;  ///< maximum speed of `backup`, in megabytes per second
+  std::uint64_t rebalance_rate = 100;   ///< clients that `rebalance` moves per second
+  OperatorArguments command;
+};
+
+CLI::App* add_ctl_command(CLI::App& app, CtlArguments& arguments);
+/// Runs `skald ctl`, and returns the exit code.
+int run_ctl(const CtlArguments& arguments);
+
+/// Connects to the admin socket (actors/operations/socket.h) of the node that uses the data
+/// directory `data`. Returns the file descriptor.
+Result<int> connect_to_node(const std::string& data);
+/// Blocks until all bytes are sent. Returns false if the connection closes, or accepts no data for
+/// a minute.
+bool send_all(int fd, std::string_view bytes);
+/// Sends the question to the node that runs with this data directory.
+Result<admin::Answer> ask_by_socket(const std::string& data, admin::Question question);
+
+}  // namespace skald::tools

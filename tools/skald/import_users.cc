@@ -1,0 +1,56 @@
+#include "tools/skald/import_users.h"
+
+#include <algorithm>
+#include <cstdio>
+
+#include "config/keys.h"
+#include "mqtt/mosquitto/dynamic_security.h"
+#include "tools/skald/ctl.h"
+
+namespace skald::tools {
+
+Status import_users(std::string_view lines, admin::ImportUsers model, const AskFunction& ask,
+                    const std::function<void(const admin::Saved&)>& saved) {
+  // Keep each batch small, because it goes into the Raft log, and each node holds the last thousand
+  // log entries in memory.
+  constexpr std::size_t kPieceBytes = 10 << 10;
+  while (!lines.empty()) {
+    std::size_t size = 0;
+    std::uint64_t count = 0;
+    for (; size < std::min(lines.size(), kPieceBytes) && count < admin::kRowsMax; ++count) {
+      size = std::min(lines.find('\n', size), lines.size() - 1) + 1;
+    }
+    model.lines = lines.substr(0, size);
+    const auto answer = admin::expect<admin::Saved>(ask(model));
+    if (!answer) {
+      return Error{answer.error().message + "\nThe first " + std::to_string(model.first_line - 1) +
+                   " lines are imported."};
+    }
+    saved(*answer);
+    lines.remove_prefix(size);
+    model.first_line += count;
+  }
+  return {};
+}
+
+Status import_dynamic_security(std::string_view text, const std::string& data_dir) {
+  const auto file = mosquitto::read_dynamic_security(text);
+  if (!file) return file.error();
+  const AskFunction ask = [&data_dir](admin::Question question) {
+    return ask_by_socket(data_dir, std::move(question));
+  };
+  if (const auto seen = ask(admin::Look{}); !seen) return seen.error();
+  for (const auto& [name, rules] : file->roles) {
+    const auto done = admin::expect<admin::Done>(ask(admin::SetRole{name, rules}));
+    if (!done) return Error{"role " + config::escaped(name) + ": " + done.error().message};
+  }
+  if (Status done = import_users(file->users, {}, ask, [](const auto&) {}); !done) return done;
+  for (const std::string& line : file->warnings) {
+    std::fprintf(stderr, "warning: %s\n", config::escaped(line).c_str());
+  }
+  std::fprintf(stderr, "Imported: %td users, %zu roles\n", std::ranges::count(file->users, '\n'),
+               file->roles.size());
+  return {};
+}
+
+}  // namespace skald::tools

@@ -1,0 +1,22 @@
+// Imports users in bulk into a running node, and thus into its cluster.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <string_view>
+
+#include "tools/skald/operator.h"
+
+namespace skald::tools {
+
+/// Imports the users in `lines` in batches. Each request is a copy of `model` with one batch of
+/// lines, and `saved` is called with each answer. Stops at the first batch that fails; the error
+/// says how many lines were imported.
+Status import_users(std::string_view lines, admin::ImportUsers model, const AskFunction& ask,
+                    const std::function<void(const admin::Saved&)>& saved);
+
+/// Imports the configuration of Mosquitto's dynamic security plug-in from `text`, and prints a
+/// summary.
+Status import_dynamic_security(std::string_view text, const std::string& data_dir);
+
+}  // namespace skald::tools

@@ -1,0 +1,483 @@
+#include "tools/skald/operator.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <chrono>
+#include <cstdio>
+#include <cstdlib>
+#include <memory>
+#include <string_view>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "actors/operations/json.h"
+#include "actors/operations/queue_questions.h"
+#include "actors/operations/recovery.h"
+#include "actors/operations/views.h"
+#include "config/file.h"
+#include "config/keys.h"
+#include "tools/skald/import_users.h"
+#include "tools/skald/passwd.h"
+#include "tools/skald/trace.h"
+
+namespace skald::tools {
+
+namespace {
+
+bool is_capital(char c) { return c >= 'A' && c <= 'Z'; }
+
+/// Prints `text` with control characters escaped. On a terminal, table titles are printed in bold.
+/// A title is a line in capitals that comes first or follows an empty line.
+int print(const std::string& text) {
+  const bool plain = isatty(STDOUT_FILENO) == 0 || std::getenv("NO_COLOR") != nullptr;
+  const std::string safe = config::escaped_lines(text);
+  std::string_view rest = safe;
+  for (bool may_be_title = true; !rest.empty();) {
+    const std::string_view line = rest.substr(0, std::min(rest.find('\n'), rest.size() - 1) + 1);
+    rest.remove_prefix(line.size());
+    const bool is_title =
+        may_be_title && line.size() > 2 && is_capital(line[0]) && is_capital(line[1]);
+    may_be_title = line == "\n";
+    const bool bold = is_title && !plain;
+    std::printf("%s%.*s%s", bold ? "\033[1m" : "", static_cast<int>(line.size()), line.data(),
+                bold ? "\033[0m" : "");
+  }
+  return 0;
+}
+
+/// One subcommand: the request (`question`) that it sends to the node, and the command-line
+/// arguments that do not map directly to a field of that request.
+struct Command {
+  CLI::App& line;
+  admin::Question question;
+  std::string node_word{};
+  std::string range_word{};
+  admin::RangeSeen range{};  // the range that `range_word` names
+  bool yes = false;
+  bool reset = false;
+  bool rates = false;
+  std::string subject{};  // the client or topic to trace
+  std::uint64_t seconds = 60;
+  bool asks_password = false;
+  std::string file{};  // file of users to import
+};
+
+void add_parameter(Command& command, const admin::Parameter& parameter) {
+  const bool is_option = parameter.word.starts_with('-');
+  const bool may_lack = parameter.word.starts_with('[');
+  const std::string word(may_lack ? parameter.word.substr(1, parameter.word.size() - 2)
+                                  : parameter.word);
+  const std::string help = parameter.help;
+  CLI::App& line = command.line;
+  const auto add = [&]<class T>(T* value) {
+    if constexpr (std::is_same_v<T, NodeId>) {
+      return line.add_option(word, command.node_word, help + ": its name, address or id");
+    } else if constexpr (std::is_same_v<T, RangeId>) {
+      return line.add_option(word, command.range_word, help + ": its id, or the beginning of it");
+    } else if constexpr (std::is_same_v<T, bool>) {
+      return is_option ? line.add_flag(word, *value, help)
+                       : line.add_option(word, *value, help)->check(CLI::IsMember({"on", "off"}));
+    } else {
+      return line.add_option(word, *value, help);
+    }
+  };
+  CLI::Option* const option = std::visit(add, parameter.value)->required(!is_option && !may_lack);
+  if (const auto [least, most] = parameter.between; most != 0) {
+    option->check(CLI::Range(least, most))->capture_default_str();
+  }
+}
+
+/// Translates the range and node names on the command line into the ids that the request needs.
+Status find_ids(Command& command, const admin::Picture& picture) {
+  for (const auto& one : admin::descriptor_of(command.question).parameters(command.question)) {
+    if (one.word.empty()) continue;
+    if (auto* const* id = std::get_if<RangeId*>(&one.value)) {
+      const Result<admin::RangeSeen> range = admin::find_range(picture, command.range_word);
+      if (!range) return range.error();
+      command.range = *range;
+      **id = range->id;
+    }
+    if (auto* const* id = std::get_if<NodeId*>(&one.value);
+        id && (one.required || !command.node_word.empty())) {
+      const Result<NodeId> node = admin::find_node(picture, command.node_word);
+      if (!node) return node.error();
+      **id = *node;
+    }
+  }
+  return {};
+}
+
+/// Asks for confirmation on the terminal, unless --yes is given. Fails if there is neither a
+/// terminal nor --yes.
+Status confirm(const Command& command, const std::string& what) {
+  std::fputs(what.c_str(), stderr);
+  if (command.yes) return {};
+  if (isatty(STDIN_FILENO) == 0) return Error{"nothing is done without --yes"};
+  std::fputs("Type yes to go on: ", stderr);
+  char answer[8] = {};
+  const bool is_yes =
+      std::fgets(answer, sizeof answer, stdin) != nullptr && std::string_view(answer) == "yes\n";
+  return is_yes ? Status{} : Status(Error{"nothing was done"});
+}
+
+// add_words() declares a command's extra arguments, and perform() runs the command. By default
+// there are no extra arguments, and perform() sends the question and prints the answer. The
+// overloads below handle the exceptions.
+
+template <class Question>
+void add_words(Command&, Question&) {}
+
+template <class Question>
+int perform(const Command&, Question& question, const Invocation& call) {
+  return call.show(question);
+}
+
+int perform(const Command&, admin::Look&, const Invocation& call) {
+  if (call.json) return print(admin::json_of(call.picture));
+  const int status = print(admin::status_text(call.picture));
+  // List the sinks only if this node runs one. ListSinks asks all nodes, so a hung node would delay
+  // the status output.
+  const auto own = admin::expect<admin::Actors>(call.ask(admin::ListActors{}));
+  if (!own || std::ranges::count(own->actors, "sink", &admin::ActorSeen::kind) == 0) return status;
+  const auto sinks = admin::expect<admin::Sinks>(call.ask(admin::ListSinks{}));
+  if (!sinks || sinks->sinks.empty()) return status;
+  return print("\n" + admin::descriptor_of(admin::ListSinks{}).view(*sinks, call.picture));
+}
+
+void add_words(Command& command, admin::DrainNode& drain) {
+  command.line
+      .add_flag_callback(
+          "--off", [&drain] { drain.on = false; }, "the node takes clients again")
+      ->excludes("--rate");
+}
+
+int perform(const Command& command, admin::TransferLeader& transfer, const Invocation& call) {
+  const admin::RangeSeen& range = command.range;
+  if (std::ranges::count(range.voters, transfer.node) == 0) {
+    return call.fail(admin::name_of(call.picture, transfer.node) +
+                     " has no vote in this range, so it cannot lead");
+  }
+  if (range.leader == transfer.node) return call.fail("it leads the range already");
+  return call.show(admin::TransferLeader{range.store, range.id, range.conf_ver, range.boundary_ver,
+                                         transfer.node});
+}
+
+int perform(const Command& command, admin::SplitRange&, const Invocation& call) {
+  const admin::RangeSeen& range = command.range;
+  if (range.store != "inbox") return call.fail("only ranges of the inbox store can be split");
+  return call.show(admin::SplitRange{range.store, range.id, range.conf_ver, range.boundary_ver});
+}
+
+void add_words(Command& command, admin::TuneBalancer&) {
+  command.line.add_flag("--reset", command.reset, "return to the configured value")
+      ->needs("setting")
+      ->excludes("value");
+}
+
+int perform(const Command& command, admin::TuneBalancer& tune, const Invocation& call) {
+  if (tune.setting.empty() || !tune.value.empty() || command.reset) return call.show(tune);
+  return call.fail("a value is missing; use --reset to return to the configured one");
+}
+
+void add_words(Command& command, admin::RecoverRange&) {
+  command.line.add_flag("--yes", command.yes, "do not ask for confirmation");
+}
+
+/// Recovers the ranges that have lost their quorum. All surviving nodes must answer, because each
+/// range continues from its most up-to-date replica.
+int perform(const Command& command, admin::RecoverRange&, const Invocation& call) {
+  const admin::Picture& picture = call.picture;
+  if (admin::is_losing_quorum(picture)) {
+    return call.fail("nodes have only just gone, and may come back; try again in 3 s");
+  }
+  admin::Picture lost = picture;
+  lost.ranges = admin::ranges_without_quorum(picture);
+  if (lost.ranges.empty()) {
+    std::string text = "every range of which this node has a copy can elect a leader";
+    for (const std::string& wait : picture.waits) text += "\n" + wait;
+    return call.fail(text);
+  }
+  const auto copies = admin::expect<admin::Copies>(call.ask(admin::ListCopies{}));
+  if (!copies) return call.fail(copies.error().message);
+  if (const std::vector<NodeId>& silent = copies->scope.silent; !silent.empty()) {
+    return call.fail(
+        "the node " + admin::name_of(picture, silent.front()) +
+        " does not answer, and may have newer data than this one. Try again, or stop it");
+  }
+  const auto chosen = admin::copies_to_go_on(lost.ranges, copies->copies);
+  if (chosen.empty()) return call.fail("these ranges are already recovered");
+  const Status sure = confirm(
+      command,
+      admin::ranges_text(lost) + "\n" + admin::nodes_text(picture) +
+          "\nMost voters of these ranges are gone. Each range can continue from its most complete "
+          "copy\n"
+          "on the nodes that are still connected.\n"
+          "What is lost: every acknowledged change that had not reached these nodes.\n"
+          "That may bring back deleted users and tokens, and undo bans: check them afterwards.\n"
+          "Only do this if the lost nodes cannot be started again. If some nodes run but are\n"
+          "unreachable, connect or stop them first. Otherwise the cluster splits in two.\n"
+          "Afterwards add new nodes and `remove` the lost ones: until then a range may have only "
+          "one copy.\n"
+          "A range without a surviving copy cannot be recovered; `status` reports it.\n");
+  if (!sure) return call.fail(sure.error().message);
+  int code = 0;
+  for (const admin::RecoverRange& one : chosen) code |= call.show(one);
+  return code;
+}
+
+void add_words(Command& command, admin::SkipEntry&) {
+  command.line.add_flag("--yes", command.yes, "do not ask for confirmation");
+}
+
+int perform(const Command& command, admin::SkipEntry&, const Invocation& call) {
+  const admin::RangeSeen& range = command.range;
+  if (range.halted.empty()) return call.fail("this node's copy of the range is not halted");
+  std::string others;
+  for (const std::vector<NodeId>& list : {range.voters, range.learners}) {
+    for (const NodeId node : list) {
+      if (node != call.picture.self) others += " " + admin::name_of(call.picture, node);
+    }
+  }
+  std::string what =
+      "This node's copy is halted: " + range.halted +
+      "\nIt can continue without that entry. What is lost: the change that the entry holds.\n"
+      "A later release may be able to apply it.\n";
+  if (!others.empty()) what += "Do the same on the other nodes with a copy:" + others + "\n";
+  if (const Status sure = confirm(command, what); !sure) return call.fail(sure.error().message);
+  return call.show(admin::SkipEntry{range.store, range.id, range.applied + 1});
+}
+
+void add_words(Command& command, admin::ListClients&) {
+  command.line.get_option("--after-tenant")->needs("--after");
+}
+
+void add_words(Command& command, admin::ListQueues&) {
+  command.line.add_flag("--rates", command.rates, "measure for one second, and show rates");
+}
+
+int perform(const Command& command, admin::ListQueues& list, const Invocation& call) {
+  if (!command.rates) return call.show(list);
+  if (call.json) return call.fail("--rates has no JSON; subtract the counts of two answers");
+  const auto start = std::chrono::steady_clock::now();
+  const auto before = admin::expect<admin::Queues>(call.ask(list));
+  if (!before) return call.fail(before.error().message);
+  std::this_thread::sleep_for(std::chrono::seconds(1));
+  const std::chrono::duration<double> passed = std::chrono::steady_clock::now() - start;
+  const auto now = admin::expect<admin::Queues>(call.ask(list));
+  if (!now) return call.fail(now.error().message);
+  return print(admin::rates_text(*before, *now, passed.count(), call.picture));
+}
+
+/// Looks for the queue. Its absence counts only if all nodes have answered, and each range had one
+/// leader before and after. So this waits while leaders change, as they do after a node's start.
+Result<admin::QueueDetail> find_queue(const admin::DeclareQueue& declare, const Invocation& call) {
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
+  const auto is_steady = [](const admin::RangeSeen& before, const admin::RangeSeen& after) {
+    return before.leader && before.leader == after.leader;
+  };
+  for (auto before = call.picture.ranges; std::chrono::steady_clock::now() < deadline;) {
+    auto found = admin::expect<admin::QueueDetail>(
+        call.ask(admin::PeekQueue{declare.tenant, declare.name, 1}));
+    if (!found || !found->queue.empty()) return found;
+    auto after = admin::expect<admin::Picture>(call.ask(admin::Look{}));
+    if (!after) return after.error();
+    if (found->scope.silent.empty() && std::ranges::equal(before, after->ranges, is_steady))
+      return found;
+    before = std::move(after->ranges);
+    std::this_thread::sleep_for(std::chrono::milliseconds(200));
+  }
+  return Error{
+      "nodes do not answer or ranges have no steady leader, so the present settings are not known; "
+      "try again"};
+}
+
+/// Declares a queue. DeclareQueue replaces all of its settings, so this first fills in the current
+/// value of each setting that the operator has left out.
+int perform(const Command& command, admin::DeclareQueue& declare, const Invocation& call) {
+  const auto found = find_queue(declare, call);
+  if (!found) return call.fail(found.error().message);
+  if (found->queue.empty()) return call.show(declare);
+  const admin::QueueSeen& now = found->queue.front();
+  const auto keep = [&](const char* option, auto& wanted, const auto& present) {
+    if (command.line.count(option) == 0) wanted = present;
+  };
+  keep("--ordered", declare.ordered, now.ordered);
+  keep("--max-bytes", declare.max_bytes, now.max_bytes);
+  keep("--max-age-s", declare.max_age_s, now.max_age_s);
+  keep("--when-full", declare.when_full, now.when_full);
+  keep("--max-deliveries", declare.max_deliveries, now.max_deliveries);
+  keep("--dead-letters", declare.dead_letters, now.dead_letters);
+  return call.show(declare);
+}
+
+template <class Question>
+concept DropsMessages =
+    std::is_same_v<Question, admin::PurgeQueue> || std::is_same_v<Question, admin::UndeclareQueue>;
+
+template <DropsMessages Question>
+void add_words(Command& command, Question&) {
+  command.line.add_flag("--yes", command.yes, "do not ask for confirmation");
+}
+
+template <DropsMessages Question>
+int perform(const Command& command, Question& question, const Invocation& call) {
+  if (command.yes) return call.show(question);
+  const Status sure = confirm(
+      command, "The messages that wait in " + config::escaped(question.name) + " will be lost.\n");
+  return sure ? call.show(question) : call.fail(sure.error().message);
+}
+
+void add_words(Command& command, admin::ReadTrace& trace) {
+  command.line.add_option("subject", command.subject, "client or topic")
+      ->required()
+      ->check(CLI::IsMember({"client", "topic"}));
+  command.line.add_option("name", trace.filter, "a client id, or a topic filter")->required();
+  add_parameter(command, {"", &command.seconds, "--seconds", "how long", false, {}, {1, 86'400}});
+}
+
+int perform(const Command& command, admin::ReadTrace& trace, const Invocation& call) {
+  if (command.subject == "client") std::swap(trace.name.id, trace.filter);
+  return run_trace(trace, command.seconds, call);
+}
+
+void add_words(Command& command, admin::SetLimit& limit) {
+  CLI::App* wanted = command.line.add_option_group("wanted")->require_option(1);
+  wanted->add_option("value", limit.value, "a number, true or false")
+      ->check([](const std::string& value) {
+        return std::string(value.empty() ? "it is empty; to reset the limit, say --reset" : "");
+      });
+  wanted->add_flag("--reset", command.reset, "return to the configured value");
+}
+
+void add_words(Command& command, admin::SetFailPoints&) {
+  command.line.get_option("points")->expected(0, -1)->allow_extra_args()->join(' ');
+}
+
+template <std::derived_from<admin::UserFields> Question>
+void add_words(Command& command, Question&) {
+  command.line
+      .add_flag("--ask-password", command.asks_password,
+                "ask for a password, or read it from standard input")
+      ->excludes("--generate");
+}
+
+template <std::derived_from<admin::UserFields> Question>
+int perform(const Command& command, Question& user, const Invocation& call) {
+  if (!command.asks_password) return call.show(user);
+  const Result<std::string> hash = ask_for_hash();
+  if (!hash) return call.fail(hash.error().message);
+  user.hash = *hash;
+  return call.show(user);
+}
+
+void add_words(Command& command, admin::ImportUsers&) {
+  command.line.add_option("file", command.file, "one user a line: NAME:HASH, or a JSON object")
+      ->required();
+}
+
+/// Imports the users in batches. Generated secrets are printed after each batch, so that a later
+/// error does not lose them.
+int perform(const Command& command, admin::ImportUsers& model, const Invocation& call) {
+  const Result<std::string> lines = config::read_account_file(command.file);
+  if (!lines) return call.fail(lines.error().message);
+  admin::Saved all{command.file + " is imported"};
+  const Status done = import_users(*lines, model, call.ask, [&](const admin::Saved& saved) {
+    for (const admin::SecretMade& one : saved.secrets) {
+      call.json ? all.secrets.push_back(one) : void(print(one.name + ":" + one.secret + "\n"));
+    }
+    std::fflush(stdout);
+  });
+  if (!done) all.text = command.file + ": " + done.error().message;
+  if (call.json) print(admin::json_of(admin::Answer(all)));
+  if (!done) return call.fail(all.text);
+  return call.json || model.generate ? 0 : print(all.text + "\n");
+}
+
+void add_words(Command& command, admin::SetRole&) {
+  command.line.get_option("rules")->expected(1, -1)->allow_extra_args()->join('\n');
+}
+
+/// Adds the descriptor's subcommand. Commands for stored records are grouped by noun: "user-add"
+/// becomes `user add`.
+CLI::App& add_line(CLI::App& to, const admin::Descriptor& descriptor) {
+  const std::string name = descriptor.name;
+  const std::string help(descriptor.help);
+  const std::string noun = name.substr(0, name.find('-'));
+  if (noun == name || descriptor.handler.way != admin::Handler::records)
+    return *to.add_subcommand(name, help);
+  const auto made = to.get_subcommands([&noun](CLI::App* one) { return one->get_name() == noun; });
+  CLI::App* group =
+      made.empty() ? to.add_subcommand(noun, "create, change or delete a " + noun) : made[0];
+  return *group->require_subcommand(1)->add_subcommand(name.substr(noun.size() + 1), help);
+}
+
+void add_command(CLI::App& to, const admin::Descriptor& descriptor, OperatorArguments& arguments) {
+  CLI::App& line = add_line(to, descriptor);
+  const auto command = std::make_shared<Command>(Command{line, descriptor.question});
+  for (const admin::Parameter& one : descriptor.parameters(command->question)) {
+    if (!one.word.empty()) add_parameter(*command, one);
+  }
+  std::visit([&](auto& question) { add_words(*command, question); }, command->question);
+  const auto run = [command](const Invocation& call) {
+    const Status found = find_ids(*command, call.picture);
+    if (!found) return call.fail(found.error().message);
+    return std::visit([&](auto& one) { return perform(*command, one, call); }, command->question);
+  };
+  line.callback([&arguments, run] { arguments.run = run; });
+}
+
+/// Adds the shorthand commands. `nodes` and `ranges` each show a part of `status`, and `clear`
+/// publishes an empty retained message.
+void add_shorthands(CLI::App& to, OperatorArguments& arguments) {
+  const auto add = [&](const char* name, const char* help, auto run) {
+    return to.add_subcommand(name, help)->callback([&arguments, run] { arguments.run = run; });
+  };
+  add("nodes", "the nodes of the cluster", [](const Invocation& call) {
+    return print(call.json ? admin::json_of(call.picture.nodes) : admin::nodes_text(call.picture));
+  });
+  add("ranges", "the ranges: their leaders, their members, this node's copies",
+      [](const Invocation& call) {
+        return print(call.json ? admin::json_of(call.picture.ranges)
+                               : admin::ranges_text(call.picture));
+      });
+  const auto empty = std::make_shared<admin::Publish>(admin::Publish{{}, {}, {}, 1, true});
+  CLI::App* clear = add("clear", "remove the retained message of a topic",
+                        [empty](const Invocation& call) { return call.show(*empty); });
+  clear->add_option("--tenant", empty->tenant, "\"default\" if absent");
+  clear->add_option("topic", empty->topic, "a topic")->required();
+}
+
+}  // namespace
+
+int Invocation::show(const admin::Question& question) const {
+  const Result<admin::Answer> answer = ask(question);
+  if (!answer) return fail(answer.error().message);
+  if (const auto* refused = std::get_if<admin::Refused>(&*answer)) return fail(refused->reason);
+  return print(json ? admin::json_of(*answer)
+                    : admin::descriptor_of(question).view(*answer, picture));
+}
+
+int Invocation::fail(const std::string& reason) const {
+  std::fprintf(stderr, "%s%s\n", program.c_str(), config::escaped_lines(reason).c_str());
+  return 1;
+}
+
+void add_operator_commands(CLI::App& to, OperatorArguments& arguments) {
+  for (const admin::Descriptor& one : admin::descriptors()) {
+    if (one.is_typed()) add_command(to, one, arguments);
+  }
+  add_shorthands(to, arguments);
+}
+
+int run_operator(const OperatorArguments& arguments, const AskFunction& ask,
+                 const std::string& program) {
+  Invocation call{ask, program, arguments.json};
+  Result<admin::Picture> picture = admin::expect<admin::Picture>(ask(admin::Look{}));
+  if (!picture) return call.fail(picture.error().message);
+  call.picture = std::move(*picture);
+  return arguments.run(call);
+}
+
+}  // namespace skald::tools

@@ -1,0 +1,43 @@
+// The commands that `skald ctl` and `skald console` share. Each turns its arguments into an
+// admin::Question for the node, and prints the answer. They are generated from the table in
+// actors/operations/descriptor.h.
+#pragma once
+
+#include <CLI/CLI.hpp>
+#include <functional>
+#include <string>
+
+#include "actors/operations/descriptor.h"
+#include "config/base/result.h"
+
+namespace skald::tools {
+
+/// Sends a question to the node, and returns its answer.
+using AskFunction = std::function<Result<admin::Answer>(admin::Question)>;
+
+/// The context of a running command. Its functions return the exit code.
+struct Invocation {
+  const AskFunction& ask;
+  std::string program;  ///< prefix of error messages
+  bool json = false;
+  admin::Picture picture{};  ///< the cluster's status, used to name nodes and ranges
+
+  /// Sends the question to the node, and prints the answer.
+  int show(const admin::Question& question) const;
+  int fail(const std::string& reason) const;
+};
+
+struct OperatorArguments {
+  bool json = false;
+  std::function<int(const Invocation&)> run;  ///< runs the parsed command; empty if there is none
+};
+
+/// Adds all commands as subcommands of `to`. Each sets OperatorArguments::run when it is parsed.
+void add_operator_commands(CLI::App& to, OperatorArguments& arguments);
+
+/// Runs the parsed command, prints its answer, and returns the exit code. `program` is the prefix
+/// of error messages.
+int run_operator(const OperatorArguments& arguments, const AskFunction& ask,
+                 const std::string& program);
+
+}  // namespace skald::tools

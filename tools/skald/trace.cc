@@ -1,0 +1,94 @@
+#include "tools/skald/trace.h"
+
+#include <poll.h>
+#include <signal.h>
+
+#include <chrono>
+#include <cstdio>
+#include <utility>
+#include <vector>
+
+#include "actors/operations/json.h"
+#include "actors/operations/trace_view.h"
+#include "actors/operations/views.h"
+#include "config/keys.h"
+
+namespace skald::tools {
+
+namespace {
+
+constexpr int kAskAgainMs = 200;
+
+volatile sig_atomic_t stop_asked = 0;
+
+/// While this object exists, Ctrl-C stops only the trace, so the console keeps running.
+class Interrupts {
+ public:
+  Interrupts() {
+    stop_asked = 0;
+    struct sigaction action {};
+    action.sa_handler = [](int) { stop_asked = 1; };
+    sigaction(SIGINT, &action, &before_);
+  }
+  ~Interrupts() { sigaction(SIGINT, &before_, nullptr); }
+  Interrupts(const Interrupts&) = delete;
+  Interrupts& operator=(const Interrupts&) = delete;
+
+ private:
+  struct sigaction before_ {};
+};
+
+/// Prints trace lines to standard output, and remarks about them to standard error.
+class TracePrinter {
+ public:
+  TracePrinter(bool json, const admin::Picture& picture) : json_(json), picture_(picture) {}
+
+  void print(const admin::Trace& trace) {
+    if (trace.left_out > 0) {
+      std::fprintf(stderr, "The trace buffer overflowed: %llu lines or more are missing here.\n",
+                   static_cast<unsigned long long>(trace.left_out));
+    }
+    for (const NodeId node : trace.scope.silent) {
+      if (silent_ == trace.scope.silent) break;  // already reported
+      std::fprintf(stderr, "Node %s has not answered, so its part is missing here.\n",
+                   admin::name_of(picture_, node).c_str());
+    }
+    silent_ = trace.scope.silent;
+    if (json_) {
+      for (const admin::TraceLine& line : trace.lines) std::puts(admin::json_line_of(line).c_str());
+    } else {
+      std::fputs(view_.add(trace.lines, picture_).c_str(), stdout);
+    }
+    std::fflush(stdout);
+  }
+
+ private:
+  const bool json_;
+  const admin::Picture& picture_;
+  admin::TraceView view_;
+  std::vector<NodeId> silent_;
+};
+
+}  // namespace
+
+int run_trace(admin::ReadTrace question, std::uint64_t seconds, const Invocation& call) {
+  const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(seconds);
+  const Interrupts interrupts;
+  TracePrinter printer(call.json, call.picture);
+  for (bool is_first = true; stop_asked == 0; is_first = false) {
+    const Result<admin::Trace> trace = admin::expect<admin::Trace>(call.ask(question));
+    if (!trace) return call.fail(trace.error().message);
+    if (trace->busy) return call.fail("there are too many other traces; try again in some seconds");
+    if (is_first) {
+      std::fprintf(stderr, "Tracing for %llu s. Ctrl-C ends this.\n",
+                   static_cast<unsigned long long>(seconds));
+    }
+    printer.print(*trace);
+    question.after = trace->next;
+    if (std::chrono::steady_clock::now() >= end) break;
+    if (!trace->more) poll(nullptr, 0, kAskAgainMs);
+  }
+  return 0;
+}
+
+}  // namespace skald::tools
